@@ -146,6 +146,8 @@ it('the Sentinel lock does not trust a WAIT that is older than its write', async
     );
     ends.push(`${Math.round(nowMs())} ${outcome}`);
   }
-  await withFakeTimers(async () => void (await Promise.all([1, 4, 7].map(takeAt))));
+  await withFakeTimers(async () => {
+    await Promise.all([1, 4, 7].map(takeAt));
+  });
   expect(ends).toEqual(['11 granted', '21 refused', '21 refused']);
 });

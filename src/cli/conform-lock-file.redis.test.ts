@@ -93,7 +93,7 @@ describe('bench conform with a lock file', () => {
   it('finds no mistake in a correct lock, and names its limits', { tags: ['long'] }, async () => {
     const { code, out, err } = await conform(correct, '--case', 'never-has-two-holders,refuses-a-held-lock');
     expect(code, out + err).toBe(0);
-    expect(out).toMatch(/^mine: no mistake was found in 2 tests\.\nmine: tried /);
+    expect(out).toMatch(/^mine: no mistake was found in 2 tests\.\n[^]*mine: tried /);
     expect(out).toContain('mine: a job that takes longer than the TTL');
     expect(out).toContain('1 not possible (1 of them');
     expect(err).toMatch(/running 3 test cases \(about /);

@@ -8,12 +8,14 @@ import { runPage } from '../reports/benchmark/page.js';
 import { severalRunsPage, type StoredRun } from '../reports/benchmark/several.js';
 import { againstPage } from '../reports/comparison/against-page.js';
 import { comparisonPage } from '../reports/comparison/page.js';
+import { scorecardPage } from '../reports/scorecard/page.js';
 import type { Page } from '../reports/shared/page.js';
 import { studyPage } from '../reports/study/page.js';
 import { againstFile, type AgainstDocument } from '../measure/compare/against-document.js';
 import { compareSchemaVersion, type CompareDocument } from '../measure/compare/document.js';
 import { currentComparison } from '../measure/compare/stored.js';
 import { parseStudy, studyFile } from '../measure/studies/study.js';
+import { scorecardFile, type Scorecard } from '../scorecard/scorecard.js';
 import type { Args } from './args.js';
 import { chooseReports, noteOnStderr, publish } from './write-reports.js';
 import { callsAgainstFile, type CallsAgainstDocument } from '../measure/compare/calls/document.js';
@@ -49,8 +51,13 @@ function isComparison(folder: string): boolean {
   return ['compare.json', againstFile, callsAgainstFile].some((file) => existsSync(join(folder, file)));
 }
 
-/** Returns the report of a stored run, comparison or study. */
+/** Returns the report of a stored run, comparison, study or scorecard. */
 export function pageOf(folder: string): Page {
+  if (existsSync(join(folder, scorecardFile))) {
+    const card = readStored(join(folder, scorecardFile), JSON.parse) as Scorecard;
+    if (card.schemaVersion !== 1) throw unreadable(folder, card.schemaVersion, 1);
+    return scorecardPage(card, card.exitCode ?? exitCodes.ok, '', folder);
+  }
   if (isStudy(folder)) return studyPage({ ...readStored(join(folder, studyFile), parseStudy), folder });
   if (!isComparison(folder)) return runPage(readResult(folder), () => readHistograms(folder));
   if (existsSync(join(folder, againstFile))) {

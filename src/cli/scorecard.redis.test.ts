@@ -4,7 +4,7 @@ import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../backends/redis/client/testing.js';
 import { eachCase, long } from '../base/cases.testing.js';
 import type { Scorecard } from '../scorecard/scorecard.js';
-import { bench, makeTempFolder, removeTempFolders } from './testing.js';
+import { bench, makeTempFolder, removeTempFolders, runFolders } from './testing.js';
 import { benchUntilHit } from '../faults/missed.testing.js';
 
 afterAll(removeTempFolders);
@@ -43,7 +43,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(ended.out.replace(/\s+/g, ' ')).toMatch(
       /^\.\/del-lock\.mjs: two clients worked at the same time, because A sent del .*\[late-release\]/,
     );
-    expect(ended.out).toContain('use single');
+    expect(ended.out).toMatch(/a cheap job +single/);
   });
 
   it('ends with 6 if your own lock uses only a server of its own', { tags: ['long'] }, async () => {
@@ -68,7 +68,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(own.lockTest?.findings.map(({ name }) => name)).toContain('unused-servers');
     expect(own.cells.find(({ fault }) => fault === 'kill')?.outcome).toBe('not decided');
     expect(single.freeLockUs).toBeGreaterThan(0);
-    expect(single.cells.map(({ fault, outcome }) => [fault, outcome])).toEqual([
+    expect(single.cells.filter(({ event }) => !event).map(({ fault, outcome }) => [fault, outcome])).toEqual([
       ['kill', 'no lock'],
       ['restart-empty', 'BROKEN'],
       ['clock-jump', 'BROKEN'],
@@ -82,7 +82,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     const { code, err, out } = await bench(['scorecard', '--strategy', 'single', ...load, '--quiet'], { room }).ended;
     expect(code, err).toBe(0);
     expect(out.replace(/\s+/g, ' ')).toMatch(
-      /^single sustains 100 jobs .* is BROKEN by .* Set the TTL to 2s.* Renewal is not needed.* Retry after about (\d+ms).* --like single --retry \1/,
+      /^single sustains 100 jobs .* HELD TWICE .* --like single --retry (\d+ms) .* Set the TTL to 2s.* Renewal is not needed.* Retry after about \1/,
     );
     const page = join(room, out.trimEnd().split(' ').at(-1)!);
     expect(readFileSync(page, 'utf8')).toMatch(/single: server restarts[^]*restarts without its data/);
@@ -107,9 +107,12 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
   it('ends with 4 if the key allows a load, but no lock sustains it', async () => {
     // The key allows 100 jobs per second, but each hand-over takes two round trips of 5 ms.
     const args = 'scorecard --strategy single --clients 4 --hold 10ms --rate 90 --latency 5ms --format json --quiet';
-    const { code, err, out } = await bench(args.split(' '), { room: makeTempFolder() }).ended;
+    const room = makeTempFolder();
+    const { code, err, out } = await bench(args.split(' '), { room }).ended;
     expect(code, err).toBe(4);
     expect((JSON.parse(out) as Scorecard).rows[0].underLoad).toMatchObject({ time: 'virtual', carries: false });
+    const folder = runFolders(room).find((one) => one.includes('scorecard')) ?? '';
+    expect((await bench(['report', folder]).ended).out).toMatch(/holder crashes +after .*\nserver dies +no recovery\n/);
   });
 
   it('--full continues after the finished tests', { tags: ['long'] }, async () => {

@@ -15,9 +15,10 @@ import { resolvePlan } from '../plan/resolve.js';
 import { isPath, parseStrategies, strategyText } from '../plan/strategy-text.js';
 import { scorecardPage } from '../reports/scorecard/page.js';
 import { environment } from '../measure/run/environment.js';
+import { knownDesignFor, testKnownLock } from '../scorecard/known-lock.js';
 import { isSimulated } from '../scorecard/simulated-cell.js';
 import { shortagesOf } from '../scorecard/load-limits.js';
-import { runScorecard, type Scorecard } from '../scorecard/scorecard.js';
+import { runScorecard, type Scorecard, scorecardFile, type ScorecardOptions } from '../scorecard/scorecard.js';
 import { choose, isWorseThanSingle } from '../scorecard/choice.js';
 import { mistakesOf, type ScorecardRow } from '../scorecard/row.js';
 import { situations, testsOf } from '../scorecard/tests.js';
@@ -72,9 +73,13 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
     async run(progress, interruption) {
       const startedAt = wallClock();
       const store = RunStore.named(out, 'scorecard', startedAt, (text) => progress.note(text));
-      const card = await runScorecard({
+      const tested = isImpossible ? [] : strategies;
+      const design =
+        file === undefined || given['strategy'] !== undefined || isImpossible ? null : knownDesignFor(locks[0]);
+      const options: ScorecardOptions = {
         ...plan,
-        strategies: isImpossible ? [] : strategies,
+        strategies: tested,
+        withEvents: design === null ? tested : tested.slice(0, 1),
         load,
         faults: catalogue.faults,
         resolve: (options) => resolvePlan({ ...options, ...(isOwn(options['strategy']) ? own : {}) }, catalogue, seed),
@@ -84,7 +89,10 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
         startedAt,
         observer: progress,
         signal: interruption.signal,
-      });
+      };
+      const measured = await runScorecard(options);
+      const known = design === null ? undefined : await testKnownLock(design, measured, options);
+      const card = { ...measured, partial: interruption.signal.aborted, ...(known && { known }) };
       progress.end();
       if (finished !== null)
         progress.note(
@@ -98,8 +106,8 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
         : isImpossible
           ? exitCodes.threshold
           : exitCodeOf(card, file);
-      store.writeJson('scorecard.json', card);
-      const page = scorecardPage(card, exitCode, `${cores} cores, ${cpu}, Node ${node}.`, store.where);
+      store.writeJson(scorecardFile, { ...card, exitCode });
+      const page = scorecardPage({ ...card, exitCode }, exitCode, `${cores} cores, ${cpu}, Node ${node}.`, store.where);
       return saveAndPublish(reports, page, exitCode, (text) => progress.note(text));
     },
   };

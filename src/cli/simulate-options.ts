@@ -2,6 +2,7 @@
 import { LockbenchError, type Simulation, type StrategyPlan } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
+import { lockWords } from '../judge/virtual-time/refusal.js';
 import { catalogueFor } from '../plan/catalogue.js';
 import { ownLockOptions, type RawOptions } from '../plan/options.js';
 import { defaultValues } from '../plan/read-options.js';
@@ -83,16 +84,7 @@ export function simulateCommand(lock: string, given: RawOptions): string {
   return commandLine(['simulate', shellQuoted(lock), ...options, ...time].join(' '));
 }
 
-/** Returns the command that tests a user's lock in a failover. Null if the lock is built in, or has no Redis primary. */
-export function failoverCommand(
-  lock: string,
-  { backend, file, topology }: StrategyPlan,
-  given: RawOptions,
-): string | null {
-  if (file === undefined || backend !== 'redis' || ['quorum', 'none'].includes(topology.kind)) return null;
-  const env = [given['env'] ?? []].flat().flatMap((names) => ['--env', String(names)]);
-  const kind = topology.kind === 'single' ? 'replicated' : topology.kind;
-  return commandLine(
-    ['--strategy', lock, ...env, '--topology', kind, '--fault', 'failover'].map(shellQuoted).join(' '),
-  );
+/** Returns the command that tests a user's lock in all events. Null if the lock is built in. */
+export function scorecardCommand(strategy: StrategyPlan): string | null {
+  return strategy.env === undefined ? null : commandLine(`scorecard ${lockWords(strategy).map(shellQuoted).join(' ')}`);
 }

@@ -7,7 +7,7 @@ import { formatCount, formatSettingMs } from '../base/units.js';
 import { withEnvHint } from '../judge/own-lock/env-hint.js';
 import { realTimePhase } from '../judge/own-lock/lock-test.js';
 import { simulationPage } from '../reports/simulation/page.js';
-import { failoverCommand, planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
+import { scorecardCommand, planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
 import { chooseReports, publish } from './write-reports.js';
 import type { Args } from './args.js';
 import { planCalls } from './calls-options.js';
@@ -58,7 +58,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
         exitCode,
         simulateCommand(lock, args),
         wayOut,
-        failoverCommand(lock, strategy, args),
+        scorecardCommand(strategy),
       );
       return publish(reports, page, exitCode, (text) => progress.note(text));
     },

@@ -45,6 +45,8 @@ export interface Calls<Given = unknown> {
 
 /** What a search over the calls of an app has tried. */
 export interface CallsCoverage {
+  /** The calls that hold one connection of a pool while they ask it for another. Missing if there are none. */
+  readonly secondConnections?: readonly { readonly name: string; readonly place: string | null }[];
   readonly names: readonly string[];
   /** Counts the pairs of calls. The same pair counts again in the other order, with two ids, and in one process. */
   readonly pairs: readonly [played: number, all: number];

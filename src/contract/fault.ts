@@ -213,6 +213,8 @@ export interface FaultLab {
   /** Maximum time in ms for which the fault may wait for an event. */
   readonly eventTimeoutMs: number;
   readonly holderTimeoutMs: number;
+  /** Resolves with the leader of a cluster, or with null while there is none. */
+  leader(): Promise<FaultServer | null>;
   /** All servers. The primary comes first, then its replicas. */
   readonly servers: readonly FaultServer[];
   /** Servers that this fault affects. If they are chosen at random, the targets of other faults are excluded. */

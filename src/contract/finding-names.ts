@@ -69,6 +69,7 @@ export const noteNames = [
   'no-renewal',
   'fixed-renewal',
   'fixed-lease',
+  'session-lock',
   'no-stories',
   'other-servers',
   'unused-servers',

@@ -19,7 +19,7 @@ async function silence(lab: FaultLab, servers: readonly FaultServer[]): Promise<
 
 export default {
   name: 'failover',
-  help: 'replaces the primary, starts a new process, and shows whether the client of the lock recovers',
+  help: 'takes the most important server away, and shows whether the lock recovers',
   hits: 'servers',
   defaultTarget: 'primary',
   takesZones: true,
@@ -39,9 +39,11 @@ export default {
   },
   scorecard: {
     options: { fault: 'failover,how=crash', ttl: '2s', duration: '20s' },
-    predictions: [{ outcome: 'held', why: 'The client connects to the new primary.' }],
+    predictions: [
+      { locks: ['single'], outcome: 'no lock', why: 'No other server can take over.' },
+      { outcome: 'held', why: 'The client uses the other servers.' },
+    ],
   },
-  backends: ['redis'],
   needs: { ownServers: true, movingAddress: true },
   async strike(lab, options) {
     const [how] = failoverKindsOf(options.how);
@@ -49,9 +51,16 @@ export default {
     const atMs = lab.nowMs();
     const begin = { crash, silent: silence, planned: request }[how];
     const what = await begin(lab, hit);
+    if (complete === undefined)
+      return { what, atMs, hit, steps: [{ atMs, what, server: hit[0] }], probe: () => Promise.resolve(null) };
     const promoted = await complete();
-    if (promoted === null) return { what, atMs, hit, probe: () => Promise.resolve('no replica took over in this run') };
-    const ready = { atMs: lab.nowMs(), what: `${promoted.name} became the new primary`, server: promoted };
+    if (promoted === null)
+      return { what, atMs, hit, probe: () => Promise.resolve('no other server took over in this run') };
+    const ready = {
+      atMs: lab.nowMs(),
+      what: `${promoted.name} became the new ${lab.topology.kind === 'cluster' ? 'leader' : 'primary'}`,
+      server: promoted,
+    };
     return {
       what: `${what}; ${ready.what} after ${Math.round(ready.atMs - atMs)} ms`,
       atMs,

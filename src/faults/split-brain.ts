@@ -4,6 +4,7 @@
  * "Example 2: basic setup with three boxes".
  */
 import type { Fault, FaultLab, FaultServer } from '../contract/index.js';
+import { failoverTimerMs } from '../rules/failover-runs.js';
 import { keepHolderInside, names } from './shared/held-lock.js';
 import {
   demoteOldPrimary,
@@ -11,7 +12,7 @@ import {
   failoverDefaults,
   stepsOf,
   watchPromotion,
-  refuseWithoutSentinels,
+  type Promotion,
 } from './shared/sentinel.js';
 
 interface SplitBrainOptions {
@@ -56,15 +57,34 @@ async function requireReplicas(
 async function beginPartition(lab: FaultLab): Promise<string> {
   const [primary, ...replicas] = lab.servers;
   const fromOldSide = lab.links([...replicas, ...lab.sentinels]);
-  const links = [lab.replicationLink(replicas[0]!), ...fromOldSide, ...lab.links([primary!], 'others')];
+  const replication = (lab.sentinels.length > 0 ? replicas.slice(0, 1) : replicas).map((one) =>
+    lab.replicationLink(one),
+  );
+  const links = [...replication, ...fromOldSide, ...lab.links([primary!], 'others')];
   lab.onHeal(() => Promise.all(links.map((link) => link.set({ requests: 'pass', replies: 'pass' }))));
   await Promise.all(links.map((link) => link.set({ requests: 'hold', replies: 'hold' })));
   return fromOldSide[0]!.name.split(' to ')[0]!;
 }
 
+/** Promotes a replica after the timer of a hosted address. Only the isolated worker keeps its old connections. */
+async function moveAddress(lab: FaultLab): Promise<Promotion> {
+  const [primary, server, ...others] = lab.servers;
+  await lab.sleep(failoverTimerMs(lab.topology));
+  await server.call('REPLICAOF', 'NO', 'ONE');
+  const writableMs = lab.nowMs();
+  await Promise.all(others.map((replica) => lab.follow(replica, server)));
+  await lab.movePrimary(server, 'keep');
+  for (const link of lab.links([primary], 'others')) {
+    await link.reset();
+    await link.set({ requests: 'pass', replies: 'pass' });
+  }
+  lab.onHeal(() => Promise.all(lab.links([primary]).map((link) => link.reset())));
+  return { server, writableMs, toldMs: lab.nowMs(), isHosted: true };
+}
+
 export default {
   name: 'split-brain',
-  help: 'disconnects the primary and one worker from all other servers and workers, so that Redis Sentinel promotes a second primary',
+  help: 'disconnects the primary and one worker from all other servers and workers, so that a replica becomes a second primary',
   hits: 'replication',
   defaultTarget: 'primary',
   clients: 'one',
@@ -90,7 +110,9 @@ export default {
   },
   needs: { ownServers: true, relay: true, replicationRelay: true },
   defaults: failoverDefaults,
-  refuses: refuseWithoutSentinels,
+  backends: ['redis'],
+  refuses: ({ topology }) =>
+    topology.replicas > 0 ? null : 'this fault needs replicas. Use a strategy such as failover-sentinel',
   async strike(lab, options) {
     const [primary] = lab.servers;
     let promoted: FaultServer | null = null;
@@ -98,7 +120,7 @@ export default {
     lab.onHeal(async () => {
       if (promoted !== null) await demoteOldPrimary(lab, promoted);
     });
-    const promotionAfter = await watchPromotion(lab);
+    const promotionAfter = lab.sentinels.length > 0 ? await watchPromotion(lab) : () => moveAddress(lab);
     const atMs = lab.nowMs();
     const client = await beginPartition(lab);
     const promotion = await promotionAfter();

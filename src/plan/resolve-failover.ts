@@ -1,6 +1,13 @@
 /** Checks the fault `failover`, and chooses the length of its runs. */
 import { commandLine } from '../base/command-line.js';
-import { failoverTimerMs, isFailover, recoveryLimitMs, fullSyncDelayMs } from '../rules/failover-runs.js';
+import {
+  failoverTimerMs,
+  isFailover,
+  recoveryLimitMs,
+  fullSyncDelayMs,
+  failoverKindsOf,
+  hasPlannedSwitch,
+} from '../rules/failover-runs.js';
 import { shellQuoted } from '../base/shell-text.js';
 import type { FaultPlan, Plan, StrategyPlan } from '../contract/index.js';
 import type { Problems } from './problems.js';
@@ -32,8 +39,11 @@ function workingCommand({ name, library, env, calls }: StrategyPlan, given: Give
     return commandLine(`--strategy ${lock} --fault ${fault}`);
   }
   const topology = env.some((variable) => /SENTINEL/i.test(variable)) ? 'sentinel' : 'replicated';
+  const tables = given.sql ? ` --sql ${shellQuoted(given.sql)}` : '';
   const variables = env.length === 0 ? '' : ` --env ${env.join()}`;
-  return commandLine(`--strategy ${shellQuoted(file.name)}${variables} --topology ${topology} --fault ${fault}`);
+  return commandLine(
+    `--strategy ${shellQuoted(file.name)}${variables}${tables} --topology ${topology} --fault ${fault}`,
+  );
 }
 
 export function checkFailover(
@@ -52,11 +62,16 @@ export function checkFailover(
   if (options['connections'] === 'closed' && !strategies.some(({ topology }) => topology.kind === 'replicated'))
     refuse('only a hosted address closes connections. Use --topology replicated, or remove connections=closed');
   for (const strategy of strategies) {
-    const { backend, topology, label } = strategy;
-    if (backend !== 'redis' || topology.kind === 'none' || topology.replicas > 0) continue;
+    const { topology, label, env, calls } = strategy;
+    if (topology.kind === 'none') continue;
+    if (topology.kind !== 'single' || (env ?? calls) === undefined) {
+      if (failoverKindsOf(options['how']).join() === 'planned' && !hasPlannedSwitch(strategy))
+        refuse(`lockbench has no planned switch for ${label}. Use how=crash or how=silent`);
+      continue;
+    }
     const command = workingCommand(strategy, given, text);
     refuse(
-      `${label} has no replica that could take over. That needs the topology replicated (one address, as hosted services have), sentinel or redis-cluster: ${command}`,
+      `${label} has no replica that could take over. That needs the topology replicated (one address, as hosted services have)${strategy.backend === 'redis' ? ', sentinel or redis-cluster' : ''}: ${command}`,
     );
   }
 }

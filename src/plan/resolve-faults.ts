@@ -17,7 +17,7 @@ import { faultKinds } from '../judge/stories/faults.js';
 import { parseField } from './read-options.js';
 import type { Problems } from './problems.js';
 import { clusterConnects } from './resolve-zones.js';
-import { isFailover } from '../rules/failover-runs.js';
+import { isFailover, targetTextOf } from '../rules/failover-runs.js';
 
 /** Default start of a fault, in ms after the start of the measurement. The load is stable by then. */
 const defaultStartMs = 1000;
@@ -144,12 +144,6 @@ function checkFault(
     problems.refuse('--workers', workerText, `${fault.name} needs at least one worker on each side of the partition`);
 }
 
-/** A failover without replicas has its own message. */
-function hasTarget(fault: Fault, { replicas }: StrategyPlan['topology']): boolean {
-  if (isFailover(fault)) return replicas > 0;
-  return fault.hits !== 'contender' && fault.hits !== 'replication';
-}
-
 function checkTargets(
   chosen: readonly ChosenFault[],
   { backend, topology, label, claims }: StrategyPlan,
@@ -169,8 +163,8 @@ function checkTargets(
       problems.refuse('--fault', plan.text, reason, label);
       continue;
     }
-    if (!hasTarget(fault, topology)) continue;
-    const target = targetOf(plan.target, topology, usedServers, (indices) => indices, zonesMs?.length);
+    if (fault.hits === 'contender' || fault.hits === 'replication') continue;
+    const target = targetOf(targetTextOf(plan, topology), topology, usedServers, (indices) => indices, zonesMs?.length);
     if ('wrong' in target) problems.add('--fault', plan.text, `${target.wrong} (strategy: ${label})`);
     else if (target.servers !== 'leader') for (const index of target.servers) usedServers.add(index);
     if ('clients' in target && target.clients !== null && fault.hits !== 'network')

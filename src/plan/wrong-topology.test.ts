@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { runsOfPlan } from '../rules/failover-runs.js';
 import { openCatalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 import { resolvePlan } from './resolve.js';
@@ -38,4 +39,10 @@ it.each([
 it('refuses connections=closed without a hosted address', () => {
   const raw = { strategy: 'failover-sentinel', fault: 'failover,connections=closed' };
   expect(() => plan(raw)).toThrow('only a hosted address');
+});
+
+it('gives each design the failovers that it has', () => {
+  const runs = runsOfPlan(plan({ strategy: 'setnx,failover,etcd', fault: 'failover' }));
+  expect(runs.map(({ failover }) => failover?.how).join(' ')).toBe('crash silent crash silent planned crash silent');
+  expect(() => plan({ strategy: 'redlock', fault: 'failover,how=planned' })).toThrow('no planned switch');
 });

@@ -1,8 +1,8 @@
 /** Writes the report as a web page. The page is a single file and loads nothing from the network. */
 import { timeOfDay } from '../base/clock.js';
 import { shellQuoted } from '../base/shell-text.js';
-import { commandLine, splitAtCommand } from '../base/command-line.js';
-import type { Block, Finding, Note, Page, Question, Reporter, Table, Timeline, Trend, ZoneMap } from './shared/page.js';
+import { commandLine } from '../base/command-line.js';
+import type { Block, Finding, Note, Page, Reporter, Table, Timeline, Trend, ZoneMap } from './shared/page.js';
 import { groupBy, plural } from './shared/text.js';
 import { sharesChart } from './html/clients.js';
 import { percentileChart, trendChart } from './html/curves.js';
@@ -24,11 +24,9 @@ export default {
   render(page) {
     const { title, intro, blocks, environment, startedAt, repeat, folder, partial, outcome, suites, csvTable } = page;
     const labels = suites.map(({ name }) => name);
-    const { headline: ownHeadline = null, all: questions = [] } = page.questions ?? {};
-    const lines = firstScreenOf(page).top.filter((line) => !questions.some((one) => one.lines.includes(line)));
-    const [[headline = title, ...reasons] = [], ...more] = [ownHeadline ?? [], lines]
-      .flat()
-      .map((line) => line.split(/(?<=\.) (?=[A-Z])/));
+    const [[headline = title, ...reasons] = [], ...more] = firstScreenOf(page).top.map((line) =>
+      line.split(/(?<=\.) (?=[A-Z])/),
+    );
     const details = [reasons, ...more].filter((sentences) => sentences.length > 0);
     const hasStories = blocks.some((block) => block.kind === 'facts' && block.scene !== undefined);
     const scripts = [script, ...(hasStories ? [browserScript('stories')] : [])];
@@ -50,7 +48,6 @@ export default {
             ${details.map((sentences) => html`<p class="lead">${prose(sentences.join(' '))}</p>`)}
             ${partial === null ? nothing : html`<p><b class="pill warning">not complete</b> ${partial}</p>`}
           </header>
-          ${questions.length === 0 ? nothing : html`<div class="questions">${questions.map(questionOf)}</div>`}
           ${bodyOf(page, labels)} ${everyFigure(page, labels)}
           ${
             intro.length === 0
@@ -74,7 +71,7 @@ export default {
               ? nothing
               : html`<footer>
                   <p>All records of this run are in <code>${folder}</code>.</p>
-                  ${csvTable.rows.length > mostColumns && questions.length === 0 ? html`<p>To get all figures as CSV: <code>${commandLine(`report ${shellQuoted(folder)} --format csv`)}</code></p>` : nothing}
+                  ${csvTable.rows.length > mostColumns ? html`<p>To get all figures as CSV: <code>${commandLine(`report ${shellQuoted(folder)} --format csv`)}</code></p>` : nothing}
                 </footer>`
           }
         </main>
@@ -147,21 +144,6 @@ function notesOf(notes: readonly Note[]): Part {
     html`${listOf(main)}
       <details class="notes">${summary}${listOf(details)}</details>`,
   );
-}
-
-function questionOf({ question, answer, lines }: Question): Part {
-  const rest = lines[0]!.slice(`${question}, `.length);
-  const paragraphs = [rest.charAt(0).toUpperCase() + rest.slice(1), ...lines.slice(1)]
-    .map(splitAtCommand)
-    .map(
-      ([text, command]) =>
-        html`<p>${prose(text)}${command === null ? nothing : html`<code class="command">${command}</code>`}</p>`,
-    );
-  return html`<section class="card">
-    <h2>${question}</h2>
-    <p class="answer">${answer}</p>
-    ${paragraphs}
-  </section>`;
 }
 
 function section(title: string, content: Part, hint = ''): Part {

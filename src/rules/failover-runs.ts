@@ -17,6 +17,22 @@ export function failoverTimerMs({ kind, timerMs }: Topology): number {
   return timerMs ?? (kind === 'replicated' ? hostedTimerMs : electionTimerMs);
 }
 
+/** Returns false if no other server can go on after the most important one is lost. */
+export const hasSpareServer = ({ nodes, replicas }: Topology): boolean => replicas > 0 || nodes >= 3;
+
+/** Returns whether a new process connects after the switch. It can find another primary than the old processes use. */
+export const startsNewProcess = ({ replicas }: Topology): boolean => replicas > 0;
+
+export function hasPlannedSwitch({ backend, topology }: Pick<StrategyPlan, 'backend' | 'topology'>): boolean {
+  return backend === 'redis' && topology.replicas > 0;
+}
+
+/** Returns the target of a fault. A failover takes the most important server of each design. */
+export function targetTextOf(fault: Pick<FaultPlan, 'name' | 'target'>, { kind, replicas }: Topology): string {
+  if (!isFailover(fault) || fault.target !== 'primary' || replicas > 0) return fault.target;
+  return kind === 'cluster' ? 'leader' : '1';
+}
+
 export function failoverKindsOf(how: unknown): readonly FailoverKind[] {
   if (how === 'kill') return ['crash'];
   if (how === 'command') return ['planned'];
@@ -36,10 +52,11 @@ export function runsOfPlan({ strategies, faults = [] }: Pick<Plan, 'strategies'>
   return strategies.flatMap((strategy) => {
     const { label, topology } = strategy;
     if (topology.kind === 'none') return strategy;
-    return kinds.map((how) => ({
+    const possible = kinds.filter((how) => how !== 'planned' || hasPlannedSwitch(strategy));
+    return possible.map((how) => ({
       ...strategy,
       label: kinds.length === 1 ? label : `${label} (${how})`,
-      topology: { ...topology, timerMs: failoverTimerMs(topology) },
+      topology: topology.replicas > 0 ? { ...topology, timerMs: failoverTimerMs(topology) } : topology,
       failover: { lock: label, how, ...(fault.options['connections'] === 'closed' && { closesConnections: true }) },
     }));
   });

@@ -15,11 +15,15 @@ import { heldTwice } from '../judge/checks/shared/run-checks.js';
 import { longestOutage } from '../measure/metrics/outage.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import type { LockTests } from '../measure/run/own-locks.js';
-import type { Test } from './tests.js';
+import type { EventName, Test } from './tests.js';
 import { simulateCell } from './simulated-cell.js';
 
 export interface ScorecardCell {
   readonly fault: string;
+  /** Marks the cell of an event. It never changes the exit code. */
+  readonly event?: EventName;
+  /** The rule that a story has broken. Missing for a run in real time. */
+  readonly rule?: string;
   readonly outcome: FaultOutcome | 'not decided' | 'not tested';
   readonly prediction: Prediction | null;
   /**
@@ -66,10 +70,11 @@ export function reasonOf(cause: unknown): string {
   return [error.message, error.hint].filter((text) => text !== '').join('. ');
 }
 
-export function emptyCell(test: Test, why: string): ScorecardCell {
-  const { fault, prediction, command } = test;
+export function emptyCell(test: Pick<Test, 'fault' | 'prediction' | 'command' | 'event'>, why: string): ScorecardCell {
+  const { fault, prediction, command, event } = test;
   return {
     fault,
+    ...(event && { event }),
     outcome: 'not tested',
     prediction,
     outageMs: null,
@@ -90,6 +95,7 @@ const maxRepeats = 2;
 const maxMisses = 5;
 
 export async function measureCell(test: Test, options: CellOptions): Promise<ScorecardCell> {
+  if (test.event !== undefined) return repeatTest(test, options);
   const simulated = await simulateTest(test, options.signal);
   if (simulated !== null) return simulated;
   const cell = await repeatTest(test, options);
@@ -142,7 +148,9 @@ async function repeatTest(test: Test, options: CellOptions): Promise<ScorecardCe
  * Returns whether an unexpected result may be due to chance. `held` can mean that the run missed a rare failure. `no
  * lock` can mean that the machine was too busy.
  */
-function mayHaveMissed({ outcome, prediction }: ScorecardCell): boolean {
+function mayHaveMissed({ outcome, prediction, fault }: ScorecardCell): boolean {
+  // A failover is watched for long enough to rule out a busy machine.
+  if (fault === 'failover') return false;
   return (outcome === 'held' || outcome === 'no lock') && prediction !== null && prediction.outcome !== outcome;
 }
 
@@ -153,8 +161,13 @@ function mayHaveMissed({ outcome, prediction }: ScorecardCell): boolean {
 const decisiveFirst = ['BROKEN', 'late write', 'refused', 'held', 'no lock'] as const;
 
 function merge(trials: readonly ScorecardCell[]): ScorecardCell {
+  // A predicted outage can need a certain moment too, such as a holder on the far side of a partition.
+  const expected = trials.find(
+    ({ event, outcome, prediction }) => event && outcome === 'no lock' && prediction?.outcome === outcome,
+  );
   const groups = decisiveFirst.map((outcome) => trials.filter((trial) => trial.outcome === outcome));
-  const decisive = groups.find(({ length }) => length > 0)!;
+  const first = groups.find(({ length }) => length > 0)!;
+  const decisive = expected && first[0].outcome === 'held' ? [expected] : first;
   const outages = decisive.flatMap(({ outageMs }) => outageMs ?? []);
   return {
     ...decisive.at(-1)!,
@@ -201,7 +214,9 @@ export function outcomeOf(
   if (run.harm !== null && run.harm.count > 0) return ['late write', ''];
   const idle = run.faults.find(({ effective }) => !effective);
   if (idle !== undefined) return ['not decided', idle.whyNoEffect ?? 'the fault had no effect'];
-  if (run.faults.some((fault) => isStuck(fault, test))) return ['no lock', ''];
+  if (run.failover?.recovery === 'not decided') return ['not decided', 'the run ended before the recovery was decided'];
+  if (run.failover?.recovery === 'no recovery') return ['no lock', ''];
+  if (run.failover === undefined && run.faults.some((fault) => isStuck(fault, test))) return ['no lock', ''];
   if (run.faults.some(({ startedMs }) => startedMs! > test.plan.durationMs - stuckMs))
     return ['not decided', 'the machine was so busy that the fault began too late'];
   if (heldTwice(run) !== 'never')

@@ -57,3 +57,12 @@ it.each([
 ] as const)('a lock that %s can be chosen: %s', (_, isChosen, outcomes, more) => {
   expect(names(choose([row('other', 200, outcomes, more), single]).fast).includes('other')).toBe(isChosen);
 });
+
+it('takes availability from the takeover, and lets no event make a lock worse than single', () => {
+  const plain = row('replicas', 200, { kill: 'no lock' }, clean);
+  const events = [
+    { event: 'server dies', outcome: 'held' },
+    { event: 'network splits', outcome: 'BROKEN' },
+  ] as ScorecardCell[];
+  expect(names(choose([{ ...plain, cells: [...plain.cells, ...events] }, single]).available)).toEqual(['replicas']);
+});

@@ -32,7 +32,12 @@ export function isOpen({ outcome }: ScorecardCell): boolean {
 
 /** Returns the test result of a lock for one failure situation. Undefined if the lock has no test for it. */
 export function cellOf({ cells }: ScorecardRow, { faults }: Pick<Situation, 'faults'>): ScorecardCell | undefined {
-  return faults.flatMap((name) => cells.find(({ fault }) => fault === name) ?? [])[0];
+  return faults.flatMap((name) => cells.find(({ fault, event }) => fault === name && !event) ?? [])[0];
+}
+
+/** Returns the cell of a lost server. A row without the takeover has only a server that comes back. */
+export function deathCellOf(row: ScorecardRow): ScorecardCell | undefined {
+  return row.cells.find(({ event }) => event === 'server dies') ?? cellOf(row, situations[0]);
 }
 
 /** Returns true for a failure that is possible in production but cannot be tested with this lock. */
@@ -43,8 +48,8 @@ export function isOutOfReach(row: ScorecardRow, situation: Situation): boolean {
 
 /** Returns the names of the failures that can affect this lock but have no test result. */
 export function untestedOf(row: ScorecardRow): readonly string[] {
-  const titleOf = ({ fault }: ScorecardCell): string =>
-    situations.find(({ faults }) => faults.includes(fault))?.title ?? fault;
+  const titleOf = ({ fault, event }: ScorecardCell): string =>
+    event ?? situations.find(({ faults }) => faults.includes(fault))?.title ?? fault;
   return [
     ...situations.filter((one) => isOutOfReach(row, one)).map(({ title }) => title),
     ...row.cells.filter(isOpen).map(titleOf),
@@ -96,8 +101,8 @@ export function isWorseThanSingle({ cells }: ScorecardRow, rows: readonly Scorec
   const single = rows.find(({ strategy }) => strategy === 'single');
   const isExpected = ({ fault, prediction }: ScorecardCell): boolean =>
     (fault === 'promote-lagging' && prediction?.outcome === 'BROKEN') ||
-    single?.cells.some((cell) => cell.fault === fault && cell.outcome === 'BROKEN') === true;
-  return cells.some((cell) => cell.outcome === 'BROKEN' && !isExpected(cell));
+    single?.cells.some((cell) => cell.fault === fault && !cell.event && cell.outcome === 'BROKEN') === true;
+  return cells.some((cell) => cell.outcome === 'BROKEN' && !cell.event && !isExpected(cell));
 }
 
 function isUsable(row: ScorecardRow, rows: readonly ScorecardRow[]): boolean {
@@ -117,7 +122,7 @@ function isFenced(row: ScorecardRow): boolean {
   const isSafe = (cell: ScorecardCell): boolean =>
     safeOutcomes.has(cell.outcome) ||
     isOpen(cell) ||
-    (cell.fault === 'promote-lagging' && needsSynchronousReplicas(row));
+    ((cell.fault === 'promote-lagging' || cell.fault === 'failover') && needsSynchronousReplicas(row));
   return row.hasTokens && row.cells.some(({ outcome }) => outcome === 'refused') && row.cells.every(isSafe);
 }
 
@@ -133,7 +138,7 @@ export function choose(rows: readonly ScorecardRow[]): Choice {
   return {
     ...(simplest === undefined ? {} : { simplest }),
     fast,
-    available: usable.filter((row) => cellOf(row, situations[0]!)?.outcome === 'held'),
+    available: usable.filter((row) => deathCellOf(row)?.outcome === 'held'),
     fenced: usable.filter(isFenced),
   };
 }

@@ -10,6 +10,7 @@ import { makeFolder } from '../measure/record/run-folder.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import { claimsOf, lockTestsOf } from '../measure/run/own-locks.js';
 import { brokenAnyway, emptyCell, interrupted, measureCell, reasonOf, type ScorecardCell } from './cell.js';
+import { cellsOfSearch, eventTestsOf } from './events.js';
 import { confirmChoice } from './last-step.js';
 import { tryLoad, type LoadOptions, type LoadResult, type Tuning } from './load.js';
 import { mistakesOf, type ScorecardRow } from './row.js';
@@ -25,14 +26,24 @@ export interface Scorecard {
   /** True if each lock was tested with all faults, and not only with the most important ones. */
   readonly full: boolean;
   readonly rows: readonly ScorecardRow[];
+  /** A known lock on the backend of the user's lock, with the same events. It is never recommended or judged. */
+  readonly known?: ScorecardRow;
+  /** Missing in results of older versions. */
+  readonly exitCode?: number;
   /** The workload that the user described. Missing if the user gave none. */
   readonly load?: Load;
   /** The best TTL and retry delay for the recommended lock under the user's workload. Missing if none were found. */
   readonly tuning?: Tuning;
 }
 
+export const scorecardFile = 'scorecard.json';
+
 export interface ScorecardOptions extends Pick<LoadOptions, 'writeCode'> {
   readonly strategies: readonly string[];
+  /** The locks that also go through the events. */
+  readonly withEvents: readonly string[];
+  /** Default: false */
+  readonly hasOnlyEvents?: boolean;
   readonly faults: readonly Fault[];
   resolve: Resolve;
   readonly trials: number;
@@ -46,13 +57,13 @@ export interface ScorecardOptions extends Pick<LoadOptions, 'writeCode'> {
 }
 
 /** Number of real-time tests that run concurrently. These tests need little CPU time, because they mostly wait. */
-const atOnce = 3;
+const atOnce = 4;
 
 export async function runScorecard(options: ScorecardOptions): Promise<Scorecard> {
   const { strategies, faults, resolve, signal, file, trials, load } = options;
   const observer = options.observer ?? silent;
   const finished = new FinishedTests(file);
-  const choices = file === null ? situations.map((one) => one.faults) : faults.map(({ name }) => [name]);
+  const choices = choicesOf(options);
   if (strategies.length > 0) observer.phase('measuring how fast each lock is');
   const measured = new Map<string, FreeLock>();
   const missing = new Map<string, string>();
@@ -78,7 +89,17 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
       ? plan
       : { ...plan, strategies: plan.strategies.map((one) => ({ ...one, claims: claimsOf(one, test) })) };
   };
-  const tests = strategies.flatMap((strategy) => testsOf(strategy, choices, faults, resolveTested, trials));
+  const searched = (strategy: string): readonly ScorecardCell[] => {
+    const { lockTest } = measured.get(strategy) ?? {};
+    return lockTest === undefined || mistakesOf(lockTest).length > 0
+      ? []
+      : cellsOfSearch(resolve({ strategy }).strategies[0], lockTest);
+  };
+  const events = options.withEvents
+    .flatMap((strategy) => eventTestsOf(strategy, faults, resolveTested, trials))
+    .filter(({ strategy, event }) => !searched(strategy).some((cell) => cell.event === event));
+  const judged = strategies.flatMap((strategy) => testsOf(strategy, choices, faults, resolveTested, trials));
+  const tests = [...judged, ...events];
   const cells = new Map<Test, ScorecardCell>();
   for (const test of tests) {
     const why = missing.get(test.strategy);
@@ -99,7 +120,7 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
   const withoutFault = (strategy: string): string | undefined =>
     [...cells].find(([test, cell]) => test.strategy === strategy && cell.breaksWithoutFault)?.[1].command;
   const stepOf = (test: Test): Step<ScorecardCell> => ({
-    title: `${test.strategy}, ${test.fault}`,
+    title: `${test.strategy}, ${test.event ?? test.fault}`,
     total: tests.length,
     expectedMs: null,
     run: async () =>
@@ -112,8 +133,9 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
       if (cell.outcome !== 'not tested') finished.keep(keyOf(test), cell);
     },
   });
-  const open = tests.filter((test) => !cells.has(test));
-  const isInVirtualTime = ({ plan, fault }: Test): boolean => isSimulated(plan.strategies[0]!, fault);
+  const open = [...events, ...judged].filter((test) => !cells.has(test));
+  const isInVirtualTime = ({ plan, fault, event }: Test): boolean =>
+    event === undefined && isSimulated(plan.strategies[0]!, fault);
   const simulated = open.filter(isInVirtualTime).map(stepOf);
   const others = open.filter((test) => !isInVirtualTime(test)).map(stepOf);
   const lanes = [simulated, ...Array<Iterable<Step<ScorecardCell>>>(atOnce).fill(others.values())];
@@ -138,7 +160,8 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
       ...(loaded === undefined ? {} : { underLoad: loaded }),
       cells: tests
         .filter((test) => test.strategy === strategy)
-        .map((test) => cells.get(test) ?? emptyCell(test, interrupted)),
+        .map((test) => cells.get(test) ?? emptyCell(test, interrupted))
+        .concat(searched(strategy)),
     };
   });
   const { rows, tuning } =
@@ -155,6 +178,11 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
     ...(load === null ? {} : { load }),
     ...(tuning === null ? {} : { tuning }),
   };
+}
+
+function choicesOf({ hasOnlyEvents, file, faults }: ScorecardOptions): readonly (readonly string[])[] {
+  if (hasOnlyEvents === true) return [];
+  return file === null ? situations.map((one) => one.faults) : faults.map(({ name }) => [name]);
 }
 
 /** Keeps the results of finished tests in a file. */

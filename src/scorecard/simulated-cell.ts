@@ -12,6 +12,7 @@ export interface SimulatedCell {
   readonly outcome: FaultOutcome | 'not decided';
   /** Explains why the simulation had no clear result. Otherwise empty. */
   readonly why: string;
+  readonly rule?: string;
   readonly story?: readonly string[];
   readonly refusedOperations: number;
   readonly stories: number;
@@ -48,6 +49,7 @@ export async function simulateCell(
     return {
       outcome: outcomeOf(simulation.found?.mistake ?? null, refusedWrites),
       why: '',
+      ...(simulation.found?.mistake && { rule: simulation.found.mistake }),
       ...(told === undefined
         ? {}
         : { story: told.events.map(({ atMs, text }) => `${(atMs / 1000).toFixed(3)} s  ${text}`) }),

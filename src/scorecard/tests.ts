@@ -11,6 +11,7 @@ import {
   type StrategyPlan,
 } from '../contract/index.js';
 import { setupWords } from '../judge/virtual-time/refusal.js';
+import { hasPlannedSwitch, isFailover } from '../rules/failover-runs.js';
 
 /** A kind of failure, such as "server dies". Each is one column of the scorecard table. */
 export interface Situation {
@@ -62,7 +63,18 @@ export const situations: readonly Situation[] = [
   },
 ];
 
-type RunOptions = Readonly<Record<string, string | number | readonly string[]>>;
+export type EventName =
+  | 'job throws'
+  | 'job outlasts the TTL'
+  | 'holder crashes'
+  | 'connection breaks'
+  | 'server restarts'
+  | 'server dies'
+  | 'server falls silent'
+  | 'planned switch'
+  | 'network splits';
+
+export type RunOptions = Readonly<Record<string, string | number | readonly string[]>>;
 
 /**
  * Returns the command-line options for testing a lock with a fault.
@@ -105,6 +117,7 @@ export interface Test {
   /** Name of the lock with any options that this test adds, such as `@profile=default`. */
   readonly lock: string;
   readonly fault: string;
+  readonly event?: EventName;
   readonly hitsServers: boolean;
   readonly options: RunOptions;
   /** Command that repeats the test. */
@@ -118,9 +131,16 @@ export interface Test {
 export type Resolve = (options: RunOptions) => Plan;
 
 /** Plans the test of one lock with one fault. Returns null if the fault does not apply to the lock. */
-function testOf(strategy: string, design: StrategyPlan, fault: Fault, resolve: Resolve, trials: number): Test | null {
-  const traits = traitsOf(design);
-  const options = optionsFor(fault, design);
+export function testOf(
+  strategy: string,
+  design: StrategyPlan,
+  fault: Fault,
+  resolve: Resolve,
+  trials: number,
+  options = optionsFor(fault, design),
+): Test | null {
+  const isReplicated = isFailover(fault) && options['topology'] === 'replicated';
+  const traits = traitsOf(isReplicated ? { ...design, topology: { ...design.topology, kind: 'replicated' } } : design);
   const prediction = fault.scorecard.predictions.find(({ locks }) => locks?.some((one) => traits.has(one)) ?? true);
   const getsDefaults =
     fault.scorecard.needsLibraryDefaults === true && 'profile' in design.options && !strategy.includes('profile=');
@@ -172,6 +192,9 @@ export function testsOf(
   return choices.flatMap((names) => {
     for (const name of names) {
       const fault = faults.find((one) => one.name === name);
+      // On other servers, these faults are tested only as events.
+      if (name === 'failover' && !hasPlannedSwitch(design)) continue;
+      if (name === 'split-brain' && design.topology.kind !== 'sentinel') continue;
       const test = fault === undefined ? null : testOf(strategy, design, fault, resolve, trials);
       if (test !== null) return test;
     }

@@ -17,6 +17,7 @@ import {
 import { delay, nowMs, sleep, backgroundDelay } from '../../base/clock.js';
 import type { CancelSource } from '../../base/cancel.js';
 import { seededRandom, shuffled } from '../../base/random.js';
+import { targetTextOf } from '../../rules/failover-runs.js';
 import { persistenceOf } from './fault-needs.js';
 import { targetOf, type Target } from './targets.js';
 import type { RunningServers } from '../../backends/open-servers.js';
@@ -84,7 +85,13 @@ export function openLabs(world: World, faults: readonly Fault[]): PreparedFault[
       isFirstNodeOnly ? indices : shuffled(indices, random('targets'));
     const target: ReturnType<typeof targetOf> = serverless
       ? { servers: [], clients: null }
-      : targetOf(fault.target, strategy.topology, takenServers(), order, plan.zonesMs?.length);
+      : targetOf(
+          targetTextOf(fault, strategy.topology),
+          strategy.topology,
+          takenServers(),
+          order,
+          plan.zonesMs?.length,
+        );
     if ('wrong' in target) throw new LockbenchError('BAD_PLAN', `--fault ${fault.text}: expected ${target.wrong}`);
     targets.set(fault, target.servers);
     const hitsOneClient = target.zone === undefined && (target.clients ?? kind.clients) === 'one';
@@ -187,6 +194,7 @@ function newFaultRun(
     serversOfOtherFaults: serversOfOtherFaults(),
     onHeal: (step) => undo.add(step),
     sentinels: servers.sentinels,
+    leader: async () => controls.at((await servers.leader()) ?? controls.length) ?? null,
     links: (to, whose) =>
       Array.from({ length: plan.workers }, (_, worker) => worker)
         .filter((worker) => workers.includes(worker) === (whose === undefined))

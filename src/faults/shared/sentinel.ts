@@ -71,6 +71,8 @@ export interface Promotion {
   readonly writableMs: number;
   /** Time at which a majority of the sentinels reported this server as the new primary. */
   readonly toldMs: number;
+  /** True if a hosted address has moved instead. Default: false */
+  readonly isHosted?: boolean;
 }
 
 /**
@@ -100,12 +102,14 @@ export async function watchPromotion(lab: FaultLab): Promise<() => Promise<Promo
 }
 
 /** Returns text such as "the sentinels promoted replica 1 after 889 ms, and announced it to clients after 1850 ms". */
-export function describePromotion({ server, writableMs, toldMs }: Promotion, sinceMs: number): string {
+export function describePromotion({ server, writableMs, toldMs, isHosted }: Promotion, sinceMs: number): string {
   const after = (atMs: number): string => `after ${Math.round(atMs - sinceMs)} ms`;
+  if (isHosted) return `the address moved to ${server.name} ${after(toldMs)}`;
   return `the sentinels promoted ${server.name} ${after(writableMs)}, and announced it to clients ${after(toldMs)}`;
 }
 
-export function stepsOf({ server, writableMs, toldMs }: Promotion): NonNullable<InjectedFault['steps']> {
+export function stepsOf({ server, writableMs, toldMs, isHosted }: Promotion): NonNullable<InjectedFault['steps']> {
+  if (isHosted) return [{ atMs: toldMs, what: `the address moved to ${server.name}` }];
   return [
     { atMs: writableMs, what: `the sentinels promoted ${server.name}` },
     { atMs: toldMs, what: `the sentinels told clients that ${server.name} is the new primary` },

@@ -1,5 +1,6 @@
 /** The way in which each topology replaces its primary, for the fault `failover`. */
-import { failoverTimerMs, fullSyncDelayMs } from '../../rules/failover-runs.js';
+import { promotePostgres } from '../../backends/postgres/postgres-replicas.js';
+import { failoverTimerMs, fullSyncDelayMs, hasSpareServer } from '../../rules/failover-runs.js';
 import type { FailoverKind } from '../../contract/failover.js';
 import type { FaultLab, FaultServer } from '../../contract/index.js';
 import { eventTimeout, keepHolderInside, serversWithLock } from './held-lock.js';
@@ -11,8 +12,8 @@ export interface PrimarySwitch {
   readonly hit: readonly FaultServer[];
   /** Starts a planned switch. Returns a text for the report. */
   readonly request: () => Promise<string>;
-  /** Resolves with the new primary when clients can find it, or with null if no replica takes over. */
-  readonly complete: () => Promise<FaultServer | null>;
+  /** Resolves with the new primary when clients can find it, or with null if none comes. Missing if none can come. */
+  readonly complete?: () => Promise<FaultServer | null>;
 }
 
 const pollMs = 20;
@@ -23,6 +24,8 @@ export async function prepareSwitch(
   how: FailoverKind,
   closesConnections: boolean,
 ): Promise<PrimarySwitch> {
+  if (lab.topology.replicas === 0) return majoritySwitch(lab);
+  if (lab.backend === 'postgres') return postgresSwitch(lab, closesConnections);
   // The servers start without this delay, which is a part of a real outage. A server can be down from an earlier fault.
   await Promise.allSettled(
     lab.servers.map((server) => server.call('CONFIG', 'SET', 'repl-diskless-sync-delay', fullSyncDelayMs / 1000)),
@@ -46,6 +49,35 @@ async function waitForServer(
     await lab.sleep(pollMs);
   }
   return null;
+}
+
+const noPlannedSwitch = (): Promise<never> => Promise.reject(new Error('these servers have no planned switch'));
+
+/** A cluster elects a new leader. Independent servers replace nothing. */
+function majoritySwitch(lab: FaultLab): PrimarySwitch {
+  const hit = lab.targets;
+  async function complete(): Promise<FaultServer | null> {
+    while (!lab.hasEnded()) {
+      const leader = await lab.leader();
+      if (leader !== null && !hit.includes(leader)) return leader;
+      await lab.sleep(pollMs);
+    }
+    return null;
+  }
+  const elects = lab.topology.kind === 'cluster' && hasSpareServer(lab.topology);
+  return { hit, request: noPlannedSwitch, ...(elects && { complete }) };
+}
+
+function postgresSwitch(lab: FaultLab, closesConnections: boolean): PrimarySwitch {
+  const replica = without(lab.servers, lab.targets).at(0);
+  async function complete(): Promise<FaultServer | null> {
+    await lab.sleep(failoverTimerMs(lab.topology));
+    if (lab.hasEnded() || replica === undefined) return null;
+    await promotePostgres(replica);
+    await lab.movePrimary(replica, closesConnections ? undefined : 'keep');
+    return replica;
+  }
+  return { hit: lab.targets, request: noPlannedSwitch, complete };
 }
 
 async function promoteAfterTimer(lab: FaultLab, replicas: readonly FaultServer[]): Promise<void> {

@@ -6,6 +6,7 @@
 import { nowMs } from '../../base/clock.js';
 import { seededRandom } from '../../base/random.js';
 import type { CallPlan, CallsCoverage } from '../../contract/index.js';
+import { placeText } from '../findings/words.js';
 import { CallFindings } from './call-findings.js';
 import { crowdSizes, tryCrowd } from './crowd.js';
 import { mostHeldMs } from './scheduler.js';
@@ -94,6 +95,7 @@ export class CallSearch {
   readonly #unfinished = new Set<'crowds' | 'faults'>();
   /** A run of each call that has failed in all stories. */
   #throwing: readonly Run[] = [];
+  readonly #secondConnections: { name: string; place: string | null }[] = [];
   #crowd = 0;
   #endMs = Infinity;
   #firstRequest = 0;
@@ -130,6 +132,7 @@ export class CallSearch {
       pairs: [this.#pairs.size, new Set([...this.#pairs, ...this.#open.map(({ pair }) => pair)]).size],
       orders: [orders, orders + this.#open.length],
       crowd: this.#crowd,
+      ...(this.#secondConnections.length > 0 && { secondConnections: this.#secondConnections }),
       requests: this.#work,
       notCompared: [
         ...new Set([
@@ -172,9 +175,21 @@ export class CallSearch {
     return [...new Map(stories.map((story) => [callsOf(story), story.calls.map(({ name }) => name).sort()])).values()];
   }
 
+  #noteSecondConnection(name: string): void {
+    const { stage } = this.player;
+    if (stage.secondConnection === null) return;
+    const { place } = stage.secondConnection;
+    this.#secondConnections.push({ name, place: place && placeText(place) });
+    stage.secondConnection = null;
+  }
+
   async #warmUp(names: readonly string[]): Promise<void> {
     this.#firstRequest = this.player.stage.requests;
-    for (const name of names) this.#alone.set(name, await warmUp(this.player, this.#noise, name));
+    this.player.stage.secondConnection = null;
+    for (const name of names) {
+      this.#alone.set(name, await warmUp(this.player, this.#noise, name));
+      this.#noteSecondConnection(name);
+    }
     await this.#untested.noteTimers();
     const { whyUndecided } = this.#untested;
     if (whyUndecided !== null) this.undecided.push(whyUndecided);

@@ -88,6 +88,8 @@ const mostPasses = 20_000;
 const done = { text: '', error: null, isEmpty: false, row: new Map<string, string>() };
 
 export class Stage {
+  /** The first such event since this field was last cleared. */
+  secondConnection: Extract<AppEvent, { kind: 'second-connection' }> | null = null;
   readonly apps: App[] = [];
   /** Virtual time. It never goes back. */
   nowMs = 0;
@@ -188,6 +190,9 @@ export class Stage {
     const { owner } = event;
     const depth = this.#depths.get(owner) ?? 0;
     switch (event.kind) {
+      case 'second-connection':
+        this.secondConnection ??= event;
+        return;
       case 'open': {
         const { socket, library } = event;
         const gate = this.servers.gates.get(event.address)!;

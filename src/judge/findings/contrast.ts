@@ -45,6 +45,23 @@ const isSameEffect = (one: KeyState, other: KeyState): boolean =>
   one.request!.process === other.request!.process &&
   one.request!.signature === other.request!.signature;
 
+/** Returns a sentence if no job began after the fault, although one call took the key on a majority of the servers. */
+function refusedMajority({ facts, calls, jobs, writes }: History, fromMs: number): string | undefined {
+  if (facts.servers < 3 || jobs.some(({ enteredMs }) => enteredMs >= fromMs)) return undefined;
+  for (const { process, calledMs, returnedMs } of calls.filter((call) => call.calledMs >= fromMs)) {
+    const own = writes.filter(
+      ({ request, atMs }) => request?.process === process && atMs >= calledMs && atMs <= returnedMs,
+    );
+    const firstOther = own.findIndex(({ change }) => change !== 'taken');
+    const takes = firstOther < 0 ? own : own.slice(0, firstOther);
+    const { size } = new Set(takes.map(({ server }) => server));
+    const request = takes.at(0)?.request;
+    if (request && size > facts.servers / 2 && size < facts.servers)
+      return `The acquire fails although it has a majority: ${sentText(request)} took the key on ${size} of ${facts.servers} servers`;
+  }
+  return undefined;
+}
+
 /**
  * Returns a sentence about the first write to the lock that differs between the two runs, up to the violation.
  * Undefined if no relevant write differs.
@@ -62,6 +79,8 @@ export function contrastOf(
   // Compares writes only from the last fault on, because the runs are equal before it. Ignores writes that take the
   // lock, because a client that does not get the lock is a consequence of the bug, not its cause.
   const fromMs = failing.faults.at(-1)?.atMs ?? 0;
+  const majority = rule === 'locked-out' ? refusedMajority(failing, fromMs) : undefined;
+  if (majority !== undefined) return majority;
   const writesOf = ({ writes }: History): readonly KeyState[] =>
     writes.filter(
       ({ request, lock, server, atMs, change }) =>

@@ -112,7 +112,9 @@ export class Director implements StageListener {
     this.#keys = new KeyRecorder(this.history);
     this.#faults = new FaultRunner(story.faults, processesOf(story), this.history, stage, {
       began: ({ rival }) => {
-        if (rival !== 'never') this.#after(1, () => this.#wakeRival(0, rival === 'always'));
+        // A lock that ends with its connection can be free while its job still runs.
+        const isForced = rival === 'always' || this.history.facts.endsWithConnection === true;
+        if (rival !== 'never') this.#after(1, () => this.#wakeRival(0, isForced));
       },
       ended: () => this.#review(true),
       die: (process) => this.#after(0, () => this.#die(process, null)),

@@ -154,7 +154,7 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
       [facts, renewal] = [longer, again];
     }
   }
-  if (renewal === null && !shape.canExtend && !isSkipped) note('no-renewal');
+  if (renewal === null && !shape.canExtend && !isSkipped && !facts.endsWithConnection) note('no-renewal');
   const ownKeys = first.left.flat().filter(({ name }) => name.includes(first.name));
   const standingSuffixes = [
     ...new Set(ownKeys.map(({ name }) => name.slice(name.indexOf(first.name) + first.name.length))),

@@ -4,7 +4,7 @@
  */
 import type { LockFinding } from '../../contract/index.js';
 import type { History, LockFacts } from './history.js';
-import { holdsInSession } from './sessions.js';
+import { holdsInSession, needsOwnSession } from './sessions.js';
 import type { StoryPlan } from './story.js';
 
 export interface OutsideLease {
@@ -20,6 +20,9 @@ const noticedMs = 400;
 const attempts = 3;
 const longestLeaseMs = 30_000;
 
+const sessionNotes = (history: History): LockFinding[] =>
+  needsOwnSession(history, history.jobs[0]) ? [{ name: 'session-lock', isMistake: false }] : [];
+
 /**
  * Measures how long the lock stays held after its holder is killed.
  * @param first The record of a trial run with one job and no faults.
@@ -30,7 +33,7 @@ export async function leaseFromOutside(
 ): Promise<OutsideLease> {
   const { ttlMs, facts } = first;
   const usual = { ms: ttlMs, endsWithConnection: false, hasEnd: true, notes: [] };
-  if (holdsInSession(first, first.jobs[0]!)) return { ...usual, endsWithConnection: true };
+  if (holdsInSession(first, first.jobs[0]!)) return { ...usual, endsWithConnection: true, notes: sessionNotes(first) };
   const clients = [
     { process: 1, atMs: 0, jobMs: 1, end: 'dies' },
     { process: 2, atMs: noticedMs, jobMs: 1 },

@@ -45,6 +45,13 @@ export function holdsInSession(history: History, job: Job): boolean {
   return takes.some((take) => isStillHeld(history, take, job.enteredMs));
 }
 
+/** Returns whether the job rests on a lock of the session, with no transaction open that keeps a pooler on it. */
+export function needsOwnSession(history: History, job: Job): boolean {
+  return takesOf(history, job, forSession).some(
+    (take) => !take.isInTransaction && isStillHeld(history, take, job.enteredMs),
+  );
+}
+
 /** Returns the earliest time at which a fault may have broken the lock holder's connection, or Infinity if none did. */
 export function connectionEndOf(history: History, { call, enteredMs, leftMs }: Job): number {
   const last = requestsOf(history, call.process, call.calledMs, enteredMs).at(-1);

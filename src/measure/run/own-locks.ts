@@ -1,4 +1,6 @@
 /** Runs a correctness test on each lock from a user's file before the lock is benchmarked. */
+import { serverUrl } from '../../backends/registry.js';
+import { hidePasswords } from '../../base/passwords.js';
 import {
   costKinds,
   type Claims,
@@ -43,10 +45,20 @@ export async function testOwnLocks(
         onPhase: (text) => observer.phase(`${label}: ${text}`),
       });
       for (const text of test.findings.map(serverUseText)) if (text !== null) observer.note(`${label}: ${text}`);
-      return [label, test] as const;
+      return [label, strategy.backend === 'postgres' ? withOwnServer(test, plan) : test] as const;
     }),
   );
   return new Map([...known, ...tested]);
+}
+
+/** Adds the user's server to the replay commands, because a finding can need it, as with a pooler. */
+function withOwnServer(test: LockTest, { external }: Plan): LockTest {
+  if (external.postgres === undefined) return test;
+  const words = ['--postgres', external.postgres.map((one) => hidePasswords(serverUrl(one, 'postgres'))).join()];
+  return {
+    ...test,
+    findings: test.findings.map((one) => (one.lockWords ? { ...one, lockWords: [...one.lockWords, ...words] } : one)),
+  };
 }
 
 /** Returns the correctness test results from earlier runs, so that the same locks are not tested again. */

@@ -4,6 +4,7 @@
  */
 import { CancelSource } from '../../base/cancel.js';
 import { nowNs } from '../../base/clock.js';
+import { startsNewProcess } from '../../rules/failover-runs.js';
 import { attemptsOf, sumCounters } from '../record/counters.js';
 import {
   allocateShared,
@@ -66,7 +67,8 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
   const tasks = tasksOf(spec, withLateWorker, resource);
   const workerPool = new WorkerPool(tasks.slice(0, plan.workers), spec.startedWorkers, addIncident);
   const lateWorker = hasFailover(spec) ? new LateWorker(tasks[plan.workers], addIncident) : null;
-  const failover = lateWorker && new FailoverWatch(plan, workerPool, lateWorker);
+  const failover =
+    lateWorker && new FailoverWatch(plan, workerPool, lateWorker, startsNewProcess(spec.strategy.topology));
   let schedule: FaultSchedule | null = null;
   try {
     schedule = scheduleOf(spec, shared, serverLinks, workerPool, failover);

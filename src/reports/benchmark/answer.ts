@@ -5,7 +5,7 @@ import { heldTwice, isExclusion, isViolation, withoutEffect } from '../../judge/
 import { endedBeforeMetrics, isTooFewSamples } from '../../measure/metrics/metrics.js';
 import { invalidity, rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
-import { codeHint, lockNotes } from '../shared/lock-findings.js';
+import { codeHint, lockNotes, leadingNotes } from '../shared/lock-findings.js';
 import { growthText, worstGrowth } from '../shared/growth.js';
 import { inWords, plural, groupBy } from '../shared/text.js';
 import { callsAnswer } from './calls.js';
@@ -64,9 +64,11 @@ export function statementsOf(result: Result, comparison?: readonly string[]): re
     ...run,
     strategy,
   }));
-  const searches = searched.flatMap(({ strategy, lockTest }) =>
+  const searchNotes = searched.flatMap(({ strategy, lockTest }) =>
     lockTest === undefined ? [] : lockNotes(strategy, lockTest),
   );
+  const grave = searched.flatMap(leadingNotes);
+  const searches = searchNotes.filter((text) => !grave.includes(text));
   const hasUntested = runs.some(({ verdicts }) =>
     verdicts.some(({ check, verdict }) => check === 'real-jobs' && verdict !== 'pass'),
   );
@@ -88,6 +90,7 @@ export function statementsOf(result: Result, comparison?: readonly string[]): re
       ...thresholdAnswer(runs),
       ...runs.flatMap(uniqueKeyAnswer),
       ...runs.flatMap(refusalAnswer),
+      ...grave,
       ...faultAnswer(runs),
       ...cutShortTexts(runs),
       ...runs.flatMap(lateAnswer),

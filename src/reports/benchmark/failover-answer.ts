@@ -1,18 +1,25 @@
 /** The conclusion and the notes of a run with the fault `failover`. */
 import { failureTimerOf } from '../../backends/registry.js';
 import { documentPath } from '../../base/documents.js';
-import { recoveryLimitMs } from '../../rules/failover-runs.js';
+import {
+  recoveryLimitMs,
+  failoverTimerMs,
+  hasPlannedSwitch,
+  hasSpareServer,
+  startsNewProcess,
+} from '../../rules/failover-runs.js';
 import { formatCount, formatMs, formatSettingMs } from '../../base/units.js';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { Result } from '../../contract/index.js';
 import { isExclusion, isViolation } from '../../judge/checks/shared/run-checks.js';
 import { noted } from '../shared/first-screen.js';
-import { lockNotes } from '../shared/lock-findings.js';
+import { lockNotes, leadingNotes } from '../shared/lock-findings.js';
 import type { Note } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
 import { failureAnswer, partialAnswer, thresholdAnswer } from './answer.js';
 import { runsWithoutLock, timesText, wasHit } from './contestant.js';
 import { doubleGrantsOf, isOneLock, type RunInFailover } from './failover-table.js';
+import { timerText } from './outages.js';
 import { waitNotes } from './waits.js';
 
 type Runs = readonly RunInFailover[];
@@ -44,7 +51,10 @@ function failoversText(some: Runs, all: Runs): string {
 function recoveryText(runs: Runs): string {
   const stuck = having('no recovery', runs);
   if (stuck.length > 0)
-    return `${subjectOf(stuck)} did not recover from ${failoversText(stuck, runs)}, although the servers did.`;
+    return `${subjectOf(stuck)} did not recover from ${failoversText(
+      stuck,
+      runs.filter((run) => stuck.some((one) => one.failover.lock === run.failover.lock)),
+    )}${stuck.every(({ topology }) => hasSpareServer(topology)) ? ', although the servers did' : ''}.`;
   const open = having('not decided', runs);
   if (open.length > 0) return `Not decided: whether ${subjectOf(open)} can recover from ${failoversText(open, runs)}.`;
   const slowestMs = Math.max(...runs.map(({ failover }) => failover.worksMs ?? 0));
@@ -77,7 +87,8 @@ function observationsOf(run: RunInFailover): readonly string[] {
     return [
       `watched for only ${formatMs(watchedMs)}. A verdict can need ${formatSettingMs(recoveryLimitMs(run.ttlMs))} on working servers. Use a longer -d, or none`,
     ];
-  const texts = newProcessMs === null ? ['a new process did not get the lock'] : [];
+  if (!hasSpareServer(run.topology)) return [];
+  const texts = newProcessMs === null && startsNewProcess(run.topology) ? ['a new process did not get the lock'] : [];
   if (recovery === 'recovered') return texts;
   return [symptomOf(run) ?? 'free keys worked again, but no client got a key that was in use', ...texts];
 }
@@ -94,16 +105,20 @@ function adviceText(runs: Runs): string {
 }
 
 function limitsOf(run: RunInFailover): readonly string[] {
-  const { topology, timerMs = 0, design, file, failover } = run;
+  const { topology, timerMs = failoverTimerMs(topology), design, file, failover } = run;
+  if (!hasSpareServer(topology)) return [`${failover.lock}: no other server can take over.`];
+  if (topology.kind === 'quorum') return [];
+  const described = failureTimerOf(run);
+  if (topology.kind === 'cluster' && described !== null) return [`${timerText(described, timerMs)}.`];
   const timer = formatSettingMs(timerMs);
-  const productMs = failureTimerOf(run)?.productMs ?? null;
+  const productMs = described?.productMs ?? null;
   const connections =
     failover.closesConnections === true
       ? 'It closes old connections.'
       : 'Old connections stay open. If your provider closes them, use failover,connections=closed.';
   if (productMs === null)
     return [
-      `The hosted address is a model: it moves after ${timer} (LOCK@downAfter), or at once if planned. ${connections}`,
+      `The hosted address is a model: it moves after ${timer}${described ? ' (LOCK@downAfter), or at once if planned' : ''}. ${connections}`,
     ];
   const texts: string[] = [];
   if (failover.how !== 'planned')
@@ -115,10 +130,12 @@ function limitsOf(run: RunInFailover): readonly string[] {
   return texts;
 }
 
-function heldTwiceText(runs: Runs): string {
+function heldTwiceTexts(runs: Runs): string[] {
   if (runs[0].detectionPower?.violationsPer1000 === 0 && !runs.some(hasTwoHolders))
-    return 'Held twice is not decided: here, no jobs overlap even without a lock. Use a longer --hold.';
-  return 'A failover can grant a lock twice, even with the best settings.';
+    return ['Held twice is not decided: here, no jobs overlap even without a lock. Use a longer --hold.'];
+  return runs.some(({ topology }) => topology.replicas > 0)
+    ? ['A failover to a replica can grant a lock twice, even with the best settings.']
+    : [];
 }
 
 /** The search for mistakes runs once for each lock, so its findings are told once. */
@@ -140,23 +157,24 @@ function otherFailures(runs: Runs): readonly string[] {
 
 export function failoverStatements(result: Result, runs: Runs): readonly Note[] {
   const searches = byLock(runs).flatMap(([lock, [{ lockTest }]]) => (lockTest ? lockNotes(lock, lockTest) : []));
+  const grave = byLock(runs).flatMap(([strategy, [run]]) => leadingNotes({ ...run, strategy }));
   return [
     ...noted('always', [
       ...runs.filter(hasTwoHolders).map(twoHoldersText),
       ...otherFailures(runs),
       ...partialAnswer(result),
       ...(having('recovered', runs).length === runs.length ? thresholdAnswer(runs) : []),
-      recoveryText(runs),
+      ...(having('no recovery', runs).length > 0 ? [recoveryText(runs), ...grave] : [...grave, recoveryText(runs)]),
       ...observationTexts(runs),
       ...failureAnswer(result.runs.filter(runsWithoutLock)),
-      adviceText(runs),
+      ...(runs.some(hasPlannedSwitch) ? [adviceText(runs)] : []),
       ...new Set(runs.flatMap(limitsOf)),
-      heldTwiceText(runs),
+      ...heldTwiceTexts(runs),
     ]),
     ...noted('in full report', [
       'Times count from the start of the failover, and are those of the worst process.',
       ...waitNotes(runs, []).map(({ text }) => text),
-      ...searches,
+      ...searches.filter((text) => !grave.includes(text)),
     ]),
   ];
 }

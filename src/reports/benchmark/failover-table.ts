@@ -3,6 +3,7 @@ import { formatMs, noFigure } from '../../base/units.js';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { RunResult } from '../../contract/index.js';
 import { heldTwice, isExclusion } from '../../judge/checks/shared/run-checks.js';
+import { hasPlannedSwitch, startsNewProcess } from '../../rules/failover-runs.js';
 import { numberCell, type Cell, type FailoverBars, type Table } from '../shared/page.js';
 import { runsWithoutLock, timesText } from './contestant.js';
 import { damageColumns } from './overview.js';
@@ -38,6 +39,7 @@ export function doubleGrantsOf({ verdicts }: RunResult): number {
 }
 
 function readyCell({ failover: { serversReadyMs } }: RunInFailover): Cell {
+  if (serversReadyMs === 0) return { text: 'at once', value: 0 };
   return serversReadyMs === null ? { text: noFigure } : numberCell(serversReadyMs, () => formatMs(serversReadyMs));
 }
 
@@ -51,10 +53,25 @@ function worksCell({ failover: { recovery, worksMs, watchedMs } }: RunInFailover
 function heldTwiceIn(run: RunInFailover): Cell {
   const verdict = heldTwice({ ...run, verdicts: run.verdicts.filter(isExclusion) });
   if (verdict === 'BROKEN') return { text: timesText(doubleGrantsOf(run)), level: 'violation' };
-  return verdict === 'never' && run.failover.newProcessMs !== null ? { text: 'not seen' } : undecided;
+  const isComplete = run.failover.newProcessMs !== null || !startsNewProcess(run.topology);
+  return verdict === 'never' && isComplete ? { text: 'not seen' } : undecided;
 }
 
+/** Where another lock has a planned switch, a lock without one gets an empty row after its own rows. */
 export function failoverTable(runs: readonly RunInFailover[]): Table {
+  const table = tableOfRuns(runs);
+  if (!runs.some(({ failover }) => failover.how === 'planned')) return table;
+  const lacksRow = (at: number): boolean => runs[at].failover.how === 'silent' && !hasPlannedSwitch(runs[at]);
+  const filled = <T>(items: readonly T[], emptyOf: (at: number) => T): T[] =>
+    items.flatMap((item, at) => (lacksRow(at) ? [item, emptyOf(at)] : [item]));
+  return {
+    ...table,
+    rows: filled(table.rows, (at) => ({ label: `${runs[at].failover.lock} (planned)` })),
+    columns: table.columns.map((column) => ({ ...column, cells: filled(column.cells, () => ({ text: noFigure })) })),
+  };
+}
+
+function tableOfRuns(runs: readonly RunInFailover[]): Table {
   return {
     kind: 'table',
     label: isOneLock(runs) ? 'failover' : 'strategy',

@@ -81,12 +81,6 @@ button.cell:hover .pill{text-decoration:underline}
 [popover]{width:min(680px,94vw);max-height:88vh;padding:18px 22px;border:1px solid var(--line);border-radius:12px;background:var(--card);color:var(--ink);font-size:16px;text-align:left;white-space:normal}
 [popover]::backdrop{background:#0007}
 [popover] h3{margin:0}[popover] li{padding:4px 0;font-size:14px}[popover] button{font:inherit;padding:4px 14px}
-.questions{display:grid;gap:14px;margin:22px 0}
-.questions .card{margin:0;font-size:15px}
-.questions h2{margin:4px 0;font-size:15px;font-weight:500;color:var(--soft)}
-.questions .answer{margin:0 0 10px;font-size:22px;font-weight:650;line-height:1.25}
-.questions p{margin:0 0 10px}
-@media screen and (min-width:1160px){.questions{grid-template-columns:repeat(3,1fr);margin-inline:max(-140px,(920px - 100vw)/2)}}
 details>summary>h2{display:inline-block;margin:18px 0 0}
 summary:focus-visible,.card:focus-visible,button:focus-visible,input:focus-visible{outline:3px solid var(--blue);outline-offset:2px}
 .evidence{font-size:15px;color:var(--soft);margin:8px 0}

@@ -74,9 +74,9 @@ const usualColumns = 8;
 /** On a phone, the cells of a short table with more columns than this wrap, so that all of them are visible. */
 const phoneColumns = 3;
 
-export function tableOf({ label, rows, columns }: Table, labels: readonly string[]): Markup {
+export function tableOf({ label, rows, columns, isWide: wantsWide }: Table, labels: readonly string[]): Markup {
   const idOf = (column: Column, row: number): string => `${label}-${column.title}-${row}`.replaceAll(/\W+/g, '-');
-  const isWide = columns.length > usualColumns;
+  const isWide = wantsWide ?? columns.length > usualColumns;
   const wraps = !isWide && columns.length > phoneColumns && rows.length <= longTable;
   const groups = groupBy(columns, ({ group = '' }) => group);
   const hasGroups = groups.some(([group]) => group !== '');

@@ -1,18 +1,10 @@
 /** Recommends a solution for each of three needs: avoiding duplicate work, protecting shared data, and payments. */
 import { commandLine, withFullStop } from '../../base/command-line.js';
-import {
-  cellOf,
-  choose,
-  mostNamed,
-  withCode,
-  needsSynchronousReplicas,
-  untestedOf,
-  type Choice,
-} from '../../scorecard/choice.js';
+import { noFigure } from '../../base/units.js';
+import { choose, mostNamed, withCode, needsSynchronousReplicas, untestedOf } from '../../scorecard/choice.js';
 import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
-import { situations } from '../../scorecard/tests.js';
-import { codeHint, lockNotes, mistakeText } from '../shared/lock-findings.js';
-import type { Question } from '../shared/page.js';
+import { codeHint, mistakeText } from '../shared/lock-findings.js';
+import type { Table } from '../shared/page.js';
 import { inWords } from '../shared/text.js';
 import { faultOfCase, libraries } from './libraries.js';
 import { backends } from '../../backends/registry.js';
@@ -43,100 +35,59 @@ function named(row: ScorecardRow): string {
   return `${row.strategy} (${parts.join('; ')})`;
 }
 
-function codeFor(rows: readonly ScorecardRow[], title = 'Code for your app'): readonly string[] {
-  const row = withCode(rows);
-  if (row === undefined) return [];
-  return [`${title}: ${row.confirmation?.code ?? commandLine(`init lock.ts --like ${row.strategy}`)}`];
-}
-
 function librariesFor({ strategy, backend, topology }: ScorecardRow): readonly string[] {
   const fitting = libraries.filter((one) => backend === 'redis' && one.topology === topology);
   const texts = fitting.map(({ name, fails }) => `${name} (${inWords(fails.map((one) => faultOfCase[one]))})`);
   return texts.length === 0 ? [] : [`Libraries like ${strategy}: ${texts.join(', ')}.`];
 }
 
-/** Tells users whether they can keep their own lock, and suggests further server topologies to test. */
-function keepText(row: ScorecardRow, recommended: ScorecardRow): string {
-  const { strategy, backend, topology, servers } = row;
-  if (servers > 1 && cellOf(row, situations[0]!)?.outcome === 'no lock')
-    return `When one of ${servers} servers dies, no client gets the lock ${strategy}. Check that it uses the others, and that it finds a new primary.`;
-  const others = ['sentinel', 'redis-cluster'].filter((kind) => kind !== topology).map((kind) => `--topology ${kind}`);
-  const more =
-    backend === 'redis' ? ` If yours have replicas or are a cluster, also test it with ${inWords(others, 'or')}.` : '';
-  return `${strategy} did as well as ${recommended.strategy} in these tests, so you can keep it on such servers.${more}`;
+function codeOf(row: ScorecardRow | undefined): string {
+  if (row?.confirmation?.code !== undefined) return row.confirmation.code;
+  // The code for one Redis also follows an address that moves to a replica.
+  const design = row?.strategy === 'failover' ? 'single' : withCode(row ? [row] : [])?.strategy;
+  return design === undefined ? noFigure : commandLine(`init lock.ts --like ${design}`);
 }
 
-/** Says why a lock whose row has the word BROKEN is good enough against duplicate work. Empty if it has none. */
-export function whyAcceptable(row: ScorecardRow): string {
-  const titles = situations.flatMap((one) => (cellOf(row, one)?.outcome === 'BROKEN' ? `"${one.title}"` : []));
-  return titles.length === 0
-    ? ''
-    : ` It is BROKEN by ${inWords(titles)}. A job can then run twice, which is acceptable only if that just wastes work.`;
-}
-
-function duplicateWork({ simplest, fast, available }: Choice): Question {
-  const question = 'If the lock only prevents duplicate work';
-  if (simplest === undefined)
-    return { question, answer: 'none of these', lines: [`${question}, none of these locks can be recommended.`] };
-  const others = available.includes(simplest) ? [] : available.slice(0, 2);
+/** Returns one row for each need. */
+export function recommendationOf(rows: readonly ScorecardRow[]): Table {
+  const { simplest, fenced } = choose(rows);
+  const shown = fenced.filter(({ underLoad }) => underLoad?.carries !== false);
+  const candidates = (shown.length > 0 ? shown : fenced).slice(0, mostNamed);
+  const safest = withCode(candidates) ?? candidates.at(0);
+  const locks = [simplest, safest].map((row) => row?.strategy ?? 'none of these');
+  const commands = [codeOf(simplest), codeOf(safest), commandLine('init lock.ts --like unique-key')];
+  const replicas = safest && needsSynchronousReplicas(safest) ? ', and its replicas must be synchronous' : '';
   return {
-    question,
-    answer: simplest.strategy,
-    lines: [
-      `${question}, use ${named(simplest)}, because none of the others is clearly faster.${simplest.underLoad?.carries === true ? '' : whyAcceptable(simplest)}` +
-        (others.length === 0
-          ? ''
-          : ` If clients must still get the lock when a server dies, use ${inWords(others.map(named), 'or')}.`),
-      ...fast.flatMap((row) => (row.lockTest === undefined || row === simplest ? [] : keepText(row, simplest))),
-      ...codeFor([simplest]),
-      ...codeFor(others, 'Code that outlasts a dead server'),
+    kind: 'table',
+    label: 'to protect',
+    isWide: true,
+    rows: ['a cheap job', 'shared data', 'a payment'].map((label) => ({ label })),
+    columns: [
+      { title: 'use', cells: [...locks, 'a unique key'].map((text) => ({ text })) },
+      { title: 'code', cells: commands.map((text) => ({ text })) },
+    ],
+    remarks: [`A cheap job may run twice. Shared data needs storage that checks fencing tokens${replicas}.`],
+  };
+}
+
+/** Returns the reasons and the alternatives, for the full report. */
+export function adviceOf(rows: readonly ScorecardRow[]): readonly string[] {
+  const { simplest, available, fenced } = choose(rows);
+  const listed = (some: readonly ScorecardRow[]): string => inWords(some.slice(0, mostNamed).map(named), 'or');
+  const texts: string[] = [];
+  if (simplest)
+    texts.push(
+      `Against duplicate work, use ${named(simplest)}. No other lock is clearly faster.`,
       ...librariesFor(simplest),
-    ],
-  };
-}
-
-function sharedData({ fenced }: Choice): Question {
-  const question = 'If two clients must never change the same data';
-  const start = `${question}, use`;
-  const best = fenced.slice(0, mostNamed);
-  if (best.length === 0)
-    return {
-      question,
-      answer: 'none of these',
-      lines: [
-        `${start} none of these locks, because each one failed a test, has no fencing tokens, or was not tested with a late write.`,
-      ],
-    };
-  return {
-    question,
-    answer: inWords(
-      best.map(({ strategy }) => strategy),
-      'or',
-    ),
-    lines: [
-      `${start} ${inWords(best.map(named), 'or')}. The storage must reject old fencing tokens, because no lock is enough by itself.`,
-      ...codeFor(best),
-    ],
-  };
-}
-
-function payments(): Question {
-  const question = 'If work must never be done twice, such as a payment';
-  return {
-    question,
-    answer: 'a unique key',
-    lines: [
-      `${question}, let the storage refuse the second one with a unique key. Then even a broken lock does no harm: ${commandLine('--strategy none --workload payments --fencing unique')}`,
-      'A key in your database cannot undo a charge at a payment provider. Send the provider an idempotency key, such as the id of the payment, so that a retry after a crash charges once.',
-      'Neither key puts different payments of one account in order. Protect a balance with a row lock (SELECT ... FOR UPDATE) or a conditional update (UPDATE ... WHERE balance >= amount).',
-      `Code for your app: ${commandLine('init lock.ts --like unique-key')}`,
-    ],
-  };
-}
-
-export function questionsOf(rows: readonly ScorecardRow[]): readonly Question[] {
-  const choice = choose(rows);
-  return [duplicateWork(choice), sharedData(choice), payments()];
+    );
+  if (simplest && available.length > 0 && !available.includes(simplest))
+    texts.push(`If the lock must outlast a dead server, use ${listed(available)}.`);
+  if (fenced.length > 0) texts.push(`For shared data, use ${listed(fenced)}.`);
+  return [
+    ...texts,
+    'A key in your database cannot undo a charge at a payment provider. Send the provider an idempotency key, such as the id of the payment, so that a retry after a crash charges once.',
+    'Neither key puts different payments of one account in order. Protect a balance with a row lock (SELECT ... FOR UPDATE) or a conditional update (UPDATE ... WHERE balance >= amount).',
+  ];
 }
 
 /** Returns a sentence for each bug in a user's lock. Locks with bugs are left out of the scorecard's table. */
@@ -159,7 +110,7 @@ export function rejectedTexts(rows: readonly ScorecardRow[]): readonly string[] 
 
 /** @param tuned The lock whose real run the report tells together with its settings. */
 export function notesOf(rows: readonly ScorecardRow[], tuned: string | undefined): readonly string[] {
-  return rows.flatMap(({ strategy, missing, lockTest, hasMistake, breaksWithoutFault, confirmation }) => [
+  return rows.flatMap(({ strategy, missing, breaksWithoutFault, confirmation }) => [
     ...(confirmation?.carries === null && strategy !== tuned
       ? [`No real run has confirmed that ${strategy} sustains your load, because ${confirmation.why}.`]
       : []),
@@ -169,7 +120,6 @@ export function notesOf(rows: readonly ScorecardRow[], tuned: string | undefined
       : [
           `${strategy} breaks without any fault, so the table leaves it out. To see it, you may need several runs: ${breaksWithoutFault}`,
         ]),
-    ...(lockTest === undefined || hasMistake ? [] : lockNotes(strategy, lockTest)),
   ]);
 }
 

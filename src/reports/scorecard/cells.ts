@@ -2,15 +2,15 @@
 import { formatCount, noFigure } from '../../base/units.js';
 import type { FaultOutcome } from '../../contract/index.js';
 import type { ScorecardCell } from '../../scorecard/cell.js';
-import { cellOf, isOpen, isOutOfReach } from '../../scorecard/choice.js';
+import { isOpen, isOutOfReach } from '../../scorecard/choice.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import type { Situation } from '../../scorecard/tests.js';
-import type { Cell } from '../shared/page.js';
+import type { Cell, Table } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 
 /** Label and explanation of each test outcome, from worst to best. Outcomes without a verdict come last. */
 export const outcomeTexts: Readonly<Record<ScorecardCell['outcome'], readonly [word: string, meaning: string]>> = {
-  BROKEN: ['BROKEN', 'Two clients had the lock at the same time, or a client got it after its lease had ended.'],
+  BROKEN: ['BROKEN', 'Two clients had the lock at once, one got it after its lease, or a token did not grow.'],
   'late write': [
     'stale write',
     'A client wrote after its lease had ended. No lock can prevent this, but storage that rejects old fencing tokens can.',
@@ -33,19 +33,69 @@ export function isUnexpected(cell: ScorecardCell): boolean {
   return prediction !== null && !isOpen(cell) && prediction.outcome !== outcome;
 }
 
-/** Returns the text and colour of a test outcome. A failure in repeated trials has a count, such as "BROKEN 2 of 5". */
-export function wordsOf(cell: ScorecardCell, trials: number): Cell {
+const ifJobStops = 'if job stops';
+const endsSessions = /^(restart|reset|failover|promote-)/;
+
+function heldText({ event, outageMs }: ScorecardCell): string {
+  if (event === 'job throws') return 'released';
+  if (event === 'job outlasts the TTL') return 'keeps the lock';
+  if (event === 'network splits') return 'one side works';
+  if (outageMs === null) return 'one holder';
+  return outageMs === 0 ? 'no outage' : `after ${(outageMs / 1000).toFixed(1)}s`;
+}
+
+function stuckText({ event, outageMs, prediction }: ScorecardCell): string {
+  if (event === undefined || event === 'network splits') return 'unavailable';
+  const isByDesign = prediction?.outcome === 'no lock';
+  if (event === 'job throws' || (event === 'holder crashes' && isByDesign)) return 'stays locked';
+  return isByDesign || !outageMs ? 'no recovery' : `not within ${Math.floor(outageMs / 1000)}s`;
+}
+
+function textOf(cell: ScorecardCell): string {
+  if (cell.outcome === 'held') return heldText(cell);
+  if (cell.outcome === 'no lock') return stuckText(cell);
+  return cell.outcome === 'BROKEN' && (cell.rule ?? 'overlap') === 'overlap'
+    ? 'HELD TWICE'
+    : outcomeTexts[cell.outcome][0];
+}
+
+/** Returns the text and colour of a cell. A failure in repeated trials has a count, such as "HELD TWICE 2 of 5". */
+export function wordsOf(row: ScorecardRow, cell: ScorecardCell, trials: number): Cell {
   const { outcome, outcomes, trials: decided } = cell;
-  const [word] = outcomeTexts[outcome];
-  if (isGood(cell)) return { text: word, isGood: true };
+  const endsWithSession = row.lockTest === undefined ? row.endsWithSession : row.lockTest.endsWithConnection;
+  if (outcome === 'held' && endsWithSession && endsSessions.test(cell.fault))
+    return { text: ifJobStops, level: 'warning' };
+  if (isGood(cell)) return { text: textOf(cell), isGood: true };
   const count = outcomes?.[outcome as FaultOutcome];
-  const text = trials > 1 && count !== undefined ? `${word} ${count} of ${decided}` : word;
+  const text = trials > 1 && count !== undefined ? `${textOf(cell)} ${count} of ${decided}` : textOf(cell);
   return { text, level: outcome === 'BROKEN' ? 'violation' : 'warning' };
+}
+
+const meanings: Readonly<Record<string, string>> = {
+  'HELD TWICE': 'Two jobs ran at the same time.',
+  [ifJobStops]: 'The lock ends with its connection. A job that does not stop at once works beside the next holder.',
+  after: 'The lock worked again after this time, and was not seen to be held twice.',
+  ...Object.fromEntries(Object.values(outcomeTexts)),
+  [noFigure]: 'This test does not apply to the lock.',
+};
+
+export function legendOf(cells: readonly Cell[]): NonNullable<Table['legend']> {
+  return Object.entries(meanings).flatMap(([word, meaning]) => {
+    const cell = cells.find(({ text }) => text.startsWith(word));
+    return cell === undefined ? [] : { cell: { ...cell, text: word }, meaning };
+  });
+}
+
+/** Explains the one word that a terminal, which has no legend, cannot leave to the reader. */
+export function sessionNotes(tables: readonly Table[]): readonly string[] {
+  return tables.some(({ legend = [] }) => legend.some(({ cell }) => cell.text === ifJobStops))
+    ? [`${ifJobStops}: ${meanings[ifJobStops]}`]
+    : [];
 }
 
 function methodOf(cell: ScorecardCell): readonly string[] {
   const { simulated, trials } = cell;
-  if (isOpen(cell)) return [];
+  if (isOpen(cell) || cell.fault === 'story') return [];
   if (simulated === true)
     return [
       `Tested in virtual time, so the result is the same on every machine${isGood(cell) ? `. The fault came at another step in each of ${formatCount(trials)} stories` : ''}.`,
@@ -57,9 +107,13 @@ function methodOf(cell: ScorecardCell): readonly string[] {
   return [`Tested in ${trials} ${plural(trials, 'trial')} in real time.${doubt}`];
 }
 
-export function cellFor(row: ScorecardRow, situation: Situation, trials: number): Cell {
+export function cellFor(
+  row: ScorecardRow,
+  situation: Situation,
+  cell: ScorecardCell | undefined,
+  trials: number,
+): Cell {
   const title = `${row.strategy}: ${situation.title}`;
-  const cell = cellOf(row, situation);
   if (cell === undefined)
     return isOutOfReach(row, situation)
       ? {
@@ -70,7 +124,7 @@ export function cellFor(row: ScorecardRow, situation: Situation, trials: number)
             texts: [situation.text, 'This can happen to the lock, but lockbench cannot cause it on its servers.'],
           },
         }
-      : { text: noFigure, detail: { title, texts: [situation.text, 'This cannot happen to the lock.'] } };
+      : { text: noFigure, detail: { title, texts: [situation.text, meanings[noFigure]] } };
   const { outcome, prediction, why, story = [], command } = cell;
   const texts = [
     situation.text,
@@ -84,7 +138,7 @@ export function cellFor(row: ScorecardRow, situation: Situation, trials: number)
     ...methodOf(cell),
   ];
   return {
-    ...wordsOf(cell, trials),
+    ...wordsOf(row, cell, trials),
     ...(isUnexpected(cell) ? { remark: `predicted: ${outcomeTexts[prediction!.outcome][0]}` } : {}),
     detail: { title, texts, story, command },
   };

@@ -2,7 +2,6 @@
 import { formatCount, formatNumber, formatPercent, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
 import { holdOption } from '../../rules/hold.js';
 import { hottestShare } from '../../rules/keys.js';
-import { whyAcceptable } from './answers.js';
 import type { Load } from '../../contract/index.js';
 import { assumedPauseMs, ceilingHz, coveredJobMs, shortagesOf } from '../../scorecard/load-limits.js';
 import { usualWaitMs, type LoadResult, type Tuning } from '../../scorecard/load.js';
@@ -63,7 +62,7 @@ function roomOf({ mostHz }: LoadResult, load: Load): number | null {
 export function carryText(load: Load, row: ScorecardRow | undefined, rows: readonly ScorecardRow[]): string {
   if (row?.underLoad?.carries === true) {
     const room = roomOf(row.underLoad, load);
-    return `${row.strategy} sustains ${loadText(load)}${room === null ? '' : `, and could sustain ${formatNumber(room, 2)} times as many${row.underLoad.time === 'virtual' ? ' in virtual time' : ''}`}.${whyAcceptable(row)}`;
+    return `${row.strategy} sustains ${loadText(load)}${room === null ? '' : `, and could sustain ${formatNumber(room, 2)} times as many${row.underLoad.time === 'virtual' ? ' in virtual time' : ''}`}.`;
   }
   if (row !== undefined)
     return row.underLoad?.carries === false
@@ -126,6 +125,7 @@ function carriesCell(strategy: string, result: LoadResult): Cell {
     ...(why === '' ? [] : [`Not decided, because ${why}.`]),
   ];
   const detail = { title: `${strategy}: your load`, texts, command };
+  if (carries === false && time === 'real') return { text: 'not shown here', detail };
   return carries === true
     ? { text: 'yes', isGood: true, detail }
     : { text: carries === false ? 'no' : 'not decided', level: 'warning', detail };
@@ -151,6 +151,9 @@ export function loadBlocks(load: Load, all: readonly ScorecardRow[], tuning: Tun
       { title: 'time', rank: 1, cells: rows.map(({ time }) => ({ text: time })) },
     ],
     remarks: [
+      ...(rows.some(({ carries, time }) => carries === false && time === 'real')
+        ? ['not shown here: this machine did not reach the rate. Your servers can be faster.']
+        : []),
       `Here, all locks retry alike, before the best delay is chosen.${isEven ? ' Real jobs wait longer: try --load random, --key-choice zipf and --hold p50=30ms,p99=800ms.' : ''}`,
     ],
   };

@@ -2,7 +2,10 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { LockFinding, LockTest } from '../../contract/index.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
+import { type Cell, type Page } from '../shared/page.js';
+import { printed } from '../shared/testing.js';
 import { libraries } from './libraries.js';
+import table from '../table.js';
 import { scorecardPage } from './page.js';
 
 const single: ScorecardRow = {
@@ -15,6 +18,15 @@ const single: ScorecardRow = {
   freeLockUs: 300,
   cells: [],
 };
+
+const textsOf = ({ answer, notes = [] }: Page): string[] => [...answer, ...notes.map(({ text }) => text)];
+
+function rowOf({ blocks }: Page, label: string): Cell[] {
+  const tables = blocks.filter((block) => block.kind === 'table');
+  return tables.flatMap(({ rows, columns }) =>
+    rows.flatMap((row, at) => (row.label === label ? columns.map(({ cells }) => cells[at]) : [])),
+  );
+}
 
 function answerFor(
   findings: readonly LockFinding[],
@@ -32,7 +44,7 @@ function answerFor(
     full: false,
     rows: [own, single],
   } as const;
-  return scorecardPage(card, 0, '').answer;
+  return textsOf(scorecardPage(card, 0, ''));
 }
 
 it('does not call a lease in PostgreSQL immune to a clock that jumps', () => {
@@ -42,10 +54,7 @@ it('does not call a lease in PostgreSQL immune to a clock that jumps', () => {
     strategy,
     backend: 'postgres' as const,
   }));
-  const [table] = scorecardPage({ ...card, rows }, 0, '').blocks.flatMap((block) =>
-    block.kind === 'table' ? block : [],
-  );
-  expect(table.columns.find(({ title }) => title === 'clock jumps')?.cells).toMatchObject([
+  expect(rowOf(scorecardPage({ ...card, rows }, 0, ''), 'clock jumps')).toMatchObject([
     { text: '-' },
     { text: 'not tested' },
   ]);
@@ -65,30 +74,71 @@ it('says how often a lock broke, and what was predicted', () => {
     folder: null,
   };
   const card = { schemaVersion: 1, startedAt: '', trials: 10, partial: false, full: false } as const;
-  const { blocks } = scorecardPage({ ...card, rows: [{ ...single, cells: [cell] }] }, 0, '');
-  const [table] = blocks.flatMap((block) => (block.kind === 'table' ? block : []));
-  const shown = table.columns.find(({ title }) => title === 'server dies')?.cells[0];
-  expect(shown).toMatchObject({ text: 'BROKEN 3 of 10', level: 'violation', remark: 'predicted: unavailable' });
+  const [shown] = rowOf(scorecardPage({ ...card, rows: [{ ...single, cells: [cell] }] }, 0, ''), 'server dies');
+  expect(shown).toMatchObject({ text: 'HELD TWICE 3 of 10', level: 'violation', remark: 'predicted: unavailable' });
 });
 
 it('a lock with a mistake comes first, and is not recommended', () => {
   const [first, ...others] = answerFor([{ name: 'late-release', isMistake: true }]);
   expect(first).toContain('./own.mjs: two clients worked at the same time [late-release]');
-  expect(others.join('\n')).toMatch(/^To get a correct lock .* --like single\n.*use single/);
+  expect(others.join('\n')).toMatch(/^To get a correct lock .* --like single\n[^]*use single/);
   expect(others.join('\n')).not.toContain('./own.mjs');
 });
 
-it('a correct lock can be kept, with its limits as notes', () => {
-  const [first, second, ...others] = answerFor([{ name: 'no-renewal', isMistake: false }]);
-  expect(first).toContain('use single');
-  expect(second).toMatch(/^\.\/own\.mjs did as well as single .* --topology sentinel or --topology redis-cluster/);
-  expect(others.at(-1)).toContain('./own.mjs: a job that takes longer than the TTL loses the lock');
+it('does not show a restart in green if the lock rests on a job that stops at once', () => {
+  const lease = { ...single, cells: cellsOf({ restart: 'held' }) };
+  const cells = rowOf(
+    scorecardPage({ ...card, rows: [lease, { ...lease, endsWithSession: true }] }, 0, ''),
+    'server restarts',
+  );
+  expect(cells.map(({ text, isGood }) => [text, isGood])).toEqual([
+    ['one holder', true],
+    ['if job stops', undefined],
+  ]);
 });
 
-it('a lock that does not follow a failover is not praised', () => {
-  const cells = [{ fault: 'kill', outcome: 'no lock', prediction: null } as ScorecardRow['cells'][number]];
-  const [, second] = answerFor([], [], { servers: 3, topology: 'sentinel', cells });
-  expect(second).toMatch(/^When one of 3 servers dies, no client gets the lock \.\/own\.mjs\./);
+it('leads with the event that only the lock of the user fails, and names its command', () => {
+  const [stuck, held, twice] = cellsOf({ failover: 'no lock', restart: 'held', story: 'BROKEN' });
+  const lockTest: LockTest = {
+    ttlMs: 1000,
+    findings: [],
+    untested: [],
+    renews: false,
+    keyParts: null,
+    usedServers: [0],
+  };
+  const shared = { ...twice, event: 'connection breaks' } as const;
+  const own: ScorecardRow = {
+    ...single,
+    strategy: 'own',
+    lockTest,
+    cells: [shared, { ...stuck, event: 'server dies', outageMs: 14_200, command: 'again' }],
+  };
+  const known: ScorecardRow = { ...single, cells: [shared, { ...held, event: 'server dies', outageMs: 3260 }] };
+  const page = scorecardPage({ ...card, rows: [own], known }, 0, '');
+  expect(page.answer).toEqual(['own does not work again after its server dies.']);
+  expect(rowOf(page, 'server dies').slice(0, 2)).toMatchObject([{ text: 'not within 14s' }, { text: 'after 3.3s' }]);
+  expect(textsOf(page)).toContain('To repeat "server dies": again');
+});
+
+it('recommends a lock that has sustained the load, and blames no design for this machine', () => {
+  const load = { clients: 8, holdMs: 2, rateHz: 300, keys: 1, latencyMs: [] };
+  const run = {
+    time: 'real',
+    mostHz: null,
+    isLowerBound: false,
+    waitUs: { p50: null, p99: null },
+    why: '',
+    command: '',
+  } as const;
+  const fenced = { ...single, hasTokens: true, cells: cellsOf({ 'pause-before-write': 'refused' }) };
+  const rows = ['etcd', 'zookeeper'].map((strategy, at) => ({
+    ...fenced,
+    strategy,
+    underLoad: { ...run, carries: at === 1 },
+  }));
+  const page = scorecardPage({ ...card, load, rows }, 0, '');
+  expect([rowOf(page, 'etcd')[0].text, rowOf(page, 'shared data')[0].text]).toEqual(['not shown here', 'zookeeper']);
 });
 
 it.each<[string, Parameters<typeof answerFor>]>([
@@ -99,9 +149,8 @@ it.each<[string, Parameters<typeof answerFor>]>([
     [[{ name: 'story', isMistake: false, story: { number: 7, trouble: 'silent-connection', mistake: 'stuck' } }]],
   ],
 ])('a lock that %s is neither recommended nor called wrong', (_, given) => {
-  const [first, ...others] = answerFor(...given);
-  expect(first).toContain('use single');
-  expect(others.join('\n')).not.toContain('did as well');
+  const others = answerFor(...given);
+  expect(others.join('\n')).toContain('use single');
   expect(others.join('\n')).toMatch(/not decided|a call never ends/);
 });
 
@@ -126,7 +175,7 @@ it.each([
     'not decided',
     'use postgres-lease (a row in a PostgreSQL table, if its replicas are synchronous; not tested: clock jumps and server dies).',
   ],
-  ['BROKEN', 'no lock', 'use none of these locks'],
+  ['BROKEN', 'no lock', 'shared data none of these'],
 ] as const)(
   'names conditions and untested faults with a lock for shared data, if a synchronous replica is %s',
   (synchronous, kill, text) => {
@@ -137,18 +186,20 @@ it.each([
       'pause-before-write': 'refused',
     });
     const lease = { ...single, strategy: 'postgres-lease', backend: 'postgres', hasTokens: true, cells } as const;
-    expect(scorecardPage({ ...card, rows: [single, lease] }, 0, '').questions?.all[1].lines[0]).toContain(text);
+    expect(printed(table, scorecardPage({ ...card, rows: [single, lease] }, 0, '')).replace(/\s+/g, ' ')).toContain(
+      text,
+    );
   },
 );
 
 it('tells once that a lock breaks without any fault', () => {
   const cells = cellsOf({ kill: 'BROKEN', cut: 'BROKEN' });
   const broken = { ...single, strategy: 'other', hasMistake: true, breaksWithoutFault: 'its command', cells };
-  const { answer, blocks } = scorecardPage({ ...card, full: true, rows: [broken, single] }, 0, '');
-  expect(answer.filter((line) => line.startsWith('other'))).toEqual([
+  const page = scorecardPage({ ...card, full: true, rows: [broken, single] }, 0, '');
+  expect(textsOf(page).filter((line) => line.startsWith('other'))).toEqual([
     expect.stringMatching(/without any fault.*its command/),
   ]);
-  expect(JSON.stringify(blocks)).not.toContain('"other');
+  expect(JSON.stringify(page.blocks)).not.toContain('"other');
 });
 
 it.each([
@@ -174,10 +225,10 @@ it('says which lock the last step has rejected, and which one it has not confirm
   const run = { time: 'real', mostHz: null, isLowerBound: false, waitUs, command: 'its command' } as const;
   const failed = { ...single, confirmation: { ...run, carries: false, why: '3 of 900 jobs did not get their lock' } };
   const open = { ...single, strategy: 'redlock', confirmation: { ...run, carries: null, why: 'nothing was measured' } };
-  const answer = (...rows: ScorecardRow[]): string => scorecardPage({ ...card, load, rows }, 0, '').answer.join('\n');
+  const answer = (...rows: ScorecardRow[]): string => textsOf(scorecardPage({ ...card, load, rows }, 0, '')).join('\n');
   expect(answer(failed)).toMatch(/^No lock can be recommended .*\nsingle is not recommended, because 3 of 900 jobs/);
   expect(answer(failed, open)).toMatch(
-    /duplicate work, use redlock[^]*No real run has confirmed that redlock sustains/,
+    /No real run has confirmed that redlock sustains[^]*duplicate work, use redlock/,
   );
 });
 

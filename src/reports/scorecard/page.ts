@@ -1,18 +1,19 @@
 /** Builds the report of `lockbench scorecard`: recommendations, and a table of how each lock handles each fault. */
-import { failureTimerIn } from '../../backends/registry.js';
-import { timerText } from '../benchmark/outages.js';
+import { omit } from '../../base/omit.js';
 import { exitCodes } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
-import { formatMs, formatUs, noFigure } from '../../base/units.js';
+import { formatCount, formatSettingMs } from '../../base/units.js';
 import type { Scorecard } from '../../scorecard/scorecard.js';
 import type { ScorecardCell } from '../../scorecard/cell.js';
-import { cellOf, choose, isOpen, isOutOfReach } from '../../scorecard/choice.js';
+import { choose, isOpen, deathCellOf } from '../../scorecard/choice.js';
 import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
-import { situations } from '../../scorecard/tests.js';
-import { numberCell, type Block, type Cell, type Fact, type Page, type TestCase } from '../shared/page.js';
-import { aboutLock, brokenTexts, notesOf, sentinelNote, questionsOf, rejectedTexts } from './answers.js';
-import { cellFor, isGood, isUnexpected, outcomeTexts, wordsOf } from './cells.js';
+import { noted, summaryOf } from '../shared/first-screen.js';
+import { lockNotes } from '../shared/lock-findings.js';
+import { type Block, type Fact, type Page, type TestCase, type Note } from '../shared/page.js';
+import { aboutLock, brokenTexts, notesOf, sentinelNote, rejectedTexts, adviceOf, recommendationOf } from './answers.js';
+import { isGood, isUnexpected, outcomeTexts, wordsOf, sessionNotes } from './cells.js';
+import { designAnswer, designTables, ownAnswer, ownTables } from './events.js';
 import { carryText, impossibleTexts, loadBlocks, settingsTexts } from './load.js';
 import { groupBy } from '../shared/text.js';
 
@@ -22,18 +23,22 @@ export function scorecardPage(
   environment: string,
   folder: string | null = null,
 ): Page {
-  const { rows, trials, partial, startedAt, load, tuning, full } = card;
-  const impossible = load === undefined ? [] : impossibleTexts(load);
+  const { rows, trials, partial, startedAt, load, tuning, full, known } = card;
   const shown = rows.filter((row) => mistakesOf(row.lockTest).length === 0 && row.breaksWithoutFault === undefined);
+  const own = rows
+    .slice(0, 1)
+    .find((row) => shown.includes(row) && row.lockTest && row.cells.some(({ event }) => event));
+  const mine = own === undefined ? [] : ownTables([own, ...(known ? [known] : [])], trials);
+  // A user's lock is compared with other designs on the first screen only if that decides the exit code.
+  const isDetail = known !== undefined && load === undefined && exitCode === exitCodes.ok;
+  const designs = designTables(shown, trials).map((table) => ({ ...table, isDetail }));
   const isMeasured = rows.some(({ freeLockUs }) => freeLockUs !== null);
-  const questions = isMeasured ? questionsOf(rows) : [];
-  const first = [
-    ...brokenTexts(rows),
-    ...impossible,
-    ...(load === undefined || !isMeasured ? [] : [carryText(load, choose(rows).simplest, rows)]),
-    ...rejectedTexts(rows),
-    ...(load && tuning ? settingsTexts(load, tuning) : []),
-    ...(isMeasured || impossible.length > 0 ? [] : ['No lock could be measured.']),
+  const statements = [
+    ...noted('always', [...leadingTexts(card, own, shown), ...sessionNotes(isDetail ? mine : [...mine, ...designs])]),
+    ...noted(isDetail ? 'in full report' : 'always', timerNotes(shown)),
+    ...noted('always', notesOf(rows, tuning?.strategy)),
+    ...noted('in full report', [...sentinelNote(shown), ...explainHint(shown), ...(isMeasured ? adviceOf(rows) : [])]),
+    ...shown.flatMap(searchNotes),
   ];
   const factBlocks = [
     ['All faults', full ? shown.flatMap(allFaults) : []],
@@ -43,15 +48,7 @@ export function scorecardPage(
   return {
     title: 'Scorecard',
     outcome: exitCode === exitCodes.ok ? 'passed' : 'failed',
-    answer: [
-      ...first,
-      ...questions.flatMap(({ lines }) => lines),
-      ...notesOf(rows, tuning?.strategy),
-      ...sentinelNote(shown),
-    ],
-    ...(questions.length === 0
-      ? {}
-      : { questions: { headline: first.length > 0 ? null : 'Which lock should you use?', all: questions } }),
+    ...summaryOf(statements),
     intro:
       shown.length === 0
         ? []
@@ -59,11 +56,13 @@ export function scorecardPage(
             trials === 1
               ? 'Each lock was tested once with each fault. If an expected error did not occur, the test was repeated up to two times.'
               : `Each lock was tested ${trials} times with each fault.`,
-            'Outage is the longest time in which no client could get the lock, while one server was dead for 3s.',
+            ...shown.map((row) => `${row.strategy}: ${aboutLock(row)}.`),
           ],
     blocks: [
-      ...(shown.length === 0 ? [] : [faultTable(shown, trials)]),
+      ...mine,
+      ...designs,
       ...(load === undefined ? [] : loadBlocks(load, shown, tuning)),
+      ...(isMeasured ? [{ ...recommendationOf(rows), isDetail }] : []),
       ...factBlocks.flatMap(([title, facts]): readonly Block[] =>
         facts.length === 0 ? [] : [{ kind: 'facts', title, facts }],
       ),
@@ -76,13 +75,24 @@ export function scorecardPage(
     document: card,
     suites: rows.map((row) => ({
       name: row.strategy,
-      summary: row.cells.map((cell) => `${cell.fault}: ${wordsOf(cell, trials).text}`).join(', '),
+      summary: row.cells.map((cell) => `${cell.event ?? cell.fault}: ${wordsOf(row, cell, trials).text}`).join(', '),
       durationMs: 0,
       properties: { servers: row.servers, trials },
-      cases: row.cells.map(testCaseOf),
+      cases: row.cells.filter(({ event }) => event === undefined).map(testCaseOf),
     })),
     csvTable: {
-      columns: ['lock', 'fault', 'outcome', 'predicted', 'outageMs', 'refusedOperations', 'trials', 'why', 'command'],
+      columns: [
+        'lock',
+        'fault',
+        'outcome',
+        'predicted',
+        'outageMs',
+        'refusedOperations',
+        'trials',
+        'why',
+        'command',
+        'event',
+      ],
       rows: rows.flatMap(({ strategy, cells }) =>
         cells.map((cell) => [
           strategy,
@@ -94,6 +104,7 @@ export function scorecardPage(
           cell.trials,
           cell.why,
           cell.command,
+          cell.event ?? null,
         ]),
       ),
     },
@@ -101,94 +112,66 @@ export function scorecardPage(
   };
 }
 
-const otherMeanings = [
-  { cell: { text: noFigure }, meaning: 'This cannot happen to the lock.' },
-  { cell: { text: 'free lock' }, meaning: 'The median time to get a lock that nobody holds.' },
-  {
-    cell: { text: 'outage' },
-    meaning:
-      'The longest time without any lock, while one server was dead for 3s. Without a failover, it lasts until the server is back.',
-  },
-  {
-    cell: { text: 'tokens' },
-    meaning: 'Fencing tokens: numbers with which storage can reject a holder that is too late.',
-  },
-];
+function leadingTexts(
+  { rows, load, tuning, known, partial }: Scorecard,
+  own: ScorecardRow | undefined,
+  shown: readonly ScorecardRow[],
+): readonly string[] {
+  const texts = [...brokenTexts(rows), ...(load === undefined ? [] : impossibleTexts(load))];
+  if (partial) texts.push('The scorecard was interrupted, so some tests are missing.');
+  if (rows.every(({ freeLockUs }) => freeLockUs === null))
+    return texts.length > 0 ? texts : ['No lock could be measured.'];
+  if (own !== undefined) texts.push(...ownAnswer(own, known));
+  if (load !== undefined) texts.push(carryText(load, choose(rows).simplest, rows));
+  else if (own === undefined && shown.length > 0) texts.push(designAnswer(shown));
+  return [...texts, ...rejectedTexts(rows), ...(load && tuning ? settingsTexts(load, tuning) : [])];
+}
 
-function faultTable(rows: readonly ScorecardRow[], trials: number): Block {
-  const [example] = rows.flatMap(({ strategy, cells }) =>
-    cells.flatMap(({ fault, outcome }) => (outcome === 'BROKEN' ? shellQuoted(`${strategy}:${fault}`) : [])),
-  );
-  const possible = situations.filter((one) =>
-    rows.some((row) => cellOf(row, one) !== undefined || isOutOfReach(row, one)),
-  );
-  const cells = possible.map((situation) => rows.map((row) => cellFor(row, situation, trials)));
-  return {
-    kind: 'table',
-    label: 'lock',
-    rows: rows.map((row) => ({ label: row.strategy, about: aboutLock(row) })),
-    columns: [
-      {
-        title: 'free lock',
-        head: ['free', 'lock'],
-        rank: 4,
-        cells: rows.map(({ freeLockUs }) => numberCell(freeLockUs, formatUs)),
-      },
-      ...possible.map((situation, at) => {
-        const [first, ...others] = situation.title.split(' ');
-        return { title: situation.title, head: [first, others.join(' ')] as const, cells: cells[at]! };
-      }),
-      {
-        title: 'outage',
-        rank: 3,
-        cells: rows.map((row) => numberCell(cellOf(row, situations[0])?.outageMs ?? null, formatOutage)),
-      },
-      { title: 'tokens', rank: 1, cells: rows.map(tokensCell) },
-      {
-        title: 'servers',
-        rank: 2,
-        cells: rows.map(({ servers }) => ({ text: servers === 0 ? noFigure : String(servers) })),
-      },
-    ],
-    legend: [
-      ...Object.values(outcomeTexts).flatMap(([word, meaning]) => {
-        const cell = cells.flat().find(({ text }) => text.startsWith(word));
-        return cell === undefined ? [] : { cell: { ...cell, text: word }, meaning };
-      }),
-      ...otherMeanings,
-    ],
-    remarks: timerRemarks(rows).concat(
-      example === undefined
-        ? []
-        : [
-            `On the web page, a click on a cell shows what happened. In a terminal: ${commandLine(`scorecard --explain ${example}`)}`,
-          ],
+/** The table shows these findings already. */
+const inTable = /^(no-renewal|never-reconnects|works-after-disconnect|kept-after-failure|no-stories)$/;
+
+function searchNotes({ strategy, lockTest, cells }: ScorecardRow): readonly Note[] {
+  if (lockTest === undefined) return [];
+  const all = lockNotes(strategy, lockTest);
+  if (!cells.some(({ event }) => event)) return noted('always', all);
+  const findings = lockTest.findings.filter(({ name }) => !inTable.test(name));
+  const others = lockNotes(strategy, { ...omit(lockTest, 'coverage'), findings });
+  const stories = (lockTest.coverage?.singles[0] ?? 0) + (lockTest.coverage?.pairs[0] ?? 0);
+  return [
+    ...noted(
+      'in full report',
+      all.filter((text) => !others.includes(text)),
     ),
-  };
+    ...noted('always', [...others, `The search tried ${formatCount(stories)} stories with faults.`]),
+  ];
 }
 
-const formatOutage = (ms: number | null): string => (ms === 0 ? 'none' : formatMs(ms));
+function explainHint(rows: readonly ScorecardRow[]): readonly string[] {
+  const broken = rows.flatMap(({ strategy, cells }) =>
+    cells.flatMap(({ fault, outcome, event }) => (outcome === 'BROKEN' && !event ? `${strategy}:${fault}` : [])),
+  );
+  return broken
+    .slice(0, 1)
+    .map(
+      (one) =>
+        `On the web page, a click on a cell shows what happened. In a terminal: ${commandLine(`scorecard --explain ${shellQuoted(one)}`)}`,
+    );
+}
 
-/** Names the timer on which each outage rests, because production usually has a longer one. */
-function timerRemarks(rows: readonly ScorecardRow[]): string[] {
-  const texts = rows.flatMap((row) => {
-    const { timer, outageMs = null } = cellOf(row, situations[0]) ?? {};
-    if (timer === undefined || outageMs === null) return [];
-    const described = failureTimerIn(timer.backend, row.topology);
-    return described === null ? [] : `outage: ${timerText(described, timer.ms)}.`;
+/** Names the timers on which the times rest, because production usually has longer ones. */
+function timerNotes(rows: readonly ScorecardRow[]): readonly string[] {
+  const timers = rows.flatMap((row) => {
+    const timer = deathCellOf(row)?.timer;
+    return timer === undefined ? [] : `${row.strategy} ${formatSettingMs(timer.ms)}`;
   });
-  return [...new Set(texts)];
-}
-
-/** Returns the cell that says whether a lock has fencing tokens. For a user's own lock, this can be unknown. */
-function tokensCell({ hasTokens, lockTest }: ScorecardRow): Cell {
-  return { text: hasTokens ? 'yes' : lockTest === undefined ? 'no' : noFigure };
+  const ttl = rows.some(({ cells }) => cells.some(({ event }) => event)) ? ['TTL 1s'] : [];
+  return ttl.length + timers.length === 0 ? [] : [`The times rest on short timers: ${[...ttl, ...timers].join(', ')}.`];
 }
 
 /** Lists a lock's faults, grouped by test outcome. There are too many faults for one table column each. */
 function allFaults({ strategy, cells }: ScorecardRow): readonly Fact[] {
   return Object.entries(outcomeTexts).flatMap(([outcome, [word]]) => {
-    const faults = cells.flatMap((cell) => (cell.outcome === outcome ? cell.fault : []));
+    const faults = cells.flatMap((cell) => (cell.outcome === outcome && !cell.event ? cell.fault : []));
     return faults.length === 0 ? [] : { labels: [strategy], text: `${word}: ${faults.join(', ')}` };
   });
 }
@@ -204,7 +187,7 @@ function disagreements({ strategy, cells }: ScorecardRow): readonly Fact[] {
 function reasons({ strategy, cells }: ScorecardRow): readonly Fact[] {
   return groupBy(cells.filter(isOpen), ({ outcome, why }) => `${outcome}. Reason: ${why}`).map(([text, of]) => ({
     labels: [strategy],
-    text: `${of.length === cells.length ? '' : `${of.map(({ fault }) => fault).join(', ')}: `}${text}`,
+    text: `${of.length === cells.length ? '' : `${of.map(({ fault, event }) => event ?? fault).join(', ')}: `}${text}`,
   }));
 }
 

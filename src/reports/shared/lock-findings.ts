@@ -49,6 +49,7 @@ function factText(finding: LockFinding): string | null {
     'no-renewal': 'a job that takes longer than the TTL loses the lock, because the lease is not extended',
     'fixed-renewal': `the lease is extended every ${time}, whatever the TTL is`,
     'fixed-lease': `the lock ignores the TTL. It expires after ${time}`,
+    'session-lock': 'it takes a lock of the session, which a pooler in transaction mode breaks, such as PgBouncer',
     'no-stories': `tested in real time, with fewer stories, because ${finding.reason}`,
   };
   return finding.leak === undefined ? (texts[finding.name] ?? serverUseText(finding)) : leakText(finding.leak);
@@ -97,6 +98,9 @@ export function namesHint(findings: readonly LockFinding[]): string {
 /** Returns the `lockbench simulate` command that reproduces a finding. Null if there is none. */
 export function replayOf({ story, lockWords }: LockFinding): string | null {
   if (story === undefined || lockWords === undefined) return null;
+  // Only a benchmark can search on the user's own server.
+  if (lockWords.includes('--postgres'))
+    return commandLine(`--strategy ${lockWords.map(shellQuoted).join(' ')} --verbose`);
   return commandLine(
     `simulate ${[...lockWords, '--story', story.text ?? String(story.number)].map(shellQuoted).join(' ')}`,
   );
@@ -140,7 +144,7 @@ const topologies: Readonly<Record<string, string>> = {
 };
 
 /** Describes which faults the search for bugs has tried, and which it has left out. */
-export function coverageText(coverage: Coverage, hasMistake: boolean): string {
+export function coverageText(coverage: Coverage, hasFinding: boolean): string {
   const { steps, faults, singles, pairs, randomStories, undecided, time } = coverage;
   // Only faults are shown by their names, because no option takes the name of a plot.
   const leftOut = coverage.leftOut
@@ -163,7 +167,7 @@ export function coverageText(coverage: Coverage, hasMistake: boolean): string {
     ...coverage.leftOut.flatMap((name) => topologies[name] ?? []),
   ];
   return [
-    `tried ${inWords(tried)} in ${time} time: ${hasMistake ? 'no other mistake' : 'no mistake'}`,
+    `tried ${inWords(tried)} in ${time} time: ${hasFinding ? 'no other mistake' : 'no mistake'}`,
     ...(coverage.isRenewalUnseen === true
       ? ['The search never saw a renewal, because the lease is too long to wait for in real time']
       : []),
@@ -188,15 +192,25 @@ export function noteTexts({ findings, ttlMs }: Pick<LockTest, 'findings' | 'ttlM
     );
 }
 
-/** Returns a sentence for each bug in a lock. If the lock has no bugs, returns the test coverage and the notes. */
+const gravestFirst: readonly LockFindingName[] = ['never-reconnects', 'works-after-disconnect', 'kept-after-failure'];
+
+/** Returns the notes that lead a report, although they change no exit code. */
+export function graveNotes(findings: readonly LockFinding[]): readonly LockFinding[] {
+  if (findings.some(({ isMistake }) => isMistake)) return [];
+  return gravestFirst.flatMap((name) => findings.find((one) => one.name === name && one.isAccepted !== true) ?? []);
+}
+
+/** Returns a sentence for each bug in a lock. If the lock has no bugs, returns its notes, and last what was tried. */
 export function lockTestSentences(test: LockTest): readonly string[] {
   const { findings, untested, coverage } = test;
   const mistakes = findings.filter(({ isMistake }) => isMistake);
   if (mistakes.length > 0) return mistakes.map(mistakeText);
+  const grave = graveNotes(findings);
   return [
+    ...grave.map(mistakeText),
     ...(untested.length > 0 ? [untestedText(untested)] : []),
-    ...(coverage === undefined ? [] : [coverageText(coverage, false)]),
-    ...noteTexts(test),
+    ...noteTexts({ ...test, findings: findings.filter((one) => !grave.includes(one)) }),
+    ...(coverage === undefined ? [] : [coverageText(coverage, grave.length > 0)]),
   ];
 }
 
@@ -205,4 +219,15 @@ export function lockNotes(strategy: string, test: LockTest): readonly string[] {
   const hasMistake = test.findings.some(({ isMistake }) => isMistake);
   const texts = hasMistake ? test.findings.flatMap((one) => serverUseText(one) ?? []) : lockTestSentences(test);
   return texts.map((text) => withFullStop(`${strategy}: ${text}`));
+}
+
+/** Returns those of `lockNotes` that must stand before any figure. */
+export function leadingNotes({
+  strategy,
+  lockTest,
+}: {
+  readonly strategy: string;
+  readonly lockTest?: LockTest;
+}): readonly string[] {
+  return lockTest === undefined ? [] : lockNotes(strategy, lockTest).slice(0, graveNotes(lockTest.findings).length);
 }

@@ -21,11 +21,6 @@ export interface Page {
   readonly answer: readonly string[];
   /** The sentences below the tables. If set, only the first sentence of `answer` stands above the tables. */
   readonly notes?: readonly Note[];
-  /**
-   * The summary as cards for the HTML report, one card per question. If `headline` is null, the report uses the first
-   * line of `answer`.
-   */
-  readonly questions?: { readonly headline: string | null; readonly all: readonly Question[] };
   readonly intro: readonly string[];
   readonly blocks: readonly Block[];
   /** The command that repeats the run, with an introduction. Null if the report does not show a command. */
@@ -106,15 +101,6 @@ export interface ZoneMap {
   }[];
 }
 
-export interface Question {
-  /** The use case that this recommendation is for, such as "If the lock only prevents duplicate work". */
-  readonly question: string;
-  /** The recommendation in a few words, such as the name of a lock. */
-  readonly answer: string;
-  /** The recommendation and its reasons as complete sentences, which also make sense without a heading. */
-  readonly lines: readonly string[];
-}
-
 /** A chart that shows how a result changes with the value of an option, or with the load. */
 export interface Trend {
   readonly title: string;
@@ -181,6 +167,8 @@ export interface Table extends AnyBlock {
   readonly isLeading?: boolean;
   /** True if the web page shows the table unfolded, although it is a detail. Default: false */
   readonly isUnfolded?: boolean;
+  /** True if a web page must wrap the titles and cells, however few columns there are. Default: false */
+  readonly isWide?: boolean;
   /** Explains the words of the table. Only the web page shows it. */
   readonly legend?: readonly { readonly cell: Cell; readonly meaning: string }[];
 }

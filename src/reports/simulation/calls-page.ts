@@ -55,6 +55,13 @@ function excusedTexts({ calls, findings }: Simulation): readonly string[] {
   return texts.length === 0 ? [] : [`Differs at once, and is excused: ${listed(texts)}.`];
 }
 
+function poolNotes({ calls }: Simulation): readonly string[] {
+  return (calls?.secondConnections ?? []).map(
+    ({ name, place }) =>
+      `Note about ${name}: it holds one connection of a pool while it waits for another${place === null ? '' : ` (${place})`}. If as many calls do that at once as the pool has connections, none gets its second one.`,
+  );
+}
+
 const untestedLines = ({ calls }: Simulation): readonly string[] =>
   calls!.notTested.length === 0 ? [] : [`Not tested: ${listed(calls!.notTested)}.`];
 
@@ -104,6 +111,7 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
     whyUndecided !== undefined
       ? `${strategy}: not decided, because ${whyUndecided}.${stories > 1 ? ` Tried ${triedText(simulation)}, and found no ${other}mistake.` : ''}`
       : `${strategy}: ${stories === 1 ? 'played one story' : `tried ${triedText(simulation)}`}: ${verdict}${more}`,
+    ...poolNotes(simulation),
     ...others,
     ...(whyUndecided === undefined ? [] : untestedLines(simulation)),
     ...(whyUndecided === undefined ? alwaysThrowing : []).map(

@@ -16,6 +16,7 @@ import {
   namesHint,
   noteTexts,
   untestedText,
+  graveNotes,
 } from '../shared/lock-findings.js';
 import { outcomeOf, type Block, type Page } from '../shared/page.js';
 import { plural } from '../shared/text.js';
@@ -60,11 +61,14 @@ function storyOf({ story }: LockFinding): Story {
  * Summarises a simulation in a few sentences.
  * @param command The command line that repeats the simulation
  */
-function answerOf(simulation: Simulation, command: string): readonly string[] {
+function answerOf(
+  simulation: Simulation,
+  command: string,
+  hints: readonly string[] = [],
+  isInterrupted = false,
+): readonly string[] {
   const { strategy, stories, coverage, findings, isDecided, refusedWrites = 0 } = simulation;
   const mistakes = mistakesOf(simulation);
-  const isOneStory = stories === 1 && coverage.steps === 0;
-  const tried = isOneStory ? 'played one story: no mistake' : coverageText(coverage, mistakes.length > 0);
   if (stories === 0) return [`${strategy}: not decided, because no story was played.`];
   if (simulation.whyNoEffect !== undefined) return [`${strategy}: not decided, because ${simulation.whyNoEffect}.`];
   if (mistakes.length > 0)
@@ -72,12 +76,26 @@ function answerOf(simulation: Simulation, command: string): readonly string[] {
       `${at > 0 ? 'Another mistake' : one.name === 'late-write' ? strategy : `${strategy} is broken`}: ${lockFindingText(one)} [${one.name}].`,
       `To play this story again: ${command} --story ${storyOf(one).text}`,
     ]);
+  const grave = graveNotes(findings);
+  const isOneStory = stories === 1 && coverage.steps === 0;
+  const texts = grave.flatMap((one) => [
+    `${strategy}: ${lockFindingText(one)} [${one.name}].`,
+    ...(one.story?.text === undefined ? [] : [`To play this story again: ${command} --story ${one.story.text}`]),
+  ]);
+  if (refusedWrites > 0) texts.push(refusedNote(strategy, refusedWrites));
+  if (isInterrupted) texts.push(`${strategy}: not decided, because the search was interrupted.`);
+  else if (!isDecided) texts.push(`${strategy}: ${untestedText(['faults'])}.`);
+  else if (grave.length === 0)
+    texts.push(
+      `${strategy}: no mistake found${isOneStory ? ' in this story' : ''}. This does not prove that the lock is safe.`,
+    );
+  const notes = noteTexts({ findings: findings.filter((one) => !grave.includes(one)), ttlMs: 1000 });
+  const hasCoverage = isDecided && !isInterrupted && !isOneStory;
   return [
-    ...(refusedWrites > 0 ? [refusedNote(strategy, refusedWrites)] : []),
-    isDecided
-      ? `${strategy}: ${tried}. This does not prove that the lock is safe.`
-      : `${strategy}: ${untestedText(['faults'])}.`,
-    ...noteTexts({ findings, ttlMs: 1000 }).map((text) => `Note: ${text}.`),
+    ...texts,
+    ...notes.map((text) => `Note: ${text}.`),
+    ...hints,
+    ...(hasCoverage ? [`The search ${coverageText(coverage, grave.length > 0)}.`] : []),
   ];
 }
 
@@ -91,9 +109,9 @@ export function simulationText(simulation: Simulation, command: string): string 
   return [first, ...(mistake === undefined ? [] : storyOf(mistake).events.map(eventText)), ...rest].join('\n');
 }
 
-function failoverHint({ isDecided, stories }: Simulation, command: string | null = null): readonly string[] {
+function scorecardHint({ isDecided, stories }: Simulation, command: string | null = null): readonly string[] {
   if (command === null || !isDecided || stories <= 1) return [];
-  return [`To test your client in a failover: ${command}`];
+  return [`To try restarts and failovers too: ${command}`];
 }
 
 export function simulationPage(
@@ -101,7 +119,7 @@ export function simulationPage(
   exitCode: number,
   command: string,
   wayOut: readonly string[] = [],
-  failoverCommand?: string | null,
+  scorecardCommand?: string | null,
 ): Page {
   const { strategy, found, findings, refusal, stories, versions, coverage, isDecided, runsCronJobsTwice } = simulation;
   const list = Object.entries(versions).map(([name, version]) => (name in backends ? version : `${name} ${version}`));
@@ -110,10 +128,10 @@ export function simulationPage(
   const [first] = mistakes;
   return {
     title: 'Simulation',
-    outcome: outcomeOf(exitCode, exitCode === exitCodes.ok),
+    outcome: outcomeOf(exitCode, graveNotes(findings).length === 0),
     answer: [
-      ...answerOf(simulation, command),
-      ...(first === undefined ? failoverHint(simulation, failoverCommand) : [namesHint(mistakes), ...wayOut]),
+      ...answerOf(simulation, command, scorecardHint(simulation, scorecardCommand), exitCode >= exitCodes.interrupted),
+      ...(first === undefined ? [] : [namesHint(mistakes), ...wayOut]),
     ],
     intro: [
       `Played in ${coverage.time} time (${list.join(', ')}).`,

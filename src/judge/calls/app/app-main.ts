@@ -21,6 +21,7 @@ import { watchCron } from './jobs/cron.js';
 import type { Handler, Watcher } from './jobs/handler.js';
 import { watchNodeCron } from './jobs/node-cron.js';
 import { watchTimers } from './jobs/timers.js';
+import { watchPools } from './pool-watch.js';
 import {
   background,
   type AppAnswer,
@@ -51,6 +52,13 @@ const effects = new Map<number, () => void>();
 const programs = new Set<ChildProcess>();
 /** The names of the calls of this story, by their owner. */
 const callNames = new Map<number, string>();
+watchPools(
+  () => time.current.number,
+  (place) => {
+    const owner = time.current.number;
+    if (callNames.has(owner)) events.push({ kind: 'second-connection', owner, place });
+  },
+);
 let [aheadMs, effectCount] = [0, 0];
 let isStarting = true;
 let refusal: LockbenchError | null = null;

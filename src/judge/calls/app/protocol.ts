@@ -88,6 +88,8 @@ export type AppEvent = { readonly owner: Owner } & (
   | { readonly kind: 'write'; readonly socket: number; readonly bytes: string; readonly places: readonly Place[] }
   | { readonly kind: 'close'; readonly socket: number }
   | { readonly kind: 'effect'; readonly effect: number; readonly name: string; readonly places: readonly Place[] }
+  /** A call that holds a connection has asked the same pool for another. */
+  | { readonly kind: 'second-connection'; readonly place: Place | null }
   | { readonly kind: 'end'; readonly answer: Answer }
   /** Work in the background has tried to connect to a server that is not part of the test. */
   | { readonly kind: 'kept-away'; readonly address: string }

@@ -49,6 +49,7 @@ export class FailoverWatch {
     private readonly plan: Plan,
     workerPool: WorkerPool,
     readonly lateWorker: LateWorker,
+    private readonly hasNewProcess: boolean,
   ) {
     this.#probes = workerPool.tasks.map(() => []);
     this.#grantedMs = workerPool.tasks.map(() => -Infinity);
@@ -64,14 +65,14 @@ export class FailoverWatch {
   onInjected(fault: FaultPlan, { steps = [] }: InjectedFault): void {
     if (!isFailover(fault) || steps.length === 0) return;
     this.#readyMs = nowMs();
-    void this.lateWorker.connect();
+    if (this.hasNewProcess) void this.lateWorker.connect();
   }
 
   /** True if the run has no fixed length, the new worker works, and each other one works or has failed for long enough. */
   get mayEnd(): boolean {
     const sinceMs = nowMs() - recoveryLimitMs(this.plan.ttlMs) - marginMs;
     if (this.plan.endsWhenDecided !== true || this.#readyMs > sinceMs) return false;
-    if (this.lateWorker.grantedMs === null) return false;
+    if (this.hasNewProcess && this.lateWorker.grantedMs === null) return false;
     return this.#grantedMs.every((ms) => ms < sinceMs || ms > nowMs() - 2 * shortestOutageMs);
   }
 

@@ -70,6 +70,8 @@ it.each([
   ]);
 });
 
-it('names a command that works if the lock has no replica', () => {
-  expect(() => planOf({ strategy: 'single' })).toThrow('--strategy failover --fault failover');
+it("names a command that works if a user's lock has no replica", async () => {
+  const raw = { strategy: './docs/our-lock.mjs', fault: 'failover' };
+  const own = await openCatalogue(raw);
+  expect(() => resolvePlan(raw, own, 1)).toThrow('our-lock.mjs --topology replicated --fault failover');
 });

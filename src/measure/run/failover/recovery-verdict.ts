@@ -1,5 +1,5 @@
 /** Decides whether a lock has recovered from a failover. The records are in ms since the start of the measurement. */
-import { isFailover, recoveryLimitMs } from '../../../rules/failover-runs.js';
+import { isFailover, recoveryLimitMs, hasSpareServer, startsNewProcess } from '../../../rules/failover-runs.js';
 import { lengthOf, type GrantGap } from '../../../rules/outages.js';
 import type { FailoverResult, FailoverRun } from '../../../contract/failover.js';
 import type { MeasuredOutage } from '../../../contract/index.js';
@@ -47,7 +47,8 @@ function recoveryOf(
   // Sentinel lets the old primary work for about 10 s, so an early grant proves nothing.
   const hasOldPrimary = run.how === 'planned' && strategy.topology.kind === 'sentinel';
   const isFailing = processes.some(({ gaps, lastError }) => lastError !== null || gaps.some(({ isLast }) => isLast));
-  return newProcessMs === null || hasOldPrimary || isFailing ? 'not decided' : 'recovered';
+  const lacksNewProcess = newProcessMs === null && startsNewProcess(strategy.topology);
+  return lacksNewProcess || hasOldPrimary || isFailing ? 'not decided' : 'recovered';
 }
 
 /** Returns the verdict, and the outages of the worst process. */
@@ -72,7 +73,7 @@ export function judgeFailover(
   const failover = {
     ...facts.run,
     recovery,
-    serversReadyMs: readyMs > closeMs ? null : readyMs - startMs,
+    serversReadyMs: readyMs > closeMs || !hasSpareServer(facts.strategy.topology) ? null : readyMs - startMs,
     worksMs: recovery === 'recovered' ? Math.max(0, ...outages.map(({ untilMs }) => untilMs - startMs)) : null,
     watchedMs: closeMs - startMs,
     newProcessMs: newProcessMs === null ? null : newProcessMs - startMs,

@@ -33,6 +33,7 @@ function downTimeOf(fault: FaultRecord, { claims, topology }: RoundFacts['strate
   const lastStep = steps.at(-1);
   if (startedMs === null) return [];
   // The steps of a failover begin with the loss of the primary, and end with the promotion.
+  if (name === 'failover' && topology.kind === 'quorum') return [];
   if (lastStep !== undefined) return [{ fromMs: steps[0].atMs, untilMs: lastStep.atMs }];
   const hitsOnlyCopy = topology.kind === 'redis-cluster' && keptInside !== null;
   const isTooMany = servers.length > claims.toleratesDown || hitsOnlyCopy;

@@ -1,0 +1,39 @@
+/** Takes the code of `init --like` through the events of a user's lock, so that a limit of the design shows as one. */
+import type { StrategyPlan } from '../contract/index.js';
+import { reasonOf } from './cell.js';
+import type { ScorecardRow } from './row.js';
+import { runScorecard, type Scorecard, type ScorecardOptions } from './scorecard.js';
+
+/** Returns null if lockbench has no code for these servers. */
+export function knownDesignFor({ backend, topology, env }: StrategyPlan): string | null {
+  if (env === undefined) return null;
+  if (backend !== 'redis') return backend === 'postgres' ? 'postgres-lease' : null;
+  if (topology.kind === 'quorum') return 'redlock';
+  return topology.kind === 'sentinel' ? 'failover-sentinel' : 'single';
+}
+
+/** Returns undefined if there is nothing to compare, or if the known lock cannot run in this project. */
+export async function testKnownLock(
+  design: string,
+  { rows: [own], partial }: Scorecard,
+  options: ScorecardOptions,
+): Promise<ScorecardRow | undefined> {
+  if (partial || own.hasMistake || own.missing !== undefined) return undefined;
+  try {
+    const code = await options.writeCode(design, { ttlMs: 1000, retryMs: 20 });
+    if (code === null) return undefined;
+    const { rows } = await runScorecard({
+      ...options,
+      strategies: [code.file],
+      withEvents: [code.file],
+      hasOnlyEvents: true,
+      load: null,
+      file: null,
+      resolve: (given) => code.resolve({ ...code.options, ...given }),
+    });
+    return { ...rows[0], strategy: `--like ${design}` };
+  } catch (error) {
+    options.observer?.note(`the known lock ${design} was not tested: ${reasonOf(error)}`);
+    return undefined;
+  }
+}
