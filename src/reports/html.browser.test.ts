@@ -197,9 +197,10 @@ describe('the HTML report in a browser', { timeout: 180_000 }, () => {
   it('marks in a study where clients begin to wait longer, and filters its long table', async () => {
     const tab = await open(study);
     expect(await tab.locator('svg.wide .ring:visible').count()).toBe(2);
-    const rows = tab.locator('.long tbody tr:visible');
+    const table = tab.locator('.long').first();
+    const rows = table.locator('tbody tr:visible');
     expect(await rows.count()).toBe(16);
-    await tab.getByRole('searchbox').fill('800, 4s');
+    await table.getByRole('searchbox').fill('800, 4s');
     expect(await rows.locator('th').allInnerTexts()).toEqual(['800, 4s']);
   });
 

@@ -48,6 +48,7 @@ td{position:relative}
 .bar{position:absolute;left:10px;bottom:3px;height:3px;border-radius:2px;width:calc((100% - 20px)*var(--share))}
 table.wide th,table.wide td{white-space:normal;padding:8px 5px}
 table.wide tbody th{overflow-wrap:anywhere;min-width:7.5em}
+table.wide thead .name{overflow-wrap:anywhere}
 table.wraps tbody th{white-space:normal;overflow-wrap:anywhere;min-width:8em}
 table.wide .pill{max-width:8em;padding:1px 7px;font-size:13px;border-radius:12px;text-align:center}
 @media screen and (min-width:1160px){.card:has(>table.wide){margin-inline:max(-140px,(920px - 100vw)/2)}}

@@ -92,7 +92,7 @@ export function tableOf({ label, rows, columns, isWide: wantsWide }: Table, labe
       }
       <tr>
         <th scope="col">${label}</th>
-        ${groups.flatMap(([, of]) => of.map(({ title }) => html`<th scope="col">${title}</th>`))}
+        ${groups.flatMap(([, of]) => of.map(headOf))}
       </tr>
     </thead>
     <tbody>
@@ -107,6 +107,11 @@ export function tableOf({ label, rows, columns, isWide: wantsWide }: Table, labe
       )}
     </tbody>
   </table>`;
+}
+
+/** A title with a very long word, such as the path of a lock file, may break anywhere. */
+function headOf({ title }: Column): Markup {
+  return /\S{16}/.test(title) ? html`<th scope="col" class="name">${title}</th>` : html`<th scope="col">${title}</th>`;
 }
 
 function tableCell(column: Column, row: number, colour: string, id: string): Markup {
