@@ -8,11 +8,12 @@ import { Problems } from '../plan/problems.js';
 import { readOptions } from '../plan/read-options.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { resolveThresholds } from '../plan/resolve-thresholds.js';
+import { changedLines } from '../plan/revisions/changed-lines.js';
 import { isCommand, isPath, parseStrategies, strategyText, type StrategyText } from '../plan/strategy-text.js';
 import { againstPage } from '../reports/comparison/against-page.js';
 import { checkOut, commandIn, errorInCopy, fileIn, type Checkout } from '../plan/revisions/checkout.js';
 import { isIgnored, workTreeOf } from '../plan/revisions/git.js';
-import { isInside } from '../plan/revisions/links.js';
+import { isInside, realPath } from '../plan/revisions/links.js';
 import { firstDifference } from '../plan/revisions/same-files.js';
 import { compareAgainst, type AgainstPlan, type RealTimePlan } from '../measure/compare/against.js';
 import { Revisions } from '../measure/compare/revision.js';
@@ -63,6 +64,7 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
   const oldRaw = { ...given, strategy: old };
   const oldFiles = exists ? (await catalogueFor(oldRaw)).files : [];
   const both = { ...catalogue, files: new Map([...catalogue.files, ...oldFiles]) };
+  const ofOld = { label: `${candidate.name}@git=${name}`, ...(await oldTables(candidate, checkout)) };
   const baseline = exists ? resolvePlan(oldRaw, both, 0).strategies[0]! : null;
   const against: AgainstPlan = {
     strategy: candidate.label,
@@ -73,12 +75,12 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
     packages: checkout.packages,
     accepted: candidate.accepted ?? [],
     inconclusiveFails: parsedOption(args, 'inconclusive') === 'fail',
-    baseline: baseline && { ...baseline, label: `${candidate.name}@git=${name}` },
+    baseline: baseline && { ...baseline, ...ofOld },
     candidate,
     servers: { servers: plan.servers, image: plan.image },
     thresholds,
     realTime: exists
-      ? await realTimePlans({ ...args, threshold: undefined, baseline: old, candidate: raw.strategy }, name, both)
+      ? await realTimePlans({ ...args, threshold: undefined, baseline: old, candidate: raw.strategy }, ofOld, both)
       : [],
   };
   const ofThresholds = thresholds.length === 0 ? [] : [candidate];
@@ -92,6 +94,7 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
         observer: progress,
         signal: interruption.signal,
         interruptedExitCode: () => interruption.exitCode(),
+        changedLines: (named) => changedLines(checkout, named),
         explain: (error) => errorInCopy(checkout, error),
       });
       progress.end();
@@ -99,6 +102,17 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
     },
   };
 };
+
+/** Returns the revision's own version of the `--sql` file, if it has one. */
+async function oldTables({ sql }: StrategyPlan, checkout: Checkout): Promise<Pick<StrategyPlan, 'sql'>> {
+  if (sql === undefined || !isInside(checkout.root, realPath(sql))) return {};
+  const old = await fileIn(checkout, sql).catch((error: unknown) => {
+    // git ignores the file, and --build has not made it.
+    if (error instanceof LockbenchError && error.code === 'BAD_ARGUMENT') return null;
+    throw error;
+  });
+  return old === null ? {} : { sql: old };
+}
 
 /** Returns the files and folders of the repository that a shell command names, except those that it writes to. */
 async function filesOf(command: string, { root }: Checkout): Promise<readonly string[]> {
@@ -153,7 +167,11 @@ function thresholdsOf(threshold: Args[string], candidate: StrategyPlan): readonl
  * Returns the settings for two speed comparisons: one without contention and one with contention. Each gets at most
  * half of `--budget`. `--keys` selects a single comparison, and `--budget 0` skips both.
  */
-async function realTimePlans(args: Args, revision: string, catalogue: Catalogue): Promise<readonly RealTimePlan[]> {
+async function realTimePlans(
+  args: Args,
+  ofOld: Pick<StrategyPlan, 'label' | 'sql'>,
+  catalogue: Catalogue,
+): Promise<readonly RealTimePlan[]> {
   const budgetMs = Number(parsedOption(args, 'budget') ?? usualBudgetMs);
   const contended = { keys: 1, contenders: 4, retry: 'full-jitter:1ms-5ms' };
   const loads = args['keys'] === undefined ? [{}, contended] : [contended];
@@ -167,7 +185,7 @@ async function realTimePlans(args: Args, revision: string, catalogue: Catalogue)
       () => {},
       catalogue,
     );
-    const baseline = { ...plan.baseline, label: `${plan.candidate.name}@git=${revision}` };
+    const baseline = { ...plan.baseline, ...ofOld };
     const keys = load === contended ? 'contended' : 'free';
     plans.push({
       keys,

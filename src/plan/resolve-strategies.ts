@@ -16,6 +16,7 @@ import {
 } from '../contract/index.js';
 import { missingLibrary } from '../base/packages.js';
 import { formatSettingMs } from '../base/units.js';
+import { probeKinds } from '../contract/probes.js';
 import type { Catalogue } from './catalogue.js';
 import { backendOfModule, moduleOn } from './module-backend.js';
 import { parseField, defaultValues, readOptions, type GivenOptions } from './read-options.js';
@@ -105,7 +106,7 @@ function keepsQuorum(
 }
 
 function checkAccepted(text: string, problems: Problems): void {
-  const kinds: Readonly<Record<string, CostKind>> = { ...costKinds, ...growthKinds };
+  const kinds: Readonly<Record<string, CostKind>> = { ...costKinds, ...growthKinds, ...probeKinds };
   const findings = [...Object.keys(mistakeRules), ...noteNames, ...Object.keys(kinds), 'real-time'];
   const { name, size } = splitSize(text);
   if (!findings.includes(name)) problems.unknown('--accept', name, 'there is no finding', findings);

@@ -23,9 +23,10 @@ export default {
   render(page) {
     const { title, intro, environment, repeat, folder } = page;
     const { top, tables, notes, rest } = firstScreenOf(page);
-    const parts = [
-      [`## ${title}`],
-      top.map((line) => `**${escaped(line)}**  `),
+    const isFolded = page.isForReview === true;
+    const shown = isFolded ? top.slice(0, 1) : top;
+    const details = [
+      top.slice(shown.length).map((text) => `- ${escaped(text)}`),
       ...tables.map(blockLines),
       notes.map(({ text }) => `- ${escaped(text)}`),
       intro.map((line) => `${escaped(line)}  `),
@@ -34,12 +35,27 @@ export default {
       repeat === null ? [] : [`${escaped(repeat.text)} ${code(repeat.command)}`],
       folder === null ? [] : [`Results: ${code(folder)}`],
     ];
+    const folded = [
+      ...page.blocks.map(changedRowLines),
+      ['<details><summary>Details</summary>'],
+      ...details,
+      ['</details>'],
+    ];
+    const parts = [[`## ${title}`], shown.map((text) => `**${escaped(text)}**  `), ...(isFolded ? folded : details)];
     return `${parts
       .filter((lines) => lines.length > 0)
       .map((lines) => lines.join('\n'))
       .join('\n\n')}\n`;
   },
 } satisfies Reporter;
+
+function changedRowLines(block: Block): readonly string[] {
+  if (block.kind !== 'table') return [];
+  const hasChanged = (_: unknown, at: number): boolean => block.rows[at].hasChanged === true;
+  const rows = block.rows.filter(hasChanged);
+  const columns = block.columns.map((column) => ({ ...column, cells: column.cells.filter(hasChanged) }));
+  return rows.length === 0 ? [] : tableLines({ ...block, rows, columns, remarks: [] });
+}
 
 function blockLines(block: Block): readonly string[] {
   switch (block.kind) {

@@ -30,6 +30,7 @@ export class ProcessHost implements ServerHost {
 
   async provision(topology: Topology, needs: ServerNeeds = {}): Promise<RunningServers> {
     this.#provisions += 1;
+    const provision = this.#provisions;
     const data = rolesOf(topology);
     const roles = [...data, ...sentinelRolesOf(topology)];
     const programs = await this.processes.programs(roles, this.#pool.folder, needs.peers);
@@ -40,7 +41,7 @@ export class ProcessHost implements ServerHost {
       for (const group of startOrder(roles)) {
         const starting = group.map(async (role) => {
           const program = programs[roles.indexOf(role)]!;
-          const slot = await this.#createSlot(role, program, role.kind === 'sentinel' ? {} : needs, primary);
+          const slot = await this.#createSlot(provision, role, program, role.kind === 'sentinel' ? {} : needs, primary);
           return [role, { slot, server: await slot.start(null) }] as const;
         });
         const all = await allOrNone(starting, (up) => stopAll(up.map(([, { server }]) => server)));
@@ -82,13 +83,14 @@ export class ProcessHost implements ServerHost {
   }
 
   async #createSlot(
+    provision: number,
     role: Role,
     program: ServerProgram,
     needs: ShimNeeds,
     primary: NodeEndpoint | null,
   ): Promise<ServerSlot> {
     const { name } = role;
-    const folderName = `${this.#provisions}-${name.replaceAll(' ', '-')}`;
+    const folderName = `${provision}-${name.replaceAll(' ', '-')}`;
     const shims = await this.#preloads.prepare(folderName, needs);
     const start = (previousPort: number | null): Promise<ServerProcess> => {
       shims.clock?.starting();

@@ -5,6 +5,7 @@
 import { exitCodes, type Costs, type Coverage, type LockFinding, type ThresholdResult } from '../../contract/index.js';
 import type { PackageChange } from '../../contract/package-change.js';
 import { growthKinds, type Growth, type GrowthName } from '../../contract/growth.js';
+import { type CpuChange, type ProbeChange } from '../../contract/probes.js';
 import type { GrowthChange } from './growth-changes.js';
 import type { CostChange } from './cost-changes.js';
 import type { OverallVerdict } from './document.js';
@@ -88,14 +89,35 @@ export interface AgainstDocument {
   readonly accepted: readonly string[];
   readonly inconclusiveFails: boolean;
   readonly exact: ExactPart;
+  /** Missing if the exact part has decided, and in older results. */
+  readonly probes?: readonly ProbeChange[];
+  /** Missing if the CPU time was not measured, for example with `--budget 0`. */
+  readonly cpu?: CpuChange;
+  /** The lines of code that the change adds or alters, for each file that a finding names. */
+  readonly changedLines?: Readonly<Record<string, readonly number[]>>;
   /** Results of the benchmarks on real servers. Empty if the benchmarks were skipped, for example with `--budget 0`. */
   readonly realTime: readonly RealTimePart[];
 }
 
-type Judged = Pick<AgainstDocument, 'exact' | 'realTime' | 'accepted' | 'inconclusiveFails' | 'isIdentical'>;
+type Judged = Pick<
+  AgainstDocument,
+  'exact' | 'probes' | 'cpu' | 'realTime' | 'accepted' | 'inconclusiveFails' | 'isIdentical'
+>;
 
 export function regressionsOf({ costs }: ExactPart): readonly CostChange[] {
-  return costs.filter(({ verdict, isAccepted }) => verdict === 'worse' && !isAccepted);
+  return costs.filter(isFailure);
+}
+
+export function isFailure(change: Pick<CpuChange, 'verdict' | 'isAccepted'> | undefined): boolean {
+  return change?.verdict === 'worse' && !change.isAccepted;
+}
+
+/**
+ * Returns true if the old version left its waiters asleep. One client could then keep a contended key to itself, which
+ * looks fast in a benchmark.
+ */
+export function wakesSooner({ probes = [] }: Judged): boolean {
+  return probes.some(({ name, verdict }) => name === 'cost.wakeUp' && verdict === 'better');
 }
 
 export function growthRegressionsOf({ newGrowths = [] }: ExactPart): readonly GrowthChange[] {
@@ -143,11 +165,11 @@ export function isSearchUndecided({ exact, isIdentical }: Judged): boolean {
 }
 
 export function exitCodeAgainst(judged: Judged): number {
-  const { exact, inconclusiveFails } = judged;
+  const { exact, probes = [], cpu, inconclusiveFails } = judged;
   if (exact.newMistakes.length > 0 || hasNewViolation(judged)) return exitCodes.violation;
   if (isSearchUndecided(judged) || exact.baselineFailure !== undefined) return exitCodes.invalid;
   const isWorse = regressionsOf(exact).length + growthRegressionsOf(exact).length + slowerInRealTime(judged).length > 0;
-  if (isWorse || exact.thresholds.some(({ ok }) => !ok)) return exitCodes.threshold;
+  if (isWorse || [...probes, cpu].some(isFailure) || exact.thresholds.some(({ ok }) => !ok)) return exitCodes.threshold;
   if (lostCostsOf(exact).length + lostGrowthsOf(judged).length > 0) return exitCodes.invalid;
   return inconclusiveFails && undecidedInRealTime(judged).length > 0 ? exitCodes.threshold : exitCodes.ok;
 }

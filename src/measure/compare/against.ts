@@ -1,6 +1,6 @@
 /**
  * Compares a lock with its version at a git revision. First, a simulation finds bugs and counts costs such as round
- * trips. Then a benchmark on real servers looks for slowdowns that the simulation cannot show, such as more CPU time.
+ * trips. Then probes and a benchmark on real servers look for slowdowns that the simulation cannot show.
  */
 import { wallClock } from '../../base/clock.js';
 import type { Observer } from '../../base/observer.js';
@@ -25,6 +25,7 @@ import {
   againstFile,
   exitCodeAgainst,
   slowerInRealTime,
+  wakesSooner,
   type AgainstDocument,
   type ExactPart,
   type RealTimePart,
@@ -36,6 +37,7 @@ import { runExperiment, type ExperimentOptions } from './experiment.js';
 import { identicalPart } from './identical.js';
 import type { ComparePlan } from './plan.js';
 import { allowanceOf } from './allowance.js';
+import { runProbes, type Probed } from './probes/probes.js';
 
 export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'external' | 'budgetShares'> {
   readonly keys: RealTimePart['keys'];
@@ -58,6 +60,7 @@ export interface AgainstOptions {
   readonly observer: Observer;
   readonly signal: AbortSignal;
   interruptedExitCode(): number;
+
   /** Adds the cause and a hint to an error of the older version. */
   explain(error: LockbenchError): LockbenchError;
 }
@@ -65,18 +68,26 @@ export interface AgainstOptions {
 /** The benchmark reports only changes above 25 %, so that noise does not fail a CI build. */
 const leastChange = 0.25;
 
-export async function compareAgainst(plan: AgainstPlan, options: AgainstOptions): Promise<AgainstDocument> {
+interface LockOptions extends AgainstOptions {
+  changedLines(files: readonly string[]): Promise<NonNullable<AgainstDocument['changedLines']>>;
+}
+
+export async function compareAgainst(plan: AgainstPlan, options: LockOptions): Promise<AgainstDocument> {
   const { observer, signal } = options;
   const { strategy, revision, workTree, packages, accepted, inconclusiveFails, isIdentical } = plan;
   const startedAt = wallClock();
   const { exact, whyNoBaseline } = await (isIdentical ? identicalPart : exactPart)(plan, options);
   const store = RunStore.named(options.out, `against-${plan.candidate.name}`, startedAt, (text) => observer.note(text));
   const realTime: RealTimePart[] = [];
-  const judged = { isIdentical, exact, realTime, accepted, inconclusiveFails };
-  const allowance = allowanceOf(exact, accepted);
-  const isOpen = exitCodeAgainst(judged) === exitCodes.ok && !isIdentical && exact.baseline !== null;
+  const counted = { isIdentical, exact, realTime, accepted, inconclusiveFails };
+  const isCompared = exitCodeAgainst(counted) === exitCodes.ok && !isIdentical && exact.baseline !== null;
+  const judged = { ...counted, ...(isCompared && (await probedPart(plan, exact, options))) };
+  const allowance = allowanceOf(exact, accepted, judged.probes);
+  const isOpen = isCompared && exitCodeAgainst(judged) === exitCodes.ok;
   // Under contention, an accepted cost can cause a slowdown of any size.
-  const parts = plan.realTime.filter(({ keys }) => allowance === null || (keys === 'free' && allowance < Infinity));
+  const parts = plan.realTime.filter(({ keys }) =>
+    keys === 'free' ? allowance !== Infinity : allowance === null && !wakesSooner(judged),
+  );
   const limits = { inconclusiveFails, leastChange: (1 + leastChange) * (allowance ?? 1) - 1 };
   for (const part of isOpen ? parts : [])
     if (!signal.aborted && slowerInRealTime(judged).length === 0)
@@ -94,9 +105,25 @@ export async function compareAgainst(plan: AgainstPlan, options: AgainstOptions)
     whyNoBaseline,
     packages,
     ...judged,
+    changedLines: await options.changedLines(filesIn(judged)),
   };
   store.writeJson(againstFile, document);
   return document;
+}
+
+/** Returns the source files that the findings name. */
+function filesIn(value: unknown): readonly string[] {
+  if (typeof value !== 'object' || value === null) return [];
+  const own = 'file' in value && typeof value.file === 'string' ? [value.file] : [];
+  return [...new Set([...own, ...Object.values(value).flatMap(filesIn)])];
+}
+
+async function probedPart(plan: AgainstPlan, exact: ExactPart, { observer, signal }: AgainstOptions): Promise<Probed> {
+  const { baseline, candidate, servers, accepted } = plan;
+  if (baseline === null) return {};
+  const onPhase = (text: string): void => observer.phase(text);
+  const judgesTime = plan.realTime.length > 0;
+  return runProbes({ versions: [baseline, candidate], servers, exact, accepted, judgesTime, signal, onPhase });
 }
 
 async function exactPart(

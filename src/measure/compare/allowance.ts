@@ -1,6 +1,7 @@
 /** Decides how much slower a lock may be in real time, if the user has accepted higher costs. */
 import { growthKinds } from '../../contract/growth.js';
 import { costKinds, type CostName } from '../../contract/index.js';
+import { type ProbeChange } from '../../contract/probes.js';
 import type { ExactPart } from './against-document.js';
 import type { CostChange } from './cost-changes.js';
 
@@ -37,6 +38,7 @@ function factorOf(change: CostChange, all: readonly CostChange[]): number {
 export function allowanceOf(
   { costs, newGrowths = [] }: Pick<ExactPart, 'costs' | 'newGrowths'>,
   accepted: readonly string[],
+  probes: readonly ProbeChange[] = [],
 ): number | null {
   const factors = costs
     .filter(({ verdict, isAccepted }) => verdict === 'worse' && isAccepted)
@@ -46,5 +48,7 @@ export function allowanceOf(
     const hasSize = [candidate.name, ...related].every((name) => !accepted.includes(name));
     factors.push(hasSize && related.some((name) => contentionCosts.includes(name)) ? 1 : Infinity);
   }
+  for (const { name } of probes.filter(({ verdict, isAccepted }) => verdict === 'worse' && isAccepted))
+    factors.push(name === 'cost.wakeUp' || name === 'cost.waiterRequests' ? 1 : Infinity);
   return factors.length === 0 ? null : Math.max(...factors);
 }

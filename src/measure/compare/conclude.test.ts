@@ -29,6 +29,13 @@ describe('conclude', () => {
     expect(conclusion.confirmation!.confirmed).toBe(true);
   });
 
+  it('calls a lock file with a shorter median under contention neither faster nor slower', () => {
+    const sleepy = changed(generationsOf(still, 1), 'candidate', { acquireP50Us: 1 });
+    const floors = { throughput: 0.25, p50: 0.25, isStrict: true } as const;
+    expect(conclude(evidence(sleepy, { floors })).verdict).toBe('improvement');
+    expect(conclude(evidence(sleepy, { floors: { ...floors, skipsMedian: true } })).verdict).toBe('equivalent');
+  });
+
   it('is inconclusive if a second run does not confirm the regression, or if there is no second run', () => {
     const first = generationsOf(slower, 1);
     expect(conclude(evidence(first, { confirming: generationsOf({ ...still, effect: -0.1 }, 2) })).verdict).toBe(

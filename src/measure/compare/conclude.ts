@@ -131,7 +131,7 @@ function reasons({ generations, failure, interrupted, earlyEnd }: Evidence, exac
     interrupted || failure !== null
       ? `the comparison ended too early: it measured only ${generations.length} parts, but needs at least ${minClusters}`
       : `the machine stalled so often that only ${generations.length} parts of the comparison count, but it needs at ` +
-        `least ${minClusters}. Use a larger --budget, or stop other programs on this machine`;
+        `least ${minClusters}. Use a larger --budget, or a quieter machine`;
   const ungranted = sides.filter((side) => generations.length > 0 && exact[side].grants === 0);
   return [
     ...(failure === null ? [] : [failure]),
@@ -146,7 +146,7 @@ function undetectable(metrics: readonly Metric[], { isStrict }: SmallestRelevant
   return (smallest ?? 0) > detectableLimit && !(isStrict === true && floor > detectableLimit)
     ? [
         `the measurements vary so much that even a change of ${formatPercent(detectableLimit)} could not be detected. ` +
-          'Use a larger --budget, or stop other programs on this machine',
+          'Use a larger --budget, or a quieter machine',
       ]
     : [];
 }

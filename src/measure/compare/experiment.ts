@@ -14,7 +14,7 @@ import { conclude } from './conclude.js';
 import { ComparisonRun, designOf } from './comparison-run.js';
 import { compareSchemaVersion, exitCodeOf, type CompareDocument } from './document.js';
 import { comparisonWithEarlierNames } from './earlier-fields.js';
-import { sides, type ComparePlan } from './plan.js';
+import { sides, type ComparePlan, contended } from './plan.js';
 
 export interface ExperimentOptions extends RunOptions {
   /** Benchmark settings that baseline and candidate share. The comparison sets its own durations. */
@@ -51,7 +51,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
   const names = calibrating ? plan.baseline.name : `${plan.baseline.name}-${plan.candidate.name}`;
   const store = RunStore.named(options.out, `${options.kind}-${names}-${plan.seed}`, startedAt, warn);
   const { leastChange } = options;
-  const floor =
+  const limits =
     leastChange === undefined
       ? floorOf(readCalibration(options.calibrations), environment([], {}), startedAt)
       : {
@@ -60,6 +60,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
           isStrict: true as const,
           source: `${formatPercent(leastChange)}, the limit of --against`,
         };
+  const floor = { ...limits, ...medianRuleOf(plan) };
   const keys = keysOfRun([plan.baseline, plan.candidate], plan.keyPrefix);
   const comparisonRun = new ComparisonRun(plan, {
     benchmark: { ...options.benchmark, keyPrefix: keys.keyPrefix },
@@ -126,6 +127,10 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
   const calibration = calibrating ? calibrationOf(document) : null;
   if (calibration !== null) writeCalibration(options.out, calibration);
   return { ...document, folder: store.where };
+}
+
+function medianRuleOf(plan: ComparePlan): { readonly skipsMedian?: true } {
+  return contended(plan) && sides.some((side) => plan[side].env !== undefined) ? { skipsMedian: true } : {};
 }
 
 const clockPollMs = 200;

@@ -70,6 +70,11 @@ export interface SmallestRelevantChanges {
    * interval exceeds these values, and `equivalent` means "not slower by that much". Default: false
    */
   readonly isStrict?: true;
+  /**
+   * True if the median decides nothing. A lock file can wait by itself, and the longer its waiters sleep, the more often
+   * one client gets the lock again at once. Default: false
+   */
+  readonly skipsMedian?: true;
 }
 
 export interface Floor extends SmallestRelevantChanges {
@@ -90,7 +95,10 @@ export function judge(
       return interval ?? (floors.isStrict === true ? pooledInterval(clusters, workerDeviation) : null);
     });
   });
-  return floors.isStrict === true ? metrics.map(strictly) : metrics;
+  const judged = floors.isStrict === true ? metrics.map(strictly) : metrics;
+  return judged.map((one) =>
+    floors.skipsMedian && one.name.endsWith('P50') ? { ...one, gated: false, verdict: 'inconclusive' } : one,
+  );
 }
 
 /** With `--against`, an accepted cost raises the floor of the median. The floor of the p99 stays twice as high. */
@@ -190,7 +198,7 @@ export function overallVerdict(all: readonly Metric[]): ChangeVerdict {
 
 /** Returns throughput and median latency. Both must be known before the candidate counts as not slower. */
 export function decidingMetrics(all: readonly Metric[]): readonly Metric[] {
-  return all.filter(({ name }) => name === 'throughput' || name === 'acquireP50');
+  return all.filter(({ name, gated }) => name === 'throughput' || (name === 'acquireP50' && gated));
 }
 
 function logRatio(baseline: number | null, candidate: number | null): number[] {

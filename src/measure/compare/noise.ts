@@ -56,8 +56,8 @@ export function noiseOf(generations: readonly WorkerSetResults[]): Noise {
   if ((baselineVariation ?? 0) > variationLimit)
     tooNoisy.push(
       `the speed of this machine changed too much: the throughput of the baseline varied by ` +
-        `${formatPercent(baselineVariation)}, but at most ${formatPercent(variationLimit)} is allowed. Stop other ` +
-        'programs on this machine and compare again',
+        `${formatPercent(baselineVariation)}, but at most ${formatPercent(variationLimit)} is allowed. ` +
+        'Compare again, or use a quieter machine',
     );
   return { stealRatio, pressureRatio, baselineVariation, tooNoisy };
 }

@@ -50,6 +50,8 @@ export function placeContestants(
 interface Group {
   readonly backend: BackendName;
   topology: Topology;
+  /** The file that makes the tables. Two versions of it cannot share a server. */
+  sql?: string | undefined;
 }
 
 /** Gives Redis its own long timer. With our short one, a busy machine can start a failover, and that can lose locks. */
@@ -68,16 +70,18 @@ export async function provisionAll(
 ): Promise<ServersInUse> {
   const groups: Group[] = [];
   const groupOf = strategies.map((strategy) => {
-    const { backend } = strategy;
+    const { backend, sql } = strategy;
     const topology = faults.length === 0 ? topologyWithoutFaults(strategy) : strategy.topology;
     if (topology.kind === 'none') return null;
     for (const group of groups) {
-      const common = group.backend === backend ? commonTopology(group.topology, topology) : null;
+      const hasOtherTables = sql !== undefined && group.sql !== undefined && sql !== group.sql;
+      const common = group.backend === backend && !hasOtherTables ? commonTopology(group.topology, topology) : null;
       if (common === null) continue;
       group.topology = common;
+      group.sql ??= sql;
       return group;
     }
-    const group: Group = { backend, topology };
+    const group: Group = { backend, topology, sql };
     groups.push(group);
     return group;
   });

@@ -7,6 +7,7 @@ import { allowanceOf } from '../../measure/compare/allowance.js';
 import { costChanges } from '../../measure/compare/cost-changes.js';
 import { newGrowths } from '../../measure/compare/growth-changes.js';
 import { againstPage } from './against-page.js';
+import markdown from '../markdown.js';
 
 type Counted = Version & { readonly growth: Growth };
 
@@ -106,4 +107,44 @@ it('a suggested size covers its figure, but not twice as much', () => {
         value,
       ).toEqual([true, false]);
     }
+});
+
+function probed(more: Partial<AgainstDocument>): AgainstDocument {
+  const document = { ...compared(trips(1), trips(1), ''), ...more };
+  return { ...document, exitCode: exitCodeAgainst(document) };
+}
+
+const rise = { baseline: 20, candidate: 100, verdict: 'worse', isAccepted: false } as const;
+const cause = { text: 'SET is spread over 50 of them', origin: { file: 'lock.mjs', line: 14, packages: [] } };
+const queue = { ...rise, name: 'cost.manyNames', cause } as const;
+const cpu = { ...rise, grown: [{ name: 'take', file: 'lock.mjs', line: 26, isInPackage: false, addedUs: 70 }] };
+
+it.each<readonly [Partial<AgainstDocument>, number, string]>([
+  [{ probes: [queue] }, 4, 'take 100 round trips instead of 20 (lock.mjs:14: SET'],
+  [{ probes: [queue] }, 4, '--accept cost.manyNames=150'],
+  [{ probes: [{ ...queue, isAccepted: true }] }, 0, 'You have accepted that 50 different names'],
+  [{ probes: [{ ...queue, verdict: 'better' }] }, 0, 'lock is better than on main: 50 different names'],
+  [
+    { probes: [{ ...queue, candidate: null, verdict: 'unknown', why: 'it hung' }] },
+    0,
+    'cost.manyNames, because it hung',
+  ],
+  [{ cpu }, 4, '--accept real-time'],
+  [{ cpu: { ...cpu, isAccepted: true } }, 0, 'You have accepted that a job takes 100us of CPU time'],
+  [{ cpu: { ...cpu, verdict: 'higher' } }, 0, 'passes against main, but a job takes 100us'],
+  [{ cpu: { ...cpu, verdict: 'higher' } }, 0, 'take (lock.mjs:26, about 70us)'],
+])('the result %# of probes has its exit code and its words', (more, exitCode, text) => {
+  expect(probed(more).exitCode).toBe(exitCode);
+  expect(againstPage(probed(more)).answer.slice(0, 2).join('\n')).toContain(text);
+});
+
+it('a reviewer sees one sentence and the changed row, and an annotation in the diff', () => {
+  const page = againstPage(probed({ probes: [queue], changedLines: { 'lock.mjs': [2, 18, 40] } }));
+  const [open, folded] = markdown.render(page).split('<details>');
+  expect(open.match(/^(\*\*lock is slower|\| `[^`]+|- )/gm)).toEqual([
+    '**lock is slower',
+    '| `round trips for 50 names at once',
+  ]);
+  expect(folded).toMatch(/--accept[^]*commands for each job/);
+  expect(page.suites[0].cases.filter(({ outcome }) => outcome === 'failure')).toMatchObject([{ place: { line: 18 } }]);
 });

@@ -2,6 +2,7 @@
 import { commandLine } from '../../base/command-line.js';
 import { formatFigure } from '../../base/units.js';
 import { costKinds, exitCodes, type CostName, type LockFinding, type ThresholdResult } from '../../contract/index.js';
+import { probeKinds } from '../../contract/probes.js';
 import {
   growthRegressionsOf,
   hasNewViolation,
@@ -28,6 +29,8 @@ import { outcomeOf, type Page, type Table, type TestCase } from '../shared/page.
 import { inWords } from '../shared/text.js';
 import { storyBlock } from '../simulation/page.js';
 import { causeOf, changeText, costFigure } from './cost-words.js';
+import { atChangedLine } from './diff-line.js';
+import { probeCases, probeFailures, probeNotes, probeRows, probeTexts } from './probe-words.js';
 import { figureText, gatedWords, mostSlowdownText } from './words.js';
 import {
   firstGrowth,
@@ -41,7 +44,7 @@ import {
 } from './growth-words.js';
 import { acceptValue } from '../../rules/limits.js';
 import { decidingMetrics } from '../../measure/compare/judge.js';
-import { acceptSentence, changeTable, endSentence, type ChangeRow } from '../shared/changes.js';
+import { acceptSentence, changeTable, endSentence, worstFirst, type ChangeRow } from '../shared/changes.js';
 import { gapSentences, whyUncounted } from './gap-words.js';
 
 /** Metrics that affect latency. If one of them gets worse, the report calls the lock "slower". */
@@ -66,10 +69,12 @@ export function againstPage(document: AgainstDocument): Page {
     title: 'Comparison',
     outcome: outcomeOf(exitCode, true),
     answer,
+    isForReview: true,
     intro: [
       exact.candidate.costs?.isAtRealServer === true
         ? 'Costs are counted at a real server.'
         : 'Costs are counted in virtual time, where a round trip takes 1 ms.',
+      ...(document.probes === undefined ? [] : ['The probes ran at a real server.']),
       ...(coverage === null ? [] : [`${strategy}: ${coverageText(coverage, exact.candidate.mistakes.length > 0)}.`]),
     ],
     blocks: [
@@ -92,16 +97,16 @@ export function againstPage(document: AgainstDocument): Page {
         summary: answer.join('\n'),
         durationMs: 0,
         properties: { revision: revision.name, commit: revision.commit, exitCode },
-        cases: casesOf(document),
+        cases: casesOf(document).map((one) => atChangedLine(one, document.changedLines)),
       },
     ],
     csvTable: {
       columns: ['strategy', 'revision', 'cost', 'unit', 'baseline', 'candidate', 'verdict'],
-      rows: exact.costs.map(({ name, baseline, candidate, verdict }) => [
+      rows: [...exact.costs, ...(document.probes ?? [])].map(({ name, baseline, candidate, verdict }) => [
         strategy,
         revision.commit,
         name,
-        costKinds[name].unit,
+        { ...costKinds, ...probeKinds }[name].unit,
         baseline,
         candidate,
         verdict,
@@ -145,6 +150,7 @@ function answerOf(document: AgainstDocument): readonly string[] {
           Boolean,
         )),
     ...costSentences(document),
+    ...probeFailures(document),
     ...slowerInRealTime(document).map(
       (part) => `${strategy} is slower ${than} in real time, ${realTimeText(part)}. ${acceptSentence([realTimeName])}`,
     ),
@@ -162,6 +168,7 @@ function answerOf(document: AgainstDocument): readonly string[] {
   const fails = exitCode === exitCodes.threshold && found.length === 0;
   return [
     ...(found.length > 0 ? found : fails || document.isIdentical === true ? [] : [passedText(document)]),
+    ...probeNotes(document),
     ...gapSentences(document),
     ...fasterSentences(document),
     ...(document.isIdentical === true
@@ -223,6 +230,7 @@ function gainsOf(document: AgainstDocument): readonly string[] {
   const fallen = [
     ...costs.filter(({ verdict }) => verdict === 'better').map((one) => changeText(one, document)),
     ...mendedGrowths(document).map(growthChangeText),
+    ...probeTexts(document, 'better'),
   ];
   return [...(repaired.length === 0 ? [] : [`${inWords(repaired)} was not found any more`]), ...fallen.slice(0, 2)];
 }
@@ -241,6 +249,8 @@ function acceptedText(document: AgainstDocument): string | null {
   if (cost !== undefined) return worseText(cost, document);
   const growth = exact.newGrowths?.find(({ isAccepted }) => isAccepted);
   if (growth !== undefined) return growthChangeText(growth);
+  const probed = probeTexts(document, 'worse');
+  if (probed.length > 0) return probed[0];
   return realTime.some(({ verdict }) => verdict === 'regression') ? 'it is slower in real time' : null;
 }
 
@@ -251,6 +261,8 @@ function passedText(document: AgainstDocument): string {
   const better = gains === '' ? '' : `. It is better: ${gains}`;
   const accepted = acceptedText(document);
   if (accepted !== null) return `${strategy} has no new mistake. You have accepted that ${accepted}${better}`;
+  const higher = probeTexts(document, 'higher');
+  if (higher.length > 0) return `${strategy} passes against ${revision.name}, but ${higher[0]}${better}`;
   const isCounted = exact.costs.some(({ verdict }) => verdict !== 'unknown');
   const isOpen = undecidedInRealTime(document).length > 0;
   if (!isCounted && (isOpen || realTime.length === 0))
@@ -322,6 +334,7 @@ function tableOf(document: AgainstDocument): Table {
     }),
     ...newGrowths.filter(({ isAccepted }) => isAccepted).map((one): ChangeRow => [...growthCells(one), 'accepted']),
     ...mendedGrowths(document).map((one): ChangeRow => [...growthCells(one), 'better']),
+    ...probeRows(document),
     [
       'mistakes',
       mistakesOf(baseline),
@@ -331,7 +344,7 @@ function tableOf(document: AgainstDocument): Table {
     ],
     ...realTime.map(realTimeRow),
   ];
-  return changeTable(baseline && revision.name, 'now', rows, revisionRemarks(document, exact.thresholds));
+  return changeTable(baseline && revision.name, 'now', worstFirst(rows), revisionRemarks(document, exact.thresholds));
 }
 
 export function revisionRemarks(
@@ -431,6 +444,7 @@ function casesOf(document: AgainstDocument): readonly TestCase[] {
       : []),
     ...exact.costs.map(costCase),
     ...growthCases(document),
+    ...probeCases(document),
     ...exact.thresholds.map(thresholdCase),
     ...realTime.map(realTimeCase),
   ];

@@ -223,6 +223,7 @@ export function callsAgainstPage(document: CallsAgainstDocument): Page {
     title: 'Comparison',
     outcome: outcomeOf(exitCode, true),
     answer,
+    isForReview: true,
     intro: [
       `Costs are counted in virtual time, for one call from the state of setup. The search played ${counted(document.orders[0], 'order')}.`,
     ],

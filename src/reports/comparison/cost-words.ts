@@ -20,7 +20,7 @@ export function costFigure(name: CostName, value: number | null, costs: Costs | 
   return unit === 'number' ? shortNumber(value) : formatFigure(value, unit);
 }
 
-function shortNumber(value: number): string {
+export function shortNumber(value: number): string {
   return value >= 100 ? formatNumber(value) : String(Number(value.toPrecision(2)));
 }
 

@@ -6,6 +6,7 @@ import {
   lostGrowthsOf,
   type AgainstDocument,
   type Version,
+  wakesSooner,
 } from '../../measure/compare/against-document.js';
 import { allowanceOf } from '../../measure/compare/allowance.js';
 import { largeText } from '../shared/growth.js';
@@ -50,8 +51,8 @@ function uncountedSentences(document: AgainstDocument): readonly string[] {
   });
 }
 
-function allowanceSentences({ exact, accepted, realTime, exitCode }: AgainstDocument): readonly string[] {
-  const allowance = allowanceOf(exact, accepted);
+function allowanceSentences({ exact, accepted, probes, realTime, exitCode }: AgainstDocument): readonly string[] {
+  const allowance = allowanceOf(exact, accepted, probes);
   if (allowance === null) return [];
   if (realTime.length === 0)
     return exitCode === exitCodes.ok ? ['Real time was not measured, so more CPU time would not be seen'] : [];
@@ -67,5 +68,8 @@ export function gapSentences(document: AgainstDocument): readonly string[] {
     ...uncountedSentences(document),
     ...(cutOff.length === 0 ? [] : [`Counted only up to a limit: ${inWords(cutOff)}`]),
     ...allowanceSentences(document),
+    ...(wakesSooner(document)
+      ? ['Contended keys were not measured, because sleeping waiters make a lock look fast there']
+      : []),
   ];
 }

@@ -6,6 +6,7 @@ export const notCounted = 'not counted';
 
 const marks = {
   worse: { text: '✗ worse', level: 'violation' },
+  higher: { text: 'higher', level: 'warning' },
   better: { text: '✓ better', isGood: true },
   same: { text: '' },
   accepted: { text: 'accepted' },
@@ -24,6 +25,13 @@ export type ChangeRow = readonly [
   place?: string | undefined,
 ];
 
+const changeMarks: readonly ChangeMark[] = ['worse', 'higher', 'accepted', 'repair', 'better'];
+
+export function worstFirst(rows: readonly ChangeRow[]): readonly ChangeRow[] {
+  const changed = changeMarks.flatMap((wanted) => rows.filter(([, , , mark]) => mark === wanted));
+  return [...changed, ...rows.filter((row) => !changed.includes(row))];
+}
+
 function markOf([, , , mark, place]: ChangeRow): Cell {
   return mark === 'worse' && place !== undefined ? { ...marks.worse, text: `✗ ${place}` } : marks[mark];
 }
@@ -38,7 +46,7 @@ export function changeTable(
   return {
     kind: 'table',
     label: '',
-    rows: rows.map(([label]) => ({ label })),
+    rows: rows.map(([label, , , mark]) => ({ label, ...(changeMarks.includes(mark) && { hasChanged: true }) })),
     columns: [
       ...(oldTitle === null ? [] : [{ title: oldTitle, cells: rows.map(([, text]) => ({ text })) }]),
       { title: newTitle, cells: rows.map(([, , text]) => ({ text })) },

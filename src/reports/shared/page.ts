@@ -21,6 +21,8 @@ export interface Page {
   readonly answer: readonly string[];
   /** The sentences below the tables. If set, only the first sentence of `answer` stands above the tables. */
   readonly notes?: readonly Note[];
+  /** True if Markdown folds all but the first answer and the rows that have changed. Default: false */
+  readonly isForReview?: boolean;
   readonly intro: readonly string[];
   readonly blocks: readonly Block[];
   /** The command that repeats the run, with an introduction. Null if the report does not show a command. */
@@ -175,6 +177,8 @@ export interface Table extends AnyBlock {
 
 interface Row {
   readonly label: string;
+  /** True if two compared versions differ in this row. Default: false */
+  readonly hasChanged?: boolean;
   readonly remark?: string;
   /** Explains the label in a few words. Only the web page shows it. */
   readonly about?: string;

@@ -14,6 +14,7 @@ import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import type { LockSource } from '../../real-time/protocol.js';
 import { nameServers } from '../named-servers.js';
 import { JobRequests, type JobRequest } from './job-requests.js';
+import { acquire } from './take-lock.js';
 
 interface OpenRequest {
   readonly kind: 'open';
@@ -47,7 +48,6 @@ export interface JobsAnswer {
 const idleMs = 300;
 /** Time for the requests that a call has not waited for. */
 const pauseMs = 10;
-const mostTries = 100;
 const waitOptions = { longestHoldMs: 100, ignored: new WeakSet<Socket>() };
 
 let lock: ModuleLock;
@@ -78,37 +78,6 @@ async function open({ strategy, endpoints, isForwarded }: OpenRequest): Promise<
   lock = await module(servers);
 }
 
-type Release = () => Promise<unknown>;
-
-/** Returns the function that releases the lock. Null if the lock is busy. */
-async function tryLock(own: ModuleLock, name: string, ttlMs: number): Promise<Release | null> {
-  if (!('withLock' in own)) {
-    const held = await own.acquire(name, ttlMs, ttlMs);
-    return held ? async () => own.release(held) : null;
-  }
-  return new Promise((resolve, reject) => {
-    const job = (): Promise<void> =>
-      new Promise((end) =>
-        resolve(() => {
-          end();
-          return ended;
-        }),
-      );
-    const ended: Promise<unknown> = Promise.resolve(own.withLock(name, ttlMs, job));
-    ended.then(() => resolve(null), reject);
-  });
-}
-
-/** Asks again while the lock is busy, because the previous job may not have waited for its release. */
-async function acquire(name: string, ttlMs: number): Promise<Release> {
-  for (let tries = 0; tries < mostTries; tries += 1) {
-    const release = await tryLock(lock, name, ttlMs);
-    if (release !== null) return release;
-    await delay(pauseMs);
-  }
-  throw new Error('the lock stayed busy without a holder');
-}
-
 const senderOf = ({ name, origin }: JobRequest): string => `${name} ${origin?.file}:${origin?.line}`;
 
 async function countJob(lockName: string, ttlMs: number, heartbeats: ReadonlySet<string>): Promise<CountedJob> {
@@ -118,7 +87,7 @@ async function countJob(lockName: string, ttlMs: number, heartbeats: ReadonlySet
       .filter((one) => one.text.includes(lockName) || !heartbeats.has(senderOf(one)))
       .map(({ name, origin, roundTrip }) => ({ name, origin, isRelease, roundTrip: tripsBefore + roundTrip }));
   const connectionsBefore = requests.connections;
-  const acquired = await countWaits(() => acquire(lockName, ttlMs), waitOptions);
+  const acquired = await countWaits(() => acquire(lock, lockName, ttlMs), waitOptions);
   await delay(pauseMs);
   const toAcquire = commandsSince(0, false);
   const released = await countWaits(acquired.result, waitOptions);
@@ -144,7 +113,7 @@ async function countJobs({ names, ttlMs }: RunRequest): Promise<readonly Counted
 
 async function runJobs({ names, ttlMs }: RunRequest): Promise<void> {
   for (const name of names) {
-    const release = await acquire(name, ttlMs);
+    const release = await acquire(lock, name, ttlMs);
     await release();
   }
 }

@@ -1,0 +1,128 @@
+/** Entry point of a child process that does the steps of a probe with a user's lock. */
+import { lockServersAt } from '../../../backends/registry.js';
+import { every, nowMs } from '../../../base/clock.js';
+import { loadSqlParser } from '../../../base/sql/parse-sql.js';
+import { LockbenchError, type ModuleLock } from '../../../contract/index.js';
+import { probeSizes } from '../../../contract/probes.js';
+import { nameServers } from '../../../judge/own-lock/named-servers.js';
+import { JobRequests } from '../../../judge/own-lock/real-costs/job-requests.js';
+import { acquire, tryLock, type Release } from '../../../judge/own-lock/real-costs/take-lock.js';
+import type { LockSource } from '../../../judge/real-time/protocol.js';
+import { countWaits } from '../../../rules/server-waits.js';
+import type { NodeEndpoint } from '../../../servers/endpoint.js';
+import { answerRequests } from '../../../user-code/child-process.js';
+import { loadLockModule } from '../../../user-code/lock-file.js';
+import { errorOf } from '../../../user-code/user-code.js';
+import { usesOtherServer } from './client.js';
+import { profileOf } from './profile.js';
+
+const ttlMs = 10_000;
+const lastingTtlMs = 600_000;
+const tickMs = 5;
+
+let lock: ModuleLock;
+let requests: JobRequests | undefined;
+let releaseHeld: Release;
+let names = 0;
+
+const newName = (): string => `lockbench:probe-${process.pid}-${(names += 1)}-lock`;
+
+async function job(): Promise<void> {
+  const release = await acquire(lock, newName(), ttlMs);
+  await release();
+}
+
+async function repeat(call: () => Promise<unknown>, count: number, callers: number): Promise<void> {
+  let left = count;
+  const caller = async (): Promise<void> => {
+    while (left > 0) {
+      left -= 1;
+      await call();
+    }
+  };
+  await Promise.all(Array.from({ length: callers }, caller));
+}
+
+/** Runs `call`, and returns when and by how much a timer was late meanwhile. */
+async function lateTimersDuring(call: () => Promise<unknown>): Promise<readonly { atMs: number; byMs: number }[]> {
+  const ticks = [nowMs()];
+  const stop = every(tickMs, () => ticks.push(nowMs()));
+  await call().finally(stop);
+  ticks.push(nowMs());
+  return ticks.slice(1).map((atMs, at) => ({ atMs, byMs: Math.max(0, atMs - ticks[at] - tickMs) }));
+}
+
+function fail(error: Error): void {
+  process.nextTick(() => {
+    throw error;
+  });
+}
+
+const steps = {
+  /** @param readsRequests True to read each request of the lock, which costs CPU time. */
+  async open(strategy: LockSource, endpoints: readonly NodeEndpoint[], readsRequests: boolean) {
+    if (readsRequests && strategy.backend === 'postgres') await loadSqlParser();
+    const servers = lockServersAt(endpoints, strategy.backend);
+    const announce = (): void => fail(new Error(usesOtherServer));
+    nameServers(strategy, servers, { announce, refuse: fail });
+    if (readsRequests) requests = new JobRequests(strategy.backend, endpoints);
+    const module = await loadLockModule(strategy.file ?? '');
+    if (module === null) throw new Error('the file exports a full strategy');
+    lock = await module(servers);
+    await job();
+  },
+
+  async jobs(count: number, callers: number) {
+    const before = process.cpuUsage();
+    await repeat(job, count, callers);
+    return process.cpuUsage(before);
+  },
+
+  profile: (count: number) => profileOf(() => repeat(job, count, probeSizes.callers)),
+
+  async manyNames() {
+    requests?.take();
+    const { waits } = await countWaits(() => repeat(job, probeSizes.names, probeSizes.names), { longestHoldMs: 100 });
+    return { waits, sent: requests?.take() ?? [] };
+  },
+
+  /** Takes locks, and never releases them. */
+  keep: (count: number) => repeat(() => acquire(lock, newName(), lastingTtlMs), count, probeSizes.callers),
+
+  async hold() {
+    const name = newName();
+    releaseHeld = await acquire(lock, name, ttlMs);
+    return name;
+  },
+
+  async release() {
+    const atMs = nowMs();
+    return { atMs, late: await lateTimersDuring(releaseHeld) };
+  },
+
+  /** Asks once for a lock that is held. `atMs` is null if the lock answers "busy", by a value or by an error. */
+  async wait(name: string) {
+    requests?.take();
+    const askedMs = nowMs();
+    const asking = tryLock(lock, name, ttlMs).catch(() => null);
+    const late = await lateTimersDuring(() => asking);
+    const [atMs, sent, release] = [nowMs(), requests?.take() ?? [], await asking];
+    await release?.();
+    return { askedMs, atMs: release === null ? null : atMs, late, requests: sent.length, last: sent.at(-1) };
+  },
+};
+
+export type Steps = typeof steps;
+
+export interface StepRequest {
+  readonly kind: keyof Steps;
+  readonly values: readonly unknown[];
+}
+
+answerRequests(async ({ kind, values }: StepRequest) => {
+  try {
+    return { kind: 'done', result: (await Reflect.apply(steps[kind], steps, values)) as unknown };
+  } catch (error) {
+    throw new LockbenchError('BAD_PLUGIN', `the lock failed: ${errorOf(error).text}`);
+  }
+});

@@ -1,0 +1,81 @@
+/** Measures the CPU time of the client. The versions take turns in very short batches, so both meet the same machine. */
+import { nowMs } from '../../../base/clock.js';
+import { probeSizes, type CpuChange } from '../../../contract/probes.js';
+import type { RealSetup } from '../../../judge/real-time/real-runner.js';
+import { cannotFinish, reasonOf, withClients, type Client } from './client.js';
+import { grownFunctions } from './profile.js';
+import { cpuVerdictOf, type Pair } from './verdicts.js';
+
+const batchJobs = 40;
+const [leastTurns, mostTurns] = [8, 80];
+/** After this time, a warm-up or a measurement ends if it has `leastTurns`. After `limitMs`, it ends in any case. */
+const [usualMs, limitMs] = [1500, 10_000];
+/** The compiler and the garbage collector then work inside the batch that needs them. */
+const flags = ['--single-threaded', '--min-semi-space-size=16'];
+
+interface Measured {
+  /** Means for one job. A median would leave out the garbage collector. */
+  readonly us: Pair<number>;
+  readonly userUs: Pair<number>;
+  readonly jobs: number;
+}
+
+async function takeTurns(clients: readonly Client[]): Promise<Measured> {
+  const [all, user] = [
+    [0, 0],
+    [0, 0],
+  ];
+  const startMs = nowMs();
+  let turns = 0;
+  for (; turns < leastTurns || (turns < mostTurns && nowMs() < startMs + usualMs); turns += 1) {
+    if (nowMs() > startMs + limitMs) throw cannotFinish('the jobs take too long');
+    for (const side of turns % 2 === 0 ? [0, 1] : [1, 0]) {
+      const used = await clients[side]('jobs', batchJobs, probeSizes.callers);
+      all[side] += used.user + used.system;
+      user[side] += used.user;
+    }
+  }
+  const jobs = turns * batchJobs;
+  return { us: [all[0] / jobs, all[1] / jobs], userUs: [user[0] / jobs, user[1] / jobs], jobs };
+}
+
+function measure(setups: Pair<RealSetup>): Promise<Measured> {
+  return withClients(setups, { flags }, async (...clients) => {
+    await takeTurns(clients);
+    return takeTurns(clients);
+  });
+}
+
+async function whereItWent(setups: Pair<RealSetup>, { userUs }: Measured): Promise<CpuChange['grown']> {
+  try {
+    return await withClients(setups, { flags: [...flags, '--no-turbo-inlining'] }, async (before, now) => {
+      const { jobs } = await takeTurns([before, now]);
+      return grownFunctions(
+        { shares: await before('profile', 2 * jobs), userUs: userUs[0] },
+        { shares: await now('profile', 2 * jobs), userUs: userUs[1] },
+      );
+    });
+  } catch (error) {
+    // The verdict holds without a profile.
+    reasonOf(error);
+    return [];
+  }
+}
+
+/** @param allowance The factor that accepted costs explain */
+export async function cpuChange(setups: Pair<RealSetup>, allowance: number): Promise<Omit<CpuChange, 'isAccepted'>> {
+  try {
+    const all = [await measure(setups)];
+    if (cpuVerdictOf([all[0].us], allowance) !== 'same') all.push(await measure(setups));
+    const verdict = cpuVerdictOf(
+      all.map(({ us }) => us),
+      allowance,
+    );
+    const sizeOf = ({ us }: Measured): number => Math.abs(Math.log(us[1] / us[0]));
+    const [smaller] = all.toSorted((a, b) => sizeOf(a) - sizeOf(b));
+    const grown = verdict === 'worse' || verdict === 'higher' ? await whereItWent(setups, smaller) : [];
+    return { baseline: smaller.us[0], candidate: smaller.us[1], verdict, grown };
+  } catch (error) {
+    return { baseline: null, candidate: null, verdict: 'unknown', why: reasonOf(error), grown: [] };
+  }
+}
