@@ -66,7 +66,7 @@ class CostCounter {
     const jobs = this.#counted.flat().toSorted((a, b) => a.commands.length - b.commands.length);
     const commands = isConfirmed ? jobs[countedJobs].commands : [];
     const leaks = this.#leaks;
-    const limit = isConfirmed ? 'only a free lock is counted' : 'the requests of this lock cannot be seen';
+    const limit = isConfirmed ? 'that needs virtual time' : 'the requests of this lock cannot be seen at a real server';
     return {
       values: {
         ...(isConfirmed && {
@@ -77,7 +77,7 @@ class CostCounter {
         ...(commands.length > 0 && { 'cost.commands': each((job) => job.commands.length) }),
         ...(leaks && { 'cost.leaks': [leaks.reduce((sum, leak) => sum + leak.perThousandJobs, 0)] }),
       },
-      whyMissing: failure ?? `${limit} at a real server`,
+      whyMissing: failure ?? limit,
       isAtRealServer: true,
       commands,
       retry: null,
