@@ -1,6 +1,6 @@
 /** `lockbench compare LOCK --against REVISION`: compares a user's lock with its version at a git revision. */
 import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { dirname, relative, resolve } from 'node:path';
 import { commandLine } from '../base/command-line.js';
 import { LockbenchError, costKinds, costNames, type StrategyPlan, type ThresholdPlan } from '../contract/index.js';
 import { catalogueFor, type Catalogue } from '../plan/catalogue.js';
@@ -94,7 +94,7 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
         observer: progress,
         signal: interruption.signal,
         interruptedExitCode: () => interruption.exitCode(),
-        changedLines: (named) => changedLines(checkout, named),
+        changedLines: (named) => changedLines(checkout, [...named, ...files.map((file) => relative('', file))]),
         explain: (error) => errorInCopy(checkout, error),
       });
       progress.end();

@@ -79,3 +79,6 @@ export interface CpuChange extends Omit<ProbeChange, 'name' | 'verdict' | 'cause
   readonly verdict: ProbeChange['verdict'] | 'higher';
   readonly grown: readonly GrownFunction[];
 }
+
+/** The reason why a lock gets no probes, because they run only on lockbench's own servers. */
+export const usesOtherServer = 'the lock also uses a server that lockbench has not started';

@@ -93,7 +93,7 @@ export interface AgainstDocument {
   readonly probes?: readonly ProbeChange[];
   /** Missing if the CPU time was not measured, for example with `--budget 0`. */
   readonly cpu?: CpuChange;
-  /** The lines of code that the change adds or alters, for each file that a finding names. */
+  /** The lines of code that the change adds or alters, in the lock file and each file that a finding names. */
   readonly changedLines?: Readonly<Record<string, readonly number[]>>;
   /** Results of the benchmarks on real servers. Empty if the benchmarks were skipped, for example with `--budget 0`. */
   readonly realTime: readonly RealTimePart[];

@@ -12,9 +12,10 @@ import { ServerHosts, type Disturbances } from '../../backends/open-servers.js';
 import { calibrationOf, floorOf, readCalibration, writeCalibration } from './calibration.js';
 import { conclude } from './conclude.js';
 import { ComparisonRun, designOf } from './comparison-run.js';
+import { floorFor } from './contended-floor.js';
 import { compareSchemaVersion, exitCodeOf, type CompareDocument } from './document.js';
 import { comparisonWithEarlierNames } from './earlier-fields.js';
-import { sides, type ComparePlan, contended } from './plan.js';
+import { sides, type ComparePlan } from './plan.js';
 
 export interface ExperimentOptions extends RunOptions {
   /** Benchmark settings that baseline and candidate share. The comparison sets its own durations. */
@@ -60,7 +61,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
           isStrict: true as const,
           source: `${formatPercent(leastChange)}, the limit of --against`,
         };
-  const floor = { ...limits, ...medianRuleOf(plan) };
+  const floor = floorFor(plan, limits);
   const keys = keysOfRun([plan.baseline, plan.candidate], plan.keyPrefix);
   const comparisonRun = new ComparisonRun(plan, {
     benchmark: { ...options.benchmark, keyPrefix: keys.keyPrefix },
@@ -127,10 +128,6 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
   const calibration = calibrating ? calibrationOf(document) : null;
   if (calibration !== null) writeCalibration(options.out, calibration);
   return { ...document, folder: store.where };
-}
-
-function medianRuleOf(plan: ComparePlan): { readonly skipsMedian?: true } {
-  return contended(plan) && sides.some((side) => plan[side].env !== undefined) ? { skipsMedian: true } : {};
 }
 
 const clockPollMs = 200;

@@ -3,7 +3,17 @@ import type { AgainstDocument } from '../../measure/compare/against-document.js'
 import type { TestCase } from '../shared/page.js';
 
 export function atChangedLine(one: TestCase, changedLines: AgainstDocument['changedLines'] = {}): TestCase {
-  if (one.place === undefined || one.outcome !== 'failure') return one;
+  if (one.outcome !== 'failure' || one.group === 'threshold') return one;
+  if (one.place === undefined) {
+    const first = Object.entries(changedLines).at(0);
+    if (first === undefined) return one;
+    const [file, [line]] = first;
+    return {
+      ...one,
+      message: `${one.message}\nLine ${line} is the first changed line of this file.`,
+      place: { file, line },
+    };
+  }
   const { file, line } = one.place;
   const [nearest = line] = (changedLines[file] ?? []).toSorted((a, b) => Math.abs(a - line) - Math.abs(b - line));
   if (nearest === line) return one;

@@ -33,6 +33,7 @@ export function worstFirst(rows: readonly ChangeRow[]): readonly ChangeRow[] {
 }
 
 function markOf([, , , mark, place]: ChangeRow): Cell {
+  if (mark === 'higher' && place !== undefined) return { ...marks.higher, text: `higher: ${place}` };
   return mark === 'worse' && place !== undefined ? { ...marks.worse, text: `✗ ${place}` } : marks[mark];
 }
 

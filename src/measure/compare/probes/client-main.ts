@@ -3,7 +3,7 @@ import { lockServersAt } from '../../../backends/registry.js';
 import { every, nowMs } from '../../../base/clock.js';
 import { loadSqlParser } from '../../../base/sql/parse-sql.js';
 import { LockbenchError, type ModuleLock } from '../../../contract/index.js';
-import { probeSizes } from '../../../contract/probes.js';
+import { probeSizes, usesOtherServer } from '../../../contract/probes.js';
 import { nameServers } from '../../../judge/own-lock/named-servers.js';
 import { JobRequests } from '../../../judge/own-lock/real-costs/job-requests.js';
 import { acquire, tryLock, type Release } from '../../../judge/own-lock/real-costs/take-lock.js';
@@ -13,7 +13,7 @@ import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import { answerRequests } from '../../../user-code/child-process.js';
 import { loadLockModule } from '../../../user-code/lock-file.js';
 import { errorOf } from '../../../user-code/user-code.js';
-import { usesOtherServer } from './client.js';
+
 import { profileOf } from './profile.js';
 
 const ttlMs = 10_000;
@@ -24,6 +24,7 @@ let lock: ModuleLock;
 let requests: JobRequests | undefined;
 let releaseHeld: Release;
 let names = 0;
+let usage = process.cpuUsage();
 
 const newName = (): string => `lockbench:probe-${process.pid}-${(names += 1)}-lock`;
 
@@ -72,10 +73,12 @@ const steps = {
     await job();
   },
 
+  /** Returns the CPU time since the previous batch, because a job can leave work for later, such as a timer. */
   async jobs(count: number, callers: number) {
-    const before = process.cpuUsage();
+    const before = usage;
     await repeat(job, count, callers);
-    return process.cpuUsage(before);
+    usage = process.cpuUsage();
+    return { user: usage.user - before.user, system: usage.system - before.system };
   },
 
   profile: (count: number) => profileOf(() => repeat(job, count, probeSizes.callers)),

@@ -18,8 +18,6 @@ interface ClientOptions {
 
 const stepLimitMs = 12_000;
 
-export const usesOtherServer = 'the lock also uses a server that lockbench has not started';
-
 export const cannotFinish = (why: string): Error => new LockbenchError('BAD_PLUGIN', why);
 
 /** Returns why a probe has not finished. Throws an error that is a bug of lockbench. */

@@ -7,9 +7,11 @@ import { grownFunctions } from './profile.js';
 import { cpuVerdictOf, type Pair } from './verdicts.js';
 
 const batchJobs = 40;
-const [leastTurns, mostTurns] = [8, 80];
-/** After this time, a warm-up or a measurement ends if it has `leastTurns`. After `limitMs`, it ends in any case. */
-const [usualMs, limitMs] = [1500, 10_000];
+const leastTurns = 8;
+const limitMs = 10_000;
+const short = { warmupMs: 1200, ms: 1000 };
+/** A timeout for each command shows its whole cost only when the first timers have ended, often after 5 s. */
+const long = { warmupMs: 5500, ms: 3000 };
 /** The compiler and the garbage collector then work inside the batch that needs them. */
 const flags = ['--single-threaded', '--min-semi-space-size=16'];
 
@@ -20,14 +22,14 @@ interface Measured {
   readonly jobs: number;
 }
 
-async function takeTurns(clients: readonly Client[]): Promise<Measured> {
+async function takeTurns(clients: readonly Client[], ms: number): Promise<Measured> {
   const [all, user] = [
     [0, 0],
     [0, 0],
   ];
   const startMs = nowMs();
   let turns = 0;
-  for (; turns < leastTurns || (turns < mostTurns && nowMs() < startMs + usualMs); turns += 1) {
+  for (; turns < leastTurns || nowMs() < startMs + ms; turns += 1) {
     if (nowMs() > startMs + limitMs) throw cannotFinish('the jobs take too long');
     for (const side of turns % 2 === 0 ? [0, 1] : [1, 0]) {
       const used = await clients[side]('jobs', batchJobs, probeSizes.callers);
@@ -39,17 +41,17 @@ async function takeTurns(clients: readonly Client[]): Promise<Measured> {
   return { us: [all[0] / jobs, all[1] / jobs], userUs: [user[0] / jobs, user[1] / jobs], jobs };
 }
 
-function measure(setups: Pair<RealSetup>): Promise<Measured> {
+function measure(setups: Pair<RealSetup>, { warmupMs, ms }: typeof short): Promise<Measured> {
   return withClients(setups, { flags }, async (...clients) => {
-    await takeTurns(clients);
-    return takeTurns(clients);
+    await takeTurns(clients, warmupMs);
+    return takeTurns(clients, ms);
   });
 }
 
 async function whereItWent(setups: Pair<RealSetup>, { userUs }: Measured): Promise<CpuChange['grown']> {
   try {
     return await withClients(setups, { flags: [...flags, '--no-turbo-inlining'] }, async (before, now) => {
-      const { jobs } = await takeTurns([before, now]);
+      const { jobs } = await takeTurns([before, now], short.warmupMs);
       return grownFunctions(
         { shares: await before('profile', 2 * jobs), userUs: userUs[0] },
         { shares: await now('profile', 2 * jobs), userUs: userUs[1] },
@@ -65,8 +67,13 @@ async function whereItWent(setups: Pair<RealSetup>, { userUs }: Measured): Promi
 /** @param allowance The factor that accepted costs explain */
 export async function cpuChange(setups: Pair<RealSetup>, allowance: number): Promise<Omit<CpuChange, 'isAccepted'>> {
   try {
-    const all = [await measure(setups)];
-    if (cpuVerdictOf([all[0].us], allowance) !== 'same') all.push(await measure(setups));
+    const alone = ({ us }: Measured): CpuChange['verdict'] => cpuVerdictOf([us], allowance);
+    const all = [await measure(setups, short)];
+    if (alone(all[0]) !== 'same') {
+      all.push(await measure(setups, long));
+      // Only a second long measurement can confirm a doubling that the short one has not seen.
+      if (alone(all[1]) === 'worse' && alone(all[0]) === 'higher') all[0] = await measure(setups, long);
+    }
     const verdict = cpuVerdictOf(
       all.map(({ us }) => us),
       allowance,
