@@ -232,3 +232,16 @@ it('counts a failure in the chart when it happens', async () => {
   const { runs } = await run([{ ms: 1000, requests: [{ worker: 0, at: 10, wait: 600, refusal: 'unreachable' }] }]);
   expect(runs[0].series.map(({ ended }) => ended?.failed)).toEqual([0, 0, 1, 0]);
 });
+
+it.each([
+  ['failover', 4000, 0],
+  ['failover', 1000, 6],
+  ['single', 1000, 6],
+])(
+  'if the primary of %s is gone, a run with grants for %d of 4,000 ms ends with %d',
+  async (strategy, ms, exitCode) => {
+    const requests = Array.from({ length: ms / 20 }, (_, at) => ({ worker: at % 3, at: 20 * at, wait: 1, hold: 5 }));
+    const result = await run([{ ms: 4000, requests }], { strategy }, { servers: { unreachable: ['primary'] } });
+    expect(result.exitCode).toBe(exitCode);
+  },
+);

@@ -94,8 +94,14 @@ export function missedRateBeforeFault(run: RunResult): boolean {
   return endedTooFew(ended + standingQueue, asked) || (load.shape !== 'bursts' && backlogGrows(before, standingQueue));
 }
 
-export function hasLostTooManyServers({ unreachable, claims }: RunResult): boolean {
-  return unreachable.length > claims.toleratesDown;
+/** Returns true if a replica can take over, and clients got locks until the end, as after a failover that the user caused. */
+function worksAtEnd({ topology, outages, series }: RunResult): boolean {
+  if (outages === undefined || !['sentinel', 'replicated', 'redis-cluster'].includes(topology.kind)) return false;
+  return (series.at(-1)?.grants ?? 0) > 0 || (outages.length > 0 && outages.every(({ hasEnded }) => hasEnded));
+}
+
+export function hasLostTooManyServers(run: RunResult): boolean {
+  return run.unreachable.length > run.claims.toleratesDown && !worksAtEnd(run);
 }
 
 /**
