@@ -98,13 +98,13 @@ function inZones(plan: Plan, farthestMs: number): Plan {
 const steadyLimitOf = (durationMs: number): number => Math.min(longestWarmupMs, 2 * durationMs);
 
 function withUsualWarmup(plan: Plan, isDefault: boolean): Plan {
-  const { external, faults, machines, strategies, measurements, durationMs } = plan;
+  const { external, faults, strategies, measurements, durationMs } = plan;
   // The automatic warm-up runs at full speed. It must not surprise the user's servers, or change the data of an app.
   const mayRunFree = (isDefault || Object.keys(external).length === 0) && strategies[0].calls === undefined;
   return {
     ...plan,
     ...((isDefault || measurements[0].windows > 1) && { warmupMs: shortWarmupMs }),
-    ...(mayRunFree && faults.length === 0 && machines === undefined && { steadyLimitMs: steadyLimitOf(durationMs) }),
+    ...(mayRunFree && faults.length === 0 && { steadyLimitMs: steadyLimitOf(durationMs) }),
   };
 }
 

@@ -73,7 +73,8 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
     } catch (error) {
       if (!(error instanceof LockbenchError) || error.code === 'INTERNAL' || isEndlessLoop(error) || signal.aborted)
         throw error;
-      reason = error.message;
+      // Only the first sentence of the message fits into the note.
+      [reason] = error.message.split(/\.(?: (?=[A-Z])|$)/);
     }
   onPhase?.(strategy.failover === undefined ? realTimePhase : 'looking for mistakes in real time');
   const { test } = await testInRealTime(request, { isCompared, ...(stories === null ? {} : { stories }) });

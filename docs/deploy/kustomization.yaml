@@ -1,0 +1,2 @@
+# The base for the overlay in docs/machines.md.
+resources: [kubernetes.yml]
