@@ -77,15 +77,22 @@ function twinRows(): readonly Row[] {
 export const firstScreenParts: Readonly<Record<string, Part>> = {
   three: {
     title: 'Three locks',
+    isOwnAnswer: true,
     method: `\`${three}\`. The long run is \`--strategy redlock ${freeKeys} --warmup 5s --duration 5s\`. Medians of ${turns.length} turns.`,
     rows: () => medians(turns.map(threeLockRows)),
   },
   cpu: serverCpuPart,
   repeat: {
     title: 'The first screen, ten times',
+    isOwnAnswer: true,
     method:
       'Ten default runs of `single`. Expected is the second lowest value, and measured the second highest. Times are in µs.',
     rows: repeatTable,
   },
-  twin: { title: 'A lock against itself', method: 'Default runs of `single` under two names.', rows: twinRows },
+  twin: {
+    title: 'A lock against itself',
+    isOwnAnswer: true,
+    method: 'Default runs of `single` under two names.',
+    rows: twinRows,
+  },
 };

@@ -97,6 +97,7 @@ export const loadParts: Readonly<Record<string, Part>> = {
   },
   capacity: {
     title: 'Promised capacity',
+    isOwnAnswer: true,
     method: `Each promise is followed by runs at 0.9 and at 1.2 times its rate. They last 20 s, or 60 s with an uneven load, where one long job can decide a shorter run. Expected is the asked rate, and measured the reached one. The first must be [sustained](../../docs/load-test.md#capacity). "Even" is one key with jobs of 10 ms, which allows 100 per second. "Uneven" is \`${realJobs}\` with 50 clients, which allows 161.`,
     rows: capacityRows,
   },

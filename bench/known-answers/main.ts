@@ -33,8 +33,14 @@ function replaceSection(section: string): void {
   const body = Object.values(parts)
     .flatMap(({ title }) => known.find((one) => one.startsWith(`## ${title}\n`)) ?? [])
     .join('\n');
-  const count = (verdict: string): number => body.split(`| ${verdict} |`).length - 1;
-  const head = `# Known answers\n\nlockbench's figures beside answers from a formula, another program or a long run. ${count(holds)} of ${count(holds) + count(missed)} rows hold.\n`;
+  const counted = body
+    .split(/\n(?=## )/)
+    .filter(
+      (one) => !Object.values(parts).some(({ title, isOwnAnswer }) => isOwnAnswer && one.startsWith(`## ${title}\n`)),
+    )
+    .join('\n');
+  const count = (verdict: string): number => counted.split(`| ${verdict} |`).length - 1;
+  const head = `# Known answers\n\nlockbench's figures beside answers from a formula or another program. ${count(holds)} of ${count(holds) + count(missed)} rows hold. This count leaves out the sections that compare lockbench with itself or with our aim.\n`;
   writePage('known-answers', `${head}\n${body}`);
 }
 

@@ -35,11 +35,13 @@ function tripsRow(name: string): Row {
 export const ownLockParts: Readonly<Record<string, Part>> = {
   file: {
     title: 'A lock file against a full strategy',
+    isOwnAnswer: true,
     method: `\`${forms}\`. Expected is the full strategy, and measured its file. \`as-single\` uses ioredis as \`single\` does. \`like-single\` uses EVAL and the automatic pipelining of ioredis, so it has a full strategy of its own. Medians of ${turns.length} runs.`,
     rows: () => medians(turns.map(fileRows)),
   },
   trips: {
     title: 'Round trips against a slow network',
+    isOwnAnswer: true,
     method: `Three lock files send three commands each: one by one, with \`Promise.all\`, and in a pipeline. Expected is the time that
 \`--latency ${latencyMs}ms\` adds to a free lock, divided by ${latencyMs} ms.`,
     rows: () => ['three', 'three-at-once', 'three-piped'].map(tripsRow),
