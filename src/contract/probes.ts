@@ -1,7 +1,7 @@
 /** The short scripted tests that `compare --against` runs at a real server. The package does not export this file. */
 import type { CostKind, Origin } from './costs.js';
 
-export const probeSizes = { names: 50, heldLocks: 2000, callers: 4 } as const;
+export const probeSizes = { names: 50, heldLocks: 2000, callers: 8 } as const;
 
 export interface ProbeKind extends CostKind {
   /** The names in `--accept` of which a rise of this figure can be a consequence. */

@@ -6,14 +6,17 @@ import { cannotFinish, reasonOf, withClients, type Client } from './client.js';
 import { grownFunctions } from './profile.js';
 import { cpuVerdictOf, type Pair } from './verdicts.js';
 
-const batchJobs = 40;
-const leastTurns = 8;
-const limitMs = 10_000;
-const short = { warmupMs: 1200, ms: 1000 };
+/** A batch takes some milliseconds. */
+const batchJobs = 200;
+/** V8 optimises after a number of calls. Until then, the compiler hides a difference, and longer on a busy machine. */
+const warmupTurns = 35;
+const measuredTurns = 20;
+/** A phase ends after this time. With fewer turns than `leastTurns`, it has no result. */
+const limitMs = 12_000;
+const leastTurns = 6;
+const short = { warmupMs: 0, ms: 800 };
 /** A timeout for each command shows its whole cost only when the first timers have ended, often after 5 s. */
 const long = { warmupMs: 5500, ms: 3000 };
-/** The compiler and the garbage collector then work inside the batch that needs them. */
-const flags = ['--single-threaded', '--min-semi-space-size=16'];
 
 interface Measured {
   /** Means for one job. A median would leave out the garbage collector. */
@@ -22,39 +25,40 @@ interface Measured {
   readonly jobs: number;
 }
 
-async function takeTurns(clients: readonly Client[], ms: number): Promise<Measured> {
+async function takeTurns(clients: readonly Client[], wantedTurns: number, ms = 0): Promise<Measured> {
   const [all, user] = [
     [0, 0],
     [0, 0],
   ];
   const startMs = nowMs();
   let turns = 0;
-  for (; turns < leastTurns || nowMs() < startMs + ms; turns += 1) {
-    if (nowMs() > startMs + limitMs) throw cannotFinish('the jobs take too long');
+  for (; turns < wantedTurns || nowMs() < startMs + ms; turns += 1) {
+    if (nowMs() > startMs + limitMs) break;
     for (const side of turns % 2 === 0 ? [0, 1] : [1, 0]) {
       const used = await clients[side]('jobs', batchJobs, probeSizes.callers);
       all[side] += used.user + used.system;
       user[side] += used.user;
     }
   }
+  if (turns < leastTurns) throw cannotFinish('the jobs take too long');
   const jobs = turns * batchJobs;
   return { us: [all[0] / jobs, all[1] / jobs], userUs: [user[0] / jobs, user[1] / jobs], jobs };
 }
 
 function measure(setups: Pair<RealSetup>, { warmupMs, ms }: typeof short): Promise<Measured> {
-  return withClients(setups, { flags }, async (...clients) => {
-    await takeTurns(clients, warmupMs);
-    return takeTurns(clients, ms);
+  return withClients(setups, {}, async (...clients) => {
+    await takeTurns(clients, warmupTurns, warmupMs);
+    return takeTurns(clients, measuredTurns, ms);
   });
 }
 
 async function whereItWent(setups: Pair<RealSetup>, { userUs }: Measured): Promise<CpuChange['grown']> {
   try {
-    return await withClients(setups, { flags: [...flags, '--no-turbo-inlining'] }, async (before, now) => {
-      const { jobs } = await takeTurns([before, now], short.warmupMs);
+    return await withClients(setups, { flags: ['--no-turbo-inlining'] }, async (before, now) => {
+      const { jobs } = await takeTurns([before, now], warmupTurns);
       return grownFunctions(
-        { shares: await before('profile', 2 * jobs), userUs: userUs[0] },
-        { shares: await now('profile', 2 * jobs), userUs: userUs[1] },
+        { shares: await before('profile', jobs), userUs: userUs[0] },
+        { shares: await now('profile', jobs), userUs: userUs[1] },
       );
     });
   } catch (error) {
