@@ -197,11 +197,11 @@ describe('the HTML report in a browser', { timeout: 180_000 }, () => {
   it('marks in a study where clients begin to wait longer, and filters its long table', async () => {
     const tab = await open(study);
     expect(await tab.locator('svg.wide .ring:visible').count()).toBe(2);
-    const table = tab.locator('.long').first();
-    const rows = table.locator('tbody tr:visible');
-    expect(await rows.count()).toBe(16);
-    await table.getByRole('searchbox').fill('800, 4s');
-    expect(await rows.locator('th').allInnerTexts()).toEqual(['800, 4s']);
+    const rows = tab.locator('.long tbody tr:visible');
+    // Four rates, four TTLs and two locks.
+    expect(await rows.count()).toBe(32);
+    await tab.getByRole('searchbox').fill('800, 4s');
+    expect(await rows.locator('th').allInnerTexts()).toEqual(['single, 800, 4s', 'redlock, 800, 4s']);
   });
 
   it('shows everything without scripts', async () => {

@@ -118,7 +118,7 @@ svg .silent{fill:var(--card);stroke:var(--red)}
 .lead{font-size:16px}th,td{padding:7px 5px;font-size:14px}tbody th{white-space:normal;overflow-wrap:anywhere;min-width:84px}thead th,.pill{font-size:12px}.swatch{margin-right:5px}.bar{left:5px;width:calc((100% - 10px)*var(--share))}}
 @media screen and (max-width:1159px){table.wide tbody{display:grid;grid-template-columns:repeat(auto-fill,minmax(260px,1fr));column-gap:32px}
 table.wide thead{display:none}table.wide tbody tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}table.wide tbody th{display:block;border:0}
-table.wide td{display:flex;justify-content:space-between;padding:3px 5px;border:0}table.wide td::before{content:attr(data-title);color:var(--soft)}table.wide .bar{display:none}}
+table.wide td{display:flex;justify-content:space-between;padding:3px 5px;border:0}table.wide td::before{content:attr(data-title);color:var(--soft);text-align:left;padding-right:8px}table.wide td:not(:has(.pill)),table.wide td::before{overflow-wrap:anywhere}table.wide .bar{display:none}}
 @media screen and (max-width:620px){table.wraps thead{display:none}table.wraps tbody tr{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));align-items:end;padding:4px 0}
 table.wraps tbody tr+tr{border-top:1px solid var(--line)}table.wraps tbody th{grid-column:1/-1;border:0;padding:3px 5px}table.wraps .bar{display:none}
 table.wraps td{border:0;padding:3px 5px;text-align:left;white-space:normal}table.wraps td::before{content:attr(data-title);display:block;color:var(--soft);font-size:11px;line-height:1.2}}
