@@ -45,7 +45,7 @@ const kinds = {
 export type ProbeName = keyof typeof kinds;
 export const probeKinds: Readonly<Record<ProbeName, ProbeKind>> = kinds;
 
-/** What the lock was seen to do, as a part of a sentence. */
+/** The behaviour of the lock that a probe has observed, as a part of a sentence. */
 export interface ProbeCause {
   readonly text: string;
   readonly origin: Origin | null;

@@ -1,4 +1,4 @@
-/** What a comparison may conclude about a lock file under contention. */
+/** Sets the limits of a comparison for a lock file under contention. */
 import type { Floor } from './judge.js';
 import { contended, sides, type ComparePlan } from './plan.js';
 
