@@ -154,31 +154,40 @@ describe('the documents', { timeout: 180_000 }, () => {
   });
 });
 
+/** Explains an option once if several locks share it. Each of them then shows only its default. */
+function lockEntries(locks: readonly LockStrategy[]): string[] {
+  type Entry = [string, LockStrategy['options'][string]];
+  const explain = ([key, field]: Entry): string => `- \`${key}=${describeField(field)}\`: ${field.help}`;
+  const all = locks.flatMap(({ options }) => Object.entries(options).map(explain));
+  const shared = new Set(all.filter((text, at) => all.indexOf(text) < at).sort());
+  const entries = locks.flatMap(({ name, help, options }) => {
+    const defaults: string[] = [];
+    const own: string[] = [];
+    for (const [key, field] of Object.entries(options)) {
+      const text = explain([key, field]);
+      if (shared.has(text)) defaults.push(`\`${key}=${showDefault(field)}\``);
+      else own.push(`${text}. Default: ${showDefault(field)}`);
+    }
+    return [`### ${name}`, `${help.charAt(0).toUpperCase()}${help.slice(1)}.`, defaults.join(', '), own.join('\n')];
+  });
+  return ['Each lock lists which of these options it has, with its defaults:', [...shared].join('\n'), ...entries];
+}
+
 function strategiesPage(strategies: readonly LockStrategy[]): string {
   const [ours, libraries] = [false, true].map((isLibrary) =>
     strategies
       .filter(({ library }) => (library !== undefined) === isLibrary)
       .map((one) => ({ ...one, options: listedOptions(one) })),
   );
-  const entry = ({ name, help, options }: LockStrategy): string =>
-    [
-      `### ${name}`,
-      `${help.charAt(0).toUpperCase()}${help.slice(1)}.`,
-      Object.entries(options)
-        .map(([key, field]) => `- \`${key}=${describeField(field)}\`: ${field.help}. Default: ${showDefault(field)}`)
-        .join('\n'),
-    ]
-      .filter((part) => part !== '')
-      .join('\n\n');
   return [
     '# Locks',
     'Options follow the name: `--strategy redlock@quorum=all,nodeTimeout=20ms`. Several strategies are separated by commas. Every strategy also takes ' +
       '`client=`, `nodes=`, `replicas=`, `topology=`, `fencing=`, `retries=` and `retry=`, which are options of the whole run otherwise.',
     '## Designs',
-    ...ours.map(entry),
+    ...lockEntries(ours),
     '## Published libraries',
     'Their code is unchanged. Those from npm are optional dependencies, and lockbench changes some of their settings (`profile=tuned`).',
-    ...libraries.map(entry),
+    ...lockEntries(libraries),
   ].join('\n\n');
 }
 
