@@ -1,6 +1,8 @@
 import type {
   Evidence,
   FaultRecord,
+  FreeKey,
+  PlannedRequests,
   LatencyName,
   LatencySummary,
   RepeatResult,
@@ -106,7 +108,7 @@ export function series(grants: readonly number[], violations: Readonly<Record<nu
 }
 
 type Latencies = Readonly<Record<Exclude<LatencyName, 'wait'>, LatencySummary>>;
-type RunChanges = Omit<Partial<RunResult>, 'latencyUs'> & { readonly latencyUs?: Partial<Latencies> };
+export type RunChanges = Omit<Partial<RunResult>, 'latencyUs'> & { readonly latencyUs?: Partial<Latencies> };
 
 /** Creates a result with one server and no violations. `changes` replaces single fields. */
 export function run(strategy: string, { latencyUs, ...changes }: RunChanges = {}): RunResult {
@@ -298,3 +300,64 @@ export function findingsOf(of: Result): readonly Finding[] {
 
 /** Returns the conclusion of a report, and all its notes. */
 export const answerOf = (of: Result): readonly string[] => statementsOf(of).map(({ text }) => text);
+
+export const quorum = {
+  topology: { kind: 'quorum', nodes: 5, replicas: 0 },
+  nodes: 5,
+  claims: { ...run('').claims, toleratesDown: 2 },
+} as const;
+export const replicated = { topology: { kind: 'replicated', nodes: 1, replicas: 2 }, nodes: 3 } as const;
+export const sentinel = { topology: { kind: 'sentinel', nodes: 1, replicas: 2 }, nodes: 3 } as const;
+export const etcd = {
+  backend: 'etcd',
+  client: null,
+  topology: { kind: 'cluster', nodes: 3, replicas: 0 },
+  nodes: 3,
+  claims: { ...run('').claims, toleratesDown: 1 },
+} as const;
+
+/** Creates the figures of a free lock that needs one round trip each to lock and to unlock. */
+export function freeKey(changes: Partial<FreeKey> = {}): FreeKey {
+  return {
+    acquireWaits: 1,
+    releaseWaits: 1,
+    commandsPerGrant: 2,
+    roundTripsPerGrant: 2,
+    clientCpuUs: 70,
+    busiestServerCpuUs: 30,
+    isLocal: true,
+    throughputHz: 9000,
+    acquireUs: latency(600, 1500, 4000),
+    releaseUs: latency(500, 1400, 3000),
+    grants: 18_000,
+    failed: 0,
+    windows: [],
+    ...changes,
+  };
+}
+
+/** Creates the requests of a run, of which `failed` of 100 have failed. */
+export function failing(failed: number): RunChanges {
+  return { requests: { asked: 100, succeeded: 100 - failed, gaveUp: 0, failed, open: 0 } };
+}
+
+/** Creates the point that ends at `second`, with 100 requests of 1 ms. */
+export function point(
+  second: number,
+  planned: Partial<PlannedRequests> = {},
+  changes: Partial<SeriesPoint> = {},
+): SeriesPoint {
+  const all = {
+    asked: 100,
+    succeeded: 100,
+    gaveUp: 0,
+    failed: 0,
+    open: 0,
+    minUs: 1000,
+    meanUs: 1000,
+    maxUs: 1000,
+    backlog: 0,
+    ...planned,
+  };
+  return { ...series([100])[0], tMs: 1000 * second, planned: all, ...changes };
+}

@@ -1,21 +1,12 @@
 import { expect, it } from 'vitest';
 import { acceptValue, accepts } from '../../rules/limits.js';
-import { growthKinds, isGrowth, type Growth } from '../../contract/growth.js';
-import { callCostKinds, costKinds, costNames, type Costs } from '../../contract/index.js';
-import { exitCodeAgainst, type AgainstDocument, type Version } from '../../measure/compare/against-document.js';
+import { growthKinds, isGrowth } from '../../contract/growth.js';
+import { callCostKinds, costKinds } from '../../contract/index.js';
+import type { AgainstDocument } from '../../measure/compare/against-document.js';
 import { allowanceOf } from '../../measure/compare/allowance.js';
-import { costChanges } from '../../measure/compare/cost-changes.js';
-import { newGrowths } from '../../measure/compare/growth-changes.js';
 import { againstPage } from './against-page.js';
+import { changed, compared, version, type Counted } from './against.testing.js';
 import markdown from '../markdown.js';
-
-type Counted = Version & { readonly growth: Growth };
-
-function version(values: Costs['values'] = {}, growth: Partial<Growth> = {}): Counted {
-  const zeros = Object.fromEntries(costNames.map((name) => [name, [0]]));
-  const costs = { values: { ...zeros, ...values }, whyMissing: null, commands: [], retry: null, leaks: [] };
-  return { costs, growth: { figures: [], missing: {}, ...growth }, mistakes: [], coverage: null, isDecided: true };
-}
 
 const trips = (count: number, sleepMs = 0): Counted =>
   version({ 'cost.roundTrips': [count], 'cost.acquire': [1000 * (count + sleepMs)] });
@@ -23,35 +14,6 @@ const name = 'growth.names.scripts';
 const scripts = (large: number, more = {}): Counted =>
   version({}, { figures: [{ name, small: 1, large, grows: isGrowth(name, 1, large), ...more }] });
 const uncounted = { ...version(), costs: null };
-
-function compared(baseline: Counted, candidate: Counted, accept: string): AgainstDocument {
-  const accepted = accept.split(',');
-  const exact = {
-    baseline,
-    candidate,
-    costs: costChanges(baseline.costs, candidate.costs, accepted),
-    newGrowths: newGrowths(baseline.growth, candidate.growth, accepted),
-    newMistakes: [],
-    oldMistakes: [],
-    newNotes: [],
-    thresholds: [],
-  };
-  const judged = { exact, accepted, realTime: [], inconclusiveFails: false };
-  return {
-    ...judged,
-    schemaVersion: 1,
-    kind: 'against',
-    strategy: 'lock',
-    startedAt: '',
-    folder: null,
-    partial: false,
-    exitCode: exitCodeAgainst(judged),
-    revision: { name: 'main', commit: 'a' },
-    workTree: { commit: 'b', hasChanges: false },
-    whyNoBaseline: null,
-    packages: [],
-  };
-}
 
 const oneMore = 'cost.roundTrips=2,cost.acquire=2ms';
 
@@ -109,11 +71,6 @@ it('a suggested size covers its figure, but not twice as much', () => {
     }
 });
 
-function probed(more: Partial<AgainstDocument>): AgainstDocument {
-  const document = { ...compared(trips(1), trips(1), ''), ...more };
-  return { ...document, exitCode: exitCodeAgainst(document) };
-}
-
 const rise = { baseline: 20, candidate: 100, verdict: 'worse', isAccepted: false } as const;
 const cause = { text: 'SET is spread over 50 of them', origin: { file: 'lock.mjs', line: 14, packages: [] } };
 const queue = { ...rise, name: 'cost.manyNames', cause } as const;
@@ -134,12 +91,12 @@ it.each<readonly [Partial<AgainstDocument>, number, string]>([
   [{ cpu: { ...cpu, verdict: 'higher' } }, 0, 'passes against main, but a job takes 100us'],
   [{ cpu: { ...cpu, verdict: 'higher' } }, 0, 'take (lock.mjs:26, about 70us)'],
 ])('the result %# of probes has its exit code and its words', (more, exitCode, text) => {
-  expect(probed(more).exitCode).toBe(exitCode);
-  expect(againstPage(probed(more)).answer.slice(0, 2).join('\n')).toContain(text);
+  expect(changed(more).exitCode).toBe(exitCode);
+  expect(againstPage(changed(more)).answer.slice(0, 2).join('\n')).toContain(text);
 });
 
 it('a reviewer sees one sentence and the changed row, and an annotation in the diff', () => {
-  const page = againstPage(probed({ probes: [queue], changedLines: { 'lock.mjs': [2, 18, 40] } }));
+  const page = againstPage(changed({ probes: [queue], changedLines: { 'lock.mjs': [2, 18, 40] } }));
   const [open, folded] = markdown.render(page).split('<details>');
   expect(open.match(/^(\*\*lock is slower|\| `[^`]+|- )/gm)).toEqual([
     '**lock is slower',

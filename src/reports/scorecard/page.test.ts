@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import type { LockFinding, LockTest } from '../../contract/index.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { type Cell, type Page } from '../shared/page.js';
+import { textsOf } from '../shared/lines.testing.js';
 import { printed } from '../shared/testing.js';
 import { libraries } from './libraries.js';
 import table from '../table.js';
@@ -18,8 +19,6 @@ const single: ScorecardRow = {
   freeLockUs: 300,
   cells: [],
 };
-
-const textsOf = ({ answer, notes = [] }: Page): string[] => [...answer, ...notes.map(({ text }) => text)];
 
 function rowOf({ blocks }: Page, label: string): Cell[] {
   const tables = blocks.filter((block) => block.kind === 'table');

@@ -1,0 +1,252 @@
+import { expect, it } from 'vitest';
+import type { CallFigures, CallParts, CallsLoad, KeyFigures, LockFigures } from '../../contract/index.js';
+import { csvRowsOf, linesOf, remarksOf, textsOf } from '../shared/lines.testing.js';
+import type { Page } from '../shared/page.js';
+import { runPage } from './page.js';
+import {
+  failed,
+  fault,
+  latency,
+  nothingMeasured,
+  passed,
+  point,
+  result,
+  run,
+  undecided,
+  type RunChanges,
+} from './testing.js';
+
+/** Creates 1,000 calls that hold their lock for 10 ms. */
+function call(name: string, parts: Partial<CallParts> = {}, more: Partial<CallFigures> = {}): CallFigures {
+  const partsUs = { lockWait: 0, poolWait: 0, holding: 10_000, database: null, rest: 0, ...parts };
+  return {
+    name,
+    timeUs: latency(11_000, 47_000, 90_000, 1000),
+    partsUs,
+    errors: 0,
+    firstError: null,
+    unfinished: 0,
+    refused: 0,
+    ...more,
+  };
+}
+const lock: LockFigures = {
+  pattern: 'order:*',
+  server: 'redis',
+  holdUs: latency(10_000, 24_000, 61_000, 1000),
+  ttlMs: 5000,
+  overruns: 0,
+  longestOverrunUs: null,
+  renewals: 13,
+};
+const advisory: LockFigures = { ...lock, pattern: 'advisory *', server: 'postgres', ttlMs: null };
+const key: KeyFigures = {
+  key: 'order:7',
+  server: 'redis',
+  askedRatio: 0.4,
+  waitRatio: 0.8,
+  busyRatio: 0.9,
+  mostHz: 100,
+};
+
+function pageOf(more: Partial<CallsLoad>, changes: RunChanges = {}): Page {
+  const calls = {
+    calls: [call('pay')],
+    locks: [lock],
+    hottestKeys: [],
+    pool: { library: 'pg', size: 2 },
+    leftOut: [],
+    ...more,
+  };
+  return runPage(
+    result([
+      run('shop', { calls, verdicts: [], attempts: 3000, grants: 3000, cancelled: 0, throughputHz: 300, ...changes }),
+    ]),
+  );
+}
+
+it('puts each figure into its own cell, and weighs the parts by the number of calls', () => {
+  const pay = call('pay', { lockWait: 2000, poolWait: 400, database: 3000, rest: 600 });
+  const list = call('list', { holding: null, database: 8000 }, { timeUs: latency(7000, null, 15_000, 500) });
+  const page = pageOf(
+    { calls: [pay, list], locks: [lock, advisory], hottestKeys: [key], leftOut: ['TLS was not read'] },
+    { verdicts: [passed('check')] },
+  );
+  expect(page.blocks.flatMap(linesOf)).toEqual([
+    'call | calls | p50 | p99 | max | waits for lock | waits for pool | holds lock | other requests | rest | errors',
+    'pay | 1,000 | 11.0ms | 47.0ms | 90.0ms | 2.00ms | 400us | 10.0ms | 3.00ms | 600us | 0',
+    'list | 500 | 7.00ms | - | 15.0ms | 0us | 0us | - | 8.00ms | 0us | 0',
+    'lock | taken | held p50 | held p99 | held longest | TTL | past the lease | renewals',
+    'order:* | 1,000 | 10.0ms | 24.0ms | 61.0ms | 5s | 0 | 13',
+    'advisory * | 1,000 | 10.0ms | 24.0ms | 61.0ms | - | - | -',
+    'hottest key | share of calls | share of waiting | time held | can sustain calls/s',
+    'order:7 | 40 % | 80 % | 90 % | 100',
+  ]);
+  expect(page.blocks.flatMap(remarksOf)).toEqual([
+    expect.stringContaining('averages'),
+    expect.stringContaining('planned start'),
+  ]);
+  // All calls take 20 s: 10 s under a lock, 3 + 4 s in other requests, and 2 s before a lock.
+  expect(textsOf(page)).toEqual([
+    'shop: 300 calls per second ended without an error. Half of the calls took at most 8.12ms, and 99 of 100 at most 41.2ms. They spent 50 % holding a lock, 35 % in other requests and 10 % waiting for a lock.',
+    'TLS was not read.',
+    'Your check has passed after the load.',
+  ]);
+  expect(page).toMatchObject({ hasCalls: true, suites: [{ summary: '300 calls per second, p99 41.2ms' }] });
+  expect(page.intro.slice(1)).toEqual([
+    '16 clients in 4 threads made calls for 1 id for 10.0s. Each paused for 10ms between two calls.',
+  ]);
+  expect(csvRowsOf(page)[0]).toMatchObject({
+    grants: 3000,
+    ttlMs: null,
+    refusedBusy: null,
+    backlogPeak: null,
+    orphansLongestMs: null,
+  });
+});
+
+it('shows the maximum instead of a percentile with too few samples', () => {
+  const few = latency(7000, null, 15_000, 30);
+  const page = pageOf(
+    { calls: [call('pay', {}, { responseUs: few, unfinished: 1 })], locks: [{ ...lock, holdUs: few }] },
+    { waitUs: few, grantsInWindow: 2600 },
+  );
+  expect(page.blocks.map((block) => linesOf(block)[0])).toEqual([
+    expect.stringContaining('p50 | max'),
+    expect.stringContaining('held p50 | held longest'),
+  ]);
+  expect(page.answer[0]).toContain(
+    '. 400 more ended after the run. Half of the calls took at most 7.00ms, and the slowest 15.0ms.',
+  );
+  expect(remarksOf(page.blocks[0])[2]).toContain('had not ended');
+});
+
+const waiting = (lockWait: number, poolWait: number, more = {}) => ({
+  calls: [call('pay', { lockWait, poolWait }, more)],
+});
+const sessions = { inUse: 8, blocked: 3, statement: 'UPDATE stock' };
+const throws = (name: string, errors: number): CallFigures => call(name, {}, { errors, firstError: 'boom' });
+
+it.each<[string, Partial<CallsLoad>, ...string[]]>([
+  [
+    'a long job',
+    { locks: [{ ...lock, overruns: 4, longestOverrunUs: 7e6 }] },
+    'shop: 4 of 1,000 calls held order:* for longer than its TTL of 5s. The longest took 7.00s',
+  ],
+  [
+    'missing releases',
+    { locks: [lock, { ...lock, ttlMs: null }, advisory].map((one) => ({ ...one, unreleased: 6 })) },
+    '6 of 1,000 calls ended without releasing order:*. Such a key stays until its TTL of 5s',
+    'stays for ever',
+    'pg_advisory_unlock returned false',
+  ],
+  // 40 % of the calls have 80 % of the waiting, which is twice the average.
+  [
+    'a hot key',
+    { ...waiting(2500, 0), hottestKeys: [key] },
+    'the key order:7 is hot: 40 % of the calls asked for it, and it was held for 90 % of the time. These calls waited 5.00ms for it on average. One key can carry at most 100 calls',
+  ],
+  ['a key that refuses calls', { ...waiting(0, 0, { refused: 100 }), hottestKeys: [key] }, 'is hot'],
+  ['a busy key with short waits', { ...waiting(2400, 0, { refused: 99 }), hottestKeys: [key] }],
+  [
+    'a free or shared key',
+    {
+      ...waiting(9000, 0),
+      hottestKeys: [
+        { ...key, busyRatio: 0.49 },
+        { ...key, mostHz: null },
+      ],
+    },
+  ],
+  [
+    'a small pool',
+    waiting(0, 2500),
+    'the pool of pg (2 connections in each worker) is too small for this load: calls spent 20 % of their time waiting for a connection.',
+  ],
+  ['short waits for the pool', waiting(0, 2400)],
+  [
+    'holders that wait for the pool',
+    { ...waiting(60_000, 30_000), locks: [{ ...lock, holdUs: latency(40_000, null, 1, 1000) }], hottestKeys: [key] },
+    'calls spent 75 % of their time under a lock waiting',
+  ],
+  [
+    'a pool behind a hot key',
+    { ...waiting(20_000, 10_000), hottestKeys: [key], pool: { library: 'pg', size: null } },
+    'is hot',
+    'Besides, calls spent 25 % of their time waiting for a connection of the pool of pg.',
+  ],
+  ['a hot key behind a pool', { ...waiting(0, 10_000), hottestKeys: [key] }, 'too small', 'The key order:7 is hot'],
+  [
+    'a hot row',
+    { ...waiting(0, 10_000), sessions, hottestKeys: [{ ...key, server: 'postgres' }] },
+    'is hot',
+    'Besides',
+  ],
+  [
+    'blocked statements',
+    { ...waiting(0, 10_000), sessions, locks: [advisory] },
+    '3.0 of 8.0 connections in use waited for a lock, most often in "UPDATE stock"',
+    'Besides',
+  ],
+  ['few blocked statements', { sessions: { ...sessions, blocked: 2.3 } }],
+  [
+    'a deadlock on the pool',
+    { ...waiting(0, 10_000, { unfinished: 3 }), sessions, locks: [lock, advisory] },
+    'is used up',
+    'Calls wait for each other',
+  ],
+  [
+    'errors',
+    { calls: [throws('a', 1), throws('b', 9), throws('c', 3), throws('d', 5)] },
+    '9 of 1,000 calls of b ended with an error, such as "boom"',
+    'calls of d',
+    'calls of c',
+  ],
+])('names the problems of an app with %s', (_, load, ...texts) => {
+  expect(textsOf(pageOf(load)).slice(0, -1)).toEqual(texts.map((text): unknown => expect.stringContaining(text)));
+});
+
+it('puts a failed check first', () => {
+  const verdicts = [undecided('check-ran', 'the check hung'), failed('check', 1, ['stock is -1.'])];
+  expect(textsOf(pageOf({}, { verdicts, cancelled: 1, attempts: 3001 })).slice(0, -1)).toEqual([
+    'shop: check fails after the load: stock is -1.',
+    'The check hung.',
+    'Of 3,001 calls, 3,000 succeeded and 1 was still open after the run.',
+  ]);
+});
+
+it('gives no speed without a call', () => {
+  const load = { calls: [call('pay', {}, { timeUs: nothingMeasured })] };
+  expect(textsOf(pageOf(load))).toEqual(['shop: no call was measured. Use a longer --duration.']);
+  expect(textsOf(pageOf(load, { incidents: ['it crashed'] }))[0]).toContain('The warnings below');
+});
+
+it('names only the calls that a fault has hit, and draws the slowest first', () => {
+  const hit = (name: string, maxUs: number, more = {}): CallFigures =>
+    call(
+      name,
+      {},
+      {
+        series: [point(1), point(2), point(3, { maxUs, ...more }), point(4, { maxUs: 9e6 })],
+        requests: { asked: 4, succeeded: 4, gaveUp: 0, failed: 0, open: 0 },
+        responseUs: latency(maxUs, null, maxUs),
+      },
+    );
+  const cut = fault({
+    servers: [],
+    startedMs: 2000,
+    healedMs: 2900,
+    medianUs: { before: 900, during: 50, after: null },
+    failedShare: { before: 0, during: 0.6, after: 0 },
+  });
+  const page = pageOf(
+    { calls: [hit('list', 3000), hit('pay', 3100), hit('ship', 500, { gaveUp: 2, failed: 3, open: 4 })] },
+    { faults: [cut], series: [1, 2, 3, 4].map((second) => point(second)) },
+  );
+  expect(page.answer[0]).toBe(
+    'shop: the fault cut ran from 2.00s to 2.90s, and in that time calls of pay took up to 3.10ms (before it: 1.00ms); ' +
+      'calls of ship took up to 500us or longer (before it: 1.00ms), and 2 gave up waiting for a lock, 3 failed and 4 were still open after the run. ' +
+      'The median time of a call was 900us before it. Of the finished calls, 60 % failed during it.',
+  );
+  expect(page.overTime).toMatchObject([{ label: 'pay', hasCalls: true }, { label: 'list' }, { label: 'ship' }]);
+});

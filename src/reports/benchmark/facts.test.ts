@@ -1,0 +1,136 @@
+import { expect, it } from 'vitest';
+import type { ThresholdResult } from '../../contract/index.js';
+import { cleanSearch } from '../scorecard/cards.testing.js';
+import { checkFacts, planLines, rateFacts, setupFacts, thresholdFacts } from './facts.js';
+import {
+  control,
+  etcd,
+  failed,
+  failing,
+  latency,
+  passed,
+  quorum,
+  replicated,
+  result,
+  round,
+  run,
+  sentinel,
+  undecided,
+  type RunChanges,
+} from './testing.js';
+
+it.each<[RegExp, RunChanges]>([
+  [/^1 server; no persistence .*; connected with ioredis 6\.0\.0$/, { resource: 'none', latencyMs: [0] }],
+  [/^no server; the protected data is in shared memory$/, control(1)],
+  [/^servers that lockbench has not named; the protected/, { lockTest: { ...cleanSearch, usedServers: [] } }],
+  [/persistence unknown .*; connected with its own client;/, { lockTest: cleanSearch, persistence: 'unknown' }],
+  [
+    /every second .*; connected with mutex 2 on ioredis/,
+    { clientOptions: { package: 'mutex 2' }, persistence: 'everysec' },
+  ],
+  [
+    /^5 independent masters; .*: 0ms for server 1, 40ms for server 2 and all further servers;/,
+    { ...quorum, latencyMs: [0, 40] },
+  ],
+  [
+    /^a primary with 2 replicas; .* 3ms for server 3; .* before every answer/,
+    { ...replicated, latencyMs: [1, 2, 3, 4], persistence: 'always' },
+  ],
+  [
+    /^a primary with 2 replicas and 3 sentinels; --latency makes each round trip 5ms longer;/,
+    { ...sentinel, latencyMs: [5] },
+  ],
+  [/^a Redis Cluster with 3 primaries and 6 replicas;/, { topology: { kind: 'redis-cluster', nodes: 3, replicas: 6 } }],
+  [
+    /^1 server; zone 2, 30ms away: a, b; no/,
+    { zones: { roundTripsMs: [1, 30], servers: [[], ['a', 'b']], raisedMs: {} } },
+  ],
+  [
+    /^a cluster of 3 nodes; locks are not stored .* HTTP\/2 of Node\.js;/,
+    { ...etcd, clientOptions: { library: 'node:http2' } },
+  ],
+  [/when most nodes have written it to disk \(assumed/, { ...etcd, durability: 'quorum fsync (assumed)' }],
+  [
+    /^1 node; .* the server has written it to disk;/,
+    { ...etcd, topology: { ...etcd.topology, nodes: 1 }, durability: 'fsync' },
+  ],
+  [/even if it is not on disk/, { ...etcd, durability: 'quorum, not synced' }],
+  [/it is unknown whether/, { ...etcd, durability: 'unknown' }],
+  [/does not check fencing tokens$/, { resource: 'server' }],
+  [/rejects work that is already done$/, { resource: 'server', fencing: 'unique' }],
+  [/rejects writes with/, { resource: 'server', fencing: 'writes' }],
+  [/rejects reads and writes with/, { resource: 'server', fencing: 'reads+writes' }],
+])('describes the servers: %s', (text, changes) =>
+  expect(setupFacts(result([run('a', changes)]))[0].text).toMatch(text),
+);
+
+it('describes the load, and each TTL that differs from --ttl', () => {
+  expect(planLines(result([run('a', { repeats: [round(1, 5)] })])).slice(1)).toEqual([
+    '16 clients in 4 threads (--contenders 4 in each) used 1 key for 10.0s. Each client held the lock for 2ms and then paused for 10ms.',
+    'options: --ttl 2s, --wait 5s, --workload counter',
+  ]);
+  const load = { shape: 'random', targetHz: 100, rampToHz: 900, achievedHz: 1 };
+  const ramp = run('a', {
+    load,
+    workers: 1,
+    isolate: 'process',
+    keys: 7,
+    holder: 'naive',
+    repeats: [round(1, 5), round(2, 5)],
+    lockTest: cleanSearch,
+    lateHolders: { grants: 1, ttlMs: 50 },
+  });
+  expect(planLines(result([ramp, run('b', { lateHolders: { grants: 1, ttlMs: 3000 } })])).slice(1)).toEqual([
+    '16 clients in 1 process used 7 keys (--key-choice uniform) for 10.0s (2 rounds). Together, they asked for a lock 100 to 900 times per second (--load random), and held each lock for 2ms.',
+    expect.stringContaining('--holder naive'),
+    'TTL in the test with real jobs: 1s',
+    'TTL in the test of late releases: 50ms (a), 3s (b)',
+  ]);
+  expect(
+    rateFacts(result([ramp, run('b'), run('c', { load: { shape: 'rate', targetHz: 200, achievedHz: 150 } })])),
+  ).toEqual([
+    { labels: ['c'], text: '150 requests/s (75.0 % of --rate), p99 response time 41.2ms, started 120us late (p99)' },
+  ]);
+});
+
+it('lists the two checks of mutual exclusion once', () => {
+  const verdicts = [
+    failed('keys-left', 2, [], false),
+    failed('mutual-exclusion', 4),
+    failed('mutual-exclusion-recheck', 5),
+    undecided('overstay', ''),
+    passed('accounting'),
+  ];
+  expect(checkFacts(result([run('a', { verdicts }), run('b', { verdicts: [] })]))).toEqual([
+    {
+      labels: ['a'],
+      text: 'FAILED: keys-left (2 times, not promised), mutual-exclusion (4 times). Checks without a result: overstay. 1 check passed',
+    },
+    { labels: ['b'], text: 'no check was made' },
+  ]);
+});
+
+it.each<[string, Partial<ThresholdResult>, RunChanges]>([
+  ['✓ limit: 631us', {}, { contenders: 1 }],
+  ['✗ limit: at least 631us, not met', { ok: false }, { waitUs: { ...latency(1, 1, 1), atLeast: ['max', 'p99'] } }],
+  ['✗ limit: not met, because it hung', { ok: false, observed: null, why: 'it hung' }, {}],
+  ['✓ limit: 631us, but 9.0 % of the requests failed. To check that, add --threshold failed==0', {}, failing(9)],
+  ['✓ limit: 631', { metric: 'violations', unit: 'count' }, failing(9)],
+  [
+    '? limit: not decided, because this run could not have shown a violation',
+    { metric: 'violations' },
+    { contenders: 1 },
+  ],
+  [
+    '? limit: not decided, because this run could not have shown a violation',
+    { metric: 'trialsViolated' },
+    { keyChoice: 'own' },
+  ],
+])('tells a threshold as "%s"', (text, more, changes) => {
+  const thresholds = [
+    { text: 'limit', metric: 'wait.p99', ok: true, observed: 631, unit: 'us', ...more } as ThresholdResult,
+  ];
+  expect(thresholdFacts(result(['a', 'b'].map((name) => run(name, { ...changes, thresholds }))))).toEqual([
+    { labels: ['a', 'b'], text },
+  ]);
+});

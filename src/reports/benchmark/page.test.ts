@@ -1,0 +1,343 @@
+import { expect, it } from 'vitest';
+import type { Evidence, LockFinding, ThresholdResult } from '../../contract/index.js';
+import { cleanSearch } from '../scorecard/cards.testing.js';
+import { caseLinesOf, csvRowsOf, textsOf } from '../shared/lines.testing.js';
+import { checkedPage, runPage } from './page.js';
+import {
+  calm,
+  control,
+  failed,
+  fault,
+  findingsOf,
+  latency,
+  passed,
+  result,
+  round,
+  run,
+  series,
+  undecided,
+  type RunChanges,
+} from './testing.js';
+
+const limit = (text: string, ok: boolean, observed: number | null = 7) =>
+  ({ text, ok, observed, metric: 'grants', unit: 'count', why: '' }) as ThresholdResult;
+const rate = { shape: 'rate', targetHz: 200, achievedHz: 199 };
+const eventful = run('a', {
+  load: rate,
+  options: { x: 1, y: 2 },
+  latencyMs: [1, 30],
+  errors: { DOWN: 3 },
+  repeats: [round(1, 90), round(2, 140)],
+  trials: { count: 2, violated: 1 },
+  harm: { words: 'updates lost', count: 5, costOnly: false },
+  orphans: { count: 4, longestMs: 1900 },
+  series: series([5, 6]),
+  seriesRound: 2,
+  faults: [
+    fault({ firstGrantMs: 12, recoveredMs: null }),
+    fault({ round: 2, servers: [], healedMs: null, firstGrantMs: 44 }),
+  ],
+  outages: [1, 2].map((one) => ({ round: one, fromMs: 2100, untilMs: 3000 * one, hasEnded: true })),
+  thresholds: [limit('x', true), limit('y', false), limit('z', true)],
+  verdicts: [
+    passed('mutual-exclusion'),
+    failed('lost-updates', 5),
+    failed('keys-left', 1, [], false),
+    undecided('overstay', 'it hung'),
+    failed('accounting', 1, ['a record is missing']),
+  ],
+});
+
+it('fails in CI only what sets the exit code', () => {
+  const page = runPage(result([eventful]));
+  expect(caseLinesOf(page)).toEqual([
+    'passed | check | mutual-exclusion',
+    'failure | check | lost-updates | 5 updates of the protected data were lost',
+    expect.stringMatching(/^skipped \| check \| keys-left \| not promised: 1 key of/),
+    'skipped | check | overstay | undecided: it hung',
+    expect.stringMatching(/^error \| check \| accounting \| .* contradict/),
+    'passed | threshold | x | 7',
+    'failure | threshold | y | 7, not met',
+    'passed | threshold | z | 7',
+    'error | validity | validity | a record is missing',
+  ]);
+  expect(page.suites[0].summary).toBe(
+    '3,120 grants per second, acquire latency p50 412us and p99 1.93ms, 5 violations found in 31,204 grants',
+  );
+});
+
+it('gives the settings, the faults and the checks to a spreadsheet', () => {
+  expect(csvRowsOf(runPage(result([eventful], { folder: 'here' })))[0]).toMatchObject({
+    schemaVersion: 2,
+    partial: false,
+    folder: 'here',
+    options: 'x=1;y=2',
+    client: 'ioredis',
+    topology: 'single',
+    nodes: 1,
+    replicas: 0,
+    load: 'rate',
+    targetHz: 200,
+    achievedHz: 199,
+    rounds: 2,
+    refusedTooLate: 0,
+    errors: 'DOWN=3',
+    throughputMinHz: 90,
+    throughputMaxHz: 140,
+    limitedBy: 'lock',
+    serverCpuPerGrantUs: 31.7,
+    machineBusyRatio: 0.41,
+    runQueueWaitRatio: 0.01,
+    eventLoopDelayP99Us: 1200,
+    pacerCpuRatio: null,
+    checksFailed: 'lost-updates;keys-left;accounting',
+    checksUndecided: 'overstay',
+    checksPassed: 'mutual-exclusion',
+    addedLatencyMs: '1;30',
+    trials: 2,
+    trialsViolated: 1,
+    harm: 'updates lost',
+    harmCount: 5,
+    harmIsCostOnly: false,
+    orphans: 4,
+    orphansLongestMs: 1900,
+    faults: 'cut master 2+master 4 2001..6004;cut 2001..',
+    faultsWithoutEffect: 0,
+    firstGrantAfterHealingMaxMs: 44,
+    longestTimeWithoutGrantMaxMs: 31.2,
+    rateRecoveredAfterMaxMs: null,
+    thresholds: 'x met 7;y crossed 7;z met 7',
+    thresholdsCrossed: 1,
+  });
+});
+
+it('draws only the faults and outages of the round that it shows', () => {
+  const plain = run('b', {
+    series: series([1]),
+    joinedSeries: series([1, 2, 3]),
+    fairness: { jain: 1, starved: 0, grantsOf: [4, 9] },
+  });
+  const page = runPage(result([eventful, plain]));
+  expect(page.blocks.slice(1)).toMatchObject([
+    {
+      kind: 'table',
+      isDetail: true,
+      rows: [{ remark: 'violations in 1 of 2 trials: 90.0..140 grants/s' }, {}],
+      remarks: [expect.stringContaining('median')],
+    },
+    {
+      title: 'Timeline of one round',
+      isDetail: true,
+      contestants: [{ windowMs: 1000, faults: [{ round: 2 }], outages: [{ untilMs: 6000, silentServers: [] }] }],
+    },
+    { title: 'Arrival rate', isDetail: true },
+    { title: 'What stands out' },
+    { title: 'Thresholds', isDetail: false },
+    { title: 'Faults' },
+    { title: 'Ran on' },
+    { title: 'Checks' },
+  ]);
+  expect(page).toMatchObject({
+    overTime: [{ label: 'b', windowMs: 1500, isJoined: true, faults: [] }],
+    shares: [{ label: 'b', grantsOf: [4, 9], waitUsOf: [] }],
+  });
+});
+
+it('says where it ran, and how to repeat it', () => {
+  const servers = ['Redis 7', 'Redis 7', 'etcd 3'].map((version) => ({ name: '', version, mode: '', settings: {} }));
+  const environment = { ...result([]).environment, servers, commit: 'abc' };
+  expect(runPage(result([run('a')], { environment, folder: null, seed: 4 }))).toMatchObject({
+    environment: 'Redis 7, etcd 3, 8 cores, a processor, linux 6.8, Node 20.20.2, commit abc.',
+    repeat: { command: '--seed 4' },
+    suites: [{ properties: { plan: 'not stored' } }],
+  });
+  expect(
+    runPage(result([run('a', { lockTest: { ...cleanSearch, usedServers: [] } })], { environment })).servers,
+  ).toContain('has not named');
+});
+
+it('says nothing about speed if only the records are checked', () => {
+  const page = checkedPage(result([run('a')], { warnings: ['a file is missing'] }), () => []);
+  expect(textsOf(page)).toEqual([
+    'No lock was held by two clients at the same time (31,204 grants checked). Without a lock, 412 of 1,000 jobs overlapped.',
+  ]);
+  expect(page.blocks).toMatchObject([
+    { kind: 'facts', title: 'Checks' },
+    { findings: [{ level: 'warning', text: 'a file is missing' }] },
+  ]);
+});
+
+const bug: LockFinding = { name: 'late-release', isMistake: true, text: 'A deleted the lock of B' };
+const stolen: Evidence = {
+  kind: 'overlap',
+  key: 0,
+  atMs: 5,
+  entering: 'B',
+  inside: 'C',
+  moreEntered: 0,
+  wrongReleaser: { contender: 'A', lateMs: 2 },
+  diagram: null,
+};
+const lateGrant: Evidence = {
+  kind: 'lease',
+  what: 'granted-late',
+  key: 0,
+  contender: 'A',
+  atMs: 3000,
+  leaseLeftMs: -1,
+  waitedMs: 2001,
+};
+const paused = { verdicts: [failed('overstay', 1)], faults: [fault({ name: 'pause-holder', what: 'A stood still' })] };
+
+it.each<[RegExp, RunChanges]>([
+  [
+    /^a: two clients .* prevented this\. The cause: .* ended \(lockbench tests this on purpose\), and so deleted .* its own client\.$/m,
+    {
+      lateHolders: { grants: 3 },
+      verdicts: [failed('keys-left', 1), { ...failed('mutual-exclusion', 1), evidence: [stolen] }],
+    },
+  ],
+  [
+    /^a: two clients .*\(1 time\)\. This happened after the fault cut: .* changed a clock\./,
+    { verdicts: [failed('mutual-exclusion-recheck', 1)], faults: [fault({ breaksClocks: true })] },
+  ],
+  [
+    /^a: .* had already ended .* longer than the TTL\. .* During this time, the fault cut began/,
+    { verdicts: [{ ...failed('granted-in-time', 1), evidence: [lateGrant] }], faults: [fault()] },
+  ],
+  [
+    /^a: 3 updates lost\. The cause: a client continued .* A stood still\. This is not a bug in the lock/,
+    { ...paused, harm: { words: 'updates lost', count: 3, costOnly: false } },
+  ],
+  [
+    /^a: a job ran twice, because its client blocked the event loop/,
+    { ...paused, claims: { ...run('a').claims, lease: 'renewed' } },
+  ],
+  [/^a: a client continued to work/, { verdicts: [passed('mutual-exclusion'), failed('contiguity', 1)] }],
+  [/^a: the data that the lock should protect was damaged/, { verdicts: [failed('contiguity', 1)] }],
+  [
+    /^a: A deleted the lock of B \[late-release\]\.\nTo get a correct lock/,
+    {
+      lockTest: { ...cleanSearch, findings: [bug] },
+      verdicts: [
+        {
+          ...failed('real-jobs', 1),
+          evidence: [
+            { kind: 'lock-finding', finding: bug },
+            { kind: 'untested', parts: ['waiting'] },
+          ],
+        },
+      ],
+    },
+  ],
+  [
+    /^a: not decided: clients that wait\.\na: 16 clients/,
+    { lockTest: { ...cleanSearch, untested: ['waiting'] }, verdicts: [passed('overstay'), undecided('real-jobs', '')] },
+  ],
+  [
+    /^a: it stays away.*\na: 16 clients.*\na: the lock ignores the TTL.*\nNo lock/,
+    {
+      lockTest: {
+        ...cleanSearch,
+        findings: [
+          { name: 'fixed-lease', isMistake: false },
+          { name: 'never-reconnects', isMistake: false, text: 'it stays away' },
+        ],
+      },
+    },
+  ],
+  [
+    /^a: after 2,000 lock names/m,
+    {
+      lockTest: {
+        ...cleanSearch,
+        growth: { missing: {}, figures: [{ name: 'growth.names.keys', small: 1, large: 2000, grows: true }] },
+      },
+    },
+  ],
+  [
+    /\na: .*bad TTL.*\na: the lock worked with a TTL of 1s, but not with --ttl 1\.5s.* use --ttl 2s\./,
+    {
+      grants: 0,
+      ttlMs: 1500,
+      lockTest: cleanSearch,
+      nodeFailures: [
+        { node: 0, code: 'DOWN', count: 1 },
+        { node: 0, code: 'NOSCRIPT', count: 1, message: 'bad TTL' },
+      ],
+    },
+  ],
+  [/^a: the run reached only/, { load: { ...rate, achievedHz: 100 } }],
+  [
+    /^2 of 3 thresholds were not met: x and y\./,
+    { thresholds: [limit('x', false), limit('y', false), limit('z', true)] },
+  ],
+  [/^3 of 3 thresholds were not met\./, { thresholds: ['x', 'y', 'z'].map((text) => limit(text, false)) }],
+  [/^a: in 10 % of the requests, the lease ended before the job/, { cutShortJobs: 3121 }],
+  [/^a: the clients got 31,204 locks\./, { throughputHz: null }],
+  [/^a: this lock runs in its own process.* at least 140us/m, { clientOptions: { processRoundTripUs: 140 } }],
+  [/^Not decided: one client/m, { contenders: 1 }],
+  [/^Not decided: .* its own key/m, { keyChoice: 'own' }],
+  [/^Without a lock \(none\).* as expected\.$/m, control(3)],
+  [
+    /^Without a lock .* This did no harm\./,
+    { ...control(3), verdicts: [{ ...failed('mutual-exclusion', 3), isHarmless: true }] },
+  ],
+])('concludes %s', (text, changes) => expect(textsOf(runPage(result([run('a', changes)]))).join('\n')).toMatch(text));
+
+const silent = (node: number, code: 'DOWN' | 'RESET' | 'TIMEOUT', count: number) => ({ node, code, count });
+
+it.each<[string, (value: number) => RunChanges, number, number]>([
+  [
+    'waited for a CPU core up to 10 %',
+    (runQueueWaitRatio) => ({ resources: { ...calm, runQueueWaitRatio } }),
+    0.1,
+    0.099,
+  ],
+  ['90 % busy', (machineBusyRatio) => ({ resources: { ...calm, machineBusyRatio } }), 0.9, 0.899],
+  ['event loops', (eventLoopDelayUsP99) => ({ resources: { ...calm, eventLoopDelayUsP99 } }), 20_000, 19_999],
+  ['a server used a whole core', (is) => ({ resources: { ...calm, limitedBy: is ? 'server' : 'lock' } }), 1, 0],
+  ['not steady', (unsteady) => ({ warmup: { longestMs: 1, count: 2, unsteady } }), 1, 0],
+  [
+    'delay was 2.03ms, and the median response time was 8.12ms',
+    (us) => ({ load: rate, latencyUs: { sendDelay: latency(us, 1, 1) } }),
+    2031,
+    2030,
+  ],
+  ['fairness index', (jain) => ({ fairness: { jain, starved: 0 } }), 0.79, 0.8],
+  ['never got the lock', (grants) => ({ grants, load: rate, fairness: { jain: 1, starved: 1 } }), 80, 79],
+  ['the last holder got the lock again', (handoffHz) => ({ handoffHz, throughputHz: 100 }), 49, 50],
+  [
+    'at the last try',
+    (busy) => ({
+      attempts: 1000,
+      refused: { busy, tooLate: 0, unreachable: 0 },
+      retry: { ...run('a').retry, limit: 2 },
+    }),
+    10,
+    9,
+  ],
+  ['most commands were retries', (commandsPerGrant) => ({ commandsPerGrant }), 6, 5.9],
+  ['latency is missing', (count) => ({ grants: 1000, latencyUs: { acquire: latency(1, 1, 1, count) } }), 990, 991],
+  [
+    'the smallest number was 30',
+    (count) => ({ waitUs: latency(1, null, 1, 400), latencyUs: { release: latency(1, null, 1, count) } }),
+    30,
+    0,
+  ],
+  ['A single trial', (count) => ({ faults: [fault()], trials: { count, violated: 0 } }), 1, 2],
+  ['2 clients crashed while they held a lock', (count) => ({ orphans: { count, longestMs: 5 } }), 2, 1],
+  [
+    'on server 1 and server 2 (4 without an answer in time) and server 3 (5 not sent because there was no connection, 6 without an answer because the connection closed)',
+    (count) => ({
+      nodeFailures: [silent(0, 'TIMEOUT', 4), silent(1, 'TIMEOUT', count), silent(2, 'DOWN', 5), silent(2, 'RESET', 6)],
+    }),
+    4,
+    3,
+  ],
+])('says "%s" only from its limit on', (text, changesOf, beyond, within) => {
+  const other = run('b', { waitUs: latency(1, null, 1, 700) });
+  const says = (value: number): boolean =>
+    findingsOf(result([run('a', changesOf(value)), other])).some((one) => one.text.includes(text));
+  expect([says(beyond), says(within)]).toEqual([true, false]);
+});

@@ -1,0 +1,62 @@
+/** Builds the result of `compare --against` from written counts, with the rules of a real comparison. */
+import type { Growth } from '../../contract/growth.js';
+import { costNames, type Costs } from '../../contract/index.js';
+import {
+  exitCodeAgainst,
+  type AgainstDocument,
+  type ExactPart,
+  type Version,
+} from '../../measure/compare/against-document.js';
+import { costChanges } from '../../measure/compare/cost-changes.js';
+import { newGrowths } from '../../measure/compare/growth-changes.js';
+
+export type Counted = Version & { readonly growth: Growth };
+
+export function version(
+  values: Costs['values'] = {},
+  growth: Partial<Growth> = {},
+  more: Partial<Costs> = {},
+): Counted {
+  const zeros = Object.fromEntries(costNames.map((name) => [name, [0]]));
+  const costs = { values: { ...zeros, ...values }, whyMissing: null, commands: [], retry: null, leaks: [], ...more };
+  return { costs, growth: { figures: [], missing: {}, ...growth }, mistakes: [], coverage: null, isDecided: true };
+}
+
+export function compared(baseline: Counted, candidate: Counted, accept = ''): AgainstDocument {
+  const accepted = accept.split(',');
+  const exact = {
+    baseline,
+    candidate,
+    costs: costChanges(baseline.costs, candidate.costs, accepted),
+    newGrowths: newGrowths(baseline.growth, candidate.growth, accepted),
+    newMistakes: [],
+    oldMistakes: [],
+    newNotes: [],
+    thresholds: [],
+  };
+  const judged = { exact, accepted, realTime: [], inconclusiveFails: false };
+  return {
+    ...judged,
+    schemaVersion: 1,
+    kind: 'against',
+    strategy: 'lock',
+    startedAt: '',
+    folder: null,
+    partial: false,
+    exitCode: exitCodeAgainst(judged),
+    revision: { name: 'main', commit: 'a' },
+    workTree: { commit: 'b', hasChanges: false },
+    whyNoBaseline: null,
+    packages: [],
+  };
+}
+
+/** Replaces parts of a comparison, and decides its exit code again. */
+export function changed(
+  more: Partial<AgainstDocument>,
+  exact: Partial<ExactPart> = {},
+  base = compared(version(), version()),
+): AgainstDocument {
+  const document = { ...base, ...more, exact: { ...base.exact, ...exact } };
+  return { ...document, exitCode: exitCodeAgainst(document) };
+}

@@ -1,0 +1,98 @@
+import { expect, it } from 'vitest';
+import type { CostName, Costs, JobCommand, Leak, Origin } from '../../contract/index.js';
+import { againstPage } from './against-page.js';
+import { compared, version } from './against.testing.js';
+import { causeOf } from './cost-words.js';
+
+it.each<[CostName, number, number, string, string]>([
+  ['cost.roundTrips', 1, 2, 'is slower', 'a free lock takes 2 round trips instead of 1'],
+  ['cost.releaseRoundTrips', 0, 1, 'is slower', 'a release takes 1 round trip instead of 0'],
+  ['cost.acquire', 1000, 6000, 'is slower', 'a free lock takes 6.00ms instead of 1.00ms'],
+  ['cost.connections', 0, 2, 'costs more', 'each job opens 2 connections instead of 0'],
+  ['cost.commands', 2, 3.26, 'costs more', 'each job sends 3.3 commands instead of 2'],
+  ['cost.bytes', 124, 4567, 'costs more', 'each job sends 4,570 bytes instead of 124'],
+  ['cost.wait', 4000, 9000, 'is slower', 'with 8 clients, every tenth one waits at least 9.00ms instead of 4.00ms'],
+  [
+    'cost.handOver',
+    2000,
+    7000,
+    'is slower',
+    'a waiting client gets the lock 7.00ms after its release instead of 2.00ms',
+  ],
+  ['cost.overtaking', 0.1, 0.6, 'is less fair', '60.0 % of the jobs overtake a waiting client instead of 10.0 %'],
+  ['cost.waiterCommands', 10, 80, 'costs more', 'a waiting client sends 80 commands per second instead of 10'],
+])('%s from %d to %d: the lock %s', (name, before, now, how, text) => {
+  const page = againstPage(compared(version({ [name]: [before] }), version({ [name]: [now] })));
+  expect(page.answer[0]).toBe(`lock ${how} than on main: ${text}.`);
+});
+
+const at = (line: number, ...packages: string[]): Origin => ({ file: 'src/lock.mjs', line, packages });
+const send = (name: string, roundTrip: number, origin: Origin | null = null, isRelease = false): JobCommand => ({
+  name,
+  roundTrip,
+  origin,
+  isRelease,
+});
+const job = (...commands: JobCommand[]): Partial<Costs> => ({ commands });
+const retry = (ms: number): Partial<Costs> => ({ retry: { ms, origin: at(8) } });
+const leaks = (...kinds: Leak['what'][]): Partial<Costs> => ({
+  leaks: kinds.map((what, index) => ({ what, perThousandJobs: 1000, origin: at(20 + index) })),
+});
+const plain = job(send('SET', 1), send('EVAL', 2, null, true));
+const chatty = job(
+  send('EXISTS', 1),
+  send('TTL', 2, at(4)),
+  send('SET', 3),
+  send('GET', 4, at(9), true),
+  send('EVALSHA', 5, null, true),
+);
+
+it.each<[CostName, string | undefined, Partial<Costs>, Partial<Costs>]>([
+  ['cost.roundTrips', 'lock.mjs:4 sends EXISTS and TTL', plain, chatty],
+  ['cost.releaseRoundTrips', 'lock.mjs:9 sends GET', plain, chatty],
+  ['cost.commands', 'lock.mjs:4 sends EXISTS, TTL and GET', plain, chatty],
+  ['cost.bytes', undefined, plain, chatty],
+  ['cost.commands', 'the lock sends SET', plain, job(send('SET', 1), send('SET', 2))],
+  [
+    'cost.roundTrips',
+    'mutex 2.0 (before: 1.4), called in lock.mjs:3, sends GET',
+    plain,
+    job(send('GET', 1, at(3, 'mutex'))),
+  ],
+  ['cost.roundTrips', 'tracer 0.3, called in lock.mjs:3, sends GET', plain, job(send('GET', 1, at(3, 'tracer')))],
+  [
+    'cost.roundTrips',
+    'lock.mjs:6 waits for an answer before it sends WAIT',
+    job(send('SET', 2), send('WAIT', 2)),
+    job(send('SET', 3), send('WAIT', 4, at(6))),
+  ],
+  ['cost.roundTrips', undefined, plain, plain],
+  ['cost.wait', 'lock.mjs:8 asks again after 200ms instead of after 20ms', retry(20), retry(203)],
+  ['cost.handOver', 'lock.mjs:8 asks again after 50ms instead of at once', retry(0), retry(50)],
+  ['cost.overtaking', 'lock.mjs:8 asks again after 26ms instead of after 20ms', retry(20), retry(26)],
+  ['cost.wait', undefined, retry(20), retry(25)],
+  ['cost.wait', undefined, retry(20), {}],
+  ['cost.waiterCommands', 'lock.mjs:8 asks again without a pause', {}, retry(0)],
+  ['cost.waiterCommands', undefined, retry(25), retry(20)],
+  ['cost.connections', 'lock.mjs:22 opens them', leaks('timers', 'keys'), leaks('timers', 'keys', 'connections')],
+  ['cost.connections', undefined, {}, leaks('timers')],
+  ['cost.leaks', 'lock.mjs:20 opens them', {}, leaks('connections')],
+  ['cost.leaks', 'lock.mjs:20 adds them', leaks('timers'), leaks('timers')],
+  ['cost.leaks', undefined, {}, {}],
+])('the cause of %s is: %s', (name, text, before, now) => {
+  const packages = [
+    { name: 'mutex', baseline: '1.4', candidate: '2.0' },
+    { name: 'tracer', baseline: null, candidate: '0.3' },
+  ];
+  const document = { ...compared(version({}, {}, before), version({}, {}, now)), packages };
+  expect(causeOf({ ...document.exact.costs[0], name }, document)?.text).toBe(text);
+});
+
+it('names a leak first, then a new connection, and then a cost with a known cause', () => {
+  const costs = { 'cost.acquire': [3000], 'cost.connections': [1], 'cost.commands': [5], 'cost.leaks': [2000] };
+  const before = version({ 'cost.leaks': [1000] }, {}, { ...plain, ...leaks('keys') });
+  expect(againstPage(compared(before, version(costs, {}, { ...chatty, ...leaks('keys', 'timers') }))).answer).toEqual([
+    'lock costs more than on main: 1,000 jobs leave 1,000 keys and 1,000 timers behind instead of 1,000 keys (lock.mjs:21 adds them).',
+    'If you want this, add --accept cost.leaks=2000,cost.connections=1,cost.commands=5,cost.acquire=3ms',
+  ]);
+});

@@ -1,0 +1,211 @@
+/** From measured windows without noise to the report of `compare`. All answers are worked out on paper. */
+import { expect, it } from 'vitest';
+import type { CompareDocument } from '../../measure/compare/document.js';
+import type { WorkerSetResults } from '../../measure/compare/generation.js';
+import { documentOf, plan, side, windowWith } from '../../measure/compare/testing.js';
+import { caseLinesOf, csvRowsOf, linesOf, remarksOf } from '../shared/lines.testing.js';
+import { comparisonPage } from './page.js';
+import { countRows, methodSentences, noiseSentence, speedSentence, violationSentence } from './words.js';
+
+const baseline = windowWith(100, { windowMs: 200, acquireP50Us: 300, cycleP50Us: 700, roundTrips: 300 });
+const slower = windowWith(80, {
+  windowMs: 200,
+  acquireP50Us: 450,
+  cycleP50Us: 2800,
+  commands: 400,
+  roundTrips: 80,
+  errors: { DOWN: 2, RESET: 3 },
+  unsettled: 1,
+  refused: 5,
+});
+
+/** Returns six sets of workers, each with one pair of windows. */
+function sets(candidate = slower): WorkerSetResults[] {
+  return Array.from({ length: 6 }, () => ({
+    pairs: [{ first: 'baseline', baseline, candidate }],
+    acquireP99Us: { baseline: 900, candidate: 990 },
+    cycleP99Us: { baseline: 0, candidate: 5000 },
+    machine: { stealRatio: 0.03, pressureRatio: 0.4 },
+  }));
+}
+
+const named = {
+  ...plan,
+  holdMs: 3,
+  thinkMs: 7,
+  baseline: { ...side, label: 'old', commit: 'a' },
+  candidate: {
+    ...side,
+    label: 'new',
+    commit: 'b',
+    client: 'node-redis',
+    topology: { kind: 'replicated', nodes: 1, replicas: 2 },
+  },
+} as const;
+const regression = (): CompareDocument => ({
+  ...documentOf(sets(), { plan: named, confirming: [...sets(), ...sets().slice(2)] }),
+  exitCode: 4,
+  clientOptions: { baseline: { package: 'mutex 2', library: 'ioredis', version: '6' }, candidate: {} },
+});
+
+it('puts each figure of a regression into its own cell', () => {
+  const page = comparisonPage(regression());
+  const changes = 'throughput -20.0 %, acquire p50 +50.0 %';
+  expect(page).toMatchObject({
+    title: 'Comparison',
+    outcome: 'failed',
+    partial: null,
+    intro: ['baseline: old', 'candidate: new'],
+    environment: '2 cores, a processor, an os, Node v20.',
+    answer: [
+      `regression: new is slower than old: ${changes}. A second measurement confirmed this. Result of both measurements together: ${changes}`,
+    ],
+    suites: [
+      {
+        durationMs: 6400,
+        summary: expect.stringContaining('\ncommands for each job: baseline 2.00, candidate 5.00\n') as string,
+        properties: { document: 'results/one/compare.json' },
+      },
+    ],
+  });
+  expect(page.blocks.slice(0, 2).flatMap(linesOf)).toEqual([
+    'metric | baseline | candidate | change [95 %] | verdict',
+    'throughput | 500/s | 400/s | -20.0 % [-20.0 %, -20.0 %] | regression',
+    'acquire p50 | 300us | 450us | +50.0 % [+50.0 %, +50.0 %] | regression',
+    'acquire p99 | 900us | 990us | +10.0 % [+10.0 %, +10.0 %] | within 1.5 times',
+    'acquire and release p50 | 700us | 2.80ms | 4.00 times [4.00 times, 4.00 times] | regression',
+    'acquire and release p99 | 0us | 5.00ms | - | too few samples',
+    'baseline | candidate',
+    'commands for each job | 2.00 | 5.00 | ✗ worse [violation]',
+    'round trips to lock and unlock | 3.00 | 1.00 | ✓ better [good]',
+  ]);
+  expect(page.blocks.flatMap(remarksOf)).toEqual([
+    expect.stringContaining('95 % confidence'),
+    expect.stringContaining('do not fail'),
+  ]);
+  expect(caseLinesOf(page)).toEqual(
+    expect.arrayContaining([
+      'passed | validity | validity',
+      'passed | metric | acquire and release p99 | too few samples',
+    ]),
+  );
+  expect(page.suites[0].cases[4].evidence).toEqual(['old: 900us', 'new: 990us']);
+  expect(page.points[4]).toMatchObject({
+    value: 1.5,
+    range: [1.5, 1.5],
+    better: 'smaller',
+    extra: 'each lock was measured 120 times for 200 ms, random seed 1',
+  });
+});
+
+it('counts the failures of all 16 windows, and names the method', () => {
+  expect(linesOf(comparisonPage(regression()).blocks[2])).toEqual([
+    'Details',
+    'attempts to get a lock from the candidate failed with errors: DOWN (32 times), RESET (48 times)',
+    'when the measurement ended, 16 locks of the candidate had not been released completely',
+    expect.stringContaining('not checked'),
+    'lockbench 0, started at 2026-03-01T12:00:00.000Z; baseline: mutex 2, ioredis 6, 1 server; candidate: 3 servers; --ttl 2s --hold 3ms --think 7ms',
+    expect.stringContaining('new workers 6 times'),
+    '4 clients, each with its own lock; seed 1',
+    'this comparison can detect changes of at least 5.00 % (throughput) and 5.00 % (acquire p50)',
+    'changes below this limit are ignored: 5.00 %',
+    expect.stringContaining('factor of 1.5'),
+    'other virtual machines on the same computer used 3.0 % of the CPU time, processes waited for a CPU core 40 % of the time and the throughput of the baseline varied by 0 %',
+  ]);
+  expect(regression().exact.candidate.refused).toBe(80);
+});
+
+it('gives the same figures to a spreadsheet', () => {
+  const near = (value: number): unknown => expect.closeTo(value);
+  expect(csvRowsOf(comparisonPage(regression()))[1]).toEqual({
+    schemaVersion: 2,
+    kind: 'compare',
+    startedAt: '2026-03-01T12:00:00.000Z',
+    seed: 1,
+    partial: false,
+    verdict: 'regression',
+    baseline: 'old',
+    candidate: 'new',
+    baselineCommit: 'a',
+    candidateCommit: 'b',
+    baselineClient: 'ioredis',
+    candidateClient: 'node-redis',
+    contenders: 4,
+    keys: null,
+    ttlMs: 2000,
+    holdMs: 3,
+    thinkMs: 7,
+    metric: 'acquireP50',
+    unit: 'us',
+    baselineFigure: 300,
+    candidateFigure: near(450),
+    changeRatio: near(0.5),
+    changeLowRatio: near(0.5),
+    changeHighRatio: near(0.5),
+    metricVerdict: 'regression',
+    floorRatio: 0.05,
+    smallestRatio: near(0.05),
+    generations: 6,
+    confirmingGenerations: 10,
+    slices: 20,
+    sliceMs: 200,
+    baselineGrants: 1600,
+    baselineCheckedGrants: 0,
+    baselineViolations: null,
+    baselineCommandsPerGrant: 2,
+    baselineRoundTripsPerGrant: 3,
+    candidateGrants: 1280,
+    candidateCheckedGrants: 0,
+    candidateViolations: null,
+    candidateCommandsPerGrant: 5,
+    candidateRoundTripsPerGrant: 1,
+    countsComparable: true,
+    invalid: '',
+    folder: 'results/one',
+    gated: true,
+  });
+});
+
+it('tells the other verdicts apart', () => {
+  const same = documentOf(sets(baseline), { plan: named });
+  expect(speedSentence(same)).toBe('equivalent: new and old are about equally fast: throughput 0 %, acquire p50 0 %');
+  expect(speedSentence({ ...same, floor: { ...same.floor, isStrict: true } })).toContain(
+    'new is not more than 5.0 % slower than old',
+  );
+  expect(speedSentence(documentOf(sets({ ...baseline, locks: 130 }), { plan: named }))).toBe(
+    'improvement: new is faster than old: throughput +30.0 %',
+  );
+  expect(comparisonPage(documentOf(sets()))).toMatchObject({
+    outcome: 'undecided',
+    answer: [expect.stringMatching(/^inconclusive: .* larger --budget$/)],
+  });
+  const failed = comparisonPage(documentOf(sets(), { kind: 'calibrate', failure: 'it was killed', interrupted: true }));
+  expect(failed).toMatchObject({
+    title: 'Calibration',
+    answer: ['invalid: the calibration failed, and nothing was stored. Reason: it was killed'],
+  });
+  expect(linesOf(failed.blocks[0])[1]).toMatch(/no verdict$/);
+  expect(caseLinesOf(failed)[0]).toBe('error | validity | validity | it was killed; the comparison was interrupted');
+});
+
+it('judges violations, but no counts, if the clients share keys', () => {
+  const shared = documentOf(sets({ ...slower, violations: 2 }), { plan: { ...named, keys: 3 } });
+  expect(violationSentence(shared)).toMatch(/violations: 12 in 480 grants of the candidate$/);
+  expect(csvRowsOf(comparisonPage(shared))[0]).toMatchObject({ baselineViolations: 0, candidateViolations: 12 });
+  expect(countRows(shared).map(([, , , mark]) => mark)).toEqual(['unknown', 'unknown']);
+  expect(methodSentences({ ...shared, earlyEnd: 'decided', sharedServers: false }).slice(2, 5)).toEqual([
+    'the measurement ended early, because it was decided',
+    '4 clients, which share 3 locks (--key-choice uniform); seed 1',
+    'baseline and candidate used separate servers',
+  ]);
+});
+
+it("does not take the socket writes of a user's client for round trips", () => {
+  const own = documentOf(sets(), { plan: { ...plan, candidate: { ...side, file: 'lock.mjs', client: null } } });
+  expect(countRows(own)[1]).toEqual(['batches of commands for each job', '3.00', '1.00', 'unknown']);
+});
+
+it('says that the noise is unknown without a measurement', () => {
+  expect(noiseSentence(documentOf([]))).toMatch(/^it is not known/);
+  expect(methodSentences(documentOf([]))).toContain('this comparison had too few measurements to detect a change');
+});

@@ -1,0 +1,65 @@
+import type { LockTest } from '../../contract/index.js';
+import type { ScorecardCell } from '../../scorecard/cell.js';
+import type { ScorecardRow } from '../../scorecard/row.js';
+import type { Scorecard } from '../../scorecard/scorecard.js';
+import type { EventName } from '../../scorecard/tests.js';
+import type { Page } from '../shared/page.js';
+import { scorecardPage } from './page.js';
+
+export const cleanSearch: LockTest = {
+  ttlMs: 1000,
+  findings: [],
+  untested: [],
+  renews: false,
+  keyParts: null,
+  usedServers: [0],
+};
+
+export function cell(
+  fault: string,
+  outcome: ScorecardCell['outcome'],
+  more: Partial<ScorecardCell> = {},
+): ScorecardCell {
+  return {
+    fault,
+    outcome,
+    prediction: null,
+    outageMs: null,
+    refusedOperations: 0,
+    trials: 1,
+    why: '',
+    command: 'again',
+    folder: null,
+    ...more,
+  };
+}
+
+export function event(
+  name: EventName,
+  outcome: ScorecardCell['outcome'],
+  more: Partial<ScorecardCell> = {},
+): ScorecardCell {
+  return cell('failover', outcome, { event: name, ...more });
+}
+
+export function row(strategy: string, cells: ScorecardCell[] = [], more: Partial<ScorecardRow> = {}): ScorecardRow {
+  return {
+    strategy,
+    cells,
+    backend: 'redis',
+    servers: 1,
+    topology: 'single',
+    hasTokens: false,
+    hasMistake: false,
+    freeLockUs: 300,
+    ...more,
+  };
+}
+
+export function pageOf(rows: ScorecardRow[], more: Partial<Scorecard> = {}, exitCode = 0): Page {
+  return scorecardPage(
+    { schemaVersion: 1, startedAt: '', trials: 1, partial: false, full: false, rows, ...more },
+    exitCode,
+    '',
+  );
+}
