@@ -78,29 +78,10 @@ describe('bench ci', { timeout: 180_000 }, () => {
     expect(existsSync(join(room, 'results'))).toBe(false);
   });
 
-  it('refuses two steps that write a report to the same file', async () => {
-    const report = { report: 'junit=out/locks.xml' };
-    const { code, err } = await ci({
-      run: [
-        { ...good, ...report },
-        { ...good, report: 'json=out/../out/locks.xml' },
-      ],
-    }).ended;
+  it('suggests --config for a file name', async () => {
+    const { code, err } = await ci({ run: good }, ['mine.json']).ended;
     expect(code).toBe(2);
-    expect(err).toMatch(
-      /run 2 of 2: --report json=out\/..\/out\/locks.xml writes to the same file as the report of run 1 of 2/,
-    );
-  });
-
-  it.each([
-    [['mine.json'], /too many arguments: mine.json\n.*--config/],
-    [['--config', 'nowhere.json'], /nowhere.json[^]*--config/],
-    [['--threshold', 'violations==0'], /does not support --threshold/],
-    [['--think', '5ms', '--case', 'x'], /does not support --case/],
-  ])('refuses %s and suggests what to do', async (args, message) => {
-    const { code, err } = await ci({ run: good }, args).ended;
-    expect(code).toBe(2);
-    expect(err).toMatch(message);
+    expect(err).toMatch(/too many arguments: mine.json\n.*--config/);
   });
 
   it('prints the command of each step with --dry-run, including options of the command line', async () => {

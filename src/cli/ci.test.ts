@@ -1,12 +1,23 @@
-import { expect, it } from 'vitest';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { errorCodes, type LockbenchError } from '../contract/index.js';
 import { parseConfig } from '../plan/config.js';
-import { concludeSteps, withOverrides } from './ci.js';
+import { ciCommand, concludeSteps, withOverrides } from './ci.js';
+import { makeTempFolder, removeTempFolders } from './testing.js';
+
+afterAll(removeTempFolders);
 
 it.each([
   [[0, 0, 0], 0, ['ok a', 'ok b', 'ok c']],
   [[4, 0, 0], 4, ['not met a (exit code 4)', 'ok b', 'ok c']],
   [[0, 6, 4], 6, ['ok a', 'not valid b (exit code 6)', 'not met c (exit code 4)']],
   [[3, 5, 6], 5, ['could not run a (exit code 3)', 'VIOLATED b (exit code 5)', 'not valid c (exit code 6)']],
+  [
+    [1, 2, 143],
+    143,
+    ['lockbench failed a (exit code 1)', 'wrong options b (exit code 2)', 'interrupted c (exit code 143)'],
+  ],
   [[5, 130], 130, ['VIOLATED a (exit code 5)', 'interrupted b (exit code 130)', 'not run c']],
 ])('steps with the exit codes %j end with %i', (codes, expected, lines) => {
   const { text, exitCode } = concludeSteps([{ title: 'a' }, { title: 'b' }, { title: 'c' }], codes);
@@ -19,4 +30,24 @@ it('gives an option of the command line only to the steps that have it', () => {
   const changed = withOverrides(steps, { _: ['ci'], duration: '2s', quiet: true });
   expect(changed.map(({ options }) => options)).toEqual([{ duration: '2s' }, { strategy: 'single' }]);
   expect(() => withOverrides(steps, { _: ['ci'], budget: '20s' })).toThrow('does not support --budget');
+});
+
+it.each<[RegExp, object[], object]>([
+  [
+    /run 2 of 2: --report json=out\/..\/a.xml writes to the same file as the report of run 1 of 2\nUse a different/,
+    [{ report: 'junit=a.xml' }, { report: ['json=out/../a.xml'] }],
+    {},
+  ],
+  [/ci\.json: run 2 of 2: --keys: got "many"/, [{}, { keys: 'many' }], {}],
+  [/nowhere\.json cannot be read.*\nCreate .*--config/, [{}], { config: 'nowhere.json' }],
+  [/does not support --threshold.*\nSet this option/, [{}], { threshold: 'violations==0' }],
+  [/does not support --case/, [{}], { think: '5ms', case: 'x' }],
+])('refuses before the first step: %s', async (text, run, args) => {
+  const config = join(makeTempFolder(), 'ci.json');
+  writeFileSync(config, JSON.stringify({ run }));
+  const refusal = await ciCommand({ _: ['ci'], config, quiet: true, 'dry-run': true, ...args }).catch(
+    ({ code, message, hint }: LockbenchError) => `exit ${errorCodes[code]}: ${message}\n${hint}`,
+  );
+  expect(refusal).toMatch(/^exit 2: /);
+  expect(refusal).toMatch(text);
 });

@@ -244,3 +244,61 @@ describe('the diagram of damage to the resource', () => {
     ]);
   });
 });
+
+describe('the moments of a diagram', () => {
+  const scene = { key: 0, fromNs: ns(2000), toNs: ns(3000), contenders: [1, 5] };
+  const diagramWith = (of: History) => diagramOf(diagramSourceOf(of), contextOf(2), scene);
+
+  it.each<[Partial<Step>, ...string[]]>([
+    [{ releaseMs: 500 }, '2400 leave', '2900 step releases the lock after its lease has ended'],
+    [{ releaseMs: 615 }, '2400 leave', '3000 step releases the lock after its lease has ended'],
+    [{ releaseMs: 625 }, '2400 leave'],
+    [{ releaseMs: 100 }, '2400 leave'],
+    [{ leave: 2490, releaseMs: 20 }, '2490 leave'],
+    [{ leave: 2500.005 }, '2500 lease-end'],
+    [{ leave: 2000 }],
+  ])('show a holder with %j', (more, ...texts) => {
+    const { moments } = diagramWith(historyOf([{ contender: 1, enter: 2000, leave: 2400, validUntil: 2500, ...more }]));
+    expect(moments.map(({ atMs, event, text }) => `${Math.round(atMs)} ${event} ${text}`.trim())).toEqual([
+      '2000 enter',
+      ...texts,
+    ]);
+  });
+
+  it('give the answers after a failover to the new primary', () => {
+    const steps = [
+      { atMs: 2004, what: 'killed', server: 'master 1' },
+      { atMs: 2006, what: 'promoted', server: 'master 2', isPromoted: true },
+    ] as const;
+    const trace = [
+      ...asks({ at: 2000, worker: 0, token: 'aa', answers: ['OK'] }),
+      granted(2001.3, 0, 'aa'),
+      ...asks({ at: 2010, worker: 1, token: 'bb', answers: ['OK'] }),
+      granted(2011.79, 1, 'bb'),
+    ];
+    const { servers, moments } = diagramWith(
+      history(trace, [fault({ name: 'switch', steps }), fault({ startedMs: 3001 }), fault({ startedMs: null })]),
+    );
+    expect(servers).toEqual(['master 1', 'master 2']);
+    expect(moments.filter(({ text }) => text !== '')).toMatchObject([
+      { answers: [{ server: 0 }], hit: [] },
+      { text: 'switch: killed', contender: null, answers: [], hit: [0] },
+      { text: 'switch: promoted', hit: [] },
+      { contender: 1, answers: [{ server: 1 }] },
+    ]);
+  });
+
+  it('leave out the operations of other keys, clients and times', () => {
+    const write = { at: 2500, contender: 1, op: 'write', value: 4, item: 9, fence: 0 } as const;
+    const resource = arrived([
+      { ...write, at: 1999 },
+      write,
+      { ...write, key: 1 },
+      { ...write, contender: 2 },
+      { ...write, at: 3001 },
+    ]);
+    expect(diagramWith(historyOf([], { resource })).moments).toMatchObject([
+      { text: 'writes 4 (item 9), token 0', answers: [] },
+    ]);
+  });
+});

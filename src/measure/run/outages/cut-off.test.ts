@@ -47,3 +47,26 @@ it.each([
   const { unsent, cutOff } = await runOf(stalls, more);
   expect([unsent, cutOff]).toEqual([undefined, undefined]);
 });
+
+it('needs no fault if the requests of one worker fail', async () => {
+  const failing = requestsOf(1, false).map((one, at): WrittenRequest =>
+    at >= 100 && at < 400 ? { ...one, refusal: 'unreachable' } : one,
+  );
+  const { cutOff } = await runOf([], { requests: [...requestsOf(0, false), ...failing] });
+  expect(cutOff).toEqual({ clients: 1, ms: expect.closeTo(3000, -2) as number });
+});
+
+it.each([
+  [{ name: 'cut-replies', healedMs: 2500 }, 1500],
+  [{ name: 'blackhole', healedMs: null, servers: ['master 1'] }, 3000],
+  [{ name: 'delay' }, undefined],
+  [{ effective: false }, undefined],
+  [{ servers: [] }, undefined],
+  [{ clients: ['worker 0', 'worker 1'] }, undefined],
+  [{ healedMs: 1250 }, undefined],
+])('the fault %j proves a cut of %s ms', async (more, ms) => {
+  const { cutOff } = await runOf([false, true], {
+    measured: { faults: [{ record: { ...record, ...more }, preparationStartMs: 1000 }] },
+  });
+  expect(cutOff?.ms).toBe(ms);
+});
