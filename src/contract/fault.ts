@@ -263,6 +263,8 @@ export interface InjectedFault {
   readonly lost?: readonly FaultServer[];
   /** Servers that lost their data while no lock was held. New fencing tokens can then be smaller than old ones. */
   readonly emptied?: readonly FaultServer[];
+  /** The time at which the servers ran again, if the fault restarts them at once. */
+  readonly restartedMs?: number;
   readonly steps?: readonly (Omit<FaultStep, 'server'> & { readonly server?: FaultServer })[];
   /** Start of the fault in ms, on the clock of `FaultLab.nowMs`. Read the clock before changing anything. */
   readonly atMs: number;
@@ -391,6 +393,8 @@ export interface FaultRecord {
   readonly lost: readonly string[];
   /** Servers that lost their data while no lock was held. New fencing tokens can then be smaller than old ones. */
   readonly emptied: readonly string[];
+  /** The time at which the servers ran again, if the fault restarts them at once. Missing in older results. */
+  readonly restartedMs?: number;
   /** The client that had to keep its lock longer because of the fault. Null if there was none. */
   readonly keptInside: { readonly name: string; readonly fromMs: number; readonly untilMs: number } | null;
   /**

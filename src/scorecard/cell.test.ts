@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { standstillEvidence } from '../judge/checks/assumptions.js';
 import { judged } from '../judge/checks/shared/verdict.js';
-import { run } from '../reports/benchmark/testing.js';
-import { outcomeOf } from './cell.js';
+import { etcd, fault, run, type RunChanges } from '../reports/benchmark/testing.js';
+import { outageOf, outcomeOf } from './cell.js';
 import { planOf } from '../measure/run/testing.js';
 
 it('calls harm a late write only if the run could have shown two holders', async () => {
@@ -11,4 +11,15 @@ it('calls harm a late write only if the run could have shown two holders', async
   const verdicts = [judged('assumptions', true, 1, 10, [standstillEvidence(3_500)!])];
   expect(outcomeOf(run('postgres', { harm }), test)[0]).toBe('late write');
   expect(outcomeOf(run('postgres', { harm, verdicts }), test)[0]).toBe('not decided');
+});
+
+it.each<[string, number | null, RunChanges]>([
+  ['a fault that has not begun', null, { faults: [fault({ startedMs: null })] }],
+  ['a quick restart', 0, {}],
+  ['a restart of a leader under a held lock', null, etcd],
+  ['a measured election', 700, { ...etcd, outages: [{ round: 1, fromMs: 2100, untilMs: 2800, hasEnded: true }] }],
+  ['a crashed holder that blocks its key', 1086, { orphans: { count: 1, longestMs: 1086 } }],
+  ['a crashed holder whose session ends at once', 0, { orphans: { count: 1, longestMs: 9 } }],
+])('%s has the outage %s', (_, ms, changes) => {
+  expect(outageOf(run('a', { outages: [], faults: [fault({ restartedMs: 2050 })], ...changes }))).toBe(ms);
 });

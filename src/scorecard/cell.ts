@@ -12,6 +12,7 @@ import {
 import { median } from '../base/statistics.js';
 import { explainSystemError } from '../base/system-errors.js';
 import { heldTwice } from '../judge/checks/shared/run-checks.js';
+import { shortestOutageMs } from '../rules/outages.js';
 import { longestOutage } from '../measure/metrics/outage.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import type { LockTests } from '../measure/run/own-locks.js';
@@ -244,9 +245,17 @@ function isStuck(
   return longestGap.untilMs === null || (!isInstant && longestGap.ms >= stuckShare * faultMs);
 }
 
-function outageOf(run: RunResult): number | null {
-  const hasStruck = run.faults.some(({ startedMs }) => startedMs !== null);
-  return hasStruck ? (longestOutage(run, run.faults)?.ms ?? 0) : null;
+/** Returns 0 only if the run could have shown an outage. */
+export function outageOf(run: RunResult): number | null {
+  const { faults, orphans, topology } = run;
+  if (faults.every(({ startedMs }) => startedMs === null)) return null;
+  const outage = longestOutage(run, faults);
+  if (outage !== null) return outage.ms;
+  // After a slow start, a whole lease can look like a usual wait.
+  if (orphans.longestMs > shortestOutageMs) return orphans.longestMs;
+  // A client holds the only key during a restart, which hides the election.
+  const isHidden = topology.kind === 'cluster' && faults.some(({ restartedMs }) => restartedMs !== undefined);
+  return isHidden ? null : 0;
 }
 
 function storyOf({ faults, harm }: RunResult): readonly string[] {

@@ -131,6 +131,7 @@ export class FaultSchedule {
         }),
         lost: namesOf(strike.lost ?? []),
         emptied: namesOf(strike.emptied ?? []),
+        ...(strike.restartedMs !== undefined && { restartedMs: strike.restartedMs - openMs }),
         what: strike.what,
         unhealthy: await this.#unhealthyServers(fault),
       };

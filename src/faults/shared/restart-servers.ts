@@ -11,6 +11,7 @@ export async function restartServers(lab: FaultLab, data: RestartData, how: stri
   return {
     what: `lockbench killed ${names(hitServers)} ${when}, and restarted ${names(hitServers)} after ${Math.round(lab.nowMs() - atMs)} ms ${how}${bytes}`,
     atMs,
+    restartedMs: lab.nowMs(),
     hit: hitServers,
     lost: data === 'empty' ? hitServers : hitServers.filter((_, i) => starts[i].lostBytes > 0),
     probe,

@@ -156,3 +156,10 @@ it('an outage has whole ms, and names each server once that was silent in it', (
     silentServers: ['a', 'b', 'c'],
   });
 });
+
+it('no holder explains a wait while the only server restarts', () => {
+  const faults = [{ ...faultOf('restart', ['a'], 10_000, 10_000), restartedMs: 10_900 }];
+  const held = [gap(9900, 11_700, { heldUntilMs: 11_700 })];
+  expect(find(held, { faults })).toEqual([outage(10_000, 10_900)]);
+  expect(find(held, { faults, strategy: quorum })).toEqual([]);
+});

@@ -29,7 +29,7 @@ const overlaps = (one: Span, other: Span): boolean => lengthOf(overlapOf(one, ot
 
 /** Returns the time in which a fault has left too few servers for the lock. */
 function downTimeOf(fault: FaultRecord, { claims, topology }: RoundFacts['strategy']): Span[] {
-  const { name, startedMs, healedMs, steps, servers, keptInside } = fault;
+  const { name, startedMs, healedMs, restartedMs, steps, servers, keptInside } = fault;
   const lastStep = steps.at(-1);
   if (startedMs === null) return [];
   // The steps of a failover begin with the loss of the primary, and end with the promotion.
@@ -37,8 +37,8 @@ function downTimeOf(fault: FaultRecord, { claims, topology }: RoundFacts['strate
   if (lastStep !== undefined) return [{ fromMs: steps[0].atMs, untilMs: lastStep.atMs }];
   const hitsOnlyCopy = topology.kind === 'redis-cluster' && keptInside !== null;
   const isTooMany = servers.length > claims.toleratesDown || hitsOnlyCopy;
-  const stopsServers = takesDown.has(name) || name === 'busy-script';
-  return stopsServers && isTooMany ? [{ fromMs: startedMs, untilMs: healedMs ?? Infinity }] : [];
+  const stopsServers = takesDown.has(name) || name === 'busy-script' || restartedMs !== undefined;
+  return stopsServers && isTooMany ? [{ fromMs: startedMs, untilMs: restartedMs ?? healedMs ?? Infinity }] : [];
 }
 
 function changesOf({ startedMs, healedMs, steps }: FaultRecord): number[] {
