@@ -71,6 +71,14 @@ describe('a run with several machines', { timeout: 180_000 }, () => {
     expect((await Promise.all(machines.map((machine) => machine.ended))).map(({ code }) => code)).toEqual([0, 0]);
   });
 
+  it('warms up until the speed is steady, as one machine does', async () => {
+    const machine = startWorker();
+    const servers = ['--redis', addressOf(tested), '--join', addressOf(coordinating)];
+    const ended = await bench([...'--strategy single --machines 1 --duration 1s --json'.split(' '), ...servers]).ended;
+    expect(resultOf(ended).runs[0].warmup, ended.err).toMatchObject({ count: 1 });
+    await machine.ended;
+  });
+
   eachCase(
     [
       long(['SIGTERM', 'lockbench worker was stopped there', '2s']),
