@@ -66,6 +66,8 @@ export interface Disturbances {
   readonly changes: readonly string[];
   /** Server problems that may have caused a lock to fail. Example: "primary did not answer for 2.5 s" */
   readonly doubts: readonly string[];
+  /** Changes of a primary with replicas. A load test stays valid, because the user may be running a drill. */
+  readonly failovers?: readonly string[];
 }
 
 export interface DetectedChange {

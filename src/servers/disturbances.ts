@@ -35,12 +35,16 @@ export async function watchDisturbances(fleet: Fleet, keyPrefix: string): Promis
     const found = await Promise.all(observers.flat().map((observer) => observer.end()));
     // Deletes the test keys only after all observers have stopped, because the servers of a cluster share one key.
     await Promise.allSettled(observers.flat().map(({ witness }) => witness.remove()));
-    return { changes: found.flatMap(({ changes }) => changes), doubts: found.flatMap(({ doubts }) => doubts) };
+    return {
+      changes: found.flatMap(({ changes }) => changes),
+      doubts: found.flatMap(({ doubts }) => doubts),
+      failovers: found.flatMap(({ failovers }) => failovers),
+    };
   });
 }
 
 class ServerObserver {
-  readonly #found = { changes: new Set<string>(), doubts: new Set<string>() };
+  readonly #found = { changes: new Set<string>(), doubts: new Set<string>(), failovers: new Set<string>() };
   readonly #looking: Promise<void>;
   #answeredMs = nowMs();
   #silentMs = 0;
@@ -53,7 +57,7 @@ class ServerObserver {
     this.#looking = this.#lookRepeatedly();
   }
 
-  async end(): Promise<Disturbances> {
+  async end(): Promise<Required<Disturbances>> {
     this.#ending = true;
     await this.#looking;
     await this.#look(true);
@@ -61,7 +65,8 @@ class ServerObserver {
       this.#silentMs < minSilenceMs
         ? []
         : [`${this.member.name} did not answer for ${(this.#silentMs / 1000).toFixed(1)} s`];
-    return { changes: [...this.#found.changes], doubts: [...silence, ...this.#found.doubts] };
+    const { changes, doubts, failovers } = this.#found;
+    return { changes: [...changes], doubts: [...silence, ...doubts], failovers: [...failovers] };
   }
 
   async #lookRepeatedly(): Promise<void> {

@@ -19,12 +19,24 @@ interface State {
   readonly flushes: number;
   /** Number of keys that Redis has evicted because its memory was full. NaN if the server hides it. */
   readonly evicted: number;
+  readonly hasReplicas: boolean;
+  readonly isReplica: boolean;
 }
+
+const demotion: DetectedChange = {
+  describe: (server) => `${server} became a replica during the run`,
+  kind: 'failovers',
+};
+const replacement: DetectedChange = {
+  describe: (server) => `${server} was restarted or replaced during the run`,
+  kind: 'failovers',
+};
 
 export async function openRedisWitness(name: string, admin: () => Promise<Admin>): Promise<ChangeDetector> {
   const before = await stateOf(await admin());
   let key = name;
   let value = 0;
+  let wasDemoted = false;
   const write = async (): Promise<unknown> => (await admin()).call('SET', key, (value += 1), 'PX', expiryMs);
   for (let attempt = 1; ; attempt += 1) {
     try {
@@ -40,12 +52,16 @@ export async function openRedisWitness(name: string, admin: () => Promise<Admin>
     async look(isLast) {
       const link = await admin();
       const isIntact = (await link.call('GET', key)) === String(value);
+      // The test key has missed its writes, so it says nothing even if the server becomes the primary again.
+      if (wasDemoted) return null;
       const noticed = isIntact && !isLast ? null : changeBetween(before, await stateOf(link), isIntact);
       try {
         await write();
       } catch (error) {
         const { message } = error as Error;
         if (!writeRefusal.test(message)) throw error;
+        wasDemoted = before.hasReplicas && message.startsWith('READONLY');
+        if (wasDemoted) return noticed ?? demotion;
         return { describe: (server) => `${server} refuses to write data: ${message}`, kind: 'changes' };
       }
       return noticed;
@@ -57,21 +73,24 @@ export async function openRedisWitness(name: string, admin: () => Promise<Admin>
 }
 
 async function stateOf(admin: Admin): Promise<State> {
-  const [server, stats, commands] = await Promise.all(
-    ['server', 'stats', 'commandstats'].map((one) => infoOf(admin, one)),
+  const [server, stats, commands, replication] = await Promise.all(
+    ['server', 'stats', 'commandstats', 'replication'].map((one) => infoOf(admin, one)),
   );
   const calls = (name: string): number => Number(/calls=(\d+)/.exec(commands.get(`cmdstat_${name}`) ?? '')?.[1] ?? 0);
   return {
     runId: server.get('run_id'),
     flushes: calls('flushall') + calls('flushdb'),
     evicted: Number(stats.get('evicted_keys') ?? NaN),
+    hasReplicas: Number(replication.get('connected_slaves')) > 0,
+    isReplica: replication.get('role') === 'slave',
   };
 }
 
 function changeBetween(before: State, now: State, isIntact: boolean): DetectedChange | null {
   const isComparable = now.runId !== undefined && before.runId !== undefined;
   if (isComparable && now.runId !== before.runId)
-    return { describe: (server) => `${server} was restarted`, kind: 'changes' };
+    return before.hasReplicas ? replacement : { describe: (server) => `${server} was restarted`, kind: 'changes' };
+  if (before.hasReplicas && now.isReplica) return demotion;
   if (isIntact) {
     // When its memory is full, Redis removes ("evicts") keys. The removed keys may have been locks.
     return now.evicted > before.evicted ? { describe: describeEviction, kind: 'doubts' } : null;

@@ -47,6 +47,8 @@ export interface LockTestRequest extends RealSetup {
   readonly hasGrowth?: boolean;
   /** True if the findings are compared with those of another version. Default: false */
   readonly isCompared?: boolean;
+  /** True if `endpoints` are servers of the user. Default: false */
+  readonly isExternal?: boolean;
   onPhase?(text: string): void;
 }
 
@@ -71,15 +73,39 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
       signal.throwIfAborted();
       return withServerNotes(test!, request, []);
     } catch (error) {
-      if (!(error instanceof LockbenchError) || error.code === 'INTERNAL' || isEndlessLoop(error) || signal.aborted)
-        throw error;
+      if (!allowsFallback(error, signal)) throw error;
       // Only the first sentence of the message fits into the note.
       [reason] = error.message.split(/\.(?: (?=[A-Z])|$)/);
     }
   onPhase?.(strategy.failover === undefined ? realTimePhase : 'looking for mistakes in real time');
-  const { test } = await testInRealTime(request, { isCompared, ...(stories === null ? {} : { stories }) });
+  const search = other === undefined && mayBeInDrill(request) ? testOnOwnServers : testInRealTime;
+  const { test } = await search(request, { isCompared, ...(stories === null ? {} : { stories }) });
   signal.throwIfAborted();
   return { ...test, findings: [...test.findings, { name: 'no-stories', isMistake: false, reason }] };
+}
+
+function allowsFallback(error: unknown, signal: AbortSignal): error is LockbenchError {
+  return error instanceof LockbenchError && error.code !== 'INTERNAL' && !isEndlessLoop(error) && !signal.aborted;
+}
+
+/** Returns true if the user can cause a failover. During the search, it would look like a mistake of the lock. */
+function mayBeInDrill({ isExternal = false, strategy: { backend, topology } }: LockTestRequest): boolean {
+  return isExternal && backend === 'redis' && topology.replicas > 0;
+}
+
+/** Falls back to the servers of `request` if this machine has no Redis, or if the lock needs those servers. */
+async function testOnOwnServers(request: RealSetup, options: RealOptions): ReturnType<typeof testInRealTime> {
+  const { strategy, signal } = request;
+  // With a short timer, a busy machine could start a failover.
+  const topology = { ...strategy.topology, timerMs: 30_000 };
+  try {
+    return await withOwnServers({ ...strategy, topology }, { servers: 'process', image: '' }, (setup) =>
+      testInRealTime({ ...setup, strategy, signal }, options),
+    );
+  } catch (error) {
+    if (!allowsFallback(error, signal)) throw error;
+    return testInRealTime(request, options);
+  }
 }
 
 function storiesPerTest(): number | null {

@@ -181,7 +181,7 @@ async function onServers(
       stopClock();
     }
     const disturbed = await Promise.all(servers.all.map((one) => one.disturbances()));
-    const changes = [...clock.disturbances, ...disturbed.flatMap((one) => one.changes)];
+    const changes = [...clock.disturbances, ...disturbed.flatMap((one) => [...one.changes, ...(one.failovers ?? [])])];
     return { servers, failure, disturbances: { changes, doubts: disturbed.flatMap(({ doubts }) => doubts) } };
   } finally {
     await servers?.stop();

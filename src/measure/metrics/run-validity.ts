@@ -94,14 +94,15 @@ export function missedRateBeforeFault(run: RunResult): boolean {
   return endedTooFew(ended + standingQueue, asked) || (load.shape !== 'bursts' && backlogGrows(before, standingQueue));
 }
 
-/** Returns true if a replica can take over, and clients got locks until the end, as after a failover that the user caused. */
-function worksAtEnd({ topology, outages, series }: RunResult): boolean {
-  if (outages === undefined || !['sentinel', 'replicated', 'redis-cluster'].includes(topology.kind)) return false;
+/** Returns true if clients got locks until the end, as after a failover that the user caused. */
+function worksAtEnd({ outages, series }: RunResult): boolean {
+  if (outages === undefined) return false;
   return (series.at(-1)?.grants ?? 0) > 0 || (outages.length > 0 && outages.every(({ hasEnded }) => hasEnded));
 }
 
 export function hasLostTooManyServers(run: RunResult): boolean {
-  return run.unreachable.length > run.claims.toleratesDown && !worksAtEnd(run);
+  const canFailOver = ['sentinel', 'replicated', 'redis-cluster'].includes(run.topology.kind);
+  return run.unreachable.length > run.claims.toleratesDown && !(canFailOver && worksAtEnd(run));
 }
 
 /**
@@ -114,8 +115,12 @@ const refusesWrites: ReadonlySet<FailureCode> = new Set(['READONLY', 'OOM', 'MIS
  * Returns the errors of servers that refused all writes. The list is empty if the lock tolerates that many failed
  * servers. It is also empty in runs with injected faults, where such errors are expected.
  */
-export function refusedWrites({ nodeFailures, faults, claims }: RunResult): readonly NodeFailure[] {
-  const refusing = nodeFailures.filter(({ code }) => refusesWrites.has(code));
+export function refusedWrites(run: RunResult): readonly NodeFailure[] {
+  const { nodeFailures, faults, claims } = run;
+  // After a planned switch, the old primary answers READONLY until the clients have found the new one.
+  const refusing = nodeFailures.filter(
+    ({ code }) => refusesWrites.has(code) && !(code === 'READONLY' && worksAtEnd(run)),
+  );
   const servers = new Set(refusing.map(({ node }) => node)).size;
   return faults.length === 0 && servers > claims.toleratesDown ? refusing : [];
 }

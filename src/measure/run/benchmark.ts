@@ -287,18 +287,20 @@ class Benchmark {
     const { collect } = await lateModules();
     const disturbed = await Promise.all(all.map((servers) => servers.disturbances()));
     const disturbances = disturbed.flatMap(({ changes }) => changes);
-    const doubts = disturbed.flatMap((one) => one.doubts);
+    const failovers = disturbed.flatMap((one) => one.failovers ?? []);
+    const doubts = [...failovers, ...disturbed.flatMap((one) => one.doubts)];
     for (const { strategy, servers, keyPrefix } of contestants) {
       const test = this.lockTests.get(lockLabelOf(strategy));
       const measured = rounds.get(strategy.label)!.map((round) => ({
         ...round,
+        incidents: [...round.incidents, ...failovers],
         measured: {
           ...round.measured,
           faults: withoutUnusedServers(round.measured.faults, strategy, servers, test),
         },
       }));
       const found =
-        strategy.topology.kind === 'none' || !this.subject.countsKeysLeft
+        strategy.topology.kind === 'none' || !this.subject.countsKeysLeft || failovers.length > 0
           ? null
           : await unlessForbidden(servers.keysLeft(keyPrefix));
       const keysLeft = found === null ? null : leftoverKeys(found, strategy.redisKeys);

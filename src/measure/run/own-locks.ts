@@ -40,6 +40,7 @@ export async function testOwnLocks(
         endpoints: servers.endpoints,
         keyPrefix: `${plan.keyPrefix}${keyPrefix}`,
         signal,
+        isExternal: plan.external[strategy.backend] !== undefined,
         hasCosts: plan.thresholds.some(({ metric }) => metric in costKinds || metric in growthKinds),
         hasGrowth: strategy.failover === undefined || plan.thresholds.some(({ metric }) => metric in growthKinds),
         onPhase: (text) => observer.phase(`${label}: ${text}`),
