@@ -9,8 +9,8 @@ import type { ServerItem } from './server-items.js';
 const jobsOfBatch = 100;
 /** Fewer items than this can belong to releases that are still under way. */
 const leastItems = 3;
-/** Short, so that a renewal comes soon. */
-const ttlMs = 3_000;
+/** Short, so that a renewal comes soon. Long enough that a pause of a few seconds ends no lease that is renewed. */
+const ttlMs = 9_000;
 const longestWatchMs = 25_000;
 const lookEveryMs = 500;
 /** etcd tells the rest of a lease in whole seconds, so only a larger step proves a renewal. */
