@@ -2,26 +2,11 @@ import { expect, it } from 'vitest';
 import type { FailoverResult } from '../../contract/failover.js';
 import type { RunResult } from '../../contract/index.js';
 import { linesOf } from '../shared/lines.testing.js';
+import { stuck, switched } from './failover-runs.testing.js';
+import { failoverBars, failoverRuns, failoverTable, isOneLock } from './failover-table.js';
 import { runPage } from './page.js';
-import { control, etcd, failed, fault, quorum, replicated, result, run, sentinel, type RunChanges } from './testing.js';
+import { control, etcd, failed, quorum, replicated, result, run, sentinel } from './testing.js';
 
-function switched(more: Partial<FailoverResult> = {}, changes: RunChanges = replicated): RunResult {
-  const failover: FailoverResult = {
-    lock: 'ours',
-    how: 'crash',
-    recovery: 'recovered',
-    serversReadyMs: 3000,
-    worksMs: 3400,
-    watchedMs: 15_900,
-    newProcessMs: 3100,
-    stuckProcesses: 0,
-    lastError: null,
-    unansweredMs: 0,
-    ...more,
-  };
-  return run(`${failover.lock} (${failover.how})`, { failover, faults: [fault({ name: 'failover' })], ...changes });
-}
-const stuck = { recovery: 'no recovery', worksMs: null, stuckProcesses: 2 } as const;
 const twice = {
   verdicts: [failed('mutual-exclusion', 3), failed('mutual-exclusion-recheck', 2), failed('overstay', 9)],
 };
@@ -56,6 +41,59 @@ it('leaves the row empty for a lock without a planned switch', () => {
     'redlock (silent) | - | 3.40s | 0 % | not seen',
     'redlock (planned) | - | - | - | -',
     'ours (planned) | 3.00s | 3.40s | 0 % | not seen',
+  ]);
+});
+
+it('is used only if all locks went through a failover', () => {
+  expect(failoverRuns([control(1), switched()])).toEqual([switched()]);
+  expect(failoverRuns([run('other'), switched()])).toEqual([]);
+});
+
+it('names its rows by the failover only for different failovers of one lock', () => {
+  const others = [{ how: 'silent' }, { how: 'crash' }, { how: 'silent', lock: 'other' }] as const;
+  expect(others.map((other) => isOneLock([switched(), switched(other)]))).toEqual([true, false, false]);
+});
+
+it('has the values of its cells, and keeps mistakes of the code out of a row', () => {
+  const evidence = [{ kind: 'lock-finding', finding: { name: 'renewal-too-rare', isMistake: true } }] as const;
+  const verdicts = [...run('').verdicts, { ...failed('real-jobs', 1), evidence }];
+  const runs = [
+    switched({ serversReadyMs: 0, newProcessMs: null }, { ...quorum, verdicts }),
+    switched({ recovery: 'not decided', worksMs: null }, { ...replicated, contenders: 1 }),
+  ];
+  const undecided = { text: 'not decided', level: 'warning' };
+  expect(failoverTable(runs)).toEqual({
+    kind: 'table',
+    label: 'strategy',
+    rows: [{ label: 'ours (crash)' }, { label: 'ours (crash)' }],
+    columns: [
+      {
+        title: 'servers ready',
+        head: ['servers', 'ready'],
+        cells: [
+          { text: 'at once', value: 0 },
+          { text: '3.00s', value: 3000 },
+        ],
+      },
+      { title: 'lock works again', head: ['lock works', 'again'], cells: [{ text: '3.40s', value: 3400 }, undecided] },
+      expect.objectContaining({ title: 'failed' }),
+      { title: 'held twice', head: ['held', 'twice'], cells: [{ text: 'not seen' }, undecided] },
+    ],
+    remarks: [],
+  });
+});
+
+it('adds no empty row if no lock has a planned switch', () => {
+  expect(failoverTable([switched({ how: 'silent' }, quorum)]).rows).toEqual([{ label: 'primary is silent' }]);
+});
+
+it('draws the bar of servers that were never ready to the end of the watched time', () => {
+  expect(failoverBars([switched({ serversReadyMs: null })])).toEqual([
+    {
+      label: 'primary crashes',
+      servers: { ms: 15_900, text: '-', hasEnded: false },
+      lock: { ms: 3400, text: '3.40s', hasEnded: true },
+    },
   ]);
 });
 
