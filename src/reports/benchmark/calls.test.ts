@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
-import type { CallFigures, CallParts, CallsLoad, KeyFigures, LockFigures } from '../../contract/index.js';
+import type { CallFigures, CallsLoad } from '../../contract/index.js';
 import { csvRowsOf, linesOf, remarksOf, textsOf } from '../shared/lines.testing.js';
 import type { Page } from '../shared/page.js';
+import { advisory, call, key, lock, shop } from './call-figures.testing.js';
 import { runPage } from './page.js';
 import {
   failed,
@@ -11,59 +12,11 @@ import {
   passed,
   point,
   result,
-  run,
   undecided,
   type RunChanges,
 } from './testing.js';
 
-/** Creates 1,000 calls that hold their lock for 10 ms. */
-function call(name: string, parts: Partial<CallParts> = {}, more: Partial<CallFigures> = {}): CallFigures {
-  const partsUs = { lockWait: 0, poolWait: 0, holding: 10_000, database: null, rest: 0, ...parts };
-  return {
-    name,
-    timeUs: latency(11_000, 47_000, 90_000, 1000),
-    partsUs,
-    errors: 0,
-    firstError: null,
-    unfinished: 0,
-    refused: 0,
-    ...more,
-  };
-}
-const lock: LockFigures = {
-  pattern: 'order:*',
-  server: 'redis',
-  holdUs: latency(10_000, 24_000, 61_000, 1000),
-  ttlMs: 5000,
-  overruns: 0,
-  longestOverrunUs: null,
-  renewals: 13,
-};
-const advisory: LockFigures = { ...lock, pattern: 'advisory *', server: 'postgres', ttlMs: null };
-const key: KeyFigures = {
-  key: 'order:7',
-  server: 'redis',
-  askedRatio: 0.4,
-  waitRatio: 0.8,
-  busyRatio: 0.9,
-  mostHz: 100,
-};
-
-function pageOf(more: Partial<CallsLoad>, changes: RunChanges = {}): Page {
-  const calls = {
-    calls: [call('pay')],
-    locks: [lock],
-    hottestKeys: [],
-    pool: { library: 'pg', size: 2 },
-    leftOut: [],
-    ...more,
-  };
-  return runPage(
-    result([
-      run('shop', { calls, verdicts: [], attempts: 3000, grants: 3000, cancelled: 0, throughputHz: 300, ...changes }),
-    ]),
-  );
-}
+const pageOf = (more: Partial<CallsLoad>, changes: RunChanges = {}): Page => runPage(result([shop(more, changes)]));
 
 it('puts each figure into its own cell, and weighs the parts by the number of calls', () => {
   const pay = call('pay', { lockWait: 2000, poolWait: 400, database: 3000, rest: 600 });

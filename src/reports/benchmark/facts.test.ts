@@ -1,13 +1,15 @@
 import { expect, it } from 'vitest';
 import type { ThresholdResult } from '../../contract/index.js';
 import { cleanSearch } from '../scorecard/cards.testing.js';
-import { checkFacts, planLines, rateFacts, setupFacts, thresholdFacts } from './facts.js';
+import { shop } from './call-figures.testing.js';
+import { checkFacts, planLines, rateFacts, setupFacts, thresholdFacts, thresholdText } from './facts.js';
 import {
   control,
   etcd,
   failed,
   failing,
   latency,
+  nothingMeasured,
   passed,
   quorum,
   replicated,
@@ -134,3 +136,108 @@ it.each<[string, Partial<ThresholdResult>, RunChanges]>([
     { labels: ['a', 'b'], text },
   ]);
 });
+
+const memory = 'the protected data is in shared memory';
+const lost = '(a restart deletes all locks)';
+const apart = 'the protected data is in a separate process, which';
+
+it.each<[RunChanges, ...string[]]>([
+  [
+    { topology: { kind: 'quorum', nodes: 1, replicas: 0 }, client: 'node-redis', resource: 'server' },
+    '1 independent master',
+    `no persistence ${lost}`,
+    'connected with node-redis 6.3.1',
+    `${apart} does not check fencing tokens`,
+  ],
+  [
+    { topology: { kind: 'replicated', nodes: 1, replicas: 1 }, nodes: 2, latencyMs: [4, 9], persistence: 'everysec' },
+    'a primary with 1 replica',
+    '--latency makes each round trip longer: 4ms for server 1, 9ms for server 2',
+    'append-only file, written to disk every second (a crash can delete the locks of the last second)',
+    'connected with ioredis 6.0.0',
+    memory,
+  ],
+  [etcd, 'a cluster of 3 nodes', `locks are not stored on disk ${lost}`, 'connected with etcd', memory],
+  [
+    { backend: 'postgres', client: null, durability: 'fsync every second' },
+    '1 server',
+    'a client gets a lock when the server has confirmed it, even if it is not on disk yet',
+    'connected with postgres',
+    memory,
+  ],
+])('has all parts of the setup %#', (changes, ...parts) =>
+  expect(setupFacts(result([run('a', changes), run('b', changes)]))).toEqual([
+    { labels: ['a', 'b'], text: parts.join('; ') },
+  ]),
+);
+
+it('begins the plan with the version, the seed and the start, also without a run', () => {
+  expect(planLines(result([]))).toEqual([
+    'lockbench 0.1.0, seed 3735928559, 2026-03-02T10:15:30.000Z',
+    'no run was measured',
+  ]);
+});
+
+const rate = { shape: 'rate', targetHz: 50, achievedHz: 49 };
+const machine = {
+  name: 'near',
+  throughputHz: 1,
+  acquireUs: nothingMeasured,
+  waitUs: nothingMeasured,
+  roundTripsUs: [],
+  clockErrorMs: 0,
+};
+
+it.each([
+  [
+    run('a', { contenders: 1, workers: 1, load: rate, machines: [machine], holder: 'naive' }),
+    '1 client in 1 thread on 1 machine used 1 key for 10.0s. Together, they asked for a lock 50.0 times per second (--load rate), and held each lock for 2ms.',
+    'options: --ttl 2s, --wait 5s, --workload counter, --holder naive (clients did not check their lease)',
+  ],
+  [
+    shop({}, { contenders: 1, workers: 1, load: rate }),
+    '1 client in 1 thread made calls for 1 id for 10.0s. Together, they started 50.0 calls per second (--load rate).',
+  ],
+  [
+    shop({}, { load: { ...rate, rampToHz: 700 }, repeats: [round(1, 5), round(2, 5)] }),
+    '16 clients in 4 threads made calls for 1 id for 10.0s (2 rounds). Together, they started 50.0 to 700 calls per second (--load rate).',
+  ],
+])('describes the load at a rate: case %#', (one, ...lines) =>
+  expect(planLines(result([one])).slice(1)).toEqual(lines),
+);
+
+it('lists the locks with the same TTL together', () => {
+  const runs = [50, 70, 50].map((ttlMs, at) => run('abc'[at], { lateHolders: { grants: 1, ttlMs } }));
+  expect(planLines(result(runs)).at(-1)).toBe('TTL in the test of late releases: 50ms (a, c), 70ms (b)');
+});
+
+it('does not excuse a failed check of the measurement itself', () => {
+  const verdicts = [failed('accounting', 1, [], false), failed('overstay', 2)];
+  expect(checkFacts(result([run('a', { verdicts })]))[0].text).toBe('FAILED: accounting (1 time), overstay (2 times)');
+});
+
+const errors: ThresholdResult = {
+  text: 'errors<5',
+  metric: 'errors',
+  operator: '<',
+  limit: 5,
+  unit: 'count',
+  observed: 3,
+  ok: true,
+  why: '',
+};
+
+it.each<[string, Partial<ThresholdResult>, RunChanges | null]>([
+  ['3', {}, null],
+  ['3, not met', { ok: false }, failing(9)],
+  [
+    '3, but 9.0 % of the requests failed. To check that, add --threshold failed==0',
+    {},
+    { ...failing(9), thresholds: [errors] },
+  ],
+  ['3', {}, { ...failing(9), thresholds: [errors, { ...errors, metric: 'failed' }] }],
+  ['3', {}, { attempts: 0, grants: 0 }],
+  ['3, not met', { metric: 'violations', ok: false }, { contenders: 1 }],
+])('gives the value of a threshold as "%s": case %#', (text, more, changes) =>
+  expect(thresholdText({ ...errors, ...more }, changes === null ? undefined : run('a', changes))).toBe(text),
+);
