@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import type { MachineResult } from '../../contract/index.js';
+import { machinesOf } from './machines.js';
+import { latency, run } from './testing.js';
+
+const machine: MachineResult = {
+  name: 'near',
+  throughputHz: 120,
+  waitUs: latency(900, 1, 1),
+  acquireUs: latency(400, 1, 1),
+  roundTripsUs: [310],
+  clockErrorMs: 2,
+};
+
+it('draws bars only for the locks per second, and says what the check across machines cannot see', () => {
+  const [{ columns, remarks }] = machinesOf([run('a', { machines: [machine] })]);
+  expect(columns.filter(({ hasBars }) => hasBars).map(({ title }) => title)).toEqual(['locks/s']);
+  expect(remarks).toEqual([
+    'All machines started together, with a difference of at most 2.00ms. Their clocks are never compared: one process on the machine that ran lockbench noted when each client began and stopped to use the lock. It cannot see an overlap that ended before a client had reported, or one with a client that was still inside when its lease ended.',
+  ]);
+});
+
+it('gives no number to a machine that reached no server', () => {
+  const [{ columns }] = machinesOf([run('a', { machines: [{ ...machine, roundTripsUs: [null, null] }] })]);
+  expect(columns.slice(-2).map(({ cells }) => cells)).toEqual([[{ text: '-' }], [{ text: '-' }]]);
+});
+
+it('has no table for a run on one machine', () => expect(machinesOf([run('a')])).toEqual([]));

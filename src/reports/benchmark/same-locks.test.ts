@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import type { RunResult, TopologyKind } from '../../contract/index.js';
+import { runWords, scorecardWords } from './same-locks.js';
+import { run, type RunChanges } from './testing.js';
+
+const on = (kind: TopologyKind, name: string, changes: RunChanges = {}): RunResult =>
+  run(name, { topology: { kind, nodes: 1, replicas: 0 }, ...changes });
+const file = { file: './my@lock.mjs' };
+
+it.each<[string, RunResult]>([
+  ['a', on('single', 'a')],
+  ['redlock', on('quorum', 'redlock')],
+  ['a@topology=replicated', on('replicated', 'a')],
+  ['a@topology=sentinel', on('sentinel', 'a (1a2b3c4, 2026-01-31)')],
+  ['a@x=1,topology=redis-cluster', on('redis-cluster', 'a@x=1')],
+  ['a@topology=sentinel', on('sentinel', 'a@topology=sentinel')],
+  ['failover-sentinel', on('sentinel', 'failover-sentinel')],
+  ["'a (old)@x=1'", on('single', 'a (old)@x=1')],
+  ['./my@lock.mjs', on('single', 'own', file)],
+  ['./my@lock.mjs@topology=quorum', on('quorum', 'own', file)],
+  ['./my@lock.mjs@topology=sentinel', on('sentinel', 'failover', file)],
+  ["'exec:python lock.py'", on('sentinel', 'own', { file: 'exec:python lock.py' })],
+])('selects the lock and its servers with --strategy %s', (name, lock) => {
+  expect(scorecardWords([lock])).toBe(`--strategy ${name}`);
+});
+
+it.each<[string, ...RunResult[]]>([
+  ['a,b', on('single', 'a'), on('quorum', 'b')],
+  ['a,b --topology sentinel', on('sentinel', 'a'), on('sentinel', 'b')],
+  ['a@topology=sentinel,b', on('sentinel', 'a'), on('single', 'b')],
+  ['a', on('single', 'a (2026-01-30)'), on('single', 'a (2026-01-31)')],
+  ['a,b,c --env HOST,PORT', run('a'), run('b', { env: [] }), run('c', { env: ['HOST', 'PORT'] })],
+])('repeats a run with --strategy %s', (words, ...locks) => expect(runWords(locks)).toBe(`--strategy ${words}`));

@@ -1,0 +1,88 @@
+import { expect, it } from 'vitest';
+import type { Result, StoredHistograms } from '../../contract/index.js';
+import { csvRowsOf, textsOf } from '../shared/lines.testing.js';
+import type { Page } from '../shared/page.js';
+import { severalRunsPage } from './several.js';
+import { failed, result, run } from './testing.js';
+
+const pageOf = (...results: Result[]): Page =>
+  severalRunsPage(results.map((one) => ({ result: one, histograms: () => [] })));
+const at = (time: string, ...names: string[]): Result =>
+  result(
+    names.map((name) => run(name)),
+    { startedAt: `2026-03-${time}.000Z`, folder: null },
+  );
+const { environment } = result([]);
+
+it.each<[string[], ...Result[]]>([
+  [['a', 'b'], at('01T08:00:00', 'a'), at('01T08:00:00', 'b')],
+  [['a (2026-03-01)', 'b', 'c', 'a (2026-03-02)'], at('01T08:00:00', 'a', 'b'), at('02T08:00:00', 'c', 'a')],
+  [
+    ['a (2026-03-01 08:00:10)', 'a (2026-03-01 08:00:20)', 'a (2026-03-01 09:00)'],
+    ...['08:00:10', '08:00:20', '09:00:00'].map((time) => at(`01T${time}`, 'a')),
+  ],
+  [['a (2026-03-01, run 1)', 'a (2026-03-01, run 2)'], at('01T08:00:00', 'a'), at('01T08:00:00', 'a')],
+])('adds only as much of the date as tells the rows apart: %j', (names, ...results) => {
+  expect(pageOf(...results).suites.map(({ name }) => name)).toEqual(names);
+});
+
+it('gives the histograms the names of the rows', () => {
+  const stored = [at('01T08:00:00', 'a'), at('02T08:00:00', 'a')].map((one, round) => ({
+    result: one,
+    histograms: () => ['a', 'other'].map((strategy) => ({ strategy, round }) as StoredHistograms),
+  }));
+  expect(severalRunsPage(stored).histograms?.()).toEqual([
+    { strategy: 'a (2026-03-01)', round: 0 },
+    { strategy: 'other', round: 0 },
+    { strategy: 'a (2026-03-02)', round: 1 },
+    { strategy: 'other', round: 1 },
+  ]);
+});
+
+it('keeps the seed, the folder, the machine and the warnings of each run', () => {
+  const page = pageOf(
+    result([run('a'), run('b')], { seed: 1, folder: 'first', warnings: ['disk full'] }),
+    result([run('c')], { seed: 2, folder: null, environment: { ...environment, cores: 2 } }),
+    result([run('d')], { seed: 3, folder: 'third', warnings: ['clock slow'] }),
+  );
+  expect(page.intro).toEqual([
+    expect.stringMatching(/^first \(a, b\): lockbench 0\.1\.0, seed 1, /),
+    expect.stringMatching(/^Run 2 \(c\): lockbench 0\.1\.0, seed 2, /),
+    expect.stringMatching(/^third \(d\): lockbench 0\.1\.0, seed 3, /),
+  ]);
+  expect(page).toMatchObject({
+    outcome: 'passed',
+    folder: null,
+    repeat: null,
+    partial: null,
+    environment: '8 cores, a processor, linux 6.8, Node 20.20.2. 2 cores, a processor, linux 6.8, Node 20.20.2.',
+    document: [1, 2, 3].map((seed) => ({ schemaVersion: 2, seed })),
+  });
+  expect(page.firstVersion?.()).toMatchObject([1, 2, 3].map((seed) => ({ schemaVersion: 1, seed })));
+  expect(csvRowsOf(page).map(({ seed }) => seed)).toEqual([1, 1, 2, 3]);
+  expect(page.suites.map(({ properties }) => properties['seed'])).toEqual([1, 1, 2, 3]);
+  const { findings } = page.blocks.find((block) => block.kind === 'findings')!;
+  expect(findings.filter(({ level }) => level === 'warning').map(({ text }) => text)).toEqual([
+    'disk full',
+    'clock slow',
+  ]);
+});
+
+it('tells a failure once, and always prints that the runs were separate', () => {
+  const broken = run('b', { verdicts: [failed('mutual-exclusion', 2)], clientOptions: { processRoundTripUs: 90 } });
+  const page = pageOf(result([run('a')]), result([broken], { exitCode: 5 }));
+  expect(textsOf(page)).toEqual([
+    expect.stringMatching(/^b: two clients held the lock/),
+    expect.stringMatching(/^a: no lock was held by two clients/),
+    'These are 2 separate runs, so small differences in speed between them can be chance.',
+    expect.stringMatching(/^b: this lock runs in its own process/),
+  ]);
+  expect(page.notes?.map(({ shown }) => shown)).toEqual(['always', 'always', 'always']);
+});
+
+it('does not show the baseline of the first run as that of all', () => {
+  const times = { freeLockUs: 1, meanWaitUs: 2, throughputHz: 3 };
+  const baseline = { path: 'old', strategy: 'a', startedAt: '2026-02-01', projectCommit: null, counts: [], times };
+  const { blocks } = pageOf(result([run('a')], { baseline }), result([run('b')]));
+  expect(blocks[0]).toMatchObject({ label: 'strategy', rows: [{ label: 'a' }, { label: 'b' }] });
+});
