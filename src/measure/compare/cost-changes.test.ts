@@ -35,3 +35,28 @@ it('sees no change in costs that only vary a lot', () => {
     new Set(['same']),
   );
 });
+
+const eight = (value: number): number[] => Array.from({ length: 8 }, () => value);
+
+// With 8 seeds on each side, 2 of the 64 pairs may be in the wrong order.
+it.each([
+  [[1, 1, 1, 1, 1, 1, 2, 2], 'worse', 'better'],
+  [[1, 1, 1, 1, 1, 2, 2, 2], 'same', 'same'],
+])('counts a tie with one of the higher seeds as an exception: %j', (low, up, down) => {
+  const high = eight(9).with(0, 2);
+  expect([verdictOf('cost.commands', low, high), verdictOf('cost.commands', high, low)]).toEqual([up, down]);
+});
+
+it('has the mean of the seeds for a version that was counted alone', () => {
+  const costs = { values: { 'cost.roundTrips': [2, 3] }, whyMissing: null, commands: [], retry: null, leaks: [] };
+  const alone = { name: 'cost.roundTrips', verdict: 'unknown' };
+  const accepted = ['cost.roundTrips=3'];
+  expect(costChanges(null, costs, accepted)[0]).toEqual({ ...alone, baseline: null, candidate: 2.5, isAccepted: true });
+  expect(costChanges(costs, null, accepted)[0]).toEqual({
+    ...alone,
+    baseline: 2.5,
+    candidate: null,
+    isAccepted: false,
+  });
+  expect(costChanges(null, null, accepted)).toEqual([]);
+});

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isGrowth, type Growth } from '../../contract/growth.js';
+import { isGrowth, type Growth, type GrowthFigure } from '../../contract/growth.js';
 import type { FreeKey, Result, RunResult } from '../../contract/index.js';
 import { runPage } from '../../reports/benchmark/page.js';
 import { severalRunsPage } from '../../reports/benchmark/several.js';
@@ -26,6 +26,48 @@ it('--accept covers the growth of its cost, and a baseline that was not counted 
   expect(newGrowths(commands(4), commands(30), ['cost.waiterCommands'])[0].isAccepted).toBe(true);
   expect(newGrowths(commands(4), commands(30), ['cost.leaks'])[0].isAccepted).toBe(false);
   expect(newGrowths({ figures: [], missing: { [name]: 'it hung' } }, commands(30), [])).toEqual([]);
+});
+
+const figure = (large: number, more: Partial<GrowthFigure> = {}): GrowthFigure => ({
+  name,
+  small: 3,
+  large,
+  grows: true,
+  ...more,
+});
+const growthOf = (...figures: GrowthFigure[]): Growth => ({ figures, missing: {} });
+const flat = { grows: false };
+const heap = { name: 'growth.names.heap' } as const;
+const followed = { ...heap, followedUpTo: 30_000 };
+
+it.each<[string, GrowthFigure | null, GrowthFigure, boolean]>([
+  ['twice a flat figure', figure(10, flat), figure(20), true],
+  ['less than twice a flat figure', figure(10, flat), figure(19), false],
+  ['three times a growing figure', figure(10), figure(30), true],
+  ['less than three times a growing figure', figure(10), figure(29), false],
+  ['a higher figure that does not grow', figure(10, flat), figure(90, flat), false],
+  ['a figure above one that was cut off', figure(10, { isAtLeast: true }), figure(90), false],
+  ['a count that the baseline lacks', null, figure(20), true],
+  ['a measured figure that the baseline lacks', null, figure(9e5, heap), false],
+  ['three times a measured figure', figure(3e5, { ...heap, ...flat }), figure(9e5, heap), true],
+  ['less than three times a measured figure', figure(3e5, { ...heap, ...flat }), figure(8e5, heap), false],
+  ['a followed heap beside a warm-up', figure(3e5, heap), figure(4e5, followed), true],
+  ['two followed heaps', figure(3e5, followed), figure(4e5, followed), false],
+])('whether the growth is new, for %s', (_, baseline, candidate, isNew) => {
+  const other = figure(7000, { name: 'growth.names.keys' });
+  const before = baseline === null ? growthOf(other) : growthOf(other, baseline);
+  expect(newGrowths(before, growthOf(candidate), [])).toEqual(
+    isNew ? [{ baseline, candidate, isAccepted: false }] : [],
+  );
+});
+
+it.each([
+  [`${name}=40`, {}, true],
+  [`${name}=40`, { isAtLeast: true }, false],
+  [name, { isAtLeast: true }, true],
+  ['cost.commands=40', {}, false],
+] as const)('--accept %s covers a growth to 40 with %j: %s', (value, more, isAccepted) => {
+  expect(newGrowths(growthOf(), growthOf(figure(40, more)), [value])[0].isAccepted).toBe(isAccepted);
 });
 
 function night(
