@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { CostName, Costs, JobCommand, Leak, Origin } from '../../contract/index.js';
 import { againstPage } from './against-page.js';
 import { compared, version } from './against.testing.js';
-import { causeOf } from './cost-words.js';
+import { causeOf, changeText, shortNumber } from './cost-words.js';
 
 it.each<[CostName, number, number, string, string]>([
   ['cost.roundTrips', 1, 2, 'is slower', 'a free lock takes 2 round trips instead of 1'],
@@ -38,6 +38,7 @@ const retry = (ms: number): Partial<Costs> => ({ retry: { ms, origin: at(8) } })
 const leaks = (...kinds: Leak['what'][]): Partial<Costs> => ({
   leaks: kinds.map((what, index) => ({ what, perThousandJobs: 1000, origin: at(20 + index) })),
 });
+const unplaced: Partial<Costs> = { leaks: [{ what: 'connections', perThousandJobs: 1000, origin: null }] };
 const plain = job(send('SET', 1), send('EVAL', 2, null, true));
 const chatty = job(
   send('EXISTS', 1),
@@ -67,6 +68,12 @@ it.each<[CostName, string | undefined, Partial<Costs>, Partial<Costs>]>([
     job(send('SET', 3), send('WAIT', 4, at(6))),
   ],
   ['cost.roundTrips', undefined, plain, plain],
+  ['cost.roundTrips', undefined, job(send('SET', 1), send('WAIT', 2)), job(send('SET', 3), send('WAIT', 4))],
+  ['cost.roundTrips', undefined, job(send('SET', 1), send('WAIT', 2)), job(send('SET', 1), send('WAIT', 1))],
+  ['cost.commands', undefined, job(send('EVALSHA', 1)), job(send('EVAL', 1))],
+  ['cost.commands', 'the lock sends GET', plain, job(send('GET', 1), send('GET', 2))],
+  ['cost.commands', 'lock.mjs:3 sends GET', plain, job(send('GET', 1, at(3, 'unchanged')))],
+  ['cost.releaseRoundTrips', 'the lock sends SET', plain, job(send('SET', 1), send('SET', 2, null, true))],
   ['cost.wait', 'lock.mjs:8 asks again after 200ms instead of after 20ms', retry(20), retry(203)],
   ['cost.handOver', 'lock.mjs:8 asks again after 50ms instead of at once', retry(0), retry(50)],
   ['cost.overtaking', 'lock.mjs:8 asks again after 26ms instead of after 20ms', retry(20), retry(26)],
@@ -75,7 +82,13 @@ it.each<[CostName, string | undefined, Partial<Costs>, Partial<Costs>]>([
   ['cost.waiterCommands', 'lock.mjs:8 asks again without a pause', {}, retry(0)],
   ['cost.waiterCommands', undefined, retry(25), retry(20)],
   ['cost.connections', 'lock.mjs:22 opens them', leaks('timers', 'keys'), leaks('timers', 'keys', 'connections')],
+  ['cost.waiterCommands', 'lock.mjs:8 asks again after 20ms instead of after 26ms', retry(26), retry(20)],
+  ['cost.waiterCommands', undefined, retry(20), retry(90)],
+  ['cost.wait', undefined, {}, retry(90)],
   ['cost.connections', undefined, {}, leaks('timers')],
+  ['cost.connections', undefined, {}, {}],
+  ['cost.connections', undefined, {}, unplaced],
+  ['cost.leaks', undefined, {}, unplaced],
   ['cost.leaks', 'lock.mjs:20 opens them', {}, leaks('connections')],
   ['cost.leaks', 'lock.mjs:20 adds them', leaks('timers'), leaks('timers')],
   ['cost.leaks', undefined, {}, {}],
@@ -95,4 +108,13 @@ it('names a leak first, then a new connection, and then a cost with a known caus
     'lock costs more than on main: 1,000 jobs leave 1,000 keys and 1,000 timers behind instead of 1,000 keys (lock.mjs:21 adds them).',
     'If you want this, add --accept cost.leaks=2000,cost.connections=1,cost.commands=5,cost.acquire=3ms',
   ]);
+});
+
+it('does not compare a first leak with nothing', () => {
+  const document = compared(version(), version({ 'cost.leaks': [1000] }, {}, leaks('timers')));
+  expect(changeText(document.exact.costs.at(-1)!, document)).toBe('1,000 jobs leave 1,000 timers behind');
+});
+
+it('shows two digits of a small number, and three from 100 on', () => {
+  expect([0.256, 12.5001, 99.4, 104.4].map(shortNumber)).toEqual(['0.26', '13', '99', '104']);
 });

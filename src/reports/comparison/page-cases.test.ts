@@ -1,0 +1,124 @@
+/** The parts of the report of `compare` that programs read: test cases, properties, points and columns. */
+import { expect, it } from 'vitest';
+import type { CompareDocument } from '../../measure/compare/document.js';
+import type { ChangeVerdict, Metric } from '../../measure/compare/judge.js';
+import { pairOf, repeated, setOf, setsOf } from '../../measure/compare/steady.testing.js';
+import { documentOf, plan, side } from '../../measure/compare/testing.js';
+import { csvRowsOf, linesOf, remarksOf } from '../shared/lines.testing.js';
+import { comparisonPage } from './page.js';
+import { noiseSentence, speedSentence, violationSentence } from './words.js';
+
+const named = { ...plan, seed: 7, baseline: { ...side, label: 'old' }, candidate: { ...side, label: 'new' } };
+const sets = setsOf(6, { locks: 800, cycleP50Us: null, unsettled: 1 });
+const regression: CompareDocument = { ...documentOf(sets, { plan: named, confirming: sets }), exitCode: 4 };
+const pageOf = (more: Partial<CompareDocument> = {}) => comparisonPage({ ...regression, ...more });
+const withVerdict = (verdict: ChangeVerdict): Metric[] => regression.metrics.map((one) => ({ ...one, verdict }));
+
+it('has a suite with the answer, the counts and a case for each check', () => {
+  const { cases, ...suite } = pageOf().suites[0];
+  expect(suite).toEqual({
+    name: 'new against old',
+    summary: [
+      speedSentence(regression),
+      'commands for each job: baseline 2.00, candidate 2.00',
+      'round trips to lock and unlock: baseline 2.00, candidate 2.00',
+      'when the measurement ended, 12 locks of the candidate had not been released completely',
+      violationSentence(regression),
+    ].join('\n'),
+    durationMs: 4800,
+    properties: {
+      kind: 'compare',
+      seed: 7,
+      document: 'results/one/compare.json',
+      lockbench: '0',
+      baseline: 'old',
+      candidate: 'new',
+      verdict: 'regression',
+      exitCode: 4,
+      partial: false,
+    },
+  });
+  expect(cases.slice(0, 3)).toEqual([
+    { name: 'validity', group: 'validity', outcome: 'passed', message: '', evidence: [noiseSentence(regression)] },
+    { name: 'mutual exclusion', group: 'exclusion', outcome: 'skipped', message: violationSentence(regression) },
+    {
+      name: 'throughput',
+      group: 'metric',
+      outcome: 'failure',
+      message: 'regression: -20.0 % [-20.0 %, -20.0 %]',
+      evidence: ['old: 5,000/s', 'new: 4,000/s', speedSentence(regression)],
+    },
+  ]);
+});
+
+const together = (metrics: readonly Metric[]) => ({ confirmation: { ...regression.confirmation!, metrics } });
+const failsIfOpen = { verdict: 'inconclusive', inconclusiveFails: true } as const;
+const gated = ['throughput', 'acquire p50', 'acquire p99'];
+
+it.each<[string, Partial<CompareDocument>, string[]]>([
+  ['only one regression is confirmed', { metrics: withVerdict('regression') }, ['throughput']],
+  ['only the second measurement has more', together(withVerdict('regression')), ['throughput']],
+  ['the confirmation has no figures', { metrics: withVerdict('regression'), ...together([]) }, gated],
+  ['open metrics are allowed', { verdict: 'inconclusive', metrics: withVerdict('inconclusive') }, []],
+  ['open metrics fail', { ...failsIfOpen, metrics: withVerdict('inconclusive') }, ['throughput', 'acquire p50']],
+  ['unconfirmed metrics fail', { ...failsIfOpen, metrics: withVerdict('regression') }, gated],
+  ['no metric is open', { ...failsIfOpen, metrics: withVerdict('equivalent') }, []],
+  ['the verdict is not open', { ...failsIfOpen, verdict: 'improvement', metrics: withVerdict('inconclusive') }, []],
+])('fails the right metrics if %s', (_, more, names) => {
+  const failed = pageOf(more).suites[0].cases.filter(({ outcome }) => outcome === 'failure');
+  expect(failed.map(({ name }) => name)).toEqual(names);
+});
+
+it('says that an interrupted comparison is partial and was not stored', () => {
+  expect(pageOf({ partial: true, folder: null })).toMatchObject({
+    partial: 'the comparison did not finish, so its results are based on fewer measurements than planned',
+    suites: [{ properties: { document: 'not stored', partial: true } }],
+  });
+});
+
+it('folds the details, and ends them with the warnings', () => {
+  const details = pageOf({ warnings: ['a clock is slow'] }).blocks[2];
+  expect([details.isDetail, linesOf(details).at(-1)]).toEqual([true, 'a clock is slow']);
+});
+
+it('has points only for known figures, and rounds a ratio to four places', () => {
+  const change = { estimate: 0.123456, low: -0.05, high: 0.3 };
+  const metrics = regression.metrics.map((one) =>
+    one.name === 'acquireP50' ? { ...one, candidate: 450, change } : one,
+  );
+  const same = { better: 'smaller', extra: 'each lock was measured 120 times for 200 ms, random seed 7' };
+  expect(pageOf({ metrics }).points).toEqual([
+    { ...same, name: 'old: acquire p50', unit: 'us', value: 400 },
+    { ...same, name: 'old: cycle p50', unit: 'us', value: 900 },
+    { ...same, name: 'new: acquire p50', unit: 'us', value: 450 },
+    { ...same, name: 'new against old: acquire p50', unit: 'ratio', value: 1.1235, range: [0.95, 1.3] },
+  ]);
+  expect(csvRowsOf(pageOf({ metrics }))[1]).toMatchObject({ changeLowRatio: -0.05, changeHighRatio: 0.3 });
+});
+
+it('gives no verdict for any metric of an invalid comparison', () => {
+  const page = pageOf({ verdict: 'invalid', invalid: ['a', 'b'] });
+  const verdicts = linesOf(page.blocks[0]).map((line) => line.split(' | ').at(-1));
+  expect(verdicts).toEqual(['verdict', ...repeated(2, 'no verdict'), ...repeated(3, 'too few samples')]);
+  expect(csvRowsOf(page)[2]).toMatchObject({ invalid: 'a; b', changeLowRatio: null, changeHighRatio: null });
+});
+
+it('explains why counts under contention are not judged', () => {
+  expect(remarksOf(comparisonPage(documentOf(sets, { plan: { ...plan, keys: 1 } })).blocks[1])).toEqual([
+    'Counts are not judged, because clients that wait for a lock send a random number of commands.',
+  ]);
+});
+
+it('keeps violations without checked grants, and leaves a stored count of 0 empty', () => {
+  const document = documentOf([setOf([pairOf({ violations: 3 })])]);
+  const baseline = { ...document.exact.baseline, commandsPerGrant: 0, roundTripsPerGrant: 0 };
+  expect(csvRowsOf(comparisonPage({ ...document, exact: { ...document.exact, baseline } }))[0]).toMatchObject({
+    candidateViolations: 3,
+    baselineCommandsPerGrant: null,
+    baselineRoundTripsPerGrant: null,
+  });
+});
+
+it('can give its document in the first version of the schema', () => {
+  expect(pageOf().firstVersion!()).toMatchObject({ schemaVersion: 1, verdict: 'regression' });
+});
