@@ -32,6 +32,19 @@ it('gives an option of the command line only to the steps that have it', () => {
   expect(() => withOverrides(steps, { _: ['ci'], budget: '20s' })).toThrow('does not support --budget');
 });
 
+it('gives no step the options of the command itself, or an option without a value', () => {
+  const steps = parseConfig('{ "run": { "duration": "9s" } }', 'ci.json');
+  const own = { $0: 'lockbench', config: 'ci.json', 'allow-other-servers': true, help: false, version: false };
+  expect(withOverrides(steps, { _: ['ci'], ...own, duration: undefined })).toEqual(steps);
+});
+
+it('refuses a switch on the command line', () => {
+  const steps = parseConfig('{ "run": {} }', 'ci.json');
+  expect(() => withOverrides(steps, { _: ['ci'], 'abort-on-fail': true })).toThrow(
+    'lockbench ci does not support --abort-on-fail on the command line',
+  );
+});
+
 it.each<[RegExp, object[], object]>([
   [
     /run 2 of 2: --report json=out\/..\/a.xml writes to the same file as the report of run 1 of 2\nUse a different/,
