@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { RunResult } from '../../contract/index.js';
 import { latency, run } from '../../reports/benchmark/testing.js';
-import { estimateUs } from './estimate.js';
+import { estimateUs, freeLockUsOf } from './estimate.js';
 
 type FreeKey = NonNullable<RunResult['freeKey']>;
 
@@ -33,4 +33,8 @@ describe('the estimated time for a free lock across a network', () => {
     ['a primary that waits for a replica', { topology: replicated, options: { waitReplicas: 1 } }],
     ['a lock that may wait for a replica', { topology: replicated }],
   ])('is missing with %s', (_, changes) => expect(estimate(changes)).toBeNull());
+});
+
+it('an earlier result without free keys has no time for a free lock', () => {
+  expect(freeLockUsOf(run('a'))).toBeNull();
 });
