@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Measurement, RunResult } from '../../contract/index.js';
+import { control, freeKey, round, run } from '../../reports/benchmark/testing.js';
 import { comparisonsOf } from './ranking.js';
 
 const free: Measurement = { name: 'free', windows: 1, generations: 6, windowMs: 125, settings: {} };
@@ -18,4 +19,60 @@ it('without contention, the lock that is granted sooner is the fastest, whatever
   expect([fastest, other]).toEqual(['quick', 'slow']);
   expect(ratio!.estimate).toBeCloseTo(2730 / 970);
   expect(ratio!.low).toBeGreaterThan(2);
+});
+
+const measurement = (name: Measurement['name'], windows: number): Measurement => ({ ...free, name, windows });
+const contended = (strategy: string, ratesHz: readonly number[]): RunResult =>
+  run(strategy, { repeats: ratesHz.map((hz, at) => round(at + 1, hz)) });
+const ratioOf = (fast: readonly number[], slow: readonly number[], windows: number) =>
+  comparisonsOf([contended('slow', slow), contended('fast', fast)], [measurement('hot', windows)])[0].ratio;
+
+/** The interval lies evenly around the logarithm of the estimate. */
+function interval(estimate: number, margin: number): Record<string, unknown> {
+  const near = (factor: number): unknown => expect.closeTo(estimate * Math.exp(factor * margin), 6);
+  return { estimate: near(0), low: near(-1), high: near(1) };
+}
+/** Student's t for three values. */
+const t = 4.303;
+
+it('compares each lock with the one that has the highest median, and leaves out runs without a lock or a rate', () => {
+  const none = { ...control(1), repeats: [round(1, 9000)] };
+  const runs = [contended('c', [10, 900, 20]), none, contended('a', [50, 60, 70]), run('idle'), contended('b', [30])];
+  expect(comparisonsOf(runs, [measurement('free', 1), measurement('hot', 3), measurement('late', 1)])).toMatchObject([
+    { measurement: 'hot', fastest: 'a', other: 'b', ratio: null },
+    { measurement: 'hot', fastest: 'a', other: 'c' },
+  ]);
+});
+
+it.each([
+  ['hot', 0.02],
+  ['chosen', 0.04],
+] as const)('assumes that one set of workers in the measurement %s deviates by %d', (name, deviation) => {
+  const runs = [contended('slow', [100, 200, 50]), contended('fast', [300, 600, 150])];
+  expect(comparisonsOf(runs, [measurement(name, 3)])).toEqual([
+    { measurement: name, fastest: 'fast', other: 'slow', ratio: interval(3, t * deviation) },
+  ]);
+});
+
+it('leaves out the measurements of free keys without a time', () => {
+  const lockWith = (strategy: string, ...times: (number | null)[]): RunResult => {
+    const windows = times.map((acquireP50Us, at) => ({ generation: at < 2 ? 0 : 1, throughputHz: 1, acquireP50Us }));
+    return run(strategy, { freeKey: freeKey({ windows }) });
+  };
+  const runs = [lockWith('slow', 200, 400, 900, 600), lockWith('fast', 100, 200, null, 300)];
+  expect(comparisonsOf(runs, [free])[0].ratio).toEqual(interval(2, (t * 0.08) / Math.SQRT2));
+});
+
+it('pairs only the measurements in which both locks have a rate', () => {
+  expect(ratioOf([200, 400, 600, 0, 900, 900, 900], [100, 200, 300, 50, 0], 6)).toEqual(interval(2, t * 0.02));
+});
+
+it('counts each of six sets of workers as one sample', () => {
+  const fast = Array.from({ length: 6 }, () => [800, 200]).flat();
+  const slow = fast.map(() => 100);
+  expect(ratioOf([...fast, 0, 0], slow, 2)).toEqual(interval(4, 0));
+});
+
+it('includes the last set of workers if it has not finished', () => {
+  expect(ratioOf([200, 400, 600], [100, 200, 300], 2)).toEqual(interval(2, (t * 0.02) / Math.SQRT2));
 });

@@ -24,7 +24,7 @@ import type { BenchmarkContext, RoundSpec } from './round-spec.js';
 import { noServers } from './servers-in-use.js';
 import { UncontendedResults, windowOf } from './window.js';
 
-/** One request of the only client of a worker. */
+/** One request of a client. */
 export interface WrittenRequest {
   readonly worker: number;
   readonly at: number;
@@ -33,7 +33,11 @@ export interface WrittenRequest {
   readonly release?: number;
   readonly key?: number;
   /** Default: the client gets the lock */
-  readonly refusal?: 'busy' | 'unreachable' | 'cancelled';
+  readonly refusal?: 'busy' | 'too-late' | 'unreachable' | 'cancelled';
+  /** The client's number among all clients. Default: `worker` */
+  readonly contender?: number;
+  /** The worker is killed at the end of `hold`, before it releases the lock. Default: false */
+  readonly isKilled?: boolean;
 }
 
 export interface WrittenRound {
@@ -50,8 +54,8 @@ const openMs = 1000;
 type Step = readonly [ms: number, action: () => unknown];
 
 function stepsOf(request: WrittenRequest, context: WorkerContext): Step[] {
-  const { worker, wait, hold = 0, release = 0, key = 0, refusal } = request;
-  const log = new ContenderLog(context, worker, false, true);
+  const { worker, wait, hold = 0, release = 0, key = 0, refusal, contender = worker } = request;
+  const log = new ContenderLog(context, contender, false, true);
   const startMs = openMs + request.at;
   const enterMs = startMs + wait;
   const begin: Step = [startMs, () => log.begins(key, startMs * 1e6)];
@@ -59,9 +63,11 @@ function stepsOf(request: WrittenRequest, context: WorkerContext): Step[] {
   if (refusal === 'cancelled') return [begin, answer({ kind: refusal, tries: 1 })];
   if (refusal !== undefined) return [begin, answer({ kind: 'refused', why: refusal, tries: 4 })];
   const grant = new Lease(String(key), 'token', enterMs + context.plan.ttlMs, startMs);
+  const enter = answer({ kind: 'granted', grant, tries: 1, roundMs: wait, decidedMs: enterMs });
+  if (request.isKilled === true) return [begin, enter, [enterMs + hold, () => log.abandon()]];
   return [
     begin,
-    answer({ kind: 'granted', grant, tries: 1, roundMs: wait, decidedMs: enterMs }),
+    enter,
     [enterMs + hold, () => log.leaves(grant, grant.validUntilMs)],
     [enterMs + hold + release, () => log.releaseEnded(context.tally.released({ kind: 'released' }, log.measured))],
   ];
@@ -152,6 +158,12 @@ async function record(context: BenchmarkContext, written: WrittenRound, round: n
       ...written.measured,
     },
   };
+}
+
+/** Returns one round as its workers leave it, before their records are collected. */
+export async function measuredRoundOf(plan: Plan, written: WrittenRound): Promise<MeasuredRound> {
+  const shape = await loadPlugin<LoadShape>('load shape', plan.load);
+  return record({ plan, shape, signal: new AbortController().signal } as BenchmarkContext, written, 1);
 }
 
 export interface Circumstances {

@@ -17,6 +17,7 @@ it('ignores a measurement with a short TTL only if the lock or its server does n
   expect(judges('late', 0, 0, 'ERR')).toBe(false);
   expect(judges('late', 0, 0)).toBe(true);
   expect(judges('late', 0, 0, 'TIMEOUT')).toBe(true);
+  expect(judges('late', 0, 0, 'TIMEOUT', 'ERR')).toBe(false);
   expect(judges('late', 1, 3, 'ERR')).toBe(true);
 });
 

@@ -1,5 +1,13 @@
 import { expect, it } from 'vitest';
-import { busiestServerMs, limitBetween, resourcesUsed, type UsageInput, type UsageSample } from './usage.js';
+import { processTimes } from '../../base/thread-times.js';
+import {
+  busiestServerMs,
+  limitBetween,
+  resourcesUsed,
+  sampleUsage,
+  type UsageInput,
+  type UsageSample,
+} from './usage.js';
 
 const server = (pid: number, cpuMs: number, queuedMs = 0) => ({ pid, cpuNs: cpuMs * 1e6, queuedNs: queuedMs * 1e6 });
 const sample = (busy: number, total: number, ...servers: UsageSample['servers']) =>
@@ -73,4 +81,51 @@ it.each<[string, Partial<UsageInput>, object]>([
     { reports: [], grants: 0 },
     { limitedBy: 'unknown', serverUsPerCycle: null, eventLoopDelayUsP99: null },
   ],
+  [
+    'a server that was not seen at the start',
+    { begin: { servers: [null, server(2, 70)], machine: null } },
+    { serverUsPerCycle: null, machineBusyRatio: null, runQueueWaitRatio: 0.03 },
+  ],
+  [
+    'a server that reports no time',
+    { end: { servers: [server(1, 150), null], machine: null }, serverCpuMs: [] },
+    { serverUsPerCycle: null, machineBusyRatio: null },
+  ],
+  [
+    'times that have gone back',
+    { end: sample(150, 300, server(1, 40, 5)), reports: [worker(1, { queuedNs: null })] },
+    { serverUsPerCycle: 0, runQueueWaitRatio: 0 },
+  ],
+  [
+    'no waiting times',
+    { end: sample(150, 300, null), reports: [worker(1, { queuedNs: null, eventLoopDelayUsP99: null })] },
+    { runQueueWaitRatio: null, eventLoopDelayUsP99: null },
+  ],
+  [
+    'a busy worker beside an unknown one',
+    { reports: [worker(0, { cpuNs: null }), worker(1710)] },
+    { limitedBy: 'generator' },
+  ],
+  [
+    'a busy worker before a busy server',
+    { reports: [worker(1710)], end: sample(202, 300, server(1, 1760)) },
+    { limitedBy: 'generator' },
+  ],
+  ['no time', { windowMs: 0 }, { limitedBy: 'lock', runQueueWaitRatio: null, pacerCpuRatio: null }],
 ])('tells %s', (_, more, expected) => expect(resourcesUsed({ ...usual, ...more })).toMatchObject(expected));
+
+it('knows no busiest server if one of them cannot be seen', () => {
+  const end = sample(150, 300, server(1, 150), null);
+  expect([end, sample(150, 300)].map((one) => busiestServerMs(usual.begin, one))).toEqual([null, null]);
+  expect([100, 200].map((ms) => limitBetween(usual.begin, end, ms, 0))).toEqual(['server', 'lock']);
+});
+
+it('adds the times of its children to a server, and knows none for a process that has ended', () => {
+  const { pid } = process;
+  const ended = 2 ** 30;
+  const before = processTimes(pid);
+  const twice = (ns: number): unknown => expect.toSatisfy((seen: number) => seen >= 2 * ns);
+  // Without /proc, no process has times.
+  const family = before && { pid, cpuNs: twice(before.cpuNs), queuedNs: twice(before.queuedNs) };
+  expect(sampleUsage([[], [ended, pid], [pid, ended, pid]]).servers).toEqual([null, null, family]);
+});
