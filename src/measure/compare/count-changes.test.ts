@@ -71,6 +71,7 @@ describe('the changes of counts', () => {
     ['an accepted cost that has not risen', waiting(1, 2), ['cost.roundTrips'], 'same same same'],
     ['the old name of the sum', waiting(2, 2), ['cost.releaseRoundTrips'], 'worse accepted same'],
     ['that name and an own client', waiting(2, 2, ownClient), ['cost.releaseRoundTrips'], 'accepted accepted same'],
+    ['two parts that rise within their limits', waiting(1.3, 2.3), [], 'same same same'],
     ['an own client', waiting(2, 2, ownClient), [], 'worse worse same'],
   ])('judge the acquire, the sum and the release for %s', (_, now, accepted, verdicts) => {
     const [acquire, sum, , release] = countChanges(waiting(1, 2), now, accepted);

@@ -62,12 +62,16 @@ export function countChanges(
     acceptsSum && runs.some(hasOwnClient),
   );
   const release = change('releaseRoundTrips', 'cost.releaseRoundTrips', trips('release'));
-  const partsPass = [acquire, release].every(({ verdict }) => verdict !== 'worse' && verdict !== 'unknown');
+  const parts = [acquire.verdict, release.verdict];
+  const partsPass = !parts.includes('worse') && !parts.includes('unknown');
   const { cost } = acquire.verdict === 'same' ? release : acquire;
+  const sum = change('roundTripsPerGrant', cost, trips('total'), acceptsSum || partsPass);
+  // If both parts are within their limits, their sum is too, and nobody has to accept it.
+  const isWithinLimits = sum.verdict === 'accepted' && partsPass && !parts.includes('accepted');
   const commands = runs.map((run) => freeCountOf(run, 'commandsPerGrant'));
   return [
     acquire,
-    change('roundTripsPerGrant', cost, trips('total'), acceptsSum || partsPass),
+    isWithinLimits ? { ...sum, verdict: 'same' } : sum,
     change('commandsPerGrant', 'cost.commands', commands),
     release,
   ];

@@ -66,6 +66,20 @@ it.each<[number, RunResult, RunResult, string, string]>([
   [
     0,
     counted(),
+    counted({ acquireWaits: 1.04, releaseWaits: 0.7 }),
+    '',
+    `lock needs no more round trips or commands for a free lock ${than}.`,
+  ],
+  [
+    0,
+    counted(),
+    counted({ acquireWaits: 1.3, releaseWaits: 1.3 }),
+    '',
+    `lock does not need clearly more round trips or commands for a free lock ${than}.`,
+  ],
+  [
+    0,
+    counted(),
     counted({ releaseWaits: 0 }),
     '',
     `lock costs less ${than}: a free lock needs 0 round trips to unlock instead of 1.`,

@@ -54,7 +54,10 @@ export function baselineAnswer({ baseline, runs }: Result): readonly string[] {
   if (better.length > 0)
     lines.push(lines.length > 0 ? `In return, ${needs(better)}` : `${strategy} costs less ${than}: ${needs(better)}`);
   const units = new Set(same.map(({ name }) => titles[name].replace(/ to .*/, '')));
-  if (lines.length === 0) lines.push(`${strategy} needs no more ${[...units].join(' or ')} for a free lock ${than}`);
+  // A count is `same` also if it has risen by less than its limit.
+  const hasRisen = same.some((one) => Number(countText(one.candidate)) > Number(countText(one.baseline)));
+  const noMore = hasRisen ? 'does not need clearly more' : 'needs no more';
+  if (lines.length === 0) lines.push(`${strategy} ${noMore} ${[...units].join(' or ')} for a free lock ${than}`);
   // A run may show only its first sentence above the tables.
   if (unknown.length > 0) lines[0] += `, but ${inWords(unknown.map(({ name }) => titles[name]))} were not judged`;
   const lacksToday = unknown.some(({ candidate }) => candidate === null);
