@@ -137,6 +137,8 @@ describe('thresholds', () => {
     [[missed('x'), missed('y'), missed('x'), { ...met, text: 'z' }], '3 of 4 thresholds were not met: x and y.'],
     [[missed('x'), missed('y'), missed('z')], '3 of 3 thresholds were not met.'],
     [[{ ...met, text: 'x' }, rare('y')], 'Too few samples for y, so it counts as not met.'],
+    [[rare('x'), rare('y'), rare('x')], 'Too few samples for x and y, so they count as not met.'],
+    [[rare('x'), rare('x')], 'Too few samples for x, so it counts as not met.'],
     [[missed('x'), rare('y')], '2 of 2 thresholds were not met: x and y.'],
   ])('are counted for all runs that measured them: case %#', (thresholds, ...texts) => {
     const runs = thresholds.map((one) => run('a', { thresholds: [one] }));

@@ -169,7 +169,7 @@ describe('the statements of a report', () => {
     const faults = [fault({ effective: false }), fault({ name: 'kill', round: 2 })];
     const load = { ...run('').load, suggestedClients: 40 };
     expectOrder(result([shop({}, { faults, thresholds, load }), run('b')], partial), [
-      /^always: .*fault cut had no effect, .*\.$/,
+      /^always: shop: the fault cut had no effect, .*\.$/,
       missed,
       /^always: shop: 300 calls per second/,
       /^always: shop: this load needs more clients/,

@@ -139,7 +139,9 @@ export function tableNotes(runs: readonly RunResult[]): readonly Note[] {
 
 function callsTexts(run: RunResult): readonly string[] {
   if (run.calls === undefined) return [];
-  const missed = run.faults.filter(({ effective }) => !effective).map((one) => `${sentence(withoutEffect(one))}.`);
+  const missed = run.faults
+    .filter(({ effective }) => !effective)
+    .map((one) => `${run.strategy}: ${sentence(withoutEffect(one))}.`);
   return [...callsAnswer(run, [...missed, ...thresholdAnswer([run])]), ...waitNotes([run], []).map(({ text }) => text)];
 }
 
@@ -254,8 +256,9 @@ export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   const missed = all.filter(({ ok }) => !ok).length;
   if (missed === 0) return [];
   const rare = all.filter(({ why }) => isTooFewSamples(why));
-  if (rare.length === missed) return [`Too few samples for ${rare[0].text}, so it counts as not met.`];
   const texts = [...new Set(all.filter(({ ok }) => !ok).map(({ text }) => text))];
+  if (rare.length === missed)
+    return [`Too few samples for ${inWords(texts)}, so ${plural(texts.length, 'it counts', 'they count')} as not met.`];
   const which = texts.length > 2 ? '' : `: ${inWords(texts)}`;
   return [`${missed} of ${all.length} ${plural(all.length, 'threshold was', 'thresholds were')} not met${which}.`];
 }

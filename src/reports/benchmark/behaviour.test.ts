@@ -35,7 +35,6 @@ describe('a lock that was free although clients waited', () => {
   ])('is reported %s', (_, changes, ...lines) => expect(said({ unheld, ...changes })).toEqual(lines));
 
   const unnotified = 'waiting clients did not retry, and were not notified when the lock became free';
-  const keysLeft: unknown = expect.stringContaining('left keys on the servers');
   const oneTry = { tries: 7, grants: 7 };
 
   it.each<[RunChanges, ...unknown[]]>([
@@ -55,12 +54,10 @@ describe('a lock that was free although clients waited', () => {
     [
       { ...oneTry, ...quorum, commandsPerGrant: 21 },
       'waiting clients retried again and again, and sent 21.0 commands per grant',
-      keysLeft,
     ],
     [
       { tries: 80, grants: 1, commandsPerGrant: null },
       'waiting clients retried again and again, but 80 attempts led to only 1 grant',
-      keysLeft,
     ],
   ])('has the cause that the records show with %j', (changes, ...causes) => {
     expect(behaviourFindings(result([run('a', { unheld, ...changes })]))[0].evidence).toEqual([

@@ -92,8 +92,7 @@ function gapCauses({ grants, tries, errors, commandsPerGrant, topology, nodeFail
   return [
     tries > grants
       ? `waiting clients retried again and again, but ${formatCount(tries)} attempts led to only ${formatCount(grants)} ${plural(grants, 'grant')}`
-      : `waiting clients retried again and again, and sent ${formatNumber(commandsPerGrant ?? 0)} commands per grant`,
-    'failed requests left keys on the servers. No client can get the lock until the TTL of these keys has ended',
+      : `waiting clients retried again and again, and sent ${formatNumber(commandsPerGrant)} commands per grant`,
   ];
 }
 
@@ -158,7 +157,7 @@ function refusals(run: RunResult): Finding[] {
 function failures(run: RunResult): Finding[] {
   const silent = groupBy(run.nodeFailures.filter(isUnanswered), ({ node }) => `server ${node + 1}`);
   const unanswered = groupBy(silent, ([, of]) =>
-    of.map(({ code, count }) => `${formatCount(count)} ${silences[code] ?? code}`).join(', '),
+    of.map(({ code, count }) => `${formatCount(count)} ${silences[code]}`).join(', '),
   ).map(([counts, servers]) => `${inWords(servers.map(([server]) => server))} (${counts})`);
   // Skips refused writes, because `invalidityFindings` already reports them.
   const decisive: readonly NodeFailure[] = refusedWrites(run);

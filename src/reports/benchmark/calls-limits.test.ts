@@ -167,17 +167,21 @@ describe('the tables of calls', () => {
   });
 
   it('have the limit of each call only in a ramp', () => {
-    // From 300 calls per second on, a tenth of the calls of `pay` fail.
+    // From 300 calls per second on, a tenth of the calls of `pay` fail. Those of `ship` fail from the start.
     const series = [100, 200, 300, 400, 500].map((asked, at) => {
       const succeeded = asked < 300 ? asked : 0.9 * asked;
       return point(at + 1, { asked, succeeded }, { wantedHz: asked, grants: succeeded });
     });
-    const calls = [call('list', {}, { unfinished: 1 }), call('pay', {}, { series })];
+    const calls = [
+      call('list', {}, { unfinished: 1 }),
+      call('pay', {}, { series }),
+      call('ship', {}, { series: series.slice(2) }),
+    ];
     const [ramp] = tablesOf(shop({ calls }, { load: { shape: 'rate', targetHz: 100, rampToHz: 500, achievedHz: 1 } }));
     expect(ramp.columns.at(-1)).toEqual({
       title: 'limit',
       head: ['', 'limit'],
-      cells: [{ text: '-' }, { text: '200', value: 200 }],
+      cells: [{ text: '-' }, { text: '200', value: 200 }, { text: 'none', value: 0 }],
     });
     expect(ramp.remarks).toEqual([
       'The five parts are averages, and add up to the average time of a call. Requests under a lock count as holding it.',

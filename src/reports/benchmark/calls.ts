@@ -189,6 +189,11 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad, run: RunRe
   const high = calls.some((call) => timeOf(call).p99 !== null) ? 'p99' : 'p90';
   const held = highestKnown(locks.map(({ holdUs }) => holdUs));
   const limits = run.load.rampToHz === undefined ? [] : callCapacities(run);
+  // Returns null if the call sustains the whole ramp, and 0 if it fails from the start.
+  const limitHzOf = ({ name }: CallFigures): number | null => {
+    const limit = limits.find((one) => one.name === name);
+    return limit === undefined ? null : (limit.hz ?? 0);
+  };
   const count = (value: number | null): string => formatCount(value!);
   const ratio = (value: number | null): string => percent(value!);
   const tables: Table[] = [
@@ -211,14 +216,7 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad, run: RunRe
         column(calls, ['', 'errors'], ({ errors }) => errors, count, 3),
         ...(limits.length === 0
           ? []
-          : [
-              column(
-                calls,
-                ['', 'limit'],
-                ({ name }) => limits.find((one) => one.name === name)?.hz ?? null,
-                (hz) => formatNumber(hz, 2),
-              ),
-            ]),
+          : [column(calls, ['', 'limit'], limitHzOf, (hz) => (hz === 0 ? 'none' : formatNumber(hz, 2)))]),
       ],
       remarks: [
         'The five parts are averages, and add up to the average time of a call. Requests under a lock count as holding it.',

@@ -62,7 +62,7 @@ function spanOf(
 }
 
 function tripsSentence(runs: readonly RunResult[]): string {
-  const groups = groupBy(runs, (run) => tripsText(tripsToLock(run) ?? 0));
+  const groups = groupBy(runs, (run) => tripsText(tripsToLock(run)!));
   const needs = groups.map(([trips, of]) => `${namesOf(of)} ${of.length === 1 ? 'needs' : 'need'} ${trips}`).join('; ');
   const span = spanOf(runs, estimateUs);
   if (span === null) return `${needs} for a free lock.`;

@@ -61,7 +61,7 @@ function quickestText(heads: readonly RunResult[]): string[] {
   if (measured.length < 2) return [];
   const quickest = measured.reduce((a, b) => (typicalUs(b) < typicalUs(a) ? b : a));
   const others = measured.flatMap((run) => {
-    const ratio = run === quickest ? null : clearRatioOf(acquireP50, run, quickest);
+    const ratio = clearRatioOf(acquireP50, run, quickest);
     return ratio === null ? [] : [`${run.strategy} needed ${formatNumber(ratio)} times as long to get a lock`];
   });
   if (others.length === 0) return [];

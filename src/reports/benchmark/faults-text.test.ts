@@ -139,6 +139,13 @@ describe('the assumptions of a design', () => {
     expect(brokenAssumption(run('a', { faults, series: violating }), check)).toBe(text);
   });
 
+  it('count a server once, although it lost its data twice', () => {
+    const faults = [plain({ lost }), plain({ lost, emptied: lost })];
+    const claims = { ...run('').claims, toleratesLoss: 1 };
+    expect(brokenAssumption(run('a', { faults, claims }), 'fencing-order')).toBeNull();
+    expect(brokenAssumption(run('a', { faults }), 'fencing-order')).toBe(writes);
+  });
+
   it('count the losses of all faults', () => {
     const faults = [plain({ lost }), plain({ lost: ['y', 'z'] })];
     expect(brokenAssumption(run('a', { faults, claims: { ...run('').claims, toleratesLoss: 2 } }), 'overstay')).toBe(

@@ -202,7 +202,8 @@ export function brokenAssumption(run: RunResult, check: string): string | null {
     ({ effective, round, startedMs }) =>
       effective && round === seriesRound && startedMs !== null && startedMs <= brokenMs,
   );
-  const lost = before.flatMap((fault) => [...fault.lost, ...(check === 'fencing-order' ? fault.emptied : [])]).length;
+  const losses = before.flatMap((fault) => [...fault.lost, ...(check === 'fencing-order' ? fault.emptied : [])]);
+  const lost = new Set(losses).size;
   const { toleratesLoss } = claims;
   const mayLose =
     toleratesLoss === 0

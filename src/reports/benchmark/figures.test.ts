@@ -61,3 +61,8 @@ it('explains the rates if a lock has several rounds', () => {
     'Each rate is the median of all rounds. Latencies and violations include all rounds.',
   ]);
 });
+
+it('shortens a durability that is only assumed, and still says so', () => {
+  const assumed = run('b', { durability: 'quorum fsync (assumed)' });
+  expect(cellsOf('durability', run('a'), assumed)).toEqual([{ text: 'none' }, { text: 'quorum (assumed)' }]);
+});

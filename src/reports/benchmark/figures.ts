@@ -12,6 +12,7 @@ type Measure = Omit<Column, 'cells'> & { cell(run: RunResult): Cell };
 const shortDurability: Readonly<Record<string, string>> = {
   'fsync every second': '1s',
   'quorum fsync': 'quorum',
+  'quorum fsync (assumed)': 'quorum (assumed)',
   'quorum, not synced': 'unsynced',
 };
 

@@ -411,7 +411,7 @@ describe('a lock that nobody held although somebody waited', () => {
       text.startsWith('no client held the lock on key 0'),
     );
 
-  it('is explained by keys that failed tries have left behind', () => {
+  it('comes with the number of tries that failed', () => {
     expect(gap({})).toEqual({
       level: 'warning',
       labels: ['a-lock'],
@@ -420,7 +420,6 @@ describe('a lock that nobody held although somebody waited', () => {
         'the lock was free 3 times, for 2.90s to 3.20s each time',
         '11 requests for the lock had to wait for at least 3s, which is the length of a lease',
         'waiting clients retried again and again, but 9,000 attempts led to only 4 grants',
-        'failed requests left keys on the servers. No client can get the lock until the TTL of these keys has ended',
       ],
     });
   });

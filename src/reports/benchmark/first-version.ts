@@ -4,7 +4,10 @@ import { omit } from '../../base/omit.js';
 import { linesOf } from '../shared/diagram.js';
 import { evidenceItemsOf } from '../shared/evidence.js';
 
-/** Converts a result to schema version 1. Leaves out the fields that this version does not have. */
+/**
+ * Converts a result to schema version 1. Leaves out most of the newer fields. Some stay, such as `outages` and
+ * `freeLockUs`, because released programs may read them.
+ */
 export function firstVersionOf(result: Result): unknown {
   const document = withoutEarlierVerdicts(withEarlierNames(result));
   return { ...omit(document, 'comparisons'), schemaVersion: 1, runs: document.runs.map(runOf) };

@@ -69,6 +69,11 @@ describe('the overview', () => {
     ]);
   });
 
+  it('names each kind of damage once', () => {
+    const runs = [harm, { ...harm, words: 'updates lost' }, harm].map((one) => run('a', { harm: one }));
+    expect(overviewOf(runs).remarks).toEqual(['damage: units oversold and updates lost.']);
+  });
+
   it('praises no lock if only the speed was compared', () => {
     expect(linesOf(overviewOf([run('a'), run('b')]))[1]).toBe('a | 8.12ms | 41.2ms | 3,120 | never');
   });

@@ -3,7 +3,7 @@ import { hasHarmlessOverlaps, heldTwice } from '../../judge/checks/shared/run-ch
 import { hasNoFreeRate } from '../../measure/metrics/run-validity.js';
 import { formatCount, formatNumber, noFigure } from '../../base/units.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { plural } from '../shared/text.js';
+import { inWords, plural } from '../shared/text.js';
 import { hasFaults, hasPassed, isRamp, throughputOf } from './contestant.js';
 import { outageColumns } from './outages.js';
 import { canGrantTwice, comparesOnlySpeed } from './survival.js';
@@ -33,7 +33,7 @@ function loadColumns(runs: readonly RunResult[]): readonly Column[] {
 }
 
 export function overviewOf(runs: readonly RunResult[]): Table {
-  const damage = runs.flatMap((run) => damageOf(run) ?? [])[0];
+  const damages = [...new Set(runs.flatMap((run) => damageOf(run)?.words ?? []))];
   return {
     kind: 'table',
     label: 'strategy',
@@ -52,7 +52,7 @@ export function overviewOf(runs: readonly RunResult[]): Table {
       ...damageColumns(runs),
     ],
     remarks: [
-      ...(damage === undefined ? [] : [`damage: ${damage.words}.`]),
+      ...(damages.length === 0 ? [] : [`damage: ${inWords(damages)}.`]),
       ...(runs.some(isRamp)
         ? ['locks/s is the average of the whole ramp, and the percentiles mix all its rates.']
         : []),

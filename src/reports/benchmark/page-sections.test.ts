@@ -84,6 +84,17 @@ describe('the sections', () => {
     expect(findings.slice(0, 2).map(({ isInAnswer }) => isInAnswer)).toEqual([true, undefined]);
   });
 
+  it('leave a failed check that is no violation to the warnings, unless its run has a violation', () => {
+    const keysLeft = failed('keys-left', 2, [], false);
+    const broken = run('b', { verdicts: [failed('mutual-exclusion', 1), keysLeft] });
+    const findings = findingsOf(result([run('a', { verdicts: [keysLeft] }), broken]));
+    expect(findings.map(({ level, labels, isInAnswer }) => [level, ...labels, isInAnswer])).toEqual([
+      ['violation', 'b', true],
+      ['warning', 'a', false],
+      ['warning', 'b', true],
+    ]);
+  });
+
   it('of checked records have failures, then doubts, then checks without a result', () => {
     const verdicts = [undecided('overstay', 'it hung'), failed('accounting', 1, ['a gap']), failed('own', 1)];
     const { blocks } = checkedPage(result([run('a', { verdicts })], { warnings: ['a file is missing'] }), () => []);
@@ -166,6 +177,7 @@ describe('the test suite for CI', () => {
   it.each<[string, RunChanges]>([
     ['violations not checked', { verdicts: [] }],
     ['violations undecided', { verdicts: [undecided('mutual-exclusion', 'x')] }],
+    ['1 violation found in 31,204 grants', { verdicts: [failed('mutual-exclusion', 1)] }],
     ['0 violations found in 1,200 grants', { verdicts: [passed('mutual-exclusion'), passed('assumptions', 1200)] }],
   ])('has a summary that ends with "%s"', (text, changes) => {
     expect(pageOf(run('a', changes)).suites[0].summary).toBe(

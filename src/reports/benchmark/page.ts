@@ -54,7 +54,7 @@ import { costsOf } from './costs.js';
 import { shareZones, zoneMapOf, zonesTable } from './zones.js';
 import { failoverStatements } from './failover-answer.js';
 import { failoverBars, failoverRuns, failoverTable } from './failover-table.js';
-import { groupBy } from '../shared/text.js';
+import { groupBy, plural } from '../shared/text.js';
 
 /**
  * Creates the report of a run. `histograms` reads the recorded latencies from files, and is called only by formats that
@@ -246,8 +246,14 @@ function blocksOf(result: Result): readonly Block[] {
 /** Returns the report section "What stands out", with the most serious findings first. */
 export function findingsOf(result: Result): Block[] {
   if (hasCalls(result.runs)) return findingsBlock(doubtFindings(result));
+  const broken = result.runs.filter(({ verdicts }) => verdicts.some(isViolation)).map(({ strategy }) => strategy);
+  // The answer tells no warning. But the warnings of a run with a violation usually follow from that violation.
+  const isInAnswer = ({ level, labels }: Finding): boolean => level !== 'warning' || broken.includes(labels[0]);
   const all = [
-    ...[...verdictFindings(result), ...refusalFindings(result.runs)].map((one) => ({ ...one, isInAnswer: true })),
+    ...[...verdictFindings(result), ...refusalFindings(result.runs)].map((one) => ({
+      ...one,
+      isInAnswer: isInAnswer(one),
+    })),
     ...result.runs.flatMap(invalidityFindings),
     ...doubtFindings(result),
     ...faultFindings(result),
@@ -318,7 +324,7 @@ function figuresText(run: RunResult): string {
       ? 'violations not checked'
       : count === 'undecided'
         ? 'violations undecided'
-        : `${formatCount(count)} violations found in ${formatCount(checkedGrants(run))} grants`;
+        : `${formatCount(count)} ${plural(count, 'violation')} found in ${formatCount(checkedGrants(run))} grants`;
   const { p50, p99 } = run.latencyUs.acquire;
   return `${formatNumber(throughputOf(run))} grants per second, acquire latency p50 ${formatUs(p50)} and p99 ${formatUs(p99)}, ${exclusion}`;
 }

@@ -86,3 +86,31 @@ it('does not show the baseline of the first run as that of all', () => {
   const { blocks } = pageOf(result([run('a')], { baseline }), result([run('b')]));
   expect(blocks[0]).toMatchObject({ label: 'strategy', rows: [{ label: 'a' }, { label: 'b' }] });
 });
+
+it('names the servers of all runs, and gives each point of a chart the seed of its run', () => {
+  const on = (name: string, seed: number, ...versions: string[]): Result => {
+    const servers = versions.map((version) => ({ version }) as Result['environment']['servers'][number]);
+    return result([run(name)], { seed, environment: { ...environment, servers } });
+  };
+  const { servers, points } = pageOf(on('a', 1, 'Redis 7'), on('b', 2, 'etcd 3', 'Redis 7'));
+  expect(servers).toBe('Redis 7, etcd 3');
+  const seeds = points.map(({ name, extra }) => `${name.split(':')[0]} ${extra.split(', ').at(-1)}`);
+  expect([...new Set(seeds)]).toEqual(['a seed: 1', 'b seed: 2']);
+});
+
+it.each([
+  [5, 6],
+  [5, 130],
+  [130, 0],
+])('has failed if a run with a violation ended with %d, and another one with %d', (exitCode, other) => {
+  const broken = run('a', { verdicts: [failed('mutual-exclusion', 2)] });
+  expect(pageOf(result([run('b')], { exitCode: other }), result([broken], { exitCode })).outcome).toBe('failed');
+});
+
+it.each<[Page['outcome'], ...number[]]>([
+  ['failed', 0, 4],
+  ['not valid', 4, 6],
+  ['not valid', 130, 0],
+])('is "%s" for runs without a violation that ended with %d and %d', (outcome, ...codes) => {
+  expect(pageOf(...codes.map((exitCode) => result([run('a')], { exitCode }))).outcome).toBe(outcome);
+});

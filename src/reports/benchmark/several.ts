@@ -1,4 +1,5 @@
-import type { Result, StoredHistograms } from '../../contract/index.js';
+import { exitCodes, mostSeriousExitCode, type Result, type StoredHistograms } from '../../contract/index.js';
+import { isViolation } from '../../judge/checks/shared/run-checks.js';
 import type { Page } from '../shared/page.js';
 import { omit } from '../../base/omit.js';
 import { noted, summaryOf } from '../shared/first-screen.js';
@@ -22,6 +23,12 @@ function nameAmong(results: readonly Result[], own: Result, strategy: string): s
   return `${strategy} (${length === undefined ? `${tagOf(own, 10)}, run ${results.indexOf(own) + 1}` : tagOf(own, length)})`;
 }
 
+/** A violation comes first, also if its run or another one was interrupted. */
+function jointExitCode(results: readonly Result[]): number {
+  const hasViolation = results.some(({ runs }) => runs.some(({ verdicts }) => verdicts.some(isViolation)));
+  return hasViolation ? exitCodes.violation : mostSeriousExitCode(results.map(({ exitCode }) => exitCode));
+}
+
 /**
  * Creates one report of several runs, with a row for each lock of each run. It does not say which lock is faster,
  * because the machine may have been busier during one of the runs.
@@ -41,7 +48,8 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
   const all: Result = {
     ...omit(results[0], 'baseline'),
     partial: results.some(({ partial }) => partial),
-    exitCode: Math.max(...results.map(({ exitCode }) => exitCode)),
+    exitCode: jointExitCode(results),
+    environment: { ...results[0].environment, servers: results.flatMap(({ environment }) => environment.servers) },
     folder: null,
     warnings: results.flatMap(({ warnings }) => warnings),
     runs: results.flatMap(({ runs }) => runs),
@@ -70,5 +78,6 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
     firstVersion: () => pages.map(({ firstVersion }) => firstVersion?.()),
     csvTable: { columns: pages[0].csvTable.columns, rows: pages.flatMap(({ csvTable }) => csvTable.rows) },
     suites: pages.flatMap(({ suites }) => suites),
+    points: pages.flatMap(({ points }) => points),
   };
 }

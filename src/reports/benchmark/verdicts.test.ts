@@ -221,6 +221,8 @@ describe('the note about locks without a violation', () => {
   it.each<[RunChanges, string]>([
     [{}, `600 grants of a ${bound('0.50', 'grants')}`],
     [{ verdicts: [passed('mutual-exclusion', 0)] }, '700 grants of a'],
+    [{ contenders: 1 }, '600 grants of a'],
+    [{ keyChoice: 'own', faults: [fault()], trials: { count: 2, violated: 0 } }, '600 grants of a'],
     [{ faults: [fault(), fault()] }, `600 grants of a with 2 faults. ${once}`],
     [{ faults: [fault()], trials: { count: 1, violated: 0 } }, `600 grants of a with 1 fault. ${once}`],
     // (1 - 0.776)^2 is 0.05.

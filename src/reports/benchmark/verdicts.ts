@@ -1,6 +1,12 @@
 import type { Result, RunResult, Verdict } from '../../contract/index.js';
 import { formatCount, formatMs, formatNumber, formatPercent } from '../../base/units.js';
-import { isExclusion, isInvalid, isViolation, violationsOrUndecided } from '../../judge/checks/shared/run-checks.js';
+import {
+  heldTwice,
+  isExclusion,
+  isInvalid,
+  isViolation,
+  violationsOrUndecided,
+} from '../../judge/checks/shared/run-checks.js';
 import { invalidity } from '../../measure/metrics/run-validity.js';
 import { evidenceItemsOf, highestRate, reasonOf, sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
@@ -236,6 +242,7 @@ function cleanText(run: RunResult): string {
     const count = faults.filter(({ effective }) => effective).length;
     return `${ofRun} with ${formatCount(count)} ${plural(count, 'fault')}`;
   }
+  if (heldTwice(run) === 'not decided') return ofRun;
   // Only runs without faults get a confidence bound per acquire. A fault affects only a few acquires, so the total
   // number of acquires would overstate the confidence.
   if (trials === null)
