@@ -58,9 +58,16 @@ function mergeAdjacent(all: readonly Outage[]): Outage[] {
 }
 
 function whyNotChecked(outages: readonly Outage[], { claims }: CheckContext, limitMs: number): Evidence {
-  const fewest = Math.min(...outages.map(({ servers }) => servers.length));
-  if (fewest > claims.toleratesDown)
-    return { kind: 'count', what: 'servers-down', seen: fewest, expected: claims.toleratesDown, key: null };
-  const longestMs = Math.max(...mergeAdjacent(outages).map(({ fromNs, toNs }) => (toNs - fromNs) / 1e6));
-  return { kind: 'count', what: 'outage-ms', seen: longestMs, expected: limitMs, key: null };
+  const tooMany = outages.map(({ servers }) => servers.length).filter((count) => count > claims.toleratesDown);
+  const longestNs = Math.max(...mergeAdjacent(outages).map(({ fromNs, toNs }) => toNs - fromNs));
+  // An outage that was long enough can only have been skipped because too many servers were down.
+  if (tooMany.length === outages.length || longestNs > limitMs * 1e6)
+    return {
+      kind: 'count',
+      what: 'servers-down',
+      seen: Math.min(...tooMany),
+      expected: claims.toleratesDown,
+      key: null,
+    };
+  return { kind: 'count', what: 'outage-ms', seen: longestNs / 1e6, expected: limitMs, key: null };
 }

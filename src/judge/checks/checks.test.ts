@@ -334,7 +334,7 @@ describe('availability', () => {
     const first = faultOf('kill', ['master 2'], 2000, 7000);
     expect(kindOf(first, faultOf('freeze', ['master 3'], 2100, 7000))).toMatchObject({
       verdict: 'undecided',
-      evidence: [{ what: 'outage-ms', seen: 5000, expected: 2500 }],
+      evidence: [{ what: 'servers-down', seen: 2, expected: 1 }],
     });
     expect(kindOf(first, faultOf('freeze', ['master 2'], 2100, 7000)).verdict).toBe('fail');
     expect(kindOf(faultOf('kill', ['master 1', 'master 3'], 2000, 7000)).evidence).toMatchObject([

@@ -3,7 +3,7 @@
  * happen, for example, if the client is paused just before its write.
  */
 import type { Check, ResourceRows } from '../../contract/index.js';
-import { excuseForLateness, judgedIfComplete } from './shared/verdict.js';
+import { because, excuseForLateness, judgedIfComplete, undecided } from './shared/verdict.js';
 import { SectionFinder, diagramOfGrants, refused, resourceEvidence } from './shared/resource-operations.js';
 
 const maxEvidence = 4;
@@ -34,6 +34,8 @@ export default {
     return {
       rows: (block) => grantsToDraw.rows(block),
       close: () => {
+        if (grants === 0 && history.lost.length === 0)
+          return undecided(this.name, context.claims.exclusion, because('nothing-written'));
         const evidence = described.map(({ newer, late: operation }, at) => {
           const diagram =
             at === 0 ? diagramOfGrants(history, context, rows, [newer, operation], grantsToDraw.found) : null;

@@ -55,11 +55,9 @@ describe('lost updates', () => {
     ]);
   });
 
-  it.each([
-    [[], reason('nothing-written')],
-    [['worker 1'], reason('records-missing', 'worker 1')],
-  ])('are not decided without a write, and say why (case %#)', (lost, why) => {
-    expect(verdictOf(lostUpdates, historyOf([], { ...writesOf(), lost }))).toEqual(notDecided(name, why));
+  it('in memory are found even if no client has counted an update', () => {
+    const history = historyOf([], { resource: { kind: 'memory', believed: [0], found: [2] } });
+    expect(verdictOf(lostUpdates, history, { holdMs: null })).toMatchObject({ verdict: 'fail', violations: 2 });
   });
 
   it('in memory are excused by a delay, but not by a job that is too long', () => {
@@ -80,4 +78,15 @@ describe.each<Check>([contiguity, lostUpdates])('$name, with jobs of 300 ms', (c
   ])('gives "%s" if the earlier holder had %d ms and the next one %d ms', (verdict, firstMs, secondMs) => {
     expect(verdictOf(check, historyOf(leases(firstMs, secondMs), writesOf(1, 2, 1)), given)?.verdict).toBe(verdict);
   });
+});
+
+it.each<[string, Check, Partial<History>]>([
+  ['contiguity', contiguity, writesOf()],
+  ['lost-updates on a server', lostUpdates, writesOf()],
+  ['lost-updates in memory', lostUpdates, { resource: { kind: 'memory', believed: [0, 0], found: [0, 0] } }],
+])('%s is not decided without a write, and says why', (_, check, unused) => {
+  expect([[], ['worker 1']].map((lost) => verdictOf(check, historyOf([], { ...unused, lost })))).toEqual([
+    notDecided(check.name, reason('nothing-written')),
+    notDecided(check.name, reason('records-missing', 'worker 1')),
+  ]);
 });

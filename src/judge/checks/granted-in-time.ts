@@ -3,7 +3,7 @@
  * was slow. Another client may already have the lock at that time.
  */
 import { rowFlags, type Check, type LeaseEvidence } from '../../contract/index.js';
-import { judgedIfComplete, leaseEvidence } from './shared/verdict.js';
+import { because, judgedIfComplete, leaseEvidence, undecided } from './shared/verdict.js';
 
 const maxEvidence = 5;
 
@@ -28,7 +28,12 @@ export default {
           evidence.push({ ...leaseEvidence('granted-late', history, context, block, row), waitedMs });
         }
       },
-      close: () => judgedIfComplete(history, this.name, exclusion, late, history.rows.count, evidence),
+      close: () => {
+        const { count } = history.rows;
+        if (count === 0 && history.lost.length === 0)
+          return undecided(this.name, exclusion, because('nothing-granted'));
+        return judgedIfComplete(history, this.name, exclusion, late, count, evidence);
+      },
     };
   },
 } satisfies Check;

@@ -41,6 +41,13 @@ it.each([
   expect(verdictOf(grantedInTime, history)?.verdict).toBe(verdict);
 });
 
+it.each([
+  [[], reason('nothing-granted')],
+  [['worker 1'], reason('records-missing', 'worker 1')],
+])('granted-in-time is not decided without a grant, and says why (case %#)', (lost, why) => {
+  expect(verdictOf(grantedInTime, historyOf([], { lost }))).toEqual(notDecided('granted-in-time', why));
+});
+
 describe('a lock that is gone at its release', () => {
   const name = 'validity-honoured';
   const gone = { ...job, flags: rowFlags.releaseLost };

@@ -61,6 +61,8 @@ function inMemory(
   });
   const lost = evidence.reduce((sum, { seen, expected }) => sum + Math.abs(expected - seen), 0);
   const made = believed.reduce((sum, count) => sum + count, 0);
+  if (made === 0 && lost === 0 && history.lost.length === 0)
+    return undecided(name, context.claims.exclusion, because('nothing-written'));
   return {
     ...judgedIfComplete(history, name, context.claims.exclusion, lost, made, evidence),
     excuse: excuseForLateness(history, context, undefined),

@@ -134,6 +134,12 @@ describe('availability', () => {
       [kill(2000, 6000, 1, 2, 3), kill(7000, 12_000, 1, 2)],
       notDecided(name, counted('servers-down', 2, 1)),
     ],
+    ['a short outage of too many servers', [kill(2000, 3000, 1, 2)], notDecided(name, counted('servers-down', 2, 1))],
+    [
+      'a short outage, and a long one of too many servers',
+      [kill(2000, 3000, 1), kill(6000, 8501, 1, 2, 3)],
+      notDecided(name, counted('servers-down', 3, 1)),
+    ],
   ])('judges %s', (_, faults, verdict) => expect(judged(faults)).toEqual(verdict));
 
   it('lets an election excuse only its own outage', () => {

@@ -42,7 +42,7 @@ export function overlapDiagram(story: DiagramSource, context: CheckContext, over
   const beganAtNs = [inside, entering].map((one) => beganNs(story, context, one));
   const span = {
     key: inside.key,
-    fromNs: Math.min(...beganAtNs, inside.enterNs, ...(releasedBy === null ? [] : [releasedBy.leaveNs - 1])),
+    fromNs: Math.min(...beganAtNs, ...(releasedBy === null ? [] : [releasedBy.leaveNs - 1])),
     toNs: entering.enterNs,
   };
   const others = story.sections(span).filter(({ enterNs }) => enterNs >= inside.enterNs);
