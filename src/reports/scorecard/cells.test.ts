@@ -95,6 +95,11 @@ describe('the explanation of a cell', () => {
     });
   });
 
+  it('has the reason right after the meaning if no prediction came true', () => {
+    const { detail } = cellFor(lock, situation, cell('kill', 'not tested', { why: 'no server' }), 1);
+    expect(detail?.texts).toEqual(['It is dark.', 'The test did not run. Reason: no server.']);
+  });
+
   it.each<[Partial<ScorecardCell>, string]>([
     [
       { trials: 2 },

@@ -133,8 +133,8 @@ export function cellFor(
       prediction?.outcome === outcome ? prediction.why : '',
       why === '' ? '' : `Reason: ${why}.`,
     ]
-      .join(' ')
-      .trim(),
+      .filter((text) => text !== '')
+      .join(' '),
     ...methodOf(cell),
   ];
   return {

@@ -64,3 +64,11 @@ it('names the locks that gave no lock after the death of a server, and calls a s
   expect(designAnswer(rows)).toBe('No test showed two holders, and a gave no lock after a server had died.');
   expect(designAnswer([row('c', [cell('cut', 'BROKEN')])])).toBe('A fault broke c.');
 });
+
+it('does not decide about two holders unless a test has a result', () => {
+  const open = row('a', [cell('kill', 'not decided'), cell('cut', 'not tested')]);
+  expect(designAnswer([open, open])).toBe(
+    'Not decided: whether two clients can have the lock at once, because no test has a result.',
+  );
+  expect(designAnswer([open, row('b', [...open.cells, cell('slow', 'held')])])).toBe('No test showed two holders.');
+});

@@ -78,6 +78,8 @@ function subjectOf(some: readonly ScorecardRow[], all: readonly ScorecardRow[]):
 }
 
 export function designAnswer(rows: readonly ScorecardRow[]): string {
+  if (rows.every(({ cells }) => cells.every(isOpen)))
+    return 'Not decided: whether two clients can have the lock at once, because no test has a result.';
   const broken = rows.filter(({ cells }) => cells.some(({ outcome }) => outcome === 'BROKEN'));
   const stuck = rows.filter((row) => deathCellOf(row)?.outcome === 'no lock');
   const first = broken.length > 0 ? `A fault broke ${subjectOf(broken, rows)}` : 'No test showed two holders';

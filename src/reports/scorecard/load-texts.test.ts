@@ -46,12 +46,10 @@ it.each<[string, Partial<Load>, string]>([
   ],
 ])('explains a lack of %s', (_, more, text) => expect(impossibleTexts({ ...load, ...more })[1]).toBe(text));
 
-it('names the best rate if no lock can be recommended, unless a real run has failed', () => {
+it('says that no lock can be recommended, and whether a real run has failed', () => {
   const slow = [40, 70, null].map((mostHz) => ({ ...lock({ carries: false, mostHz }), confirmation: tried }));
   const advice = 'Use more keys or clients, or shorter jobs.';
-  expect(carryText(load, undefined, slow)).toBe(
-    `No lock that can be recommended sustains ${words}. The best one reached 70.0. ${advice}`,
-  );
+  expect(carryText(load, undefined, slow)).toBe(`No lock that can be recommended sustains ${words}. ${advice}`);
   expect(carryText(load, undefined, [...slow, row('b', [], { confirmation: { ...tried, carries: false } })])).toBe(
     `No lock can be recommended for ${words}, because each one has failed this load. ${advice}`,
   );
@@ -66,6 +64,7 @@ describe('the settings', () => {
 
   it.each<[Partial<Load>, string]>([
     [{ rateHz: 2.9 }, '.'],
+    [{ rateHz: 2.4, clients: 1 }, '.'],
     [{ rateHz: 3 }, pile(2)],
     [{ rateHz: 14 }, pile(7)],
     [{ rateHz: 16 }, `${pile(8)} They occupy all clients, so jobs for other keys wait, too.`],

@@ -70,10 +70,9 @@ export function carryText(load: Load, row: ScorecardRow | undefined, rows: reado
       : `Not decided: whether ${row.strategy} sustains ${loadText(load)}.`;
   if (rows.some(({ confirmation }) => confirmation?.carries === false))
     return `No lock can be recommended for ${loadText(load)}, because each one has failed this load. Use more keys or clients, or shorter jobs.`;
-  const mostHz = Math.max(0, ...rows.map(({ underLoad }) => underLoad?.mostHz ?? 0));
-  return mostHz === 0
-    ? `No lock was tried with ${loadText(load)}.`
-    : `No lock that can be recommended sustains ${loadText(load)}. The best one reached ${formatNumber(mostHz)}. Use more keys or clients, or shorter jobs.`;
+  return rows.some(({ underLoad }) => (underLoad?.mostHz ?? 0) > 0)
+    ? `No lock that can be recommended sustains ${loadText(load)}. Use more keys or clients, or shorter jobs.`
+    : `No lock was tried with ${loadText(load)}.`;
 }
 
 function renewalText({ holdSpread }: Load, { ttlMs, inRealTime }: Tuning): string {
@@ -91,8 +90,9 @@ function ttlText(load: Load, tuning: Tuning): string {
   const { ttlMs, afterCrash } = tuning;
   const ttl = formatSettingMs(ttlMs);
   const piled = ((rateHz * ttlMs) / 1000) * hottestShare(keyChoice, keys);
-  const others = piled >= clients && keys > 1 ? ' They occupy all clients, so jobs for other keys wait, too.' : '';
   const pile = piled < 1.5 ? '' : `, and about ${formatCount(Math.round(piled))} jobs pile up`;
+  const others =
+    pile !== '' && piled >= clients && keys > 1 ? ' They occupy all clients, so jobs for other keys wait, too.' : '';
   const waited = afterCrash === null || pile === '' ? '' : `, which wait up to ${formatUs(afterCrash.waitUs.max)}`;
   return (
     `Set the TTL to ${ttl}, because it outlasts a job of ${formatSettingMs(coveredJobMs(load))} and a pause of ${formatSettingMs(assumedPauseMs)}. ${renewalText(load, tuning)} ` +

@@ -162,3 +162,7 @@ it.each<LockFindingName>([
     pageOf([{ ...own, lockTest, cells }]).notes?.flatMap((note) => (note.text === text ? note.shown : []));
   expect([own.cells, own.cells.slice(0, 1)].map(placesOf)).toEqual([['in full report'], ['always']]);
 });
+
+it('does not count the stories of a search that has not reported them', () => {
+  expect(textsOf(pageOf([own])).filter((text) => text.startsWith('The search tried'))).toEqual([]);
+});

@@ -202,7 +202,7 @@ it('tells once that a lock breaks without any fault', () => {
 });
 
 it.each([
-  ['virtual', /^No lock that can be recommended sustains .* reached 200\./],
+  ['virtual', /^No lock that can be recommended sustains .* Use more keys/],
   ['real', /^On this machine, single did not sustain/],
 ] as const)('a lock that is too slow in %s time', (time, text) => {
   const load = { clients: 8, holdMs: 2, rateHz: 300, keys: 1, latencyMs: [] };

@@ -136,13 +136,17 @@ function searchNotes({ strategy, lockTest, cells }: ScorecardRow): readonly Note
   if (!cells.some(({ event }) => event)) return noted('always', all);
   const findings = lockTest.findings.filter(({ name }) => !inTable.test(name));
   const others = lockNotes(strategy, { ...omit(lockTest, 'coverage'), findings });
-  const stories = (lockTest.coverage?.singles[0] ?? 0) + (lockTest.coverage?.pairs[0] ?? 0);
+  const { coverage } = lockTest;
+  const tried =
+    coverage === undefined
+      ? []
+      : [`The search tried ${formatCount(coverage.singles[0] + coverage.pairs[0])} stories with faults.`];
   return [
     ...noted(
       'in full report',
       all.filter((text) => !others.includes(text)),
     ),
-    ...noted('always', [...others, `The search tried ${formatCount(stories)} stories with faults.`]),
+    ...noted('always', [...others, ...tried]),
   ];
 }
 
