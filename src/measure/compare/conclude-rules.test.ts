@@ -89,6 +89,20 @@ describe('the reasons for an invalid comparison', () => {
         'the machine stalled so often that only 5 parts of the comparison count, but it needs at least 6. Use a larger --budget, or a quieter machine',
       ],
     ],
+    [
+      'one part',
+      setsOf(1),
+      {},
+      [
+        'the machine stalled so often that only 1 part of the comparison counts, but it needs at least 6. Use a larger --budget, or a quieter machine',
+      ],
+    ],
+    [
+      'an interruption after one part',
+      setsOf(1),
+      { interrupted: true },
+      ['the comparison ended too early: it measured only 1 part, but needs at least 6'],
+    ],
     ['five parts and an early end', setsOf(5), { earlyEnd: 'undecidable' }, []],
     ['an interruption', setsOf(4), { interrupted: true }, [early(4)]],
     ['an error before the first part', [], { failure: 'it was killed' }, ['it was killed', early(0)]],
@@ -106,6 +120,12 @@ describe('the reasons for an invalid comparison', () => {
     ],
   ])('for %s', (_, sets, more, reasons) => {
     expect(conclude(evidence(sets, more)).invalid).toEqual(reasons);
+  });
+
+  it('tell a single violation in the singular', () => {
+    const sets = [...setsOf(5), setOf([pairOf({}, { violations: 1 })])];
+    const disturbances = { changes: ['a was restarted'], doubts: [] };
+    expect(conclude(evidence(sets, { plan: { ...plan, keys: 1 }, disturbances })).invalid[0]).toMatch(/\(1 time\)$/);
   });
 
   it('tell the violations that a disturbance may have caused, and only that side counts as unchecked', () => {

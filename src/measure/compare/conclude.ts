@@ -110,7 +110,7 @@ function disturbanceIn(
   if (reasons.length === 0) return null;
   if (seen === 0) return reasons;
   return [
-    `${reasons.join('; ')}. This may be the reason why two clients held the same lock at the same time (${formatCount(seen)} times)`,
+    `${reasons.join('; ')}. This may be the reason why two clients held the same lock at the same time (${formatCount(seen)} ${seen === 1 ? 'time' : 'times'})`,
   ];
 }
 
@@ -126,11 +126,12 @@ function withoutViolations({ baseline, candidate, comparable }: OperationCounts)
 
 function reasons({ generations, failure, interrupted, earlyEnd }: Evidence, exact: OperationCounts): string[] {
   const few = generations.length < minClusters && earlyEnd == null;
+  const [parts, count] = generations.length === 1 ? ['1 part', 'counts'] : [`${generations.length} parts`, 'count'];
   // A comparison that ran to its end lacks only those parts in which the machine stalled.
   const whyFew =
     interrupted || failure !== null
-      ? `the comparison ended too early: it measured only ${generations.length} parts, but needs at least ${minClusters}`
-      : `the machine stalled so often that only ${generations.length} parts of the comparison count, but it needs at ` +
+      ? `the comparison ended too early: it measured only ${parts}, but needs at least ${minClusters}`
+      : `the machine stalled so often that only ${parts} of the comparison ${count}, but it needs at ` +
         `least ${minClusters}. Use a larger --budget, or a quieter machine`;
   const ungranted = sides.filter((side) => generations.length > 0 && exact[side].grants === 0);
   return [

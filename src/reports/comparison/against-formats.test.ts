@@ -231,6 +231,7 @@ const examples: Record<string, Example> = {
   'an accepted throughput': {
     of: () => changed({ ...timed('regression', -0.5), accepted: ['real-time'] }),
     answer: ['lock has no new mistake. You have accepted that it is slower in real time.'],
+    rows: ['real time, free keys | 800/s | 400/s | accepted'],
   },
   'four times the throughput': {
     of: () => changed(timed('improvement', 3)),

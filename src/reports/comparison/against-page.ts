@@ -321,7 +321,9 @@ function tableOf(document: AgainstDocument): Table {
     const rate = metrics.find(({ name }) => name === 'throughput');
     const figure = (side: 'baseline' | 'candidate'): string =>
       rate === undefined ? '-' : figureText(rate, rate[side]);
-    return [`real time, ${keys} keys`, figure('baseline'), figure('candidate'), realTimeMarks[verdict]];
+    const isAccepted = verdict === 'regression' && document.accepted.includes(realTimeName);
+    const mark = isAccepted ? 'accepted' : realTimeMarks[verdict];
+    return [`real time, ${keys} keys`, figure('baseline'), figure('candidate'), mark];
   };
   const rows: readonly ChangeRow[] = [
     ...exact.costs

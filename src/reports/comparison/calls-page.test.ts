@@ -169,6 +169,19 @@ it.each<[Partial<CallsAgainstDocument>, string, ...string[]]>([
   expect(page.suites[0].cases[0].outcome).toBe(search);
 });
 
+it('says that --inconclusive fail has failed a mistake that may be old', () => {
+  const unclear = { unclearMistakes: [finding('a')], exitCode: 4 };
+  const page = pageOf([pay], [pay], unclear);
+  const text = 'shop has a mistake that may be new or old. With --inconclusive fail, this fails the comparison';
+  expect(page.answer).toEqual([`${text}.`, 'Not known to be new: a of pay+ship. To see more: npx lockbench simulate']);
+  expect(caseLinesOf(page).filter((line) => !line.startsWith('passed'))).toEqual([
+    `failure | mistake | not known to be new | ${text}`,
+  ]);
+  // A regression or a threshold gives the same exit code without that option.
+  for (const other of [pageOf([pay], [loop], unclear), pageOf([pay], [pay], { ...unclear, thresholds })])
+    expect([...other.answer, ...caseLinesOf(other)].join()).not.toContain('--inconclusive');
+});
+
 it('gives a new mistake its replay, its line and its story', () => {
   const story = { text: 'pay,ship', events: [], calls: ['pay', 'ship'] };
   const mistake = finding('lost-update', {

@@ -78,6 +78,19 @@ function notesLine({ oldMistakes, unclearMistakes, notes, revision, replay }: Ca
   return parts.length === 0 ? [] : [`${parts.join('. ')}. To see more: ${replay}`];
 }
 
+/** Explains exit code 4 if no regression and no threshold does. The document does not record `--inconclusive`. */
+function unclearTexts({
+  strategy,
+  exitCode,
+  unclearMistakes,
+  regressions,
+  thresholds,
+}: CallsAgainstDocument): readonly string[] {
+  if (exitCode !== exitCodes.threshold || unclearMistakes.length === 0) return [];
+  if (regressions.some(({ excuse }) => excuse === null) || thresholds.some(({ ok }) => !ok)) return [];
+  return [`${strategy} has a mistake that may be new or old. With --inconclusive fail, this fails the comparison`];
+}
+
 function answerOf(document: CallsAgainstDocument): readonly string[] {
   const { strategy, revision, regressions, baseline, candidate, whyNoBaseline, whyUndecided, orders } = document;
   const failing = regressions.filter(({ excuse }) => excuse === null);
@@ -99,6 +112,7 @@ function answerOf(document: CallsAgainstDocument): readonly string[] {
     ...failing.map(regressionText),
     ...(failing.length === 0 ? [] : [acceptSentence(failing.map((one) => acceptValueOf(one, candidate)))]),
     ...document.thresholds.filter(({ ok }) => !ok).map(thresholdText),
+    ...unclearTexts(document),
     ...(whyNoBaseline !== null
       ? [`${strategy}: nothing was compared, because ${whyNoBaseline}`]
       : document.exitCode === exitCodes.ok
@@ -160,15 +174,8 @@ function tableOf(document: CallsAgainstDocument): Table {
   return changeTable(baseline && revision.name, 'now', rows, revisionRemarks(document, thresholds));
 }
 
-function casesOf({
-  newMistakes,
-  regressions,
-  thresholds,
-  candidate,
-  whyUndecided,
-  isIdentical,
-  baseline,
-}: CallsAgainstDocument): readonly TestCase[] {
+function casesOf(document: CallsAgainstDocument): readonly TestCase[] {
+  const { newMistakes, regressions, thresholds, candidate, whyUndecided, isIdentical, baseline } = document;
   const costCases = ({ name, failure }: CallCosts): readonly TestCase[] => {
     const own = regressions.filter(({ call }) => call === name);
     if (own.length === 0)
@@ -204,6 +211,12 @@ function casesOf({
       outcome: 'failure',
       message: mistakeText(one),
       ...(one.file !== undefined && { place: { file: one.file, line: Number(one.place!.split(':').at(-1)) } }),
+    })),
+    ...unclearTexts(document).map((message): TestCase => ({
+      name: 'not known to be new',
+      group: 'mistake',
+      outcome: 'failure',
+      message,
     })),
     ...candidate.flatMap(costCases),
     ...thresholds.map(thresholdCase),

@@ -102,8 +102,11 @@ function pauseText(ms: number): string {
 function addedCommands(old: readonly JobCommand[], current: readonly JobCommand[]): readonly JobCommand[] {
   const kindOf = ({ name }: JobCommand): string => name.replace(/^EVALSHA/, 'EVAL');
   const unpaired = old.map(kindOf);
-  return current.filter((command) => {
+  const added: JobCommand[] = [];
+  for (const command of current) {
     const at = unpaired.indexOf(kindOf(command));
-    return at === -1 || unpaired.splice(at, 1).length === 0;
-  });
+    if (at === -1) added.push(command);
+    else unpaired.splice(at, 1);
+  }
+  return added;
 }

@@ -2,7 +2,14 @@ import { expect, it } from 'vitest';
 import { omit } from '../../base/omit.js';
 import type { GrowthFigure, GrowthName } from '../../contract/growth.js';
 import { changed, compared, version } from './against.testing.js';
-import { firstGrowth, growthAcceptValue, growthCases, growthNotes, mendedGrowths } from './growth-words.js';
+import {
+  firstGrowth,
+  growthAcceptValue,
+  growthCases,
+  growthNotes,
+  lostGrowthSentences,
+  mendedGrowths,
+} from './growth-words.js';
 
 function figure(name: GrowthName, large: number, more: Partial<GrowthFigure> = {}): GrowthFigure {
   return { name, small: 1, large, grows: true, ...more };
@@ -77,4 +84,13 @@ it('a figure passes only if it was compared with main', () => {
   expect(growthCases(alone).map(({ outcome }) => outcome)).toEqual(['skipped', 'skipped']);
   expect(growthNotes(alone)).toEqual([]);
   expect(growthCases(changed({}, { candidate: omit(version(), 'growth') }))).toEqual([]);
+});
+
+it('gives each growth that can no longer be counted its own reason', () => {
+  const before = version({}, { figures: [keys, scripts, heap].map((name) => figure(name, 1, flat)) });
+  const now = version({}, { missing: { [keys]: 'it hung', [scripts]: 'it crashed', [heap]: 'it hung' } });
+  expect(lostGrowthSentences(compared(before, now))).toEqual([
+    `lock: not decided, because ${keys} and ${heap} can no longer be counted: it hung`,
+    `lock: not decided, because ${scripts} can no longer be counted: it crashed`,
+  ]);
 });

@@ -4,7 +4,7 @@ import { growthRegressionsOf, lostGrowthsOf, type AgainstDocument } from '../../
 import { newGrowths as growthsBetween, type GrowthChange } from '../../measure/compare/growth-changes.js';
 import { growthText, largeText, worstGrowth } from '../shared/growth.js';
 import type { TestCase } from '../shared/page.js';
-import { inWords } from '../shared/text.js';
+import { groupBy, inWords } from '../shared/text.js';
 import { acceptValue } from '../../rules/limits.js';
 import { omit } from '../../base/omit.js';
 
@@ -57,11 +57,10 @@ export function growthNotes(document: AgainstDocument): readonly string[] {
 }
 
 export function lostGrowthSentences(document: AgainstDocument): readonly string[] {
-  const lost = lostGrowthsOf(document);
-  const names = inWords(lost.map(([name]) => name));
-  return lost.length === 0
-    ? []
-    : [`${document.strategy}: not decided, because ${names} can no longer be counted: ${lost[0][1]}`];
+  return groupBy(lostGrowthsOf(document), ([, why]) => why).map(([why, lost]) => {
+    const names = inWords(lost.map(([name]) => name));
+    return `${document.strategy}: not decided, because ${names} can no longer be counted: ${why}`;
+  });
 }
 
 /** Returns a label, and the figure of each version. */

@@ -157,7 +157,14 @@ describe('the sentence about safety', () => {
   });
 });
 
+it('names the limit of the p99 that an accepted cost has raised', () => {
+  const p99 = metric('acquireP99', 0.9, { verdict: 'equivalent', floor: 1.7501 });
+  expect(verdictText(p99)).toBe('within 2.75 times');
+  expect(methodSentences(documentWith({ metrics: [p99] })).at(-1)).toContain('ignored below a factor of 2.75, because');
+});
+
 it('tells a single failure in the singular', () => {
+  expect(violatedSentence(counted({}, { violations: 1, checked: 30 }))[0]).toContain('(1 time in 30 grants)');
   expect(failureSentences(counted({ errors: { DOWN: 1 } }, { unsettled: 1 }))).toEqual([
     'attempts to get a lock from the baseline failed with errors: DOWN (1 time)',
     'when the measurement ended, 1 lock of the candidate had not been released completely',
@@ -190,6 +197,7 @@ it('describes the method of the shortest comparison', () => {
     metrics: [
       metric('throughput', null),
       metric('acquireP50', 0, { smallest: 0.3 }),
+      metric('acquireP99', 0),
       metric('cycleP50', 0, { smallest: 0.4 }),
     ],
   });
@@ -216,4 +224,11 @@ it.each([
 
 it('says that the clients share one lock', () => {
   expect(methodSentences(base)[2]).toBe('4 clients, which share one lock; seed 1');
+});
+
+it.each([
+  [1, '1 client, which uses one lock; seed 1'],
+  [3, '1 client, which uses 3 locks (--key-choice uniform); seed 1'],
+])('does not say that a single client shares %d locks', (keys, text) => {
+  expect(methodSentences(documentWith({ plan: { ...named, contenders: 1, keys } }))[2]).toBe(text);
 });

@@ -41,10 +41,19 @@ export function changeText({ change }: Metric): string {
   return `${signedPercent(change.estimate)} [${signedPercent(change.low)}, ${signedPercent(change.high)}]`;
 }
 
-export function verdictText({ verdict, name, change }: Metric): string {
+/** Returns a relative change as a factor: 0.5 becomes `1.5`. */
+function factorText(ratio: number): string {
+  return String(Number((1 + ratio).toPrecision(3)));
+}
+
+export function verdictText({ verdict, name, change, floor }: Metric): string {
   if (change === null) return 'too few samples';
   if (!name.endsWith('P99')) return verdict;
-  return verdict === 'equivalent' ? 'within 1.5 times' : verdict === 'inconclusive' ? 'too noisy' : verdict;
+  return verdict === 'equivalent'
+    ? `within ${factorText(floor)} times`
+    : verdict === 'inconclusive'
+      ? 'too noisy'
+      : verdict;
 }
 
 export function labelOf({ plan }: CompareDocument, side: Side): string {
@@ -63,7 +72,7 @@ export function violatedSentence({ exact }: CompareDocument): string[] {
   const { violations, checked } = exact.candidate;
   if (violations === 0) return [];
   return [
-    `violation: the candidate is not safe. Two clients held the same lock at the same time (${formatCount(violations)} times in ${formatCount(checked)} grants)`,
+    `violation: the candidate is not safe. Two clients held the same lock at the same time (${formatCount(violations)} ${plural(violations, 'time')} in ${formatCount(checked)} grants)`,
   ];
 }
 
@@ -110,6 +119,7 @@ export function methodSentences(document: CompareDocument): string[] {
   const smallest = metrics
     .filter(({ name, smallest: seen }) => seen !== null && (name === 'throughput' || name === 'acquireP50'))
     .map(({ name, smallest: seen }) => `${formatPercent(seen)} (${metricTitles[name]})`);
+  const p99 = metrics.find(({ name }) => name.endsWith('P99'));
   return [
     ranOnSentence(document),
     `lockbench started new workers ${generations.length} ${plural(generations.length, 'time')}. Each time, it measured baseline and candidate in random order, each of them ${design.slices} ${plural(design.slices, 'time')} for ${formatSettingMs(design.sliceMs)}`,
@@ -124,7 +134,11 @@ export function methodSentences(document: CompareDocument): string[] {
       ? `this comparison can detect changes of at least ${smallest.join(' and ')}`
       : 'this comparison had too few measurements to detect a change',
     `changes below this limit are ignored: ${floor.source}`,
-    'changes of the p99 latency are ignored below a factor of 1.5, because it varies a lot between runs of the same code',
+    ...(p99 === undefined
+      ? []
+      : [
+          `changes of the p99 latency are ignored below a factor of ${factorText(p99.floor)}, because it varies a lot between runs of the same code`,
+        ]),
   ];
 }
 
@@ -142,7 +156,10 @@ function ranOnSentence({ plan, clientOptions, environment, startedAt }: CompareD
 
 function keysText({ plan }: CompareDocument): string {
   if (plan.keys === null) return 'each with its own lock';
-  return plan.keys === 1 ? 'which share one lock' : `which share ${plan.keys} locks (--key-choice ${plan.keyChoice})`;
+  const verb = plural(plan.contenders, 'uses', 'share');
+  return plan.keys === 1
+    ? `which ${verb} one lock`
+    : `which ${verb} ${plan.keys} locks (--key-choice ${plan.keyChoice})`;
 }
 
 export function countRows({ exact, plan }: CompareDocument): readonly ChangeRow[] {
