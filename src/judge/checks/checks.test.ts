@@ -67,6 +67,13 @@ describe('mutual exclusion', () => {
     expect(judge(overstay, history).evidence).toMatchObject([{ entering: 'c2', inside: 'c1', leaseLeftMs: -10 }]);
   });
 
+  it('does not decide whether holders overstay if nobody got the lock', () => {
+    expect(judge(overstay, historyOf([]))).toMatchObject({
+      verdict: 'undecided',
+      evidence: [{ what: 'nothing-granted' }],
+    });
+  });
+
   it('blames the lock on several machines only if the first holder left before its lease ended', () => {
     const verdictWith = (flags: number): string =>
       judge(

@@ -3,7 +3,7 @@
  * contenders work at the same time. This is a mistake of the holder, not of the lock.
  */
 import type { Check } from '../../contract/index.js';
-import { excuseForLateness, judgedIfComplete, sinceOpeningMs, spanMs } from './shared/verdict.js';
+import { because, excuseForLateness, judgedIfComplete, sinceOpeningMs, spanMs, undecided } from './shared/verdict.js';
 import { overlapDiagram } from './shared/diagram.js';
 import { OverlapSweep } from './shared/overlaps.js';
 import { diagramSourceOf } from './shared/diagram-source.js';
@@ -16,6 +16,8 @@ export default {
     return {
       rows: (block) => sweep.rows(block),
       close: () => {
+        if (history.rows.count === 0 && history.lost.length === 0)
+          return undecided(this.name, false, because('nothing-granted'));
         const evidence = sweep.overstayed.slice(0, 1).map((overlap) => ({
           kind: 'overlap' as const,
           key: overlap.entering.key,

@@ -163,6 +163,11 @@ describe('a run with calls', () => {
     expect(['hold.p50', 'hold.p99', 'hold.max'].map((name) => valueIn(name, locks))).toEqual([150, 200, 300]);
   });
 
+  it('advises no other hold time for a lock that was never released', () => {
+    const locks = withLocks(lockFigures('cart', { holdUs: { ...latency(1, null, 3, 0), max: null } }));
+    expect(valueIn('hold.max', locks)).toBe('cart was never released');
+  });
+
   it('has no hold time without a lock, or if one lock has too few samples', () => {
     const locks = withLocks(lockFigures('a'), lockFigures('user:*', { holdUs: latency(1, null, 3, 42) }));
     expect([locks, withLocks(), {}].map((one) => valueIn('hold.p99', one))).toEqual([

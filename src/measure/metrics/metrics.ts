@@ -302,6 +302,7 @@ function holdMetric(statistic: (typeof statistics)[number]): Metric {
     of({ calls }) {
       const locks = calls?.locks ?? [];
       const rare = locks.find(({ holdUs }) => holdUs[statistic] === null);
+      if (rare?.holdUs.count === 0) return `${rare.pattern} was never released`;
       if (rare !== undefined)
         return `${rare.pattern} was released only ${formatCount(rare.holdUs.count)} times. Use a longer run, or hold.max`;
       return locks.length === 0
@@ -375,7 +376,7 @@ function figureOf(
   if (summary.count === 0 && statistic !== 'count') return `no ${latency} latency was measured`;
   if (summary[statistic] === undefined) return `this result is from a version that did not store ${statistic}`;
   const needed = neededSamples(`${latency}.${statistic}`);
-  const factor = Math.ceil((safetyFactor * needed) / Math.max(1, summary.count));
+  const factor = Math.ceil((safetyFactor * needed) / summary.count);
   const longer =
     operations === null ? `a --duration that is ${factor} times as long` : `--operations ${factor * operations}`;
   return (

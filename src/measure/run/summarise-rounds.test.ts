@@ -85,6 +85,7 @@ describe('several rounds', () => {
     [['unknown', 'lock'], 'lock'],
     [['lock', 'generator', 'lock'], 'lock'],
     [['unknown', 'server', 'unknown'], 'unknown'],
+    [['generator', 'server', 'machine'], 'unknown'],
   ])('that were limited by %j name the limit of at least half of them', (limits, limitedBy) => {
     const rounds = limits.map((one) => ({ resources: { ...calm, limitedBy: one } }));
     expect(summaryOf(rounds).resources).toEqual({ ...calm, limitedBy });
@@ -114,6 +115,11 @@ describe('one round', () => {
   it('has no rates if all grants came after it', () => {
     expect(summaryOf([{ grantsInWindow: 0 }])).toMatchObject({ throughputHz: null, handoffHz: null });
   });
+});
+
+it('a run with --rate that ended before its first round has reached no known rate', () => {
+  const { load } = summaryOf([], { free: freeKeysOf([{}]), plan: { rateHz: 80, load: 'rate' } });
+  expect(load).toEqual({ shape: 'rate', targetHz: 80, achievedHz: null });
 });
 
 it('a run without rounds has no figures', () => {

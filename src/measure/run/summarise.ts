@@ -103,7 +103,10 @@ export function summarise(
     load: {
       shape: plan.load,
       targetHz: plan.rateHz,
-      achievedHz: plan.rateHz === null ? null : (sum(rounds, ({ round }) => round.startedInWindow) * 1000) / durationMs,
+      achievedHz:
+        plan.rateHz === null || durationMs === 0
+          ? null
+          : (sum(rounds, ({ round }) => round.startedInWindow) * 1000) / durationMs,
       ...(plan.rampToHz === undefined ? {} : { rampToHz: plan.rampToHz }),
     },
     workload: plan.workload,
@@ -396,7 +399,7 @@ function combineResources(rounds: readonly Resources[]): Resources {
   return {
     limitedBy:
       order.find((candidate) => 2 * rounds.filter((one) => one.limitedBy === candidate).length >= rounds.length) ??
-      'lock',
+      'unknown',
     generatorUsPerCycle: mid('generatorUsPerCycle'),
     serverUsPerCycle: mid('serverUsPerCycle'),
     machineBusyRatio: mid('machineBusyRatio'),

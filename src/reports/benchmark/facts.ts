@@ -189,11 +189,11 @@ function checkText(verdict: Verdict): string {
  */
 export function rateFacts({ runs }: Result): readonly Fact[] {
   return runs
-    .filter(({ load }) => load.targetHz !== null && load.rampToHz === undefined)
+    .filter(({ load }) => load.targetHz !== null && load.achievedHz !== null && load.rampToHz === undefined)
     .map(({ strategy, load: { achievedHz, targetHz }, latencyUs }) => ({
       labels: [strategy],
       text:
-        `${formatNumber(achievedHz)} requests/s (${formatPercent((achievedHz ?? NaN) / targetHz!)} of --rate), ` +
+        `${formatNumber(achievedHz)} requests/s (${formatPercent(achievedHz! / targetHz!)} of --rate), ` +
         `p99 response time ${formatUs(latencyUs.response.p99)}, started ${formatUs(latencyUs.sendDelay.p99)} late (p99)`,
     }));
 }

@@ -180,9 +180,9 @@ it('sorts runs by their date, and names the commit that changed a count', () => 
   ]);
 });
 
-it('says that counts are the same only if two runs have them', () => {
+it('says that no count changes only if two runs have them', () => {
   expect(historyAnswer([first, { ...first }])).toEqual([
-    'lock: the counts for a free lock are the same in all 2 runs.',
+    'lock: no count for a free lock changes clearly from one of the 2 runs to the next.',
   ]);
   expect(historyAnswer([first, stored(run('lock'), '02T08:00')])).toEqual([]);
   expect(pageOf(first, { ...first }).suites[1].name).toBe('lock (2026-03-01, run 2)');

@@ -130,7 +130,7 @@ export function historyAnswer(results: readonly Result[]): readonly string[] {
     });
     return changes.length > 0 || points.length < 2
       ? changes
-      : `${label}: the counts for a free lock are the same in all ${points.length} runs.`;
+      : `${label}: no count for a free lock changes clearly from one of the ${points.length} runs to the next.`;
   });
 }
 

@@ -34,6 +34,16 @@ describe('the report of a study', () => {
     expect(printed(table, page)).toMatch(/^5s .* 0 % .*\n100ms .* 12 % /m);
   });
 
+  it('names the servers of all runs, each one once', () => {
+    const study = studyOf({ ttl: ['1s', '2s', '3s'] }, () => [run('single')]);
+    const runs = study.runs.map((one, at) => {
+      const { environment } = one.result!;
+      const servers = [{ ...environment.servers[0], version: ['Redis 7', 'etcd 3', 'Redis 7'][at] }];
+      return { ...one, result: { ...one.result!, environment: { ...environment, servers } } };
+    });
+    expect(studyPage({ ...study, runs }).servers).toBe('Redis 7, etcd 3');
+  });
+
   it('has a row for each combination, also in CSV and Markdown', () => {
     const study = studyOf({ contenders: ['1', '4'], ttl: ['1s', '2s'] }, () => [run('single')]);
     const page = studyPage(study);

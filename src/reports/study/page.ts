@@ -28,6 +28,7 @@ export function studyPage(study: Study): Page {
   );
   const missing = runs.filter(({ exitCode: code, result }) => code !== null && result === null);
   const report = reportOfRows(study);
+  const servers = [...new Set(pages.flatMap((page) => page.servers?.split(', ') ?? []))];
   return {
     title: 'Study',
     outcome: outcomeOf(exitCode, isDecided),
@@ -61,7 +62,7 @@ export function studyPage(study: Study): Page {
     ],
     repeat: null,
     environment: pages[0]?.environment ?? '',
-    ...(pages[0]?.servers === undefined ? {} : { servers: pages[0].servers }),
+    ...(servers.length > 0 && { servers: servers.join(', ') }),
     startedAt,
     partial: partial
       ? `${finished} of ${runs.length} runs are finished. To continue, run the same command again.`
