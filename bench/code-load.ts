@@ -1,6 +1,6 @@
 /**
  * `npm run bench:code`: puts the files of `lockbench init --like` under load, and freezes their server once. Writes
- * results/published/code.md, which describes the method. Exits with 1 if a result is wrong.
+ * results/published/code.md, which describes the method. Exits with 1 if a result is wrong or not decided.
  * With arguments, such as `single-ioredis unique-key --duration 20s --seed 2`, it only prints the table.
  */
 import { execFileSync } from 'node:child_process';
@@ -14,7 +14,8 @@ import { answerRequests, RequestChild } from '../src/user-code/child-process.js'
 import { backgroundDelay, delay, nowMs } from '../src/base/clock.js';
 import { seededRandom } from '../src/base/random.js';
 import { newProcessFolder } from '../src/base/temp-folder.js';
-import { formatCount, formatMs, parseDurationMs } from '../src/base/units.js';
+import { formatCount, formatMs, formatPercent, parseDurationMs } from '../src/base/units.js';
+import { fullMachine, machineBusyRatio, sampleUsage, type UsageSample } from '../src/measure/run/usage.js';
 import { importFile } from '../src/user-code/import-file.js';
 import { publish } from './publish.js';
 
@@ -24,6 +25,8 @@ const [duplicateShare, throwingShare] = [0.05, 0.01];
 /** The TTL is shorter than the freeze, so that leases end in it. It is short enough that long jobs renew it. */
 const [ttlMs, freezeMs, recoveryLimitMs] = [2_000, 3_000, 10_000];
 const [sampleMs, graceMs, answerLimitMs] = [20, 500, 30_000];
+/** The default of `withLock`. */
+const waitMs = 5_000;
 
 const redisVariants = ['single-ioredis', 'single-node-redis', 'redlock-ioredis', 'redlock-node-redis'];
 const variants = [...redisVariants, 'postgres-lease', 'unique-key'];
@@ -42,6 +45,14 @@ type Call = Record<'id' | 'job' | 'key' | 'dueMs' | 'workMs', number> & { throws
 type Outcome = Call & { lateMs: number; endMs: number; held?: [number, number]; didWork?: boolean; error?: string };
 type Request = { kind: 'load'; folder: string } | { kind: 'run'; folder: string; calls: Call[] };
 type Answer = { kind: 'done'; outcomes: Outcome[] };
+
+type Usage = readonly (UsageSample & { readonly atMs: number })[];
+
+/** Returns the share of all cores that was busy between two times. Null if it is unknown. */
+function busyBetween(usage: Usage, fromMs: number, toMs: number): number | null {
+  const samples = usage.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
+  return samples.length < 2 ? null : machineBusyRatio(samples[0], samples[samples.length - 1]);
+}
 
 const isUnknown = ({ error = '' }: Outcome): boolean => /^\w*Unknown\w*:/.test(error);
 const thrown = new Error('the job throws on purpose');
@@ -151,6 +162,7 @@ async function measure(variant: string, durationMs: number, seed: number) {
       const share = calls.filter(({ id }) => id % processes === at);
       return child.ask({ kind: 'run', folder, calls: share }, durationMs + 2 * answerLimitMs, 'done');
     });
+    const usage: Usage[number][] = [];
     // Freezes between two samples, because a sample that times out would open a connection of its own.
     const watching = controls.map(async (server, at) => {
       for (; isRunning; await delay(sampleMs)) {
@@ -161,6 +173,7 @@ async function measure(variant: string, durationMs: number, seed: number) {
           await server.thaw();
           thawedMs = nowMs();
         }
+        if (at === 0) usage.push({ ...sampleUsage([]), atMs: nowMs() });
         const isInGrace = at === 0 && nowMs() < thawedMs + graceMs;
         const count = (await connectionsOf(server, isPostgres)) - own[at];
         [most, peak] = [isInGrace ? most : Math.max(most, count), Math.max(peak, count)];
@@ -181,7 +194,7 @@ async function measure(variant: string, durationMs: number, seed: number) {
       : fs.readdirSync(join(folder, 'effects')).flatMap(linesOf).map(Number);
     const outcomes = answers.flatMap((one) => one.outcomes).sort((a, b) => a.id - b.id);
     const times = { frozenMs, thawedMs, lastMs: startMs + durationMs };
-    return { variant, version: servers[0].version, jobs, stated, most, peak, outcomes, written, ...times };
+    return { variant, version: servers[0].version, jobs, stated, most, peak, outcomes, written, usage, ...times };
   } finally {
     await Promise.all([...children.map((child) => child.kill()), hosts.close()]);
     fs.rmSync(folder, { recursive: true });
@@ -190,7 +203,7 @@ async function measure(variant: string, durationMs: number, seed: number) {
 
 /** Returns the row of the table, and a sentence for each wrong result. */
 function judge(run: Awaited<ReturnType<typeof measure>>) {
-  const { variant, jobs, stated, most, peak, outcomes, written, frozenMs, thawedMs, lastMs } = run;
+  const { variant, jobs, stated, most, peak, outcomes, written, usage, frozenMs, thawedMs, lastMs } = run;
   const holders = outcomes.filter(({ held }) => held && held[1] > held[0]).sort((a, b) => a.held![0] - b.held![0]);
   const freeMs = Array<number>(keys).fill(-Infinity);
   const overlaps = holders.filter(({ key, held }) => {
@@ -207,6 +220,7 @@ function judge(run: Awaited<ReturnType<typeof measure>>) {
   const failed = outcomes.filter(({ error }) => error !== undefined);
   const isInFreeze = ({ endMs }: Outcome): boolean => endMs >= frozenMs && endMs <= thawedMs + recoveryLimitMs;
   const [inside, outside] = [failed.filter(isInFreeze), failed.filter((one) => !isInFreeze(one))];
+  const blamed = outside.filter(({ endMs }) => (busyBetween(usage, endMs - waitMs, endMs) ?? 0) <= fullMachine);
   const openAt = (atMs: number): number => outcomes.filter(({ dueMs, endMs }) => dueMs <= atMs && atMs < endMs).length;
   const usual = Math.max(...Array.from({ length: 100 }, (_, step) => openAt(frozenMs - step * sampleMs)));
   let recoveredMs = inside.reduce((last, { endMs }) => Math.max(last, endMs), thawedMs);
@@ -222,6 +236,9 @@ function judge(run: Awaited<ReturnType<typeof measure>>) {
     recoveredMs < lastMs ? formatMs(Math.round(recoveredMs - thawedMs)).replace(/^0us/, '0') : 'none',
     ...[0.5, 0.99].map((share) => formatMs(latencies[Math.ceil(share * latencies.length) - 1])),
     formatMs(outcomes.reduce((latest, { lateMs }) => Math.max(latest, lateMs), 0)),
+    [busyBetween(usage, 0, frozenMs), busyBetween(usage, thawedMs, thawedMs + freezeMs)]
+      .map((ratio) => formatPercent(ratio, 2))
+      .join(', '),
   ];
   const wrong = [
     overlaps > 0 && `${overlaps} calls got a lock that another call held`,
@@ -229,10 +246,18 @@ function judge(run: Awaited<ReturnType<typeof measure>>) {
     untrue.length > 0 && `${untrue.length} answers were untrue. The first: ${untrue[0].error ?? 'the call resolved'}`,
     Number.isNaN(stated) && 'the head of the file states no number of connections, such as "12 connections"',
     most > stated * processes && `a server had ${most} connections, above ${processes} × ${stated}`,
-    outside.length > 0 && `${outside.length} calls failed outside the freeze. The first: ${outside[0].error}`,
+    blamed.length > 0 && `${blamed.length} calls failed outside the freeze. The first: ${blamed[0].error}`,
     !(recoveredMs < lastMs) && 'it had not recovered from the freeze when the load ended',
   ].flatMap((text) => (text === false ? [] : `- ${variant}: ${text}`));
-  return { row: `| ${variant} | ${cells.join(' | ')} |`, wrong, version: run.version.replace(/^(?=\d)/, 'Redis ') };
+  const overloaded = outside.length - blamed.length;
+  const open =
+    overloaded > 0 ? [`- ${variant}: ${overloaded} calls failed outside the freeze, while the cores were full`] : [];
+  return {
+    row: `| ${variant} | ${cells.join(' | ')} |`,
+    wrong,
+    open,
+    version: run.version.replace(/^(?=\d)/, 'Redis '),
+  };
 }
 
 async function main(): Promise<void> {
@@ -249,12 +274,17 @@ async function main(): Promise<void> {
     results.push(judge(await measure(variant, durationMs, seed)));
   }
   const wrong = results.flatMap((one) => one.wrong);
+  const open = results.flatMap((one) => one.open);
+  const answers = [
+    ...(wrong.length > 0 ? [`**These results are wrong:**\n\n${wrong.join('\n')}`] : []),
+    ...(open.length > 0 ? [`**Not decided:**\n\n${open.join('\n')}`] : []),
+  ];
   const page = `# The code of \`init --like\` under load
 
-${wrong.length === 0 ? 'No result is wrong.' : `**These results are wrong:**\n\n${wrong.join('\n')}`}
+${answers.length === 0 ? 'No result is wrong.' : answers.join('\n\n')}
 
-| variant | jobs done | two holders | done twice | untrue answers | most connections | failed in freeze and recovery | failed outside | recovery | p50 | p99 | latest start |
-| --- |${' --: |'.repeat(11)}
+| variant | jobs done | two holders | done twice | untrue answers | most connections | failed in freeze and recovery | failed outside | recovery | p50 | p99 | latest start | busy cores |
+| --- |${' --: |'.repeat(12)}
 ${results.map(({ row }) => row).join('\n')}
 
 ## Method
@@ -269,15 +299,16 @@ Both processes call ${duplicateShare * 100} % of the jobs at the same moment. An
 - **Two holders**: calls that got a lock while another call held it. A call holds it until its job ends or its signal is aborted.
 - **Untrue answers**: calls whose answer differs from the files or rows, such as a failed call that has committed. An error that says that the outcome is **unknown** allows both.
 - **Most connections**: the highest count on one server, read every ${sampleMs} ms unless it is frozen. The limit is ${processes} times the number in the head of the file. The first ${graceMs} ms after the freeze are shown apart and have no limit, because the server still counts connections that clients closed while it was frozen.
-- A call has **failed in freeze and recovery** if it failed between the start of the freeze and ${recoveryLimitMs / 1000} s after its end. Any other failure is a wrong result.
+- A call has **failed in freeze and recovery** if it failed between the start of the freeze and ${recoveryLimitMs / 1000} s after its end. Any other failure is a wrong result. It is not decided if the cores were more than ${formatPercent(fullMachine, 2)} busy in the ${waitMs / 1000} s before it.
 - **Recovery**: the time from the end of the freeze until these failures have ended, and no more calls are open than in the ${(100 * sampleMs) / 1000} s before the freeze.
 - **p50** and **p99**: the time from the intended start of a call to its end, with the work, the freeze and the failed calls.
 - **Latest start**: the longest delay of a call behind its intended start. A high value shows that the machine was too busy.
+- **Busy cores**: the load of the whole machine before the freeze, and in the ${freezeMs / 1000} s after it. With full cores, the recovery is limited by this machine.
 `;
   const isWhole = process.argv.length === 2;
   if (isWhole) publish('code', page);
   process.stdout.write(isWhole ? page : page.slice(0, page.indexOf('\n## Method')));
-  process.exitCode = wrong.length === 0 ? 0 : 1;
+  process.exitCode = answers.length === 0 ? 0 : 1;
 }
 
 if (process.send === undefined) await main();

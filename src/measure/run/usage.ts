@@ -5,7 +5,7 @@ import type { WorkerReport } from '../worker/protocol.js';
 
 /** A thread that uses more than 85 % of a CPU core counts as fully loaded. */
 const fullCore = 0.85;
-const fullMachine = 0.95;
+export const fullMachine = 0.95;
 
 /** CPU times of a server process. If the server is restarted, it gets a new `pid`, and its times start from 0 again. */
 interface ServerTimes extends ScheduleTimes {
@@ -89,7 +89,7 @@ export function resourcesUsed({ begin, end, windowMs, grants, reports, serverCpu
   };
 }
 
-function machineBusyRatio({ machine: before }: UsageSample, { machine: after }: UsageSample): number | null {
+export function machineBusyRatio({ machine: before }: UsageSample, { machine: after }: UsageSample): number | null {
   return before === null || after === null || after.total <= before.total
     ? null
     : (after.busy - before.busy) / (after.total - before.total);
