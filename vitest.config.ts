@@ -5,6 +5,7 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type Reporter, type TestSpecification } from 'vitest/node';
 
 const filter = process.argv.find((argument) => argument.startsWith('--tags-filter='))?.split('=')[1] ?? '';
+const hasNamePattern = process.argv.some((argument) => /^(-t|--testNamePattern)\b/.test(argument));
 const isQuick = process.argv.includes('--project=quick');
 
 /** Shortens a long message to one line. Keeps the start and the end. */
@@ -28,7 +29,8 @@ const closingLine: Reporter = {
     const kinds = skipped.map((test) => {
       const result = test.result();
       const note = 'note' in result ? result.note : undefined;
-      return `${test.module.relativeModuleId}: ${note ?? `this machine lacks what "${test.fullName.split(' > ')[0]}" needs`}`;
+      const lack = `this machine lacks what "${test.fullName.split(' > ')[0]}" needs`;
+      return `${test.module.relativeModuleId}: ${note ?? (hasNamePattern ? 'not selected by name, or not possible here' : lack)}`;
     });
     const reasons = [...new Set(kinds)].map((kind) => `  ${kinds.filter((one) => one === kind).length} in ${kind}`);
     const slowest = modules
@@ -93,6 +95,8 @@ export default defineConfig({
       LOCKBENCH_COMMAND: 'npx lockbench',
       // Limits the number of simulated stories, to save time. Tests of the simulation unset this variable.
       BENCH_STORIES: '22',
+      // A benchmark of a lock file counts how its costs grow only in the tests that are about that.
+      BENCH_SKIPS_GROWTH: '1',
     },
     server: { deps: { external: [/\/dist\/(?!.*\.test\.js$)/] } },
     reporters: [isQuick ? 'minimal' : 'default', closingLine],

@@ -6,7 +6,7 @@ import type { Growth } from '../contract/growth.js';
 import { newGrowths } from '../measure/compare/growth-changes.js';
 import { growthText } from '../reports/shared/growth.js';
 import { withLock } from './stored-stories.testing.js';
-import { makeTempFolder, removeTempFolders } from './testing.js';
+import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 
 afterAll(removeTempFolders);
 const root = join(import.meta.dirname, '../../..');
@@ -57,6 +57,14 @@ it.each([
   expect(growthText(found.find((one) => one.name === `growth.${figure}`)!)).toMatch(text);
   expect(before.missing).toEqual({});
   expect(before.figures.filter((one) => one.grows && !/aiters\./.test(one.name))).toEqual([]);
+});
+
+it('a benchmark names the worst growth of a lock file, and its line', async () => {
+  const lock = join(root, 'test-data/locks/scale/fault/10-script-per-call.mjs');
+  const options = '--env REDIS_URL --keys 1 --duration 200ms --warmup 0 --workers 1'.split(' ');
+  const { code, out, err } = await bench(['--strategy', lock, ...options], { env: { BENCH_SKIPS_GROWTH: '' } }).ended;
+  expect(code, out + err).toBe(0);
+  expect(out.replace(/\s+/g, ' ')).toMatch(/2,000 scripts .*:14 sends a new script/);
 });
 
 it('a cache with a limit is no leak', async () => {

@@ -23,7 +23,7 @@ const lockFile = readFileSync(join(root, 'docs/our-lock.mjs'), 'utf8');
 const kinds = [
   ['a full strategy', measure, strategy!.replace(/name: '.*?'/, "name: 'our'"), 0],
   ['a lock file', 'simulate --stories 11', lockFile, 0],
-  // A benchmark also counts how the costs grow. The last two tests of this file run one on each Node.
+  // The last two tests of this file run a benchmark on each Node.
   long(['a lock file in a benchmark', measure, lockFile, 0]),
   ['a file of calls', search, calls, 5],
 ] as const;

@@ -42,7 +42,7 @@ export async function testOwnLocks(
         signal,
         isExternal: plan.external[strategy.backend] !== undefined,
         hasCosts: plan.thresholds.some(({ metric }) => metric in costKinds || metric in growthKinds),
-        hasGrowth: strategy.failover === undefined || plan.thresholds.some(({ metric }) => metric in growthKinds),
+        hasGrowth: countsGrowth(plan, strategy),
         onPhase: (text) => observer.phase(`${label}: ${text}`),
       });
       for (const text of test.findings.map(serverUseText)) if (text !== null) observer.note(`${label}: ${text}`);
@@ -50,6 +50,12 @@ export async function testOwnLocks(
     }),
   );
   return new Map([...known, ...tested]);
+}
+
+/** The tests of lockbench set `BENCH_SKIPS_GROWTH`, because counting takes longer than the rest of a short run. */
+function countsGrowth({ thresholds }: Plan, { failover }: StrategyPlan): boolean {
+  if (thresholds.some(({ metric }) => metric in growthKinds)) return true;
+  return failover === undefined && process.env['BENCH_SKIPS_GROWTH'] !== '1';
 }
 
 /** Adds the user's server to the replay commands, because a finding can need it, as with a pooler. */

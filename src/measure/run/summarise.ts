@@ -103,10 +103,7 @@ export function summarise(
     load: {
       shape: plan.load,
       targetHz: plan.rateHz,
-      achievedHz:
-        plan.rateHz === null || durationMs === 0
-          ? null
-          : (sum(rounds, ({ round }) => round.startedInWindow) * 1000) / durationMs,
+      achievedHz: plan.rateHz === null ? null : startedHz(rounds, durationMs),
       ...(plan.rampToHz === undefined ? {} : { rampToHz: plan.rampToHz }),
     },
     workload: plan.workload,
@@ -408,6 +405,11 @@ function combineResources(rounds: readonly Resources[]): Resources {
     eventLoopDelayUsP99: mid('eventLoopDelayUsP99'),
     pacerCpuRatio: mid('pacerCpuRatio'),
   };
+}
+
+/** Returns the requests that started per second. Null if no time was measured. */
+function startedHz(rounds: readonly JudgedRound[], durationMs: number): number | null {
+  return durationMs === 0 ? null : (sum(rounds, ({ round }) => round.startedInWindow) * 1000) / durationMs;
 }
 
 function sumErrors(rounds: readonly JudgedRound[]): Record<string, number> {
