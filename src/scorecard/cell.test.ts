@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { standstillEvidence } from '../judge/checks/assumptions.js';
 import { judged } from '../judge/checks/shared/verdict.js';
 import { etcd, fault, run, type RunChanges } from '../reports/benchmark/testing.js';
-import { outageOf, outcomeOf } from './cell.js';
+import { LockbenchError, type ErrorCode } from '../contract/index.js';
+import { outageOf, outcomeOf, reasonOf } from './cell.js';
 import { planOf } from '../measure/run/testing.js';
 
 it('calls harm a late write only if the run could have shown two holders', async () => {
@@ -22,4 +23,13 @@ it.each<[string, number | null, RunChanges]>([
   ['a crashed holder whose session ends at once', 0, { orphans: { count: 1, longestMs: 9 } }],
 ])('%s has the outage %s', (_, ms, changes) => {
   expect(outageOf(run('a', { outages: [], faults: [fault({ restartedMs: 2050 })], ...changes }))).toBe(ms);
+});
+
+it.each<[ErrorCode, hint: string, reason: string]>([
+  ['NO_SERVER', 'Do one of these:\n  Debian: a\n  macOS: b', 'no etcd. To see how to get it: npx lockbench doctor'],
+  ['NO_SERVER', 'Install it: brew install etcd', 'no etcd. Install it: brew install etcd'],
+  ['SERVER_FAILED', 'Its log:\nfull', 'no etcd. Its log:\nfull'],
+  ['SERVER_FAILED', '', 'no etcd'],
+])('gives the reason for %s with the hint %j', (code, hint, reason) => {
+  expect(reasonOf(new LockbenchError(code, 'no etcd.', hint))).toBe(reason);
 });

@@ -68,7 +68,11 @@ export const interrupted = 'the scorecard was interrupted';
 export function reasonOf(cause: unknown): string {
   const error = explainSystemError(cause);
   if (!(error instanceof LockbenchError)) throw error;
-  return [error.message, error.hint].filter((text) => text !== '').join('. ');
+  const message = error.message.replace(/\.$/, '');
+  // The ways to install a server are a table, which does not fit into a sentence.
+  const isInstallTable = ['NO_SERVER', 'NO_REDIS'].includes(error.code) && error.hint.includes('\n');
+  const hint = isInstallTable ? `To see how to get it: ${commandLine('doctor')}` : error.hint;
+  return hint === '' ? message : `${message}. ${hint}`;
 }
 
 export function emptyCell(test: Pick<Test, 'fault' | 'prediction' | 'command' | 'event'>, why: string): ScorecardCell {

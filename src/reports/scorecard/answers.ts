@@ -96,7 +96,9 @@ export function brokenTexts(rows: readonly ScorecardRow[]): readonly string[] {
     mistakesOf(lockTest).map((one) => withFullStop(`${strategy}: ${mistakeText(one)}`)),
   );
   const [first] = rows.filter(({ lockTest }) => mistakesOf(lockTest).length > 0);
-  return [...mistakes, ...(first === undefined ? [] : codeHint(first.backend, first.topology))];
+  if (first === undefined) return [];
+  const leftOut = 'A lock with a mistake gets no further tests, so the table leaves it out.';
+  return [...mistakes, leftOut, ...codeHint(first.backend, first.topology)];
 }
 
 /** Returns a sentence for each lock that the last step has rejected. */

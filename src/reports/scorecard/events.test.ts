@@ -228,10 +228,7 @@ it('recommends nothing if nothing was measured', () => {
     missing: 'no server',
   });
   expect(textsOf(pageOf([missing]))).toEqual(['No lock could be measured.', 'a was not tested: no server']);
-  expect(pageOf([missing]).blocks.slice(1).flatMap(linesOf)).toEqual([
-    'Tests without a result',
-    'a | not tested. Reason: no server',
-  ]);
+  expect(pageOf([missing]).blocks.slice(1).flatMap(linesOf)).toEqual([]);
   const interrupted = 'The scorecard was interrupted, so some tests are missing.';
   expect(pageOf([], { partial: true })).toMatchObject({ answer: [interrupted], partial: interrupted, intro: [] });
 });

@@ -80,7 +80,9 @@ it('says how often a lock broke, and what was predicted', () => {
 it('a lock with a mistake comes first, and is not recommended', () => {
   const [first, ...others] = answerFor([{ name: 'late-release', isMistake: true }]);
   expect(first).toContain('./own.mjs: two clients worked at the same time [late-release]');
-  expect(others.join('\n')).toMatch(/^To get a correct lock .* --like single\n[^]*use single/);
+  expect(others.join('\n')).toMatch(
+    /^A lock with a mistake .*\nTo get a correct lock .* --like single\n[^]*use single/,
+  );
   expect(others.join('\n')).not.toContain('./own.mjs');
 });
 

@@ -187,8 +187,9 @@ function disagreements({ strategy, cells }: ScorecardRow): readonly Fact[] {
   }));
 }
 
-/** Lists a lock's tests that have no result, grouped by the reason, such as a missing server program. */
-function reasons({ strategy, cells }: ScorecardRow): readonly Fact[] {
+/** Lists a lock's tests that have no result, grouped by the reason. A lock that is `missing` has a note instead. */
+function reasons({ strategy, cells, missing }: ScorecardRow): readonly Fact[] {
+  if (missing !== undefined) return [];
   return groupBy(cells.filter(isOpen), ({ outcome, why }) => `${outcome}. Reason: ${why}`).map(([text, of]) => ({
     labels: [strategy],
     text: `${of.length === cells.length ? '' : `${of.map(({ fault, event }) => event ?? fault).join(', ')}: `}${text}`,
