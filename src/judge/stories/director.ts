@@ -84,6 +84,7 @@ export class Director implements StageListener {
       requests: [],
       keys: [],
       writes: [],
+      seenTakenMs: [],
       starts: new Map(),
       impairments: [],
       deaths: [],
@@ -223,6 +224,8 @@ export class Director implements StageListener {
     const nowMs = this.stage.nowMs();
     const wasTaken = this.#keys.freeMs(lock) > nowMs;
     const state = this.#keys.saw(nowMs, lock, server, value, endMs, request);
+    if (!this.stage.isVirtual && value !== null && this.#keys.freeMs(lock) > nowMs)
+      this.history.seenTakenMs.push(nowMs);
     if (state === null) return;
     if (state.change === 'extended') this.#extendedMs = nowMs;
     const leftMs = this.#keys.freeMs(lock) - nowMs;

@@ -183,6 +183,8 @@ export interface History {
   readonly keys: KeyState[];
   /** Like `keys`, but also recorded if `facts.showsLease` is false. Used only to explain failures. */
   readonly writes: KeyState[];
+  /** In real time: the times at which a read has found the lock taken. A busy machine leaves gaps between them. */
+  readonly seenTakenMs: number[];
   /** The time at which each process was launched, by process number. */
   readonly starts: Map<number, number>;
   readonly impairments: Impairment[];

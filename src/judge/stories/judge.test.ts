@@ -221,6 +221,16 @@ describe.each(Object.entries(rules))('the rule: %s', (_, cases) => {
   );
 });
 
+it.each([
+  ['only during the job', [20, 90], []],
+  ['until 299 ms after the job', [20, 399], []],
+  ['300 ms after the job', [20, 400], ['kept-after-job']],
+  ['again after its expiry', [20, 1010], []],
+])('in real time, a key that was read %s', (_, seenTakenMs, names) => {
+  const { history } = short().holds('A', 10, 100);
+  expect(judge({ ...history, isVirtual: false, seenTakenMs }).violations.map(({ name }) => name)).toEqual(names);
+});
+
 describe('a lease', () => {
   const endOf = ({ history }: Written): number => leaseOf(history, history.jobs[0]!).spans.at(-1)!.untilMs;
 

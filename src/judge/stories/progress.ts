@@ -264,6 +264,8 @@ function keptAfter(history: History, job: Job): Violation | null {
   const isUsed = history.jobs.some((one) => one.enteredMs > enteredMs && one.enteredMs <= atMs);
   if (span === undefined || !isUnchanged || isDisturbed || isUsed || history.facts.keptMs > 0 || atMs > history.endMs)
     return null;
+  // In real time, a key counts as unchanged until the next read, which proves nothing.
+  if (!history.isVirtual && !history.seenTakenMs.some((ms) => ms >= atMs && ms < span.untilMs)) return null;
   const name = hasFailed ? 'kept-after-failure' : history.impairments.length > 0 ? 'release-fails' : 'kept-after-job';
   const request = requestsOf(history, call.process, leftMs, atMs).find(hasError);
   return { rule: 'kept-after-job', name, atMs, job, clients: [call.client], ms: span.untilMs - leftMs, request };

@@ -27,6 +27,7 @@ export class Written {
       requests: [],
       keys: [],
       writes: [],
+      seenTakenMs: [],
       impairments: [],
       deaths: [],
       waiters: [],
