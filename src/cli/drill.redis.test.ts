@@ -10,6 +10,8 @@ afterAll(removeTempFolders);
 
 type Server = RunningServers['controls'][number];
 
+const lock = fileURLToPath(new URL('../../../test-data/failover/sentinel-recovers.mjs', import.meta.url));
+
 async function start(topology: Topology): Promise<RunningServers> {
   const host = await openServers('redis', { kind: 'process', image: '', persistence: 'none', keyPrefix: 'theirs:' });
   onTestFinished(() => host.close());
@@ -17,10 +19,10 @@ async function start(topology: Topology): Promise<RunningServers> {
 }
 
 /** Each client has its own key, so that a lost lock cannot end the run with two holders. */
-function load(servers: readonly Server[], ...words: string[]): Running {
+function load(servers: readonly Server[], words: readonly string[], env: NodeJS.ProcessEnv = {}): Running {
   const addresses = servers.map(({ endpoint }) => `${endpoint.host}:${endpoint.port}`).join();
   const options = '--workers 2 --contenders 1 --key-choice own --think 20ms --ttl 1s --warmup 0 --json';
-  return bench([...words, '--redis', addresses, ...options.split(' ')], { env: { BENCH_STORIES: '11' } });
+  return bench([...words, '--redis', addresses, ...options.split(' ')], { env: { BENCH_STORIES: '11', ...env } });
 }
 
 async function countReleases(server: Server): Promise<number> {
@@ -33,8 +35,7 @@ const waitForLoad = (server: Server): Promise<void> =>
 
 it("gives a user's lock its outage if the primary is killed at the first load", async () => {
   const { controls, sentinels } = await start({ kind: 'sentinel', nodes: 1, replicas: 2, timerMs: 3000 });
-  const lock = fileURLToPath(new URL('../../../test-data/failover/sentinel-recovers.mjs', import.meta.url));
-  const running = load([...controls, ...sentinels], '--strategy', lock, '--topology=sentinel', '--duration=30s');
+  const running = load([...controls, ...sentinels], ['--strategy', lock, '--topology=sentinel', '--duration=30s']);
   await waitForLoad(controls[0]);
   await controls[0].kill();
   const { code, out, err } = await running.ended;
@@ -42,12 +43,25 @@ it("gives a user's lock its outage if the primary is killed at the first load", 
   expect((JSON.parse(out) as Result).runs[0].outages).toContainEqual(expect.objectContaining({ hasEnded: true }));
 });
 
+it("says that the search runs on the user's servers if it cannot start its own", async () => {
+  const { controls, sentinels } = await start({ kind: 'sentinel', nodes: 1, replicas: 2, timerMs: 30_000 });
+  const words = ['--strategy', lock, '--topology=sentinel'];
+  const running = load([...controls, ...sentinels], words, { BENCH_REDIS_SERVER: '/no/redis-server' });
+  await Promise.race([running.says('looking for mistakes on your servers'), running.ended]);
+  running.kill('SIGINT');
+  const { code, err } = await running.ended;
+  expect([code, err]).toEqual([
+    130,
+    expect.stringMatching(/cause no failover yet\. Ours cannot be used: .*\/no\/redis-server/),
+  ]);
+});
+
 it.each([
   ['with a replica', 1, 0],
   ['without a replica', 0, 6],
 ])('an address %s that refuses writes for a while', async (_, replicas, exitCode) => {
   const [primary] = (await start({ kind: replicas === 0 ? 'single' : 'replicated', nodes: 1, replicas })).controls;
-  const running = load([primary], '--strategy=single', '--duration=8s');
+  const running = load([primary], ['--strategy=single', '--duration=8s']);
   await waitForLoad(primary);
   // The server follows itself, so it never gets other data.
   await primary.call('REPLICAOF', primary.endpoint.host, primary.endpoint.port);

@@ -94,7 +94,7 @@ function mayBeInDrill({ isExternal = false, strategy: { backend, topology } }: L
 }
 
 /** Falls back to the servers of `request` if this machine has no Redis, or if the lock needs those servers. */
-async function testOnOwnServers(request: RealSetup, options: RealOptions): ReturnType<typeof testInRealTime> {
+async function testOnOwnServers(request: LockTestRequest, options: RealOptions): ReturnType<typeof testInRealTime> {
   const { strategy, signal } = request;
   // With a short timer, a busy machine could start a failover.
   const topology = { ...strategy.topology, timerMs: 30_000 };
@@ -104,6 +104,8 @@ async function testOnOwnServers(request: RealSetup, options: RealOptions): Retur
     );
   } catch (error) {
     if (!allowsFallback(error, signal)) throw error;
+    const [why] = error.message.split('\n');
+    request.onPhase?.(`looking for mistakes on your servers, so cause no failover yet. Ours cannot be used: ${why}`);
     return testInRealTime(request, options);
   }
 }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { exitCodes, type Resources, type Result, type RunResult } from '../../contract/index.js';
 import { doubtFindings, partialText } from './doubts.js';
-import { calm, latency, nothingMeasured, result, run, type RunChanges } from './testing.js';
+import { calm, fault, latency, nothingMeasured, quorum, result, run, type RunChanges } from './testing.js';
 
 const linesOf = (runs: readonly RunResult[], changes: Partial<Result> = {}): string[] =>
   doubtFindings(result(runs, changes)).map(({ level, labels, text }) => `${level} [${labels.join()}] ${text}`);
@@ -101,4 +101,14 @@ it.each<[Partial<Result>, string]>([
 it('marks an incomplete result as told in the answer only if there is an answer', () => {
   const findings = [[run('a')], []].flatMap((runs) => doubtFindings(result(runs, { partial: true })));
   expect(findings.map(({ isInAnswer }) => isInAnswer)).toEqual([true, false]);
+});
+
+it.each<[string, RunChanges, string[]]>([
+  ['nothing else names', {}, ['master 2 did not answer at the end of the run']],
+  ['an incident names', { incidents: ['master 2 was lost'] }, ['master 2 was lost']],
+  ['a fault explains', { faults: [fault()] }, []],
+  ['makes the run invalid', { unreachable: ['master 1', 'master 2', 'master 3'] }, []],
+])('a lost server that %s', (_, changes, texts) => {
+  const runs = [run('a', { ...quorum, unreachable: ['master 2'], ...changes })];
+  expect(doubtFindings(result(runs)).map(({ text }) => text)).toEqual(texts);
 });

@@ -1,9 +1,9 @@
 import { exitCodes, type Resources, type Result, type RunResult } from '../../contract/index.js';
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
-import { invalidity, rateReached } from '../../measure/metrics/run-validity.js';
+import { hasLostTooManyServers, invalidity, rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
-import { plural } from '../shared/text.js';
+import { inWords, plural } from '../shared/text.js';
 import { createFinding, timesText } from './contestant.js';
 
 const runQueueWaitLimit = 0.1;
@@ -27,6 +27,7 @@ export function doubtFindings(result: Result): Finding[] {
     ...(result.partial ? [{ ...incomplete, isInAnswer: runs.length > 0 }] : []),
     ...warnings.map((text) => createFinding('warning', null, text)),
     ...runs.flatMap((run) => run.incidents.map((incident) => createFinding('warning', run, incident))),
+    ...runs.flatMap(lostServers),
     ...runs.filter(isOfLock).flatMap(errors),
     ...saturatedGenerators(runs.filter(isOfLock)),
     ...doubt(
@@ -49,6 +50,14 @@ export function partialText({ endedEarly, exitCode, runs }: Result): string {
     : 'the run ended early, a worker failed, or too many servers failed';
   if (runs.length === 0) return `${why} before anything was measured`;
   return `${endedEarly ?? why}. The results cover only the time before that`;
+}
+
+/** Names the servers that are gone although no other finding says so, as after a failover before the load. */
+function lostServers(run: RunResult): Finding[] {
+  const { unreachable, incidents, faults } = run;
+  const untold = unreachable.filter((server) => !incidents.some((incident) => incident.includes(server)));
+  if (untold.length === 0 || faults.length > 0 || hasLostTooManyServers(run)) return [];
+  return [createFinding('warning', run, `${inWords(untold)} did not answer at the end of the run`)];
 }
 
 function errors(run: RunResult): Finding[] {
