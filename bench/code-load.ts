@@ -20,7 +20,7 @@ import { importFile } from '../src/user-code/import-file.js';
 import { publish } from './publish.js';
 
 const root = join(import.meta.dirname, '..', '..');
-const [rateHz, keys, processes, shortMs, longMs, longShare] = [300, 100, 2, 30, 800, 0.02];
+const [usualRateHz, keys, processes, shortMs, longMs, longShare] = [300, 100, 2, 30, 800, 0.02];
 const [duplicateShare, throwingShare] = [0.05, 0.01];
 /** The TTL is shorter than the freeze, so that leases end in it. It is short enough that long jobs renew it. */
 const [ttlMs, freezeMs, recoveryLimitMs] = [2_000, 3_000, 10_000];
@@ -110,7 +110,7 @@ async function answer(request: Request): Promise<Answer> {
   return { kind: 'done', outcomes };
 }
 
-function schedule(startMs: number, jobs: number, seed: number): Call[] {
+function schedule(startMs: number, jobs: number, seed: number, rateHz: number): Call[] {
   const random = seededRandom(seed);
   const calls = Array.from({ length: jobs }, (_, job) => {
     const [key, workMs, extra] = [Math.floor(random() * keys), random() < longShare ? longMs : shortMs, random()];
@@ -132,7 +132,7 @@ async function connectionsOf(server: ServerControl, isPostgres: boolean): Promis
   return ((await server.call("SELECT pid FROM pg_stat_activity WHERE backend_type = 'client backend'")) as []).length;
 }
 
-async function measure(variant: string, durationMs: number, seed: number) {
+async function measure(variant: string, durationMs: number, seed: number, rateHz = usualRateHz) {
   const [like, isPostgres] = [variant.replace(/-(ioredis|node-redis)$/, ''), !redisVariants.includes(variant)];
   const [backend, client] = isPostgres ? (['postgres', 'pg'] as const) : (['redis', /\w+$/.exec(variant)![0]] as const);
   const [env, nodes] = like === 'redlock' ? ['REDIS_URLS', 3] : [isPostgres ? 'DATABASE_URL' : 'REDIS_URL', 1];
@@ -156,7 +156,7 @@ async function measure(variant: string, durationMs: number, seed: number) {
       await children.at(-1)!.ask({ kind: 'load', folder }, answerLimitMs, 'done');
     }
     const [startMs, jobs] = [nowMs() + 500, Math.round((durationMs * rateHz) / 1000)];
-    const calls = schedule(startMs, jobs, seed);
+    const calls = schedule(startMs, jobs, seed, rateHz);
     let [isRunning, most, peak, frozenMs, thawedMs] = [true, 0, 0, NaN, NaN];
     const asking = children.map((child, at) => {
       const share = calls.filter(({ id }) => id % processes === at);
@@ -228,7 +228,7 @@ function judge(run: Awaited<ReturnType<typeof measure>>) {
   const latencies = outcomes.map(({ dueMs, endMs }) => endMs - dueMs).sort((a, b) => a - b);
   const cells = [
     `${formatCount(done.size)} of ${formatCount(jobs)}`,
-    variant === 'unique-key' ? 'no lock' : formatCount(overlaps),
+    variant.startsWith('unique-key') ? 'no lock' : formatCount(overlaps),
     ...[twice, untrue.length].map(formatCount),
     `${most} of ${formatCount(stated * processes)}${peak > most ? ` (${peak} just after the freeze)` : ''}`,
     `${formatCount(inside.length)}${inside.some(isUnknown) ? ` (${inside.filter(isUnknown).length} unknown)` : ''}`,
@@ -271,7 +271,11 @@ async function main(): Promise<void> {
   const results = [];
   for (const variant of positionals.length > 0 ? positionals : variants) {
     process.stderr.write(`measuring ${variant}\n`);
-    results.push(judge(await measure(variant, durationMs, seed)));
+    const result = judge(await measure(variant, durationMs, seed));
+    results.push(result);
+    if (result.open.length === 0) continue;
+    const slower = await measure(variant, durationMs, seed, usualRateHz / 2);
+    results.push(judge({ ...slower, variant: `${variant}, half the rate` }));
   }
   const wrong = results.flatMap((one) => one.wrong);
   const open = results.flatMap((one) => one.open);
@@ -291,7 +295,7 @@ ${results.map(({ row }) => row).join('\n')}
 
 The seed is ${seed}, and the servers are ${[...new Set(results.map(({ version }) => version))].join(' and ')}. Clients and servers shared the cores, and the servers did not wait for the disk.
 
-${processes} processes use the file as \`lockbench init\` writes it. Together they start ${rateHz} jobs per second on ${keys} random keys for ${durationMs / 1000} s, with a TTL of ${ttlMs / 1000} s. A job takes ${shortMs} ms, but ${longShare * 100} % take ${longMs} ms. Failed calls are not repeated. After a quarter of the time, all processes of the server are frozen for ${freezeMs / 1000} s. For Redlock, this is one of three servers.
+${processes} processes use the file as \`lockbench init\` writes it. Together they start ${usualRateHz} jobs per second on ${keys} random keys for ${durationMs / 1000} s, with a TTL of ${ttlMs / 1000} s. A job takes ${shortMs} ms, but ${longShare * 100} % take ${longMs} ms. Failed calls are not repeated. After a quarter of the time, all processes of the server are frozen for ${freezeMs / 1000} s. For Redlock, this is one of three servers.
 
 Both processes call ${duplicateShare * 100} % of the jobs at the same moment. Another ${throwingShare * 100} % have such a duplicate that throws at the end of its work, which is no failure. With Redis, a job looks for its file, works, and writes the file. With PostgreSQL, it inserts a row and works inside \`fenced()\` or \`once()\`. The key of \`once()\` is the number of the job.
 
@@ -299,7 +303,7 @@ Both processes call ${duplicateShare * 100} % of the jobs at the same moment. An
 - **Two holders**: calls that got a lock while another call held it. A call holds it until its job ends or its signal is aborted.
 - **Untrue answers**: calls whose answer differs from the files or rows, such as a failed call that has committed. An error that says that the outcome is **unknown** allows both.
 - **Most connections**: the highest count on one server, read every ${sampleMs} ms unless it is frozen. The limit is ${processes} times the number in the head of the file. The first ${graceMs} ms after the freeze are shown apart and have no limit, because the server still counts connections that clients closed while it was frozen.
-- A call has **failed in freeze and recovery** if it failed between the start of the freeze and ${recoveryLimitMs / 1000} s after its end. Any other failure is a wrong result. It is not decided if the cores were more than ${formatPercent(fullMachine, 2)} busy in the ${waitMs / 1000} s before it.
+- A call has **failed in freeze and recovery** if it failed between the start of the freeze and ${recoveryLimitMs / 1000} s after its end. Any other failure is a wrong result. It is not decided if the cores were more than ${formatPercent(fullMachine, 2)} busy in the ${waitMs / 1000} s before it. A second row then has half the rate.
 - **Recovery**: the time from the end of the freeze until these failures have ended, and no more calls are open than in the ${(100 * sampleMs) / 1000} s before the freeze.
 - **p50** and **p99**: the time from the intended start of a call to its end, with the work, the freeze and the failed calls.
 - **Latest start**: the longest delay of a call behind its intended start. A high value shows that the machine was too busy.
