@@ -48,6 +48,8 @@ export interface ScorecardCell {
   readonly folder: string | null;
   /** True if the result comes from a simulation. Missing if it comes from a benchmark in real time. */
   readonly simulated?: true;
+  /** True if the test had a short outage, and this is the result of its repeat while no other test ran. */
+  readonly alone?: true;
   /** The events of the test, one sentence each. Missing if the test did not run, or if a simulation found nothing. */
   readonly story?: readonly string[];
   /** True if the lock fails even without the injected fault. `command` then reproduces that failure. */

@@ -9,6 +9,7 @@ import { writeWholeFile } from '../base/whole-file.js';
 import { makeFolder } from '../measure/record/run-folder.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import { claimsOf, lockTestsOf } from '../measure/run/own-locks.js';
+import { stepsAlone } from './alone.js';
 import { brokenAnyway, emptyCell, interrupted, measureCell, reasonOf, type ScorecardCell } from './cell.js';
 import { cellsOfSearch, eventTestsOf } from './events.js';
 import { confirmChoice } from './last-step.js';
@@ -140,6 +141,8 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
   const others = open.filter((test) => !isInVirtualTime(test)).map(stepOf);
   const lanes = [simulated, ...Array<Iterable<Step<ScorecardCell>>>(atOnce).fill(others.values())];
   await runSteps(lanes, { finished: cells.size, observer, signal });
+  const repeats = events.flatMap((test) => stepsAlone(cells.get(test), stepOf(test)));
+  await runSteps([repeats], { finished: cells.size, observer, signal });
   const tested = strategies.map((strategy): ScorecardRow => {
     const [{ topology, claims, backend }] = resolve({ strategy }).strategies;
     const { freeLockUs = null, lockTest } = measured.get(strategy) ?? {};
