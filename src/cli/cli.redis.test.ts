@@ -146,9 +146,8 @@ describe('bench', { timeout: 180_000 }, () => {
   });
 
   eachCase([['SIGINT', 130], long(['SIGTERM', 143])] as const, 'keeps the results after %s', async (signal, code) => {
-    const running = bench(['--duration', '30s', '--warmup', '100ms', '--format', 'json']);
-    await running.says('measuring');
-    await delay(3000);
+    const running = bench(['--duration', '300s', '--warmup', '100ms', '--format', 'json']);
+    await running.says(/free lock: .* left, [1-9][\d.,]*k?\/s/);
     running.kill(signal);
     const ended = await running.ended;
     expect(ended.code).toBe(code);
