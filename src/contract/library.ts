@@ -33,6 +33,11 @@ export interface LibraryServers {
    */
   connect(options: LibraryClientOptions): Promise<readonly unknown[]>;
   failedCommands(): readonly number[];
+  /**
+   * Counts the answers NOSCRIPT of a Redis Cluster. A Cluster client can send SCRIPT LOAD to another primary than the
+   * script's key, so that loading it again need not help.
+   */
+  misplacedScripts?(): number;
   answered(): Promise<void>;
   /** Converts an error of the Redis client to a `Failure`. Returns null for all other errors. */
   failureOf(error: unknown): Failure | null;

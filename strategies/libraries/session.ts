@@ -134,11 +134,18 @@ export class LibrarySession<L> implements LockSession {
     return this.servers.failedCommands().filter((failed, node) => failed > (before[node] ?? 0)).length;
   }
 
+  /** Returns a function that tells whether a command may have failed since this call. */
+  #watchFailures(): () => boolean {
+    const failed = this.servers.failedCommands();
+    const scripts = this.servers.misplacedScripts?.();
+    return () => this.#failedSince(failed) > 0 || this.servers.misplacedScripts?.() !== scripts;
+  }
+
   async release(grant: Grant): Promise<ReleaseOutcome> {
     const lease = grant as LibraryLease<L>;
     const isOver = lease.hasEnded(this.env.nowMs());
     letGo(grant);
-    const failedBefore = this.servers.failedCommands();
+    const hasFailed = this.#watchFailures();
     try {
       const result = await this.#track(this.peer.release(lease.lock));
       if (result === 'not-reported') return { kind: isOver ? 'lost' : 'released' };
@@ -150,12 +157,12 @@ export class LibrarySession<L> implements LockSession {
       return { kind: 'unknown', failure };
     }
     // The library could not release the lock. If no command has failed, the lock was already gone.
-    if (this.#failedSince(failedBefore) === 0) return { kind: 'lost' };
+    if (!hasFailed()) return { kind: 'lost' };
     return { kind: 'unknown', failure: unanswered };
   }
 
   async #extend(lease: LibraryLease<L>, ttlMs: number): Promise<ExtendOutcome> {
-    const failedBefore = this.servers.failedCommands();
+    const hasFailed = this.#watchFailures();
     let result: number | null | 'refused';
     try {
       result = await this.#track(this.peer.extend!(lease, ttlMs));
@@ -168,7 +175,7 @@ export class LibrarySession<L> implements LockSession {
       lease.validUntilMs = result;
       return { kind: 'extended', validUntilMs: result };
     }
-    if (this.#failedSince(failedBefore) > 0 && this.env.nowMs() < lease.validUntilMs) return { kind: 'unknown' };
+    if (hasFailed() && this.env.nowMs() < lease.validUntilMs) return { kind: 'unknown' };
     lease.lose();
     return { kind: 'lost' };
   }

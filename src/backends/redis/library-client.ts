@@ -139,6 +139,10 @@ class Servers implements LibraryServers {
     return this.watch.failed();
   }
 
+  misplacedScripts(): number {
+    return this.isRedisCluster ? this.watch.unknownScripts : 0;
+  }
+
   /** Resolves when all earlier commands are answered. Redis answers in order, so the reply to a new PING comes last. */
   async answered(): Promise<void> {
     const pings = this.#clients.filter((one) => one.isUp()).map((one) => one.ping());

@@ -6,6 +6,8 @@ import { FailureCounts } from '../shared/failure-counts.js';
 export class LibraryMeter implements Meter {
   commands = 0;
   roundTrips = 0;
+  /** The answers NOSCRIPT, which `failed()` leaves out. */
+  unknownScripts = 0;
   readonly #failures: FailureCounts[] = [];
   /**
    * Text of the last command sent. Each reply resets it to null. Sending the same command to several servers in
@@ -31,6 +33,7 @@ export class LibraryMeter implements Meter {
   }
 
   failedWith(node: number, failure: Failure): void {
+    if (failure.code === 'NOSCRIPT') this.unknownScripts += 1;
     this.#failures[node]!.add(failure);
   }
 
