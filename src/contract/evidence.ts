@@ -158,7 +158,8 @@ export type ReasonName =
   | 'no-answer'
   | 'servers-gone'
   | 'keys-left'
-  | 'fault-without-effect';
+  | 'fault-without-effect'
+  | 'fault-untested';
 
 /** A bug in a user's own lock, found by the correctness test that runs before the benchmark. */
 export interface LockFindingEvidence {

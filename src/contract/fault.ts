@@ -265,6 +265,14 @@ export interface InjectedFault {
   readonly emptied?: readonly FaultServer[];
   /** The time at which the servers ran again, if the fault restarts them at once. */
   readonly restartedMs?: number;
+  /** Set if the fault restarts or replaces servers while lockbench forces a client to keep its lock. */
+  readonly takeover?: {
+    readonly holder: Pick<AffectedContender, 'atMs' | 'validUntilMs'>;
+    /** Time at which the old servers stopped, on the clock of `FaultLab.nowMs`. */
+    readonly downMs: number;
+    /** Time from which clients could reach the restarted or promoted servers. */
+    readonly backMs: number;
+  };
   readonly steps?: readonly (Omit<FaultStep, 'server'> & { readonly server?: FaultServer })[];
   /** Start of the fault in ms, on the clock of `FaultLab.nowMs`. Read the clock before changing anything. */
   readonly atMs: number;
@@ -383,6 +391,8 @@ export interface FaultRecord {
   readonly effective: boolean;
   /** The reason why the fault had no effect. Null if the fault had an effect. */
   readonly whyNoEffect: string | null;
+  /** The reason why the run could not show two holders, although the fault has removed a held lock. */
+  readonly whyUntested?: string;
   /** The reason why lockbench could not undo the changes of the fault. Null if there was no problem. */
   readonly whyNotHealed: string | null;
   /** True if the fault changed clocks. Some lock designs are only safe if clocks are correct. */

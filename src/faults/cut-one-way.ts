@@ -64,6 +64,7 @@ async function cutWithSentinels(lab: FaultLab, cut: Cut, what: string): Promise<
     atMs,
     steps: [{ atMs, what, server: lab.servers[0] }, ...stepsOf(promotion)],
     lost: losesData && holder !== null ? [promoted] : [],
+    ...(holder !== null && { takeover: { holder, downMs: atMs, backMs: promotion.toldMs } }),
     probe: () => Promise.resolve(null),
   };
 }

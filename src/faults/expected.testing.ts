@@ -59,6 +59,18 @@ const onRedisCluster: RawOptions = {
   ttl: '5s',
   duration: '6s',
 };
+/** The holder must still work when the other clients have reconnected, also on a busy machine. */
+const outlastsRestart: RawOptions = { ttl: '1500ms', duration: '2s' };
+/**
+ * Options for a fault that hits a lock on three of five servers. The network partition (`cut`) can delay a release,
+ * which leaves a stale lock on a server. The second fault starts after this stale lock has expired.
+ */
+const onBareMajority = (fault: string): RawOptions => ({
+  ...outlastsRestart,
+  fault: ['cut:2@20ms', `${fault}:1@1900ms`],
+  contenders: '1',
+  duration: '4s',
+});
 /**
  * Creates two test cases in which one of five servers loses its data:
  * 1. Only three servers have granted the lock, so the lock breaks.
@@ -67,22 +79,13 @@ const onRedisCluster: RawOptions = {
 const breaksOne = (fault: string): readonly Case[] => [
   {
     says: 'breaks Redlock if one of the three nodes of a lock loses it',
-    plan: {
-      strategy: 'redlock',
-      // The network partition (`cut`) can delay a release, which leaves a stale lock on a server. The second fault
-      // starts after this stale lock has expired.
-      fault: ['cut:2@20ms', `${fault}:1@500ms`],
-      contenders: '1',
-      duration: '1500ms',
-      // Retries often, so that the second contender asks for the lock while the first contender still holds the lock.
-      retry: 'uniform:1ms-20ms',
-    },
+    plan: { strategy: 'redlock', ...onBareMajority(fault) },
     fails: [exclusion],
   },
   {
     says: 'does not break a lock that all nodes granted',
     ...(fault === 'restart-empty' ? {} : { long: true }),
-    plan: { strategy: 'redlock@quorum=all', fault: `${fault}:1@100ms` },
+    plan: { strategy: 'redlock@quorum=all', fault: `${fault}:1@100ms`, ...outlastsRestart },
     fails: [null],
   },
 ];
@@ -141,15 +144,19 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'restart-empty': [
     ...breaksOne('restart-empty'),
     {
-      says: 'makes nodes forget the newest fencing token, so that a later holder gets the same or an older one',
-      plan: {
-        strategy: 'redlock-fenced',
-        fault: ['cut:2@20ms', 'restart-empty:1@500ms'],
-        contenders: '1',
-        duration: '1500ms',
-        workload: 'counter',
-      },
+      says: 'lets a previous holder write after a newer one, if one of the three nodes of a lock loses it',
+      plan: { strategy: 'redlock-fenced', ...onBareMajority('restart-empty'), workload: 'counter' },
       fails: ['fencing-order'],
+    },
+    {
+      says: 'makes nodes forget the newest fencing token, so that a later holder gets the same or an older one',
+      // On one server, only a grant increases the token. So the first token after the restart is 1 again.
+      plan: { strategy: 'single-fenced', fault: 'restart-empty@300ms', ...outlastsRestart, workload: 'counter' },
+      fails: ['fencing-order'],
+      also: ([{ verdicts }]) => {
+        const { evidence } = verdicts.find(({ check }) => check === 'fencing-order')!;
+        expect(evidence).toContainEqual(expect.objectContaining({ what: 'shared-token' }));
+      },
     },
   ],
   'power-loss': [
@@ -166,7 +173,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'breaks a lock that was not synced to disk, in at least one trial',
-      plan: { strategy: 'single', fault: 'power-loss@100ms', persistence: 'everysec', trials: '3', duration: '700ms' },
+      plan: { strategy: 'single', fault: 'power-loss@100ms', persistence: 'everysec', trials: '3', ...outlastsRestart },
       fails: [exclusion],
     },
   ],

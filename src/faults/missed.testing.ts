@@ -6,12 +6,14 @@ import { bench, runFolders, type Ended } from '../cli/testing.js';
 import { exitCodes, type Result, type RunResult } from '../contract/index.js';
 
 /**
- * Returns the reason why a run is invalid: a fault had no effect, or the lockbench process was stalled. Returns null in
- * all other cases.
+ * Returns the reason why a run is invalid: a fault did not test the lock, or the lockbench process was stalled. Returns
+ * null in all other cases.
  */
 export function whyMissed({ faults, verdicts }: RunResult): string | null {
   const missed = faults.find(({ effective }) => !effective);
   if (missed !== undefined) return `the fault ${missed.name} had no effect: ${missed.whyNoEffect}`;
+  const untested = faults.find(({ whyUntested }) => whyUntested !== undefined);
+  if (untested !== undefined) return `the fault ${untested.name} removed a lock, but ${untested.whyUntested}`;
   const evidence = verdicts.flatMap((verdict) => verdict.evidence);
   const stoodStill = evidence.some((one) => one.kind === 'count' && one.what === 'standstill-ms');
   return stoodStill ? 'lockbench stood still' : null;

@@ -31,6 +31,7 @@ export default {
         { atMs: promotedMs, what: `${chosen.name} became the new primary`, server: chosen, isPromoted: true },
       ],
       lost: holder === null ? [] : [chosen],
+      ...(holder !== null && { takeover: { holder, downMs: killedMs, backMs: lab.nowMs() } }),
       probe: () =>
         Promise.resolve(
           holder !== null || grantsOnPrimary > 1

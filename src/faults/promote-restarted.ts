@@ -49,6 +49,7 @@ export default {
         },
       ],
       lost: isLost && !isOver ? [chosen] : [],
+      takeover: { holder, downMs: killedMs, backMs: lab.nowMs() },
       probe: () =>
         Promise.resolve(isOver ? 'the lease of the client ended before the promotion. Use a longer --ttl' : null),
     };

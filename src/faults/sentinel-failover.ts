@@ -139,11 +139,13 @@ export default {
     // An expired lease matters only in the mode `lagging`. In the other modes, the fault is still useful, because it
     // shows how long the lock is unavailable.
     const whyNoEffect = failure.whyNoEffect ?? (how === 'lagging' ? tooLate : null);
+    const holder = how === 'lagging' ? failure.holder : null;
     return {
       what: [what, describePromotion(promotion, failure.atMs), ...(tooLate === null ? [] : [tooLate])].join('; '),
       atMs: failure.atMs,
       steps: [{ atMs: failure.atMs, what: failure.what, server: primary }, ...stepsOf(promotion)],
       lost: (await isLost(lab, failure, how, promoted)) ? [promoted] : [],
+      ...(holder !== null && { takeover: { holder, downMs: failure.atMs, backMs: promotion.toldMs } }),
       lasts: Promise.resolve(),
       probe: () => Promise.resolve(whyNoEffect),
     };

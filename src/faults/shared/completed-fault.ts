@@ -26,4 +26,6 @@ export interface CompletedFault {
   readonly sleep?: AffectedHolder;
   /** The holder that lockbench forced to keep its lock. Missing if there was none. */
   readonly kept?: AffectedHolder;
+  /** Becomes `FaultRecord.whyUntested`, unless another client has got the lock of the holder `kept`. */
+  readonly whyUntested?: string | null;
 }

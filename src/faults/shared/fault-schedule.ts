@@ -10,6 +10,7 @@ import type {
 import { delay, backgroundDelay, nowMs, sleep } from '../../base/clock.js';
 import { longestJobMs } from '../../rules/hold.js';
 import { openLabs, type PreparedFault, type FaultRun, type World, reason } from './fault-lab.js';
+import { whyTooLateToAsk } from './lost-lock.js';
 import type { Observer } from '../../base/observer.js';
 import type { AffectedHolder, CompletedFault, FaultRecordBase } from './completed-fault.js';
 
@@ -135,9 +136,11 @@ export class FaultSchedule {
         what: strike.what,
         unhealthy: await this.#unhealthyServers(fault),
       };
+      const retryMaxMs = this.world.strategy.retry.maxMs;
       return {
         record,
         preparationStartMs,
+        whyUntested: whyTooLateToAsk(strike, { claims: lab.claims, ttlMs: lab.ttlMs, retryMaxMs, closeMs }),
         ...(losesLock(strike) ? { sleep: await sleepOf(strike.pausedHolder!, openMs) } : {}),
       };
     } catch (error) {

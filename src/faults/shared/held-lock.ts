@@ -23,7 +23,7 @@ export interface HeldLockTarget {
 }
 
 /** The client is forced to hold the lock for 90 % of its lease. It needs the remaining time for its last write. */
-const keptInsideShare = 0.9;
+export const keptInsideShare = 0.9;
 /**
  * For the first 80 % of the time limit, lockbench accepts only a lock that the fault can break. After that, it accepts
  * any held lock.

@@ -67,6 +67,7 @@ export async function promoteCutOffReplica(lab: FaultLab): Promise<InjectedFault
       { atMs: promotedMs, what: `${chosen.name} became the new primary`, server: chosen, isPromoted: true },
     ],
     lost: holder === null ? [] : [chosen],
+    ...(holder !== null && { takeover: { holder, downMs: killedMs, backMs: lab.nowMs() } }),
     probe: () => Promise.resolve(holder !== null || hasCommitWaited ? null : before),
   };
 }

@@ -55,6 +55,7 @@ export async function failOverInCluster(lab: FaultLab, held: HeldLockTarget): Pr
       { atMs: promotedMs, what: `the cluster promoted ${promoted.name}` },
     ],
     lost: isLost ? [promoted] : [],
+    takeover: { holder, downMs: atMs, backMs: promotedMs },
     probe: lateMs >= 0 ? () => Promise.resolve(tooLate) : probe,
   };
 }

@@ -2,7 +2,7 @@ import type { FaultLab, FaultServer, RestartData, InjectedFault } from '../../co
 import { waitForHeldLock, names } from './held-lock.js';
 
 export async function restartServers(lab: FaultLab, data: RestartData, how: string): Promise<InjectedFault> {
-  const { hitServers, when, killAll, probe } = await waitForHeldLock(lab);
+  const { holder, hitServers, when, killAll, probe } = await waitForHeldLock(lab);
   const atMs = lab.nowMs();
   await killAll((server) => killUntilFaultEnds(lab, server));
   const starts = await Promise.all(hitServers.map((server) => server.start(data)));
@@ -12,6 +12,7 @@ export async function restartServers(lab: FaultLab, data: RestartData, how: stri
     what: `lockbench killed ${names(hitServers)} ${when}, and restarted ${names(hitServers)} after ${Math.round(lab.nowMs() - atMs)} ms ${how}${bytes}`,
     atMs,
     restartedMs: lab.nowMs(),
+    takeover: { holder, downMs: atMs, backMs: lab.nowMs() },
     hit: hitServers,
     lost: data === 'empty' ? hitServers : hitServers.filter((_, i) => starts[i].lostBytes > 0),
     probe,

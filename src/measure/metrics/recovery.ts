@@ -25,17 +25,19 @@ export class Recovery {
   readonly #record: FaultRecordBase;
   readonly #sleep: TakeoverSearch | null;
   readonly #kept: TakeoverSearch | null;
+  readonly #whyUntested: string | null;
   /** Throughput, measured from the start of the fault. */
   readonly #whole: Throughput;
   /** Throughput, measured from the end of a forced wait. In a forced wait, lockbench makes one client keep the lock. */
   readonly #afterHolder: Throughput;
 
   constructor(
-    { record, preparationStartMs, sleep, kept }: CompletedFault,
+    { record, preparationStartMs, sleep, kept, whyUntested = null }: CompletedFault,
     windowNs: readonly [openNs: number, closeNs: number],
   ) {
     const startedMs = record.startedMs ?? Infinity;
     this.#record = record;
+    this.#whyUntested = whyUntested;
     this.#sleep = sleep === undefined ? null : new TakeoverSearch(sleep, windowNs[0]);
     this.#kept = kept === undefined ? null : new TakeoverSearch(kept, windowNs[0]);
     const throughputFrom = (fromMs: number): Throughput => new Throughput(record, preparationStartMs, fromMs, windowNs);
@@ -58,7 +60,10 @@ export class Recovery {
 
   #withEffect(): FaultRecordBase {
     const record = this.#record;
-    if (this.#sleep === null || this.#sleep.isFound || !record.effective) return record;
+    if (!record.effective) return record;
+    if (this.#whyUntested !== null && this.#kept?.isFound !== true)
+      return { ...record, whyUntested: this.#whyUntested };
+    if (this.#sleep === null || this.#sleep.isFound) return record;
     return { ...record, effective: false, whyNoEffect: 'no other client got the lock while its holder was paused' };
   }
 }

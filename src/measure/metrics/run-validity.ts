@@ -1,7 +1,7 @@
 /** Finds reasons why the result of a run is invalid, for example because the measured load was lower than planned. */
 import type { CountName, Evidence, FailureCode, NodeFailure, RunResult } from '../../contract/index.js';
 import { standstillEvidence } from '../../judge/checks/assumptions.js';
-import { isInvalid, withoutEffect } from '../../judge/checks/shared/run-checks.js';
+import { isInvalid, missedFaults } from '../../judge/checks/shared/run-checks.js';
 import { because } from '../../judge/checks/shared/verdict.js';
 import {
   backlogGrows,
@@ -190,7 +190,7 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
     ...(grantsInWindow >= wanted ? [] : [count('grants-in-all', grantsInWindow, wanted)]),
     ...(hasLostTooManyServers(run) ? [because('servers-gone', unreachable)] : []),
     ...refusedWrites(run),
-    ...faults.filter(({ effective }) => !effective).map(withoutEffect),
+    ...missedFaults(faults),
   ];
   return wasTooShort(run) || endedWhileBlocked(run)
     ? reasons.map((one) => ('what' in one && one.what === 'nothing-granted' ? because('too-short') : one))

@@ -1,7 +1,7 @@
 import { defaultRetry, type Result, type RunResult } from '../../contract/index.js';
 import { withFullStop } from '../../base/command-line.js';
 import { formatCount, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
-import { heldTwice, isExclusion, isViolation, withoutEffect } from '../../judge/checks/shared/run-checks.js';
+import { heldTwice, isExclusion, isViolation, missedFaults } from '../../judge/checks/shared/run-checks.js';
 import { endedBeforeMetrics, isTooFewSamples } from '../../measure/metrics/metrics.js';
 import { invalidity, rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
@@ -139,9 +139,7 @@ export function tableNotes(runs: readonly RunResult[]): readonly Note[] {
 
 function callsTexts(run: RunResult): readonly string[] {
   if (run.calls === undefined) return [];
-  const missed = run.faults
-    .filter(({ effective }) => !effective)
-    .map((one) => `${run.strategy}: ${sentence(withoutEffect(one))}.`);
+  const missed = missedFaults(run.faults).map((reason) => `${run.strategy}: ${sentence(reason)}.`);
   return [...callsAnswer(run, [...missed, ...thresholdAnswer([run])]), ...waitNotes([run], []).map(({ text }) => text)];
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Result, RunResult } from '../../contract/index.js';
-import { withoutEffect } from '../../judge/checks/shared/run-checks.js';
+import { missedFaults } from '../../judge/checks/shared/run-checks.js';
 import {
   calm,
   control,
@@ -331,7 +331,7 @@ describe('a result', () => {
 
   it('gives each reason why a run is not valid only once, and does not repeat it for checks without a result', () => {
     const idle = fault({ effective: false, whyNoEffect: 'no chunk passed by' });
-    const verdicts = [{ ...undecided('overstay', ''), evidence: [withoutEffect(idle)] }];
+    const verdicts = [{ ...undecided('overstay', ''), evidence: missedFaults([idle]) }];
     const load = { shape: 'rate', targetHz: 2000, achievedHz: 900 };
     const warnings = [
       'single: the run is not valid, because lockbench should ask for a lock 2000 times per second, but reached only 900',

@@ -13,7 +13,7 @@ import type {
   Verdict,
 } from '../../contract/index.js';
 import mutualExclusion from '../../judge/checks/mutual-exclusion.js';
-import { withoutEffect } from '../../judge/checks/shared/run-checks.js';
+import { missedFaults } from '../../judge/checks/shared/run-checks.js';
 import { historyOf, verdictOf } from '../../judge/checks/testing.js';
 import type { Finding, Reporter } from '../shared/page.js';
 import { printed } from '../shared/testing.js';
@@ -283,7 +283,7 @@ export function resultWithFaults(): Result {
         resource: 'server',
         faults: [fault({ servers: ['primary'], what: 'cut off primary for all clients', firstGrantMs: 12 }), idle],
         series: series(steady(0)),
-        verdicts: [passed('accounting'), { ...undecided('mutual-exclusion', ''), evidence: [withoutEffect(idle)] }],
+        verdicts: [passed('accounting'), { ...undecided('mutual-exclusion', ''), evidence: missedFaults([idle]) }],
       }),
     ],
     { exitCode: 5 },

@@ -247,4 +247,5 @@ const reasons: Readonly<Record<ReasonName, (names: readonly string[], text: stri
   'keys-left': (keys) => `these keys were still on the servers after all locks had been released: ${keys.join(', ')}`,
   'fault-without-effect': ([fault], why) =>
     `the fault ${fault} had no effect, so the lock was not tested with this fault${why === '' ? '' : `. Reason: ${why}`}`,
+  'fault-untested': ([fault], why) => `the fault ${fault} removed a held lock, but ${why}`,
 };

@@ -23,7 +23,7 @@ import {
   judgeHistory,
   violationsOf,
   violationsOrUndecided,
-  withoutEffect,
+  missedFaults,
 } from './run-checks.js';
 
 const text = (words: string): Evidence => ({ kind: 'text', text: words });
@@ -170,7 +170,11 @@ describe('a fault without effect', () => {
   });
 
   it('is told with its reason', () => {
-    expect(withoutEffect({ ...missed, whyNoEffect: 'no holder' })).toEqual({ ...why, text: 'no holder' });
+    const hit = { ...missed, effective: true };
+    expect(missedFaults([{ ...missed, whyNoEffect: 'no holder' }, hit, { ...hit, whyUntested: 'too late' }])).toEqual([
+      { ...why, text: 'no holder' },
+      { ...why, what: 'fault-untested', text: 'too late' },
+    ]);
   });
 });
 

@@ -107,16 +107,13 @@ function excuseViolations(results: readonly CheckResult[], { disturbances, doubt
   );
 }
 
-/**
- * If an injected fault had no effect, the run did not test the lock. Checks that passed then become undecided, because
- * they prove nothing.
- */
+/** If an injected fault did not test the lock, checks that passed become undecided, because they prove nothing. */
 function requireEffectiveFaults(verdicts: Verdict[], { faults }: History): Verdict[] {
-  const ineffective = faults.find(({ effective }) => !effective);
-  if (ineffective === undefined) return verdicts;
+  const [reason] = missedFaults(faults);
+  if (reason === undefined) return verdicts;
   return verdicts.map((verdict) =>
     verdict.verdict === 'pass' && safety.has(verdict.check)
-      ? undecided(verdict.check, verdict.claimed, withoutEffect(ineffective))
+      ? undecided(verdict.check, verdict.claimed, reason)
       : verdict,
   );
 }
@@ -173,8 +170,12 @@ function letsJobsOverlap({ evidence }: Verdict): boolean {
   });
 }
 
-export function withoutEffect({ name, whyNoEffect }: FaultRecord): ReasonEvidence {
-  return { ...because('fault-without-effect', [name]), text: whyNoEffect ?? '' };
+/** Returns a reason for each fault that did not test the lock. */
+export function missedFaults(faults: readonly FaultRecord[]): ReasonEvidence[] {
+  return faults.flatMap(({ name, effective, whyNoEffect, whyUntested }) => {
+    if (!effective) return { ...because('fault-without-effect', [name]), text: whyNoEffect ?? '' };
+    return whyUntested === undefined ? [] : { ...because('fault-untested', [name]), text: whyUntested };
+  });
 }
 
 export function isViolation(verdict: Verdict): boolean {
