@@ -59,6 +59,10 @@ const onRedisCluster: RawOptions = {
   ttl: '5s',
   duration: '6s',
 };
+/** A fault waits for its event for half of the run. On a busy machine, the first write can take a second. */
+const untilFirstWrite: RawOptions = { duration: '2500ms' };
+/** With a drift of 10 %, two leases overlap by about 90 ms. The second client must get a core in that time. */
+const showsDrift: RawOptions = { retry: 'uniform:1ms-5ms', ttl: '1s', duration: '3500ms' };
 /** The holder must still work when the other clients have reconnected, also on a busy machine. */
 const outlastsRestart: RawOptions = { ttl: '1500ms', duration: '2s' };
 /**
@@ -121,7 +125,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   failover: [
     {
       says: 'moves a hosted address, and a client whose connection has broken follows it',
-      plan: { strategy: 'failover@downAfter=500ms', fault: 'failover@300ms,how=kill', duration: '5s' },
+      plan: { strategy: 'failover@downAfter=500ms', fault: 'failover@300ms,how=kill', duration: '8s' },
       fails: [null],
       also: ([{ failover }]) => expect(failover).toMatchObject({ how: 'crash', recovery: 'recovered' }),
     },
@@ -215,7 +219,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'clock-drift': [
     {
       says: 'breaks Redlock if the clocks drift more than it allows',
-      plan: { strategy: 'redlock', fault: 'clock-drift@50ms,rate=1.1', retry: 'uniform:1ms-5ms', duration: '1500ms' },
+      plan: { strategy: 'redlock', fault: 'clock-drift@50ms,rate=1.1', ...showsDrift },
       fails: [exclusion],
     },
     {
@@ -293,7 +297,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'pause-before-write': [
     {
       says: 'causes lost updates, although the locks are not broken',
-      plan: { strategy: 'redlock', fault: 'pause-before-write@checked', workload: 'counter' },
+      plan: { strategy: 'redlock', fault: 'pause-before-write@checked', ...untilFirstWrite, workload: 'counter' },
       fails: ['lost-updates'],
       also: ([run]) => {
         expect(verdictOf(run, exclusion)).toBe('pass');
@@ -303,7 +307,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     {
       says: 'leaves a lock without a lease to its holder',
       long: true,
-      plan: { strategy: 'postgres', fault: 'pause-before-write@checked', workload: 'payments' },
+      plan: { strategy: 'postgres', fault: 'pause-before-write@checked', ...untilFirstWrite, workload: 'payments' },
       fails: [null],
       needs: 'postgres',
     },
@@ -312,6 +316,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
       plan: {
         strategy: 'single-fenced,redlock-fenced',
         fault: 'pause-before-write@checked',
+        ...untilFirstWrite,
         workload: 'counter',
         fencing: 'reads+writes',
       },
@@ -324,7 +329,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'pause-disconnected': [
     {
       says: 'releases a lock that never expires, by ending its session',
-      plan: { strategy: 'postgres', fault: 'pause-disconnected@checked', workload: 'payments' },
+      plan: { strategy: 'postgres', fault: 'pause-disconnected@checked', ...untilFirstWrite, workload: 'payments' },
       fails: ['lost-updates'],
       needs: 'postgres',
     },
@@ -359,7 +364,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'crash-holder': [
     {
       says: 'blocks a lock without expiry for ever, and a lock with a lease until it expires',
-      plan: { strategy: 'setnx,single', fault: 'crash-holder@granted', duration: '2s' },
+      plan: { strategy: 'setnx,single', fault: 'crash-holder@granted', duration: '3500ms' },
       fails: ['deadlock-freedom', null],
       also: (runs) => {
         expect(runs.map(({ orphans }) => orphans.count)).toEqual([1, 1]);
@@ -370,7 +375,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'promote-lagging': [
     {
       says: 'breaks a lock that the promoted replica does not know, but not a lock that all replicas know',
-      plan: { strategy: 'failover,failover@waitReplicas=all', fault: 'promote-lagging@100ms' },
+      plan: { strategy: 'failover,failover@waitReplicas=all', fault: 'promote-lagging@100ms', ...outlastsRestart },
       fails: [exclusion, null],
     },
     {
@@ -485,7 +490,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'client-clock-drift': [
     {
       says: 'breaks locks if the clocks of the clients are much too slow',
-      plan: { strategy: 'redlock', fault: 'client-clock-drift@50ms', retry: 'uniform:1ms-5ms', duration: '1500ms' },
+      plan: { strategy: 'redlock', fault: 'client-clock-drift@50ms', ...showsDrift },
       fails: [exclusion],
     },
     {

@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it, vi } from 'vitest';
 import { findRedis } from '../backends/redis/redis-binary.js';
+import { repeatIfMissed } from '../base/repeat.testing.js';
 import { shellQuoted } from '../base/shell-text.js';
+import type { Result } from '../contract/index.js';
 import { heldTwice } from '../judge/checks/shared/run-checks.js';
 import { longestOutage } from '../measure/metrics/outage.js';
 import { runPlan } from './testing.js';
@@ -31,10 +33,15 @@ beforeAll(() => {
   };
 });
 
-const plan = { strategy: 'single', fault: 'restart-empty@100ms', duration: '6s' };
+function restartWith(ttl: string): Promise<Result> {
+  return repeatIfMissed(
+    () => runPlan({ strategy: 'single', fault: 'restart-empty@100ms', duration: '6s', ttl }),
+    ({ runs }) => runs[0].faults[0].whyNoEffect,
+  );
+}
 
 it('does not decide if the restart outlasts the lease, but keeps the outage', async () => {
-  const { runs, exitCode } = await runPlan({ ...plan, ttl: '1500ms' });
+  const { runs, exitCode } = await restartWith('1500ms');
   const [run] = runs;
   expect([exitCode, heldTwice(run)]).toEqual([6, 'not decided']);
   expect(run.faults[0].whyUntested).toContain('Use a longer --ttl');
@@ -42,7 +49,7 @@ it('does not decide if the restart outlasts the lease, but keeps the outage', as
 });
 
 it('shows two holders with a longer lease', async () => {
-  const { runs, exitCode } = await runPlan({ ...plan, ttl: '6s' });
+  const { runs, exitCode } = await restartWith('6s');
   expect([exitCode, heldTwice(runs[0])]).toEqual([5, 'BROKEN']);
   expect(runs[0].faults[0].whyUntested).toBeUndefined();
 });
