@@ -153,10 +153,11 @@ export class FairQueue {
     const { quorum } = this.rules;
     if (held >= quorum) {
       const validUntilMs = waiter.validUntilMs();
-      if (this.env.nowMs() >= validUntilMs) this.#finish(waiter, { kind: 'refused', why: 'too-late' });
+      const decidedMs = this.env.nowMs();
+      if (decidedMs >= validUntilMs) this.#finish(waiter, { kind: 'refused', why: 'too-late' });
       else {
         const cohort = new Cohort(this.env, this.#send, this.#unreported);
-        const lease = new FairLease(validUntilMs, waiter, this.env.nowMs(), cohort);
+        const lease = new FairLease(validUntilMs, waiter, decidedMs, cohort);
         cohort.admit(lease);
         this.#grant(lease);
       }

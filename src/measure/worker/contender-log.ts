@@ -10,6 +10,7 @@ import { at } from '../record/counters.js';
 import { recordNs } from '../record/histogram.js';
 import { liveIndex, type WorkerColumns } from '../record/shared.js';
 import type { WaitLog } from '../record/waits.js';
+import { isBlockedSince } from './watch.js';
 import type { WorkerContext } from './worker-context.js';
 import type { ReleaseKind, Tally } from './tally.js';
 import { outcomeIndex, type OutcomeIndex } from '../record/request-log.js';
@@ -282,6 +283,8 @@ const refusals = { busy: at.busy, 'too-late': at.tooLate, unreachable: at.unreac
  * own expiry check (`decidedMs`).
  */
 function isLate({ grant, decidedMs }: Extract<AcquireOutcome, { kind: 'granted' }>, enterMs: number): boolean {
-  if (decidedMs === undefined || enterMs - decidedMs > deliveryLimitMs) return grant.validUntilMs <= enterMs;
-  return grant.validUntilMs <= decidedMs;
+  if (decidedMs === undefined) return grant.validUntilMs <= enterMs;
+  // No lock can prevent a pause of its thread after the check.
+  const isTrusted = enterMs - decidedMs <= deliveryLimitMs || isBlockedSince(decidedMs);
+  return grant.validUntilMs <= (isTrusted ? decidedMs : enterMs);
 }

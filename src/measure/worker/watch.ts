@@ -37,6 +37,14 @@ interface Sample {
   readonly pacerTimes: ReturnType<typeof threadTimes>;
 }
 
+/** Time at which the timer of `watchThread` last ran. Infinity while this thread is not watched. */
+let lastTimerMs = Infinity;
+
+/** Returns true if the timer of `watchThread` has not run since `ms`, as in a thread that got no CPU core. */
+export function isBlockedSince(ms: number): boolean {
+  return lastTimerMs <= ms;
+}
+
 /**
  * Measures how busy this thread is, until the returned function is called.
  * @param pacerThread ID of the timer thread that starts operations at a fixed rate. Null if there is none.
@@ -64,6 +72,7 @@ export function watchThread(
     const now = nowNs();
     const last = lastCheck;
     lastCheck = { atMs: now / 1e6, cpuMs: cpuMs() };
+    lastTimerMs = lastCheck.atMs;
     const passedMs = lastCheck.atMs - last.atMs;
     if (lastCheck.cpuMs - last.cpuMs < busyShare * passedMs)
       standstillMs = Math.max(standstillMs, passedMs - checkEveryMs);
@@ -79,6 +88,7 @@ export function watchThread(
   check();
   return () => {
     stopChecking();
+    lastTimerMs = Infinity;
     end ??= sample();
     delays.disable();
     const p99Us = delays.count < minDelays ? null : Math.max(0, delays.percentile(99) / 1000 - resolutionMs * 1000);
