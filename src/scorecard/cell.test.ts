@@ -14,6 +14,16 @@ it('calls harm a late write only if the run could have shown two holders', async
   expect(outcomeOf(run('postgres', { harm, verdicts }), test)[0]).toBe('not decided');
 });
 
+it.each([
+  { vanished: 0, changes: { lost: ['primary'] }, outcome: 'held' },
+  { vanished: 1, changes: { lost: ['primary'] }, outcome: 'not decided' },
+  { vanished: 1, changes: { breaksClocks: true }, outcome: 'not decided' },
+])('a fault with $changes that removes $vanished held locks gives $outcome', async ({ vanished, changes, outcome }) => {
+  const test = { isInstant: true, plan: await planOf({ strategy: 'single', duration: '9s' }) };
+  const verdicts = [judged('mutual-exclusion', true, 0, 10, []), judged('validity-honoured', true, vanished, 10, [])];
+  expect(outcomeOf(run('single', { verdicts, faults: [fault(changes)] }), test)[0]).toBe(outcome);
+});
+
 it.each<[string, number | null, RunChanges]>([
   ['a fault that has not begun', null, { faults: [fault({ startedMs: null })] }],
   ['a quick restart', 0, {}],

@@ -228,7 +228,16 @@ export function outcomeOf(
     return ['not decided', 'the machine was so busy that the fault began too late'];
   if (heldTwice(run) !== 'never')
     return ['not decided', 'the run did not show whether two clients held the lock at the same time'];
+  if (hasFaultRemovedLock(run))
+    return ['not decided', 'a held lock disappeared from the servers, but no other client took it'];
   return [run.refusedOperations > 0 ? 'refused' : 'held', ''];
+}
+
+/** Ignores locks that end with their session, because a lost session removes them by design. */
+function hasFaultRemovedLock({ claims, faults, verdicts }: RunResult): boolean {
+  if (claims.lease === 'session') return false;
+  const canRemoveLock = faults.some(({ lost, breaksClocks }) => lost.length > 0 || breaksClocks);
+  return canRemoveLock && verdicts.some(({ check, verdict }) => check === 'validity-honoured' && verdict === 'fail');
 }
 
 /** A lock counts as stuck only if no client could get it for longer than this time, in ms. */
