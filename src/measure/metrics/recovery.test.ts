@@ -194,13 +194,15 @@ describe('a holder that lockbench holds up', () => {
 
 it.each([
   { says: 'has tested the lock if another client still got it', enter: 2900, why: undefined },
+  { says: 'has not tested the lock if the next client came during the release', enter: 2970, why: 'too little time' },
   { says: 'has not tested the lock if the next client came after the holder', enter: 3100, why: 'too little time' },
 ])('a slow restart $says', ({ enter, why }) => {
   const kept = { key: 0, contender: 1, fromMs: 1900, untilMs: 3000 };
+  const holder = { contender: 1, enter: 1890, leave: 2950, validUntil: 3050 };
   const record = faultOf('restart-empty', [], 2000, 2000);
   const fault = { record, preparationStartMs: 1800, kept, whyUntested: 'too little time' };
   const recovery = new Recovery(fault, [originNs, originNs + 8000e6]);
-  for (const block of historyOf([{ contender: 2, enter, leave: enter + 5, validUntil: 9000 }]).rows.blocks())
+  for (const block of historyOf([holder, { contender: 2, enter, leave: enter + 5, validUntil: 9000 }]).rows.blocks())
     recovery.rows(block);
   const { effective, whyUntested } = recovery.result();
   expect([effective, whyUntested]).toEqual([true, why]);

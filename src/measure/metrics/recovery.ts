@@ -61,7 +61,7 @@ export class Recovery {
   #withEffect(): FaultRecordBase {
     const record = this.#record;
     if (!record.effective) return record;
-    if (this.#whyUntested !== null && this.#kept?.isFound !== true)
+    if (this.#whyUntested !== null && this.#kept?.hasOverlapped !== true)
       return { ...record, whyUntested: this.#whyUntested };
     if (this.#sleep === null || this.#sleep.isFound) return record;
     return { ...record, effective: false, whyNoEffect: 'no other client got the lock while its holder was paused' };
@@ -71,22 +71,27 @@ export class Recovery {
 /** Detects whether another client got the lock while its holder was paused or was forced to keep it. */
 class TakeoverSearch {
   isFound = false;
+  /** True if the holder was still working at that time. `holder.untilMs` is later, because it includes the release. */
+  hasOverlapped = false;
+  #leaveNs = -Infinity;
 
   constructor(
     private readonly holder: AffectedHolder,
     private readonly openNs: number,
   ) {}
 
-  rows({ count, enterNs, flags, key, contender }: GrantRows): void {
+  rows({ count, enterNs, leaveNs, flags, key, contender }: GrantRows): void {
     const { holder, openNs } = this;
     for (let row = 0; row < count && !this.isFound; row += 1) {
       const enterMs = (enterNs[row] - openNs) / 1e6;
+      if (contender[row] === holder.contender && enterMs <= holder.fromMs) this.#leaveNs = leaveNs[row];
       this.isFound =
         key[row] === holder.key &&
         contender[row] !== holder.contender &&
         enterMs > holder.fromMs &&
         enterMs < holder.untilMs &&
         (flags[row] & rowFlags.unknown) === 0;
+      this.hasOverlapped = this.isFound && enterNs[row] < this.#leaveNs;
     }
   }
 }
