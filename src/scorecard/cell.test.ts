@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { standstillEvidence } from '../judge/checks/assumptions.js';
 import { judged } from '../judge/checks/shared/verdict.js';
 import { etcd, fault, run, type RunChanges } from '../reports/benchmark/testing.js';
-import { LockbenchError, type ErrorCode } from '../contract/index.js';
-import { outageOf, outcomeOf, reasonOf } from './cell.js';
+import { LockbenchError, type ErrorCode, type FaultOutcome } from '../contract/index.js';
+import { cellOfTrials, emptyCell, outageOf, outcomeOf, reasonOf } from './cell.js';
 import { planOf } from '../measure/run/testing.js';
 
 it('calls harm a late write only if the run could have shown two holders', async () => {
@@ -22,6 +22,19 @@ it.each([
   const test = { isInstant: true, plan: await planOf({ strategy: 'single', duration: '9s' }) };
   const verdicts = [judged('mutual-exclusion', true, 0, 10, []), judged('validity-honoured', true, vanished, 10, [])];
   expect(outcomeOf(run('single', { verdicts, faults: [fault(changes)] }), test)[0]).toBe(outcome);
+});
+
+it('lets a lock that disappeared outweigh good runs, but not two holders', () => {
+  const trial = (outcome: FaultOutcome | 'not decided', why = '') => ({
+    ...emptyCell({ fault: 'power-loss', prediction: null, command: '' }, why),
+    outcome,
+  });
+  const lost = trial('not decided', 'a held lock disappeared from the servers, but no other client took it');
+  const idle = trial('not decided', 'the fault had no effect');
+  expect(cellOfTrials([trial('held')], [idle])?.outcome).toBe('held');
+  expect(cellOfTrials([trial('held')], [lost, idle])).toBe(lost);
+  expect(cellOfTrials([], [lost, idle])).toBe(lost);
+  expect(cellOfTrials([trial('held'), trial('BROKEN')], [lost])?.outcome).toBe('BROKEN');
 });
 
 it.each<[string, number | null, RunChanges]>([

@@ -100,6 +100,7 @@ export function emptyCell(test: Pick<Test, 'fault' | 'prediction' | 'command' | 
 const maxRepeats = 2;
 /** Maximum number of repeats for runs without a clear result, for example because the fault had no effect. */
 const maxMisses = 5;
+const disappeared = 'a held lock disappeared from the servers, but no other client took it';
 
 export async function measureCell(test: Test, options: CellOptions): Promise<ScorecardCell> {
   if (test.event !== undefined) return repeatTest(test, options);
@@ -134,21 +135,30 @@ async function simulateTest(test: Test, signal: AbortSignal): Promise<ScorecardC
 /** Repeats the test until enough runs have a clear result, and merges their results. */
 async function repeatTest(test: Test, options: CellOptions): Promise<ScorecardCell> {
   const decided: ScorecardCell[] = [];
-  let missed: ScorecardCell | null = null;
+  const missed: ScorecardCell[] = [];
   const isOpen = (): boolean =>
     decided.length < options.trials ||
     (options.trials === 1 && decided.length <= maxRepeats && decided.every(mayHaveMissed));
-  for (let misses = 0; isOpen() && misses <= maxMisses && !options.signal.aborted;) {
+  while (isOpen() && missed.length <= maxMisses && !options.signal.aborted) {
     // A different seed changes when the fault starts and which servers it affects.
-    const plan = { ...test.plan, seed: test.plan.seed + decided.length + misses };
+    const plan = { ...test.plan, seed: test.plan.seed + decided.length + missed.length };
     const trial = await tryOnce({ ...test, plan }, options);
     if (trial.outcome === 'not tested') return trial;
-    if (trial.outcome === 'not decided') {
-      missed = trial;
-      misses += 1;
-    } else decided.push(trial);
+    if (trial.outcome === 'not decided') missed.push(trial);
+    else decided.push(trial);
   }
-  return decided.length === 0 ? (missed ?? emptyCell(test, interrupted)) : merge(decided);
+  return cellOfTrials(decided, missed) ?? emptyCell(test, interrupted);
+}
+
+/** Merges all runs of a test. A run in which a held lock disappeared outweighs the runs that went well. */
+export function cellOfTrials(
+  decided: readonly ScorecardCell[],
+  missed: readonly ScorecardCell[],
+): ScorecardCell | undefined {
+  const withLostLock = missed.find(({ why }) => why === disappeared);
+  if (decided.length === 0) return withLostLock ?? missed.at(-1);
+  const cell = merge(decided);
+  return cell.outcome === 'held' ? (withLostLock ?? cell) : cell;
 }
 
 /**
@@ -228,8 +238,7 @@ export function outcomeOf(
     return ['not decided', 'the machine was so busy that the fault began too late'];
   if (heldTwice(run) !== 'never')
     return ['not decided', 'the run did not show whether two clients held the lock at the same time'];
-  if (hasFaultRemovedLock(run))
-    return ['not decided', 'a held lock disappeared from the servers, but no other client took it'];
+  if (hasFaultRemovedLock(run)) return ['not decided', disappeared];
   return [run.refusedOperations > 0 ? 'refused' : 'held', ''];
 }
 
