@@ -3,13 +3,13 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { failoverKinds, type FailoverKind } from '../../src/contract/failover.js';
 import { codeFile } from '../code-files.js';
-import type { Topology } from './advised-clients.js';
 
 export const topologies = ['replicated', 'sentinel', 'redis-cluster'] as const;
+export type Topology = (typeof topologies)[number];
 
 interface Lock {
   readonly label: string;
-  readonly group: 'defaults' | 'settings' | 'code' | 'closed';
+  readonly group: 'defaults' | 'code' | 'closed';
   readonly options: Readonly<Record<string, string>>;
 }
 
@@ -20,13 +20,13 @@ export interface Cell extends Lock {
 
 const clients = ['ioredis', 'node-redis'] as const;
 
-function clientLock(client: string, group: 'defaults' | 'settings', topology: Topology): Lock {
+function clientLock(client: string, topology: Topology): Lock {
   const folder = join(import.meta.dirname, '..', '..', '..', 'results', 'code');
-  const file = join(folder, `${client}-${group}-on-${topology}.mjs`);
+  const file = join(folder, `${client}-on-${topology}.mjs`);
   const source = JSON.stringify(new URL(`${client}-locks.js`, import.meta.url));
   mkdirSync(folder, { recursive: true });
-  writeFileSync(file, `import { ${group} } from ${source};\nexport default ${group}['${topology}'];\n`);
-  return { label: `${client}, ${group}`, group, options: { strategy: file } };
+  writeFileSync(file, `import { defaults } from ${source};\nexport default defaults['${topology}'];\n`);
+  return { label: `${client}, defaults`, group: 'defaults', options: { strategy: file } };
 }
 
 function libraryLock(name: string): Lock {
@@ -46,12 +46,10 @@ function withClosedConnections(lock: Lock): Lock {
 }
 
 function locksOn(topology: Topology): Lock[] {
-  const locks = clients.map((client) => clientLock(client, 'defaults', topology));
+  const locks = clients.map((client) => clientLock(client, topology));
   locks.push(libraryLock('redis-semaphore'), libraryLock('redlock-v5'));
   if (topology === 'replicated') locks.push(libraryLock('simple-redis-mutex'));
   if (topology === 'replicated') locks.push(...locks.map(withClosedConnections));
-  locks.push(clientLock('ioredis', 'settings', topology));
-  if (topology !== 'redis-cluster') locks.push(clientLock('node-redis', 'settings', topology));
   if (topology === 'replicated') locks.push(...codeLocks('single', 'REDIS_URL'));
   if (topology === 'sentinel') locks.push(...codeLocks('failover-sentinel', 'REDIS_SENTINELS,REDIS_MASTER_NAME'));
   return locks;

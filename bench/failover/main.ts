@@ -10,8 +10,7 @@ import { promisify } from 'node:util';
 import { failoverKinds } from '../../src/contract/failover.js';
 import { groupBy } from '../../src/reports/shared/text.js';
 import { publish, unfinished } from '../publish.js';
-import type { Topology } from './advised-clients.js';
-import { allCells, topologies, type Cell } from './cells.js';
+import { allCells, topologies, type Cell, type Topology } from './cells.js';
 import type { Outcome } from './run-cell.js';
 
 /** The runs mostly wait, and the page has no times. */
@@ -88,15 +87,14 @@ const page = `# Which client survives which failover
 
 With the defaults of their clients, locks did not recover from ${count('defaults', 'no recovery')} failovers.
 At a hosted address that closes old connections, they recovered from ${count('closed', 'recovered')}.
-With [these settings](../../docs/failover.md#client-settings), they recovered from ${count('settings', 'recovered')}.
-The code of \`init --like\` recovered from ${count('code', 'recovered')}.
+The code of \`init --like\` recovered from ${count('code', 'recovered')}. It does not support a Cluster.
 
 ${topologies.map(section).join('\n\n')}
 
 ## Method
 
 - Each cell is one run of [\`--fault failover\`](../../docs/failover.md) with \`${loadText.join(' ')}\`. ${runsAtOnce} runs share the machine, so the page gives no times.
-- The rows of ioredis ${versionOf('ioredis')} and node-redis ${versionOf('redis')} have the same \`SET NX PX\` lock. \`simple-redis-mutex\` uses node-redis, and the other libraries use ioredis. With one address, the "settings" of node-redis are code that replaces the client.
+- The rows of ioredis ${versionOf('ioredis')} and node-redis ${versionOf('redis')} have the same \`SET NX PX\` lock. \`simple-redis-mutex\` uses node-redis, and the other libraries use ioredis.
 - **No recovery**: a process from before the failover got no lock for at least the TTL plus 10 s.
 - **Held twice**: two jobs overlapped in this run. [That can happen in any cell](../../docs/failover.md#two-holders).
 - The hosted address is [a model](../../docs/failover.md#limits). It leaves old connections open, except in the rows with \`connections=closed\`.

@@ -1,6 +1,5 @@
-/** One lock on node-redis, with its defaults and with the settings of docs/failover.md. */
+/** One lock on node-redis, with its defaults. */
 import { createClient, createCluster, createSentinel } from 'redis';
-import { advisedLock } from './advised-clients.js';
 import { lockWith, type Addresses } from './lock.js';
 
 interface Client {
@@ -28,9 +27,4 @@ export const defaults = {
   sentinel: ({ sentinels, masterName }: Addresses) =>
     lockOn(createSentinel({ name: masterName, sentinelRootNodes: sentinels })),
   'redis-cluster': ({ urls }: Addresses) => lockOn(createCluster({ rootNodes: urls.map((url) => ({ url })) })),
-};
-
-export const settings = {
-  replicated: advisedLock('node-redis', 'replicated'),
-  sentinel: advisedLock('node-redis', 'sentinel'),
 };

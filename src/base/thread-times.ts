@@ -14,6 +14,10 @@ export function threadTimes(thread?: number): ScheduleTimes | null {
   return read(`/proc/${thread === undefined ? 'thread-self' : `self/task/${thread}`}/schedstat`);
 }
 
+export function mainThreadTimes(pid: number): ScheduleTimes | null {
+  return read(`/proc/${pid}/schedstat`);
+}
+
 /** Returns the CPU time and the waiting time of a process, summed over all its threads. */
 export function processTimes(pid: number): ScheduleTimes | null {
   let cpuNs = 0;

@@ -32,6 +32,13 @@ export function formatMs(ms: Figure): string {
   return formatUs(ms === null ? null : ms * 1e3);
 }
 
+/** Like `formatMs`, but in days or years if the time is very long. */
+export function formatLease(ms: number): string {
+  const days = ms / 86_400_000;
+  if (days < 3 || days === Infinity) return formatMs(ms);
+  return days < 730 ? `${Math.round(days)} days` : `${formatCount(days / 365.25)} years`;
+}
+
 /** Formats a duration without rounding, as a user would type it: `10s`, `1.5s`, `200ms`. */
 export function formatSettingMs(ms: number): string {
   if (!Number.isFinite(ms)) return noFigure;

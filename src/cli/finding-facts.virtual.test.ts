@@ -1,7 +1,7 @@
 /** Changes one part of a correct lock, and checks the facts that the finding tells. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect } from 'vitest';
+import { afterAll, expect, it } from 'vitest';
 import { eachCase, long } from '../base/cases.testing.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 
@@ -92,3 +92,12 @@ eachCase(
     expect(out).not.toContain('Another mistake');
   },
 );
+
+it('names a lease of years beside the mistake, and plays a story with that TTL', async () => {
+  const room = makeTempFolder();
+  const take = 'redis.setnx(key, token) && await redis.expire(key, Math.round(Date.now() / 1000))';
+  writeFileSync(join(room, 'lock.mjs'), correct.replace(/redis\.set\(.*?\)/, take));
+  const story = 'ttl=1800000000000,p1@0+400,crash-holder@p1.1';
+  const { code, out } = await bench(['simulate', './lock.mjs', '--env', 'REDIS_URL', '--story', story], { room }).ended;
+  expect([code, out.replace(/\s+/g, ' ')]).toEqual([5, expect.stringMatching(/\[never-expires].* after 57 years/)]);
+});

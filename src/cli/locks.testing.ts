@@ -93,6 +93,8 @@ export const realTimeLocks: readonly (readonly [
   ['postgres/row-without-owner.mjs', 'late-release', '--env', 'DATABASE_URL', '--sql', 'postgres/tables.sql'],
   ['postgres/failed-unlock-stays-in-pool.mjs', 'locked-out', '--env', 'DATABASE_URL'],
   ['postgres/failed-unlock-stays-in-pool-repaired.mjs', null, '--env', 'DATABASE_URL'],
+  ['postgres/select-then-update.mjs', 'overlap', '--env', 'DATABASE_URL'],
+  ['postgres/select-then-update-repaired.mjs', null, '--env', 'DATABASE_URL'],
   ['postgres/advisory.mjs', null],
   ['postgres/outside-transaction-repaired.mjs', null, '--env', 'PG_URL'],
   ['postgres/row-for-30s.mjs', null, '--env', 'DATABASE_URL', '--sql', 'postgres/tables.sql'],

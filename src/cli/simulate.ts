@@ -14,7 +14,7 @@ import { planCalls } from './calls-options.js';
 import type { Progress } from './progress.js';
 import type { Interruption, PrepareCommand, PreparedCommand } from './step.js';
 import { callsPage } from '../reports/simulation/calls-page.js';
-import { codeHint, firstWords } from '../reports/shared/lock-findings.js';
+import { codeHint } from '../reports/shared/lock-findings.js';
 
 export const prepareSimulation: PrepareCommand = async (args) => {
   const [, lock] = args._;
@@ -44,7 +44,6 @@ export const prepareSimulation: PrepareCommand = async (args) => {
       const simulation = await runSimulation({
         ...plan,
         signal: interruption.signal,
-        onMistake: (finding) => progress.note(`${strategy.label}: found ${firstWords(finding)}. The search goes on`),
         onProgress: showStories(progress),
       }).catch(async (error: unknown) => {
         throw plan.isRealTime === true ? error : await withEnvHint(error, strategy, true);

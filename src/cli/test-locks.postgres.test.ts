@@ -17,6 +17,7 @@ const oneJob = 'ttl=1000,p1@0+400,p2@rival,p3@rival';
 const longJob = 'ttl=1000,p1@0+1250,p2@rival,p3@rival';
 const deadHolder = 'ttl=1000,p2@0+50:dies,p1@100+200';
 const lateDel = `${oneJob},late-command@p1.4+850`;
+const slowRead = 'ttl=1000,p1@0+900,p2@200+900,slow-answer@p1.2+500';
 /** By the last word of the lock. A correct lock gets a story that breaks its twin. */
 const stories: Readonly<Record<string, string>> = {
   'outside-transaction.mjs': oneJob,
@@ -29,6 +30,8 @@ const stories: Readonly<Record<string, string>> = {
   'advisory.mjs': 'ttl=1000,p1@0+800,p1@300+200',
   'unlock-on-pool.mjs': 'ttl=1000,p1@0+200:lock2,p1@80+800,p2@rival,slow-answer@p1.1+300',
   'row-without-owner.mjs': longJob,
+  'select-then-update.mjs': slowRead,
+  'select-then-update-repaired.mjs': slowRead,
   setnx: `${oneJob},crash-holder@p1.1`,
   nottl: deadHolder,
   getdel: lateDel,
@@ -48,4 +51,8 @@ it.concurrent.for(realTimeLocks)('%s gets the finding %s', async ([lock, expecte
   const { findings = [] } = JSON.parse(out || '{}') as Partial<Simulation>;
   const mistakes = findings.filter(({ isMistake }) => isMistake).map(({ name }) => name);
   expect([code, mistakes], err).toEqual(expected === null ? [0, []] : [5, [expected]]);
+  // A story that passes in real time proves no condition.
+  expect(out).not.toContain('no fault, only');
+  if (story === slowRead && expected !== null)
+    expect(findings[0].text).toMatch(/Both read before either wrote: SELECT .*\.mjs:\d+\), then UPDATE .*\.mjs:\d+\)/);
 });

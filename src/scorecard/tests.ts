@@ -32,7 +32,7 @@ export const situations: readonly Situation[] = [
   },
   {
     title: 'server restarts',
-    text: 'A Redis server comes back without its data, because it saves nothing by default. Other servers keep their data.',
+    text: 'A Redis server comes back without its data, as after a crash before its next snapshot. Other servers keep their data.',
     faults: ['restart-empty', 'restart'],
   },
   {

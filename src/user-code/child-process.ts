@@ -10,7 +10,7 @@ import { deserialize, serialize } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { LockbenchError, type ErrorData } from '../contract/index.js';
 import { commandVariable } from '../base/command-line.js';
-import { after } from '../base/clock.js';
+import { afterOwnTime } from '../base/starvation.js';
 import { errorData, fromErrorData } from '../contract/errors.js';
 import { loopWatchSource, progress, watchEndlessLoops } from './endless-loops.js';
 import { backupVariable, currentBackupRun, type BackupRun } from './backups/backup-run.js';
@@ -196,7 +196,7 @@ export class RequestChild<Request extends Message, Answer extends Message> exten
 
   /**
    * Sends a request and resolves with the answer. If there is no answer within `limitMs`, this request and all later
-   * requests are rejected.
+   * requests are rejected. The time in which the child waits for a core does not count.
    */
   async ask<K extends Answer['kind']>(
     request: Request,
@@ -206,7 +206,7 @@ export class RequestChild<Request extends Message, Answer extends Message> exten
     let stopTimer = (): void => {};
     const startTimer = (): void => {
       stopTimer();
-      stopTimer = after(limitMs, () =>
+      stopTimer = afterOwnTime(this.pid, limitMs, () =>
         this.#lose(
           this.#isBlocked
             ? `the event loop of the process was blocked for more than ${limitMs / 1000} s`

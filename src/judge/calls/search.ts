@@ -582,10 +582,6 @@ export class CallSearch {
     // Postpones this pair of calls, because its other interleavings would mostly show the same finding.
     if (((isMistake && !this.options.isCompared) || findings.isAccepted(found)) && found.story.fault === null)
       this.#postponed.add(narrowName('', found.story));
-    if (isMistake && !this.#hasMistake && this.#open.length > 0 && this.options.onProgress && !this.options.isCompared)
-      this.options.onNote?.(
-        `found a mistake in ${[...new Set(found.story.calls.map(({ name }) => name))].join(' and ')}. The search goes on`,
-      );
     findings.add(found, isMistake && (await this.#failsWithOtherIds(found)));
   }
 }

@@ -18,7 +18,7 @@ import {
   type ContestantResult,
 } from './results.js';
 import { lockFileCases, caseResult, realJobs, runLockFile, type Described, type LockFileSetup } from './lock-file.js';
-import { failedInBackground, notTested } from './run-case.js';
+import { failedInBackground, notTested, wasTooBusy } from './run-case.js';
 
 export interface ConformPlan {
   readonly contestants: readonly Contestant[];
@@ -136,7 +136,9 @@ function resultOf(contestant: Contestant, cases: readonly CaseResult[]): Contest
 function exitCodeOf(results: readonly ContestantResult[]): number {
   const verdicts = results.flatMap(({ cases }) => cases.map(({ verdict }) => verdict));
   if (verdicts.includes('fail')) return exitCodes.violation;
-  return verdicts.includes('error') ? exitCodes.harness : exitCodes.ok;
+  if (verdicts.includes('error')) return exitCodes.harness;
+  const promised = results.flatMap(({ cases }) => cases.filter((one) => one.missingClaims.length === 0));
+  return promised.some(wasTooBusy) ? exitCodes.invalid : exitCodes.ok;
 }
 
 export interface SuiteSetup {

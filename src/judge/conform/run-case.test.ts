@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { nowMs } from '../../base/clock.js';
-import { runCase, type Surroundings } from './run-case.js';
+import { runCase, wasTooBusy, type Surroundings } from './run-case.js';
 import { Undecided, Violation } from './verify.js';
 import type { CaseWorld } from './world.js';
 
@@ -12,6 +12,7 @@ const surroundings: Surroundings = {
   prepare: () => Promise.resolve(),
   reset: () => Promise.resolve(),
   world: () => ({ close: () => Promise.resolve() }) as CaseWorld,
+  isStarved: () => false,
   strayErrors: () => [],
 };
 
@@ -33,4 +34,18 @@ it.each([
   ['undecided', new Undecided('too slow')],
 ])('a case that ends with "%s" after a stall runs again, but only twice', async (verdict, error) => {
   expect([await verdictAfter(2, error), await verdictAfter(3, error)]).toEqual(['pass', verdict]);
+});
+
+it.each([
+  [[true, true, true], 'undecided'],
+  [[true, false, false], 'fail'],
+  [[false, false, false], 'fail'],
+])('a case that always fails, in runs that are starved %j, ends with "%s"', async (starved, verdict) => {
+  const run = (): Promise<void> => Promise.reject(new Violation('late'));
+  const isStarved = (): boolean => starved.shift() === true;
+  const result = await runCase(
+    { name: 'a', behaviour: '', source: '', claims: [], run },
+    { ...surroundings, isStarved },
+  );
+  expect([result.verdict, wasTooBusy(result)]).toEqual([verdict, verdict === 'undecided']);
 });

@@ -27,6 +27,12 @@ export function failedInBackground({ evidence }: CaseResult): boolean {
   return evidence.startsWith(backgroundError);
 }
 
+const tooBusy = 'the machine was too busy for this test. Run it again with less load. Last attempt: ';
+
+export function wasTooBusy({ evidence }: CaseResult): boolean {
+  return evidence.startsWith(tooBusy);
+}
+
 export type AttemptResult = Pick<CaseResult, 'fails' | 'evidence'> & {
   readonly verdict: Exclude<CaseVerdict, 'not-claimed'>;
 };
@@ -38,6 +44,8 @@ export interface Surroundings {
   readonly replicas: number;
   readonly control: boolean;
   reset(): Promise<void>;
+  /** Returns whether the machine gives this process too little CPU time. */
+  isStarved(): boolean;
   world(): CaseWorld;
   /** Returns the lock's uncaught errors since the previous call, such as errors in timers. */
   strayErrors(): readonly string[];
@@ -47,16 +55,10 @@ export async function runCase(one: ConformCase, environment: Surroundings): Prom
   const startMs = nowMs();
   const missing = missingClaims(one, environment.claims);
   const unmetNeed = whyNotApplicable(one.needs ?? {}, environment);
-  let found: AttemptResult = { verdict: 'not-applicable', fails: false, evidence: unmetNeed ?? '' };
-  for (let run = 0; unmetNeed === null && run <= repeats; run += 1) {
-    const attemptMs = nowMs();
-    const attempt = await attemptCase(one, environment);
-    const isTimedOut = nowMs() - attemptMs >= limits.caseMs;
-    found = attempt.found;
-    await environment.reset();
-    const hasNoResult = found.verdict === 'undecided' || (found.verdict === 'error' && !isTimedOut);
-    if (!(found.fails || hasNoResult) || attempt.stalledMs < stallMs) break;
-  }
+  const found: AttemptResult =
+    unmetNeed === null
+      ? await decideCase(one, environment)
+      : { verdict: 'not-applicable', fails: false, evidence: unmetNeed };
   const unclaimed = missing.length > 0 && (found.verdict === 'pass' || found.verdict === 'fail');
   return {
     case: one.name,
@@ -67,6 +69,23 @@ export async function runCase(one: ConformCase, environment: Surroundings): Prom
     missingClaims: missing,
     durationMs: Math.round(nowMs() - startMs),
   };
+}
+
+/** Nearly every case has a timeout or a lease, so a failure counts only if the process had the CPU. */
+async function decideCase(one: ConformCase, environment: Surroundings): Promise<AttemptResult> {
+  let starvedRuns = 0;
+  for (let run = 1; ; run += 1) {
+    const startMs = nowMs();
+    const { found, stalledMs } = await attemptCase(one, environment);
+    const isTimedOut = found.verdict === 'error' && nowMs() - startMs >= limits.caseMs;
+    await environment.reset();
+    if (found.verdict === 'pass' || found.verdict === 'not-applicable') return found;
+    if (environment.isStarved()) starvedRuns += 1;
+    else if (stalledMs < stallMs) return found;
+    if (run <= repeats && !isTimedOut) continue;
+    if (starvedRuns <= run / 2) return found;
+    return { verdict: 'undecided', fails: false, evidence: `${tooBusy}${found.evidence}` };
+  }
 }
 
 function whyNotApplicable({ masters = 0, control, replicas, ttl }: Needs, environment: Surroundings): string | null {

@@ -10,6 +10,8 @@ import { limits } from './limits.js';
 import type { CaseResult } from './results.js';
 import { runCase, type Surroundings } from './run-case.js';
 import { createWorld, mastersOf } from './world.js';
+import { loadBackend } from '../../backends/open-client.js';
+import { isStarvedNow } from '../../base/starvation.js';
 
 /**
  * Number of servers that the largest test cases need. Quorum locks get at least this many, even if --nodes is lower.
@@ -36,6 +38,8 @@ async function answer(request: SuiteRequest): Promise<SuiteAnswer> {
 async function open({ contestant, servers, image }: SuiteSetup): Promise<typeof opened> {
   void sendToParent({ kind: 'alive' });
   every(limits.heartbeatMs, () => void sendToParent({ kind: 'alive' }));
+  // Loading a client blocks the event loop, which a test case would count against the lock.
+  await loadBackend(contestant);
   const { backend, topology } = contestant;
   return { contestant, lab: await startCaseServers({ backend, topology: labTopology(topology) }, servers, image) };
 }
@@ -78,6 +82,7 @@ function surroundings(contestant: Contestant, strategy: LockStrategy, lab: CaseS
     control: lab.control,
     world: () => createWorld(contestant, strategy, lab, layout),
     reset: () => lab.reset(),
+    isStarved: isStarvedNow,
     strayErrors: () => strayErrors.splice(0),
   };
 }

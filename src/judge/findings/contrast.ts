@@ -63,8 +63,8 @@ function refusedMajority({ facts, calls, jobs, writes }: History, fromMs: number
 }
 
 /**
- * Returns a sentence about the first write to the lock that differs between the two runs, up to the violation.
- * Undefined if no relevant write differs.
+ * Returns a sentence about the first write to the lock that only the failing run has, up to the violation.
+ * Undefined if there is none.
  */
 export function contrastOf(
   failing: History,
@@ -88,19 +88,6 @@ export function contrastOf(
     );
   const [here, there] = [writesOf(failing).filter(({ atMs }) => atMs <= untilMs), writesOf(passing)];
   const extra = here.find((state) => !there.some((other) => isSameEffect(state, other)));
-  const countIn = (states: readonly KeyState[], state: KeyState): number =>
-    states.filter((one) => isSameEffect(one, state)).length;
-  // Chooses the kind of write that may be missing: a renewal if the lease was lost, or a release if the lock is
-  // blocked. Two holders are caused by an extra write, not by a missing one.
-  const needed = rule === 'overlap' ? null : rule === 'renewal-stops' ? 'extended' : 'deleted';
-  const missing = there.find(
-    (state, at) =>
-      state.change === needed && state.atMs <= untilMs && countIn(there.slice(0, at + 1), state) > countIn(here, state),
-  );
-  if (extra !== undefined && extra.atMs <= (missing?.atMs ?? Infinity))
-    return `${without}, this does not happen: ${senderOf(failing, extra.request!)} sent ${sentText(extra.request!)}, which ${effects[extra.change][1]} the key`;
-  return (
-    missing &&
-    `${without}, ${sentText(missing.request!)} ${effects[missing.change][0]} the key. Here, that does not happen`
-  );
+  if (extra?.request == null) return undefined;
+  return `${without}, this does not happen: ${senderOf(failing, extra.request)} sent ${sentText(extra.request)}, which ${effects[extra.change][1]} the key`;
 }

@@ -8,6 +8,8 @@ import { lockNames, type StoryPlan } from '../stories/story.js';
 import type { Cause, Violation } from '../stories/violation.js';
 import { commonToken, differentKeys, usesUnwatchedKey } from './identity.js';
 import { effects, faultText, placeText, senderOf, sentText, shortTokens, whoIn } from './words.js';
+import type { Condition } from './condition.js';
+import { bothReadText, ranTwiceText } from './request-order.js';
 
 type Sentence = string | false | undefined;
 
@@ -17,8 +19,25 @@ const joined = (sentences: readonly Sentence[]): string =>
     .map((one, at) => (at === 0 ? one : one[0]!.toUpperCase() + one.slice(1)))
     .join('. ');
 
-/** @param contrast A sentence that compares the story with a similar one that passes. See `contrast.ts`. */
-export function describe(plan: StoryPlan, history: History, violation: Violation, contrast?: string): string {
+/** The results of replays with similar stories. */
+export interface Replayed {
+  /** A sentence that compares the story with a similar one that passes. See `contrast.ts`. */
+  readonly contrast?: string | undefined;
+  readonly condition?: Condition | undefined;
+}
+
+const conditionTexts: Readonly<Record<Condition, string>> = {
+  'failed-job': 'a job that fails',
+  'long-job': 'a job that takes longer than the TTL',
+  'one-process': 'two callers in one process (to test a leader election, see docs/own-lock.md#recipes)',
+};
+
+export function describe(
+  plan: StoryPlan,
+  history: History,
+  violation: Violation,
+  { contrast, condition }: Replayed,
+): string {
   const { rule, job, ms, error, cause } = violation;
   const thrown = rule === 'crashes' ? error?.text : undefined;
   const opening =
@@ -30,7 +49,8 @@ export function describe(plan: StoryPlan, history: History, violation: Violation
   const [first, ...rest] = factsOf(history, violation);
   const isCause = rule === 'overlap' && cause !== undefined && cause.kind !== 'released-beside';
   const start: readonly Sentence[] = isCause ? [`${opening}, because ${first}`] : [opening, first];
-  return joined([...start, ...rest, contrast, conditionOf(plan, history, violation)]);
+  const order = [bothReadText(history, violation), ranTwiceText(history, violation)];
+  return joined([...start, ...rest, ...order, contrast, conditionOf(plan, history, violation, condition)]);
 }
 
 /** Returns true if the facts name no command as the cause. A comparison with a passing story may then find one. */
@@ -260,10 +280,12 @@ export function keptText(history: History, job: Job, ms: number): string {
 }
 
 function conditionOf(
-  { clients, rivals }: StoryPlan,
+  { clients }: StoryPlan,
   history: History,
-  { rule, atMs, cause, request }: Violation,
+  violation: Violation,
+  condition: Condition | undefined,
 ): Sentence {
+  const { rule, atMs, cause, request } = violation;
   if (/^(stuck|never-reconnects|works-after-disconnect)$/.test(rule)) return false;
   const faults = history.faults.filter((fault) => fault.atMs <= atMs).map((fault) => faultText(history, fault));
   const deaths = history.deaths
@@ -274,21 +296,8 @@ function conditionOf(
     .map(({ process }) => `the process of ${whoIn(history, process)} dies`);
   if (faults.length + deaths.length > 0) return `The fault in this story: ${[...faults, ...deaths].join('; ')}`;
   if (rule === 'kept-after-job') return false;
-  const jobs = history.jobs.filter(({ enteredMs }) => enteredMs <= atMs);
-  const isLong = jobs.some(({ enteredMs, leftMs }) => Math.min(leftMs, atMs) - enteredMs >= history.facts.leaseMs);
-  const only = jobs.some((job) => job.hasFailed && job.leftMs <= atMs)
-    ? ', only a job that fails'
-    : isLong
-      ? ', only a job that takes longer than the TTL'
-      : '';
-  if (rule !== 'overlap' || only !== '') return `This needs no fault${only}`;
-  const [second, first] = jobs.slice(-2).toReversed();
-  // `shorterStories` moves each client to its own process if the story still fails that way. So if two clients still
-  // share a process here, the bug needs that.
-  const isShared =
-    [...clients.map(({ process }) => process), ...rivals].filter((one) => one === first?.call.process).length > 1;
-  if (isShared && first?.call.process === second?.call.process && cause?.kind !== 'changed')
-    return 'This needs no fault, only two callers in one process (to test a leader election, see docs/own-lock.md#recipes)';
+  if (condition !== undefined) return `This needs no fault, only ${conditionTexts[condition]}`;
+  if (rule !== 'overlap' || bothReadText(history, violation) !== undefined) return 'This needs no fault';
   const usesOtherKey =
     cause?.kind === 'not-taken' && request?.commands.flat().includes(history.facts.keys[0]!) === false;
   const mayBeIntended =

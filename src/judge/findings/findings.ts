@@ -48,8 +48,6 @@ export interface FindingsOptions {
   readonly isUnread?: boolean;
   /** True to merge fewer similar findings, because a comparison of two versions must check each one. Default: false */
   readonly isCompared?: boolean;
-  /** Called when a mistake is confirmed. */
-  onMistake?(finding: LockFinding): void;
 }
 
 /** A story that has broken a rule. */
@@ -234,7 +232,6 @@ export class Findings {
 
   #add(told: ToldFinding, replaced: Entry | undefined): Entry {
     if (replaced !== undefined) return Object.assign(replaced, { told });
-    if (this.#isMistake(told)) this.options.onMistake?.(told.finding);
     this.#entries.push({ told, stories: [] });
     return this.#entries.at(-1)!;
   }

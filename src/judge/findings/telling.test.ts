@@ -48,6 +48,49 @@ describe('a finding', () => {
   });
 });
 
+describe('a long job as the condition of a mistake', () => {
+  const plan = planOf('p1@0+1250,p2@rival,p3@rival');
+  const passing = new Written().holds('A', 10, 100).deletes('A', 101).history;
+  const isMeeting = ({ rivals }: StoryPlan): boolean => rivals.length === 0;
+
+  it.each<[string, (story: StoryPlan) => boolean, boolean]>([
+    ['only with a long job', ({ clients }) => clients[0].jobMs >= 1000, true],
+    ['with a short job too', (story) => !isMeeting(story), false],
+    ['if two clients meet', isMeeting, false],
+  ])('is judged by replays of a lock that fails %s', async (_, fails, isNamed) => {
+    const play = (story: StoryPlan) => Promise.resolve(fails(story) ? lateRelease().history : passing);
+    const { findings } = await tellingOf(plan, lateRelease().history, { strict: {}, lockFile: null, play });
+    expect(findings[0].finding.text?.endsWith(', only a job that takes longer than the TTL')).toBe(isNamed);
+  });
+
+  it('is not named without a replay', async () => {
+    expect((await told(lateRelease()))[0].finding.text).toMatch(/This needs no fault$/);
+  });
+});
+
+it('says that both clients read first only if they did', async () => {
+  const reads = (): Written => new Written().sends('A', 9, 'GET the-lock', '$-1');
+  const early = reads().sends('B', 9.5, 'GET the-lock', '$-1').holds('A', 10, 500);
+  const late = reads().holds('A', 10, 500).sends('B', 15, 'GET the-lock', '+token-A');
+  const [[race], [other]] = await Promise.all(
+    [early, late].map((one) => told(one.holds('B', 20, 200, { calledMs: 9 }))),
+  );
+  expect(race.finding.text).toContain(
+    'Both read before either wrote: GET the-lock → nil (lock.mjs:1), then SET the-lock token-B → OK (lock.mjs:3)',
+  );
+  expect(other.finding.text).not.toContain('Both read');
+});
+
+it.each([
+  ['lose-answer', true],
+  [null, false],
+] as const)('a repeated command whose first fate was %s has run twice: %s', async (fate, isTold) => {
+  const written = new Written().sends('C', 1, 'DECR holders', ':0').sends('C', 5, 'DECR holders', ':-1');
+  written.history.requests[0].fate = fate;
+  const [{ finding }] = await told(written.holds('A', 10, 500).holds('B', 20, 200));
+  expect(/A command ran twice: .* C again sent DECR holders → -1 \(lock.mjs:1\)/.test(finding.text ?? '')).toBe(isTold);
+});
+
 it('an owner check disables the DEL of a former holder, and not that of the holder', async () => {
   const cures = [(await told(lateRelease()))[0]!.cure!];
   const changed = (client: 'A' | 'B'): unknown => {

@@ -9,9 +9,10 @@ import { judge, type StrictRules } from '../stories/judge.js';
 import { hasNoResult, suspectOf, type Suspect } from '../stories/outcome.js';
 import { storyText, type StoryPlan } from '../stories/story.js';
 import type { Violation } from '../stories/violation.js';
+import { provenCondition } from './condition.js';
 import { contrastOf, nearStories } from './contrast.js';
 import { cureFor, type CurePlan } from './cure.js';
-import { describe, needsContrast } from './describe.js';
+import { describe, needsContrast, type Replayed } from './describe.js';
 import { drawingOf } from './drawing.js';
 import { eventsOf } from './tell.js';
 import { placeText, requestText } from './words.js';
@@ -81,7 +82,7 @@ export async function tellingOf(plan: StoryPlan, history: History, setup: Tellin
       isMistake: isMistakeName(name),
       rule,
       kind: suspect.kind,
-      text: hideSecrets(describe(plan, history, violation, await contrastFor(plan, history, violation, setup))),
+      text: hideSecrets(describe(plan, history, violation, await replay(plan, history, violation, setup))),
       ...(ms === undefined || ms === Infinity ? {} : { ms: Math.round(ms) }),
       ...(request === undefined ? {} : { command: requestText(request) }),
       ...(place === null ? {} : { place: placeText(place), file: relative('', place.file) }),
@@ -94,6 +95,14 @@ export async function tellingOf(plan: StoryPlan, history: History, setup: Tellin
     findings.push({ ...suspect, finding, cause: cause?.kind ?? null, cure: cureFor(history, violation), isOneProcess });
   }
   return { story: storyOf(null), findings, isUndecided: findings.length === 0 && hasNoResult(history) };
+}
+
+async function replay(plan: StoryPlan, history: History, violation: Violation, setup: TellingSetup): Promise<Replayed> {
+  if (setup.play === undefined) return {};
+  return {
+    contrast: await contrastFor(plan, history, violation, setup),
+    condition: await provenCondition(plan, history, violation, setup.play, setup.strict),
+  };
 }
 
 async function contrastFor(

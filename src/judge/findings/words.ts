@@ -74,9 +74,10 @@ export function whoIn(history: History, process: number): string {
 
 export function senderOf(history: History, { process, sender, atMs }: Request): string {
   const open = history.calls.filter((one) => one.process === process && one.calledMs <= atMs && one.returnedMs >= atMs);
-  // If neither client nor line is known, assumes the only client whose call is running. In virtual time, a request with
+  // If the client is not known, assumes the only client whose call is running. In virtual time, a request with
   // a line but no client comes from code outside of the calls, such as a timer.
-  const client = sender.client ?? (open.length === 1 && sender.place === null ? open[0]!.client : null);
+  const isOutside = history.isVirtual && sender.place !== null;
+  const client = sender.client ?? (open.length === 1 && !isOutside ? open[0]!.client : null);
   const [first] = namesIn(history, process, atMs);
   return client ?? (first === undefined ? 'a new process' : `the process of ${first}`);
 }

@@ -132,10 +132,7 @@ export async function openStoredLocks({
 }
 
 type RealOptions = Partial<
-  Pick<
-    SimulationRequest,
-    'stories' | 'story' | 'troubles' | 'kinds' | 'asked' | 'onProgress' | 'onMistake' | 'isCompared'
-  >
+  Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'kinds' | 'asked' | 'onProgress' | 'isCompared'>
 >;
 
 export const realTimePhase = `looking for mistakes in real time (about ${usualMs.real / 1000} s)`;
@@ -165,7 +162,6 @@ export async function testInRealTime(
       isOnlyFaults: asked !== null,
       isCompared: options.isCompared === true,
       accepted: strategy.accepted ?? [],
-      onMistake: (finding) => options.onMistake?.(finding),
       isOver: () => false,
       onProgress: (played) => onProgress?.(played, Infinity),
     });

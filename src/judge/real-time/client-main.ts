@@ -10,6 +10,7 @@ import type { ModuleLock } from '../../contract/index.js';
 import { runCall } from '../stories/call.js';
 import { nameServers } from '../own-lock/named-servers.js';
 import type { FromClient, OpenRequest, ToClient } from './protocol.js';
+import { watchCommands } from './command-places.js';
 
 /** Time limit in ms for the warm-up call, which opens the lock's connections. */
 const warmUpMs = 5_000;
@@ -71,6 +72,7 @@ function crash(error: unknown): boolean {
 
 exitWithParent(undefined, crash);
 replaceExit(crash);
+watchCommands((command, place) => report({ kind: 'sends', command, place }));
 watchUnseenCode(() => void (hasUnseenCode = true));
 process.on('message', (request: ToClient) => {
   switch (request.kind) {

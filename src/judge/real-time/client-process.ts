@@ -142,6 +142,9 @@ export class ClientProcess {
         return this.setup.onRefusal(fromErrorData(message.error));
       case 'event':
         return this.#calls[message.id]!(message.event);
+      case 'sends':
+        for (const { places } of this.relays) places.add(message.command, message.place);
+        return;
       case 'stalled':
         for (const { listener, process } of this.parts) listener.stalled(process, message.fromMs, message.untilMs);
         return;

@@ -1,5 +1,5 @@
 /** Messages between the real-time test runner and the child processes that run a user's lock. */
-import type { LockError } from '../../user-code/user-code.js';
+import type { LockError, Place } from '../../user-code/user-code.js';
 import type { ErrorData, LockServers, StrategyPlan } from '../../contract/index.js';
 import type { CallEvent, CallOrder } from '../stories/call.js';
 
@@ -41,4 +41,5 @@ export type FromClient =
   | { readonly kind: 'announced'; readonly text: string }
   | { readonly kind: 'refused'; readonly error: ErrorData }
   | { readonly kind: 'event'; readonly id: number; readonly event: CallEvent }
+  | { readonly kind: 'sends'; readonly command: string; readonly place: Place }
   | { readonly kind: 'stalled'; readonly fromMs: number; readonly untilMs: number };

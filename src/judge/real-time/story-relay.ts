@@ -12,6 +12,7 @@ import type { StageListener } from '../stories/stage.js';
 import { RedisConversation, type Conversation, type Sent } from './conversation.js';
 import { PostgresConversation } from './postgres-conversation.js';
 import { loadSqlParser } from '../../base/sql/parse-sql.js';
+import { CommandPlaces } from './command-places.js';
 
 /** The place of a client process in one story. */
 export interface Role {
@@ -88,7 +89,14 @@ class Link {
         role.process,
         relay.server,
         sent.commands.map((words) => words.map((word) => word.replaceAll(role.name, ''))),
-        { client: null, place: null, connection: this.#number },
+        {
+          client: null,
+          connection: this.#number,
+          // The report of the line can arrive after the request.
+          get place() {
+            return relay.places.of(sent.commands[0]);
+          },
+        },
         this.#isSilent ? 'go-silent' : undefined,
       ) ?? {};
     if (request?.fate === 'refuse' && sent.refused === null) request.fate = null;
@@ -120,6 +128,7 @@ class Link {
 
 export class StoryRelay {
   readonly endpoint: NodeEndpoint;
+  readonly places = new CommandPlaces();
   isUsed = false;
   /** The Lua scripts that this process has loaded since a simulated SCRIPT FLUSH. Null if there was no flush. */
   scripts: KnownScripts | null = null;

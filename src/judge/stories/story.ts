@@ -102,11 +102,11 @@ export function parseStory(text: string, kinds: readonly string[]): StoryPlan {
     faults: [] as FaultPlan[],
   };
   for (const part of text.split(/[,\s]+/).filter((one) => one !== '')) {
-    const setting = /^(ttl|seed)=(\d{1,10})$/.exec(part);
+    const setting = /^(ttl|seed)=(\d{1,18})$/.exec(part);
     const client =
-      /^p([1-9]\d?)@(\d{1,11})\+(\d{1,11})((?::(?:lock[23]|fails|dies|extends-early|extends-late|once))*)$/.exec(part);
+      /^p([1-9]\d?)@(\d{1,18})\+(\d{1,18})((?::(?:lock[23]|fails|dies|extends-early|extends-late|once))*)$/.exec(part);
     const rival = /^p([1-9]\d?)@rival$/.exec(part);
-    const fault = /^([a-z-]+)@p([1-9]\d?)\.(\d{1,9})(?:\+(\d{1,11}))?$/.exec(part);
+    const fault = /^([a-z-]+)@p([1-9]\d?)\.(\d{1,9})(?:\+(\d{1,18}))?$/.exec(part);
     const kind = earlierFaultNames.get(fault?.[1]) ?? fault?.[1] ?? '';
     if (setting !== null) story[setting[1] === 'ttl' ? 'ttlMs' : 'seed'] = Number(setting[2]);
     else if (client !== null) story.clients.push(clientOf(client));

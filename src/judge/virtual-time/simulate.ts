@@ -28,7 +28,7 @@ import type { Growth } from '../../contract/growth.js';
 
 export interface SimulationRequest extends Pick<
   SearchOptions,
-  'troubles' | 'kinds' | 'stories' | 'pairs' | 'seed' | 'isUnread' | 'isCompared' | 'onMistake'
+  'troubles' | 'kinds' | 'stories' | 'pairs' | 'seed' | 'isUnread' | 'isCompared'
 > {
   readonly strategy: StrategyPlan;
   /** The fault categories from `--fault`. If set, failures with other causes are not reported. Default: null */

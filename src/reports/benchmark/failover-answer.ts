@@ -98,10 +98,10 @@ function observationTexts(runs: Runs): readonly string[] {
   return runs.flatMap((run) => observationsOf(run).map((text) => `${nameOf(run)}: ${text}.`));
 }
 
-function adviceText(runs: Runs): string {
-  const stuck = having('no recovery', runs);
-  const newOnesWork = stuck.length > 0 && runs.every(({ failover }) => failover.newProcessMs !== null);
-  return `${newOnesWork ? 'A new process got the lock. ' : ''}Client settings: ${documentPath('failover.md')}`;
+function stuckTexts(runs: Runs): readonly string[] {
+  if (having('no recovery', runs).length === 0) return [];
+  const newOnesWork = runs.every(({ failover }) => failover.newProcessMs !== null);
+  return [`${newOnesWork ? 'A new process got the lock. ' : ''}Usual causes: ${documentPath('failover.md')}`];
 }
 
 function limitsOf(run: RunInFailover): readonly string[] {
@@ -167,7 +167,7 @@ export function failoverStatements(result: Result, runs: Runs): readonly Note[] 
       ...(having('no recovery', runs).length > 0 ? [recoveryText(runs), ...grave] : [...grave, recoveryText(runs)]),
       ...observationTexts(runs),
       ...failureAnswer(result.runs.filter(runsWithoutLock)),
-      ...(runs.some(hasPlannedSwitch) ? [adviceText(runs)] : []),
+      ...(runs.some(hasPlannedSwitch) ? stuckTexts(runs) : []),
       ...new Set(runs.flatMap(limitsOf)),
       ...heldTwiceTexts(runs),
     ]),

@@ -15,7 +15,7 @@ const recovered = 'ours recovered from a crash of the primary within 3.40s.';
 const notRecovered = 'ours did not recover from a crash of the primary, although the servers did.';
 const notDecided = 'Not decided: whether ours can recover from a crash of the primary.';
 const noFreeLock = 'crash: an old process did not get even a free lock.';
-const settings = `Client settings: ${documentPath('failover.md')}`;
+const causes = `Usual causes: ${documentPath('failover.md')}`;
 const replica = 'A failover to a replica can grant a lock twice, even with the best settings.';
 const stayOpen = 'Old connections stay open. If your provider closes them, use failover,connections=closed.';
 const hosted = `The hosted address is a model: it moves after 3s (LOCK@downAfter), or at once if planned. ${stayOpen}`;
@@ -38,13 +38,12 @@ const lockTest = {
 const grave = 'ours: it stays away [never-reconnects].';
 
 it.each<[string, RunInFailover[], ...unknown[]]>([
-  ['a hosted address', [switched()], recovered, settings, hosted, replica],
+  ['a hosted address', [switched()], recovered, hosted, replica],
   [
     'two locks, of which one has replicas',
     [switched({ newProcessMs: null }), switched({ lock: 'other', newProcessMs: null }, quorum)],
     'ours and other recovered from a crash of the primary within 3.40s.',
     'ours (crash): a new process did not get the lock.',
-    settings,
     hosted,
     replica,
   ],
@@ -72,7 +71,7 @@ it.each<[string, RunInFailover[], ...unknown[]]>([
     notRecovered,
     'crash: it sent 1 command to the old primary, which answered READONLY.',
     'silent: a new process did not get the lock.',
-    settings,
+    causes,
     hosted,
     replica,
   ],
@@ -94,12 +93,11 @@ it.each<[string, RunInFailover[], ...unknown[]]>([
     containing('no client got the lock'),
     recovered,
   ],
-  ['Sentinel', [switched({}, sentinel)], recovered, settings, timer, replica],
+  ['Sentinel', [switched({}, sentinel)], recovered, timer, replica],
   [
     'Sentinel with the built-in lock',
     [switched({ how: 'planned' }, { ...sentinel, design: 'failover-sentinel' })],
     planned,
-    settings,
     'ours is the best case: its client asks the sentinels ten times a second.',
     replica,
   ],
@@ -108,7 +106,6 @@ it.each<[string, RunInFailover[], ...unknown[]]>([
     [switched({ how: 'planned' }, { ...sentinel, ...twice, design: 'failover-sentinel', file: 'lock.mjs' })],
     twoHolders('a planned switch'),
     planned,
-    settings,
     'After a planned switch, Sentinel leaves two primaries for about 10s.',
     replica,
   ],
@@ -117,7 +114,6 @@ it.each<[string, RunInFailover[], ...unknown[]]>([
     [switched({ how: 'planned' }, { ...twice, topology: { kind: 'redis-cluster', nodes: 3, replicas: 3 } })],
     twoHolders('a planned switch'),
     planned,
-    settings,
     replica,
   ],
   [

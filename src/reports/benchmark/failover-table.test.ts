@@ -98,7 +98,6 @@ it('draws the bar of servers that were never ready to the end of the watched tim
 });
 
 const hosted = [
-  'Client settings',
   'moves after 3s (LOCK@downAfter), or at once if planned. Old connections stay open',
   'can grant a lock twice',
 ];
@@ -137,14 +136,15 @@ it.each<[RunResult[], ...string[]]>([
     'ours did not recover from 2 of 3 failovers, although the servers did.',
     'ours (silent): a call of the lock had not returned after 3.00s.',
     'it sent 70 commands to the old primary',
-    'A new process got the lock. Client',
-    ...hosted.slice(1),
+    'A new process got the lock. Usual causes',
+    ...hosted,
   ],
   [
     [switched({ ...stuck, lastError: 'It is closed.', newProcessMs: null })],
     'did not recover',
     'crash: its last error was "It is closed".',
     'a new process did not get the lock',
+    'Usual causes',
     ...hosted,
   ],
   [[switched(stuck, quorum)], 'did not recover', 'did not get even a free lock'],
@@ -157,14 +157,12 @@ it.each<[RunResult[], ...string[]]>([
   [
     [switched({ closesConnections: true }, { ...replicated, detectionPower: { grants: 9, violationsPer1000: 0 } })],
     'recovered',
-    'Client settings',
     'It closes old connections.',
     'Held twice is not decided',
   ],
   [
     [switched({}, { ...sentinel, design: 'failover-sentinel', timerMs: 1200 })],
     'recovered',
-    'Client settings',
     'a timer of 1.2s (LOCK@downAfter; Redis has 30s)',
     'ours is the best case',
     'twice',
@@ -173,7 +171,6 @@ it.each<[RunResult[], ...string[]]>([
     [switched({ how: 'planned' }, { ...sentinel, ...twice })],
     'in the run with a planned switch (3 times).',
     'recovered',
-    'Client settings',
     'two primaries',
     'twice',
   ],

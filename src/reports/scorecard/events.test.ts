@@ -215,7 +215,7 @@ describe("a user's lock", () => {
     expect(failed).toMatchObject({ outcome: 'failed', blocks: [{}, { isDetail: false }, { isDetail: false }] });
     expect(passed.notes?.flatMap(({ shown, text }) => (shown === 'always' ? text : []))).toEqual([
       expect.stringMatching(/^if job stops: The lock ends with its connection/),
-      'own: the lock ignores the TTL. It expires after 8.00s.',
+      'own: the lock ignores the TTL. It expires after 8.00s, so the stories use that lease.',
       'The search tried 47 stories with faults.',
     ]);
     expect(textsOf(passed).filter((text) => text.includes('not extended'))).toHaveLength(1);

@@ -14,7 +14,7 @@ import type {
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { documentPath } from '../../base/documents.js';
 import { isMistakeName, mistakeRules, ruleTexts } from '../../contract/finding-names.js';
-import { formatCount, formatMs } from '../../base/units.js';
+import { formatCount, formatLease, formatMs } from '../../base/units.js';
 import { serverUseText } from '../../user-code/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { faultKinds } from '../../judge/stories/faults.js';
@@ -42,13 +42,13 @@ export function lockFindingText(finding: LockFinding): string {
 
 /** Describes what lockbench has measured about a lock without a story. Null for all other findings. */
 function factText(finding: LockFinding): string | null {
-  const time = formatMs(finding.ms ?? 0);
+  const time = formatLease(finding.ms ?? 0);
   const texts: Partial<Readonly<Record<LockFindingName, string>>> = {
     'kept-after-death': `if a client dies, its lock is free again after ${time}`,
     'long-lease': `if a client dies, its lock stays for more than ${time}, although the TTL is shorter`,
     'no-renewal': 'a job that takes longer than the TTL loses the lock, because the lease is not extended',
-    'fixed-renewal': `the lease is extended every ${time}, whatever the TTL is`,
-    'fixed-lease': `the lock ignores the TTL. It expires after ${time}`,
+    'fixed-renewal': `the lease is extended every ${time}, whatever the TTL is, so the stories use a longer TTL`,
+    'fixed-lease': `the lock ignores the TTL. It expires after ${time}, so the stories use that lease`,
     'session-lock': 'it takes a lock of the session, which a pooler in transaction mode breaks, such as PgBouncer',
     'no-stories': `tested in real time, with fewer stories, because ${finding.reason}`,
   };
@@ -85,14 +85,9 @@ function cureTexts({ cure }: LockFinding): readonly string[] {
   ];
 }
 
-/** Returns the rule and the line of a mistake, for a message during the search. */
-export function firstWords({ rule, place }: LockFinding): string {
-  return `a mistake${place === undefined ? '' : ` at ${place}`}: ${ruleTexts[rule ?? 'overlap']}`;
-}
-
 /** Returns the sentence that links the names of findings to their page. */
 export function namesHint(findings: readonly LockFinding[]): string {
-  return `What the name in brackets means, with a repaired example: ${documentPath('findings.md')}#${findings[0]!.name}`;
+  return `What the name in brackets means: ${documentPath('findings.md')}#${findings[0]!.name}`;
 }
 
 /** Returns the `lockbench simulate` command that reproduces a finding. Null if there is none. */
@@ -192,6 +187,11 @@ export function noteTexts({ findings, ttlMs }: Pick<LockTest, 'findings' | 'ttlM
     );
 }
 
+/** Returns the notes that explain an unusual TTL in the stories. Unlike other notes, they also stand beside a mistake. */
+export function ttlNotes(findings: readonly LockFinding[]): readonly string[] {
+  return findings.filter(({ name }) => name === 'fixed-lease' || name === 'fixed-renewal').map(lockFindingText);
+}
+
 const gravestFirst: readonly LockFindingName[] = ['never-reconnects', 'works-after-disconnect', 'kept-after-failure'];
 
 /** Returns the notes that lead a report, although they change no exit code. */
@@ -204,7 +204,7 @@ export function graveNotes(findings: readonly LockFinding[]): readonly LockFindi
 export function lockTestSentences(test: LockTest): readonly string[] {
   const { findings, untested, coverage } = test;
   const mistakes = findings.filter(({ isMistake }) => isMistake);
-  if (mistakes.length > 0) return mistakes.map(mistakeText);
+  if (mistakes.length > 0) return [...mistakes.map(mistakeText), ...ttlNotes(findings)];
   const grave = graveNotes(findings);
   return [
     ...grave.map(mistakeText),
@@ -217,7 +217,9 @@ export function lockTestSentences(test: LockTest): readonly string[] {
 /** Returns the report's notes about a user's lock, such as the test coverage. Does not include its bugs. */
 export function lockNotes(strategy: string, test: LockTest): readonly string[] {
   const hasMistake = test.findings.some(({ isMistake }) => isMistake);
-  const texts = hasMistake ? test.findings.flatMap((one) => serverUseText(one) ?? []) : lockTestSentences(test);
+  const texts = hasMistake
+    ? [...ttlNotes(test.findings), ...test.findings.flatMap((one) => serverUseText(one) ?? [])]
+    : lockTestSentences(test);
   return texts.map((text) => withFullStop(`${strategy}: ${text}`));
 }
 

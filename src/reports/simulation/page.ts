@@ -15,6 +15,7 @@ import {
   lockFindingText,
   namesHint,
   noteTexts,
+  ttlNotes,
   untestedText,
   graveNotes,
 } from '../shared/lock-findings.js';
@@ -71,11 +72,13 @@ function answerOf(
   const mistakes = mistakesOf(simulation);
   if (stories === 0) return [`${strategy}: not decided, because no story was played.`];
   if (simulation.whyNoEffect !== undefined) return [`${strategy}: not decided, because ${simulation.whyNoEffect}.`];
-  if (mistakes.length > 0)
-    return mistakes.flatMap((one, at) => [
+  if (mistakes.length > 0) {
+    const told = mistakes.flatMap((one, at) => [
       `${at > 0 ? 'Another mistake' : one.name === 'late-write' ? strategy : `${strategy} is broken`}: ${lockFindingText(one)} [${one.name}].`,
       `To play this story again: ${command} --story ${storyOf(one).text}`,
     ]);
+    return [...told, ...ttlNotes(findings).map((text) => `Note: ${text}.`)];
+  }
   const grave = graveNotes(findings);
   const isOneStory = stories === 1 && coverage.steps === 0;
   const texts = grave.flatMap((one) => [
