@@ -176,6 +176,8 @@ export interface History {
   readonly silentServers: number;
   /** Periods in which a cluster had no working leader, or Sentinel no primary. Sorted by time. Default: none */
   readonly leaderless?: readonly { readonly fromNs: number; readonly toNs: number }[];
+  /** Periods in which a worker or a server got less than a fifth of the CPU time that it asked for. Default: none */
+  readonly starved?: readonly { readonly fromNs: number; readonly toNs: number }[];
   readonly unreachable: readonly string[];
   /** Events outside of lockbench that can break any lock, such as "primary was restarted". */
   readonly disturbances: readonly string[];

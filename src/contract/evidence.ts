@@ -153,6 +153,7 @@ export type ReasonName =
   | 'no-tokens'
   | 'empty-window'
   | 'late-holder'
+  | 'no-cpu'
   | 'worker-killed'
   | 'still-waiting'
   | 'no-answer'

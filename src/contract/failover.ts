@@ -15,6 +15,8 @@ export interface FailoverRun {
 /** All times are in ms since the failover began. */
 export interface FailoverResult extends FailoverRun {
   readonly recovery: 'recovered' | 'no recovery' | 'not decided';
+  /** True if the recovery is not decided because clients or servers got too little CPU time. Default: false */
+  readonly wasStarved?: boolean;
   /** The time at which clients could find the new primary. Null if that did not happen in the run. */
   readonly serversReadyMs: number | null;
   /** The end of the last outage, or 0 without an outage. Null unless the lock has recovered. */

@@ -69,6 +69,7 @@ export const noteNames = [
   'no-renewal',
   'fixed-renewal',
   'fixed-lease',
+  'longer-ttl',
   'session-lock',
   'no-stories',
   'other-servers',

@@ -2,11 +2,11 @@
  * Checks that contenders still get the lock while some servers are down. Ignores times in which more servers are down
  * than the lock design can tolerate.
  */
-import type { Check, CheckContext, Evidence } from '../../contract/index.js';
-import { excuseForStall, slowElection, stallEvidence, stallLimitMs } from './deadlock-freedom.js';
+import type { Check, CheckContext, Evidence, History } from '../../contract/index.js';
+import { excuseForStall, lackedCpu, slowElection, stallEvidence, stallLimitMs } from './deadlock-freedom.js';
 import { GapFinder } from './shared/gaps.js';
 import { serversDown, type ServersDown as Outage } from './shared/servers-down.js';
-import { judged, undecided } from './shared/verdict.js';
+import { because, judged, undecided } from './shared/verdict.js';
 
 export default {
   name: 'availability',
@@ -26,23 +26,39 @@ export default {
     return {
       rows: (block) => watches.forEach((watch) => watch.rows(block)),
       close: () => {
-        const elections: Evidence[] = [];
+        const doubts: Evidence[] = [];
         const stalls = watches.flatMap((watch, at) => {
           watch.close();
           if (watch.longest === null) return [];
-          const election = slowElection(watch.longest, history, context);
-          if (election === null) return stallEvidence(history, context, watch.longest, checked[at].servers);
-          elections.push(election);
+          const doubt =
+            slowElection(watch.longest, history, context) ?? othersSilent(checked[at], outages, history, toleratesDown);
+          if (doubt === null) return stallEvidence(history, context, watch.longest, checked[at].servers);
+          doubts.push(doubt);
           return [];
         });
-        if (stalls.length === 0 && elections.length > 0) return undecided(this.name, true, elections[0]);
+        if (stalls.length === 0 && doubts.length > 0) return undecided(this.name, true, doubts[0]);
         const excuse = excuseForStall(history);
         if (stalls.length > 0 && excuse !== null) return undecided(this.name, true, excuse);
-        return judged(this.name, true, stalls.length, checked.length, stalls);
+        const result = judged(this.name, true, stalls.length, checked.length, stalls);
+        const isStarved = watches.every(({ longest }) => longest === null || lackedCpu(longest, history, context));
+        return stalls.length > 0 && isStarved ? { ...result, excuse: because('no-cpu') } : result;
       },
     };
   },
 } satisfies Check;
+
+/** Returns evidence if servers that no fault has hit left requests unanswered, so that too few may have remained. */
+function othersSilent(
+  outage: Outage,
+  all: readonly Outage[],
+  { silentServers }: History,
+  tolerated: number,
+): Evidence | null {
+  const others = silentServers - new Set(all.flatMap(({ servers }) => servers)).size;
+  const seen = outage.servers.length + others;
+  if (others <= 0 || seen <= tolerated) return null;
+  return { kind: 'count', what: 'servers-silent', seen, expected: tolerated, key: null };
+}
 
 function mergeAdjacent(all: readonly Outage[]): Outage[] {
   const merged: Outage[] = [];

@@ -4,6 +4,7 @@ import { GapFinder, type Gap } from './shared/gaps.js';
 import { serversDown, type ServersDown } from './shared/servers-down.js';
 import { because, judged, recordsMissing, sinceOpeningMs, undecided } from './shared/verdict.js';
 import { isFailover } from '../../rules/failover-runs.js';
+import { longestClearMs } from '../../base/starvation.js';
 
 const name = 'deadlock-freedom';
 const busyMachineMs = 1000;
@@ -45,7 +46,8 @@ export default {
           });
         const excuse = excuseForStall(history) ?? slowElection(watch.longest, history, context);
         if (excuse !== null) return undecidedBy(excuse);
-        return judged(name, claims.expires, 1, rows.count, [stallEvidence(history, context, watch.longest)]);
+        const failed = judged(name, claims.expires, 1, rows.count, [stallEvidence(history, context, watch.longest)]);
+        return lackedCpu(watch.longest, history, context) ? { ...failed, excuse: because('no-cpu') } : failed;
       },
     };
   },
@@ -91,6 +93,15 @@ export function slowElection(gap: Gap, history: History, context: CheckContext):
   }
   if (gap.toNs - electedNs >= limitMs * 1e6) return null;
   return { kind: 'count', what: 'leaderless-ms', seen: leaderlessNs / 1e6, expected: limitMs, key: null };
+}
+
+/**
+ * Returns true if the clients and the servers never had the CPU for long enough during a gap. The lock's time starts
+ * again after each starved period, because a request that times out can leave a lease behind.
+ */
+export function lackedCpu(gap: Gap, history: History, context: CheckContext): boolean {
+  const { starved = [], leaderless = [] } = history;
+  return starved.length > 0 && longestClearMs(gap, [...starved, ...leaderless]) < healthyLimitMs(context, history);
 }
 
 function leaseMs({ longestLeaseMs = 0 }: History, ttlMs: number): number {

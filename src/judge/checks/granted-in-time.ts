@@ -3,7 +3,7 @@
  * was slow. Another client may already have the lock at that time.
  */
 import { rowFlags, type Check, type LeaseEvidence } from '../../contract/index.js';
-import { because, judgedIfComplete, leaseEvidence, undecided } from './shared/verdict.js';
+import { because, judgedIfComplete, leaseEvidence, undecided, wasStarvedAt } from './shared/verdict.js';
 
 const maxEvidence = 5;
 
@@ -14,6 +14,7 @@ export default {
     const { exclusion } = context.claims;
     const hasWrongClocks = history.faults.some(({ breaksClocks }) => breaksClocks);
     let late = 0;
+    let starved = 0;
     const evidence: LeaseEvidence[] = [];
     return {
       rows: (block) => {
@@ -24,6 +25,7 @@ export default {
           // After its wall clock jumps, a client can mistake a fresh lease for an expired one. This is not a violation.
           if (hasWrongClocks && waitedMs < context.ttlMs / 2) continue;
           late += 1;
+          if (wasStarvedAt(history, block.validUntilNs[row])) starved += 1;
           if (evidence.length === maxEvidence) continue;
           evidence.push({ ...leaseEvidence('granted-late', history, context, block, row), waitedMs });
         }
@@ -32,7 +34,8 @@ export default {
         const { count } = history.rows;
         if (count === 0 && history.lost.length === 0)
           return undecided(this.name, exclusion, because('nothing-granted'));
-        return judgedIfComplete(history, this.name, exclusion, late, count, evidence);
+        const result = judgedIfComplete(history, this.name, exclusion, late, count, evidence);
+        return late > 0 && starved === late ? { ...result, excuse: because('no-cpu') } : result;
       },
     };
   },

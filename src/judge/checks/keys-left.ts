@@ -2,7 +2,7 @@
  * Checks that no keys remain on the servers after all locks have been released. A remaining key blocks its lock until
  * the TTL ends.
  */
-import { rowFlags, type Check } from '../../contract/index.js';
+import { rowFlags, type Check, type History } from '../../contract/index.js';
 import { healthyLimitMs, slowElection } from './deadlock-freedom.js';
 import { because, judged, recordsMissing, undecided } from './shared/verdict.js';
 
@@ -41,8 +41,14 @@ export default {
         const hadElection = history.leaderless?.some(({ toNs }) => toNs > lastSeconds.fromNs) === true;
         const election = left.length > 0 && hadElection ? slowElection(lastSeconds, history, context) : null;
         if (election !== null) return undecided(this.name, claimed, election);
-        return judged(this.name, claimed, keysLeft.length, counters.attempts, left);
+        const result = judged(this.name, claimed, keysLeft.length, counters.attempts, left);
+        return left.length > 0 && hadStarvedTimeouts(history) ? { ...result, excuse: because('no-cpu') } : result;
       },
     };
   },
 } satisfies Check;
+
+/** A request that times out can leave its key, so timeouts on a starved machine say nothing about the lock. */
+function hadStarvedTimeouts({ starved = [], silentServers, counters }: History): boolean {
+  return starved.length > 0 && silentServers + counters.unknown + counters.releaseUnknown > 0;
+}

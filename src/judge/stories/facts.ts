@@ -106,6 +106,7 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
   } else if (!followsTtl && !endsAtOnce && firstMs > 0.95 * usualTtlMs) note('fixed-lease', firstMs);
   else if (!endsAtOnce) note('kept-after-death', lease.ms);
   const { key } = lease;
+  notes.push(...ttlNote(lease, followsTtl, firstMs));
   const [before, ...rest] = key?.split(first.name) ?? [];
   const keyParts = rest.length === 0 ? null : ([before!, rest.join(first.name)] as const);
   const otherKey = keyParts?.join('other-lock') ?? null;
@@ -163,6 +164,11 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
     .jobs;
   const handOverMs = waiter === undefined ? 0 : Math.round(Math.max(0, waiter.enteredMs - holder!.leftMs));
   return { facts: { ...facts, renewal }, notes, keyParts, standingSuffixes, handOverMs, isRenewalUnseen: isSkipped };
+}
+
+/** A lock that ignores the TTL has the note `fixed-lease` instead. */
+function ttlNote({ ttlMs }: Lease, followsTtl: boolean, firstMs: number): readonly LockFinding[] {
+  return followsTtl && ttlMs !== usualTtlMs ? [{ name: 'longer-ttl', isMistake: false, ms: Math.round(firstMs) }] : [];
 }
 
 /** Returns whether a lock in an external program really extends its lease when asked. Many programs ignore `extend`. */

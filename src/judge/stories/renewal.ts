@@ -44,9 +44,19 @@ export function abortedWithoutFault(history: History, job: Job): Violation | nul
   const { facts, faults, impairments } = history;
   if (!isAborted || facts.renewal === null || faults.length + impairments.length > 0) return null;
   if (leftMs - call.calledMs > facts.renewal.lastsMs - facts.renewal.everyMs / 2) return null;
+  if (hasSlowServer(history, job, leftMs)) return null;
   const hasWaited = enteredMs - call.calledMs > facts.renewal.everyMs / 2;
   const name = hasWaited ? 'renewal-missing-after-wait' : 'renewal-stops';
   return { rule: 'renewal-stops', name, atMs: leftMs, clients: [call.client], job };
+}
+
+/** Returns whether a real server was slow to answer the job's process in the last lease before `lostMs`. */
+function hasSlowServer(history: History, { call, enteredMs }: Job, lostMs: number): boolean {
+  const { leaseMs } = history.facts;
+  const requests = history.isVirtual
+    ? []
+    : requestsOf(history, call.process, Math.max(enteredMs, lostMs - leaseMs), lostMs);
+  return requests.some(({ fate, atMs, executedMs }) => fate === null && executedMs - atMs > leaseMs / 5);
 }
 
 /** Detects a job that lost its lock because lease renewal stopped, came too late, or had no effect. */
@@ -72,6 +82,7 @@ export function lostRenewal(history: History, job: Job, leases: Leases): Violati
     const isDisturbed = impairmentsOf(history, call.process, call.calledMs, lostMs).length > 0;
     return isDisturbed ? null : overlapAt(history, leases, job, next, lostMs);
   }
+  if (hasSlowServer(history, job, lostMs)) return null;
   const renewedMs = Math.min(...lease.lasts.flatMap((last) => last?.atMs ?? []));
   const isRenewed = renewedMs > enteredMs && renewedMs < Infinity;
   const sinceMs = isRenewed ? renewedMs - marginMs : Math.min(renewedMs, call.calledMs);

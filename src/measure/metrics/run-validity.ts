@@ -155,6 +155,7 @@ function missedRate(run: RunResult): Evidence[] {
 
 function undecidedFailover({ failover, faults }: RunResult): Evidence[] {
   if (failover?.recovery !== 'not decided' || faults.some(({ effective }) => !effective)) return [];
+  if (failover.wasStarved === true) return [because('no-cpu')];
   return [{ kind: 'text', text: 'it ended too early to decide whether the lock recovers from the failover' }];
 }
 

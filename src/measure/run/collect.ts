@@ -52,6 +52,7 @@ export function collect(
         new Set(otherFields.course?.outages.flatMap(({ silentServers }) => silentServers)).size,
       ),
       leaderless: measured.leaderless,
+      starved: measured.starved,
       ...left,
       disturbances: [...measured.disturbances, ...left.disturbances],
       doubts: [...left.doubts, ...missingCommands(spec, nodeFailures)],

@@ -14,6 +14,7 @@ import type { Watcher } from './live/watcher.js';
 import { attemptsOf, isUnanswered, sumCounters } from '../record/counters.js';
 import type { FailoverWatch } from './failover/failover-watch.js';
 import type { FailoverRecords } from './failover/recovery-verdict.js';
+import { StarvationWatch, type Period } from '../../base/starvation.js';
 
 const pollMs = 20;
 /** Extra time in ms that is added to the warm-up, so that all workers are running when the measurement begins. */
@@ -41,6 +42,7 @@ export interface Measured {
   readonly lost: readonly string[];
   readonly standstillMs: number;
   readonly leaderless: NonNullable<History['leaderless']>;
+  readonly starved: readonly Period[];
   readonly disturbances: readonly string[];
   readonly faults: Awaited<ReturnType<FaultSchedule['end']>>;
   /** True if `--abort-on-fail` ended the measurement early. */
@@ -78,6 +80,7 @@ export async function measure(
   schedule.start(window[windowIndex.openNs] / 1e6, window[windowIndex.closeNs] / 1e6);
   let begin: UsageSample | null = null;
   const clock = new ClockWatch();
+  const starvation = new StarvationWatch(1000, () => sampleUsage(servers.families).servers);
   const leader = watchLeader(spec);
   const columns = shared.workers.map(workerColumns);
   const total = (index: number): number => columns.reduce((sum, { live }) => sum + live[index], 0);
@@ -88,6 +91,7 @@ export async function measure(
     await delay(Math.min(pollMs, Math.max(0, (window[windowIndex.closeNs] - nowNs()) / 1e6)));
     standstill.look();
     clock.look();
+    if (spec.historyFolder !== null) starvation.look(nowNs());
     if (nowNs() >= window[windowIndex.openNs]) begin ??= sampleUsage(servers.families);
     watcher.look();
     leader?.look(nowNs(), total(liveIndex.grantsInWindow), hasWaiters(shared));
@@ -131,6 +135,7 @@ export async function measure(
     lost: whyLost(answers),
     standstillMs: Math.max(standstillMs, ...stoppedMs),
     leaderless,
+    starved: [...starvation.periods, ...reports.flatMap(({ starved = [] }) => starved)],
     disturbances: clock.disturbances,
     faults,
     reachedLimit,

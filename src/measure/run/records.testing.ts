@@ -152,6 +152,7 @@ async function record(context: BenchmarkContext, written: WrittenRound, round: n
       lost: [],
       standstillMs: 0,
       leaderless: [],
+      starved: [],
       disturbances: [],
       faults: [],
       reachedLimit: false,

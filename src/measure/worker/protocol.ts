@@ -18,6 +18,7 @@ import type { ResourceAddress } from '../workloads/resource/frames.js';
 import type { FailedSpan } from '../record/failure-log.js';
 import type { LoggedRequests } from '../record/request-log.js';
 import type { UnsentRequests } from './open-schedule.js';
+import type { Period } from '../../base/starvation.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
 export interface WorkerPlugins {
@@ -154,6 +155,8 @@ export interface WorkerReport {
   readonly droppedRows: number;
   /** The longest time for which the worker was paused, for example by the operating system. */
   readonly standstillMs: number;
+  /** The periods in which this worker got too little CPU time. Default: none */
+  readonly starved?: readonly Period[];
   /** CPU time of this thread during the measurement. Null if the system does not report the CPU time. */
   readonly cpuNs: number | null;
   /** Time for which this thread waited for a CPU core during the measurement. */

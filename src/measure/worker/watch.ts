@@ -4,6 +4,7 @@ import { after, nowMs, nowNs } from '../../base/clock.js';
 import { threadTimes } from '../../base/thread-times.js';
 import { windowIndex } from '../record/shared.js';
 import type { WorkerReport } from './protocol.js';
+import { StarvationWatch } from '../../base/starvation.js';
 
 /**
  * Resolution of Node's event loop monitor. The monitor adds this value to each delay, so it has to be subtracted from
@@ -29,6 +30,7 @@ export type ThreadUsage = Pick<
   | 'queuedNs'
   | 'pacerCpuNs'
   | 'standstillMs'
+  | 'starved'
 >;
 
 interface Sample {
@@ -68,8 +70,10 @@ export function watchThread(
   let lastCheck = { atMs: nowMs(), cpuMs: cpuMs() };
   let standstillMs = 0;
   let checks = 0;
+  const starvation = new StarvationWatch(500, () => [threadTimes()]);
   const check = (): void => {
     const now = nowNs();
+    starvation.look(now);
     const last = lastCheck;
     lastCheck = { atMs: now / 1e6, cpuMs: cpuMs() };
     lastTimerMs = lastCheck.atMs;
@@ -97,6 +101,7 @@ export function watchThread(
       eventLoopDelayUsP99: p99Us,
       eventLoopDelayMsMax: delays.count === 0 ? null : Math.max(0, delays.max / 1e6 - resolutionMs),
       standstillMs,
+      starved: starvation.periods,
       cpuNs: difference(begin.times?.cpuNs, end.times?.cpuNs),
       queuedNs: difference(begin.times?.queuedNs, end.times?.queuedNs),
       pacerCpuNs: difference(begin.pacerTimes?.cpuNs, end.pacerTimes?.cpuNs),

@@ -83,6 +83,7 @@ function symptomOf({ failover, nodeFailures, topology }: RunInFailover): string 
 function observationsOf(run: RunInFailover): readonly string[] {
   const { recovery, watchedMs, newProcessMs } = run.failover;
   if (!wasHit(run)) return [];
+  if (run.failover.wasStarved === true) return ['clients or servers got too little CPU time'];
   if (recovery === 'not decided')
     return [
       `watched for only ${formatMs(watchedMs)}. A verdict can need ${formatSettingMs(recoveryLimitMs(run.ttlMs))} on working servers. Use a longer -d, or none`,

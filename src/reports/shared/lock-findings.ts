@@ -49,6 +49,7 @@ function factText(finding: LockFinding): string | null {
     'no-renewal': 'a job that takes longer than the TTL loses the lock, because the lease is not extended',
     'fixed-renewal': `the lease is extended every ${time}, whatever the TTL is, so the stories use a longer TTL`,
     'fixed-lease': `the lock ignores the TTL. It expires after ${time}, so the stories use that lease`,
+    'longer-ttl': `with a TTL of 1s, the lock expires only after ${time}, so the stories use that time as their TTL`,
     'session-lock': 'it takes a lock of the session, which a pooler in transaction mode breaks, such as PgBouncer',
     'no-stories': `tested in real time, with fewer stories, because ${finding.reason}`,
   };
@@ -176,8 +177,9 @@ export function coverageText(coverage: Coverage, hasFinding: boolean): string {
  * two TTLs, because a shorter time is normal.
  */
 export function noteTexts({ findings, ttlMs }: Pick<LockTest, 'findings' | 'ttlMs'>): readonly string[] {
+  const usualMs = findings.some(({ name }) => name === 'longer-ttl') ? Infinity : 2 * ttlMs;
   return findings
-    .filter(({ name, isMistake, ms = 0 }) => !isMistake && (name !== 'kept-after-death' || ms > 2 * ttlMs))
+    .filter(({ name, isMistake, ms = 0 }) => !isMistake && (name !== 'kept-after-death' || ms > usualMs))
     .flatMap((one) =>
       one.isAccepted !== true
         ? `${lockFindingText(one)}${one.rule === undefined ? '' : ` [${one.name}]`}`
@@ -189,7 +191,9 @@ export function noteTexts({ findings, ttlMs }: Pick<LockTest, 'findings' | 'ttlM
 
 /** Returns the notes that explain an unusual TTL in the stories. Unlike other notes, they also stand beside a mistake. */
 export function ttlNotes(findings: readonly LockFinding[]): readonly string[] {
-  return findings.filter(({ name }) => name === 'fixed-lease' || name === 'fixed-renewal').map(lockFindingText);
+  return findings
+    .filter(({ name }) => ['fixed-lease', 'fixed-renewal', 'longer-ttl'].includes(name))
+    .map(lockFindingText);
 }
 
 const gravestFirst: readonly LockFindingName[] = ['never-reconnects', 'works-after-disconnect', 'kept-after-failure'];

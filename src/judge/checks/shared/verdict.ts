@@ -80,16 +80,26 @@ const riskyShare = 0.8;
 
 /**
  * Checks whether an outside delay, such as a slow machine, can explain why a holder overran its lease.
- * Returns that reason, or null. Always returns null for a run with injected faults.
+ * Returns that reason, or null. In a run with injected faults, only a starved machine counts.
  */
 export function excuseForLateness(
-  { faults }: Pick<History, 'faults'>,
+  history: Pick<History, 'faults' | 'starved'>,
   { holder, holdMs, ttlMs }: CheckContext,
   section: Pick<HoldingPeriod, 'enterNs' | 'validUntilNs' | 'flags'> | undefined,
 ): ReasonEvidence | null {
-  if (faults.length > 0 || holdMs === null) return null;
+  if (holdMs === null) return null;
+  if (history.faults.length > 0 && !wasStarvedAt(history, section?.validUntilNs)) return null;
   const wasExtended = section !== undefined && (section.flags & rowFlags.extended) !== 0;
   const leaseMs = section === undefined ? ttlMs : (section.validUntilNs - section.enterNs) / 1e6;
   const wasDelayed = holder === 'guarded' || wasExtended || holdMs < riskyShare * leaseMs;
   return wasDelayed ? because('late-holder') : null;
+}
+
+/**
+ * Returns whether the machine, and no fault, can have paused a client.
+ * @param atNs Default: at any time
+ */
+export function wasStarvedAt({ faults, starved = [] }: Pick<History, 'faults' | 'starved'>, atNs?: number): boolean {
+  if (faults.some(({ name }) => name.startsWith('pause-'))) return false;
+  return starved.some(({ fromNs, toNs }) => atNs === undefined || (fromNs <= atNs && atNs <= toNs));
 }

@@ -6,14 +6,18 @@ import type { RawOptions } from '../../../plan/options.js';
 import { resolvePlan } from '../../../plan/resolve.js';
 import { parseStoredPlan, restorePlan } from '../../../plan/stored-plan.js';
 import { thresholdsFor } from '../../metrics/thresholds.js';
-import { judgeFailover, type ProcessRecord } from './recovery-verdict.js';
+import { judgeFailover, type FailoverFacts, type ProcessRecord } from './recovery-verdict.js';
 
 const catalogue = await openCatalogue({});
 const planOf = (more: RawOptions = {}): Plan =>
   resolvePlan({ strategy: 'failover', fault: 'failover', ...more }, catalogue, 1);
 
 /** The failover begins at 1 s, and the servers are ready at 4 s. Each process has one gap. */
-function judge(closeMs: number, ...gaps: (readonly [fromMs: number, untilMs: number])[]) {
+function judgeWith(
+  more: Partial<FailoverFacts>,
+  closeMs: number,
+  ...gaps: (readonly [fromMs: number, untilMs: number])[]
+) {
   const steps = [1000, 4000].map((atMs) => ({ atMs, what: '', server: null }));
   const fault: Partial<FaultRecord> = {
     name: 'failover',
@@ -34,8 +38,20 @@ function judge(closeMs: number, ...gaps: (readonly [fromMs: number, untilMs: num
     quickMs: 1,
   };
   const run = { lock: 'failover', how: 'crash' } as const;
-  return judgeFailover({ processes, closeMs, newProcessMs: 4200 }, { ...round, run, ttlMs: 2000, sharedOutages: [] });
+  return judgeFailover(
+    { processes, closeMs, newProcessMs: 4200 },
+    { ...round, run, ttlMs: 2000, sharedOutages: [], ...more },
+  );
 }
+const judge = judgeWith.bind(null, {});
+
+it.each([
+  [9e9, 'no recovery'],
+  [12e9, 'not decided'],
+])('a process without a lock for 16 s, which was starved until %d ns: %s', (toNs, recovery) => {
+  const history = { windowNs: [0, 17e9], starved: [{ fromNs: 0, toNs }] } as const;
+  expect(judgeWith({ history }, 17_000, [1000, 17_000]).failover.recovery).toBe(recovery);
+});
 
 it('takes the outage of the worst process', () => {
   expect(judge(17_000, [1000, 4100], [1000, 9000])).toMatchObject({

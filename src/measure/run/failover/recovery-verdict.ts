@@ -2,8 +2,9 @@
 import { isFailover, recoveryLimitMs, hasSpareServer, startsNewProcess } from '../../../rules/failover-runs.js';
 import { lengthOf, type GrantGap } from '../../../rules/outages.js';
 import type { FailoverResult, FailoverRun } from '../../../contract/failover.js';
-import type { MeasuredOutage } from '../../../contract/index.js';
+import type { History, MeasuredOutage } from '../../../contract/index.js';
 import { findOutages, type RoundFacts } from '../outages/find-outages.js';
+import { longestClearMs } from '../../../base/starvation.js';
 
 export interface ProcessRecord extends Pick<FailoverResult, 'lastError' | 'unansweredMs'> {
   /** The times without a grant on the keys of this process. */
@@ -22,6 +23,8 @@ export interface FailoverFacts extends RoundFacts {
   readonly ttlMs: number;
   /** The outages of the measured requests. A lock whose release was lost blocks only those. */
   readonly sharedOutages: readonly MeasuredOutage[];
+  /** Missing while the round lasts. */
+  readonly history?: Pick<History, 'windowNs' | 'starved'>;
 }
 
 function joinOverlapping(outages: readonly MeasuredOutage[]): MeasuredOutage[] {
@@ -51,6 +54,13 @@ function recoveryOf(
   return lacksNewProcess || hasOldPrimary || isFailing ? 'not decided' : 'recovered';
 }
 
+/** Returns true if the processes never had the CPU for half of the time that a recovery may take. */
+function lackedCpuSince(readyMs: number, { history, ttlMs }: FailoverFacts): boolean {
+  if (history?.starved === undefined || history.starved.length === 0) return false;
+  const [openNs, toNs] = history.windowNs;
+  return longestClearMs({ fromNs: openNs + readyMs * 1e6, toNs }, history.starved) < recoveryLimitMs(ttlMs) / 2;
+}
+
 /** Returns the verdict, and the outages of the worst process. */
 export function judgeFailover(
   records: FailoverRecords,
@@ -70,9 +80,11 @@ export function judgeFailover(
     readyMs,
     outages.find(({ hasEnded }) => !hasEnded),
   );
-  const failover = {
+  const wasStarved = recovery === 'no recovery' && lackedCpuSince(readyMs, facts);
+  const failover: FailoverResult = {
     ...facts.run,
     recovery,
+    ...(wasStarved && { recovery: 'not decided', wasStarved }),
     serversReadyMs: readyMs > closeMs || !hasSpareServer(facts.strategy.topology) ? null : readyMs - startMs,
     worksMs: recovery === 'recovered' ? Math.max(0, ...outages.map(({ untilMs }) => untilMs - startMs)) : null,
     watchedMs: closeMs - startMs,

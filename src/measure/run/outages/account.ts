@@ -66,7 +66,7 @@ export function withOutages(
   const judged =
     run &&
     measured.failover &&
-    judgeFailover(measured.failover, { ...facts, run, ttlMs: plan.ttlMs, sharedOutages: outages });
+    judgeFailover(measured.failover, { ...facts, run, ttlMs: plan.ttlMs, sharedOutages: outages, history });
   const stored = outagesToStore(judged?.outages ?? outages);
   return {
     ...round,
