@@ -4,6 +4,7 @@ import { repeatIfMissed } from '../src/base/repeat.testing.js';
 import { conform } from '../src/judge/conform/conform.js';
 import { missingClaims, listCases, type Contestant, type ConformCase } from '../src/judge/conform/types.js';
 import type { CaseResult, ContestantResult } from '../src/judge/conform/results.js';
+import { wasTooBusy } from '../src/judge/conform/run-case.js';
 
 /** Minimum number of conformance cases that must run for each lock. A key is a lock's name, optionally with options. */
 const applicableCases: Readonly<Record<string, number>> = {
@@ -59,8 +60,10 @@ export async function testClaims(contestants: readonly Contestant[], tags: strin
   });
 }
 
-/** Returns the error message if a test case could not connect to its servers. Otherwise returns null. */
-function whyNotStarted({ verdict, evidence }: CaseResult): string | null {
+/** Returns the error message if a test case could not connect to its servers, or had no CPU. Otherwise returns null. */
+function whyNotStarted(result: CaseResult): string | null {
+  const { verdict, evidence } = result;
+  if (wasTooBusy(result)) return evidence;
   return verdict === 'error' && evidence.includes('could not connect to the test servers') ? evidence : null;
 }
 

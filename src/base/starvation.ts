@@ -4,7 +4,7 @@ import { after, nowMs } from './clock.js';
 import { mainThreadTimes, threadTimes, type ScheduleTimes } from './thread-times.js';
 
 /** A thread is starved if it gets less than this share of a core. Beside one other busy thread, it gets a half. */
-const leastCoreShare = 0.2;
+const leastCoreShare = 0.15;
 const probeMs = 150;
 const tickMs = 250;
 

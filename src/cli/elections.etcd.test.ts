@@ -8,6 +8,7 @@ import { delay } from '../base/clock.js';
 import { workingFolders } from '../base/processes.testing.js';
 import { exitCodes, type Result, type Verdict } from '../contract/index.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
+import { benchUntilHit } from '../faults/missed.testing.js';
 
 afterAll(removeTempFolders);
 
@@ -58,7 +59,7 @@ describe.each([
   it.skipIf(!runs)('is blamed if it is stuck although the servers have a leader', { tags }, async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'stuck.mjs'), stuck(name));
-    const { code, out, err } = await bench(['--strategy', './stuck.mjs', ...options], { room }).ended;
+    const { code, out, err } = await benchUntilHit(['--strategy', './stuck.mjs', ...options], { room });
     expect(code, err).toBe(exitCodes.violation);
     expect(availabilityIn(out)).toMatchObject({ verdict: 'fail' });
   });

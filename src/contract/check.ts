@@ -176,7 +176,7 @@ export interface History {
   readonly silentServers: number;
   /** Periods in which a cluster had no working leader, or Sentinel no primary. Sorted by time. Default: none */
   readonly leaderless?: readonly { readonly fromNs: number; readonly toNs: number }[];
-  /** Periods in which a worker or a server got less than a fifth of the CPU time that it asked for. Default: none */
+  /** Periods in which a worker or a server got less than 15 % of the CPU time that it asked for. Default: none */
   readonly starved?: readonly { readonly fromNs: number; readonly toNs: number }[];
   readonly unreachable: readonly string[];
   /** Events outside of lockbench that can break any lock, such as "primary was restarted". */

@@ -6,7 +6,7 @@ import { bench, runFolders, type Ended } from '../cli/testing.js';
 import { exitCodes, type Result, type RunResult } from '../contract/index.js';
 
 /**
- * Returns the reason why a run is invalid: a fault did not test the lock, or the lockbench process was stalled. Returns
+ * Returns the reason why a run is invalid: a fault did not test the lock, or the lockbench process was stalled or starved. Returns
  * null in all other cases.
  */
 export function whyMissed({ faults, verdicts }: RunResult): string | null {
@@ -15,6 +15,7 @@ export function whyMissed({ faults, verdicts }: RunResult): string | null {
   const untested = faults.find(({ whyUntested }) => whyUntested !== undefined);
   if (untested !== undefined) return `the fault ${untested.name} removed a lock, but ${untested.whyUntested}`;
   const evidence = verdicts.flatMap((verdict) => verdict.evidence);
+  if (evidence.some((one) => 'what' in one && one.what === 'no-cpu')) return 'clients or servers had no CPU';
   const stoodStill = evidence.some((one) => one.kind === 'count' && one.what === 'standstill-ms');
   return stoodStill ? 'lockbench stood still' : null;
 }

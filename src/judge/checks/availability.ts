@@ -31,7 +31,7 @@ export default {
           watch.close();
           if (watch.longest === null) return [];
           const doubt =
-            slowElection(watch.longest, history, context) ?? othersSilent(checked[at], outages, history, toleratesDown);
+            slowElection(watch.longest, history, context) ?? othersSilent(checked[at], outages, history, context);
           if (doubt === null) return stallEvidence(history, context, watch.longest, checked[at].servers);
           doubts.push(doubt);
           return [];
@@ -52,8 +52,10 @@ function othersSilent(
   outage: Outage,
   all: readonly Outage[],
   { silentServers }: History,
-  tolerated: number,
+  { claims: { toleratesDown: tolerated, recoversMs } }: CheckContext,
 ): Evidence | null {
+  // In an election, healthy servers do not answer either. `slowElection` judges those.
+  if (recoversMs !== undefined) return null;
   const others = silentServers - new Set(all.flatMap(({ servers }) => servers)).size;
   const seen = outage.servers.length + others;
   if (others <= 0 || seen <= tolerated) return null;

@@ -7,6 +7,8 @@ import { healthyLimitMs, slowElection } from './deadlock-freedom.js';
 import { because, judged, recordsMissing, undecided } from './shared/verdict.js';
 
 const maxEvidence = 5;
+/** New workers can starve each other for this long, while V8 compiles their code. */
+const coldStartMs = 1500;
 
 export default {
   name: 'keys-left',
@@ -50,5 +52,6 @@ export default {
 
 /** A request that times out can leave its key, so timeouts on a starved machine say nothing about the lock. */
 function hadStarvedTimeouts({ starved = [], silentServers, counters }: History): boolean {
-  return starved.length > 0 && silentServers + counters.unknown + counters.releaseUnknown > 0;
+  const isLasting = starved.some(({ fromNs, toNs }) => toNs - fromNs > coldStartMs * 1e6);
+  return isLasting && silentServers + counters.unknown + counters.releaseUnknown > 0;
 }

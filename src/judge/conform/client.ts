@@ -42,6 +42,8 @@ const connectTimeoutMs = 1_000;
 const holdTries = 4;
 const holdPauseMs = 200;
 const pollMs = 2;
+/** No test case has a shorter time limit for a call. */
+const promptCallMs = 1000;
 
 export async function openClient(spec: ClientSpec): Promise<Client> {
   const scripts = spec.strategy.scripts ?? [];
@@ -70,6 +72,8 @@ export async function openClient(spec: ClientSpec): Promise<Client> {
 
 class CheckedClient implements Client {
   readonly boundMs: number;
+  dependsOnTime = false;
+  readonly #promptMs: number;
   #closing: Promise<void> | null = null;
 
   constructor(
@@ -81,13 +85,20 @@ class CheckedClient implements Client {
     const answerMs = name === null ? limits.unknownAnswerMs : Number(options[name]);
     const replicaMs = typeof options['waitTimeout'] === 'number' ? options['waitTimeout'] : 0;
     // Worst case: the lock contacts the servers one by one, and each request takes the full timeout.
+    this.#promptMs = Math.min(answerMs, promptCallMs);
     this.boundMs = (answerMs + replicaMs) * Math.max(3, endpoints.length) + limits.spareMs;
+  }
+
+  #call<T>(name: string, limitMs: number, ask: () => Promise<T>): Promise<T> {
+    const dueMs = nowMs() + this.#promptMs;
+    return checkedCall(name, limitMs, ask).finally(() => (this.dependsOnTime ||= nowMs() >= dueMs));
   }
 
   async acquire(key: string, ask: Partial<AcquireRequest> = {}): Promise<AcquireOutcome> {
     const request = { ttlMs: limits.leaseMs, waitMs: 0, cancel: noCancel, ...ask };
+    this.dependsOnTime ||= request.waitMs > 0 || request.ttlMs < limits.leaseMs;
     const limitMs = Math.max(2 * this.boundMs, limits.spareMs) + request.waitMs;
-    const outcome = await checkedCall('acquire', limitMs, () => this.session.acquire(key, request));
+    const outcome = await this.#call('acquire', limitMs, () => this.session.acquire(key, request));
     checkAcquire(outcome, key);
     return outcome;
   }
@@ -106,7 +117,7 @@ class CheckedClient implements Client {
   }
 
   async release(grant: Grant): Promise<ReleaseOutcome> {
-    const outcome = await checkedCall('release', 2 * this.boundMs, () => this.session.release(grant));
+    const outcome = await this.#call('release', 2 * this.boundMs, () => this.session.release(grant));
     checkRelease(outcome);
     return outcome;
   }
@@ -114,14 +125,14 @@ class CheckedClient implements Client {
   async extend(grant: Grant, ttlMs: number): Promise<ExtendOutcome> {
     const { session } = this;
     if (session.extend === undefined) throw new NotApplicable('this strategy cannot extend a lease');
-    const outcome = await checkedCall('extend', 2 * this.boundMs, () => session.extend!(grant, ttlMs));
+    const outcome = await this.#call('extend', 2 * this.boundMs, () => session.extend!(grant, ttlMs));
     checkExtend(outcome);
     if (outcome.kind === 'refused') throw new NotApplicable('this strategy cannot extend a lease');
     return outcome;
   }
 
   quiesce(): Promise<void> {
-    return checkedCall('quiesce', limits.quiesceMs, () => this.session.quiesce());
+    return this.#call('quiesce', limits.quiesceMs, () => this.session.quiesce());
   }
 
   answered(): Promise<void> {

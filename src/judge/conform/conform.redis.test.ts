@@ -9,6 +9,8 @@ import type { LockStrategy, Topology } from '../../contract/index.js';
 import { conform } from './conform.js';
 import { firstCase, listCases, type Contestant } from './types.js';
 import type { CaseResult } from './results.js';
+import { repeatIfMissed } from '../../base/repeat.testing.js';
+import { wasTooBusy } from './run-case.js';
 
 const suiteLimitMs = 120_000;
 
@@ -43,16 +45,21 @@ async function findings(
 ): Promise<ReadonlyMap<string, ReadonlyMap<string, CaseResult>>> {
   const known = await listCases();
   const contestants = await Promise.all([...wanted.keys()].map((name) => contestantOf(fileOf(name), name)));
-  const document = await conform({
-    contestants,
-    cases: ({ name }) => known.filter((one) => wanted.get(name)?.includes(one.name)),
-    servers: 'auto',
-    image: 'redis:8-alpine',
-    signal: new AbortController().signal,
-    lockFiles: { isWanted: () => false, sentencesOf: () => [] },
-    onStart: () => {},
-    onResult: () => {},
-  });
+  const run = () =>
+    conform({
+      contestants,
+      cases: ({ name }) => known.filter((one) => wanted.get(name)?.includes(one.name)),
+      servers: 'auto',
+      image: 'redis:8-alpine',
+      signal: new AbortController().signal,
+      lockFiles: { isWanted: () => false, sentencesOf: () => [] },
+      onStart: () => {},
+      onResult: () => {},
+    });
+  const document = await repeatIfMissed(
+    run,
+    ({ results }) => results.flatMap(({ cases }) => cases).find(wasTooBusy)?.evidence ?? null,
+  );
   return new Map(
     document.results.map(({ strategy, cases }) => [strategy, new Map(cases.map((one) => [one.case, one]))]),
   );

@@ -137,8 +137,7 @@ function exitCodeOf(results: readonly ContestantResult[]): number {
   const verdicts = results.flatMap(({ cases }) => cases.map(({ verdict }) => verdict));
   if (verdicts.includes('fail')) return exitCodes.violation;
   if (verdicts.includes('error')) return exitCodes.harness;
-  const promised = results.flatMap(({ cases }) => cases.filter((one) => one.missingClaims.length === 0));
-  return promised.some(wasTooBusy) ? exitCodes.invalid : exitCodes.ok;
+  return results.some(({ cases }) => cases.some(wasTooBusy)) ? exitCodes.invalid : exitCodes.ok;
 }
 
 export interface SuiteSetup {

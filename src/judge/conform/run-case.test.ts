@@ -4,6 +4,8 @@ import { runCase, wasTooBusy, type Surroundings } from './run-case.js';
 import { Undecided, Violation } from './verify.js';
 import type { CaseWorld } from './world.js';
 
+const worldOf = (dependsOnTime: boolean) =>
+  ({ close: () => Promise.resolve(), dependsOnTime: () => dependsOnTime }) as CaseWorld;
 const surroundings: Surroundings = {
   claims: { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 },
   masters: 0,
@@ -11,7 +13,7 @@ const surroundings: Surroundings = {
   control: false,
   prepare: () => Promise.resolve(),
   reset: () => Promise.resolve(),
-  world: () => ({ close: () => Promise.resolve() }) as CaseWorld,
+  world: () => worldOf(true),
   isStarved: () => false,
   strayErrors: () => [],
 };
@@ -37,15 +39,19 @@ it.each([
 });
 
 it.each([
-  [[true, true, true], 'undecided'],
-  [[true, false, false], 'fail'],
-  [[false, false, false], 'fail'],
-])('a case that always fails, in runs that are starved %j, ends with "%s"', async (starved, verdict) => {
-  const run = (): Promise<void> => Promise.reject(new Violation('late'));
-  const isStarved = (): boolean => starved.shift() === true;
-  const result = await runCase(
-    { name: 'a', behaviour: '', source: '', claims: [], run },
-    { ...surroundings, isStarved },
-  );
-  expect([result.verdict, wasTooBusy(result)]).toEqual([verdict, verdict === 'undecided']);
-});
+  [[true, true, true], true, 'undecided'],
+  [[true, true, true], false, 'fail'],
+  [[true, false, false], true, 'fail'],
+  [[false, false, false], true, 'fail'],
+])(
+  'a case that always fails, in runs that are starved %j and depend on time (%s), ends with "%s"',
+  async (starved, dependsOnTime, verdict) => {
+    const run = (): Promise<void> => Promise.reject(new Violation('late'));
+    const isStarved = (): boolean => starved.shift() === true;
+    const result = await runCase(
+      { name: 'a', behaviour: '', source: '', claims: [], run },
+      { ...surroundings, isStarved, world: () => worldOf(dependsOnTime) },
+    );
+    expect([result.verdict, wasTooBusy(result)]).toEqual([verdict, verdict === 'undecided']);
+  },
+);

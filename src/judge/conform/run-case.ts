@@ -71,16 +71,18 @@ export async function runCase(one: ConformCase, environment: Surroundings): Prom
   };
 }
 
-/** Nearly every case has a timeout or a lease, so a failure counts only if the process had the CPU. */
+/** A broken promise that depends on time counts only if the process had the CPU. */
 async function decideCase(one: ConformCase, environment: Surroundings): Promise<AttemptResult> {
+  const isPromised = missingClaims(one, environment.claims).length === 0;
   let starvedRuns = 0;
   for (let run = 1; ; run += 1) {
     const startMs = nowMs();
-    const { found, stalledMs } = await attemptCase(one, environment);
+    const { found, stalledMs, dependsOnTime } = await attemptCase(one, environment);
+    const mayBeLate = dependsOnTime || nowMs() - startMs >= limits.leaseMs;
     const isTimedOut = found.verdict === 'error' && nowMs() - startMs >= limits.caseMs;
     await environment.reset();
     if (found.verdict === 'pass' || found.verdict === 'not-applicable') return found;
-    if (environment.isStarved()) starvedRuns += 1;
+    if (isPromised && mayBeLate && environment.isStarved()) starvedRuns += 1;
     else if (stalledMs < stallMs) return found;
     if (run <= repeats && !isTimedOut) continue;
     if (starvedRuns <= run / 2) return found;
@@ -107,7 +109,7 @@ function whyNotApplicable({ masters = 0, control, replicas, ttl }: Needs, enviro
 async function attemptCase(
   one: ConformCase,
   environment: Surroundings,
-): Promise<{ found: AttemptResult; stalledMs: number }> {
+): Promise<{ found: AttemptResult; stalledMs: number; dependsOnTime: boolean }> {
   const world = environment.world();
   environment.strayErrors();
   const standstill = new StandstillWatch(stallPollMs);
@@ -131,7 +133,7 @@ async function attemptCase(
       evidence: `${backgroundError}${hideSecrets(strayErrors[0]!)}`,
     };
   }
-  return { found, stalledMs };
+  return { found, stalledMs, dependsOnTime: world.dependsOnTime() };
 }
 
 /** Returns the result for a skipped test case. If the first test case fails, all others are skipped. */

@@ -101,6 +101,8 @@ export interface OpenOptions {
 export interface Client {
   /** Maximum time in ms that a call such as `acquire` may take if the servers do not answer. */
   readonly boundMs: number;
+  /** True after a wait, a short lease or a slow call. A busy machine can change the result of those. */
+  readonly dependsOnTime: boolean;
   /** Tries to acquire the lock. By default, tries only once and requests a TTL of 5 s. */
   acquire(key: string, ask?: Partial<AcquireRequest>): Promise<AcquireOutcome>;
   /** Acquires the lock and returns the grant. Throws a Violation if another client holds the lock. */

@@ -9,6 +9,8 @@ import { startHolder } from './holder.js';
 import { NotApplicable } from './verify.js';
 
 export interface CaseWorld extends CaseContext {
+  /** Returns whether a busy machine can have changed what the clients saw. */
+  dependsOnTime(): boolean;
   close(): Promise<void>;
 }
 
@@ -109,6 +111,7 @@ export function createWorld(
         throw new NotApplicable('this test deletes Lua scripts from Redis, but this strategy does not use Redis');
       await callEach([...masters, ...replicas], 'SCRIPT', 'FLUSH');
     },
+    dependsOnTime: () => processes.length + relays.length > 0 || clients.some((one) => one.dependsOnTime),
     async close() {
       const late = (): Error => new Error(`closing took longer than ${limits.closeMs} ms`);
       const closeable = [...clients, ...processes.map(({ kill }) => ({ close: kill }))];

@@ -80,7 +80,9 @@ export async function measure(
   schedule.start(window[windowIndex.openNs] / 1e6, window[windowIndex.closeNs] / 1e6);
   let begin: UsageSample | null = null;
   const clock = new ClockWatch();
-  const starvation = new StarvationWatch(1000, () => sampleUsage(servers.families).servers);
+  const starvation = new StarvationWatch(1000, () =>
+    spec.historyFolder === null ? [] : sampleUsage(servers.families).servers,
+  );
   const leader = watchLeader(spec);
   const columns = shared.workers.map(workerColumns);
   const total = (index: number): number => columns.reduce((sum, { live }) => sum + live[index], 0);
@@ -91,7 +93,7 @@ export async function measure(
     await delay(Math.min(pollMs, Math.max(0, (window[windowIndex.closeNs] - nowNs()) / 1e6)));
     standstill.look();
     clock.look();
-    if (spec.historyFolder !== null) starvation.look(nowNs());
+    starvation.look(nowNs());
     if (nowNs() >= window[windowIndex.openNs]) begin ??= sampleUsage(servers.families);
     watcher.look();
     leader?.look(nowNs(), total(liveIndex.grantsInWindow), hasWaiters(shared));

@@ -237,7 +237,7 @@ const reasons: Readonly<Record<ReasonName, (names: readonly string[], text: stri
   'no-tokens': () => 'no client used the protected data, so there were no fencing tokens to check',
   'empty-window': () => 'the measurement ended immediately, so nothing was measured',
   'no-cpu': () =>
-    'clients or servers got less than a fifth of the CPU time that they asked for. Run it again with less load on this machine',
+    'clients or servers got less than 15 % of the CPU time that they asked for. Run it again with less load on this machine',
   'late-holder': () =>
     'a client finished its work too late, after its lease had ended. The reason was a slow machine, not the lock',
   'worker-killed': () =>
