@@ -87,6 +87,7 @@ const needs = 'redis|postgres|etcd|zookeeper|browser|system';
 export default defineConfig({
   test: {
     exclude: ['**/node_modules/**'],
+    expect: { requireAssertions: true },
     env: {
       // Node loads these certificates at every start, and the tests start thousands of processes. Only npm needs them.
       NODE_EXTRA_CA_CERTS: '',

@@ -151,11 +151,11 @@ describe('after installation from a packed file', { timeout }, () => {
     runsTypedProgram(project(skip));
   });
 
-  it('loads in Jest', ({ skip }) => {
+  it('loads in Jest', { tags: ['long'] }, ({ skip }) => {
     loadsInJest(project(skip));
   });
 
-  it('measures the lock that init writes', ({ skip }) => {
+  it('measures the lock that init writes', { tags: ['long'] }, ({ skip }) => {
     const folder = project(skip);
     lockbench(folder, 'init', 'our-lock.mjs');
     expect(lockbench(folder, '--strategy', './our-lock.mjs', '--keys', '1', '--duration', '500ms')).toContain(

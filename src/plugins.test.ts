@@ -62,11 +62,9 @@ describe.each(strategies.map((strategy) => [strategy.name, strategy] as const))(
     expect(strategy.judge(defaults, topologies[strategy.topology])).toHaveProperty('claims');
   });
 
-  it('has options with valid default values', () => {
-    for (const field of Object.values(strategy.options)) {
-      expect(parseField(field, showDefault(field))).toEqual({ value: field.default });
-      expect(field.help.length).toBeGreaterThan(10);
-    }
+  it.each(Object.entries(strategy.options))('has a valid default for %s', (__, field) => {
+    expect(parseField(field, showDefault(field))).toEqual({ value: field.default });
+    expect(field.help.length).toBeGreaterThan(10);
   });
 });
 
@@ -215,9 +213,8 @@ describe.each(workloads.map((workload) => [workload.name, workload] as const))('
 describe.each(checks.map((check) => [check.name, check] as const))('check %s', (_, check) => {
   it('does not fail on an empty history', () => {
     const verdict = verdictOf(check, historyOf([]));
-    if (verdict === null) return;
-    expect(verdict.check).toBe(check.name);
-    expect(verdict.verdict).not.toBe('fail');
+    expect(verdict).toBeOneOf([null, expect.objectContaining({ check: check.name, violations: 0 })]);
+    expect(verdict?.verdict).not.toBe('fail');
   });
 });
 

@@ -10,7 +10,7 @@ import { documentOf, generationsOf, still } from './measure/compare/testing.js';
 import { result, run, resultWithFaults } from './reports/benchmark/testing.js';
 import { studyOf } from './reports/study/testing.js';
 import { lostFields, releasedDocument } from './api/earlier/fields.testing.js';
-import { eachCase } from './base/cases.testing.js';
+import { eachCase, long } from './base/cases.testing.js';
 import { minSamplesAbove } from './measure/record/histogram.js';
 import { whyDisturbed } from './measure/compare/noise.testing.js';
 import { allClients } from './plan/resolve-client.js';
@@ -151,7 +151,7 @@ describe('the output', { timeout: 180_000 }, () => {
         'contestants and thresholds',
         '--strategy none,setnx --repeat 2 --threshold acquire.p50<1s --threshold throughput>1',
       ],
-      ['a rate', '--strategy single --rate 100 --keys 20 --workload counter'],
+      long(['a rate', '--strategy single --rate 100 --keys 20 --workload counter']),
       ['faults', '--strategy redlock --fault pause-holder@granted+100ms --workload inventory --ttl 300ms --trials 2'],
     ],
     'of a run with %s matches its schema, and so do the stored files',

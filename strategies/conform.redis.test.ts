@@ -53,16 +53,14 @@ const contestants = [
   ),
   contestant(redlock, 'ioredis', { quorum: 'all' }),
 ];
-/** CI tests each lock with one client: the one that is named here, or else ioredis. */
+/** CI tests the three main designs, each with another client. */
 const usualClients: Readonly<Record<string, ClientName>> = {
+  single: 'ioredis',
   failover: 'node-redis',
-  'single-notify': 'node-redis',
   'redlock-fair': 'pipelined',
-  'failover-sentinel': 'pipelined',
 };
 
-const isUsual = ({ label, name, client }: Contestant): boolean =>
-  label === name && client === (usualClients[name] ?? 'ioredis');
+const isUsual = ({ label, client }: Contestant): boolean => client === usualClients[label];
 
 await testClaims(contestants.filter(isUsual));
 await testClaims(

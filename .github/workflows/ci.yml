@@ -25,14 +25,18 @@ jobs:
 
   long:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4]
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
           node-version: 20
       # Only root can start the two engines of the Swarm.
-      - run: sudo env "PATH=$PATH" npm run test:long
+      - run: sudo env "PATH=$PATH" npm run test:long -- ${{ matrix.part }}/4
 
   macos:
     runs-on: macos-latest

@@ -1,3 +1,4 @@
+// @module-tag long
 import { afterAll, describe, expect, it } from 'vitest';
 import { runsPostgres } from '../../src/backends/postgres/postgres.testing.js';
 import { makeTempFolder, removeTempFolders } from '../../src/cli/testing.js';

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Adds a backend to a copy of the program, as ARCHITECTURE.md describes it. All commands must then know the backend. */
 import { execFile } from 'node:child_process';
 import { appendFileSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -51,7 +52,7 @@ function bench(command: string): Promise<string> {
   });
 }
 
-it.concurrent.each([
+it.each([
   ['--help', /--fifth .*addresses of your own FifthDB servers/],
   ['doctor', /ok FifthDB \//],
   ['--strategy fifth --fifth nowhere', /--fifth: "nowhere" is not a valid address/],

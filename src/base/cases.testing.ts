@@ -22,3 +22,9 @@ export function eachCase<const T>(
     if (one instanceof LongCase) it.each([one.value])(title, { ...options, tags: ['long'] }, run as never);
     else it.each([one])(title, options, run as never);
 }
+
+/** Marks all cases as `long`, except for the first of each kind. */
+export function firstOfEach<const T>(cases: readonly T[], kindOf: (one: T) => unknown = () => 0): readonly T[] {
+  const kinds = cases.map(kindOf);
+  return cases.map((one, at) => (kinds.indexOf(kinds[at]) === at ? one : long(one)));
+}

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Tests locks with the heavy or strange code of real apps, and a machine that has nothing but Node and Redis. */
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -62,7 +63,7 @@ describe('the code of an app', { timeout: 180_000 }, () => {
     },
   );
 
-  it('has its mistake found although its imports are slow', { tags: ['long'] }, async () => {
+  it('has its mistake found although its imports are slow', async () => {
     const path = join(makeTempFolder(), 'slow.mjs');
     writeFileSync(
       path,
@@ -72,7 +73,7 @@ describe('the code of an app', { timeout: 180_000 }, () => {
     await expect(simulateLock(path, { env, loadTimeout: '1s' })).rejects.toThrow('took longer than 1 s');
   });
 
-  it('logs into a file of the results', { tags: ['long'] }, async () => {
+  it('logs into a file of the results', async () => {
     const path = lockWith("console.error('APPLOG'); (await import('node:fs')).writeSync(1, 'PINO\\n');");
     const { ended, room } = bench(['--strategy', path, '--env', env, '--keys', '1', '--duration', '300ms']);
     const { out, err } = await ended;
@@ -81,12 +82,12 @@ describe('the code of an app', { timeout: 180_000 }, () => {
     expect(readFileSync(join(runFolders(room)[0]!, 'lock.log'), 'utf8')).toContain('APPLOG\nPINO\n');
   });
 
-  it('finds idle connections in CLIENT LIST', { tags: ['long'] }, async () => {
+  it('finds idle connections in CLIENT LIST', async () => {
     const story = 'ttl=1000,p1@0+50,p2@0+50,p3@0+50';
     expect(await simulateLock(lock('loading/client-list-hostname'), { story })).toMatchObject({ isBroken: false });
   });
 
-  it('loses an element on the replica, too, if BLPOP has taken it', { tags: ['long'] }, async () => {
+  it('loses an element on the replica, too, if BLPOP has taken it', async () => {
     const story = 'ttl=1000,p1@0+400,p2@rival,promote-current@p1.3';
     const { findings, message } = await simulateLock(lock('loading/blpop-token'), { topology: 'replicated', story });
     expect(
@@ -144,7 +145,7 @@ describe('a machine without /proc, a compiler, taskset and apt', { timeout: 180_
     };
   };
 
-  it('finds a mistake in virtual time', { tags: ['long'] }, async () => {
+  it('finds a mistake in virtual time', async () => {
     const words = ['simulate', lock('broken/global-mutex'), '--stories', '22'];
     const { code, out, err } = await bench(words, {
       env: bare({

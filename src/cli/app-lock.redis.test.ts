@@ -1,3 +1,4 @@
+// @module-tag long
 /** Tests locks that are part of an app, with a client at the top of a module. */
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -50,7 +51,7 @@ describe('the lock of an app', { timeout: 180_000 }, () => {
     expect((JSON.parse(repeated.out) as Plan).strategies[0].env).toEqual(['REDIS_HOST', 'REDIS_PORT']);
   });
 
-  it('is not praised if a server fails that it does not use', { tags: ['long'] }, async () => {
+  it('is not praised if a server fails that it does not use', async () => {
     const dir = makeRunFolder();
     const server = await startRedis({ dir, name: 'theirs', persistence: 'none' });
     try {
@@ -70,7 +71,7 @@ describe('the lock of an app', { timeout: 180_000 }, () => {
     }
   });
 
-  it('passes conformance tests, which connect each client separately', { tags: ['long'] }, async () => {
+  it('passes conformance tests, which connect each client separately', async () => {
     const room = folderWith({ 'lock.mjs': app('process.env.REDIS_URL'), 'our-lock.mjs': ownLock });
     const cases = 'real-jobs,never-has-two-holders';
     const { code, out } = await run(room, `conform --strategy ./our-lock.mjs --env REDIS_URL --case ${cases}`);

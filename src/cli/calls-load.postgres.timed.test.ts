@@ -63,7 +63,7 @@ describe.skipIf(!runsPostgres)('a load test of calls', () => {
     expect((await bench(['--plan', folder, '--dry-run']).ended).code).toBe(0);
   });
 
-  it('follows the weights, counts a status of 500 as an error, and judges each call', async () => {
+  it('follows the weights, counts a status of 500 as an error, and judges each call', { tags: ['long'] }, async () => {
     const file = join(makeTempFolder(), 'mix.mjs');
     const write = (weights: string): void =>
       writeFileSync(
@@ -109,15 +109,19 @@ describe.skipIf(!runsPostgres)('a load test of calls', () => {
     },
   );
 
-  it('names a hot advisory lock behind an HTTP server, and not the pool that its waiters fill', async () => {
-    const file = join(makeTempFolder(), 'shop.mjs');
-    writeFileSync(file, shop);
-    const { out, err } = await run(
-      file,
-      '--env DATABASE_URL --operations 150 --contenders 20 --keys 50 --key-choice hot',
-    );
-    expect(flat(out), err).toMatch(/^shop: the key advisory lock 1 is hot: .* Besides, calls spent .* pool of pg/);
-  });
+  it(
+    'names a hot advisory lock behind an HTTP server, and not the pool that its waiters fill',
+    { tags: ['long'] },
+    async () => {
+      const file = join(makeTempFolder(), 'shop.mjs');
+      writeFileSync(file, shop);
+      const { out, err } = await run(
+        file,
+        '--env DATABASE_URL --operations 150 --contenders 20 --keys 50 --key-choice hot',
+      );
+      expect(flat(out), err).toMatch(/^shop: the key advisory lock 1 is hot: .* Besides, calls spent .* pool of pg/);
+    },
+  );
 
   it('names a row that UPDATE waits for, and a rate that was not reached', { tags: ['long'] }, async () => {
     const file = join(makeTempFolder(), 'stock.mjs');

@@ -55,7 +55,7 @@ export default {
 } } };`;
 
 describe.skipIf(!runsPostgres)('the calls of an app', () => {
-  it('are written by init, and have the story of the manual', async () => {
+  it('are written by init, and have the story of the manual', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const written = await bench(['init', 'payments.calls.mjs', '--calls'], { room }).ended;
     const words = /simulate .*/.exec(written.out)![0].split(' ');
@@ -68,7 +68,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     expect([again.code, flat(again.out)]).toEqual([0, expect.stringContaining('Accepted about pay: two calls')]);
   });
 
-  it('get their tables from --sql, and are judged although each of them throws', async () => {
+  it('get their tables from --sql, and are judged although each of them throws', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     writeFileSync(
       join(room, 'schema.sql'),
@@ -89,7 +89,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
       6,
       /not decided, because other always throws "column "m" does not exist"/,
     ],
-  ] as const)('name a call that always fails in %s', async ([call, exitCode, sentence]) => {
+  ] as const)('name a call that always fails in %s', { tags: ['long'] }, async ([call, exitCode, sentence]) => {
     const app = lockOnPool.replace('calls: {', `calls: { async other() { ${call} },`);
     const { code, out, err } = await run(app, '--story', 'add:1,other:1');
     expect([code, flat(out)], err).toEqual([exitCode, expect.stringMatching(sentence)]);

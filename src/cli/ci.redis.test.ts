@@ -45,7 +45,7 @@ describe('a threshold', { timeout: 180_000 }, () => {
     expect(readdirSync(room)).toEqual([]);
   });
 
-  it('ends the run with --abort-on-fail when a contestant misses it', async () => {
+  it('ends the run with --abort-on-fail when a contestant misses it', { tags: ['long'] }, async () => {
     const args = ['--strategy', 'single,setnx', '--repeat', '3', '--abort-on-fail', '--format', 'json', ...short];
     const { code, err, out } = await run([...args, ...texts('acquire.max<1us')]).ended;
     expect(code).toBe(4);
@@ -70,7 +70,7 @@ describe('a threshold', { timeout: 180_000 }, () => {
 });
 
 describe('--report', { timeout: 180_000 }, () => {
-  it('writes all other files if one of them cannot be written', async () => {
+  it('writes all other files if one of them cannot be written', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'file'), '');
     const files = [

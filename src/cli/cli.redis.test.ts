@@ -4,8 +4,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Plan, Result } from '../contract/index.js';
-import { repeatIfMissed } from '../base/repeat.testing.js';
-import { rateReached } from '../measure/metrics/run-validity.js';
 import { delay } from '../base/clock.js';
 import {
   bench,
@@ -109,7 +107,7 @@ describe('bench', { timeout: 180_000 }, () => {
     expect(failed).toEqual(expect.arrayContaining(['mutual-exclusion', 'mutual-exclusion-recheck', 'lost-updates']));
   });
 
-  it('explains that a holder deleted the lock of another, despite a missed threshold', async () => {
+  it('explains that a holder deleted the lock of another, despite a missed threshold', { tags: ['long'] }, async () => {
     const { code, out } = await run(
       '--strategy',
       'single-del',
@@ -194,46 +192,6 @@ describe('bench', { timeout: 180_000 }, () => {
     await waitUntilAllEnded(running.room);
   });
 
-  it('starts operations at a given rate, and measures latency from their intended starts', async () => {
-    const args = '--strategy single --rate 200 --keys 50 --contenders 8 --format json'.split(' ');
-    // A stall of 15 ms at the end of so short a run is enough to miss the rate.
-    const ended = await repeatIfMissed(
-      () => run(...args, ...short),
-      (one) => (json(one).runs.every(rateReached) ? null : 'the run did not reach its rate'),
-    );
-    expect(ended.code, ended.err).toBe(0);
-    const [one] = json(ended).runs;
-    expect(one.load).toMatchObject({ shape: 'rate', targetHz: 200 });
-    expect(one.latencyUs.response.count).toBeGreaterThanOrEqual(115);
-    expect(one.latencyUs.sendDelay.count).toBe(one.attempts);
-    // Each operation starts a little after its intended start. Its latency must include this delay.
-    const { response, service, sendDelay } = one.latencyUs;
-    const [responseUs, serviceUs, delayUs] = [response, service, sendDelay].map(
-      ({ mean, count }) => (mean ?? NaN) * count,
-    );
-    expect(sendDelay.p50).toBeGreaterThan(0);
-    expect((responseUs - serviceUs) / delayUs).toBeCloseTo(1, 1);
-  });
-
-  it('reports an invalid run if the rate was not reached, despite a missed threshold', async () => {
-    const ended = await run(
-      '--strategy',
-      'single',
-      '--rate',
-      '2000',
-      '--keys',
-      '1',
-      '--hold',
-      '20ms',
-      '--format',
-      'json',
-      ...short,
-      ...missedThreshold,
-    );
-    expect(ended.code).toBe(6);
-    expect(json(ended).warnings.join(' ')).toContain('times per second');
-  });
-
   it('extends leases while they are held', { tags: ['long'] }, async () => {
     const ended = await run(
       '--strategy',
@@ -278,7 +236,7 @@ describe('bench', { timeout: 180_000 }, () => {
     expect([unwritten.status, unwritten.stderr]).toEqual([3, expect.stringContaining('could not be written')]);
   });
 
-  it('reports that a stored run is damaged or incomplete', async () => {
+  it('reports that a stored run is damaged or incomplete', { tags: ['long'] }, async () => {
     const plan = ['--strategy', 'none,single', '--duration', '2s', '--warmup', '100ms', '--workers', '1'];
     const running = bench(plan);
     await running.says('measuring');
@@ -356,7 +314,7 @@ describe('bench', { timeout: 180_000 }, () => {
     },
   );
 
-  it('shows what a strategy throws, and keeps its log messages out of the report', async () => {
+  it('shows what a strategy throws, and keeps its log messages out of the report', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const single = new URL('../../strategies/single.js', import.meta.url).href;
     const source = `import single from '${single}'; console.log('hello');

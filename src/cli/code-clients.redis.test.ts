@@ -1,3 +1,4 @@
+// @module-tag long
 /** The Redis locks of `init --like` with the oldest and the newest clients that docs/code.md names. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -10,7 +10,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { runInThisContext } from 'node:vm';
 import pg from 'pg';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, type ExpectStatic } from 'vitest';
 import { runsPgbouncer, startPgbouncer } from '../backends/postgres/pgbouncer.testing.js';
 import { postgres, runsPostgres, skipped } from '../backends/postgres/postgres.testing.js';
 import { serverUrl } from '../backends/registry.js';
@@ -124,7 +124,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     removeTempFolders();
   });
 
-  it('a vanished machine frees its key, but a job that only waits keeps it', async () => {
+  it('a vanished machine frees its key, but a job that only waits keeps it', async ({ expect }) => {
     const { app, remote: connect, charges } = await newDatabase('unique-key');
     const { network, remote } = await connect();
     const waiting = app.once('patient', (client) => delay(11_000).then(() => charge(client)));
@@ -139,7 +139,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     expect([await waiting, await charges()]).toEqual([true, 2]);
   });
 
-  it('a machine that vanishes inside fenced() frees its lock and its rows', async () => {
+  it('a machine that vanishes inside fenced() frees its lock and its rows', async ({ expect }) => {
     const { app, remote: connect, sql } = await newDatabase('postgres-lease');
     const { network, remote } = await connect();
     await sql.query('INSERT INTO charges VALUES (0)');
@@ -156,23 +156,26 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     expect((await sql.query('SELECT id FROM charges')).rows).toEqual([{ id: 10 }]);
   });
 
-  it.runIf(process.platform === 'linux')('a process that stops reading a large result frees its rows', async () => {
-    const { app, sql } = await newDatabase('postgres-lease');
-    await sql.query("INSERT INTO charges VALUES (0); SET lock_timeout = '20s'");
-    const write: Work = async (client) => {
-      await client.query('UPDATE charges SET id = id + 1');
-      const { stream } = (client as unknown as pg.Client).connection;
-      stream.pause();
-      await Promise.allSettled([
-        client.query("SELECT repeat('x', 100000) FROM generate_series(1, 1000)"),
-        sql.query('UPDATE charges SET id = id + 10').finally(() => stream.destroy()),
-      ]);
-    };
-    await expect(app.withLock('account', 4_000, (lease) => app.fenced(lease, write))).rejects.toThrow();
-    expect((await sql.query('SELECT id FROM charges')).rows).toEqual([{ id: 10 }]);
-  });
+  it.runIf(process.platform === 'linux')(
+    'a process that stops reading a large result frees its rows',
+    async ({ expect }) => {
+      const { app, sql } = await newDatabase('postgres-lease');
+      await sql.query("INSERT INTO charges VALUES (0); SET lock_timeout = '20s'");
+      const write: Work = async (client) => {
+        await client.query('UPDATE charges SET id = id + 1');
+        const { stream } = (client as unknown as pg.Client).connection;
+        stream.pause();
+        await Promise.allSettled([
+          client.query("SELECT repeat('x', 100000) FROM generate_series(1, 1000)"),
+          sql.query('UPDATE charges SET id = id + 10').finally(() => stream.destroy()),
+        ]);
+      };
+      await expect(app.withLock('account', 4_000, (lease) => app.fenced(lease, write))).rejects.toThrow();
+      expect((await sql.query('SELECT id FROM charges')).rows).toEqual([{ id: 10 }]);
+    },
+  );
 
-  it('a job whose commits overlap without a gap keeps its lock', async () => {
+  it('a job whose commits overlap without a gap keeps its lock', async ({ expect }) => {
     const { app, sql, charges } = await newDatabase('postgres-lease');
     await sql.query(`CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.3); RETURN NULL; END';
       CREATE CONSTRAINT TRIGGER audit AFTER INSERT ON charges INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION slow()`);
@@ -184,7 +187,9 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     expect(await charges()).toBe(60);
   });
 
-  it('a connection that the server ends right after the login fails the call, and not the process', async () => {
+  it('a connection that the server ends right after the login fails the call, and not the process', async ({
+    expect,
+  }) => {
     const { app, sql, urlAt } = await newDatabase('unique-key');
     // Holds the end of the login back, so that it arrives in one packet with the last error of the session.
     const proxy = createServer((client) => {
@@ -206,7 +211,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     await expect(app.once('payment', charge)).rejects.toMatchObject({ code: '57P01' });
   });
 
-  it('an attempt on a locked row or table takes no lock later', async () => {
+  it('an attempt on a locked row or table takes no lock later', async ({ expect }) => {
     const { app, sql } = await newDatabase('postgres-lease');
     for (const [lock, cause] of [
       ['SELECT FROM leases FOR UPDATE', 'it is taken'],
@@ -219,7 +224,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     }
   });
 
-  it('a lease whose token a new primary has given out again cannot write', async () => {
+  it('a lease whose token a new primary has given out again cannot write', async ({ expect }) => {
     const { app, sql, charges } = await newDatabase('postgres-lease');
     const job = async (lease: Lease) => {
       await sql.query("DELETE FROM leases WHERE name = 'account'");
@@ -230,7 +235,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     expect(await charges()).toBe(1);
   });
 
-  it('a wrong setup is no busy lock', async () => {
+  it('a wrong setup is no busy lock', async ({ expect }) => {
     const { urlAt } = await newDatabase('unique-key');
     for (const [url, message] of [
       ['', 'set DATABASE_URL'],
@@ -243,7 +248,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
       });
   });
 
-  it('waiting duplicates leave the connections to other jobs', async () => {
+  it('waiting duplicates leave the connections to other jobs', async ({ expect }) => {
     const { app } = await newDatabase('unique-key');
     let duplicates: Promise<boolean>[] = [];
     await app.once('slow', async () => {
@@ -253,7 +258,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     expect(await Promise.all(duplicates)).not.toContain(true);
   });
 
-  it("a timeout of the app's pool cannot commit a statement that has failed", async () => {
+  it("a timeout of the app's pool cannot commit a statement that has failed", async ({ expect }) => {
     const { app, urlAt, charges } = await newDatabase('unique-key');
     const pool = new pg.Pool({ connectionString: urlAt(server), query_timeout: 2_000, max: 1 });
     cleanups.push(() => pool.end());
@@ -266,14 +271,14 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     expect([await charges(), pool.totalCount]).toEqual([1, 1]);
   });
 
-  it('a statement that is queued behind a ROLLBACK of the job does not run', async () => {
+  it('a statement that is queued behind a ROLLBACK of the job does not run', async ({ expect }) => {
     const { app, charges } = await newDatabase('unique-key');
     const job: Work = (client) => Promise.all([client.query('ROLLBACK'), charge(client)]);
     await expect(app.once('payment', job)).rejects.toThrow('must not send COMMIT or ROLLBACK');
     expect([await app.once('payment', charge), await charges()]).toEqual([true, 1]);
   });
 
-  it('both examples of the manual keep different payments from overdrawing an account', async () => {
+  it('both examples of the manual keep different payments from overdrawing an account', async ({ expect }) => {
     const { app, sql } = await newDatabase('unique-key');
     const page = readFileSync(join(modules, '..', 'docs', 'code-postgres.md'), 'utf8');
     const examples = page.match(/^await once\([^]*?^\}\);/gm)!;
@@ -287,24 +292,26 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
   });
 
   describe.each(designs)('%s', (design) => {
-    const passes = async (url: string) => {
+    const passes = async (expect: ExpectStatic, url: string) => {
       const ended = node(['--test-reporter=tap', `dist/${design}.test.js`], { DATABASE_URL: url });
       const { stdout } = await ended.catch((error: { stdout: string }) => error);
       expect(stdout).toMatch(/# pass 1\d\n# fail 0\n# cancelled 0\n# skipped 0/);
     };
 
-    it('passes its own test', async () => passes((await newDatabase(design)).urlAt(server)));
+    it('passes its own test', async ({ expect }) => passes(expect, (await newDatabase(design)).urlAt(server)));
 
-    it.skipIf(!runsPgbouncer)('passes its own test behind PgBouncer in transaction mode', async () => {
+    it.skipIf(!runsPgbouncer)('passes its own test behind PgBouncer in transaction mode', async ({ expect }) => {
       const pooler = await startPgbouncer(server, ['pool_mode = transaction', 'default_pool_size = 32']);
       try {
-        await passes((await newDatabase(design)).urlAt(pooler.endpoint));
+        await passes(expect, (await newDatabase(design)).urlAt(pooler.endpoint));
       } finally {
         await pooler.close();
       }
     });
 
-    it('says CommitUnknown if only the answer to a COMMIT is lost, and leaves a silent connection', async () => {
+    it('says CommitUnknown if only the answer to a COMMIT is lost, and leaves a silent connection', async ({
+      expect,
+    }) => {
       const { app, remote: connect, sql, charges } = await newDatabase(design);
       const { network, remote } = await connect();
       await sql.query(`CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(2); RETURN NULL; END';
@@ -325,7 +332,9 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
       expect(await charges()).toBe(2);
     });
 
-    it('stays within its stated connections while a table is locked, and commits no call that failed', async () => {
+    it('stays within its stated connections while a table is locked, and commits no call that failed', async ({
+      expect,
+    }) => {
       const { app, sql, charges, connections } = await newDatabase(design);
       const stated = Number(/at most (\d+) connections/.exec(codeLike(design, './lock.ts', new Set()).lock)![1]);
       await sql.query('BEGIN; LOCK TABLE charges');
@@ -336,7 +345,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
       expect([failed.filter(({ status }) => status === 'fulfilled'), await charges()]).toEqual([[], 1]);
     });
 
-    it('keeps the connection of a job that throws, and leaves one that is read-only', async () => {
+    it('keeps the connection of a job that throws, and leaves one that is read-only', async ({ expect }) => {
       const { app, sql, database, urlAt } = await newDatabase(design);
       const backends = new Set<number>();
       for (let at = 0; at < 30; at++) {
@@ -358,7 +367,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
       await inTransaction(app, 'payment', charge);
     });
 
-    it('creates its table in several processes at once', async () => {
+    it('creates its table in several processes at once', async ({ expect }) => {
       const { app, sql } = await newDatabase(design);
       for (let round = 0; round < 10; round++) {
         await sql.query(`DROP TABLE ${design === 'unique-key' ? 'done' : 'leases'}`);

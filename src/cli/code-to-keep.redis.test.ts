@@ -158,12 +158,12 @@ describe('the written Redis locks', () => {
       return { lock, proxies };
     }
 
-    it('passes the cases of its own test that use a server', async () => {
+    it('passes the cases of its own test that use a server', async ({ expect }) => {
       const words = ['--test', '--test-reporter=tap', '--test-name-pattern=job|TTL', `dist/${id}.test.js`];
       expect((await node(words, envOf(direct()))).stdout).toMatch(/pass 5\n# fail 0/);
     });
 
-    it('connects to nothing at the import, and lets the process end after close()', async () => {
+    it('connects to nothing at the import, and lets the process end after close()', async ({ expect }) => {
       const proxies = await startProxies();
       const env = envOf(proxies.map(({ url }) => url));
       const start = `const lock = require('./dist/${id}-commonjs.cjs');`;
@@ -174,7 +174,9 @@ describe('the written Redis locks', () => {
     });
 
     if (design === 'single')
-      it('keeps the lock of a job whose steps each block the process for longer than a command may take', async () => {
+      it('keeps the lock of a job whose steps each block the process for longer than a command may take', async ({
+        expect,
+      }) => {
         const program = `const lock = require('./dist/${id}-commonjs.cjs');
         const job = async ({ signal }) => {
           for (let step = 0; step < 9; step++) {
@@ -187,7 +189,7 @@ describe('the written Redis locks', () => {
         expect((await node(['-e', program], envOf(direct()))).stdout).toBe('kept\n');
       });
 
-    it('names a wrong or missing password in each call, and does not show it', async () => {
+    it('names a wrong or missing password in each call, and does not show it', async ({ expect }) => {
       for (const password of ['wrong-secret', '']) {
         const lock = await load(direct(password));
         for (const waitMs of [longMs, longMs]) {
@@ -198,7 +200,7 @@ describe('the written Redis locks', () => {
       }
     });
 
-    it('refuses missing and wrong addresses', async () => {
+    it('refuses missing and wrong addresses', async ({ expect }) => {
       const [first, ...rest] = direct();
       const wrong = [first.slice('redis://'.length), `"${first}"`, `${first}/x`, first.replace(secret, 'secret%')];
       const tooFew = design === 'single' ? [] : [[first], rest, [first, first, rest[0]]];
@@ -210,7 +212,7 @@ describe('the written Redis locks', () => {
       expect(await use(await load([...direct().map((url) => ` ${url}\r\n`), '']))).toBe('done');
     });
 
-    it('rounds the TTL, and refuses wrong arguments', async () => {
+    it('rounds the TTL, and refuses wrong arguments', async ({ expect }) => {
       const lock = await load();
       expect(await lock.withLock(randomUUID(), longMs / 7, done, patienceMs)).toBe('done');
       await expect(lock.withLock('report', 30 * 86_400_000, done)).rejects.toThrow(/^ttlMs/);
@@ -219,14 +221,14 @@ describe('the written Redis locks', () => {
       await expect(lock.withLock('', longMs, done)).rejects.toThrow(/name/);
     });
 
-    it('leaves a key of the app with the same name alone', async () => {
+    it('leaves a key of the app with the same name alone', async ({ expect }) => {
       const name = randomUUID();
       await Promise.all(admins.map((admin) => admin.set(name, 'cached')));
       await use(await load(), name);
       expect(await admins[0].get(name)).toBe('cached');
     });
 
-    it('excludes old and new processes during the change-over of docs/upgrading.md', async () => {
+    it('excludes old and new processes during the change-over of docs/upgrading.md', async ({ expect }) => {
       const name = randomUUID();
       const bare = await load(direct(), (text) => text.replace("keyPrefix = 'lock:'", "keyPrefix = ''"));
       const fresh = await load();
@@ -237,7 +239,7 @@ describe('the written Redis locks', () => {
       await bare.withLock(name, longMs, () => bare.withLock(`lock:${name}`, longMs, tryBoth));
     });
 
-    it('aborts the signal if the servers have lost the key', async () => {
+    it('aborts the signal if the servers have lost the key', async ({ expect }) => {
       const name = randomUUID();
       const job: Job<unknown> = async ({ signal }) => {
         const aborted = once(signal, 'abort');
@@ -249,7 +251,7 @@ describe('the written Redis locks', () => {
       expect(await admins[0].get(`lock:${name}`)).toBe('next holder');
     });
 
-    it('finds the new primary after READONLY', async () => {
+    it('finds the new primary after READONLY', async ({ expect }) => {
       const proxies = await Promise.all(direct().map(() => startProxy(replicaPort)));
       const lock = await load(proxies.map(({ url }) => url));
       expect((await errorOf(lock.withLock(randomUUID(), longMs, done, 0))).name).toBe('LockTimeout');
@@ -257,7 +259,7 @@ describe('the written Redis locks', () => {
       expect(await use(lock)).toBe('done');
     });
 
-    it.each(['silence', 'cut'] as const)('keeps its lock on new connections after %s', async (fault) => {
+    it.for(['silence', 'cut'] as const)('keeps its lock on new connections after %s', async (fault, { expect }) => {
       const { lock, proxies } = await loadBehindProxies();
       // Leaves about nine seconds for new connections, because a busy machine can hold this process up.
       const ttlMs = 15_000;
@@ -269,7 +271,7 @@ describe('the written Redis locks', () => {
       expect(await lock.withLock(randomUUID(), ttlMs, job, patienceMs)).toBeUndefined();
     });
 
-    it('releases a lock that a frozen server grants after the caller has given up', async () => {
+    it('releases a lock that a frozen server grants after the caller has given up', async ({ expect }) => {
       const { lock, proxies } = await loadBehindProxies();
       const name = randomUUID();
       const granted = Promise.any(proxies.map((proxy) => proxy.nextReply()));
@@ -282,7 +284,7 @@ describe('the written Redis locks', () => {
 
     if (design === 'single') return;
 
-    it('does not wait in a split vote for a server that has failed before', async () => {
+    it('does not wait in a split vote for a server that has failed before', async ({ expect }) => {
       const { lock, proxies } = await loadBehindProxies();
       const name = randomUUID();
       await admins[0].set(`lock:${name}`, 'rival');
@@ -292,7 +294,7 @@ describe('the written Redis locks', () => {
       expect((await attempt()).message).toMatch(/1 yes, 1 no; no answer yet from 127/);
     });
 
-    it('serves rivals while one server is frozen', async () => {
+    it('serves rivals while one server is frozen', async ({ expect }) => {
       const name = randomUUID();
       const apps = await Promise.all([1, 2, 3, 4].map(loadBehindProxies));
       for (const { proxies } of apps) proxies[2].freeze();

@@ -59,7 +59,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     },
   );
 
-  it('installs the packages of the revision, and marks the line for GitHub', async () => {
+  it('installs the packages of the revision, and marks the line for GitHub', { tags: ['long'] }, async () => {
     const app = appWith('a round trip in a package');
     const summary = join(app.folder, 'results.md');
     const env = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary, GITHUB_WORKSPACE: app.folder };
@@ -253,7 +253,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect(out).toContain('Nothing was compared, because main does not have ./our-lock.mjs yet.');
   });
 
-  it('refuses wrong arguments', async () => {
+  it('refuses wrong arguments', { tags: ['long'] }, async () => {
     const { folder: room } = appWith();
     for (const [words, message] of [
       ['compare ./our-lock.mjs --against mian', /has no git revision mian[^]*Did you mean main\?/],

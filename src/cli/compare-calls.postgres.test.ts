@@ -1,3 +1,4 @@
+// @module-tag long
 /** Pull requests for the app in `test-data/shop/`. A model wrote and labelled them. */
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -90,17 +90,21 @@ const failuresOf = ({ exitCode, probes = [] }: AgainstDocument): readonly unknow
 ];
 
 describe.runIf(runsPostgres)(`the probes of compare --against${skipped}`, { timeout: 360_000 }, () => {
-  it('give each version its own tables, and count the rows of a sweep without an index', async () => {
-    const options = '--env DATABASE_URL --sql tables.sql --budget 0';
-    const document = await compared(lease('owner'), lease('holder', 'OR ends < now()'), options);
-    // A scan reads the 2,000 held locks and the job's own row.
-    expect(failuresOf(document)).toMatchObject([
-      4,
-      { name: 'cost.rowsRead', candidate: expect.closeTo(2001, -1) as number },
-    ]);
-  });
+  it(
+    'give each version its own tables, and count the rows of a sweep without an index',
+    { tags: ['long'] },
+    async () => {
+      const options = '--env DATABASE_URL --sql tables.sql --budget 0';
+      const document = await compared(lease('owner'), lease('holder', 'OR ends < now()'), options);
+      // A scan reads the 2,000 held locks and the job's own row.
+      expect(failuresOf(document)).toMatchObject([
+        4,
+        { name: 'cost.rowsRead', candidate: expect.closeTo(2001, -1) as number },
+      ]);
+    },
+  );
 
-  it('fail polling instead of a blocking lock', async () => {
+  it('fail polling instead of a blocking lock', { tags: ['long'] }, async () => {
     const polls = "while (!(await ask('pg_try_advisory_lock'))) await new Promise((done) => setTimeout(done, 1000));";
     const document = await compared(advisory("await ask('pg_advisory_lock');"), advisory(polls), '--env DATABASE_URL');
     expect(failuresOf(document)).toMatchObject([4, { name: 'cost.wakeUp' }]);

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Tests what `bench conform` says about a user's lock file. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -90,7 +91,7 @@ function conform(source: string, ...args: readonly string[]): Promise<Ended> {
 }
 
 describe('bench conform with a lock file', () => {
-  it('finds no mistake in a correct lock, and names its limits', { tags: ['long'] }, async () => {
+  it('finds no mistake in a correct lock, and names its limits', async () => {
     const { code, out, err } = await conform(correct, '--case', 'never-has-two-holders,refuses-a-held-lock');
     expect(code, out + err).toBe(0);
     expect(out).toMatch(/^mine: no mistake was found in 2 tests\.\n[^]*mine: tried /);
@@ -108,7 +109,7 @@ describe('bench conform with a lock file', () => {
     ]);
   });
 
-  it('does not run tests for lock files with a strategy of lockbench', { tags: ['long'] }, async () => {
+  it('does not run tests for lock files with a strategy of lockbench', async () => {
     const args = ['conform', '--strategy', 'single', '--client', 'ioredis', '--case', 'real-jobs'];
     const { code, out } = await bench(args).ended;
     expect(code).toBe(0);
@@ -117,7 +118,6 @@ describe('bench conform with a lock file', () => {
 
   it.each([['waits by itself, extends its lease, and stays for a moment after the job', keptAfterJob]])(
     'passes all tests if the lock %s',
-    { tags: ['long'] },
     async (_, source) => {
       vi.stubEnv('BENCH_STORIES', undefined);
       const { code, out, err } = await conform(source);
@@ -126,7 +126,7 @@ describe('bench conform with a lock file', () => {
     },
   );
 
-  it('passes all tests if the lock uses several servers correctly', { tags: ['long'] }, async () => {
+  it('passes all tests if the lock uses several servers correctly', async () => {
     vi.stubEnv('BENCH_STORIES', undefined);
     const { code, out, err } = await conform(onSeveralServers(2), '--nodes', '3');
     expect(code, out + err).toBe(0);
@@ -139,13 +139,13 @@ describe('bench conform with a lock file', () => {
       lockFile(`(await redis.eval("${takeByClock}", 1, key, Date.now(), token, ttlMs)) === 1`),
       /^mine: two clients worked at the same time, .* the clock of \w is \S+ (fast|slow) \[client-clocks\]/,
     ],
-  ])('fails if the lock %s', { tags: ['long'] }, async (_, source, mistake) => {
+  ])('fails if the lock %s', async (_, source, mistake) => {
     const { code, out, err } = await conform(source);
     expect(code, out + err).toBe(5);
     expect(out.replaceAll('\n', ' ')).toMatch(mistake);
   });
 
-  it('fails if a minority of the servers is enough to get the lock', { tags: ['long'] }, async () => {
+  it('fails if a minority of the servers is enough to get the lock', async () => {
     const { code, out } = await conform(onSeveralServers(1), '--nodes', '3', '--case', 'grants-only-with-a-quorum');
     expect(code, out).toBe(5);
   });

@@ -30,7 +30,7 @@ describe('bench conform', () => {
     );
   });
 
-  it('exits with 5 if a promised behaviour fails', async () => {
+  it('exits with 5 if a promised behaviour fails', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const claims = '{ exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 }';
     const code = `export default { name: 'mine', help: 'grants nothing', backend: 'redis', topology: 'single', options: {},
@@ -77,7 +77,7 @@ describe('bench conform', () => {
   );
 });
 
-it('a fair lock passes the test of its order, even if one of the processes is slow', async () => {
+it('a fair lock passes the test of its order, even if one of the processes is slow', { tags: ['long'] }, async () => {
   const room = makeTempFolder();
   const source = `import fair from '${new URL('../../strategies/single-fair.js', import.meta.url).href}';
     export default { ...fair, name: 'slow', async open(...given) {

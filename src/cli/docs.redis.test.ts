@@ -93,6 +93,7 @@ describe('the documents', { timeout: 180_000 }, () => {
 
   it.each(commandsIn('docs/faults.md').filter((command) => command.includes('call=using')))(
     'docs/faults.md shows why a job ran twice: %s',
+    { tags: ['long'] },
     async (command) => {
       const { code, out, err } = await benchUntilHit([...words(command), '--quiet', '--duration', '3s']);
       expect(code, err).toBe(5);
@@ -113,7 +114,7 @@ describe('the documents', { timeout: 180_000 }, () => {
     expect(named.filter((path) => !existsSync(join(root, path)))).toEqual([]);
   });
 
-  it('README.md shows a story in which its first example breaks', async () => {
+  it('README.md shows a story in which its first example breaks', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const readme = textOf('README.md');
     writeFileSync(join(room, 'lock.mjs'), textOf('docs/lock.mjs'));
@@ -131,7 +132,7 @@ describe('the documents', { timeout: 180_000 }, () => {
     expect(headings.toSorted()).toEqual([...Object.keys(mistakeRules), ...noteNames].toSorted());
   });
 
-  it('the strategy of docs/full-strategy.md works', async () => {
+  it('the strategy of docs/full-strategy.md works', { tags: ['long'] }, async () => {
     const cases = 'refuses-a-held-lock,lost-answer-leaves-no-key';
     const command = `conform --strategy ./my-strategy.mjs --client ioredis --case ${cases} --format json`;
     const { code, out, err } = await bench(words(command), { room: process.cwd() }).ended;

@@ -33,7 +33,7 @@ async function countReleases(server: Server): Promise<number> {
 const waitForLoad = (server: Server): Promise<void> =>
   expect.poll(() => countReleases(server), { timeout: 150_000 }).toBeGreaterThan(20);
 
-it("gives a user's lock its outage if the primary is killed at the first load", async () => {
+it("gives a user's lock its outage if the primary is killed at the first load", { tags: ['long'] }, async () => {
   const { controls, sentinels } = await start({ kind: 'sentinel', nodes: 1, replicas: 2, timerMs: 3000 });
   const running = load([...controls, ...sentinels], ['--strategy', lock, '--topology=sentinel', '--duration=30s']);
   await waitForLoad(controls[0]);
@@ -59,7 +59,7 @@ it("says that the search runs on the user's servers if it cannot start its own",
 it.each([
   ['with a replica', 1, 0],
   ['without a replica', 0, 6],
-])('an address %s that refuses writes for a while', async (_, replicas, exitCode) => {
+])('an address %s that refuses writes for a while', { tags: ['long'] }, async (_, replicas, exitCode) => {
   const [primary] = (await start({ kind: replicas === 0 ? 'single' : 'replicated', nodes: 1, replicas })).controls;
   const running = load([primary], ['--strategy=single', '--duration=8s']);
   await waitForLoad(primary);

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Tests that a stall after the loss of the leader is blamed on the lock only if the servers have a new leader. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,14 +34,14 @@ const stuck = (name: string): string => `
   } };`;
 
 describe.each([
-  { name: 'zookeeper', runs: runsZookeeper, durationMs: 9000, target: 'leader', tags: [] },
-  { name: 'etcd', runs: runsEtcd, durationMs: 9000, target: 'leader', tags: ['long'] },
-  { name: 'failover-sentinel', runs: true, durationMs: 16_000, target: 'primary', tags: ['long'] },
-])('$name', ({ name, runs, durationMs, target, tags }) => {
+  { name: 'zookeeper', runs: runsZookeeper, durationMs: 9000, target: 'leader' },
+  { name: 'etcd', runs: runsEtcd, durationMs: 9000, target: 'leader' },
+  { name: 'failover-sentinel', runs: true, durationMs: 16_000, target: 'primary' },
+])('$name', ({ name, runs, durationMs, target }) => {
   const load = `--keys 1 --workers 1 --ttl 1s --wait 30s --warmup 0 --duration ${durationMs}ms`;
   const options = `${load} --fault kill:${target}@1s --json`.split(' ');
 
-  it.skipIf(!runs)('is not blamed if the machine keeps the election from ending', { tags }, async () => {
+  it.skipIf(!runs)('is not blamed if the machine keeps the election from ending', async () => {
     const run = bench(['--strategy', name, ...options]);
     await run.says('fault kill');
     // Only one voter keeps running, and it is no majority.
@@ -56,7 +57,7 @@ describe.each([
     expect(code, JSON.stringify(failed)).not.toBe(exitCodes.violation);
   });
 
-  it.skipIf(!runs)('is blamed if it is stuck although the servers have a leader', { tags }, async () => {
+  it.skipIf(!runs)('is blamed if it is stuck although the servers have a leader', async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'stuck.mjs'), stuck(name));
     const { code, out, err } = await benchUntilHit(['--strategy', './stuck.mjs', ...options], { room });

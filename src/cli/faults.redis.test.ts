@@ -98,7 +98,7 @@ describe('a run whose main process was paused', { timeout: 180_000 }, () => {
     },
   );
 
-  it('continues to its end, but is not valid', async () => {
+  it('continues to its end, but is not valid', { tags: ['long'] }, async () => {
     const running = await startAndWaitForFault('cut:2@300ms', '--duration', '2s');
     running.kill('SIGSTOP');
     await delay(3000);

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Names of files may contain any characters. Lock files with such names must work, and reports must show the names. */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';

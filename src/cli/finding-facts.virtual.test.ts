@@ -1,3 +1,4 @@
+// @module-tag long
 /** Changes one part of a correct lock, and checks the facts that the finding tells. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

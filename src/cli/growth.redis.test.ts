@@ -7,6 +7,7 @@ import { newGrowths } from '../measure/compare/growth-changes.js';
 import { growthText } from '../reports/shared/growth.js';
 import { withLock } from './stored-stories.testing.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
+import { eachCase, firstOfEach } from '../base/cases.testing.js';
 
 afterAll(removeTempFolders);
 const root = join(import.meta.dirname, '../../..');
@@ -23,43 +24,47 @@ async function growthOf(side: string, name: string, ...conditions: string[]): Pr
 
 const plain: Record<string, Promise<Growth>> = {};
 
-it.each([
-  ['01-waits-for-all', 'own', 'slowServer.acquire', /takes 500ms .* waits for the answer of that server to SET/],
-  ['03-scan', 'plain', 'keys.commands', /sends 10\d commands .*03-scan.mjs:17 sends SCAN/],
-  ['06-signal-keys-stay', 'plain', 'names.keys', /2,000 keys .*:19 leaves NAME:signal behind/],
-  ['07-lost-wake-up', 'own', 'lateWaiter.idle', /misses the release, and waits 1\.0\ds .* BLPOP of/],
-  ['08-blpop-shared', 'plain', 'localWaiters.idle', /behind the BLPOP of 08-blpop-shared.mjs:7/],
-  ['10-script-per-call', 'plain', 'names.scripts', /2,000 scripts .*:14 sends a new script/],
-  ['12-quitter-stays-queued', 'own', 'quitters.wait', /leaves NAME:queue behind/],
-  ['13-keys-in-lua', 'plain', 'keys.serverTime', /busy for .* sends EVAL/],
-  [
-    '14-mutex-for-each-name',
-    'plain',
-    'names.heap',
-    /ends at 30,000 names, because the function at 14-mutex-for-each-name.mjs:10/,
-  ],
-  ['15-counter-for-each-name', 'plain', 'names.counters', /2,000 counters/],
-  ['16-index-grows', 'plain', 'names.keys', /:13 adds entries to recent-locks with EVAL/],
-  ['17-renews-too-often', 'own', 'longJob.commands', /sends 33 commands per second .*:18 sends EVAL/],
-  ['18-polls-after-giving-up', 'own', 'abandoned.commands', /still sends 4\d\d commands per second .*:9 sends SET/],
-  ['19-renews-after-release', 'plain', 'released.commands', /still sends 15 commands per second .*:18 sends EVAL/],
-])('%s, against its %s twin, has a new growth.%s', async (name, twin, figure, text) => {
-  const [condition] = figure.split('.');
-  const before = await (twin === 'own'
-    ? growthOf('twin', name, condition)
-    : (plain[condition] ??= growthOf('twin', '03-scan', condition)));
-  const now = await growthOf('fault', name, condition);
-  const found = newGrowths(before, now, []).map(({ candidate }) => candidate);
-  expect(
-    found.map((one) => one.name),
-    JSON.stringify([before, now]),
-  ).toContain(`growth.${figure}`);
-  expect(growthText(found.find((one) => one.name === `growth.${figure}`)!)).toMatch(text);
-  expect(before.missing).toEqual({});
-  expect(before.figures.filter((one) => one.grows && !/aiters\./.test(one.name))).toEqual([]);
-});
+eachCase(
+  firstOfEach([
+    ['01-waits-for-all', 'own', 'slowServer.acquire', /takes 500ms .* waits for the answer of that server to SET/],
+    ['03-scan', 'plain', 'keys.commands', /sends 10\d commands .*03-scan.mjs:17 sends SCAN/],
+    ['06-signal-keys-stay', 'plain', 'names.keys', /2,000 keys .*:19 leaves NAME:signal behind/],
+    ['07-lost-wake-up', 'own', 'lateWaiter.idle', /misses the release, and waits 1\.0\ds .* BLPOP of/],
+    ['08-blpop-shared', 'plain', 'localWaiters.idle', /behind the BLPOP of 08-blpop-shared.mjs:7/],
+    ['10-script-per-call', 'plain', 'names.scripts', /2,000 scripts .*:14 sends a new script/],
+    ['12-quitter-stays-queued', 'own', 'quitters.wait', /leaves NAME:queue behind/],
+    ['13-keys-in-lua', 'plain', 'keys.serverTime', /busy for .* sends EVAL/],
+    [
+      '14-mutex-for-each-name',
+      'plain',
+      'names.heap',
+      /ends at 30,000 names, because the function at 14-mutex-for-each-name.mjs:10/,
+    ],
+    ['15-counter-for-each-name', 'plain', 'names.counters', /2,000 counters/],
+    ['16-index-grows', 'plain', 'names.keys', /:13 adds entries to recent-locks with EVAL/],
+    ['17-renews-too-often', 'own', 'longJob.commands', /sends 33 commands per second .*:18 sends EVAL/],
+    ['18-polls-after-giving-up', 'own', 'abandoned.commands', /still sends 4\d\d commands per second .*:9 sends SET/],
+    ['19-renews-after-release', 'plain', 'released.commands', /still sends 15 commands per second .*:18 sends EVAL/],
+  ]),
+  '%s, against its %s twin, has a new growth.%s',
+  async (name, twin, figure, text) => {
+    const [condition] = figure.split('.');
+    const before = await (twin === 'own'
+      ? growthOf('twin', name, condition)
+      : (plain[condition] ??= growthOf('twin', '03-scan', condition)));
+    const now = await growthOf('fault', name, condition);
+    const found = newGrowths(before, now, []).map(({ candidate }) => candidate);
+    expect(
+      found.map((one) => one.name),
+      JSON.stringify([before, now]),
+    ).toContain(`growth.${figure}`);
+    expect(growthText(found.find((one) => one.name === `growth.${figure}`)!)).toMatch(text);
+    expect(before.missing).toEqual({});
+    expect(before.figures.filter((one) => one.grows && !/aiters\./.test(one.name))).toEqual([]);
+  },
+);
 
-it('a benchmark names the worst growth of a lock file, and its line', async () => {
+it('a benchmark names the worst growth of a lock file, and its line', { tags: ['long'] }, async () => {
   const lock = join(root, 'test-data/locks/scale/fault/10-script-per-call.mjs');
   const options = '--env REDIS_URL --keys 1 --duration 200ms --warmup 0 --workers 1'.split(' ');
   const { code, out, err } = await bench(['--strategy', lock, ...options], { env: { BENCH_SKIPS_GROWTH: '' } }).ended;
@@ -67,14 +72,14 @@ it('a benchmark names the worst growth of a lock file, and its line', async () =
   expect(out.replace(/\s+/g, ' ')).toMatch(/2,000 scripts .*:14 sends a new script/);
 });
 
-it('a cache with a limit is no leak', async () => {
+it('a cache with a limit is no leak', { tags: ['long'] }, async () => {
   const { figures } = await growthOf('twin', '14-mutex-for-each-name', 'names');
   const heap = figures.find(({ name }) => name === 'growth.names.heap');
   expect(heap?.grows).toBe(false);
   expect(heap?.followedUpTo).toBeGreaterThan(5000);
 });
 
-it('counts a renewal without the heartbeat, and neither is a growth', async () => {
+it('counts a renewal without the heartbeat, and neither is a growth', { tags: ['long'] }, async () => {
   const { figures } = await growthOf('twin', '19-renews-after-release', 'longJob', 'released', 'abandoned');
   expect(figures.map(({ large }) => large)).toEqual([0.3, 0, 0]);
   expect(figures.filter(({ grows }) => grows)).toEqual([]);

@@ -1,3 +1,4 @@
+// @module-tag long
 /**
  * Tests strategy files that end the process or block it forever. Every command must fail with an error, and Ctrl-C must
  * still work.

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Runs with a rate or a ramp say what happened when. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -71,7 +71,7 @@ describe('a run with several machines', { timeout: 180_000 }, () => {
     expect((await Promise.all(machines.map((machine) => machine.ended))).map(({ code }) => code)).toEqual([0, 0]);
   });
 
-  it('warms up until the speed is steady, as one machine does', async () => {
+  it('warms up until the speed is steady, as one machine does', { tags: ['long'] }, async () => {
     const machine = startWorker();
     const servers = ['--redis', addressOf(tested), '--join', addressOf(coordinating)];
     const ended = await bench([...'--strategy single --machines 1 --duration 1s --json'.split(' '), ...servers]).ended;

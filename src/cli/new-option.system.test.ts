@@ -1,3 +1,4 @@
+// @module-tag long
 /** Adds an option to the table in a copy of the program. Everything that shows or reads options must then know it. */
 import { execFile } from 'node:child_process';
 import { appendFileSync, cpSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -37,7 +38,7 @@ function bench(...words: readonly string[]): Promise<string> {
 }
 
 describe('a new option', () => {
-  it.concurrent.each([
+  it.each([
     ['--help', '--colour red | green: colour of each lock [default: red]'],
     ['--get-yargs-completions bench --', '--colour'],
     ['--dry-run --colour green', '0: { "schemaVersion"'],

@@ -1,3 +1,4 @@
+// @module-tag long
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -59,14 +60,14 @@ function run(source: string, ...more: string[]): Promise<Ended> {
 }
 
 describe('a lock module', { timeout: 180_000 }, () => {
-  it('passes with withLock', { tags: ['long'] }, async () => {
+  it('passes with withLock', async () => {
     const { code, out, err } = await run(job, '--duration', '2s', '--format', 'json');
     expect(code, err).toBe(0);
     const [{ grants }] = (JSON.parse(out) as Result).runs;
     expect(grants).toBeGreaterThan(5);
   });
 
-  it('holds on Redis Cluster when a primary fails and a replica has the lock', { tags: ['long'] }, async () => {
+  it('holds on Redis Cluster when a primary fails and a replica has the lock', async () => {
     const onCluster = correct.replace('new Redis(urls[0])', 'new Redis.Cluster(urls)');
     const more = ['--topology', 'redis-cluster', '--ttl', '5s', '--fault', 'kill@500ms', '--duration', '8s'];
     const { code, out, err } = await run(onCluster, '--format', 'json', ...more);
@@ -79,7 +80,7 @@ describe('a lock module', { timeout: 180_000 }, () => {
     expect(verdicts).toContainEqual(expect.objectContaining({ check: 'mutual-exclusion', verdict: 'pass' }));
   });
 
-  it('is not judged by results which its functions do not return', { tags: ['long'] }, async () => {
+  it('is not judged by results which its functions do not return', async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'our-lock.mjs'), correct.replace('urls[0]', 'urls[0], { commandTimeout: 500 }'));
     const cases = 'release-after-expiry-returns-lost,release-without-answer-returns-unknown';
@@ -88,7 +89,7 @@ describe('a lock module', { timeout: 180_000 }, () => {
     expect(out).toContain('2 not possible');
   });
 
-  it('is refused with the line of its error', { tags: ['long'] }, async () => {
+  it('is refused with the line of its error', async () => {
     const { code, err } = await run(correct.replace('const token', "throw new Error('oops'); const token"));
     expect([code, err]).toEqual([2, expect.stringMatching(/our-lock\.mjs:\d+: the lock threw an error: Error: oops/)]);
   });
@@ -115,7 +116,7 @@ describe('a lock module', { timeout: 180_000 }, () => {
     },
   );
 
-  it('runs a program in any language', { tags: ['long'] }, async () => {
+  it('runs a program in any language', async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'our-lock.cjs'), program);
     const args = ['--strategy', `exec:${process.execPath} our-lock.cjs`, '--keys', '1', '--duration', '1s'];
@@ -147,7 +148,7 @@ describe('Ctrl-C while a lock from a file is tested', { timeout: 180_000 }, () =
   );
 });
 
-it('prints no stack traces of ioredis while a server is dead', { tags: ['long'] }, async () => {
+it('prints no stack traces of ioredis while a server is dead', async () => {
   const { err } = await run(correct, '--fault', 'kill@100ms+700ms', '--duration', '1s', '--workers', '1');
   expect(err.match(/^the ioredis client of your lock reports: .*E[A-Z]+/gm), err).toHaveLength(1);
   expect(err).not.toMatch(/^ +at /m);

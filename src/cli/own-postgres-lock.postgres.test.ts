@@ -1,3 +1,4 @@
+// @module-tag long
 /** Locks of users on other servers than Redis, and in other languages. `npm run bench:real-time` gives them to whole searches. */
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -40,7 +41,7 @@ describe('the server of a lock', () => {
   });
 });
 
-it('a search goes on if one process cannot open the lock', { tags: ['long'] }, async () => {
+it('a search goes on if one process cannot open the lock', async () => {
   writeFileSync(
     join(room, 'unlucky.mjs'),
     `import { appendFileSync, readFileSync } from 'node:fs';
@@ -57,7 +58,7 @@ export default (setup) => {
   expect(readFileSync(join(room, 'starts'), 'utf8').split(' ').length).toBeGreaterThan(6);
 });
 
-it('a search in real time says that it never saw the renewal of a long lease', { tags: ['long'] }, async () => {
+it('a search in real time says that it never saw the renewal of a long lease', async () => {
   const { out, err } = await run(
     'simulate',
     './correct/renewal-gives-up-10s.mjs',
@@ -70,7 +71,7 @@ it('a search in real time says that it never saw the renewal of a long lease', {
   expect(out.replace(/\s+/g, ' '), err).toContain('no mistake. The search never saw a renewal');
 });
 
-it('a late release is found on a server that lockbench does not know', { tags: ['long'] }, async () => {
+it('a late release is found on a server that lockbench does not know', async () => {
   const endsMs = new Map<string, number>();
   const server = createServer(({ method, url = '' }, response) => {
     const isTaken = method === 'PUT' && (endsMs.get(url) ?? 0) < Date.now();
@@ -94,7 +95,7 @@ export default () => ({ acquire: async (key) => (await send('PUT', key)) && { ke
 });
 
 describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, { timeout: 180_000 }, () => {
-  it('is written by init, creates its table, and is measured', { tags: ['long'] }, async () => {
+  it('is written by init, creates its table, and is measured', async () => {
     await run('init', 'new.mjs', '--backend', 'postgres');
     const { code, out, err } = await run(
       '--strategy',
@@ -113,7 +114,7 @@ describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, { tim
     expect(result!.commandsPerGrant).toBeGreaterThan(1.5);
   });
 
-  it('gets its table from a dump, and is told what was skipped', { tags: ['long'] }, async () => {
+  it('gets its table from a dump, and is told what was skipped', async () => {
     const table = readFileSync(join(room, 'postgres/tables.sql'), 'utf8');
     writeFileSync(join(room, 'dump.sql'), `CREATE SCHEMA public;\n${table}`);
     const lock = ['./postgres/row-without-owner.mjs', '--env', 'DATABASE_URL', '--sql', 'dump.sql'];
@@ -121,7 +122,7 @@ describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, { tim
     expect([code, err]).toEqual([0, expect.stringContaining('dump.sql:1: skipped "CREATE SCHEMA public", because')]);
   });
 
-  it('is told the line of a wrong SQL file, and the way to its tables', { tags: ['long'] }, async () => {
+  it('is told the line of a wrong SQL file, and the way to its tables', async () => {
     writeFileSync(join(room, 'wrong.sql'), '\ufeff-- 表\r\nCREATE TABEL locks ();\r\n');
     const lock = ['simulate', './postgres/row-for-30s.mjs', '--env', 'DATABASE_URL'];
     const [wrong, missing] = await Promise.all([run(...lock, '--sql', 'wrong.sql'), run(...lock)]);
@@ -129,7 +130,7 @@ describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, { tim
     expect([missing.code, missing.err]).toEqual([2, expect.stringMatching(/"job_locks" does not exist[^]*--sql FILE/)]);
   });
 
-  it.skipIf(!runsPgbouncer)('shares its session behind a pooler', { tags: ['long'] }, async () => {
+  it.skipIf(!runsPgbouncer)('shares its session behind a pooler', async () => {
     const { servers, close } = await postgres();
     const pooler = await startPgbouncer(servers.endpoints[0]!, ['pool_mode = transaction']);
     const address = `postgres://lockbench@127.0.0.1:${pooler.endpoint.port}/postgres`;

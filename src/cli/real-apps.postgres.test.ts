@@ -70,7 +70,7 @@ describe.skipIf(!runsPostgres)('an app', () => {
     expect([connections, ...ended]).toMatchObject([0, refused, refused]);
   });
 
-  it('gets its tables from its migration command, and may wrap the clock', async () => {
+  it('gets its tables from its migration command, and may wrap the clock', { tags: ['long'] }, async () => {
     const wrap = 'const { now } = Date; Date.now = () => now() + 1; new Date(); Date.now();';
     const room = project({ ...migrating, 'a.calls.mjs': wrap + migrating['a.calls.mjs'] });
     expect(await run(room, `simulate a.calls.mjs ${oneStory}`)).toMatchObject({ code: 0 });
@@ -113,7 +113,7 @@ describe.skipIf(!runsPostgres)('an app', () => {
       /a\.calls\.mjs:4.*no role/s,
     ],
     ['a program in a call', app('', "execSync('git --version')"), /work .* git \(a\.calls\.mjs:5\)/],
-  ])('is told the reason and the line of %s', async (_, code, reason) => {
+  ])('is told the reason and the line of %s', { tags: ['long'] }, async (_, code, reason) => {
     const ended = await run(project({ 'a.calls.mjs': code }), 'simulate a.calls.mjs --stories 8');
     expect(ended).toMatchObject({ code: 2, err: expect.stringMatching(reason) as string });
   });
@@ -184,23 +184,27 @@ describe.skipIf(!runsPostgres)('an app', () => {
       withTables(counter, `${add}; return new Response('', { status: 500 })`),
       '--seed 1',
     ],
-  ])('that uses %s ends with exit %i', async (_, code, text, words) => {
+  ])('that uses %s ends with exit %i', { tags: ['long'] }, async (_, code, text, words) => {
     const ended = await search(text, words);
     expect(ended.code, ended.text).toBe(code);
     expect(ended.simulation.calls!.notCompared).toEqual([]);
     if (code === 6) expect(ended.simulation.stories).toBeLessThan(10);
   });
 
-  it('passes with the --accept of its report, and names the pairs that a limit leaves out', async () => {
-    const code = withTables(counter, loseUpdate, 'POST /a, b+c');
-    const [{ accept }] = (await search(code, '--stories 8')).simulation.findings;
-    const again = await search(code, `--stories 12 --accept ${accept}`);
-    expect([again.code, again.simulation.findings.filter(({ isAccepted }) => isAccepted).length]).toEqual([0, 2]);
-    const short = await search(code, `--stories 1 --accept ${accept}`);
-    expect(short.simulation.calls?.pairsLeftOut).toHaveLength(1);
-  });
+  it(
+    'passes with the --accept of its report, and names the pairs that a limit leaves out',
+    { tags: ['long'] },
+    async () => {
+      const code = withTables(counter, loseUpdate, 'POST /a, b+c');
+      const [{ accept }] = (await search(code, '--stories 8')).simulation.findings;
+      const again = await search(code, `--stories 12 --accept ${accept}`);
+      expect([again.code, again.simulation.findings.filter(({ isAccepted }) => isAccepted).length]).toEqual([0, 2]);
+      const short = await search(code, `--stories 1 --accept ${accept}`);
+      expect(short.simulation.calls?.pairsLeftOut).toHaveLength(1);
+    },
+  );
 
-  it('keeps its measurement if its HTTP handler is still busy at the end', async () => {
+  it('keeps its measurement if its HTTP handler is still busy at the end', { tags: ['long'] }, async () => {
     const server = `import { createServer } from 'node:http';
       const server = createServer((_, response) => { response.end(); Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100); }).listen(0);
       const send = () => fetch('http://127.0.0.1:' + server.address().port);`;

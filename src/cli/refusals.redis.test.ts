@@ -101,7 +101,7 @@ describe('bench shows', { timeout: 90_000 }, () => {
     },
   );
 
-  it('that a lease is shorter than the work of its holder', async () => {
+  it('that a lease is shorter than the work of its holder', { tags: ['long'] }, async () => {
     const load = ['--ttl', '200ms', '--hold', '5s', '--keys', '1', '--format', 'json'];
     const { code, out, err } = await run('--strategy', 'single', ...load, ...short);
     expect(code, err).toBe(0);

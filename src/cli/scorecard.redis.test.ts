@@ -104,7 +104,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     ]);
   });
 
-  it('ends with 4 if the key allows a load, but no lock sustains it', async () => {
+  it('ends with 4 if the key allows a load, but no lock sustains it', { tags: ['long'] }, async () => {
     // The key allows 100 jobs per second, but each hand-over takes two round trips of 5 ms.
     const args = 'scorecard --strategy single --clients 4 --hold 10ms --rate 90 --latency 5ms --format json --quiet';
     const room = makeTempFolder();

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Each fault that the manual or a report names can be given to `simulate --fault`. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -18,7 +19,7 @@ it('the tables of the manual have every fault of the search', () => {
 it.for([
   [plain, { topology: 'replicated' }],
   [`${locksFolder}postgres/advisory.mjs`, { backend: 'postgres' }],
-] as const)('each name in the tables selects its own fault for %s', { tags: ['long'] }, async ([lock, options]) => {
+] as const)('each name in the tables selects its own fault for %s', async ([lock, options]) => {
   for (const fault of inTables) expect((await planSimulation(lock, { ...options, fault })).kinds).toEqual([fault]);
 });
 

@@ -6,6 +6,7 @@ import { runsPostgres } from '../backends/postgres/postgres.testing.js';
 import { isCallsFile } from '../user-code/calls-file.js';
 import { appsFolder as folder, installPackages } from './apps.testing.js';
 import { searchCalls } from './calls.testing.js';
+import { eachCase, firstOfEach } from '../base/cases.testing.js';
 
 const appsIn = (kind: string): string[] => readdirSync(join(folder, kind)).map((file) => basename(file, '.mjs'));
 const stored = JSON.parse(readFileSync(join(folder, 'stories.json'), 'utf8')) as Record<
@@ -28,12 +29,13 @@ async function expectVerdict(kind: string, app: string, options: string): Promis
 describe.skipIf(!runsPostgres)('the test apps', () => {
   beforeAll(installPackages, 300_000);
 
-  it.each(appsIn('broken'))('broken/%s fails its story', (app) =>
-    expectVerdict('broken', app, `--story ${stored[app][1]}`),
+  eachCase(
+    firstOfEach(appsIn('broken'), (app) => stored[app][0]),
+    'broken/%s fails its story',
+    (app) => expectVerdict('broken', app, `--story ${stored[app][1]}`),
   );
-  it.each(appsIn('correct'))('correct/%s passes a short search', (app) =>
-    expectVerdict('correct', app, '--stories 12 --seed 1'),
-  );
+  it('a correct app passes a short search', () =>
+    expectVerdict('correct', 'read-before-lock', '--stories 12 --seed 1'));
 
   describe.each(['broken', 'correct'])('a whole search in %s', { tags: ['long'] }, (kind) => {
     it.each(appsIn(kind))('judges %s', (app) => expectVerdict(kind, app, ''));

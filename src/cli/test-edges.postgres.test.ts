@@ -77,7 +77,7 @@ const load = (as: string): Promise<void> =>
 describe.skipIf(!runsPostgres)('the edges of the search', () => {
   beforeAll(installPackages, 300_000);
 
-  it.each(usual)('%s %s', async (app, variables, options, exitCode, sentence) => {
+  it.each(usual)('%s %s', { tags: ['long'] }, async (app, variables, options, exitCode, sentence) => {
     const { code, text } = await searchCalls(fileOf(app), options, envOf(variables));
     expect([code, text]).toEqual([exitCode, expect.stringContaining(sentence)]);
   });

@@ -1,8 +1,13 @@
-import { it } from 'vitest';
+import { eachCase, firstOfEach } from '../base/cases.testing.js';
 import { lockFiles } from './locks.testing.js';
 import { expectNoMistake } from './stored-stories.testing.js';
 
 // Some broken locks need a failover, a cluster or `--fault`. Without it, they must not be blamed either.
 const locks = [...lockFiles('correct'), ...lockFiles('broken')].filter(({ expected }) => expected === null);
 
-it.each(locks.map((lock) => [lock.name, lock] as const))('%s is not blamed', (_, lock) => expectNoMistake(lock));
+const cases = firstOfEach(
+  locks.map((lock) => [lock.name, lock] as const),
+  ([, { options }]) => JSON.stringify(options),
+);
+
+eachCase(cases, '%s is not blamed', (_, lock) => expectNoMistake(lock));

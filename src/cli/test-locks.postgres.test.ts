@@ -1,7 +1,7 @@
 /** The test locks that need real time: those on PostgreSQL, and programs. `npm run bench:real-time` runs whole searches. */
 import { spawnSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, it, type TestContext } from 'vitest';
 import { runsPostgres } from '../backends/postgres/postgres.testing.js';
 import type { Simulation } from '../contract/index.js';
 import { locksFolder, realTimeLocks } from './locks.testing.js';
@@ -41,8 +41,10 @@ const stories: Readonly<Record<string, string>> = {
   'slow-start.sh': oneJob,
 };
 
-// These stories mostly wait.
-it.concurrent.for(realTimeLocks)('%s gets the finding %s', async ([lock, expected, ...options], { skip }) => {
+async function expectFinding(
+  [lock, expected, ...options]: (typeof realTimeLocks)[number],
+  { skip, expect }: TestContext,
+): Promise<void> {
   skip(lock.startsWith('postgres') && !runsPostgres, 'PostgreSQL is missing');
   skip(/^exec:(php|sh)/.test(lock) && !runsPhp, 'PHP or its Redis extension is missing');
   const story = stories[lock.split(/[ /]/).at(-1)!]!;
@@ -55,4 +57,11 @@ it.concurrent.for(realTimeLocks)('%s gets the finding %s', async ([lock, expecte
   expect(out).not.toContain('no fault, only');
   if (story === slowRead && expected !== null)
     expect(findings[0].text).toMatch(/Both read before either wrote: SELECT .*\.mjs:\d+\), then UPDATE .*\.mjs:\d+\)/);
-});
+}
+
+const usual = realTimeLocks.filter(([, expected], at) => realTimeLocks.findIndex((one) => one[1] === expected) === at);
+const further = realTimeLocks.filter((lock) => !usual.includes(lock));
+
+// These stories mostly wait.
+it.concurrent.for(usual)('%s gets the finding %s', expectFinding);
+it.concurrent.for(further)('%s gets the finding %s', { tags: ['long'] }, expectFinding);

@@ -1,7 +1,7 @@
 /** The findings about the broken locks in `test-data/locks/`. Each must fail its story of `stories.json`. */
 import { describe, expect, it } from 'vitest';
 import { simulateLock } from '../api/simulate.js';
-import { eachCase, long } from '../base/cases.testing.js';
+import { eachCase, firstOfEach, long } from '../base/cases.testing.js';
 import { isMistakeName, mistakeRules } from '../contract/finding-names.js';
 import { firstMistake, lockFiles } from './locks.testing.js';
 import { commonMistakes, expectStoredFinding, lockNamed, stored } from './stored-stories.testing.js';
@@ -14,12 +14,13 @@ describe('the test locks', { timeout: 180_000 }, () => {
     expect(mistakes.map(({ name }) => name).filter((name) => stored[name] === undefined)).toEqual([]);
   });
 
-  it.each(Object.keys(stored).filter((name) => !commonMistakes.includes(name)))('%s fails its story', (name) =>
-    expectStoredFinding(name),
-  );
+  const names = [...new Set([...commonMistakes, ...Object.keys(stored)])];
+  // `npm test` plays the common mistakes.
+  const others = firstOfEach(names, (name) => lockNamed(name).expected).slice(commonMistakes.length);
+  eachCase(others, '%s fails its story', (name) => expectStoredFinding(name));
 
   eachCase(
-    mistakes.map(({ name }) => (name === 'broken/setnx-then-expire' ? name : long(name))),
+    mistakes.map(({ name }) => long(name)),
     'the search finds the mistake of %s',
     async (name) => {
       const { path, options, expected } = lockNamed(name);

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Locks of users and libraries on replicas, Sentinel and Cluster. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Runs the commands of docs/known-locks.md. The check that the document names must detect each known error. */
 import { afterAll, describe, expect } from 'vitest';
 import { eachCase, long } from '../base/cases.testing.js';

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Plays the stories of docs/known-locks.md. Each must show the known error. */
 import { describe, expect } from 'vitest';
 import { eachCase, long } from '../base/cases.testing.js';

@@ -50,14 +50,18 @@ describe.each([
   ['this Node', process.execPath],
   ['the other Node', other],
 ])('%s', (_, node) => {
-  describe.skipIf(node === '').each(['module', 'commonjs'])('loads in a project of the type %s', (type) => {
-    eachCase(kinds, '%s', (__, words, code, exitCode) =>
-      expectExit(node, words, { 'package.json': JSON.stringify({ type }), 'our.ts': head + code }, exitCode),
-    );
-  });
+  describe.skipIf(node === '').each(['module', 'commonjs'])(
+    'loads in a project of the type %s',
+    { tags: ['long'] },
+    (type) => {
+      eachCase(kinds, '%s', (__, words, code, exitCode) =>
+        expectExit(node, words, { 'package.json': JSON.stringify({ type }), 'our.ts': head + code }, exitCode),
+      );
+    },
+  );
 });
 
-it.skipIf(other === '')('leaves to a newer Node what tsx cannot load', () => {
+it.skipIf(other === '')('leaves to a newer Node what tsx cannot load', { tags: ['long'] }, () => {
   const code = `import { Redis as Client } from 'ioredis'; const settings: object = await {}; ${calls}`;
   return expectExit(other, search, { 'package.json': '{}', 'our.ts': code }, 5);
 });

@@ -21,7 +21,7 @@ it.each(['lockbench', 'bench'])('begins errors with the name %s if that was type
   expect(start('completion').stdout).toContain(`###-begin-${name}-completions-###`);
 });
 
-describe('a forgotten --env', async () => {
+describe('a forgotten --env', { tags: ['long'] }, async () => {
   /** Stands for the server at the default address of an app. */
   const other = createServer((socket) => socket.destroy());
   await new Promise<void>((resolve) => void other.listen(0, '127.0.0.1', resolve));

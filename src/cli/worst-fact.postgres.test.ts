@@ -36,7 +36,7 @@ describe.skipIf(!runsPostgres)('on PostgreSQL', () => {
   it.each([
     ['one-pool', 1],
     ['two-pools', 0],
-  ])('the calls with %s get %i note about a second connection', async (name, count) => {
+  ])('the calls with %s get %i note about a second connection', { tags: ['long'] }, async (name, count) => {
     const { code, text } = await searchCalls(fileOf(`${name}.calls`), '--env DATABASE_URL --stories 2');
     expect([code, text.match(/holds one connection of a pool/g)?.length ?? 0], text).toEqual([0, count]);
   });

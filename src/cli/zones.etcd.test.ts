@@ -1,3 +1,4 @@
+// @module-tag long
 import { afterAll, describe, expect, it } from 'vitest';
 import { runsEtcd } from '../backends/etcd/etcd.testing.js';
 import { runsPostgres } from '../backends/postgres/postgres.testing.js';

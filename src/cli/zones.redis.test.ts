@@ -14,7 +14,7 @@ it('delays the clients and the replication', async () => {
   expect(runs[0].zones!.servers).toEqual([['primary'], ['replica 1'], ['replica 2']]);
 });
 
-it('a lost zone stops one server, and leaves Redlock with the farther ones', async () => {
+it('a lost zone stops one server, and leaves Redlock with the farther ones', { tags: ['long'] }, async () => {
   const [single, redlock] = await inZones(
     '--strategy single,redlock --keys 100 --fault freeze:zone-1@1s --duration 4s',
   );
@@ -23,12 +23,12 @@ it('a lost zone stops one server, and leaves Redlock with the farther ones', asy
   expect(afterMs(redlock)).toBeGreaterThanOrEqual(45);
 });
 
-it('the links are still delayed after a promotion', async () => {
+it('the links are still delayed after a promotion', { tags: ['long'] }, async () => {
   const [run] = await inZones('--strategy failover@waitReplicas=1 --keys 100 --fault promote-current@1s --duration 4s');
   expect(afterMs(run)).toBeGreaterThanOrEqual(run.zones!.afterFault!.leader === 'replica 1' ? 20 + 20 : 45 + 45);
 });
 
-it('the sentinels replace a primary whose zone is cut off', async () => {
+it('the sentinels replace a primary whose zone is cut off', { tags: ['long'] }, async () => {
   // The run leaves time for several elections without a winner.
   const [run] = await inZones(
     '--strategy failover-sentinel@waitReplicas=1 --keys 100 --fault cut:zone-1@1s --duration 30s',
@@ -40,7 +40,7 @@ it('the sentinels replace a primary whose zone is cut off', async () => {
   expect(afterMs(run)).toBeGreaterThanOrEqual(45 + (leader === 'replica 1' ? 20 : 45));
 });
 
-it('a lock of the user takes part', async () => {
+it('a lock of the user takes part', { tags: ['long'] }, async () => {
   const file = join(makeTempFolder(), 'waits.mjs');
   writeFileSync(
     file,

@@ -14,8 +14,11 @@ export function missing({ needs }: Case): string {
 /** Faults that are also tested with the client library ioredis, because ioredis reconnects in its own way. */
 const alsoOnLibraries: readonly string[] = ['freeze', 'reset', 'restart'];
 
-export function tagsOf({ long }: Case, client: ClientName | null): string[] {
-  return long === true || client === 'ioredis' ? ['long'] : [];
+/** CI runs one case of each fault, if possible one that breaks a lock. */
+export function tagsOf(fault: string, one: Case, client: ClientName | null): string[] {
+  const cases = expectedCases[fault].filter(({ long }) => long !== true);
+  const usual = cases.find(({ fails }) => fails.some((check) => check !== null)) ?? cases[0];
+  return one === usual && client !== 'ioredis' ? [] : ['long'];
 }
 
 /**

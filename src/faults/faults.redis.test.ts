@@ -19,7 +19,7 @@ describe.each(faults.filter(({ hits }) => hits === 'servers').map(({ name }) => 
     for (const one of expectedCases[name]) {
       for (const client of clientsUnder(name, one)) {
         const on = client === null ? '' : ` (${client})`;
-        it.skipIf(missing(one) !== '')(`${one.says}${on}${missing(one)}`, { tags: tagsOf(one, client) }, () =>
+        it.skipIf(missing(one) !== '')(`${one.says}${on}${missing(one)}`, { tags: tagsOf(name, one, client) }, () =>
           expectCase(name, one, client),
         );
       }

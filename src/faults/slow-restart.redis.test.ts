@@ -1,3 +1,4 @@
+// @module-tag long
 /** One Redis that restarts without its data grants a held lock again. A slow restart must not make it look safe. */
 import { chmodSync, cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

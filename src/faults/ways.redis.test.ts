@@ -14,8 +14,10 @@ describe.each(faults.filter(({ hits }) => hits !== 'servers').map(({ name }) => 
   (name) => {
     for (const one of expectedCases[name])
       for (const client of clientsUnder(name, one))
-        it.skipIf(missing(one) !== '')(`${one.says} (${client})${missing(one)}`, { tags: tagsOf(one, client) }, () =>
-          expectCase(name, one, client),
+        it.skipIf(missing(one) !== '')(
+          `${one.says} (${client})${missing(one)}`,
+          { tags: tagsOf(name, one, client) },
+          () => expectCase(name, one, client),
         );
   },
 );

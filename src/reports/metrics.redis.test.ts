@@ -1,3 +1,4 @@
+// @module-tag long
 /** Measures each kind of lock on Redis, and checks all its metrics. The tests of the other backends check theirs. */
 import { afterAll, expect, it } from 'vitest';
 import type { LockTest, Plan } from '../contract/index.js';
@@ -60,7 +61,7 @@ it.each([
   expectHonestMetrics((await measure({ strategy })).runs[0], unmeasured);
 });
 
-it('a program has a value for exactly the metrics that were measured', { tags: ['long'] }, async () => {
+it('a program has a value for exactly the metrics that were measured', async () => {
   const { runs } = await measure({ strategy: `exec:${process.execPath} ${program}`, keys: '1', duration: '3s' });
   expectHonestMetrics(runs[0], commandMetrics);
 });

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Events on real servers. Each expected cell follows from the documents of its design. */
 import { afterAll, expect } from 'vitest';
 import { runsEtcd } from '../backends/etcd/etcd.testing.js';

@@ -302,27 +302,30 @@ export async function confirm(strategy: string, options: LoadOptions, settings: 
     const plan = (code ?? options).resolve({ ...all, strategy: code?.file ?? strategy, warmup: '500ms' });
     const [run] = (await runBenchmark(plan, { out, signal, lockTests, control: false, searches: false })).runs;
     if (run === undefined || signal.aborted) return { ...known, why: 'nothing was measured' };
-    // Jobs that still wait at the end of the run have not failed.
-    const failed = run.attempts - run.grants - run.cancelled;
-    const measured = {
-      ...known,
-      jobs: [run.attempts, failed] as const,
-      waitUs: { p50: run.waitUs.p50, p99: run.waitUs.p99 },
-    };
-    const violation = run.verdicts.find(isViolation);
-    if (violation !== undefined) return { ...measured, carries: false, why: `the check ${violation.check} failed` };
-    const hasKeptUp = rateReached(run) || run.grants >= keptUpShare * run.attempts;
-    if (failed === 0 && hasKeptUp) return { ...measured, carries: true };
-    if (isSmall(run)) return { ...measured, why: 'this machine is too small or too busy for the load' };
-    return {
-      ...measured,
-      carries: false,
-      why:
-        failed > 0
-          ? `${failed} of ${run.attempts} jobs did not get their lock`
-          : `only ${run.grants} of ${run.attempts} jobs had run at its end`,
-    };
+    return { ...known, ...judgeLastRun(run) };
   } catch (error) {
     return { ...known, why: reasonOf(error) };
   }
+}
+
+export function judgeLastRun(run: RunResult): Partial<Confirmation> {
+  // Jobs that still wait at the end of the run have not failed.
+  const failed = run.attempts - run.grants - run.cancelled;
+  const measured = {
+    jobs: [run.attempts, failed] as const,
+    waitUs: { p50: run.waitUs.p50, p99: run.waitUs.p99 },
+  };
+  const violation = run.verdicts.find(isViolation);
+  if (violation !== undefined) return { ...measured, carries: false, why: `the check ${violation.check} failed` };
+  const hasKeptUp = rateReached(run) || run.grants >= keptUpShare * run.attempts;
+  if (failed === 0 && hasKeptUp) return { ...measured, carries: true };
+  if (isSmall(run)) return { ...measured, why: 'this machine is too small or too busy for the load' };
+  return {
+    ...measured,
+    carries: false,
+    why:
+      failed > 0
+        ? `${failed} of ${run.attempts} jobs did not get their lock`
+        : `only ${run.grants} of ${run.attempts} jobs had run at its end`,
+  };
 }

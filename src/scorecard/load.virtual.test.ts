@@ -1,3 +1,4 @@
+// @module-tag long
 /** Holds loads in virtual time against formulas. */
 import { expect, it } from 'vitest';
 import { randomArrivals } from '../rules/arrivals.js';

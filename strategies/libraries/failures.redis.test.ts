@@ -1,3 +1,4 @@
+// @module-tag long
 /** Failures of the Redis clients that lock libraries use. They must not look like failures of the libraries. */
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';

@@ -1,3 +1,4 @@
+// @module-tag long
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -69,7 +70,7 @@ describe.skipIf(isMissing)('locks of Python packages', { timeout: 180_000 }, () 
 });
 
 describe('the function using of redlock', { timeout: 180_000 }, () => {
-  it('explains why a job ran twice', { tags: ['long'] }, async () => {
+  it('explains why a job ran twice', async () => {
     const args = ['--strategy', 'sesamecare-redlock@call=using', '--nodes', '1', '--holder', 'naive', '--ttl', '1s'];
     const { code, out } = await benchUntilHit([...args, '--duration', '3s', '--fault', 'pause-holder']);
     expect(code).toBe(5);

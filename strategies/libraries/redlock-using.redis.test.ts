@@ -1,3 +1,4 @@
+// @module-tag long
 /** Shows on plain servers, without lockbench's search, the mistake of `test-data/locks/broken/redlock-using.mjs`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';

@@ -118,9 +118,10 @@ describe.each(foldersWith('summary.json'))('the run %s', (folder) => {
     'has all its figures, verdicts, faults and thresholds in the format %s',
     (format) => {
       const text = plain(reportIn(format, page));
-      for (const run of stored.runs)
-        for (const expected of (expectedText[format] ?? (({ strategy }) => [strategy]))(run))
-          expect(text).toContain(plain(expected));
+      const expected = stored.runs.flatMap(expectedText[format] ?? (({ strategy }) => [strategy]));
+      for (const one of expected) expect(text).toContain(plain(one));
+      // A run without these figures must not get made-up ones.
+      if (expected.length === 0) expect(text).not.toMatch(/"value": (null|0,)/);
     },
   );
 });

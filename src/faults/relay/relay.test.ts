@@ -225,7 +225,8 @@ describe('connections', () => {
     const relay = await open();
     const first = await connected(relay);
     relay.cut();
-    await until(() => first.client.ended === 'end' && first.server.ended === 'end');
+    await until(() => first.client.ended !== null && first.server.ended !== null);
+    expect([first.client.ended, first.server.ended]).toEqual(['end', 'end']);
     const second = await connected(relay);
     relay.reset();
     await until(() => second.client.ended === 'reset' && second.server.ended === 'reset');
@@ -259,7 +260,8 @@ describe('connections', () => {
     const relay = await open();
     await peer.close();
     const client = await call(relay.endpoint);
-    await until(() => client.ended === 'reset');
+    await until(() => client.ended !== null);
+    expect(client.ended).toBe('reset');
   });
 
   it('carry more data than the buffers of the sockets can hold', async () => {
@@ -269,7 +271,8 @@ describe('connections', () => {
     const bulk = 'x'.repeat(4 * 2 ** 20);
     const client = await call(relay.endpoint);
     client.say(bulk);
-    await until(() => client.heard.length === bulk.length);
+    await until(() => client.heard.length >= bulk.length);
+    expect(client.heard === bulk).toBe(true);
     await echo.close();
   });
 });

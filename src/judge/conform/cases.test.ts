@@ -45,10 +45,12 @@ describe('results of a lock design', () => {
   });
 
   it('are accepted if they follow the contract', () => {
-    checkAcquire({ kind: 'granted', grant: { ...grant, validUntilMs: Infinity, fence: 1n } }, 'k');
-    checkAcquire({ kind: 'refused', why: 'busy' }, 'k');
-    checkRelease({ kind: 'lost' });
-    checkExtend({ kind: 'extended', validUntilMs: 5 });
+    expect(() =>
+      checkAcquire({ kind: 'granted', grant: { ...grant, validUntilMs: Infinity, fence: 1n } }, 'k'),
+    ).not.toThrow();
+    expect(() => checkAcquire({ kind: 'refused', why: 'busy' }, 'k')).not.toThrow();
+    expect(() => checkRelease({ kind: 'lost' })).not.toThrow();
+    expect(() => checkExtend({ kind: 'extended', validUntilMs: 5 })).not.toThrow();
   });
 
   it('are formatted in limited length, whatever they are', () => {

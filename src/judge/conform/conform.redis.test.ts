@@ -145,7 +145,7 @@ const impossible = new Map<string, readonly [code: string, failing: string, evid
   ],
 ]);
 
-describe('designs that hang, throw or return nonsense', () => {
+describe('designs that hang, throw or return nonsense', { tags: ['long'] }, () => {
   let found: Awaited<ReturnType<typeof findings>>;
   const room = mkdtempSync(join(tmpdir(), 'conform-test-'));
   beforeAll(async () => {
@@ -164,7 +164,7 @@ describe('designs that hang, throw or return nonsense', () => {
   });
 });
 
-it('blames an error in a timer only on the test case that has started the timer', async () => {
+it('blames an error in a timer only on the test case that has started the timer', { tags: ['long'] }, async () => {
   const room = mkdtempSync(join(tmpdir(), 'conform-'));
   onTestFinished(() => rmSync(room, { recursive: true }));
   const code = `import single from '${new URL('../../../strategies/single.js', import.meta.url).href}';
@@ -185,7 +185,7 @@ it('blames an error in a timer only on the test case that has started the timer'
   ]);
 });
 
-it('fails a Redlock that extends its lease with fewer than 3 of 5 votes', async () => {
+it('fails a Redlock that extends its lease with fewer than 3 of 5 votes', { tags: ['long'] }, async () => {
   const room = mkdtempSync(join(tmpdir(), 'conform-'));
   onTestFinished(() => rmSync(room, { recursive: true }));
   const name = 'extends-only-with-a-quorum';

@@ -1,3 +1,4 @@
+// @module-tag long
 /** The same run with the same seed sends the same commands at the same times. */
 import { expect, it } from 'vitest';
 import { listPlugins } from '../../user-code/plugins.js';

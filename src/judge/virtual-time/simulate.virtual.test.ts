@@ -158,6 +158,7 @@ describe('a simulation', { timeout: 180_000 }, () => {
       expect(isBroken, message).toBe(false);
       expect(played).toBe(33);
     },
+    { tags: ['long'] },
   );
 
   eachCase(
@@ -369,6 +370,7 @@ export default async () => {
       // Short enough for people who do not know the lock.
       expect(found?.events.filter(({ kind }) => kind !== 'command').length ?? 0).toBeLessThan(13);
     },
+    { tags: ['long'] },
   );
 
   eachCase(
@@ -469,9 +471,10 @@ export default async () => {
       expect(found?.cause, message).toBe(cause);
       expect(message).toContain(words);
     },
+    { tags: ['long'] },
   );
 
-  it('does not pass a lock that nobody gets', async () => {
+  it('does not pass a lock that nobody gets', { tags: ['long'] }, async () => {
     await expect(play(before('redis.sett()'))).rejects.toThrow(/:5: the lock threw an error: .* not a function/);
     await expect(play({ withLock: 'await ttlMs();' })).rejects.toMatchObject({
       hint: expect.stringContaining('calls withLock(name, ttlMs, job)') as string,
@@ -491,7 +494,7 @@ export default async () => {
     await expect(play(file, { accept: 'fail-open' })).rejects.toThrow('fails-open');
   });
 
-  it('does not pass a lock whose processes crash before any fault', async () => {
+  it('does not pass a lock whose processes crash before any fault', { tags: ['long'] }, async () => {
     const file = before("setTimeout(() => { throw new Error('late'); }, 300)");
     await expect(play(file)).rejects.toThrow(/not decided/);
   });

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Runs each lock under all conditions that it must tolerate, and under random combinations of them. */
 import { describe, expect, it } from 'vitest';
 import { eachCase, long } from '../../base/cases.testing.js';

@@ -1,3 +1,4 @@
+// @module-tag long
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -60,7 +61,7 @@ async function waitUntilAllEnded(room: string): Promise<void> {
 }
 
 describe('bench compare', { timeout: 180_000 }, () => {
-  it('counts fewer round trips if all nodes are asked at the same time', { tags: ['long'] }, async () => {
+  it('counts fewer round trips if all nodes are asked at the same time', async () => {
     const one = ['--contenders', '1', '--budget', '18s', '--seed', '1'];
     const { ended, room } = bench(compare('redlock@fanout=sequential', 'redlock', ...one));
     const document = json(await ended);
@@ -90,7 +91,7 @@ describe('bench compare', { timeout: 180_000 }, () => {
     await expectVerdict(room, 'baseline', { verdict: 'regression', exitCode: 4, confirmation: { confirmed: true } });
   });
 
-  it('finds an improvement if the baseline is slower', { tags: ['long'] }, async () => {
+  it('finds an improvement if the baseline is slower', async () => {
     const room = makeTempFolder();
     changedSingle(room, wait5Ms);
     await expectVerdict(room, 'candidate', { verdict: 'improvement', exitCode: 0 });
@@ -118,7 +119,7 @@ describe('bench compare', { timeout: 180_000 }, () => {
 describe('wrong arguments of bench compare', { timeout: 90_000 }, () => {
   const root = fileURLToPath(new URL('../../../../', import.meta.url));
 
-  it.concurrent.each([
+  it.each([
     [['compare', '--baseline', 'single', '--candidate', '../../../strategies/none.js'], 'cannot be loaded'],
     [['compare', '--baseline', './a.js@git=main', '--candidate', 'single'], 'needs a repository'],
   ])('%o', async (args, words) => {
@@ -131,7 +132,7 @@ describe('wrong arguments of bench compare', { timeout: 90_000 }, () => {
     expect([code, err]).toEqual([2, expect.stringContaining('this git revision does not exist')]);
   });
 
-  it.runIf(existsSync(join(root, '.git')))('loads a strategy from a git revision', { tags: ['long'] }, async () => {
+  it.runIf(existsSync(join(root, '.git')))('loads a strategy from a git revision', async () => {
     const room = makeTempFolder();
     const args = ['compare', '--baseline', 'single@git=HEAD,timeout=400ms', '--candidate', 'single', '--dry-run'];
     const ended = await bench(args, { room }).ended;

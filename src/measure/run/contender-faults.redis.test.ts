@@ -1,3 +1,4 @@
+// @module-tag long
 import { afterEach, describe, expect, it } from 'vitest';
 import { rowFlags, type GrantRows, type Isolate } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';

@@ -1,3 +1,4 @@
+// @module-tag long
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -134,7 +135,7 @@ describe('worker processes', { timeout: 180_000 }, () => {
     await waitUntilAllEnded(run);
   });
 
-  it('make the run invalid if one of them is killed', { tags: ['long'] }, async () => {
+  it('make the run invalid if one of them is killed', async () => {
     const run = bench([...args.slice(0, -1), '10s', '--format', 'json']);
     const [victim] = await waitForWorkers(run);
     await run.says(locksPerSecond);

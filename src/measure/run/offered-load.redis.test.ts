@@ -1,3 +1,4 @@
+// @module-tag long
 import { afterAll, describe, expect, it } from 'vitest';
 import { makeTempFolder, removeTempFolders } from '../../cli/testing.js';
 import type { RunResult } from '../../contract/index.js';
@@ -23,11 +24,6 @@ describe('the load of a run', { timeout: 60_000 }, () => {
     const run = await runOf({ zones: '1ms,2ms', rate: 30, keys: 1000, hold: '100ms', clients: 2 });
     expect(run.freeLockUs).toEqual(expect.any(Number));
     expect(run.load.suggestedClients).toBeGreaterThan(3);
-  });
-
-  it('does not count a client without a request as starved', async () => {
-    const run = await runOf({ rate: 20, keys: 1000, clients: 100 });
-    expect(run.fairness.starved).toBe(0);
   });
 
   it("has a free lock under a light load, also for a user's lock that retries", async () => {

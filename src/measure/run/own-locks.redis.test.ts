@@ -1,3 +1,4 @@
+// @module-tag long
 /** Measures correct lock files with unusual limits, which must not be blamed. */
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Plan } from '../../contract/index.js';
@@ -88,7 +89,7 @@ export default ({ urls }) => {
 };`,
   );
 
-  it('has a valid run without errors if clients still wait at the end', { tags: ['long'] }, async () => {
+  it('has a valid run without errors if clients still wait at the end', async () => {
     const options = { strategy, keys: '1', contenders: '3', ttl: '200ms', wait: '100ms', duration: '500ms' };
     const { exitCode, runs } = await measure(options);
     const [{ errors, incidents, verdicts, nodeFailures }] = runs;

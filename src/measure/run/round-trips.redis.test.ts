@@ -1,3 +1,4 @@
+// @module-tag long
 import { afterAll, describe, expect, it } from 'vitest';
 import { makeTempFolder, removeTempFolders } from '../../cli/testing.js';
 import { runBenchmark } from './benchmark.js';
@@ -13,7 +14,7 @@ describe('the round trips of a benchmark', { timeout: 120_000 }, () => {
     expect(runs[0].freeKey?.commandsPerGrant).toBeCloseTo(2, 0);
   });
 
-  it('are waits for a server, for built-in locks and for lock files', { tags: ['long'] }, async () => {
+  it('are waits for a server, for built-in locks and for lock files', async () => {
     const strategy = 'single@client=pipelined,redlock,./test-data/round-trips/three-at-once.mjs';
     const plan = await planOf({ strategy, duration: '1s' });
     const { runs } = await runBenchmark(plan, { out: makeTempFolder(), control: false });

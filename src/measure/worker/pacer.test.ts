@@ -59,8 +59,8 @@ describe('Pacer', () => {
     await pacer.until(nowMs() - 1);
     const waiting = Promise.all([pacer.until(nowMs() + 60_000), pacer.until(Infinity)]);
     ending.cancel();
-    await waiting;
-    await pacer.until(nowMs() + 60_000);
+    expect(await waiting).toEqual([undefined, undefined]);
+    expect(await pacer.until(Infinity)).toBeUndefined();
   });
 
   it('recalls all waiting operations with their times, and still starts later ones', async () => {
@@ -79,7 +79,8 @@ describe('Pacer', () => {
     const all = Promise.all(Array.from({ length: waiters }, (_, i) => pacer.until(dueMs + i)));
     while (nowMs() < dueMs + 30);
     await all;
-    await pacer.until(nowMs() + 5);
+    expect(pacer.recall()).toEqual([]);
+    expect(await pacer.until(nowMs() + 5)).toBeUndefined();
   });
 });
 

@@ -162,7 +162,9 @@ export class WorkerRound {
   async #contend(context: WorkerContext, shape: LoadShape): Promise<(untilMs: number) => readonly number[]> {
     const { task } = this;
     const { plan, index } = task;
-    const startMs = nowMs();
+    // A worker that wakes up after the measurement has begun must still send the requests since then.
+    const openMs = shape.open && task.isLate !== true ? context.control.window[windowIndex.openNs] / 1e6 : Infinity;
+    const startMs = Math.min(nowMs(), openMs);
     const arrivalsOf = (worker: number, fromMs: number) =>
       shape.arrivals(loadSpec({ ...task, index: worker }, fromMs, 'arrivals'));
     const oneSchedule = shape.open ? new OpenSchedule(index, startMs, arrivalsOf) : null;

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Opens docs/debate.html in Chromium, and compares it with its stories, and the stories with the locks of today. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -139,7 +140,7 @@ describe('docs/debate.html', { timeout: 180_000 }, () => {
 });
 
 describe('the debate', { timeout: 300_000 }, () => {
-  it('goes like in docs/debate.html (update it with npm run docs:debate)', { tags: ['long'] }, async () => {
+  it('goes like in docs/debate.html (update it with npm run docs:debate)', async () => {
     const today = await recordDebate();
     const told = (of: DebateStories): unknown =>
       Object.fromEntries(

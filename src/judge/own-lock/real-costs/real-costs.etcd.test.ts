@@ -1,3 +1,4 @@
+// @module-tag long
 import { describe, expect, it } from 'vitest';
 import { runsEtcd, skipped } from '../../../backends/etcd/etcd.testing.js';
 import { costsOfFile } from './real-costs.testing.js';

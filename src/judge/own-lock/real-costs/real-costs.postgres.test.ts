@@ -1,3 +1,4 @@
+// @module-tag long
 import { describe, expect, it } from 'vitest';
 import { runsPostgres, skipped } from '../../../backends/postgres/postgres.testing.js';
 import { costsOfFile } from './real-costs.testing.js';

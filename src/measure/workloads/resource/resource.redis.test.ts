@@ -135,7 +135,7 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
   );
 
   // The tests of the fault `pause-before-write` cover the other modes of --fencing.
-  it('loses no update with a pause between check and write, and with fencing writes', async () => {
+  it('loses no update with a pause between check and write, and with fencing writes', { tags: ['long'] }, async () => {
     const room = roomWith('fenced', 'fence');
     const fault = ['--fault', 'pause-before-write@300ms', '--ttl', '300ms', '--fencing', 'writes'];
     const args = ['--strategy', './fenced.mjs', '--workload', 'counter', '--workers', '2', ...fault];
