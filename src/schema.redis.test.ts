@@ -147,10 +147,10 @@ describe('the output', { timeout: 180_000 }, () => {
 
   eachCase(
     [
-      [
+      long([
         'contestants and thresholds',
         '--strategy none,setnx --repeat 2 --threshold acquire.p50<1s --threshold throughput>1',
-      ],
+      ]),
       long(['a rate', '--strategy single --rate 100 --keys 20 --workload counter']),
       ['faults', '--strategy redlock --fault pause-holder@granted+100ms --workload inventory --ttl 300ms --trials 2'],
     ],

@@ -12,11 +12,7 @@ import design from './etcd.js';
 
 const { strategies } = resolvePlan({ strategy: 'etcd,etcd@nodes=1' }, await openCatalogue(), 0);
 if (runsEtcd) {
-  await testClaims(strategies.filter(({ topology }) => topology.nodes > 1));
-  await testClaims(
-    strategies.filter(({ topology }) => topology.nodes === 1),
-    ['long'],
-  );
+  await testClaims(strategies, ['long']);
 }
 
 const ttlMs = 60_000;

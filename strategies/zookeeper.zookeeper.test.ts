@@ -12,7 +12,7 @@ import design from './zookeeper.js';
 import { testClaims } from './claims.testing.js';
 
 const { strategies } = resolvePlan({ strategy: 'zookeeper' }, await openCatalogue(), 0);
-if (runsZookeeper) await testClaims(strategies);
+if (runsZookeeper) await testClaims(strategies, ['long']);
 
 describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
   // The limits are long, so that a slow disk or a busy machine does not end a session or a request.

@@ -160,6 +160,7 @@ describe('calls on Redis', () => {
       const { code, text } = await search(app, '--env REDIS_URL');
       expect([code, text]).toEqual([exitCode, expect.stringMatching(sentence)]);
     },
+    { tags: ['long'] },
   );
 
   const locked = (work: string): string =>
@@ -190,6 +191,7 @@ describe('calls on Redis', () => {
       const { code, text } = await search(appWith(call), options);
       expect([code, text]).toEqual([exitCode, expect.stringMatching(sentence)]);
     },
+    { tags: ['long'] },
   );
 
   it('are not blamed if a call dies before it has changed any data', async () => {

@@ -174,10 +174,11 @@ describe('the written Redis locks', () => {
     });
 
     if (design === 'single')
-      it('keeps the lock of a job whose steps each block the process for longer than a command may take', async ({
-        expect,
-      }) => {
-        const program = `const lock = require('./dist/${id}-commonjs.cjs');
+      it(
+        'keeps the lock of a job whose steps each block the process for longer than a command may take',
+        { tags: ['long'] },
+        async ({ expect }) => {
+          const program = `const lock = require('./dist/${id}-commonjs.cjs');
         const job = async ({ signal }) => {
           for (let step = 0; step < 9; step++) {
             Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100);
@@ -186,8 +187,9 @@ describe('the written Redis locks', () => {
           console.log(signal.reason?.message ?? 'kept');
         };
         lock.withLock('${randomUUID()}', 8000, job, ${patienceMs}).finally(lock.close);`;
-        expect((await node(['-e', program], envOf(direct()))).stdout).toBe('kept\n');
-      });
+          expect((await node(['-e', program], envOf(direct()))).stdout).toBe('kept\n');
+        },
+      );
 
     it('names a wrong or missing password in each call, and does not show it', async ({ expect }) => {
       for (const password of ['wrong-secret', '']) {
@@ -259,17 +261,21 @@ describe('the written Redis locks', () => {
       expect(await use(lock)).toBe('done');
     });
 
-    it.for(['silence', 'cut'] as const)('keeps its lock on new connections after %s', async (fault, { expect }) => {
-      const { lock, proxies } = await loadBehindProxies();
-      // Leaves about nine seconds for new connections, because a busy machine can hold this process up.
-      const ttlMs = 15_000;
-      const job: Job<unknown> = async ({ signal }) => {
-        for (const proxy of proxies) proxy[fault]();
-        await delay(ttlMs);
-        return signal.reason;
-      };
-      expect(await lock.withLock(randomUUID(), ttlMs, job, patienceMs)).toBeUndefined();
-    });
+    it.for(['silence', 'cut'] as const)(
+      'keeps its lock on new connections after %s',
+      { tags: ['long'] },
+      async (fault, { expect }) => {
+        const { lock, proxies } = await loadBehindProxies();
+        // Leaves about nine seconds for new connections, because a busy machine can hold this process up.
+        const ttlMs = 15_000;
+        const job: Job<unknown> = async ({ signal }) => {
+          for (const proxy of proxies) proxy[fault]();
+          await delay(ttlMs);
+          return signal.reason;
+        };
+        expect(await lock.withLock(randomUUID(), ttlMs, job, patienceMs)).toBeUndefined();
+      },
+    );
 
     it('releases a lock that a frozen server grants after the caller has given up', async ({ expect }) => {
       const { lock, proxies } = await loadBehindProxies();

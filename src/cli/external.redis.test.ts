@@ -71,6 +71,7 @@ describe('runs on an external Redis', { timeout: 180_000 }, () => {
         expect.objectContaining({ node: 0, message: expect.stringContaining(message) }),
       );
     },
+    { tags: ['long'] },
   );
 
   eachCase(

@@ -7,7 +7,7 @@ const locks = [...lockFiles('correct'), ...lockFiles('broken')].filter(({ expect
 
 const cases = firstOfEach(
   locks.map((lock) => [lock.name, lock] as const),
-  ([, { options }]) => JSON.stringify(options),
+  ([, { options }]) => options.nodes === undefined,
 );
 
 eachCase(cases, '%s is not blamed', (_, lock) => expectNoMistake(lock));

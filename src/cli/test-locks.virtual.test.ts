@@ -54,6 +54,7 @@ describe('the test locks', { timeout: 180_000 }, () => {
       expect(isBroken, message).toBe(accept === '');
       if (accept === '') expect(told[0]!.cure?.kind, message).toBe(cure);
     },
+    { tags: ['long'] },
   );
 
   it('an accepted mistake keeps its name if both holders share a process', async () => {

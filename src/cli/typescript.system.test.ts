@@ -66,13 +66,17 @@ it.skipIf(other === '')('leaves to a newer Node what tsx cannot load', { tags: [
   return expectExit(other, search, { 'package.json': '{}', 'our.ts': code }, 5);
 });
 
-it.skipIf(other === '')('a lock file in JavaScript imports TypeScript when it opens the lock', () => {
-  const files = {
-    'our.mjs': "export default async (servers) => (await import('./impl.mts')).default(servers);",
-    'impl.mts': `type Key = string;\n${lockFile}`,
-  };
-  return expectExit(other, measure, files, 0);
-});
+it.skipIf(other === '')(
+  'a lock file in JavaScript imports TypeScript when it opens the lock',
+  { tags: ['long'] },
+  () => {
+    const files = {
+      'our.mjs': "export default async (servers) => (await import('./impl.mts')).default(servers);",
+      'impl.mts': `type Key = string;\n${lockFile}`,
+    };
+    return expectExit(other, measure, files, 0);
+  },
+);
 
 it('gives a lock file decorator metadata, and follows the imports of package.json', () => {
   const compilerOptions = { module: 'nodenext', experimentalDecorators: true, emitDecoratorMetadata: true };

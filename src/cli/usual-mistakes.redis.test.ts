@@ -89,7 +89,7 @@ describe('--report', () => {
     ['json-v1=a.json', 'json-v1', 'a.json'],
   ])('reads %s', (text, format, path) => expect(splitReport(text)).toMatchObject({ format, path }));
 
-  it('writes the format that the name of the file shows', async () => {
+  it('writes the format that the name of the file shows', { tags: ['long'] }, async () => {
     const { code, err } = await run('simulate', 'single', '--story', 'ttl=1000,p1@0+50', '--report', 'story.html');
     expect(code, err).toBe(0);
     expect(readFileSync(join(room, 'story.html'), 'utf8')).toMatch(/^<!doctype html>/i);

@@ -8,7 +8,7 @@ import { searchCalls } from './calls.testing.js';
 const fileOf = (name: string): string =>
   fileURLToPath(new URL(`../../../test-data/events/${name}.mjs`, import.meta.url));
 
-it('a lock that stays after a failed job is told first, and is still a note', async () => {
+it('a lock that stays after a failed job is told first, and is still a note', { tags: ['long'] }, async () => {
   const { message, isBroken } = await simulateLock(fileOf('no-finally'), { env: 'REDIS_URL', stories: 22 });
   expect([isBroken, message]).toEqual([
     false,

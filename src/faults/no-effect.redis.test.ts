@@ -1,3 +1,4 @@
+// @module-tag long
 /** Tests that a run is invalid if its fault had no effect, and that the result says why. */
 import { expect, it } from 'vitest';
 import { repeatIfMissed } from '../base/repeat.testing.js';
@@ -44,7 +45,7 @@ it('a pause has no effect if its event does not happen', async () => {
   expectNothingProven(result, 'pause-holder', 'the event "granted" happened fewer than 100000 times');
 });
 
-it('a pause has no effect if the run ends before it is over', { tags: ['long'] }, async () => {
+it('a pause has no effect if the run ends before it is over', async () => {
   const result = await runPlan({ strategy: 'single', fault: 'pause-holder@granted+4200ms', duration: '600ms' });
   expectNothingProven(result, 'pause-holder', 'the run ended before the fault was complete');
 });

@@ -224,23 +224,28 @@ describe('the HTML report in a browser', { timeout: 180_000 }, () => {
     ['a phone', phone],
     long(['a dark screen', { colorScheme: 'dark' }]),
   ] as const;
-  eachCase(screens, 'is accessible on %s, and fits', async (_, options) => {
-    for (const of of [plain, broken, study]) {
-      const tab = await open(of, options);
-      // Folded parts are checked too.
-      await tab.evaluate('for (const one of document.querySelectorAll("details")) one.open = true');
-      expect(await tab.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0);
-      await tab.evaluate(axe);
-      const serious = await tab.evaluate(async () => {
-        const { violations } = await (globalThis as unknown as { axe: typeof import('axe-core') }).axe.run();
-        return violations
-          .filter(({ impact }) => impact === 'serious' || impact === 'critical')
-          .map(({ help, nodes }) => `${help}: ${nodes.map(({ html: text }) => text).join(' ')}`);
-      });
-      expect(serious).toEqual([]);
-      await tab.close();
-    }
-  });
+  eachCase(
+    screens,
+    'is accessible on %s, and fits',
+    async (_, options) => {
+      for (const of of [plain, broken, study]) {
+        const tab = await open(of, options);
+        // Folded parts are checked too.
+        await tab.evaluate('for (const one of document.querySelectorAll("details")) one.open = true');
+        expect(await tab.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0);
+        await tab.evaluate(axe);
+        const serious = await tab.evaluate(async () => {
+          const { violations } = await (globalThis as unknown as { axe: typeof import('axe-core') }).axe.run();
+          return violations
+            .filter(({ impact }) => impact === 'serious' || impact === 'critical')
+            .map(({ help, nodes }) => `${help}: ${nodes.map(({ html: text }) => text).join(' ')}`);
+        });
+        expect(serious).toEqual([]);
+        await tab.close();
+      }
+    },
+    { tags: ['long'] },
+  );
 
   it('shows all columns of a scorecard with long names and results, on each screen and on paper', async () => {
     const cell = { prediction: null, outageMs: 34.5, refusedOperations: 0, why: '', command: '', folder: null };

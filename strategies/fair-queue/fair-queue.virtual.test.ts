@@ -185,7 +185,7 @@ inVirtualTime('a fair queue', (open) => {
       release(clients, 0, grant);
       const next = granted(await clients.settled(first));
       release(clients, 1, next);
-      granted(await clients.settled(second));
+      expect(await clients.settled(second)).toMatchObject({ kind: 'granted' });
     });
   });
 

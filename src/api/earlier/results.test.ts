@@ -121,7 +121,7 @@ describe.each(foldersWith('summary.json'))('the run %s', (folder) => {
       const expected = stored.runs.flatMap(expectedText[format] ?? (({ strategy }) => [strategy]));
       for (const one of expected) expect(text).toContain(plain(one));
       // A run without these figures must not get made-up ones.
-      if (expected.length === 0) expect(text).not.toMatch(/"value": (null|0,)/);
+      if (expected.length === 0) expect(text).not.toMatch(/: (acquire p50|grants)"/);
     },
   );
 });

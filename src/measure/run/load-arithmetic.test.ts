@@ -85,7 +85,9 @@ describe('an overload', () => {
     const { run, grants, exitCode } = await runScripted({ ...brief, load: shape, ...bursts }, 'slow');
     expect(grants.length).toBeLessThan(200);
     expect(run.requests).toEqual(ended({ asked: 400, succeeded: grants.length, open: 400 - grants.length }));
-    expect([run.attempts, run.waitUs.count, exitCode]).toEqual([400, 400, exitCodes.invalid]);
+    expect([run.attempts, exitCode]).toEqual([400, exitCodes.invalid]);
+    // A request from before the measurement has a wait too, if it lasts through all of it.
+    expect(run.waitUs.count).toBeGreaterThanOrEqual(400);
   });
 
   it('counts no request of the warm-up, even if none is ever answered', async () => {

@@ -132,6 +132,7 @@ describe('a run with the resource in a process of its own', { timeout: 180_000 }
       const { evidence } = run.verdicts.find(({ check }) => check === 'fencing-order')!;
       expect(evidence).toContainEqual(expect.objectContaining({ kind: 'resource', what }));
     },
+    { tags: ['long'] },
   );
 
   // The tests of the fault `pause-before-write` cover the other modes of --fencing.
