@@ -1,10 +1,7 @@
 /** Known answers for the figures of a default run. */
-import { nowMs } from '../../src/base/clock.js';
 import { formatNumber } from '../../src/base/units.js';
-import type { RunResult } from '../../src/contract/index.js';
-import { estimateUs } from '../../src/measure/metrics/estimate.js';
 import { runPage } from '../../src/reports/benchmark/page.js';
-import { statementsOf } from '../../src/reports/benchmark/answer.js';
+import { summaryOfRun } from '../../src/reports/benchmark/answer.js';
 import type { Column } from '../../src/reports/shared/page.js';
 import { atMost, factorOf, freeKeys, lockbench, medians, run, turns, warm } from './part.js';
 import type { Part, Row, Table } from './part.js';
@@ -15,20 +12,24 @@ const three = '--strategy setnx,failover,redlock';
 
 function threeLockRows(): readonly Row[] {
   const long = run(`--strategy redlock ${freeKeys} --warmup 5s --duration 5s`);
-  const startMs = nowMs();
   const { runs } = lockbench(three);
-  const seconds = (nowMs() - startMs) / 1000;
-  const away = lockbench(`${three} --latency 1ms`).runs;
-  const p50 = ({ freeLockUs }: RunResult): number => freeLockUs ?? NaN;
   return [
-    ['free locks/s of Redlock, against a long warm run', long.throughputHz!, runs[2].freeKey!.throughputHz!, warm],
-    ['seconds for the command, against our aim', 45, seconds, atMost],
-    ...[1, 2].map((at): Row => [
-      `estimated time of ${runs[at].strategy} / setnx, against \`--latency 1ms\``,
-      p50(away[at]) / p50(away[0]),
-      estimateUs(runs[at])! / estimateUs(runs[0])!,
-    ]),
+    [
+      'uncontended throughput of Redlock, against a long warm run',
+      long.throughputHz!,
+      runs[2].freeKey!.throughputHz!,
+      warm,
+    ],
   ];
+}
+
+const oneClient = '--strategy redlock -c 1 --key-choice own --hold 0 --think 0 --duration 3s';
+
+function freeLockRows(): readonly Row[] {
+  return Array.from({ length: 10 }, (_, at): Row => {
+    const { freeLockUs } = run('--strategy redlock');
+    return [`pair ${at + 1}`, run(oneClient).waitUs.p50 ?? NaN, freeLockUs ?? NaN];
+  });
 }
 
 function firstScreenColumns(): readonly Column[] {
@@ -57,7 +58,7 @@ function repeatRows(all: readonly (readonly Column[])[]): readonly Row[] {
     const values = all
       .map((columns) => (columns[at].title === title ? columns[at].cells[0].value! : 0))
       .sort((a, b) => a - b);
-    return cells[0].value === undefined
+    return !cells[0].value || title === 'max'
       ? []
       : [[[group, title].filter(Boolean).join(': '), values[1], values[8], factorOf(title.endsWith('p99') ? 2 : 1.3)]];
   });
@@ -65,8 +66,8 @@ function repeatRows(all: readonly (readonly Column[])[]): readonly Row[] {
 
 function twinRows(): readonly Row[] {
   const answers = Array.from({ length: 20 }, () =>
-    statementsOf(lockbench('--strategy single,single@client=ioredis'))
-      .map(({ text }) => text)
+    summaryOfRun(lockbench('--strategy single,single@client=ioredis'))
+      .notes.map(({ text }) => text)
       .join(),
   );
   return [
@@ -81,12 +82,18 @@ export const firstScreenParts: Readonly<Record<string, Part>> = {
     method: `\`${three}\`. The long run is \`--strategy redlock ${freeKeys} --warmup 5s --duration 5s\`. Medians of ${turns.length} turns.`,
     rows: () => medians(turns.map(threeLockRows)),
   },
+  free: {
+    title: 'A free lock',
+    isOwnAnswer: true,
+    method: `Ten pairs. Measured is the free lock of \`npm start\`, and expected the wait p50 of \`${oneClient}\` directly after it. Times are in µs.`,
+    rows: freeLockRows,
+  },
   cpu: serverCpuPart,
   repeat: {
     title: 'The first screen, ten times',
     isOwnAnswer: true,
     method:
-      'Ten default runs of `single`. Expected is the second lowest value, and measured the second highest. Times are in µs.',
+      'Ten default runs of `single`, with their uncontended figures. Expected is the second lowest value, and measured the second highest. Times are in µs.',
     rows: repeatTable,
   },
   twin: {

@@ -1,10 +1,10 @@
 /** Known answers for `--zones`, from the protocols. The same runs give results/published/zones.md. */
 import { median } from '../../src/base/statistics.js';
 import type { Result, RunResult } from '../../src/contract/index.js';
-import { zoneSettingTexts, zonesTable } from '../../src/reports/benchmark/zones.js';
+import { zoneSettingTexts } from '../../src/reports/benchmark/zones.js';
 import { tableNotes } from '../../src/reports/benchmark/answer.js';
-import { faultAnswer } from '../../src/reports/benchmark/fault-answer.js';
-import { fullTitleOf } from '../../src/reports/shared/page.js';
+import { mainTables } from '../../src/reports/benchmark/page.js';
+import { layOut } from '../../src/reports/shared/grid.js';
 import { publish } from '../publish.js';
 import { atMost, lockbench, turns, type Part, type Row, type Tolerance } from './part.js';
 
@@ -73,18 +73,15 @@ function rowsOf(zones: Zones, run: RunResult, near: readonly RunResult[]): reado
   return [first, [`${name}, without zone 1${led}`, after, afterMs(run) - ownMs, close]];
 }
 
-function section({ runs }: Result, zones: Zones): string {
-  const { columns, rows } = zonesTable(runs);
+function section(result: Result, zones: Zones): string {
+  const { runs } = result;
   const remarks = [...tableNotes(runs).map(({ text }) => text), ...zoneSettingTexts(runs)];
-  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
-  const table = [
-    line(['design', ...columns.map(fullTitleOf)]),
-    line(['---', ...columns.map(() => '--:')]),
-    ...rows.map(({ label }, at) => line([`\`${label}\``, ...columns.map(({ cells }) => cells[at].text)])),
-  ];
+  const tables = mainTables(result).map((table) => layOut(table, 120, (_, text) => text).lines.join('\n'));
   const command = `\`\`\`sh\nnpx lockbench ${commandFor(zones)}\n\`\`\``;
   const notes = remarks.map((text) => `- ${text}`).join('\n');
-  return [`## Zones ${zones.join(', ')} ms away`, command, faultAnswer(runs)[0], table.join('\n'), notes].join('\n\n');
+  return [`## Zones ${zones.join(', ')} ms away`, command, `\`\`\`text\n${tables.join('\n\n')}\n\`\`\``, notes].join(
+    '\n\n',
+  );
 }
 
 /** Measures each design once. The slow ones get fewer clients, so that they do not wait for a core. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { RunResult } from '../../src/contract/index.js';
-import { failed, fault, latency, result, run, series } from '../../src/reports/benchmark/testing.js';
+import { answerOf, failed, fault, latency, result, run, series } from '../../src/reports/benchmark/testing.js';
 import { commandLines } from './command-lines.js';
 import { contradictionsOf, screenOf } from './contradictions.js';
 
@@ -65,17 +65,14 @@ it('the sentences of generated results match their figures', () => {
 
 it('finds a false sentence', () => {
   const swapped = screenOf(resultOf(stuck, unharmed));
-  expect(contradictionsOf(resultOf(unharmed, stuck), swapped)).toEqual([
-    'single: "did not recover" is true',
-    'failover-sentinel: "had no outage" is true',
-  ]);
+  expect(contradictionsOf(resultOf(unharmed, stuck), swapped)).toEqual(['single: "did not recover" is true']);
 });
 
 it.each([
-  ['single had no outage, but its median wait rose from 300us to 20.0ms.', slow],
-  ['single 300us failing 41.2ms 3,120 4.00s 50 % never', failing],
-  ['single 300us ≥2.00s ≥7.00s 3,120 no recovery 0 % 80 %', stuck],
-  ['✓ errors==0: 0, but 50 % of the requests failed', { ...failing, ...noErrors }],
+  ['single waited far longer during the fault.', slow],
+  ['single 4.00s 300us failing', failing],
+  ['single no recovery 300us ≥2.00s 80.0 %', stuck],
+  ['1 key): 0, but 50.0 % of the requests failed', { ...failing, ...noErrors }],
   ['and was already behind before the fault', { ...unharmed, ...overloaded }],
 ])('says "%s"', (words, changes) => expect(textOf(changes)).toContain(words));
 
@@ -87,13 +84,9 @@ it('a ramp whose last requests never ended has no final p90', () => {
     p90Us: waitsUs[at],
     planned: { ...requests(0, 800 - point.grants), minUs: 1, meanUs: waitsUs[at], maxUs: waitsUs[at], backlog: 0 },
   }));
-  expect(textOf({ series: points, load: { ...rate, rampToHz: 600 } })).toContain(
+  expect(answerOf(resultOf({ series: points, load: { ...rate, rampToHz: 600 } })).join()).toContain(
     'to at least 5.00s, and 1,600 requests never ended',
   );
-});
-
-it('four locks with a fault fit on one screen', () => {
-  expect(screenOf(resultOf(stuck, failing, unharmed, slow)).split('\n').length).toBeLessThanOrEqual(24);
 });
 
 it('a seed decides the command lines', () => {

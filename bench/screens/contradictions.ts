@@ -1,17 +1,15 @@
 /** Checks the words of a first screen against the figures of its result. */
-import { formatMs, formatUs } from '../../src/base/units.js';
+import { formatMs } from '../../src/base/units.js';
 import type { Result, RunResult } from '../../src/contract/index.js';
 import { isViolation } from '../../src/judge/checks/shared/run-checks.js';
-import { sharesOf } from '../../src/measure/metrics/failed.js';
+import { failedShare } from '../../src/measure/metrics/failed.js';
 import { longestOutage } from '../../src/measure/metrics/outage.js';
 import { invalidity, missedRateBeforeFault } from '../../src/measure/metrics/run-validity.js';
 import { runsWithoutLock } from '../../src/reports/benchmark/contestant.js';
-import { runPage } from '../../src/reports/benchmark/page.js';
-import type { Column } from '../../src/reports/shared/page.js';
+import { mainTables, runPage } from '../../src/reports/benchmark/page.js';
 import table from '../../src/reports/table.js';
 
 export const screenColumns = 80;
-const screenRows = 24;
 
 export const screenOf = (result: Result): string =>
   table.render(runPage(result), { columns: screenColumns, colour: false, brief: true });
@@ -20,7 +18,7 @@ interface Reading {
   readonly run: RunResult;
   /** The whole screen in one line. */
   readonly text: string;
-  /** The texts of the lock's cells in the first table, by the title of the column. */
+  /** The texts of the lock's cells in the tables, without the uncontended row, by the title of the column. */
   readonly cells: Readonly<Record<string, string | undefined>>;
 }
 
@@ -36,52 +34,43 @@ const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
     if (outage === null) return ['none', 'not decided', undefined].includes(cells['outage']);
     return cells['outage'] === (outage.untilMs === null ? 'no recovery' : formatMs(outage.ms));
   },
-  '"had no outage" is true': (reading) =>
-    !isSaid(reading, 'had no outage') || longestOutage(reading.run, reading.run.faults) === null,
+  '"had an outage" is true': (reading) => !isSaid(reading, 'had an outage') || longestOutage(reading.run) !== null,
   '"did not recover" is true': (reading) =>
     !isSaid(reading, 'did not recover') || longestOutage(reading.run)?.untilMs === null,
   'a lock that did not recover gets a sentence': ({ run, text }) =>
-    run.faults.length === 0 || longestOutage(run)?.untilMs !== null || text.includes('did not recover'),
+    run.faults.length === 0 || longestOutage(run)?.untilMs !== null || /did not recover|the check/.test(text),
   'the table shows the failed requests': ({ run, cells }) => {
-    const percent = 100 * (sharesOf(run).failed ?? 0);
+    const percent = 100 * (failedShare(run) ?? 0);
     return Math.abs((parseFloat(cells['failed'] ?? '') || 0) - percent) <= 0.05 * percent;
   },
   'a median of failures is no speed': ({ run, cells }) =>
     (run.faults.at(0)?.failedShare?.during ?? 0) < 0.5 || !/\d/.test(cells['during'] ?? ''),
   'an unfinished wait is a lower bound': ({ run, cells }) =>
-    (run.waitUs.atLeast ?? []).every((name) => !/^\d/.test(cells[`wait ${name}`] ?? '')),
+    (run.waitUs.atLeast ?? []).every((name) => !/^\d/.test(cells[name] ?? '')),
   'added requests are named': ({ run, text }) => !run.unsent?.count || text.includes('would have sent'),
   'a threshold that misses failures points to them': ({ run, text }) =>
-    !sharesOf(run).failed ||
+    !failedShare(run) ||
     !run.thresholds.some(({ ok, metric }) => ok && /^(errors|wait)/.test(metric)) ||
     text.includes('--threshold failed'),
   'too few clients get a better number': ({ run, text }) =>
     run.load.suggestedClients === undefined || /Use -c \d/.test(text),
   'a fault is not blamed for an earlier overload': ({ run, text }) =>
     !missedRateBeforeFault(run) || !text.includes(`${run.strategy}: with the`),
-  'one client proves no exclusion': ({ run, cells }) => run.contenders > 1 || cells['held twice'] !== 'never',
-  'a rate has latencies': ({ run, cells }) =>
-    run.load.targetHz === null || Object.keys(cells).some((title) => title.startsWith('wait')),
-  'a free lock has its time under a light load': ({ run, text }) =>
-    !run.freeLockUs ||
-    !text.includes(`${run.strategy}: a free lock takes`) ||
-    text.includes(`${formatUs(run.freeLockUs)} here`),
+  'one client proves no exclusion': ({ run, cells }) => run.contenders > 1 || !cells['violations']?.startsWith('0'),
   'every request is counted once': ({ run: { requests } }) =>
     requests === undefined || requests.asked === requests.succeeded + requests.gaveUp + requests.failed + requests.open,
 };
 
 function layoutRules({ runs }: Result, screen: string): Readonly<Record<string, boolean>> {
-  const [conclusion, next] = screen.split('\n\n');
+  const [conclusion] = screen.split('\n\n');
   const sentence = conclusion.replaceAll('\n', ' ');
   const broken = runs.filter((run) => !runsWithoutLock(run) && run.verdicts.some(isViolation));
   const leading = broken.length > 0 ? broken : runs.filter((run) => invalidity(run).length > 0);
   const namesProblem = broken.length > 0 || /not valid|reached/.test(sentence);
   return {
-    'one sentence stands above the table': !/\. [A-Z]/.test(sentence) && /^strategy /m.test(next),
-    'the conclusion of a valid run has at most two lines': leading.length > 0 || conclusion.split('\n').length <= 2,
+    'the columns never change': /throughput +mean +p50 +p90 +p99 +max +failed +violations\n/.test(screen),
     'a violation or an invalid run leads':
       leading.length === 0 || (namesProblem && leading.some(({ strategy }) => sentence.includes(strategy))),
-    'the conclusion stays on the screen': screen.split('\n').length <= screenRows || screen.endsWith(`${conclusion}\n`),
     'all figures are numbers': !/\b(NaN|undefined|null|Infinity)\b|\[object|\s-\d[\d.]*(us|ms|s)\b/.test(screen),
   };
 }
@@ -89,11 +78,14 @@ function layoutRules({ runs }: Result, screen: string): Readonly<Record<string, 
 /** Returns the rules that the first screen of a result breaks. */
 export function contradictionsOf(result: Result, screen = screenOf(result)): readonly string[] {
   const found = Object.entries(layoutRules(result, screen)).flatMap(([rule, holds]) => (holds ? [] : rule));
-  const columns: readonly Column[] = runPage(result).blocks.find((block) => block.kind === 'table')?.columns ?? [];
+  const tables = mainTables(result);
   const text = screen.replace(/\s+/g, ' ');
-  for (const [row, run] of result.runs.entries()) {
-    if (runsWithoutLock(run)) continue;
-    const cells = Object.fromEntries(columns.map((column) => [column.title, column.cells[row].text]));
+  for (const run of result.runs.filter((one) => !runsWithoutLock(one))) {
+    const cells: Record<string, string | undefined> = {};
+    for (const { rows, columns } of tables) {
+      const row = rows.findLastIndex(({ label }) => label === run.strategy);
+      for (const column of columns) cells[column.title] = column.cells[row]?.text;
+    }
     for (const [rule, holds] of Object.entries(lockRules))
       if (!holds({ run, text, cells })) found.push(`${run.strategy}: ${rule}`);
   }

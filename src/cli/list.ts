@@ -66,7 +66,7 @@ export async function listCommand(args: Args): Promise<number> {
     sections.push(
       [metricList, ...metrics.filter(({ name }) => !isLatency(name)).map(line)].join('\n'),
       [
-        `latencies, each with ${statistics.join(', ')}, such as acquire.p99<5ms`,
+        `latencies, each with ${statistics.join(', ')}, such as wait.p99<5ms`,
         ...latencyNames.map((name) => line({ name, help: latencyHelp[name] })),
       ].join('\n'),
     );

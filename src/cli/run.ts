@@ -40,6 +40,7 @@ export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['ame
           external,
           machines,
           amend,
+          warnings: planned.unused,
           interruptedExitCode: () => interruption.exitCode(),
         }),
       );

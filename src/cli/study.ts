@@ -53,7 +53,7 @@ async function prepareRateSearch(args: Args, options: readonly VariedOption[]): 
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `cannot use --threshold ${growing.text} with --rate max, because ${growing.metric} is also low if the rate is low. The search would take this for a rate that is too high`,
-      "Example: --rate max --threshold 'response.p99<10ms'",
+      "Example: --rate max --threshold 'wait.p99<10ms'",
     );
   const { id, seed, unfinished } = identify(args, [planned.plan], 'rate max');
   const plan = { ...planned.plan, seed };
@@ -114,6 +114,7 @@ async function prepare(
           machines,
           interruptedExitCode: () => interruption.exitCode(),
           startedAt: wallClock(),
+          warnings: unused,
         }),
       );
       progress.end();

@@ -247,7 +247,7 @@ export type ThresholdOperator = (typeof thresholdOperators)[number];
  */
 export type MetricUnit = 'us' | 'hz' | 'count' | 'ratio' | 'number';
 
-/** A condition for a measured value, such as `redlock:acquire.p99<5ms`. If the condition is not met, the run fails. */
+/** A condition for a measured value, such as `redlock:wait.p99<5ms`. If the condition is not met, the run fails. */
 export interface ThresholdPlan {
   readonly text: string;
   /** Name of the lock design that the condition applies to. Null if the condition applies to all lock designs. */

@@ -121,7 +121,10 @@ export interface FreeKey {
   readonly acquireUs: LatencySummary;
   readonly releaseUs: LatencySummary;
   readonly grants: number;
+  /** Also counts the requests that the end of a window has cancelled. */
   readonly failed: number;
+  /** Share of the finished requests that did not get the lock. Null if none has finished. Missing in older results. */
+  readonly failedShare?: number | null;
   readonly commandsPerGrant: number | null;
   readonly roundTripsPerGrant: number | null;
   readonly windows: readonly {

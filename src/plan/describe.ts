@@ -25,8 +25,10 @@ export function describePlan(plan: Plan): string[] {
       ? `Each client pauses for ${formatSettingMs(plan.thinkMs)} between two calls`
       : `Together, they start ${rate} calls per second${pace}`
   }`;
+  const hasFree = plan.measurements.some(({ name }) => name === 'free');
   const ofLocks = [
-    `${clientsText(plan)}. ` +
+    ...(hasFree ? ['first uncontended: each client has its own key, and releases it at once'] : []),
+    `${hasFree ? 'then ' : ''}${clientsText(plan)}. ` +
       (plan.rateHz === null
         ? `Each client holds a lock for ${holdText(plan)} and then pauses for ${formatSettingMs(plan.thinkMs)}`
         : `Together, they ask for ${rate} locks per second${pace} and hold each lock for ${holdText(plan)}`),
@@ -66,9 +68,9 @@ function lateLines({ measurements, strategies }: Plan): string[] {
 }
 
 /** Returns a sentence that says how long the thresholds are measured. Empty if they apply to the whole run. */
-function hotText({ measurements }: Plan): string {
+function hotText({ measurements, thresholds }: Plan): string {
   const hot = measurements.find(({ name }) => name === 'hot');
-  return hot === undefined
+  return hot === undefined || thresholds.some(({ metric }) => metric.startsWith('uncontended.'))
     ? ''
     : `. For them, all clients want the same lock for ${formatSettingMs(Math.round(hot.windowMs * hot.windows * hot.generations))}`;
 }

@@ -9,6 +9,7 @@ import { freeKeySettings } from '../rules/keys.js';
 import type { Measurement, Plan } from '../contract/index.js';
 import { thresholdTimeMs } from './threshold-time.js';
 import type { GivenOptions } from './read-options.js';
+import { zonesThinkMs } from '../rules/zones.js';
 
 export type Settings = Omit<Plan, 'measurements' | 'generations'>;
 type Measured = Pick<Plan, 'measurements' | 'generations'>;
@@ -74,8 +75,6 @@ export function withMeasurements(plan: Settings, given: GivenOptions): Plan {
 
 /** The shortest measurement of a free lock with zones, in ms and in round trips. A median needs 20 locks. */
 const [freeInZonesMs, freeInZonesTrips] = [1500, 30];
-/** Without a pause, the clients would queue for the cores of this machine, and that would hide short distances. */
-const zonesThinkMs = 100;
 
 /** With zones, every run begins with a free lock. The short TTL of late releases does not fit the distances. */
 function inZones(plan: Plan, farthestMs: number): Plan {

@@ -531,7 +531,7 @@ const table = {
       kind: 'texts',
       default: '',
       separator: /\n/,
-      help: "condition for the results, such as 'acquire.p99<5ms' or 'redlock:violations==0'. If it is not met, the exit code is 4. Can be used several times",
+      help: "condition for the results, such as 'wait.p99<5ms' or 'redlock:violations==0'. If it is not met, the exit code is 4. Can be used several times",
       commands: ['run', 'compare'],
       byCommand: {
         compare: { help: "with --against: limit for a cost, such as 'cost.roundTrips<=1'. Can be used several times" },

@@ -39,7 +39,7 @@ describe('the text of a threshold', () => {
     'all errors<1',
     'errors<1\njain>0',
   ])('%j has the wrong format', (text) => {
-    const format = 'METRIC OPERATOR VALUE, such as acquire.p99<5ms or violations==0. The operators are < <= > >= == !=';
+    const format = 'METRIC OPERATOR VALUE, such as wait.p99<5ms or violations==0. The operators are < <= > >= == !=';
     expect(read(text)).toEqual({
       value: [],
       problems: [`--threshold: got ${JSON.stringify(text)}, expected ${format}`],

@@ -1,6 +1,8 @@
-/** Parses the option `--threshold`, such as `acquire.p99<5ms`, and checks that the run measures this metric. */
+/** Parses the option `--threshold`, such as `wait.p99<5ms`, and checks that the run measures this metric. */
 import {
+  LockbenchError,
   thresholdOperators,
+  type Plan,
   type StrategyPlan,
   type ThresholdPlan,
   type MetricUnit,
@@ -152,10 +154,10 @@ interface ThresholdText {
   readonly value: string;
 }
 
-const thresholdFormat = `METRIC OPERATOR VALUE, such as acquire.p99<5ms or violations==0. The operators are ${thresholdOperators.join(' ')}`;
+const thresholdFormat = `METRIC OPERATOR VALUE, such as wait.p99<5ms or violations==0. The operators are ${thresholdOperators.join(' ')}`;
 
 /**
- * Matches a threshold such as `single:acquire.p99<5ms`. The text before the metric may contain colons and equals signs,
+ * Matches a threshold such as `single:wait.p99<5ms`. The text before the metric may contain colons and equals signs,
  * as in `single@retry=fixed:20ms`.
  */
 const thresholdPattern = /^(?:(.+):)?\s*([A-Za-z0-9.]+)\s*(<=|>=|==|!=|<|>)\s*([^<>=!\s].*)$/;
@@ -170,4 +172,15 @@ function parseThreshold(text: string): ThresholdText | null {
     operator: thresholdOperators.find((one) => one === operator)!,
     value: value.trim(),
   };
+}
+
+/** Throws if a threshold is about the uncontended load, and the plan has none. */
+export function refuseMissingLoad({ thresholds, measurements }: Plan): void {
+  const threshold = thresholds.find(({ metric }) => metricNamed(metric)?.isUncontended);
+  if (threshold === undefined || measurements.some(({ name }) => name === 'free')) return;
+  throw new LockbenchError(
+    'BAD_PLAN',
+    `cannot use ${option} ${threshold.text}, because this run has no uncontended load`,
+    `Only a lock without --keys, --key-choice, --rate, --operations, --trials and --fault gets one. To judge your load, use ${threshold.metric.replace('uncontended.', '')}.`,
+  );
 }

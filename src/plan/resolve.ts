@@ -22,7 +22,7 @@ import { checkFaults, resolveFaults, type ChosenFault } from './resolve-faults.j
 import { callsDefaults, checkCalls } from './resolve-calls.js';
 import { resolveResource } from './resolve-resource.js';
 import { resolveStrategies } from './resolve-strategies.js';
-import { resolveThresholds } from './resolve-thresholds.js';
+import { refuseMissingLoad, resolveThresholds } from './resolve-thresholds.js';
 import type { RawOptions, RunValues } from './options.js';
 import { readLoadOptions, resolveLoad, withEnoughClients } from './resolve-load.js';
 import { checkZones, farthestZoneMs, readZones, resolveLatency, zoneDefaults } from './resolve-zones.js';
@@ -109,9 +109,9 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     faults: faults.map(({ plan }) => plan),
     thresholds,
   };
-  return deepFreeze(
-    withMeasurements(withEnoughClients({ ...settings, ...failoverEnding(settings, given) }, given), given),
-  );
+  const plan = withMeasurements(withEnoughClients({ ...settings, ...failoverEnding(settings, given) }, given), given);
+  refuseMissingLoad(plan);
+  return deepFreeze(plan);
 }
 
 /** Returns a default for `--ttl` that is longer than the failover, if a fault needs that and the user has set a timer. */

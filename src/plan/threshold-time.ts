@@ -30,6 +30,7 @@ export function thresholdTimeMs(plan: Load): number {
 
 /** Returns the estimated time in ms between two samples of a threshold's metric. */
 function sampleMs({ metric }: ThresholdPlan, plan: Load): number {
+  if (metric.startsWith('uncontended.')) return 0;
   const { rateHz, holdMs, latencyMs, keys, workers, contenders, extendEveryMs } = plan;
   const lockMs =
     (holdMs + handoffMs + 2 * Math.max(0, ...latencyMs, ...(plan.zonesMs ?? []))) /

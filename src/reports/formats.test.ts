@@ -145,11 +145,11 @@ describe('markdown', () => {
   it('has a table with the same number of cells in every row', () => {
     const text = rendered(markdown, result([run('single', { repeats: [round(1, 2900), round(2, 3200)] }), run('a|b')]));
     const tables = text.split('\n').filter((line) => line.startsWith('|'));
-    expect(tables).toHaveLength(12);
-    const rows = tables.slice(8);
+    expect(tables).toHaveLength(9);
+    const rows = tables.slice(5);
     expect(new Set(rows.map((line) => line.replaceAll('\\|', '').split('|').length)).size).toBe(1);
-    expect(rows[0]).toMatch(/\| hand-offs\/s \| wait p50 \|.*\| remark \|$/);
-    expect(rows[2]).toContain('| 2 rounds: 2,900..3,200 grants/s |');
+    expect(rows[0]).toMatch(/\| handoffs \|.*\| remark \|$/);
+    expect(rows[2]).toContain('| 2 rounds: throughput 2,900..3,200/s |');
   });
 
   it('has findings with evidence, verdicts and thresholds', () => {
@@ -161,7 +161,9 @@ describe('markdown', () => {
     expect(text).toContain('- **VIOLATION** `single`: two clients held the lock at the same time: 3 of 31,204 holders');
     expect(text).toContain('  ```text\n  key 0: *two* inside\n    +0.1 s  w0.0 enters\n  ```');
     expect(text).toContain('- `single`: FAILED: mutual-exclusion (3 times)');
-    expect(text).toContain('- `single`: ✗ acquire.p99\\<1ms: 1.93ms, not met');
+    expect(text).toContain(
+      '- `single`: ✗ acquire.p99\\<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, not met',
+    );
   });
 
   it('escapes markup and mentions of people', () => {
@@ -188,7 +190,7 @@ describe('html', () => {
     const text = printed(html, severalRunsPage([one, other]));
     expect(text).toContain('single (2026-03-02, run 2)');
     expect(text).toContain('These are 2 separate runs');
-    expect(text).toContain('under load');
+    expect(text).toContain('contended: 16 clients');
   });
 
   it('draws faults, violations and the steps that led to them', () => {
@@ -258,7 +260,7 @@ describe('github', () => {
       /^::error title=redlock@quorum=2%2Cnodes=3%3A mutual-exclusion::two clients held the lock at the same time/,
     );
     expect(lines[0]).toContain('%0A100 %25 sure%0Aa, b: c');
-    expect(lines[1]).toContain('acquire.p99<1ms::1.93ms, not met');
+    expect(lines[1]).toContain('acquire.p99<1ms::1.93ms without waiting, not met');
     expect(lines[2]).toContain('ask for a lock 2000 times per second, but reached only 900');
   });
 
@@ -350,9 +352,9 @@ describe('formats of HdrHistogram', () => {
 describe('table', () => {
   it('lists thresholds with their measured values', () => {
     const text = rendered(table, result([run('single', { thresholds })]));
-    expect(text).toContain('✓ acquire.p99<5ms: 1.93ms\n');
-    expect(text).toContain('✗ acquire.p99<1ms: 1.93ms, not met');
-    expect(text).toContain('✗ extend.p99<5ms: not met, because nothing was recorded');
+    expect(text).toContain('✓ acquire.p99<5ms (contended: 16 clients, 1 key): 1.93ms without waiting\n');
+    expect(text).toContain('✗ acquire.p99<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, not met');
+    expect(text).toContain('✗ extend.p99<5ms (contended: 16 clients, 1 key): not met, because nothing was recorded');
     expect(rendered(table, result([run('single')]))).not.toContain('Thresholds');
   });
 });

@@ -12,6 +12,7 @@ import { runPage } from './benchmark/page.js';
 import { fullTitleOf } from './shared/page.js';
 import { outcomesOf, printed } from './shared/testing.js';
 import table from './table.js';
+import { linesOf } from './shared/lines.testing.js';
 
 /** Lets the requests follow each other, one in each step. */
 function inTurn(stepMs: number, ...groups: [count: number, request: Omit<WrittenRequest, 'at'>][]): WrittenRequest[] {
@@ -105,20 +106,17 @@ it('adds up all workers', async () => {
 });
 
 it('puts each figure into its own cell', async () => {
-  expect(cellsOf(await run([hot, free]))).toMatchObject({
-    'free key, 3 clients: lock p50': '4.00ms',
-    'free key, 3 clients: locks/s': '35.0',
-    'one key, 3 clients: wait mean': '≥6.09ms',
-    'one key, 3 clients: locks/s': '10.0',
-    failed: '11 %',
-    'held twice': 'never',
+  const result = await run([hot, free]);
+  expect(linesOf(runPage(result).blocks[0]).slice(1)).toEqual([
+    expect.stringMatching(/^single \| 35.0\/s \| \S+ \| 4.00ms .* 0 % \| -$/),
+    expect.stringMatching(/^single \| 10.0\/s \| ≥6.09ms \| 5.00ms .* 11.1 % \[warning] \| 0 of \d+$/),
+  ]);
+  expect(cellsOf(result)).toMatchObject({
     'to lock and unlock: commands': '2',
     'to lock and unlock: client CPU': '100us',
     'to lock and unlock: busiest server CPU': '60.0us',
-    'wait p50': '5.00ms',
-    'hand-offs/s': '0.500',
-    'fairness (Jain)': '0.877',
-    violations: '0',
+    handoffs: '0.500/s',
+    'fairness (Jain)': '87.7 %',
   });
 });
 
@@ -156,7 +154,7 @@ it('takes the median rate of several rounds, and the worst starvation', async ()
   const only = (count: number): WrittenRound => ({ ms: 2000, requests: inTurn(20, [count, { worker: 0, wait: 1 }]) });
   const result = await run([hot, only(90), only(28)]);
   expect(result.runs).toMatchObject([{ throughputHz: 14, grants: 158, durationMs: 8000, fairness: { starved: 2 } }]);
-  expect(printed(table, runPage(result))).toContain('3 rounds: 10.0..45.0 grants/s');
+  expect(printed(table, runPage(result))).toContain('3 rounds: throughput 10.0..45.0/s');
 });
 
 it.each(['chosen', 'late'] as const)(
@@ -165,7 +163,7 @@ it.each(['chosen', 'late'] as const)(
     const result = await run([hot, { ...overlap, measurement }], { threshold: 'throughput>99' });
     const page = runPage(result);
     expect([result.exitCode, page.outcome]).toEqual([5, 'failed']);
-    expect(cellsOf(result)).toMatchObject({ 'held twice': 'BROKEN', violations: '1' });
+    expect(cellsOf(result)).toMatchObject({ violations: expect.stringMatching(/^1 of /) });
     expect(page.answer[0]).toContain('two clients held the lock at the same time (1 time)');
     expect(outcomesOf(page.suites[0])).toMatchObject({ 'mutual-exclusion': 'failure', validity: 'passed' });
     expect(result.runs[0].grants).toBe(measurement === 'late' ? 40 : 42);
@@ -217,9 +215,9 @@ it('counts the jobs that their lease cuts short, as a share of all requests', as
     [4, { worker: 2, wait: 1, refusal: 'cancelled' }],
   );
   expect(cellsOf(await run([{ ms: 4000, requests }], { ttl: '100ms' }))).toMatchObject({
-    'cut short': '15 %',
-    failed: '5.0 %',
-    'still open': '20 %',
+    'cut short': '15.0 %',
+    failed: '6.25 %',
+    'still open': '20.0 %',
   });
 });
 

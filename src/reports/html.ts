@@ -24,9 +24,10 @@ export default {
   render(page) {
     const { title, intro, blocks, environment, startedAt, repeat, folder, partial, outcome, suites, csvTable } = page;
     const labels = suites.map(({ name }) => name);
-    const [[headline = title, ...reasons] = [], ...more] = firstScreenOf(page).top.map((line) =>
-      line.split(/(?<=\.) (?=[A-Z])/),
-    );
+    const [
+      [headline = page.notes === undefined ? title : 'Throughput, waits and violations', ...reasons] = [],
+      ...more
+    ] = firstScreenOf(page).top.map((line) => line.split(/(?<=\.) (?=[A-Z])/));
     const details = [reasons, ...more].filter((sentences) => sentences.length > 0);
     const hasStories = blocks.some((block) => block.kind === 'facts' && block.scene !== undefined);
     const scripts = [script, ...(hasStories ? [browserScript('stories')] : [])];

@@ -3,6 +3,7 @@ import { printable } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import {
   fullTitleOf,
+  headingAt,
   type Block,
   type Fact,
   type Finding,
@@ -77,16 +78,19 @@ function blockLines(block: Block): readonly string[] {
 function tableLines({ label, rows, columns, remarks }: Table): readonly string[] {
   const hasRemarks = rows.some(({ remark }) => remark !== undefined);
   const titles = [label, ...columns.map(fullTitleOf), ...(hasRemarks ? ['remark'] : [])];
+  const headingLines = (heading?: string): string[] =>
+    heading === undefined ? [] : [line(titles.map((_, at) => (at === 0 ? `**${escaped(heading)}**` : '')))];
   return [
     line(titles.map(escaped)),
     line(titles.map((_, at) => (at === 0 ? ':--' : '--:'))),
-    ...rows.map((row, at) =>
+    ...rows.flatMap((row, at) => [
+      ...headingLines(headingAt(rows, at)),
       line([
         codeInTable(row.label),
         ...columns.map(({ cells }) => escaped(cells[at].text)),
         ...(hasRemarks ? [escaped(row.remark ?? '')] : []),
       ]),
-    ),
+    ]),
     ...remarks.flatMap((remark) => ['', escaped(remark)]),
   ];
 }

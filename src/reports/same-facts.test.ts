@@ -73,36 +73,20 @@ it('each format has the answer, the figures and the warnings, in one order', () 
           [...findings, ...notes].map((one) => one.text),
         ),
       ).toEqual([]);
-    const hidden = Number(/^(\d+) warnings?[:,]/m.exec(brief)?.[1] ?? 0);
     const leftOut = lacks(
       brief,
       notes.map((note) => note.text),
     );
     expect(Number(/(\d+) more notes?:/.exec(brief)?.[1] ?? 0)).toBe(leftOut.length);
-    const shown = brief.match(/^ {2}(warning|VIOLATION)/gm)?.length ?? 0;
-    expect(hidden + shown).toBe(findings.filter(({ level, isInAnswer }) => level !== 'note' && !isInAnswer).length);
+    const shown = brief.match(/^(warning|VIOLATION)/gm)?.length ?? 0;
+    expect(shown).toBe(findings.filter(({ level, isInAnswer }) => level !== 'note' && !isInAnswer).length);
     const isBroken = all.some(({ verdicts }) => verdicts?.[0].verdict === 'fail');
-    expect(page.answer[0]).toMatch(
-      isBroken
-        ? 'two clients held'
-        : all.some((one) => one.unreachable)
-          ? 'not valid'
-          : /round trip|per second|mean wait|failed/,
+    expect(page.answer[0] ?? '').toMatch(
+      isBroken ? 'two clients held' : all.some((one) => one.unreachable) ? 'not valid' : /^$|failed/,
     );
     expect(notes.some(({ text }) => text.includes('succeeded'))).toBe(all.some(({ requests }) => requests?.gaveUp));
   });
   fc.assert(property, { seed: 1, numRuns: 40 });
-});
-
-it('leads with round trips, and estimates nothing for servers that wait for each other', () => {
-  const etcd = run('etcd', { freeKey: free(2000), topology: { kind: 'cluster', nodes: 3, replicas: 0 } });
-  expect(
-    answerOf(result([run('setnx', { freeKey: free(100) }), run('redlock', { freeKey: free(430, 10) }), etcd]))
-      .slice(0, 3)
-      .join(' '),
-  ).toBe(
-    'setnx, redlock and etcd need one round trip, so 1 ms away setnx and redlock differ by about 30 % (estimate). For each lock, redlock sends 5 times the commands of setnx. There is no estimate for etcd, whose servers can also wait for each other.',
-  );
 });
 
 it('does not call a lock without grants equally fast', () => {
@@ -111,7 +95,7 @@ it('does not call a lock without grants equally fast', () => {
   const runs = [at(160), at(40), at(0)];
   const comparisons = comparisonsOf(runs, [{ name: 'hot', windows: 3, generations: 1, windowMs: 1000, settings: {} }]);
   expect(answerOf(result(runs, { comparisons })).join()).toMatch(
-    /\d to \d.* as at40\. The clients of at0 got no locks/,
+    /\d to \d.* as at40; there are too few samples to compare at160 and at0/,
   );
 });
 
@@ -129,7 +113,6 @@ it('gives no tick to violations==0 if the run could not have shown one', () => {
   const page = runPage(
     result([run('single', { thresholds: [threshold], detectionPower: { grants: 900, violationsPer1000: 0 } })]),
   );
-  expect(page.answer[0]).toContain('locks per second');
-  expect(table.render(page, style)).toContain('? violations==0: not decided');
+  expect(table.render(page, style)).toMatch(/\? violations==0 \(.*\): not decided/);
   expect(junit.render(page)).toMatch(/name="violations==0"[^>]*>\s*<skipped/);
 });

@@ -15,7 +15,7 @@ function details(of: Result, columns = 100): string[] {
 
 /** A command stays on one line, so that it can be pasted. */
 const widthOf = (output: readonly string[]): number =>
-  Math.max(...output.filter((line) => !line.startsWith('  npx ')).map((line) => line.length));
+  Math.max(...output.filter((line) => !/^ +npx /.test(line)).map((line) => line.length));
 
 const long = 'redlock@fanout=sequential,client=node-redis';
 const wide = latency(123_400, 999_400, 12_300_000);
@@ -30,11 +30,9 @@ const widest = run('redlock', {
 describe('the table', () => {
   it('has two header lines and one line for each contestant', () => {
     const [top, head, single] = details(result([run('single')]));
-    expect(top).toMatch(/hand- +-+ wait -+ +-+ acquire -+ +-+ release -+ +fair-/);
-    expect(head.replace(/ +/g, ' ')).toBe('strategy grants/s offs/s p50 p95 p99 max p50 p99 p50 p99 ness violations');
-    expect(single.replace(/ +/g, ' ')).toBe(
-      'single 3,120 2,950 8.12ms - 41.2ms 212ms 412us 1.93ms 390us 1.72ms 0.998 0',
-    );
+    expect(top).toMatch(/wait +-+ acquire -+ +-+ release -+ +fair-/);
+    expect(head.replace(/ +/g, ' ')).toBe('strategy handoffs p95 p50 p99 p50 p99 ness');
+    expect(single.replace(/ +/g, ' ')).toBe('single 2,950/s - 412us 1.93ms 390us 1.72ms 99.8 %');
   });
 
   it('shows servers and tolerated failures if the designs differ in them', () => {
@@ -42,29 +40,21 @@ describe('the table', () => {
     const claims = { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 2, toleratesLoss: 0 };
     const etcd = run('etcd', { nodes: 3, claims: { ...claims, toleratesDown: 1 }, durability: 'quorum fsync' });
     const [top, head, ...rows] = details(result([run('single'), run('redlock', { ...quorum, claims }), etcd]));
-    expect(top).toMatch(/- +servers -+ +hand-/);
-    expect(head).toMatch(/^strategy +n +down +keeps +grants\/s/);
+    expect(top).toMatch(/- +servers -/);
+    expect(head).toMatch(/^strategy +n +down +keeps +handoffs/);
     expect(rows.slice(0, 3).map((line) => line.split(/ +/).slice(0, 4))).toEqual([
       ['single', '1', '0', 'none'],
       ['redlock', '5', '2', 'none'],
       ['etcd', '3', '1', 'quorum'],
     ]);
-    expect(details(result([run('single'), run('setnx')]))[1]).toMatch(/^strategy +grants\/s/);
+    expect(details(result([run('single'), run('setnx')]))[1]).toMatch(/^strategy +handoffs/);
   });
 
   it('shows the longest outage, if there was one', () => {
     const faults = [fault({ longestGap: { ms: 7000, untilMs: 9001 } })];
     const text = lines(result([run('dead', { faults }), run('single')])).join('\n');
-    expect(text).toMatch(/outage +failed +twice\ndead .* 7\.00s .*\nsingle .* none /);
+    expect(text).toMatch(/outage\ndead +7\.00s\nsingle +none/);
     expect(lines(result([run('single')])).join()).not.toContain('outage');
-  });
-
-  it('fits into 100 characters with all columns but the p95, even with very large figures', () => {
-    const output = lines(
-      result([widest, run(long), run('single-del', { verdicts: [undecided('mutual-exclusion', 'x')] })]),
-    );
-    expect(widthOf(output)).toBeLessThanOrEqual(100);
-    expect(output.join('\n')).toContain('too narrow to show these columns: wait p95. ');
   });
 
   it.each([60, 72, 80, 90, 140])('stays within %d columns', (columns) => {
@@ -73,12 +63,11 @@ describe('the table', () => {
     expect(output.join('\n')).toContain('violations');
   });
 
-  it('names the columns that do not fit into a narrow terminal', () => {
+  it('continues a table below itself in a narrow terminal', () => {
     const output = lines(result([widest]), 60)
       .join(' ')
       .replace(/ +/g, ' ');
-    expect(output).toContain('The terminal is too narrow to show these columns: wait p95, acquire, release, fairness');
-    expect(output).toContain('Use --format markdown to see them.');
+    expect(output).toMatch(/max failed contended: .* violations contended: /);
   });
 
   it('uses 100 columns if the width is unknown, and never fewer than 60', () => {
@@ -88,32 +77,17 @@ describe('the table', () => {
 
   it('prints a long label on its own line', () => {
     const output = lines(result([run('single'), run(long)]));
-    const at = output.indexOf(long);
+    const at = output.indexOf(`  ${long}`);
     expect(at).toBeGreaterThan(0);
-    expect(output[at + 1]).toMatch(/^ {8,}3,120 /);
-  });
-
-  it('prints a dash if there are too few samples', () => {
-    const output = details(result([run('single', { waitUs: latency(8000, null, 9000, 400) })]));
-    expect(output[2]).toMatch(/8\.00ms +- +- +9\.00ms/);
+    expect(output[at + 1]).toMatch(/^ {8,}3,120\/s /);
   });
 
   it('shows medians with the range of all rounds', () => {
     const output = lines(result([run('single', { repeats: [round(1, 2900), round(2, 3120.4), round(3, 3204)] })]));
-    expect(output).toContain('  3 rounds: 2,900..3,200 grants/s');
+    expect(output).toContain('  3 rounds: throughput 2,900..3,200/s');
     expect(output.join('\n')).toContain('Each rate is the median of all rounds');
     const trials = run('single', { trials: { count: 20, violated: 14 }, repeats: [round(1, 2900), round(2, 3200)] });
-    expect(lines(result([trials]))).toContain('  violations in 14 of 20 trials: 2,900..3,200 grants/s');
-  });
-
-  it('shows the number of violations, or that it is undecided', () => {
-    const verdicts = [failed('mutual-exclusion', 1204), failed('mutual-exclusion-recheck', 1201)];
-    const open = [undecided('mutual-exclusion', 'records are missing')];
-    const idle = { faults: [fault({ effective: false })] };
-    const runs = [{ verdicts }, { verdicts: open }, idle, { verdicts: [] }].map((changes) => run('a', changes));
-    const [, , ...rows] = details(result(runs));
-    const counts = rows.map((line) => line.split(/ +/).at(-1));
-    expect(counts.slice(0, 4)).toEqual(['1,204', 'undecided', 'undecided', '-']);
+    expect(lines(result([trials]))).toContain('  violations in 14 of 20 trials: throughput 2,900..3,200/s');
   });
 
   it.each([
@@ -129,7 +103,7 @@ describe('the table', () => {
     const plain = lines(of).join('\n');
     const coloured = lines(of, 100, true).join('\n');
     expect(plain).not.toContain('\u001b');
-    expect(coloured).toContain('\u001b[31m1,234,567\u001b[39m');
+    expect(coloured).toContain('\u001b[31m1,234,567 of 31,204\u001b[39m');
     // eslint-disable-next-line no-control-regex
     expect(coloured.replace(/\u001b\[\d+m/g, '')).toBe(plain);
   });

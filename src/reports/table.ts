@@ -1,4 +1,3 @@
-import { stripVTControlCharacters } from 'node:util';
 import { allPrintable, painter, type TextStyle, type Paint } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import { inks, layOut } from './shared/grid.js';
@@ -26,9 +25,8 @@ const leastColumns = 60;
 const mostTextColumns = 100;
 /** Maximum number of lines that explain a finding. */
 const evidenceLimit = 20;
-/** Maximum number of findings in the short report. Fewer are shown if the report would exceed `briefLines`. */
-const briefFindings = 3;
-const briefLines = 24;
+/** A short report with more lines than this repeats its first sentence at the end. */
+const screenLines = 24;
 /** Names that are longer than this get their own line. */
 const labelLimit = 24;
 const markWidth = 13;
@@ -59,12 +57,12 @@ export default {
     const { repeat, folder, htmlFile } = page;
     const { top, tables, notes, rest } = firstScreenOf(page);
     // Colours only the first sentence. Later sentences may contain good news, which should not be red.
-    const answer = top.flatMap((text, at) =>
+    const answer = top.map((text, at) =>
       wrap(text, width).map((line) => (at === 0 ? paint(answerInks[page.outcome], line) : line)),
     );
     if (style.brief) return briefly(page, answer, columns, width, paint);
     return joined([
-      answer,
+      answer.flat(),
       ...tables.map((block) => blockLines(block, columns, width, paint)),
       noteLines(notes, width),
       page.intro.flatMap((text) => wrap(text, width, '', 2)),
@@ -106,62 +104,48 @@ function noteLines(notes: readonly Note[], width: number): readonly string[] {
   return notes.flatMap(({ text }) => wrap(text, width, '', 2));
 }
 
-/** Returns the last lines of the short report, which count the warnings and notes that it leaves out. */
-function closingLines(page: Page, warnings: number, notes: number, paint: Paint): readonly string[] {
+/** Returns the last lines of the short report, which count the notes that it leaves out. */
+function closingLines(page: Page, notes: number): readonly string[] {
   const { folder, htmlFile } = page;
   const lines = [...serversLine(page), ...(folder === null ? [] : [`Results: ${folder}`])];
-  const counts = [
-    ...(warnings > 0 ? [paint('yellow', `${warnings} ${plural(warnings, 'warning')}`)] : []),
-    ...(notes > 0 ? [`${notes} more ${plural(notes, 'note')}`] : []),
-  ];
-  if (counts.length > 0) return [...lines, `${counts.join(', ')}: ${htmlFile ?? 'add --verbose'}`];
-  return htmlFile === undefined ? lines : [...lines, `Report with all figures and charts: ${htmlFile}`];
+  if (notes > 0) return [...lines, `${notes} more ${plural(notes, 'note')}: ${htmlFile ?? 'add --verbose'}`];
+  return htmlFile === undefined ? lines : [...lines, `Report: ${htmlFile}`];
 }
 
-function fitsScreen(text: string, columns: number): boolean {
-  const lines = stripVTControlCharacters(text).split('\n');
-  // A line that is wider than the terminal takes several rows.
-  return lines.reduce((rows, line) => rows + (Math.ceil(line.length / columns) || 1), 0) <= briefLines;
-}
-
-/** Returns the short report. Free rows of the screen go to warnings first, and then to optional notes. */
-function briefly(page: Page, answer: readonly string[], columns: number, width: number, paint: Paint): string {
+function briefly(
+  page: Page,
+  answer: readonly (readonly string[])[],
+  columns: number,
+  width: number,
+  paint: Paint,
+): string {
   const { tables, notes, rest } = firstScreenOf(page);
-  const warnings = rest.flatMap(importantIn).length;
-  const partsWith = (count: number, chosen: readonly Note[]): (readonly string[])[] => [
-    answer,
-    ...tables.map((block) => blockLines(block, columns, width, paint)),
-    noteLines(
-      notes.filter((note) => chosen.includes(note)),
-      width,
-    ),
-    ...rest.flatMap((block) => inBrief(block, count)).map((block) => blockLines(block, columns, width, paint)),
-    closingLines(page, warnings - count, notes.length - chosen.length, paint),
-  ];
-  const fits = (count: number, chosen: readonly Note[]): boolean =>
-    fitsScreen(joined(partsWith(count, chosen)), columns);
-
   const printed = notes.filter(({ shown }) => shown === 'always');
-  let findings = Math.min(briefFindings, warnings);
-  while (findings > 0 && !fits(findings, printed)) findings -= 1;
-  for (const note of notes) if (note.shown === 'if it fits' && fits(findings, [...printed, note])) printed.push(note);
-  const hasScrolledAway = page.notes !== undefined && !fits(findings, printed);
-  return joined([...partsWith(findings, printed), hasScrolledAway ? answer : []]);
+  const blocks = rest.filter(({ isDetail }) => isDetail !== true);
+  const findings = blocks.flatMap((block) => (block.kind === 'findings' ? block.findings : []));
+  const parts = [
+    answer.flat(),
+    ...[...tables, ...blocks.filter(({ kind }) => kind !== 'findings')].map((block) =>
+      blockLines(block, columns, width, paint),
+    ),
+    [...noteLines(printed, width), ...findings.flatMap((finding) => briefLines(finding, width, paint))],
+    closingLines(page, notes.length - printed.length),
+  ];
+  const hasScrolledAway = page.notes !== undefined && joined(parts).split('\n').length > screenLines;
+  return joined([...parts, ...(hasScrolledAway ? answer.slice(0, 1) : [])]);
 }
 
-const importantIn = (block: Block): readonly Finding[] =>
-  block.kind === 'findings' && block.isDetail !== true
-    ? block.findings.filter(({ level, isInAnswer }) => level !== 'note' && isInAnswer !== true)
-    : [];
+/** A warning counts its further locks after this many names. */
+const mostLabels = 6;
 
-/** Shortens a section of the report. Drops details, and findings that the summary already mentions. */
-function inBrief(block: Block, count: number): readonly Block[] {
-  if (block.isDetail === true) return [];
-  if (block.kind !== 'findings') return [block];
-  const findings = importantIn(block)
-    .slice(0, count)
-    .map((finding) => ({ ...finding, evidence: [] }));
-  return findings.length === 0 ? [] : [{ ...block, findings }];
+/** Returns a finding without its evidence. Empty for a note, and for a finding that the answer has told. */
+function briefLines({ level, labels, text, isInAnswer }: Finding, width: number, paint: Paint): readonly string[] {
+  if (level === 'note' || isInAnswer === true) return [];
+  const names =
+    labels.length > mostLabels ? [...labels.slice(0, mostLabels), `${labels.length - mostLabels} more`] : labels;
+  const title = levelNames[level];
+  const [first, ...others] = wrap(`${title}${names.length > 0 ? ` (${names.join(', ')})` : ''}: ${text}`, width, '', 2);
+  return [paint(inks[level] ?? 'dim', title) + first.slice(title.length), ...others];
 }
 
 function blockLines(block: Block, columns: number, width: number, paint: Paint): readonly string[] {

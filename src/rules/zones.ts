@@ -58,3 +58,8 @@ export function tooFarServers(distances: Distances, topology: Layout, options: O
     return servers.length === 0 ? [] : { option, timeoutMs, servers };
   });
 }
+
+/** With zones, a free lock is measured with at most this many clients in each worker, so that the load stays light. */
+export const contendersInZones = 4;
+/** Their pause. Without it, they would queue for the cores of this machine, and that would hide short distances. */
+export const zonesThinkMs = 100;

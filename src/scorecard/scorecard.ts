@@ -1,16 +1,10 @@
 /** Tests locks with faults, one lock and one fault at a time, and compares the results with the predictions. */
 import { commandLine } from '../base/command-line.js';
-import { existsSync, renameSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { LockbenchError, type Fault, type Load, type LockTest } from '../contract/index.js';
+import { type Fault, type Load, type LockTest } from '../contract/index.js';
 import { silent, type Observer } from '../base/observer.js';
-import { readTextFile } from '../base/small-file.js';
-import { writeWholeFile } from '../base/whole-file.js';
-import { makeFolder } from '../measure/record/run-folder.js';
-import { runBenchmark } from '../measure/run/benchmark.js';
 import { claimsOf, lockTestsOf } from '../measure/run/own-locks.js';
 import { stepsAlone } from './alone.js';
-import { brokenAnyway, emptyCell, interrupted, measureCell, reasonOf, type ScorecardCell } from './cell.js';
+import { brokenAnyway, emptyCell, interrupted, measureCell, type ScorecardCell } from './cell.js';
 import { cellsOfSearch, eventTestsOf } from './events.js';
 import { confirmChoice } from './last-step.js';
 import { tryLoad, type LoadOptions, type LoadResult, type Tuning } from './load.js';
@@ -18,6 +12,8 @@ import { mistakesOf, type ScorecardRow } from './row.js';
 import { situations, testsOf, type Resolve, type Test } from './tests.js';
 import { isSimulated } from './simulated-cell.js';
 import { runSteps, type Step } from '../measure/studies/steps.js';
+import { FinishedTests } from './finished-tests.js';
+import { measureFreeLocks } from './free-locks.js';
 
 export interface Scorecard {
   readonly schemaVersion: 1;
@@ -66,22 +62,7 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
   const finished = new FinishedTests(file);
   const choices = choicesOf(options);
   if (strategies.length > 0) observer.phase('measuring how fast each lock is');
-  const measured = new Map<string, FreeLock>();
-  const missing = new Map<string, string>();
-  // An error of one lock, such as a missing server program, must not stop the tests of the other locks.
-  for (const strategy of strategies) {
-    if (signal.aborted) break;
-    try {
-      const key = `free lock of ${strategy}`;
-      const free = finished.find<FreeLock>(key) ?? (await measureFreeLock(strategy, options));
-      measured.set(strategy, free);
-      if (!signal.aborted) finished.keep(key, free);
-    } catch (error) {
-      // Abort if the user's own lock file cannot be used, because there is then nothing to compare.
-      if (error instanceof LockbenchError && error.code === 'BAD_PLUGIN') throw error;
-      missing.set(strategy, reasonOf(error));
-    }
-  }
+  const { measured, missing } = await measureFreeLocks(options, finished);
   // Update the guarantees of a user's lock from its test result. The guarantees determine which faults apply.
   const resolveTested: Resolve = (given) => {
     const plan = resolve(given);
@@ -186,49 +167,6 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
 function choicesOf({ hasOnlyEvents, file, faults }: ScorecardOptions): readonly (readonly string[])[] {
   if (hasOnlyEvents === true) return [];
   return file === null ? situations.map((one) => one.faults) : faults.map(({ name }) => [name]);
-}
-
-/** Keeps the results of finished tests in a file. */
-class FinishedTests {
-  readonly #results: Record<string, unknown>;
-
-  constructor(private readonly file: string | null) {
-    const text = file !== null && existsSync(file) ? readTextFile(file) : '{}';
-    this.#results = JSON.parse(text) as Record<string, unknown>;
-  }
-
-  find<T>(key: string): T | undefined {
-    return this.#results[key] as T | undefined;
-  }
-
-  keep(key: string, result: unknown): void {
-    if (this.file === null) return;
-    this.#results[key] = result;
-    makeFolder(dirname(this.file));
-    // Replaces the file in one step, so that it stays complete if the program is killed.
-    writeWholeFile(`${this.file}.new`, JSON.stringify(this.#results, null, 2));
-    renameSync(`${this.file}.new`, this.file);
-  }
-}
-
-interface FreeLock {
-  /** Label of the lock, used to look up its test result. */
-  readonly strategy: string;
-  readonly freeLockUs: number | null;
-  readonly lockTest?: LockTest;
-}
-
-/** Measures the latency of acquiring an uncontended lock. For a user's own lock, also runs the bug search. */
-async function measureFreeLock(strategy: string, { resolve, out, signal }: ScorecardOptions): Promise<FreeLock> {
-  const plan = resolve({ strategy, duration: '2s' });
-  const measurements = plan.measurements.filter(({ name }) => name === 'free');
-  const { runs } = await runBenchmark({ ...plan, measurements }, { out, signal, control: false });
-  const lockTest = runs[0]?.lockTest;
-  return {
-    strategy: plan.strategies[0].label,
-    freeLockUs: runs[0]?.freeLockUs ?? null,
-    ...(lockTest === undefined ? {} : { lockTest }),
-  };
 }
 
 /** Returns a placeholder result if the test makes no sense for the user's lock. Otherwise returns null. */

@@ -98,7 +98,7 @@ const expectedText: Readonly<Record<string, (run: RunResult) => readonly string[
     ...run.verdicts.map(({ check }) => `name="${currentCheck(check)}"`),
     ...run.thresholds.map(({ text }) => `name="${text}"`),
   ],
-  github: (run) => [run.strategy, `${formatNumber(run.throughputHz)} grants per second`],
+  github: (run) => [run.strategy, `throughput ${formatNumber(run.throughputHz)}/s`],
   'github-action-benchmark': ({ nodes, latencyUs: { acquire } }) =>
     nodes === 0 || acquire.p50 === null ? [] : [`"value": ${acquire.p50}`],
   'github-action-benchmark-bigger': (run) => (run.nodes === 0 ? [] : [`"value": ${run.throughputHz}`]),

@@ -28,18 +28,18 @@ describe('the shares of all requests', () => {
   const requests = { asked: 100, succeeded: 63, gaveUp: 10, failed: 20, open: 7 };
 
   it('count the open requests too', () => {
-    expect(sharesOf(run('a', { requests }))).toEqual({ failed: 0.3, open: 0.07, cutShort: 0 });
+    expect(sharesOf(run('a', { requests }))).toEqual({ cutShort: 0, open: 0.07 });
   });
 
   it('add the unsent requests, and leave out the failures above the earlier pace', () => {
     const unsent = { count: 104, failed: 54, open: 13, surplus: 4 };
     const shares = sharesOf(run('a', { requests, unsent, cutShortJobs: 6 }));
-    expect(shares).toEqual({ failed: 80 / 200, open: 20 / 200, cutShort: 6 / 200 });
+    expect(shares).toEqual({ cutShort: 0.03, open: 0.1 });
   });
 
   it('are unknown without a request', () => {
     const none = { asked: 0, succeeded: 0, gaveUp: 0, failed: 0, open: 0 };
-    expect(sharesOf(run('a', { requests: none }))).toEqual({ failed: null, open: null, cutShort: null });
+    expect(sharesOf(run('a', { requests: none }))).toEqual({ cutShort: null, open: null });
   });
 });
 

@@ -13,14 +13,13 @@ export function failedShare(run: RunResult): number | null {
   return finished === 0 ? null : (lost + unsent.failed) / finished;
 }
 
-/** Returns shares of all requests, finished or not, so that they can stand in one table. Null without a request. */
-export function sharesOf(run: RunResult): Record<'failed' | 'open' | 'cutShort', number | null> {
-  const { asked, gaveUp, failed, open } = requestsOf(run);
+/** Returns shares of all requests, finished or not. Null without a request. */
+export function sharesOf(run: RunResult): Record<'open' | 'cutShort', number | null> {
+  const { asked, open } = requestsOf(run);
   const unsent = run.unsent ?? { count: 0, failed: 0, open: 0, surplus: 0 };
   const all = asked + unsent.count - unsent.surplus;
   const share = (count: number): number | null => (all === 0 ? null : count / all);
   return {
-    failed: share(gaveUp + failed + unsent.failed - unsent.surplus),
     open: share(open + unsent.open),
     cutShort: share(run.cutShortJobs ?? 0),
   };

@@ -11,7 +11,7 @@ it.each([
     'acquire.p50',
     'us',
     'acquireP50Us',
-    'time of the request that got the lock, without earlier requests for a busy lock',
+    'time of the successful attempt alone. It leaves out all waiting for a busy lock',
   ],
   ['release.mean', 'us', 'releaseMeanUs', 'time to release a lock'],
   ['extend.count', 'count', 'extendCount', 'time to extend a lease'],
@@ -23,7 +23,12 @@ it.each([
     'like service, but with --rate, it begins at the planned time of the first request',
   ],
   ['sendDelay.p95', 'us', 'sendDelayP95Us', 'with --rate, how much later than planned the first request was sent'],
-  ['wait.p999', 'us', 'waitP999Us', 'like response, but also counts the clients that were still waiting at the end'],
+  [
+    'wait.p999',
+    'us',
+    'waitP999Us',
+    'whole time from the planned start until the lock or a failure. Unfinished requests count too',
+  ],
   [
     'violations',
     'count',
@@ -77,24 +82,14 @@ it.each([
 });
 
 it('names the columns of the detailed table, and their ranks on a narrow terminal', () => {
-  const latency = (group: string, statistic: string, rank?: number) => ({
-    title: `${group} ${statistic}`,
-    group,
-    head: ['', statistic],
-    rank,
-  });
   expect(metrics.flatMap(({ column }) => column ?? [])).toEqual([
-    { title: 'grants/s' },
-    { title: 'hand-offs/s', head: ['hand-', 'offs/s'], rank: 6 },
-    latency('wait', 'p50', 4),
-    latency('wait', 'p95', 0),
-    latency('wait', 'p99'),
-    latency('wait', 'max', 5),
-    latency('acquire', 'p50', 2),
-    latency('acquire', 'p99', 2),
-    latency('release', 'p50', 1),
-    latency('release', 'p99', 1),
-    { title: 'fairness (Jain)', head: ['fair-', 'ness'], rank: 3 },
+    { rank: 6, title: 'handoffs' },
+    { group: 'wait', head: ['', 'p95'], rank: 0, title: 'wait p95' },
+    { group: 'acquire', head: ['', 'p50'], rank: 2, title: 'acquire p50' },
+    { group: 'acquire', head: ['', 'p99'], rank: 2, title: 'acquire p99' },
+    { group: 'release', head: ['', 'p50'], rank: 1, title: 'release p50' },
+    { group: 'release', head: ['', 'p99'], rank: 1, title: 'release p99' },
+    { head: ['fair-', 'ness'], rank: 3, title: 'fairness (Jain)' },
   ]);
 });
 

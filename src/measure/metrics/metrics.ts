@@ -5,6 +5,7 @@
  */
 import {
   costKinds,
+  type FreeKey,
   type LockTest,
   costNames,
   latencyNames,
@@ -24,7 +25,7 @@ import { windowMs, type Round } from '../record/round.js';
 import { violationsOrUndecided } from '../../judge/checks/shared/run-checks.js';
 import { failedShare } from './failed.js';
 import { longestOutage } from './outage.js';
-import { hasNoRate } from './run-validity.js';
+import { hasNoFreeRate, hasNoRate } from './run-validity.js';
 import { growthKinds, growthNames, type GrowthName } from '../../contract/growth.js';
 
 export interface Metric {
@@ -35,6 +36,8 @@ export interface Metric {
   readonly unit: MetricUnit;
   /** Name of the column in the CSV report. Null if the report contains the value in another form. Default: `name` */
   readonly field?: string | null;
+  /** True if it describes the load in which each client has its own key. Default: false */
+  readonly isUncontended?: boolean;
   /** Layout of the metric's column in the detailed results table. Missing if the table does not show this metric. */
   readonly column?: MetricColumn;
   /**
@@ -57,13 +60,13 @@ interface MetricColumn {
 }
 
 export const latencyHelp: Readonly<Record<LatencyName, string>> = {
-  acquire: 'time of the request that got the lock, without earlier requests for a busy lock',
+  acquire: 'time of the successful attempt alone. It leaves out all waiting for a busy lock',
   release: 'time to release a lock',
   extend: 'time to extend a lease',
   service: 'time from the first request until the client got the lock or gave up',
   response: 'like service, but with --rate, it begins at the planned time of the first request',
   sendDelay: 'with --rate, how much later than planned the first request was sent',
-  wait: 'like response, but also counts the clients that were still waiting at the end',
+  wait: 'whole time from the planned start until the lock or a failure. Unfinished requests count too',
 };
 
 export const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max', 'count'] as const;
@@ -73,10 +76,7 @@ export const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max', 'c
  * first.
  */
 const shownLatencies: Readonly<Record<string, Pick<MetricColumn, 'rank'>>> = {
-  'wait.p50': { rank: 4 },
   'wait.p95': { rank: 0 },
-  'wait.p99': {},
-  'wait.max': { rank: 5 },
   'acquire.p50': { rank: 2 },
   'acquire.p99': { rank: 2 },
   'release.p50': { rank: 1 },
@@ -102,7 +102,6 @@ const allMetrics: readonly Metric[] = [
     help: 'locks per second',
     unit: 'hz',
     field: 'throughputHz',
-    column: { title: 'grants/s' },
     ofRounds: medianRate(({ grantsInWindow }) => grantsInWindow),
     ofRound: (round) => round.throughputHz,
     of: (run) => rate(run, run.throughputHz),
@@ -112,7 +111,7 @@ const allMetrics: readonly Metric[] = [
     help: 'how often per second the lock went from one client to another',
     unit: 'hz',
     field: 'handoffHz',
-    column: { title: 'hand-offs/s', head: ['hand-', 'offs/s'], rank: 6 },
+    column: { title: 'handoffs', rank: 6 },
     ofRounds: medianRate(({ handoffs }) => handoffs),
     ofRound: (round) => round.handoffHz,
     of: (run) => rate(run, run.handoffHz),
@@ -188,6 +187,23 @@ const allMetrics: readonly Metric[] = [
   ...(['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const).map(holdMetric),
   ...costNames.map(costMetric),
   ...growthNames.map(growthMetric),
+  uncontended('throughput', 'ThroughputHz', 'hz', (free, run) =>
+    free.throughputHz === null || hasNoFreeRate(run) || free.standstillMs !== undefined
+      ? 'the measurement was too short, or lockbench stood still during it'
+      : free.throughputHz,
+  ),
+  ...statistics.map((statistic) =>
+    uncontended(
+      `wait.${statistic}`,
+      `Wait${fieldSuffix(statistic)}`,
+      statistic === 'count' ? 'count' : 'us',
+      (free, run) => figureOf('uncontended.wait', statistic, free.acquireUs, run),
+    ),
+  ),
+  uncontended('failed', 'FailedShare', 'ratio', ({ failed, failedShare: share }) => {
+    if (share === undefined) return failed === 0 ? 0 : 'this result is from a version that did not store it';
+    return share ?? 'no request has finished';
+  }),
 ];
 
 export const metrics = allMetrics.map(unlessCalls);
@@ -202,12 +218,17 @@ export function endedBeforeMetrics({ repeats, freeKey }: RunResult): boolean {
 }
 
 /** Returns the value of a metric, or a text that explains why there is no value. */
-export function valueOrReason({ of }: Pick<Metric, 'of'>, run: RunResult): number | string {
-  return endedBeforeMetrics(run) ? 'the run ended before clients competed for the lock' : of(run);
+export function valueOrReason(
+  { of, isUncontended }: Pick<Metric, 'of' | 'isUncontended'>,
+  run: RunResult,
+): number | string {
+  return endedBeforeMetrics(run) && isUncontended !== true
+    ? 'the run ended before clients competed for the lock'
+    : of(run);
 }
 
 /** Returns the value of a metric, or null if it has none. */
-export function valueOf(metric: Pick<Metric, 'of'>, run: RunResult): number | null {
+export function valueOf(metric: Pick<Metric, 'of' | 'isUncontended'>, run: RunResult): number | null {
   const value = valueOrReason(metric, run);
   return typeof value === 'number' ? value : null;
 }
@@ -344,6 +365,26 @@ function sum(rounds: readonly Round[], of: (round: Round) => number): number {
   return rounds.reduce((total, round) => total + of(round), 0);
 }
 
+function uncontended(
+  name: string,
+  field: string,
+  unit: MetricUnit,
+  of: (free: FreeKey, run: RunResult) => number | string,
+): Metric {
+  return {
+    name: `uncontended.${name}`,
+    help: `${name} while each client has its own key`,
+    unit,
+    field: `uncontended${field}`,
+    isUncontended: true,
+    of: (run) => (run.freeKey === null ? 'this run has no uncontended load' : of(run.freeKey, run)),
+  };
+}
+
+function fieldSuffix(statistic: string): string {
+  return `${statistic[0].toUpperCase()}${statistic.slice(1)}${statistic === 'count' ? '' : 'Us'}`;
+}
+
 function latencyMetric(latency: LatencyName, statistic: (typeof statistics)[number]): Metric {
   const name = `${latency}.${statistic}`;
   const unit = statistic === 'count' ? 'count' : 'us';
@@ -352,7 +393,7 @@ function latencyMetric(latency: LatencyName, statistic: (typeof statistics)[numb
     name,
     help: latencyHelp[latency],
     unit,
-    field: `${latency}${statistic[0].toUpperCase()}${statistic.slice(1)}${unit === 'us' ? 'Us' : ''}`,
+    field: latency + fieldSuffix(statistic),
     ...(shown && { column: { title: `${latency} ${statistic}`, group: latency, head: ['', statistic], ...shown } }),
     ...((latency === 'wait' || latency === 'acquire') && {
       ofRound: (round) => round[`${latency}Us`][statistic] ?? null,

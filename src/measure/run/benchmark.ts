@@ -48,6 +48,8 @@ export interface RunOptions {
   /** Path of the folder in which a new folder for this run is created. */
   readonly out: string;
   readonly observer?: Observer;
+  /** Warnings about the options, which the result must keep. Default: none */
+  readonly warnings?: readonly string[];
   /** Aborting this signal ends the run early. The results so far are kept. */
   readonly signal?: AbortSignal;
   /** Addresses of the user's own servers. They can contain passwords, which are never written to the results. */
@@ -79,7 +81,7 @@ export interface BenchmarkOptions extends RunOptions {
 export async function runBenchmark(given: Plan, options: BenchmarkOptions): Promise<Result> {
   const observer = options.observer ?? silent;
   const startedAt = wallClock();
-  const warnings: string[] = [];
+  const warnings = [...(options.warnings ?? [])];
   const warn = (text: string): void => {
     warnings.push(text);
     observer.note(text);

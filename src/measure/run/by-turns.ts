@@ -18,7 +18,7 @@ import { freeKeySettings } from '../../rules/keys.js';
 import { omit } from '../../base/omit.js';
 import { windowOf } from './window.js';
 import { withAfterFault } from './after-fault.js';
-import { measureLightLoad } from './light-load.js';
+import { lightTurns, measureLightLoad } from './light-load.js';
 import { withFailover } from './failover/failover-watch.js';
 
 export interface Contestant {
@@ -112,10 +112,18 @@ async function warmUp(turns: Turns, contestant: Contestant, startedWorkers: read
   turns.onWarmup?.(contestant, nowMs() - startMs, isSteady(samples));
 }
 
-async function addLightLoad(turns: Turns, contestant: Contestant, round: MeasuredRound): Promise<void> {
-  if (turns.onLightLoad === undefined || round.spec.measurement !== 'free') return;
-  const histogram = await measureLightLoad(round);
-  if (histogram !== null) turns.onLightLoad(contestant, histogram);
+/** @param rounds The last round of the measurement `free`, for each lock. */
+async function addLightLoads(turns: Turns, rounds: ReadonlyMap<Contestant, MeasuredRound>): Promise<void> {
+  if (turns.onLightLoad === undefined) return;
+  const random = seededRandom(turns.plan.seed, 'light load');
+  const times = new Map<Contestant, Float64Array | null>();
+  const { warmup, measured } = lightTurns(turns.plan, rounds.size);
+  for (let left = warmup + measured; left > 0; left -= 1) {
+    if (left === measured) times.clear();
+    for (const [contestant, round] of shuffled([...rounds], random))
+      times.set(contestant, await measureLightLoad(round, times.get(contestant) ?? null, left === 1));
+  }
+  for (const [contestant, histogram] of times) if (histogram !== null) turns.onLightLoad(contestant, histogram);
 }
 
 export async function runGeneration(turns: Turns): Promise<void> {
@@ -128,6 +136,7 @@ export async function runGeneration(turns: Turns): Promise<void> {
   try {
     for (const [at, contestant] of contestants.entries()) await warmUp(turns, contestant, startedWorkers[at]);
     for (const measurement of due) {
+      const lastRounds = new Map<Contestant, MeasuredRound>();
       const before = measurement.generations * (repeat - 1) + generation - (plan.generations - measurement.generations);
       for (let window = 0; window < measurement.windows && turns.isOver?.() !== true; window += 1) {
         const round = before * measurement.windows + window + 1;
@@ -165,9 +174,10 @@ export async function runGeneration(turns: Turns): Promise<void> {
           const measured = await runRound(withFailover(withAfterFault(spec)));
           clock.finished(measurement.name, nowMs() - startMs);
           turns.onRound(contestant, measured);
-          if (window === measurement.windows - 1) await addLightLoad(turns, contestant, measured);
+          lastRounds.set(contestant, measured);
         }
       }
+      if (measurement.name === 'free') await addLightLoads(turns, lastRounds);
     }
     await Promise.all(startedWorkers.map(endWorkers));
   } finally {

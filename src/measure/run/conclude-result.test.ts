@@ -303,14 +303,14 @@ describe('the warnings', () => {
   });
 
   it.each([
-    [100, '100ms. The clients continued to work without the lock. Use --auto-extend'],
-    [99, '298ms. The clients continued to work without the lock. Use a larger --max-extensions'],
+    [100, '100ms. Use --auto-extend'],
+    [99, '298ms. Use more --max-extensions'],
   ])('name a lease of 100 ms that is too short, with two extensions every %i ms', async (extendEveryMs, words) => {
     const plan = { holdMs: 300, ttlMs: 100, holder: 'naive', maxExtensions: 2, extendEveryMs } as const;
     const round = { judged: { histograms: histogramsWith({ extend: [1] }) } };
     const renewing = strategyOf('b', { options: {}, claims: { ...single.claims, lease: 'renewed' } });
     expect(await warningsOf(plan, [strategyOf('a', { options: {} }), round], [renewing, round])).toEqual([
-      `a: no client held the lock for the 300ms of --hold, because each lease ended after ${words}, or a longer --ttl`,
+      `a: jobs outlast their lease of ${words} or more --ttl`,
     ]);
   });
 

@@ -243,17 +243,14 @@ function warningsOf(plan: Plan, runs: readonly RunResult[]): string[] {
 /** Warns if `--hold` is longer than the lease, because the lock then expires before the holder has finished. */
 function leaseWarnings({ extendEveryMs, maxExtensions }: Plan, runs: readonly RunResult[]): string[] {
   return runs.flatMap((run) => {
-    const { strategy, holdMs, holdSpread, ttlMs, holder, options } = run;
+    const { strategy, ttlMs, options } = run;
     const { expires, lease } = run.claims;
     const extensions = Number(options['maxExtensions'] ?? maxExtensions);
     const isExtended = extendEveryMs !== null && extendEveryMs < ttlMs;
     const leaseMs = isExtended ? ttlMs + extensions * extendEveryMs : ttlMs;
     if (!expires || lease !== undefined || longestJobMs(run) <= leaseMs) return [];
-    const consequence = holder === 'guarded' ? 'stopped their work then' : 'continued to work without the lock';
-    return [
-      `${strategy}: ${holdSpread === undefined ? `no client held the lock for the ${formatSettingMs(holdMs)} of --hold, because each lease ended after` : 'the longest jobs of --hold outlast their lease, which ends after'} ` +
-        `${formatSettingMs(leaseMs)}. The clients ${consequence}. Use ${isExtended ? 'a larger --max-extensions' : '--auto-extend'}, or a longer --ttl`,
-    ];
+    const wayOut = isExtended ? 'more --max-extensions' : '--auto-extend';
+    return [`${strategy}: jobs outlast their lease of ${formatSettingMs(leaseMs)}. Use ${wayOut} or more --ttl`];
   });
 }
 

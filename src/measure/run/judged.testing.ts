@@ -8,6 +8,7 @@ import { mergeHistograms, type Histograms, type Round } from '../record/round.js
 import { summarise, type JudgedRound } from './summarise.js';
 import { planOf } from './testing.js';
 import { UncontendedResults, type MeasuredWindow, type WindowResult } from './window.js';
+import { requestsIn } from '../record/request-series.js';
 
 /** The plan of the lock `single`, with the measurements `free`, `hot` and `late`. */
 export const usualPlan = await planOf({ strategy: 'single' });
@@ -81,7 +82,7 @@ export function freeKeysOf(windows: readonly WindowChanges[], incidents: readonl
   for (const [generation, { more, ...changes }] of windows.entries()) {
     const result = { ...usual, ...noFailures, ...changes };
     const window = { result, costs, standstillMs: 0, histograms: noLatencies, cycles: noLatencies.wait, ...more };
-    all.add(generation, window, incidents);
+    all.add(generation, { requests: requestsIn([]), ...window }, incidents);
   }
   return all;
 }

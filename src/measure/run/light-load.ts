@@ -6,26 +6,42 @@ import { withEnoughSamples } from './enough-samples.js';
 import type { MeasuredRound } from './measure.js';
 import { runRound } from './run-round.js';
 import { windowOf } from './window.js';
+import type { Plan } from '../../contract/index.js';
+import { mergedHistogram } from '../record/histogram.js';
 
-const wantedSamples = 40;
-const shortestMs = 150;
-const longestMs = 500;
+const windowMs = 150;
+/** After the full load, the first windows with one client are slower, so they do not count. */
+const warmupTurns = 4;
+/** The measured windows of all locks together, and the fewest for each lock. */
+const [allTurns, leastTurns] = [7, 3];
+
+/** Returns how many windows each lock gets with one set of workers. A short run gets fewer. */
+export function lightTurns({ zonesMs, durationMs }: Plan, locks: number): { warmup: number; measured: number } {
+  if (zonesMs !== undefined) return { warmup: 0, measured: 1 };
+  const most = Math.floor(durationMs / 4 / windowMs);
+  const measured = Math.min(most, Math.max(leastTurns, Math.ceil(allTurns / locks)));
+  return { warmup: Math.min(most, warmupTurns), measured: Math.max(1, measured) };
+}
 
 /**
- * Returns a histogram of the times to get a free lock. Null if they cannot be measured.
+ * Measures one more window, and returns the histogram of all times so far. Null if they cannot be measured.
  * @param full A finished round of the measurement `free`, whose workers still run.
+ * @param isLast True to go on until there are enough samples for a median.
  */
-export async function measureLightLoad(full: MeasuredRound): Promise<Float64Array | null> {
+export async function measureLightLoad(
+  full: MeasuredRound,
+  soFar: Float64Array | null,
+  isLast: boolean,
+): Promise<Float64Array | null> {
   const { spec } = full;
   const { plan, strategy, signal, observer } = spec;
-  const { result } = windowOf(full);
   if (full.measured.lost.length > 0) return null;
   if (plan.zonesMs !== undefined) return timesInZones(full, 'service');
-  if (result.locks === 0) return null;
+  const { result } = windowOf(full);
   // A lock that is kept after its job is not free when the same client asks again.
-  if (signal.aborted || strategy.isKeptAfterJob === true) return null;
+  if (result.locks === 0 || strategy.isKeptAfterJob === true) return null;
   const cycleMs = (result.windowMs * plan.workers * plan.contenders) / result.locks;
-  const durationMs = Math.min(longestMs, Math.max(shortestMs, wantedSamples * cycleMs));
+  const durationMs = Math.min(500, Math.max(windowMs, 5 * cycleMs));
   const measureOneClient = async (): Promise<Float64Array | null> => {
     if (signal.aborted) return null;
     const light = await runRound({
@@ -37,8 +53,10 @@ export async function measureLightLoad(full: MeasuredRound): Promise<Float64Arra
     });
     return timesOf(light);
   };
-  const first = await measureOneClient();
-  return first && withEnoughSamples(first, durationMs, measureOneClient);
+  const times = await measureOneClient();
+  if (times === null) return soFar;
+  const all = soFar === null ? times : mergedHistogram([soFar, times]);
+  return isLast ? withEnoughSamples(all, durationMs, measureOneClient) : all;
 }
 
 /**

@@ -8,6 +8,7 @@ import { omit } from '../../base/omit.js';
 import type { Observer } from '../../base/observer.js';
 import type { Round } from '../record/round.js';
 import type { RunStore } from '../record/run-folder.js';
+import { contendersInZones } from '../../rules/zones.js';
 
 export interface RoundSpec {
   readonly plan: Plan;
@@ -71,9 +72,6 @@ export function planFor(
   if (name !== 'free') return { ...own, ttlMs };
   return { ...omit(own, 'rampToHz'), ttlMs, faults: [], load: closed.name, rateHz: null, operations: null };
 }
-
-/** With zones, a free lock is measured with at most this many clients in each worker, so that the load stays light. */
-const contendersInZones = 4;
 
 /** Returns the load of the measurement `free`. It is a closed loop, also in a run with `--rate`. */
 export function freeLoadOf({ zonesMs }: Plan): Pick<RoundSpec, 'shape' | 'mostContenders'> {

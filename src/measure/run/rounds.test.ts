@@ -187,18 +187,12 @@ it.each([
 it.each<[object, ...string[]]>([
   [{ hold: '100ms', ttl: '100ms' }],
   [{ rate: '80' }, 'not valid, because lockbench should ask for a lock 80 times per second, but reached only 50'],
-  [
-    { hold: '300ms', ttl: '100ms' },
-    'for the 300ms of --hold, because each lease ended after 100ms. The clients stopped their work then. Use --auto-extend',
-  ],
-  [
-    { hold: '5ms..300ms', ttl: '100ms', holder: 'naive' },
-    'the longest jobs of --hold outlast their lease, which ends after 100ms. The clients continued',
-  ],
+  [{ hold: '300ms', ttl: '100ms' }, 'their lease of 100ms. Use --auto-extend'],
+  [{ hold: '5ms..300ms', ttl: '100ms', holder: 'naive' }, 'their lease of 100ms'],
   [
     { hold: '300ms', ttl: '100ms', 'extend-every': '40ms', 'max-extensions': '3' },
     'no lease was extended. Either this lock cannot extend leases, or no client held it for 40ms',
-    'after 220ms. The clients stopped their work then. Use a larger --max-extensions',
+    'of 220ms. Use more --max-extensions',
   ],
   [{ strategy: 'setnx', hold: '300ms', ttl: '100ms' }],
   [

@@ -219,6 +219,7 @@ describe('the free keys', () => {
       { ...counted },
     ]);
     expect(summaryOf([], { free, plan: { external: { redis: [] } } }).freeKey).toEqual({
+      failedShare: null,
       ...costs(1.5),
       throughputHz: 200,
       acquireUs: expect.objectContaining({ max: 9 }) as unknown,

@@ -287,7 +287,7 @@ function standstillNote(freeKey: FreeKey | null): string[] {
   ];
 }
 
-function summariseFreeKeys({ windows, histograms, standstillMs, costs }: UncontendedResults): FreeKey {
+function summariseFreeKeys({ windows, histograms, standstillMs, costs, failedShare }: UncontendedResults): FreeKey {
   const costOf = (name: keyof (typeof costs)[number]): number | null => {
     const known = costs.flatMap((one) => one[name] ?? []);
     return known.length === 0 ? null : median(known);
@@ -308,6 +308,7 @@ function summariseFreeKeys({ windows, histograms, standstillMs, costs }: Unconte
     releaseUs: summariseLatency(histograms.release),
     grants,
     failed: total(({ errors, refused }) => Object.values(errors).reduce((count, one) => count + one, refused)),
+    failedShare,
     commandsPerGrant: perGrant('commands'),
     roundTripsPerGrant: perGrant('roundTrips'),
     acquireWaits: costOf('acquireWaits'),

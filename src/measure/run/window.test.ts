@@ -11,6 +11,7 @@ const windowWith = (locks: number, standstillMs = 0): MeasuredWindow => ({
   costs: { acquireRoundTrips: 1, clientCpuUs: null, busiestServerCpuUs: null },
   histograms: mergeHistograms([]),
   cycles: new Float64Array(),
+  requests: { asked: locks, succeeded: locks, gaveUp: 0, failed: 0, open: 0 },
   result: {
     windowMs: 1000,
     locks,

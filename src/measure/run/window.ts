@@ -1,10 +1,11 @@
-import type { FreeKey, NodeFailure } from '../../contract/index.js';
+import type { FreeKey, NodeFailure, Requests } from '../../contract/index.js';
 import { sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
 import { mergedHistogram, quantileNs } from '../record/histogram.js';
 import { mergeHistograms, type Histograms } from '../record/round.js';
 import { controlIndex, controlOf, liveIndex, windowIndex, workerColumns } from '../record/shared.js';
 import type { TripCounts, WorkerReport } from '../worker/protocol.js';
 import type { MeasuredRound } from './measure.js';
+import { requestsIn } from '../record/request-series.js';
 
 /**
  * Results of one measurement. The field `locks` and the latencies cover only the measured time. The other counters also
@@ -51,6 +52,7 @@ export interface MeasuredWindow {
    */
   readonly standstillMs: number;
   readonly result: WindowResult;
+  readonly requests: Requests;
   readonly histograms: Histograms;
   /** Histogram of acquire time plus release time. */
   readonly cycles: Float64Array;
@@ -104,7 +106,8 @@ export function windowOf({ shared, measured }: MeasuredRound): MeasuredWindow {
           ),
     busiestServerCpuUs: each(1000 * (measured.busiestServerMs ?? NaN), grants),
   };
-  return { result, costs, histograms, cycles, standstillMs: isDisturbed ? measured.standstillMs : 0 };
+  const requests = requestsIn(reports.flatMap((report) => report.requests.flatMap(({ slots }) => slots)));
+  return { result, requests, costs, histograms, cycles, standstillMs: isDisturbed ? measured.standstillMs : 0 };
 }
 
 function largest(values: readonly number[]): number | null {
@@ -132,10 +135,17 @@ export class UncontendedResults {
   histograms: Histograms = mergeHistograms([]);
   readonly incidents: string[] = [];
   readonly costs: WindowCosts[] = [];
+  #succeeded = 0;
+  #failed = 0;
   /** Longest pause of lockbench in ms, if every measurement interval had a pause. Otherwise 0. */
   standstillMs = 0;
   /** Histograms of the times to get a lock under a light load, one for each set of workers. */
   readonly lightLoads: Float64Array[] = [];
+
+  get failedShare(): number | null {
+    const finished = this.#succeeded + this.#failed;
+    return finished === 0 ? null : this.#failed / finished;
+  }
 
   get freeLockUs(): number | null {
     return medianUs(mergedHistogram(this.lightLoads));
@@ -143,10 +153,12 @@ export class UncontendedResults {
 
   add(
     generation: number,
-    { result, costs, histograms, standstillMs }: MeasuredWindow,
+    { result, requests, costs, histograms, standstillMs }: MeasuredWindow,
     incidents: readonly string[],
   ): void {
     this.costs.push(costs);
+    this.#succeeded += requests.succeeded;
+    this.#failed += requests.gaveUp + requests.failed;
     const isFirst = this.windows.length === 0;
     if (standstillMs > 0 && !isFirst && this.standstillMs === 0) return;
     if (standstillMs === 0 && this.standstillMs > 0) {

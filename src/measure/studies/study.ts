@@ -151,6 +151,7 @@ export async function runStudy(
     observer,
     signal,
     external,
+    warnings,
     machines,
     interruptedExitCode,
     startedAt,
@@ -185,6 +186,7 @@ export async function runStudy(
       const result = await runBenchmark(plan, {
         out: store.where,
         observer: runObserver,
+        warnings,
         signal,
         external,
         machines,

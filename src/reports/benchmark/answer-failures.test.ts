@@ -4,8 +4,8 @@ import { failureAnswer, safetyAnswer, thresholdAnswer } from './answer.js';
 import { control, failed, fault, freeKey, passed, result, run, series, undecided, type RunChanges } from './testing.js';
 
 const said = (changes: RunChanges): readonly string[] => failureAnswer([run('a', changes)]);
-const twice = 'a: two clients held the lock at the same time (3 times).';
-const blame = 'The lock should have prevented this.';
+const twice = 'a: two clients held the lock at the same time (3 times);';
+const blame = 'the check mutual-exclusion blames the lock.';
 const fencing = 'Only storage that rejects old fencing tokens can protect the data.';
 const verdicts = [failed('mutual-exclusion', 3)];
 
@@ -14,7 +14,7 @@ describe('a lock that failed', () => {
     ['mutual-exclusion', 'at the same time (1 time)'],
     ['mutual-exclusion-recheck', 'at the same time (2 times)'],
     ['granted-in-time', 'the lease had already ended'],
-    ['deadlock-freedom', 'clients were waiting.'],
+    ['deadlock-freedom', 'clients were waiting; the check deadlock-freedom'],
     ['availability', 'enough servers were running'],
     ['validity-honoured', 'the lock disappeared'],
     ['fencing-order', 'tokens did not grow'],
@@ -34,7 +34,10 @@ describe('a lock that failed', () => {
       { kind: 'untested', parts: ['waiting'] },
       { kind: 'text', text: 'two' },
     ];
-    expect(said({ verdicts: [...verdicts, { ...failed('real-jobs', 2), evidence }] })).toEqual(['a: one.', 'a: two.']);
+    expect(said({ verdicts: [...verdicts, { ...failed('real-jobs', 2), evidence }] })).toEqual([
+      'The check real-jobs blames a: one.',
+      'The check real-jobs blames a: two.',
+    ]);
   });
 
   it('comes before the run without a lock', () => {
@@ -56,7 +59,7 @@ describe('a lock that failed', () => {
     [{ what: '' }, blame],
     [
       { breaksClocks: true },
-      `${after.trim()} This lock design is only safe if all clocks are correct. In this run, lockbench changed a clock.`,
+      `the check mutual-exclusion failed under a fault that this design does not tolerate.${after} This lock design is only safe if all clocks are correct. In this run, lockbench changed a clock.`,
     ],
   ])('at 750 ms names the last fault before it: %j', (changes, text) => {
     const faults = [
@@ -92,8 +95,9 @@ describe('a lock that failed', () => {
 });
 
 describe('a holder that worked on after its lease', () => {
-  const late = 'a client continued to work after its lease had ended, while the next client already had the lock.';
-  const excuse = `This is not a bug in the lock, because no lock can stop such a client. ${fencing}`;
+  const late =
+    'a client continued to work after its lease had ended, beside the next holder; the check overstay blames the holder, not the lock.';
+  const excuse = fencing;
   const overstay = [failed('lost-updates', 1), failed('overstay', 1)];
   const faults = [fault({ name: 'pause-holder', what: 'w0.1 stood still' })];
 
@@ -108,15 +112,18 @@ describe('a holder that worked on after its lease', () => {
         verdicts: [passed('mutual-exclusion'), failed('lost-updates', 7)],
         harm: { words: 'units oversold', count: 1200, costOnly: false },
       },
-      `a: 1,200 units oversold. The cause: ${late} ${excuse}`,
+      `a: ${late.replace('; the check overstay', ' (1,200 units oversold); the check lost-updates')} ${excuse}`,
     ],
-    [{ verdicts: [failed('lost-updates', 7)] }, 'a: the data that the lock should protect was damaged.'],
+    [
+      { verdicts: [failed('lost-updates', 7)] },
+      'a: the data that the lock should protect was damaged; the check lost-updates cannot tell who is to blame.',
+    ],
   ])('is named if the records prove it: case %#', (changes, text) => expect(said(changes)).toEqual([text]));
 
   it('is explained by a blocked event loop if the lock renews its lease', () => {
     const [text] = said({ verdicts: overstay, faults, claims: { ...run('').claims, lease: 'renewed' } });
     expect(text).toMatch(/^a: a job ran twice, because its client blocked the event loop/);
-    expect(text).toContain(`got it. No lock can prevent this. ${fencing}`);
+    expect(text).toContain(`got it. ${fencing}`);
   });
 });
 
@@ -153,30 +160,24 @@ describe('the sentence about two holders', () => {
   const power = (violationsPer1000: number): RunChanges => ({ detectionPower: { grants: 9, violationsPer1000 } });
   const never = (grants: number): string => `lock was held by two clients at the same time (${grants} grants checked).`;
   const without = 'Without a lock, 412 of 1,000 jobs overlapped.';
-  const notDecided = 'Not decided: whether two clients can have the lock at once';
+  const powerless = 'not decided: no jobs overlap even without a lock. Use fewer --keys or more --hold.';
   const alone = { contenders: 1 };
   const own = { keyChoice: 'own' } as const;
 
   it.each<[RunResult[], ...string[]]>([
-    [[clean('a', 100), clean('b', 20)], `No ${never(120)} ${without}`],
+    [[clean('a', 100), clean('b', 20)], `No ${never(120)}`, without],
     [[clean('a', 0, { detectionPower: null })], `No ${never(77)}`],
-    [[clean('a', 100), clean('b', 20, power(5))], `No ${never(120)}`],
-    [[clean('a', 100), clean('b', 20, power(0))], `a: no ${never(100)}`],
-    [[clean('a', 100), clean('b', 20, alone)], `a: no ${never(100)} ${without}`],
-    [[clean('a', 100), clean('b', 20, own)], `a: no ${never(100)} ${without}`],
+    [[clean('a', 100), clean('b', 20, power(5))], `No ${never(120)}`, without.replace('412', '5.00 to 412')],
+    [[clean('a', 100), clean('b', 20, power(0))], `a: no ${never(100)}`, powerless, without],
     [
-      [clean('a', 100, alone)],
-      'Not decided: one client cannot show whether two can have the lock at the same time. Use -c 2 or more.',
+      [clean('a', 100, { ...alone, ...power(0) })],
+      'not decided: one client cannot overlap with another. Use -c 2 or more.',
     ],
-    [[clean('a', 100, own)], `${notDecided}, because each client has its own key.`],
+    [[clean('a', 100, { ...own, ...power(0) })], 'not decided: each client has its own key.'],
     [[run('a', { ...alone, ...own, verdicts: [] })]],
-    [[run('a', { verdicts: [undecided('mutual-exclusion', '')] })]],
+    [[run('a', { verdicts: [undecided('mutual-exclusion', '')] })], without],
     [[{ ...control(0), verdicts: [] }]],
-    [
-      [run('a', { verdicts, ...power(0) }), clean('b', 20, power(0))],
-      `${twice} ${blame}`,
-      `${notDecided}. Here, no jobs overlap even without a lock. Use fewer --keys, more load or a longer --hold.`,
-    ],
+    [[run('a', { verdicts, ...power(0) }), clean('b', 20, power(0))], `${twice} ${blame}`, powerless],
   ])('says only what the runs can show: case %#', (runs, ...texts) =>
     expect(safetyAnswer(result(runs))).toEqual(texts),
   );

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import type { Evidence } from '../../contract/index.js';
-import html from '../html.js';
 import table from '../table.js';
 import { printed } from '../shared/testing.js';
 import { runPage } from './page.js';
@@ -11,7 +10,7 @@ const answer = (...given: Parameters<typeof run>): string => answerOf(result([ru
 describe('the first lines of a report', () => {
   it('say that nothing is decided if clients do not collide even without a lock', () => {
     const text = answer('single', { detectionPower: { grants: 900, violationsPer1000: 0 } });
-    expect(text).toContain('Not decided: whether two clients can have the lock');
+    expect(text).toContain('not decided: no jobs overlap');
     expect(text).not.toContain('No lock was held by two clients');
     const verdicts = [failed('mutual-exclusion', 1)];
     expect(answer('single', { verdicts, detectionPower: { grants: 900, violationsPer1000: 0 } })).not.toMatch(
@@ -36,7 +35,7 @@ describe('the first lines of a report', () => {
     expect(text).not.toContain('0 locks per second');
     const row = text.split('\n').find((line) => line.startsWith('single  '))!;
     expect(row.split(/\s+/)).not.toContain('0');
-    expect(answer('single', { freeKey: { ...freeKey, throughputHz: 900 } })).toContain('a lock takes');
+    expect(answer('single', { freeKey: { ...freeKey, throughputHz: 900 } })).not.toContain('too short');
   });
 
   it('say that a run was too short, if a fault blocked the lock from its first holder to the end', () => {
@@ -68,16 +67,6 @@ describe('the first lines of a report', () => {
     const error = 'the TTL is too short.';
     expect(answer('single', { lateHolders: { grants: 0, error } })).toMatch(/not decided: .* too short\.$/m);
     expect(answer('single', { lateHolders: { grants: 4 } })).not.toContain('not decided');
-  });
-
-  it('say that a lock ignores --retry', () => {
-    const retry = { kind: 'fixed', minMs: 20, maxMs: 20, limit: null } as const;
-    const waitsByItself = { contenders: 8, attempts: 5000, tries: 5000, throughputHz: 200, holdMs: 2 };
-    expect(answer('own', { ...waitsByItself, retry })).toContain('--retry had no effect');
-    expect(answer('own', { ...waitsByItself, retry: { ...retry, limit: 0 } })).not.toContain('had no effect');
-    expect(answer('own', waitsByItself)).not.toContain('--retry');
-    expect(answer('own', { ...waitsByItself, retry, tries: 9000 })).not.toContain('--retry');
-    expect(answer('peer', { retry, options: { profile: 'default' } })).toContain('--retry had no effect');
   });
 
   it.each([
@@ -119,27 +108,6 @@ describe('the first lines of a report', () => {
     expect(text).toContain('Client w1.2 had already got the lock with token 34');
     expect(answer('etcd', { verdicts: [fencing, failed('lost-updates', 1)], faults })).not.toContain('protected.');
   });
-
-  it('have the same colour as the results below', () => {
-    const page = (changes: Parameters<typeof run>[1]): string =>
-      printed(html, runPage(result([run('single', changes)])));
-    const clean = { ...failed('mutual-exclusion', 0), verdict: 'pass' as const };
-    expect(page({ verdicts: [clean] })).toContain('<b class="pill good">never</b>');
-    const damaged = page({ verdicts: [clean, failed('lost-updates', 1)], resource: 'server' });
-    expect(damaged).toMatch(/<td[^>]*>never<\/td>/);
-    expect(damaged).not.toContain('pill good');
-  });
-
-  it('compare the same values as the table below', () => {
-    const runs = ['a', 'b'].map((name) => run(name, { holdMs: 0, thinkMs: 0 }));
-    const ratio = { estimate: 1, low: 0.5, high: 2 };
-    const comparisons = (['free', 'hot'] as const).map((measurement) => {
-      return { measurement, fastest: 'a', other: 'b', ratio };
-    });
-    const text = answerOf(result(runs, { comparisons })).join('\n');
-    expect(text).toContain('Without contention, this run shows no clear difference in the time to get a lock');
-    expect(text).toContain('this run shows no clear difference in locks per second');
-  });
 });
 
 it('the short report shows every threshold with its value', () => {
@@ -151,8 +119,8 @@ it('the short report shows every threshold with its value', () => {
   const page = runPage(result([run('single', { thresholds, repeats: [round(1, 3000)] })], { exitCode: 4 }));
   const text = table.render(page, { columns: 100, colour: false, brief: true });
   expect(text).toMatch(/^1 of 2 thresholds were not met: acquire\.p99<1ms\./);
-  expect(text).toContain('✓ acquire.p99<20ms: 1.93ms');
-  expect(text).toContain('✗ acquire.p99<1ms: 1.93ms, not met');
+  expect(text).toContain('✓ acquire.p99<20ms (contended: 16 clients, 1 key): 1.93ms');
+  expect(text).toContain('✗ acquire.p99<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, not met');
   expect(printed(table, page)).toContain('✗ acquire.p99<1ms');
 });
 
@@ -166,18 +134,4 @@ it('says that a unique key has prevented the damage, but only if it has', () => 
   );
   expect(answerWith(2, 1310)).not.toContain('unique key');
   expect(answerWith(0, 0)).not.toContain('unique key');
-});
-
-it('gives no ratio near the ceiling of clients ÷ (hold + pause)', () => {
-  const load = { contenders: 64, keys: 64, keyChoice: 'own', workload: 'hold', holdMs: 2, thinkMs: 14 } as const;
-  const runs = [run('a', { ...load, throughputHz: 3600 }), run('b', { ...load, throughputHz: 2000 })];
-  const comparison = {
-    measurement: 'chosen',
-    fastest: 'a',
-    other: 'b',
-    ratio: { estimate: 1.8, low: 1.7, high: 1.9 },
-  } as const;
-  const text = answerOf(result(runs, { comparisons: [comparison] })).join();
-  expect(text).toContain('64 clients allow at most 4,000 locks per second');
-  expect(text).not.toContain('times as fast');
 });

@@ -1,28 +1,39 @@
-import { defaultRetry, type Result, type RunResult } from '../../contract/index.js';
-import { withFullStop } from '../../base/command-line.js';
+/** The sentences of a run: what went wrong stands above the tables, and the notes below them. */
+import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
+import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatCount, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
 import { heldTwice, isExclusion, isViolation, missedFaults } from '../../judge/checks/shared/run-checks.js';
 import { endedBeforeMetrics, isTooFewSamples } from '../../measure/metrics/metrics.js';
 import { invalidity, rateReached } from '../../measure/metrics/run-validity.js';
+import { isUnanswered } from '../../measure/record/counters.js';
 import { sentence } from '../shared/evidence.js';
-import { codeHint, lockNotes, leadingNotes } from '../shared/lock-findings.js';
+import { noted, summaryOf, type Summary } from '../shared/first-screen.js';
 import { growthText, worstGrowth } from '../shared/growth.js';
+import { codeHint, lockNotes, leadingNotes } from '../shared/lock-findings.js';
+import type { Note } from '../shared/page.js';
 import { inWords, plural, groupBy } from '../shared/text.js';
 import { callsAnswer } from './calls.js';
 import {
   checkedGrants,
   cleanGrants,
-  runsWithoutLock,
+  damageOf,
   detectionPowerOf,
-  isRamp,
+  hasFaults,
+  namesOf,
+  runsWithoutLock,
   sentencesOf,
   timesText,
-  wasHit,
 } from './contestant.js';
-import { loadNotes } from './diagnosis.js';
+import { loadAnswer, rampDetails } from './diagnosis.js';
+import { troubleAnswer } from './fault-answer.js';
 import { brokenAssumption, timeOfFailure } from './faults.js';
-import { damageOf, overviewOf } from './overview.js';
+import { baselineAnswer } from './history.js';
+import { mainTable } from './main-table.js';
+import { outageNotes } from './outages.js';
 import { refusalAnswer, uniqueKeyAnswer } from './refusals.js';
+import { faultTexts, lostRequestsText } from './requests.js';
+import { scorecardWords } from './same-locks.js';
+import { speedAnswer } from './speed.js';
 import {
   blockedRenewalText,
   failureText,
@@ -30,111 +41,81 @@ import {
   invalidityFindings,
   whyDespiteExclusion,
 } from './verdicts.js';
-import { isUnanswered } from '../../measure/record/counters.js';
-import { noted } from '../shared/first-screen.js';
-import type { Note } from '../shared/page.js';
-import { faultTexts, lostRequestsText } from './requests.js';
-import { untriedAnswer } from './survival.js';
-import { speedAnswer, useShare } from './speed.js';
-import { baselineAnswer } from './history.js';
-import { outageNotes } from './outages.js';
-import {
-  doubleGrantAnswer,
-  nearServersAnswer,
-  shareZones,
-  zonesAnswer,
-  zoneSettingTexts,
-  zonesTable,
-} from './zones.js';
-import { faultAnswer } from './fault-answer.js';
-import { waitNotes, cutShortTexts } from './waits.js';
-import { partialText } from './doubts.js';
+import { waitNotes } from './waits.js';
+import { shareZones, zoneSettingTexts } from './zones.js';
 
 /**
- * Returns the statements about a benchmark, of which the first one is its conclusion. A violation comes first, then a
- * run that cannot be trusted, and then the answer.
- * @param comparison Replaces the sentences that compare locks.
+ * In the answer, a violation comes first, and then a run that cannot be trusted. It is empty if nothing went wrong.
+ * @param isStudy True if the runs repeat the same locks with other settings.
  */
-export function statementsOf(result: Result, comparison?: readonly string[]): readonly Note[] {
+export function summaryOfRun(result: Result, isStudy = false): Summary {
   const { runs } = result;
-  if (runs.length === 0) return [];
   if (runs.some(({ calls }) => calls !== undefined))
-    return noted('always', [...runs.flatMap(callsTexts), ...partialAnswer(result)]);
-  const searched = groupBy(runs, (run) => (comparison ? run.design : run.strategy)).map(([strategy, [run]]) => ({
+    return summaryOf(noted('always', [...runs.flatMap(callsTexts), ...partialAnswer(result)]));
+  const searched = groupBy(runs, (run) => (isStudy ? run.design : run.strategy)).map(([strategy, [run]]) => ({
     ...run,
     strategy,
   }));
-  const searchNotes = searched.flatMap(({ strategy, lockTest }) =>
-    lockTest === undefined ? [] : lockNotes(strategy, lockTest),
-  );
-  const grave = searched.flatMap(leadingNotes);
-  const searches = searchNotes.filter((text) => !grave.includes(text));
+  const searches = searched.flatMap(({ strategy, lockTest }) => (lockTest ? lockNotes(strategy, lockTest) : []));
   const hasUntested = runs.some(({ verdicts }) =>
-    verdicts.some(({ check, verdict }) => check === 'real-jobs' && verdict !== 'pass'),
+    verdicts.some(({ check, verdict }) => check === 'real-jobs' && verdict === 'undecided'),
   );
-  // A fault or a missed threshold matters more than the limit of a ramp.
-  const lateRamps = runs.filter((run) => isRamp(run) && (wasHit(run) || thresholdAnswer(runs).length > 0));
-  const optional = runs.some(wasHit) ? 'in full report' : 'if it fits';
+  const grave = hasUntested ? searches : searched.flatMap(leadingNotes);
   const broken = runs.filter(({ verdicts }) => verdicts.some(isViolation));
-  const isUndecided = runs.some((run) => heldTwice(run) === 'not decided');
-  const leading = [
-    ...noted('always', [
-      ...failureAnswer(broken.filter((run) => !runsWithoutLock(run))),
-      ...failureAnswer(runs.filter((run) => !run.verdicts.some(isViolation) && !isOnlyTooSlow(run))),
-      ...partialAnswer(result),
-    ]),
-    ...loadNotes(runs.filter((run) => !lateRamps.includes(run))),
-    ...noted('always', [
-      ...runs.flatMap(ungrantedAnswer),
-      ...baselineAnswer(result),
-      ...thresholdAnswer(runs),
-      ...runs.flatMap(uniqueKeyAnswer),
-      ...runs.flatMap(refusalAnswer),
-      ...grave,
-      ...faultAnswer(runs),
-      ...cutShortTexts(runs),
-      ...runs.flatMap(lateAnswer),
-      ...(hasUntested ? searches : []),
-      ...new Set(runs.filter(hasMistake).flatMap(({ backend, topology }) => codeHint(backend, topology.kind))),
-    ]),
-    ...loadNotes(lateRamps),
-    ...noted(optional, comparison ?? speedTexts(result)),
-    ...noted('always', failureAnswer(broken.filter(runsWithoutLock))),
+  const sound = runs.filter((run) => !broken.includes(run));
+  const answer = [
+    ...failureAnswer(broken.filter((run) => !runsWithoutLock(run))),
+    ...failureAnswer(sound.filter((run) => !isOnlyTooSlow(run))),
+    ...partialAnswer(result),
+    ...loadAnswer(runs),
+    ...runs.flatMap(ungrantedAnswer),
+    ...baselineAnswer(result),
+    ...thresholdAnswer(runs),
+    ...runs.flatMap(uniqueKeyAnswer),
+    ...runs.flatMap(refusalAnswer),
+    ...grave,
+    ...troubleAnswer(sound),
+    ...runs.flatMap(lateAnswer),
+    ...failureAnswer(broken.filter(runsWithoutLock)),
   ];
-  return [
-    ...(leading.length > 0 ? leading : noted('always', sentencesOf(runs, grantTexts))),
+  const notes = [
+    ...noted('always', speedAnswer(result)),
     ...tableNotes(runs),
     ...noted('always', [
-      ...(hasUntested ? [] : searches),
+      ...new Set(runs.filter(hasMistake).flatMap(({ backend, topology }) => codeHint(backend, topology.kind))),
+      ...searches.filter((text) => !grave.includes(text)),
       ...searched.flatMap(growthAnswer),
-      ...(comparison ? [] : untriedAnswer(runs)),
+      ...(isStudy ? [] : untriedAnswer(runs)),
     ]),
-    ...noted(isUndecided ? 'always' : optional, cleanAnswer(runs)),
     ...noted('in full report', [
+      ...rampDetails(runs),
       ...sentencesOf(runs, faultTexts),
       ...sentencesOf(runs, lostRequestsText),
       ...(shareZones(runs) ? zoneSettingTexts(runs) : []),
     ]),
   ];
+  return { answer, notes };
 }
 
-const grantTexts = ({ grants }: RunResult): string[] => [
-  `the clients got ${formatCount(grants)} ${plural(grants, 'lock')}`,
-];
-
-/** Returns the notes that change how to read the main table. */
+/** Returns the notes that change how to read the tables. */
 export function tableNotes(runs: readonly RunResult[]): readonly Note[] {
-  const { columns } = shareZones(runs) ? zonesTable(runs) : overviewOf(runs);
+  const risky = runs.filter(({ topology, claims }) => topology.replicas > 0 && claims.toleratesLoss === 0);
+  const designs = [...new Set(risky.map(({ design }) => design))];
   return [
-    ...outageNotes(runs),
-    ...waitNotes(runs, columns),
+    ...outageNotes(runs.filter(({ failover }) => failover === undefined)),
+    ...waitNotes(runs, mainTable(runs).columns),
     ...noted('always', [
-      ...doubleGrantAnswer(runs),
-      ...runs.flatMap(retryAnswer),
-      ...nearServersAnswer(runs),
       ...processAnswer(runs),
+      ...controlAnswer(runs),
+      ...(risky.length > 0 ? [`A failover to a replica can grant a lock twice (${designs.join(', ')}).`] : []),
     ]),
   ];
+}
+
+function untriedAnswer(runs: readonly RunResult[]): readonly string[] {
+  const locks = runs.filter((run) => !runsWithoutLock(run));
+  if (locks.length < 2 || hasFaults(runs)) return [];
+  return [`No fault was tried: ${commandLine(`scorecard ${scorecardWords(locks)}`)}`];
 }
 
 function callsTexts(run: RunResult): readonly string[] {
@@ -143,9 +124,13 @@ function callsTexts(run: RunResult): readonly string[] {
   return [...callsAnswer(run, [...missed, ...thresholdAnswer([run])]), ...waitNotes([run], []).map(({ text }) => text)];
 }
 
-function speedTexts(result: Result): readonly string[] {
-  const inZones = shareZones(result.runs) ? zonesAnswer(result.runs) : [];
-  return inZones.length > 0 || result.baseline !== undefined ? inZones : speedAnswer(result);
+export function partialText({ endedEarly, exitCode, runs }: Result): string {
+  const wasInterrupted = exitCode === exitCodes.interrupted || exitCode === exitCodes.terminated;
+  const why = wasInterrupted
+    ? 'the run was interrupted'
+    : 'the run ended early, a worker failed, or too many servers failed';
+  if (runs.length === 0) return `${why} before anything was measured`;
+  return `${endedEarly ?? why}. The results cover only the time before that`;
 }
 
 export function partialAnswer(result: Result): readonly string[] {
@@ -168,7 +153,7 @@ function isOnlyTooSlow(run: RunResult): boolean {
 
 /** Returns a summary that covers only correctness, and says nothing about speed. */
 export function safetyAnswer({ runs }: Result): readonly string[] {
-  return [...failureAnswer(runs), ...cleanAnswer(runs)];
+  return [...failureAnswer(runs), ...cleanAnswer(runs), ...controlAnswer(runs)];
 }
 
 /** Returns a sentence for each lock that failed, and for each run that is not valid. */
@@ -205,27 +190,41 @@ function failureOf(run: RunResult): string[] {
   if (verdict?.check === 'real-jobs')
     return verdict.evidence
       .filter(({ kind }) => kind !== 'untested')
-      .map((one) => withFullStop(`${strategy}: ${sentence(one)}`));
+      .map((one) => withFullStop(`The check real-jobs blames ${strategy}: ${sentence(one)}`));
   if (verdict !== undefined) {
     const failure = isExclusion(verdict)
       ? `two clients held the lock at the same time (${timesText(verdict.violations)})`
       : failureText(run, verdict);
     const assumption = brokenAssumption(run, verdict.check);
     return assumption === null
-      ? [`${strategy}: ${failure}. The lock should have prevented this.${causeOf(run, verdict.check)}`]
-      : [`${strategy}: ${failure}.${causeOf(run, verdict.check)} ${assumption}`];
+      ? [
+          `${strategy}: ${withBlame(failure, verdict.check, verdict.claimed ? 'blames the lock' : 'failed, as this design allows')}.${causeOf(run, verdict.check)}`,
+        ]
+      : [
+          `${strategy}: ${withBlame(failure, verdict.check, 'failed under a fault that this design does not tolerate')}.${causeOf(run, verdict.check)} ${assumption}`,
+        ];
   }
   if (hasBlockedRenewal(run))
     return [
-      `${strategy}: ${blockedRenewalText}. No lock can prevent this. Only storage that rejects old fencing tokens can protect the data.`,
+      `${strategy}: ${withBlame(blockedRenewalText, 'overstay', ofHolder)}. Only storage that rejects old fencing tokens can protect the data.`,
+    ];
+  const { check } = violated.find((one) => one.check === 'overstay') ?? violated[0];
+  if (check !== 'overstay' && whyDespiteExclusion(run) === null)
+    return [
+      `${strategy}: ${withBlame('the data that the lock should protect was damaged', check, 'cannot tell who is to blame')}.`,
     ];
   const damage = damageOf(run);
-  const result = damage === null ? '' : `${formatCount(damage.count)} ${damage.words}. The cause: `;
-  return violated.some(({ check }) => check === 'overstay') || whyDespiteExclusion(run) !== null
-    ? [
-        `${strategy}: ${result}a client continued to work after its lease had ended, while the next client already had the lock.${causeOf(run, 'overstay')} This is not a bug in the lock, because no lock can stop such a client. Only storage that rejects old fencing tokens can protect the data.`,
-      ]
-    : [`${strategy}: the data that the lock should protect was damaged.`];
+  const late = `a client continued to work after its lease had ended, beside the next holder${damage === null ? '' : ` (${formatCount(damage.count)} ${damage.words})`}`;
+  return [
+    `${strategy}: ${withBlame(late, check, ofHolder)}.${causeOf(run, 'overstay')} Only storage that rejects old fencing tokens can protect the data.`,
+  ];
+}
+
+const ofHolder = 'blames the holder, not the lock';
+
+/** Adds the check and its blame to the first sentence of `text`. */
+function withBlame(text: string, check: string, blame: string): string {
+  return text.replace(/(?=\. )|$/, `; the check ${check} ${blame}`);
 }
 
 function causeOf(run: RunResult, check: string): string {
@@ -285,19 +284,6 @@ function lateAnswer({ strategy, lateHolders }: RunResult): readonly string[] {
   ];
 }
 
-/** If a lock never retries in at least this many conflicts (estimated), the report says that it ignores `--retry`. */
-const leastConflicts = 20;
-
-function retryAnswer(run: RunResult): readonly string[] {
-  const { strategy, retry, options, attempts, tries, contenders, keys } = run;
-  const isDefault = (['kind', 'minMs', 'maxMs', 'limit'] as const).every((name) => retry[name] === defaultRetry[name]);
-  if (isDefault || runsWithoutLock(run)) return [];
-  const conflicts = contenders > keys ? attempts * useShare(run) : 0;
-  const hasNeverRetried = retry.limit !== 0 && tries <= attempts && conflicts >= leastConflicts;
-  const isIgnored = options['profile'] === 'default' || hasNeverRetried;
-  return isIgnored ? [`${strategy}: --retry had no effect, because this lock decides by itself how clients wait.`] : [];
-}
-
 /** For a lock that runs in a separate process, says how much latency the communication with that process adds. */
 function processAnswer(runs: readonly RunResult[]): string[] {
   return runs.flatMap(({ strategy, clientOptions: { processRoundTripUs: us } }) =>
@@ -309,31 +295,30 @@ function processAnswer(runs: readonly RunResult[]): string[] {
   );
 }
 
-/**
- * Returns a sentence that lists the locks that kept mutual exclusion. For comparison, the sentence also gives the
- * number of violations in a run without a lock.
- */
+/** Says whether this load could show a violation at all. */
+function controlAnswer(runs: readonly RunResult[]): string[] {
+  const locks = runs.filter((run) => !runsWithoutLock(run) && heldTwice(run) !== 'BROKEN' && heldTwice(run) !== null);
+  const reasons = locks.flatMap(({ contenders, keyChoice, detectionPower }) => {
+    if (contenders === 1) return 'one client cannot overlap with another. Use -c 2 or more';
+    if (keyChoice === 'own') return 'each client has its own key';
+    return detectionPower?.violationsPer1000 === 0
+      ? 'no jobs overlap even without a lock. Use fewer --keys or more --hold'
+      : [];
+  });
+  const texts = [...new Set(reasons)].map((reason) => `not decided: ${reason}.`);
+  const controls = runs.filter(runsWithoutLock);
+  const shares = locks.flatMap((run) => (run.detectionPower ?? detectionPowerOf(controls))?.violationsPer1000 || []);
+  const range = new Set([Math.min(...shares), Math.max(...shares)].map((share) => formatNumber(share)));
+  return shares.length === 0
+    ? texts
+    : [...texts, `Without a lock, ${[...range].join(' to ')} of 1,000 jobs overlapped.`];
+}
+
 function cleanAnswer(runs: readonly RunResult[]): string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));
-  const clean = locks.filter((run) => heldTwice(run) === 'never');
-  if (locks.length > 0 && locks.every((run) => run.contenders === 1 && heldTwice(run) === 'not decided'))
-    return ['Not decided: one client cannot show whether two can have the lock at the same time. Use -c 2 or more.'];
-  if (locks.length > 0 && locks.every((run) => run.keyChoice === 'own' && heldTwice(run) === 'not decided'))
-    return ['Not decided: whether two clients can have the lock at once, because each client has its own key.'];
-  // Separate runs have a control each, and none of these speaks for all.
-  const hasOneControl = new Set(locks.map(({ detectionPower }) => detectionPower?.violationsPer1000)).size <= 1;
-  const power = hasOneControl ? detectionPowerOf(runs) : null;
-  if (power?.violationsPer1000 === 0 && locks.some((run) => heldTwice(run) !== 'BROKEN'))
-    return [
-      'Not decided: whether two clients can have the lock at once. Here, no jobs overlap even without a lock. Use fewer --keys, more load or a longer --hold.',
-    ];
+  const clean = locks.filter((run) => heldTwice(run) === 'never' && !run.verdicts.some(isViolation));
   if (clean.length === 0) return [];
   const grants = clean.reduce((sum, run) => sum + (cleanGrants(run) || checkedGrants(run)), 0);
-  const isAll = clean.length === locks.length;
-  const subject = isAll
-    ? 'No lock was held by two clients at the same time'
-    : `${inWords(clean.map(({ strategy }) => strategy))}: no lock was held by two clients at the same time`;
-  const control =
-    power === null ? '' : ` Without a lock, ${formatNumber(power.violationsPer1000)} of 1,000 jobs overlapped.`;
-  return [`${subject} (${formatCount(grants)} grants checked).${control}`];
+  const subject = clean.length === locks.length ? 'No lock' : `${namesOf(clean)}: no lock`;
+  return [`${subject} was held by two clients at the same time (${formatCount(grants)} grants checked).`];
 }

@@ -197,9 +197,7 @@ it('names only the calls that a fault has hit, and draws the slowest first', () 
     { faults: [cut], series: [1, 2, 3, 4].map((second) => point(second)) },
   );
   expect(page.answer[0]).toBe(
-    'shop: the fault cut ran from 2.00s to 2.90s, and in that time calls of pay took up to 3.10ms (before it: 1.00ms); ' +
-      'calls of ship took up to 500us or longer (before it: 1.00ms), and 2 gave up waiting for a lock, 3 failed and 4 were still open after the run. ' +
-      'The median time of a call was 900us before it. Of the finished calls, 60 % failed during it.',
+    'shop: the fault cut ran from 2.00s to 2.90s, and in that time calls of pay took up to 3.10ms (before it: 1.00ms); calls of ship took up to 500us or longer (before it: 1.00ms), and 2 gave up waiting for a lock, 3 failed and 4 were still open after the run. The median time of a call was 900us before it. Of the finished calls, 60.0 % failed during it.',
   );
   expect(page.overTime).toMatchObject([{ label: 'pay', hasCalls: true }, { label: 'list' }, { label: 'ship' }]);
 });

@@ -122,7 +122,9 @@ export function csvTableOf(result: Result): Page['csvTable'] {
 /** Returns a CSV column for each of the named metrics, or for all metrics if no name is given. */
 function metricColumns(...wanted: readonly string[]): Columns {
   const all: Columns = Object.fromEntries(
-    metrics.flatMap(({ name, field = name, of }) => (field === null ? [] : [[field, (run) => valueOf({ of }, run)]])),
+    metrics.flatMap(({ name, field = name, ...metric }) =>
+      field === null ? [] : [[field, (run) => valueOf(metric, run)]],
+    ),
   );
   return wanted.length === 0 ? all : Object.fromEntries(wanted.map((name) => [name, all[name]]));
 }

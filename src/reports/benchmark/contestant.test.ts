@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import type { RunResult, ThresholdResult } from '../../contract/index.js';
-import { numberCell } from '../shared/page.js';
 import {
   checkedGrants,
   cleanGrants,
@@ -10,7 +9,6 @@ import {
   hasPassed,
   libraryOf,
   nounOf,
-  rangeText,
   roundsWord,
   runsWithoutLock,
   sentencesOf,
@@ -59,16 +57,6 @@ it('counts the locks whose names have more than 40 characters together', () => {
 it('gives each text once, with all locks that have it', () => {
   const runs = [run('a', { incidents: ['x', 'y'] }), run('b'), run('c', { incidents: ['x'] })];
   expect(sentencesOf(runs, ({ incidents }) => incidents)).toEqual(['a and c: x.', 'a: y.']);
-});
-
-it.each<[(number | null)[], string | null]>([
-  [[null], null],
-  [[7], '7 with a'],
-  [[7, null, 3], '3 with c and 7 with a'],
-  [[7, 9, 3], 'from 3 with c to 9 with b'],
-])('gives the range of %j', (ratesHz, text) => {
-  const runs = ratesHz.map((throughputHz, at) => run('abc'[at], { throughputHz }));
-  expect(rangeText(runs, ({ throughputHz }) => numberCell(throughputHz, String))).toBe(text);
 });
 
 it('tells faults that were planned, that had an effect, and that the time series shows', () => {

@@ -3,7 +3,7 @@ import { isExclusion, isViolation } from '../../judge/checks/shared/run-checks.j
 import { metricNamed, valueOf } from '../../measure/metrics/metrics.js';
 import { invalidity } from '../../measure/metrics/run-validity.js';
 import { formatCount } from '../../base/units.js';
-import type { Cell, EvidenceItem, Finding, Level } from '../shared/page.js';
+import type { EvidenceItem, Finding, Level } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
 
 /**
@@ -13,7 +13,7 @@ export function runsWithoutLock(run: RunResult): boolean {
   return run.topology.kind === 'none' && !run.claims.exclusion;
 }
 
-/** Returns whether a run is valid, has no violations and meets all thresholds. Only such results are shown in green. */
+/** Returns whether a run is valid, has no violations and meets all thresholds. */
 export function hasPassed(run: RunResult): boolean {
   return !run.verdicts.some(isViolation) && run.thresholds.every(({ ok }) => ok) && invalidity(run).length === 0;
 }
@@ -35,15 +35,9 @@ export function sentencesOf(runs: readonly RunResult[], textsOf: (run: RunResult
   return groupBy(all, ({ text }) => text).map(([text, of]) => `${namesOf(of.map(({ run }) => run))}: ${text}.`);
 }
 
-/** Returns text such as "from 3ms with single to 80ms with etcd". Null if no lock has a value. */
-export function rangeText(runs: readonly RunResult[], cellOf: (run: RunResult) => Cell): string | null {
-  const texts = runs
-    .map((run) => ({ ...cellOf(run), run }))
-    .filter(({ value }) => value !== undefined)
-    .sort((a, b) => (a.value ?? 0) - (b.value ?? 0))
-    .map(({ text, run }) => `${text} with ${run.strategy}`);
-  if (texts.length === 0) return null;
-  return texts.length <= 2 ? inWords(texts) : `from ${texts[0]} to ${texts[texts.length - 1]}`;
+/** Returns the damage to the test data, such as lost updates, or null. Duplicate work does not count as damage. */
+export function damageOf({ harm }: RunResult): RunResult['harm'] {
+  return harm === null || harm.count === 0 || harm.costOnly ? null : harm;
 }
 
 export const isRamp = ({ load }: RunResult): boolean => load.rampToHz !== undefined;

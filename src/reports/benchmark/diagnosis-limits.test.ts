@@ -1,16 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { RunResult, SeriesPoint } from '../../contract/index.js';
 import { call, key, shop } from './call-figures.testing.js';
-import { capacityColumns, diagnosisOf, growthOf, loadNotes, momentText } from './diagnosis.js';
-import { control, fault, point, run, series, type RunChanges } from './testing.js';
+import { capacityColumns, diagnosisOf, growthOf, loadAnswer } from './diagnosis.js';
+import { fault, point, run, series, type RunChanges } from './testing.js';
 
 const course = { startedAt: '2026-03-02T10:00:00.000Z', outages: [], limits: [] };
 const silent = { ...course, outages: [{ fromMs: 2000, untilMs: 5000, silentServers: ['primary'] }] };
 const rate = { shape: 'rate', targetHz: 200, achievedHz: 150 };
-
-it('gives a moment without the time of day if the start is not known', () => {
-  expect(momentText(run('a'), 1500)).toBe('1.50s after the start');
-});
 
 describe('a run at a fixed rate', () => {
   const reached = 'a: the run reached only 150 of 200 locks per second';
@@ -39,10 +35,7 @@ describe('a run at a fixed rate', () => {
 
   it('comes before the other runs if it has missed its rate', () => {
     const runs = [{ ...atRate(atLimit), strategy: 'b' }, atRate({})];
-    expect(loadNotes(runs).map(({ shown, text }) => [shown, text.slice(0, 10)])).toEqual([
-      ['always', 'a: the run'],
-      ['always', 'b cannot s'],
-    ]);
+    expect(loadAnswer(runs)[0]).toContain('the run reached only');
   });
 
   it('names the call whose backlog grew', () => {
@@ -145,29 +138,17 @@ describe('a ramp', () => {
     const runs = [ramp('a', points(650)), ramp('b', points(1000)), ramp('c', points(50)), ramp('d', [])];
     expect(capacityColumns(runs)).toEqual([
       {
-        title: 'sustains locks/s',
-        head: ['sustains', 'locks/s'],
-        cells: [{ text: '600', value: 600 }, { text: 'all', value: 1000 }, { text: 'none', value: 0 }, { text: '-' }],
+        cells: [
+          { text: '600/s', value: 600 },
+          { text: 'above 1,000/s', value: 1000 },
+          { level: 'warning', text: 'below 100/s', value: 0 },
+          { text: '-' },
+        ],
+        title: 'capacity',
       },
     ]);
     expect(capacityColumns([runs[0], run('e')])).toEqual([]);
     expect(capacityColumns([ramp('a', points(650), { course: silent })])).toEqual([]);
-  });
-
-  it('shares its conclusion and its thresholds with other locks', () => {
-    const runs = [ramp('a', points(650), limited(300)), ramp('b', points(450), limited(300))];
-    expect(loadNotes(runs).flatMap(({ shown, text }) => (shown === 'always' ? text : []))).toEqual([
-      'The highest sustained rate, in locks per second, is about 400 with b and about 600 with a.',
-      met(300, 'a and b'),
-    ]);
-  });
-
-  it.each<[string, RunResult]>([
-    ['the run without a lock', { ...control(1), load, series: points(1000) }],
-    ['a ramp without points', ramp('b', [])],
-    ['a ramp with a fault', ramp('b', points(650), { faults: [fault()] })],
-  ])('has its own conclusion beside %s', (_, other) => {
-    expect(loadNotes([ramp('a', points(650)), other])[0]).toEqual({ shown: 'always', text: capacity });
   });
 
   it('of an older version needs two slow points, and stays within the limit of the key', () => {
@@ -176,9 +157,9 @@ describe('a ramp', () => {
       return capacityColumns([ramp('a', all, { holdMs })])[0].cells[0].text;
     };
     expect([capacityOf(0, 50, 100, 110), capacityOf(0, 50, 100, 110, 130), capacityOf(5, 50, 100, 110, 130)]).toEqual([
-      'all',
-      '240',
-      '200',
+      'above 300/s',
+      '240/s',
+      '200/s',
     ]);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { RunResult } from '../../contract/index.js';
-import { capacityColumns, ceilingWords, diagnosisOf, loadNotes } from './diagnosis.js';
+import { capacityColumns, ceilingWords, diagnosisOf, rampDetails } from './diagnosis.js';
 import { runPage } from './page.js';
 import { fault, point, result, run, series, type RunChanges } from './testing.js';
 
@@ -102,22 +102,14 @@ describe('a ramp from 100 to 1,000 requests per second', () => {
     ]);
   });
 
-  it('compares several locks in one sentence, one column and one chart', () => {
+  it('compares several locks in one column and one chart', () => {
     const runs = [ramp('a', 650, { capacityHz: 600 }), ramp('b', 2000), ramp('c', 50)];
-    expect(loadNotes(runs)[0]).toEqual({
-      shown: 'always',
-      text: 'The highest sustained rate, in locks per second, is from less than 100 with c to at least 1,000 with b.',
-    });
-    expect(loadNotes(runs).slice(-2)).toEqual([
-      { shown: 'in full report', text: 'b: clients do not wait clearly longer up to 1,000 locks per second.' },
-      {
-        shown: 'in full report',
-        text: 'c: the load is not sustained even at the start of the ramp: more than 1 of 100 requests do not succeed.',
-      },
+    expect(rampDetails(runs).slice(-2)).toEqual([
+      'b: clients do not wait clearly longer up to 1,000 locks per second.',
+      'c: the load is not sustained even at the start of the ramp: more than 1 of 100 requests do not succeed.',
     ]);
-    expect(loadNotes([runs[1], runs[1]])[0].text).toBe('Each lock sustains the whole ramp.');
     expect(capacityColumns(runs)).toMatchObject([
-      { title: 'sustains locks/s', cells: [{ text: '600' }, { text: 'all' }, { text: 'none' }] },
+      { title: 'capacity', cells: [{ text: '600/s' }, { text: 'above 1,000/s' }, { text: 'below 100/s' }] },
     ]);
     const { trends } = runPage(result(runs));
     expect(trends).toMatchObject([

@@ -13,11 +13,10 @@ import {
   rateReached,
 } from '../../measure/metrics/run-validity.js';
 import type { Outage, RunResult, SeriesPoint } from '../../contract/index.js';
-import { isRamp, nounOf, rangeText, runsWithoutLock, sentencesOf, wasHit } from './contestant.js';
+import { isRamp, nounOf, sentencesOf, wasHit } from './contestant.js';
 import { isCutOff, rateHzAt, startMs } from '../shared/timeline.js';
 import { inWords, plural } from '../shared/text.js';
-import { noted } from '../shared/first-screen.js';
-import type { Cell, Column, Note } from '../shared/page.js';
+import type { Cell, Column } from '../shared/page.js';
 import { faultTitle } from './fault-answer.js';
 
 /** With a rising `--rate`, the report says when waiting times have grown by this factor and stay that high. */
@@ -60,7 +59,7 @@ export function diagnosisOf(run: RunResult): readonly string[] {
 }
 
 /** Formats a time since the start of a measurement, such as "14:03:21 UTC, 92.0s after the start". */
-export function momentText({ course }: RunResult, ms: number): string {
+function momentText({ course }: RunResult, ms: number): string {
   const since = `${formatMs(ms)} after the start`;
   return course === undefined ? since : `${timeOfDay(course.startedAt, ms)} UTC, ${since}`;
 }
@@ -190,37 +189,28 @@ function rampTexts(run: RunResult): readonly string[] {
 function capacityCell(run: RunResult): Cell {
   if (!hasRampFigures(run)) return { text: noFigure };
   const capacity = capacityOf(run);
-  if (capacity === null) return { text: 'all', value: run.series.at(-1)?.wantedHz ?? 0 };
-  return capacity.hz === null ? { text: 'none', value: 0 } : { text: roundedRate(capacity.hz), value: capacity.hz };
+  const [firstHz = 0, lastHz = 0] = [run.series[0].wantedHz, run.series.at(-1)?.wantedHz];
+  if (capacity === null) return { text: `above ${roundedRate(lastHz)}/s`, value: lastHz };
+  if (capacity.hz === null) return { text: `below ${roundedRate(firstHz)}/s`, value: 0, level: 'warning' };
+  return { text: `${roundedRate(capacity.hz)}/s`, value: capacity.hz };
 }
 
 const isPlainRamp = (run: RunResult): boolean => isRamp(run) && run.faults.length === 0 && silencesOf(run).length === 0;
 
 export function capacityColumns(runs: readonly RunResult[]): readonly Column[] {
   if (!runs.every(isPlainRamp)) return [];
-  return [{ title: 'sustains locks/s', head: ['sustains', 'locks/s'], cells: runs.map(capacityCell) }];
+  return [{ title: 'capacity', cells: runs.map(capacityCell) }];
 }
 
-function rampConclusion(locks: readonly RunResult[]): string {
-  if (locks.every((run) => capacityOf(run) === null)) return 'Each lock sustains the whole ramp.';
-  const range = rangeText(locks, (run) => {
-    const { text, value = 0 } = capacityCell(run);
-    if (capacityOf(run) === null) return { value, text: `at least ${roundedRate(value)}` };
-    return { value, text: value === 0 ? `less than ${roundedRate(run.series[0].wantedHz)}` : `about ${text}` };
-  });
-  return `The highest sustained rate, in locks per second, is ${range}.`;
+/** Returns what went wrong with the load, a missed rate first. The capacity of a plain ramp is in a table. */
+export function loadAnswer(runs: readonly RunResult[]): readonly string[] {
+  const sorted = runs.toSorted((a, b) => Number(rateReached(a)) - Number(rateReached(b)));
+  if (!runs.every(isPlainRamp)) return sorted.flatMap(diagnosisOf);
+  return sentencesOf(runs.filter(hasRampFigures), (run) => thresholdTexts(run, capacityOf(run)));
 }
 
-/** Returns the diagnosis of all runs, a missed rate first. Several ramps share one conclusion. */
-export function loadNotes(runs: readonly RunResult[]): readonly Note[] {
-  const texts = runs
-    .toSorted((a, b) => Number(rateReached(a)) - Number(rateReached(b)))
-    .flatMap((run) => diagnosisOf(run));
-  const locks = runs.filter((run) => !runsWithoutLock(run) && hasRampFigures(run));
-  if (locks.length < 2 || !runs.every(isPlainRamp)) return noted('always', texts);
-  const limits = sentencesOf(locks, (run) => thresholdTexts(run, capacityOf(run)));
-  return [...noted('always', [rampConclusion(locks), ...limits]), ...noted('in full report', texts)];
-}
+export const rampDetails = (runs: readonly RunResult[]): readonly string[] =>
+  runs.every(isPlainRamp) ? runs.flatMap(diagnosisOf) : [];
 
 /** Returns the capacity in a ramp of an older version, whose points have only the reached rate. */
 function earlierCapacity(run: RunResult): ReturnType<typeof capacityOfRamp> {

@@ -113,18 +113,30 @@ it('lists the two checks of mutual exclusion once', () => {
 });
 
 it.each<[string, Partial<ThresholdResult>, RunChanges]>([
-  ['✓ limit: 631us', {}, { contenders: 1 }],
-  ['✗ limit: at least 631us, not met', { ok: false }, { waitUs: { ...latency(1, 1, 1), atLeast: ['max', 'p99'] } }],
-  ['✗ limit: not met, because it hung', { ok: false, observed: null, why: 'it hung' }, {}],
-  ['✓ limit: 631us, but 9.0 % of the requests failed. To check that, add --threshold failed==0', {}, failing(9)],
-  ['✓ limit: 631', { metric: 'violations', unit: 'count' }, failing(9)],
+  ['✓ limit (1 client, 1 key): 631us', {}, { contenders: 1 }],
   [
-    '? limit: not decided, because this run could not have shown a violation',
+    '✗ limit (contended: 16 clients, 1 key): at least 631us, not met',
+    { ok: false },
+    { waitUs: { ...latency(1, 1, 1), atLeast: ['max', 'p99'] } },
+  ],
+  [
+    '✗ limit (contended: 16 clients, 1 key): not met, because it hung',
+    { ok: false, observed: null, why: 'it hung' },
+    {},
+  ],
+  [
+    '✓ limit (contended: 16 clients, 1 key): 631us, but 9.00 % of the requests failed. To check that, add --threshold failed==0',
+    {},
+    failing(9),
+  ],
+  ['✓ limit (contended: 16 clients, 1 key): 631', { metric: 'violations', unit: 'count' }, failing(9)],
+  [
+    '? limit (1 client, 1 key): not decided, because this run could not have shown a violation',
     { metric: 'violations' },
     { contenders: 1 },
   ],
   [
-    '? limit: not decided, because this run could not have shown a violation',
+    '? limit (16 clients, a key each): not decided, because this run could not have shown a violation',
     { metric: 'trialsViolated' },
     { keyChoice: 'own' },
   ],
@@ -231,7 +243,7 @@ it.each<[string, Partial<ThresholdResult>, RunChanges | null]>([
   ['3', {}, null],
   ['3, not met', { ok: false }, failing(9)],
   [
-    '3, but 9.0 % of the requests failed. To check that, add --threshold failed==0',
+    '3, but 9.00 % of the requests failed. To check that, add --threshold failed==0',
     {},
     { ...failing(9), thresholds: [errors] },
   ],

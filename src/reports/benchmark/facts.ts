@@ -15,12 +15,14 @@ import {
   formatSettingMs,
   formatUs,
 } from '../../base/units.js';
-import { heldTwice, isInvalid, isViolation, isExclusion } from '../../judge/checks/shared/run-checks.js';
+import { isInvalid, isViolation, isExclusion } from '../../judge/checks/shared/run-checks.js';
 import { failedShare } from '../../measure/metrics/failed.js';
 import type { Fact } from '../shared/page.js';
 import { groupBy, plural } from '../shared/text.js';
 import { libraryOf, roundsWord, timesText } from './contestant.js';
-import { isMetricLowerBound, shareText } from './waits.js';
+import { isMetricLowerBound } from './waits.js';
+import { loadName } from './loads.js';
+import { isZeroUndecided } from './main-table.js';
 
 export function planLines({ environment, seed, startedAt, runs }: Result): readonly string[] {
   const lines = [`lockbench ${environment.lockbench}, seed ${seed}, ${startedAt}`];
@@ -200,13 +202,13 @@ export function rateFacts({ runs }: Result): readonly Fact[] {
 
 /** Returns whether a threshold is met only because the run could not have shown a violation. */
 export const isUndecided = ({ ok, metric }: ThresholdResult, run: RunResult): boolean =>
-  ok && (metric === 'violations' || metric === 'trialsViolated') && heldTwice(run) === 'not decided';
+  ok && (metric === 'violations' || metric === 'trialsViolated') && isZeroUndecided(run);
 
 export function thresholdFacts({ runs }: Result): readonly Fact[] {
   const facts = runs.flatMap((run) =>
     run.thresholds.map((threshold) => ({
       labels: [run.strategy],
-      text: `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}: ${thresholdText(threshold, run)}`,
+      text: `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}${judgedLoad(threshold, run)}: ${thresholdText(threshold, run)}`,
     })),
   );
   return groupBy(facts, ({ text }) => text).map(([text, of]) => ({ text, labels: of.flatMap(({ labels }) => labels) }));
@@ -219,7 +221,8 @@ export function thresholdText(threshold: ThresholdResult, run?: RunResult): stri
     return 'not decided, because this run could not have shown a violation';
   if (observed === null) return `not met, because ${why}`;
   const bound = run !== undefined && isMetricLowerBound(threshold.metric, run) ? 'at least ' : '';
-  const value = bound + formatFigure(observed, unit);
+  const value =
+    bound + formatFigure(observed, unit) + (/^acquire\.(?!count)/.test(threshold.metric) ? ' without waiting' : '');
   if (!ok) return `${value}, not met`;
   return run === undefined ? value : value + failedHint(threshold, run);
 }
@@ -229,9 +232,16 @@ function failedHint({ metric, unit }: ThresholdResult, run: RunResult): string {
   const share = failedShare(run) ?? 0;
   const missesFailures = metric === 'errors' || unit === 'us';
   if (share === 0 || !missesFailures || run.thresholds.some((one) => one.metric === 'failed')) return '';
-  return `, but ${shareText(share)} of the requests failed. To check that, add --threshold failed==0`;
+  return `, but ${formatPercent(share)} of the requests failed. To check that, add --threshold failed==0`;
 }
 
 function sharedFacts(runs: readonly RunResult[], textOf: (run: RunResult) => string): readonly Fact[] {
   return groupBy(runs, textOf).map(([text, of]) => ({ labels: of.map(({ strategy }) => strategy), text }));
+}
+
+/** Returns the name of the load that a threshold has judged, in brackets. Calls have only one load. */
+export function judgedLoad({ metric }: ThresholdResult, run: RunResult): string {
+  if (run.calls !== undefined) return '';
+  if (/^(cost|growth)\./.test(metric)) return ' (in virtual time)';
+  return metric.startsWith('uncontended.') ? ' (uncontended)' : ` (${loadName(run)})`;
 }

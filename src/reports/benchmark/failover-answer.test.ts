@@ -31,7 +31,7 @@ it('says which failovers a lock did not survive, and what it saw', () => {
     'ours did not recover from 2 of 3 failovers, although the servers did.',
   ]);
   const text = rendered(table, result(runs));
-  expect(text).toMatch(/primary is silent +3.00s +not within 15s .* not seen/);
+  expect(text).toMatch(/\(silent\) +3.00s +not within 15s/);
   expect(text).toContain('silent: a call of the lock had not returned after 15.0s.');
   expect(text).toContain('planned: it sent 212 commands to the old primary, which answered READONLY.');
   expect(exitCodeOf(runs, false)).toBe(exitCodes.ok);

@@ -12,15 +12,13 @@ import { formatCount, formatMs, formatSettingMs } from '../../base/units.js';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { Result } from '../../contract/index.js';
 import { isExclusion, isViolation } from '../../judge/checks/shared/run-checks.js';
-import { noted } from '../shared/first-screen.js';
+import { noted, type Summary } from '../shared/first-screen.js';
 import { lockNotes, leadingNotes } from '../shared/lock-findings.js';
-import type { Note } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
-import { failureAnswer, partialAnswer, thresholdAnswer } from './answer.js';
+import { failureAnswer, partialAnswer, tableNotes, thresholdAnswer } from './answer.js';
 import { runsWithoutLock, timesText, wasHit } from './contestant.js';
 import { doubleGrantsOf, isOneLock, type RunInFailover } from './failover-table.js';
 import { timerText } from './outages.js';
-import { waitNotes } from './waits.js';
 
 type Runs = readonly RunInFailover[];
 
@@ -56,15 +54,16 @@ function recoveryText(runs: Runs): string {
       runs.filter((run) => stuck.some((one) => one.failover.lock === run.failover.lock)),
     )}${stuck.every(({ topology }) => hasSpareServer(topology)) ? ', although the servers did' : ''}.`;
   const open = having('not decided', runs);
-  if (open.length > 0) return `Not decided: whether ${subjectOf(open)} can recover from ${failoversText(open, runs)}.`;
-  const slowestMs = Math.max(...runs.map(({ failover }) => failover.worksMs ?? 0));
-  const time = slowestMs === 0 ? 'without an outage' : `within ${formatMs(slowestMs)}`;
-  return `${subjectOf(runs)} recovered from ${failoversText(runs, runs)} ${time}.`;
+  return `Not decided: whether ${subjectOf(open)} can recover from ${failoversText(open, runs)}.`;
 }
 
 function twoHoldersText(run: RunInFailover): string {
   const { lock, how } = run.failover;
-  return `${lock}: two clients held the lock at the same time in the run with ${events[how]} (${timesText(doubleGrantsOf(run))}).`;
+  const blame =
+    run.topology.replicas > 0 && run.claims.toleratesLoss === 0
+      ? 'failed, as a failover to a replica allows'
+      : 'blames the lock';
+  return `${lock}: two clients held the lock at the same time in the run with ${events[how]} (${timesText(doubleGrantsOf(run))}); the check mutual-exclusion ${blame}.`;
 }
 
 /** Says what a stuck process saw. Null if the records show nothing. */
@@ -131,14 +130,6 @@ function limitsOf(run: RunInFailover): readonly string[] {
   return texts;
 }
 
-function heldTwiceTexts(runs: Runs): string[] {
-  if (runs[0].detectionPower?.violationsPer1000 === 0 && !runs.some(hasTwoHolders))
-    return ['Held twice is not decided: here, no jobs overlap even without a lock. Use a longer --hold.'];
-  return runs.some(({ topology }) => topology.replicas > 0)
-    ? ['A failover to a replica can grant a lock twice, even with the best settings.']
-    : [];
-}
-
 /** The search for mistakes runs once for each lock, so its findings are told once. */
 function otherFailures(runs: Runs): readonly string[] {
   const searches = byLock(runs).map(([strategy, [run]]) => ({
@@ -156,26 +147,28 @@ function otherFailures(runs: Runs): readonly string[] {
   return failureAnswer([...[...searches, ...measured].filter(hasViolation), ...mayBeInvalid]);
 }
 
-export function failoverStatements(result: Result, runs: Runs): readonly Note[] {
+export function failoverSummary(result: Result, runs: Runs): Summary {
   const searches = byLock(runs).flatMap(([lock, [{ lockTest }]]) => (lockTest ? lockNotes(lock, lockTest) : []));
   const grave = byLock(runs).flatMap(([strategy, [run]]) => leadingNotes({ ...run, strategy }));
-  return [
+  const answer = [
+    ...runs.filter(hasTwoHolders).map(twoHoldersText),
+    ...otherFailures(runs),
+    ...partialAnswer(result),
+    ...(having('recovered', runs).length === runs.length ? thresholdAnswer(runs) : [recoveryText(runs)]),
+    ...grave,
+    ...failureAnswer(result.runs.filter(runsWithoutLock)),
+  ];
+  const notes = [
     ...noted('always', [
-      ...runs.filter(hasTwoHolders).map(twoHoldersText),
-      ...otherFailures(runs),
-      ...partialAnswer(result),
-      ...(having('recovered', runs).length === runs.length ? thresholdAnswer(runs) : []),
-      ...(having('no recovery', runs).length > 0 ? [recoveryText(runs), ...grave] : [...grave, recoveryText(runs)]),
       ...observationTexts(runs),
-      ...failureAnswer(result.runs.filter(runsWithoutLock)),
       ...(runs.some(hasPlannedSwitch) ? stuckTexts(runs) : []),
       ...new Set(runs.flatMap(limitsOf)),
-      ...heldTwiceTexts(runs),
     ]),
+    ...tableNotes(runs),
     ...noted('in full report', [
       'Times count from the start of the failover, and are those of the worst process.',
-      ...waitNotes(runs, []).map(({ text }) => text),
       ...searches.filter((text) => !grave.includes(text)),
     ]),
   ];
+  return { answer, notes };
 }

@@ -2,28 +2,33 @@ import { expect, it } from 'vitest';
 import { documentPath } from '../../base/documents.js';
 import type { Result, ThresholdResult } from '../../contract/index.js';
 import { cleanSearch } from '../scorecard/cards.testing.js';
-import { failoverStatements } from './failover-answer.js';
+import { failoverSummary } from './failover-answer.js';
 import { stuck, switched } from './failover-runs.testing.js';
 import type { RunInFailover } from './failover-table.js';
 import { control, failed, fault, passed, quorum, replicated, result, sentinel } from './testing.js';
 
-const textsOf = (shown: string, runs: readonly RunInFailover[], changes: Partial<Result> = {}): string[] =>
-  failoverStatements(result(runs, changes), runs).flatMap((note) => (note.shown === shown ? note.text : []));
+function textsOf(shown: string, runs: readonly RunInFailover[], changes: Partial<Result> = {}): string[] {
+  const { answer, notes } = failoverSummary(result(runs, changes), runs);
+  const texts = notes.flatMap((note) =>
+    note.shown === shown && !note.text.startsWith('Without a lock,') ? note.text : [],
+  );
+  return shown === 'always' ? [...answer, ...texts] : texts;
+}
 const containing = (words: string): unknown => expect.stringContaining(words);
 
-const recovered = 'ours recovered from a crash of the primary within 3.40s.';
 const notRecovered = 'ours did not recover from a crash of the primary, although the servers did.';
 const notDecided = 'Not decided: whether ours can recover from a crash of the primary.';
 const noFreeLock = 'crash: an old process did not get even a free lock.';
 const causes = `Usual causes: ${documentPath('failover.md')}`;
-const replica = 'A failover to a replica can grant a lock twice, even with the best settings.';
+const replica = containing('A failover to a replica can grant a lock twice');
 const stayOpen = 'Old connections stay open. If your provider closes them, use failover,connections=closed.';
 const hosted = `The hosted address is a model: it moves after 3s (LOCK@downAfter), or at once if planned. ${stayOpen}`;
 const timer = 'The servers wait for a timer of 1.2s (LOCK@downAfter; Redis has 30s).';
 const twice = { verdicts: [passed('mutual-exclusion-recheck'), failed('mutual-exclusion', 3)] };
-const twoHolders = (event: string): string =>
-  `ours: two clients held the lock at the same time in the run with ${event} (3 times).`;
-const planned = 'ours recovered from a planned switch within 3.40s.';
+const twoHolders = (event: string): unknown =>
+  containing(
+    `ours: two clients held the lock at the same time in the run with ${event} (3 times); the check mutual-exclusion`,
+  );
 const powerless = { detectionPower: { grants: 9, violationsPer1000: 0 } };
 const open = { recovery: 'not decided', watchedMs: 4000 } as const;
 const nodeFailures = [{ node: 0, code: 'READONLY', count: 1 }] as const;
@@ -38,11 +43,10 @@ const lockTest = {
 const grave = 'ours: it stays away [never-reconnects].';
 
 it.each<[string, RunInFailover[], ...unknown[]]>([
-  ['a hosted address', [switched()], recovered, hosted, replica],
+  ['a hosted address', [switched()], hosted, replica],
   [
     'two locks, of which one has replicas',
     [switched({ newProcessMs: null }), switched({ lock: 'other', newProcessMs: null }, quorum)],
-    'ours and other recovered from a crash of the primary within 3.40s.',
     'ours (crash): a new process did not get the lock.',
     hosted,
     replica,
@@ -91,13 +95,12 @@ it.each<[string, RunInFailover[], ...unknown[]]>([
     'a run that is not valid',
     [switched({}, { ...quorum, grants: 0 })],
     containing('no client got the lock'),
-    recovered,
+    containing('A wait also ends'),
   ],
-  ['Sentinel', [switched({}, sentinel)], recovered, timer, replica],
+  ['Sentinel', [switched({}, sentinel)], timer, replica],
   [
     'Sentinel with the built-in lock',
     [switched({ how: 'planned' }, { ...sentinel, design: 'failover-sentinel' })],
-    planned,
     'ours is the best case: its client asks the sentinels ten times a second.',
     replica,
   ],
@@ -105,7 +108,6 @@ it.each<[string, RunInFailover[], ...unknown[]]>([
     'Sentinel with a lock file',
     [switched({ how: 'planned' }, { ...sentinel, ...twice, design: 'failover-sentinel', file: 'lock.mjs' })],
     twoHolders('a planned switch'),
-    planned,
     'After a planned switch, Sentinel leaves two primaries for about 10s.',
     replica,
   ],
@@ -113,32 +115,25 @@ it.each<[string, RunInFailover[], ...unknown[]]>([
     'two holders in a Redis Cluster',
     [switched({ how: 'planned' }, { ...twice, topology: { kind: 'redis-cluster', nodes: 3, replicas: 3 } })],
     twoHolders('a planned switch'),
-    planned,
     replica,
   ],
   [
     'replicas of another server',
     [switched({}, { ...replicated, backend: 'postgres' })],
-    recovered,
     `The hosted address is a model: it moves after 3s. ${stayOpen}`,
     replica,
   ],
-  [
-    'jobs that never overlap',
-    [switched({}, { ...quorum, ...powerless })],
-    recovered,
-    'Held twice is not decided: here, no jobs overlap even without a lock. Use a longer --hold.',
-  ],
+  ['jobs that never overlap', [switched({}, { ...quorum, ...powerless })], containing('not decided: no jobs overlap')],
   [
     'two holders although jobs rarely overlap',
     [switched({}, { ...quorum, ...powerless }), switched({ how: 'silent' }, { ...quorum, ...twice })],
     twoHolders('a silent primary'),
-    'ours recovered from 2 failovers within 3.40s.',
+    containing('not decided: no jobs overlap'),
   ],
-  ['no control run', [switched({}, { ...quorum, detectionPower: null })], recovered],
-  ['a missed threshold', [switched({}, { ...quorum, thresholds })], '1 of 1 threshold was not met: x.', recovered],
+  ['no control run', [switched({}, { ...quorum, detectionPower: null })]],
+  ['a missed threshold', [switched({}, { ...quorum, thresholds })], '1 of 1 threshold was not met: x.'],
   ['a missed threshold of a stuck lock', [switched(stuck, { ...quorum, thresholds })], notRecovered, noFreeLock],
-  ['a grave note', [switched({}, { ...quorum, lockTest })], grave, recovered],
+  ['a grave note', [switched({}, { ...quorum, lockTest })], grave],
   ['a grave note about a stuck lock', [switched(stuck, { ...quorum, lockTest })], notRecovered, grave, noFreeLock],
 ])('tells a failover with %s', (_, runs, ...texts) => expect(textsOf('always', runs)).toEqual(texts));
 
@@ -146,16 +141,14 @@ it('says first that the results are incomplete, and names the run without a lock
   const runs = [switched({}, quorum)];
   expect(textsOf('always', runs, { partial: true, runs: [control(4), ...runs] })).toEqual([
     containing('The results are incomplete'),
-    recovered,
     containing('Without a lock (none)'),
   ]);
 });
 
-it('keeps the notes about times, waits and the search for the full report', () => {
-  const changes = { ...quorum, lockTest, unsent: { count: 5, failed: 0, open: 0, surplus: 0 } };
+it('keeps the notes about times and the search for the full report', () => {
+  const changes = { ...quorum, lockTest };
   expect(textsOf('in full report', [switched({}, changes), switched({ how: 'silent' }, changes)])).toEqual([
     'Times count from the start of the failover, and are those of the worst process.',
-    containing('Waits and failures include 10 requests'),
     'ours: not decided: clients that wait.',
   ]);
 });

@@ -1,13 +1,10 @@
-/** The table and the chart of the fault `failover`: when the servers were ready, and when the lock worked again. */
+/** The columns and the chart of the fault `failover`: when the servers were ready, and when the lock worked again. */
 import { formatMs, noFigure } from '../../base/units.js';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { RunResult } from '../../contract/index.js';
-import { heldTwice, isExclusion } from '../../judge/checks/shared/run-checks.js';
-import { hasPlannedSwitch, startsNewProcess } from '../../rules/failover-runs.js';
-import { numberCell, type Cell, type FailoverBars, type Table } from '../shared/page.js';
-import { runsWithoutLock, timesText } from './contestant.js';
-import { damageColumns } from './overview.js';
-import { failedColumns } from './waits.js';
+import { isExclusion } from '../../judge/checks/shared/run-checks.js';
+import { numberCell, type Cell, type FailoverBars, type Column } from '../shared/page.js';
+import { runsWithoutLock } from './contestant.js';
 
 export type RunInFailover = RunResult & { readonly failover: FailoverResult };
 
@@ -49,42 +46,14 @@ function worksCell({ failover: { recovery, worksMs, watchedMs } }: RunInFailover
   return { text: worksMs === 0 ? 'no outage' : formatMs(worksMs), value: worksMs };
 }
 
-/** Leaves out the search for mistakes, because each row tells what happened in one failover. */
-function heldTwiceIn(run: RunInFailover): Cell {
-  const verdict = heldTwice({ ...run, verdicts: run.verdicts.filter(isExclusion) });
-  if (verdict === 'BROKEN') return { text: timesText(doubleGrantsOf(run)), level: 'violation' };
-  const isComplete = run.failover.newProcessMs !== null || !startsNewProcess(run.topology);
-  return verdict === 'never' && isComplete ? { text: 'not seen' } : undecided;
-}
-
-/** Where another lock has a planned switch, a lock without one gets an empty row after its own rows. */
-export function failoverTable(runs: readonly RunInFailover[]): Table {
-  const table = tableOfRuns(runs);
-  if (!runs.some(({ failover }) => failover.how === 'planned')) return table;
-  const lacksRow = (at: number): boolean => runs[at].failover.how === 'silent' && !hasPlannedSwitch(runs[at]);
-  const filled = <T>(items: readonly T[], emptyOf: (at: number) => T): T[] =>
-    items.flatMap((item, at) => (lacksRow(at) ? [item, emptyOf(at)] : [item]));
-  return {
-    ...table,
-    rows: filled(table.rows, (at) => ({ label: `${runs[at].failover.lock} (planned)` })),
-    columns: table.columns.map((column) => ({ ...column, cells: filled(column.cells, () => ({ text: noFigure })) })),
-  };
-}
-
-function tableOfRuns(runs: readonly RunInFailover[]): Table {
-  return {
-    kind: 'table',
-    label: isOneLock(runs) ? 'failover' : 'strategy',
-    rows: labelsOf(runs).map((label) => ({ label })),
-    columns: [
-      { title: 'servers ready', head: ['servers', 'ready'], cells: runs.map(readyCell) },
-      { title: 'lock works again', head: ['lock works', 'again'], cells: runs.map(worksCell) },
-      ...failedColumns(runs),
-      { title: 'held twice', head: ['held', 'twice'], cells: runs.map(heldTwiceIn) },
-      ...damageColumns(runs),
-    ],
-    remarks: [],
-  };
+export function failoverColumns(runs: readonly RunResult[]): readonly Column[] {
+  if (failoverRuns(runs).length === 0) return [];
+  const cellsOf = (of: (run: RunInFailover) => Cell): Cell[] =>
+    runs.map((run) => failoverRuns([run]).map(of)[0] ?? { text: noFigure });
+  return [
+    { title: 'servers ready', head: ['servers', 'ready'], cells: cellsOf(readyCell) },
+    { title: 'lock works again', head: ['lock works', 'again'], cells: cellsOf(worksCell) },
+  ];
 }
 
 export function failoverBars(runs: readonly RunInFailover[]): readonly FailoverBars[] {

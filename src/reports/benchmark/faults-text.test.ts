@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Evidence, FaultRecord } from '../../contract/index.js';
 import { brokenAssumption, faultFacts, faultFindings, timeOfFailure } from './faults.js';
-import { control, failed, fault, result, run, series, type RunChanges } from './testing.js';
+import { failed, fault, result, run, series, type RunChanges } from './testing.js';
 
 /** Creates a fault from 2 s to 6 s, of which nothing else is known. */
 const plain = (more: Partial<FaultRecord> = {}): FaultRecord =>
@@ -70,25 +70,18 @@ describe('faults in several rounds', () => {
 });
 
 describe('the warnings about a fault', () => {
-  const stuck = (time: string): string =>
-    `no client got the lock in the last ${time} of the measurement, after --fault cut had begun`;
   const warning = { level: 'warning', labels: ['a'], evidence: [] };
-
-  it('leave it to the answer that a lock did not recover from a single fault', () => {
-    const once = { faults: [plain({ unhealthy: ['x'] })], outages: [outage(1, 7000, false)] };
-    expect(faultFindings(result([run('a', once)]))).toEqual([
-      { ...warning, text: stuck('7.00s'), isInAnswer: true },
-      { ...warning, text: 'x did not answer after the fault cut had ended' },
-    ]);
-    expect(faultFindings(result([{ ...control(1), ...once, faults: [plain()] }]))).toEqual([]);
-  });
 
   it('count the rounds, and give the shortest time without a lock', () => {
     const faults = [plain({ unhealthy: ['x'] }), plain({ round: 2, unhealthy: ['y', 'x'] }), plain({ round: 3 })];
     const outages = [outage(1, 500), outage(2, 7000, false), outage(3, 6000, false)];
     expect(faultFindings(result([run('a', { faults, outages })]))).toEqual([
-      { ...warning, text: `${stuck('6.00s')} in 2 of 3 rounds`, isInAnswer: false },
-      { ...warning, text: 'x and y did not answer after the fault cut had ended in 2 of 3 rounds' },
+      {
+        evidence: [],
+        labels: ['a'],
+        level: 'warning',
+        text: 'x and y did not answer after the fault cut had ended in 2 of 3 rounds',
+      },
     ]);
     expect(faultFindings(result([run('a', { faults: faults.slice(0, 2), outages: [outages[0]] })]))).toEqual([
       { ...warning, text: 'x and y did not answer after the fault cut had ended in 2 of 2 rounds' },

@@ -3,7 +3,7 @@ import { formatCount, formatMs } from '../../base/units.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import type { Fact, Finding } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
-import { faultName, createFinding, runsWithoutLock, roundsWord, windowMs } from './contestant.js';
+import { faultName, createFinding, roundsWord, windowMs } from './contestant.js';
 
 const events: Readonly<Record<FaultEvent, string>> = {
   'acquire-sent': 'when a client has requested the lock',
@@ -140,25 +140,10 @@ function overRoundsText(faults: Repeated, run: RunResult): string {
 
 export function faultFindings({ runs }: Result): Finding[] {
   return runs.flatMap((run) =>
-    repeatedFaults(run).flatMap((faults) => [
-      ...stuck(faults, run).map((text) => ({
-        ...createFinding('warning', run, text),
-        isInAnswer: faults.length === 1,
-      })),
-      ...unhealthyServers(faults, run).map((text) => createFinding('warning', run, text)),
-    ]),
+    repeatedFaults(run)
+      .flatMap((faults) => unhealthyServers(faults, run))
+      .map((text) => createFinding('warning', run, text)),
   );
-}
-
-/** Returns a warning if clients could not get the lock any more after a fault. */
-function stuck(faults: Repeated, run: RunResult): string[] {
-  const found = faults.filter((fault) => longestOutage(run, [fault])?.untilMs === null);
-  if (runsWithoutLock(run) || found.length === 0) return [];
-  const leastMs = Math.min(...found.flatMap((fault) => longestOutage(run, [fault])?.ms ?? []));
-  return [
-    `no client got the lock in the last ${formatMs(leastMs)} of the measurement, after --fault ${faultName(found[0])} had begun` +
-      inRounds(found, faults, run),
-  ];
 }
 
 function unhealthyServers(faults: Repeated, run: RunResult): string[] {

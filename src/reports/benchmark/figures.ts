@@ -1,10 +1,9 @@
 import { sentinelCount, type RunResult } from '../../contract/index.js';
-import { formatCount, formatFigure, formatNumber, noFigure } from '../../base/units.js';
-import { hasHarmlessOverlaps, violationsOrUndecided } from '../../judge/checks/shared/run-checks.js';
-import { metrics, valueOf, type Metric } from '../../measure/metrics/metrics.js';
-import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
+import { formatCount, formatNumber, noFigure } from '../../base/units.js';
+import { metrics } from '../../measure/metrics/metrics.js';
+import type { Cell, Column, Table } from '../shared/page.js';
 import { runsWithoutLock, trialsText } from './contestant.js';
-import { atLeast, isMetricLowerBound } from './waits.js';
+import { metricCell } from './main-table.js';
 
 type Measure = Omit<Column, 'cells'> & { cell(run: RunResult): Cell };
 
@@ -32,47 +31,33 @@ export function figuresOf(runs: readonly RunResult[]): Table {
   const designs = runs.filter((run) => !runsWithoutLock(run));
   const areUnlike = serverColumns.some(({ cell }) => new Set(designs.map((run) => cell(run).text)).size > 1);
   const measures = metrics.flatMap((metric) =>
-    metric.column === undefined ? [] : [{ ...metric.column, cell: (run: RunResult) => metricCell(metric, run) }],
+    metric.column === undefined ? [] : [{ ...metric.column, cell: (run: RunResult) => metricCell(metric.name, run) }],
   );
-  const violations: Measure = { title: 'violations', cell: violationsCell };
-  const columns = [...(areUnlike ? serverColumns : []), ...measures, violations];
+  const columns = [...(areUnlike ? serverColumns : []), ...measures];
   return {
     kind: 'table',
     label: 'strategy',
     rows: runs.map((run) => ({ label: run.strategy, ...remarkOf(run) })),
     columns: columns.map(({ cell, ...column }) => ({ ...column, cells: runs.map(cell) })),
-    remarks: runs.some(({ repeats }) => repeats.length > 1)
-      ? ['Each rate is the median of all rounds. Latencies and violations include all rounds.']
-      : [],
+    remarks: [
+      'acquire leaves out all waiting. It has no sample if the lock waits by itself, as in a queue on the server.',
+      ...(runs.some(({ repeats }) => repeats.length > 1)
+        ? ['Each rate is the median of all rounds. Latencies and violations include all rounds.']
+        : []),
+    ],
   };
 }
 
-/** Returns the range of the throughput if the measurement was repeated, such as `3 rounds: 1,050..1,200 grants/s`. */
+/** Returns the range of the throughput if the measurement was repeated, such as `3 rounds: throughput 1,050..1,200/s`. */
 function remarkOf({ repeats, trials }: RunResult): { readonly remark?: string } {
   const what = trials === null ? `${repeats.length} rounds` : `violations in ${trialsText(trials)}`;
   if (repeats.length < 2) return trials === null ? {} : { remark: what };
   const ratesHz = repeats.map(({ throughputHz }) => throughputHz);
   const [min, max] = [Math.min(...ratesHz), Math.max(...ratesHz)].map((hz) => formatNumber(hz));
-  return { remark: `${what}: ${min}..${max} grants/s` };
+  return { remark: `${what}: throughput ${min}..${max}/s` };
 }
 
 function serverColumn(name: string, title: string, textOf: (run: RunResult) => string): Measure {
   const cell = (run: RunResult): Cell => ({ text: runsWithoutLock(run) ? noFigure : textOf(run) });
   return { title, group: 'servers', head: ['', name], cell };
-}
-
-/** Returns the table cell for a metric. Rates and ratios are plain numbers, because the column title explains them. */
-function metricCell(metric: Metric, run: RunResult): Cell {
-  const { unit } = metric;
-  const shownUnit = unit === 'hz' || unit === 'ratio' ? 'number' : unit;
-  const cell = numberCell(valueOf(metric, run), (shown) => formatFigure(shown, shownUnit));
-  return isMetricLowerBound(metric.name, run) ? atLeast(cell) : cell;
-}
-
-function violationsCell(run: RunResult): Cell {
-  const violations = violationsOrUndecided(run);
-  if (violations === null) return { text: noFigure };
-  if (violations === 'undecided') return { text: violations, level: 'warning' };
-  const cell = numberCell(violations, formatCount);
-  return violations === 0 || hasHarmlessOverlaps(run) ? cell : { ...cell, level: 'violation' };
 }

@@ -1,20 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Result, RunResult } from '../../contract/index.js';
 import { missedFaults } from '../../judge/checks/shared/run-checks.js';
-import {
-  calm,
-  control,
-  failed,
-  fault,
-  findingsOf,
-  latency,
-  nothingMeasured,
-  passed,
-  result,
-  round,
-  run,
-  undecided,
-} from './testing.js';
+import { calm, control, failed, fault, findingsOf, passed, result, run, undecided } from './testing.js';
 
 type Changes = NonNullable<Parameters<typeof run>[1]>;
 
@@ -28,7 +15,6 @@ function said(of: RunResult | Result): string[] {
 
 const all = (of: RunResult | Result): string => said(of).join('\n');
 
-const quorum = { topology: { kind: 'quorum', nodes: 5, replicas: 0 }, nodes: 5 } as const;
 const { claims } = run('x');
 const harm = { words: 'units oversold', count: 7, costOnly: false };
 const lostUpdates = [passed('mutual-exclusion'), failed('lost-updates', 7)];
@@ -38,7 +24,6 @@ const pause = fault({
   event: 'checked',
   what: 'w0.3 stood still for 3000 ms',
 });
-const rate = { shape: 'rate', targetHz: 2000, achievedHz: 2000 };
 const saturated = { ...calm, limitedBy: 'generator', generatorUsPerCycle: 21.23 } as const;
 const breaks = (check: string, claimed = true): Changes => ({ verdicts: [failed(check, 2, [], claimed)] });
 const restarted = (lost: readonly string[], toleratesLoss: number): Changes => ({
@@ -176,71 +161,14 @@ describe('a run of `single`', () => {
       'no client could get the lock any more, because its holder was killed and this lock never expires',
     ],
     [
-      'that the lock was unevenly shared',
-      { fairness: { jain: 0.41, starved: 3 }, throughputHz: 1240, handoffHz: 12.34 },
-      "warning single: some clients got the lock much more often than others: 3 of 16 clients never got the lock; Jain's fairness index 0.410; " +
-        'in 99.0 % of all cases, the last holder got the lock again. An index of 1 means equal shares.',
-    ],
-    [
-      'why attempts were refused',
-      { attempts: 1000, refused: { busy: 100, tooLate: 2, unreachable: 3 } },
-      'single: of 1,000 attempts to get the lock, 100 (10.0 %) failed because another client still held the lock after 5s, 2 (0.200 %) failed ' +
-        'because the servers answered only after the lease had ended and 3 (0.300 %) failed because too few servers answered',
-    ],
-    [
-      'retries, unlocks that were given up, and unknown outcomes',
-      { ...quorum, commandsPerGrant: 62.4, backlog: { peak: 4096, dropped: 17 }, unknown: 2 },
-      'each grant needed 62.4 commands and 2.00 tries. Without contention, a grant needs about 10 commands',
-      '17 locks were not released',
-      '2 requests for the lock got no answer',
-    ],
-    [
-      'retries in a cluster',
-      { topology: { kind: 'cluster', nodes: 3, replicas: 0 }, commandsPerGrant: 12 },
-      'Without contention, a grant needs about 3 commands',
-    ],
-    [
-      'why there is no latency of acquire',
-      { grants: 762, latencyUs: { acquire: nothingMeasured } },
-      'the acquire latency is missing for 762 of 762 grants',
-    ],
-    [
-      'that there are too few samples for a p99',
-      { waitUs: latency(8000, null, 9000, 412) },
-      'the smallest number was 412',
-    ],
-    [
       'that nothing was granted',
       { grants: 0, attempts: 16, throughputHz: 0, handoffHz: 0, verdicts: [] },
       'warning single: the results of this run are not valid, because no client got the lock',
     ],
     [
-      'that the load generator was saturated',
-      { resources: saturated },
-      'lockbench itself was the bottleneck, so the latencies say little about the lock',
-      'run all strategies with the same --rate',
-    ],
-    [
-      'that the load generator was saturated at an arrival rate',
-      { resources: saturated, load: rate },
-      'lockbench itself was the bottleneck, so the latencies include waiting inside lockbench',
-    ],
-    [
-      'that processes waited for a core',
-      { resources: { ...calm, runQueueWaitRatio: 0.18 } },
-      '(processes waited for a CPU core up to 18 % of the time)',
-    ],
-    ['that the machine was busy', { resources: { ...calm, machineBusyRatio: 0.97 } }, '(it was up to 97 % busy)'],
-    ['that event loops were late', { resources: { ...calm, eventLoopDelayUsP99: 25_000 } }, '(p99 up to 25.0ms)'],
-    [
       'that a fault had no effect',
       { faults: [fault({ effective: false, whyNoEffect: 'no chunk passed by' })] },
       'because the fault cut had no effect, so the lock was not tested with this fault. Reason: no chunk passed by',
-    ],
-    [
-      'that the lock did not recover from a fault',
-      { faults: [fault({ longestGap: { ms: 4000, untilMs: null } })] },
-      'no client got the lock in the last 4.00s',
     ],
     [
       'that a server did not answer after a fault',
@@ -302,10 +230,9 @@ describe('a result', () => {
     });
     expect(findingsOf(of)[0]).toMatchObject({ level: 'violation', labels: ['redlock'], evidence });
     expect(said(of).slice(1, 5)).toEqual([
-      'warning the results are incomplete: the run was interrupted. The results cover only the time before that.',
-      'warning 900 of 2000 arrivals per second were served',
       'warning redlock: server 1 went away',
-      'warning redlock: some attempts to acquire, extend or release the lock failed: TIMEOUT 1,204 times, DOWN 3 times',
+      'warning redlock: 900 of 2000 arrivals per second were served',
+      'warning redlock: some calls of the lock failed',
     ]);
   });
 
@@ -350,95 +277,4 @@ describe('a result', () => {
     const busy = ['a', 'b'].map((name) => run(name, { resources: saturated }));
     expect(said(result(busy)).filter((text) => text.includes('bottleneck'))).toHaveLength(1);
   });
-});
-
-describe('differences', () => {
-  const slow = { acquire: latency(1195, 4000, 9000) };
-  const compared = (...runs: RunResult[]): string[] =>
-    said(result(runs)).filter((text) => text.includes('in this run'));
-
-  it('are reported between variants of a design and between designs, but not for `none`', () => {
-    expect(compared(run('redlock@fanout=sequential', { latencyUs: slow }), run('redlock'))).toEqual([
-      'note redlock@fanout=sequential compared with redlock in this run: acquire p50 1.20ms instead of 412us',
-    ]);
-    expect(compared(control(3), run('redlock', { latencyUs: slow }), run('single'))).toEqual([
-      'note single had the lowest acquire latency in this run (p50 412us); redlock needed 2.90 times as long to get a lock',
-    ]);
-  });
-
-  it('leave out which lock is faster if the locks were compared by turns', () => {
-    const comparisons = [{ measurement: 'free', fastest: 'single', other: 'redlock', ratio: null } as const];
-    const runs = [run('single'), run('redlock', { latencyUs: slow }), run('redlock@a=1'), run('single@a=1')];
-    expect(said(result(runs, { comparisons })).filter((text) => text.includes('in this run'))).toEqual([]);
-  });
-
-  it('are explained if only the retry policy differs', () => {
-    const jitter = { ...quorum, commandsPerGrant: 24, waitUs: latency(5000, 60_000, 90_000), throughputHz: 120 };
-    const fixed = { ...quorum, commandsPerGrant: 13, waitUs: latency(600, 210_000, 300_000), throughputHz: 110 };
-    const retry = { kind: 'fixed', minMs: 200, maxMs: 200, limit: null } as const;
-    const output = (more: Changes): string =>
-      compared(run('redlock', jitter), run('redlock@retry=fixed', { ...fixed, retry, ...more })).join();
-    expect(output({})).toContain(
-      'redlock@retry=fixed compared with redlock in this run: commands per grant 13.0 instead of 24.0',
-    );
-    expect(output({})).toContain(
-      'The two strategies differ only in the retry policy: fixed 200ms instead of full-jitter 5ms-500ms.',
-    );
-    expect(output({})).toContain(
-      'redlock sends more commands, because more clients retry while the lock is still held. If several clients retry at the same time, each client ' +
-        'may lock only some of the servers, so none gets a majority. Clients of redlock@retry=fixed wait longer',
-    );
-    expect(output({ client: 'node-redis' })).not.toContain('retry policy');
-    expect(output({ commandsPerGrant: 24, waitUs: jitter.waitUs })).not.toContain('retry policy');
-  });
-
-  it('are not reported if they are small, unknown, or within the range of the rounds', () => {
-    expect(compared(run('a'), run('b', { latencyUs: { acquire: latency(600, 700, 800) } }))).toEqual([]);
-    expect(compared(run('a'), run('b', { latencyUs: { acquire: nothingMeasured } }))).toEqual([]);
-    const slower = (...roundsUs: number[]): RunResult =>
-      run('b', { latencyUs: slow, repeats: roundsUs.map((us, at) => round(at + 1, 3000, us)) });
-    const base = run('a', { repeats: [round(1, 3000, 400), round(2, 3000, 900)] });
-    expect(compared(base, slower(800, 1500))).toEqual([]);
-    expect(compared(base, slower(1000, 1500))).toHaveLength(1);
-  });
-});
-
-describe('a lock that nobody held although somebody waited', () => {
-  const unheld = { key: 0, ms: 9_200, gaps: 3, shortestMs: 2_900, longestMs: 3_200, waiting: 6, leaseLongWaits: 11 };
-  const plan = { durationMs: 10_000, ttlMs: 3_000, contenders: 6, tries: 9_000, grants: 4, unheld };
-  const gap = (changes: Changes) =>
-    findingsOf(result([run('a-lock', { ...plan, ...changes })])).find(({ text }) =>
-      text.startsWith('no client held the lock on key 0'),
-    );
-
-  it('comes with the number of tries that failed', () => {
-    expect(gap({})).toEqual({
-      level: 'warning',
-      labels: ['a-lock'],
-      text: 'no client held the lock on key 0 for 92.0 % of the measured time, although all 6 clients waited for it',
-      evidence: [
-        'the lock was free 3 times, for 2.90s to 3.20s each time',
-        '11 requests for the lock had to wait for at least 3s, which is the length of a lease',
-        'waiting clients retried again and again, but 9,000 attempts led to only 4 grants',
-      ],
-    });
-  });
-
-  it.each<[changes: Changes, text: string]>([
-    [{ tries: 4 }, 'were not notified when the lock became free'],
-    [{ errors: { HUNG: 2 } }, '2 clients are stuck, because their calls to acquire or release the lock never returned'],
-    // `tries` is 0 while contenders are waiting, because it counts only attempts that have ended.
-    [
-      { tries: 0, grants: 0, commandsPerGrant: 545 },
-      'waiting clients retried again and again, and sent 545 commands per grant',
-    ],
-    [{ tries: 0, grants: 0, commandsPerGrant: 3 }, 'were not notified when the lock became free'],
-  ])('has another cause with %j', (changes, text) =>
-    expect(gap(changes)!.evidence).toContainEqual(expect.stringContaining(text)),
-  );
-
-  it.each<Changes>([{ faults: [fault({})] }, { unheld: { ...unheld, ms: 900 } }, { unheld: null }])(
-    'is left out with %j, because a fault explains it or it is short',
-    (changes) => expect(gap(changes)).toBeUndefined(),
-  );
 });

@@ -62,9 +62,9 @@ describe('a comparison with a stored run', () => {
       'stored old | now',
       'round trips for a free lock | not counted | 1 | not judged',
       'round trips to lock and unlock | 2 | 4 | ✗ worse [violation]',
-      'time for a free lock, p50 | 700us | - | not judged',
-      'mean wait | 5.00ms | 8.12ms | not judged',
-      'locks/s | 90.0 | 3,120 | not judged',
+      'uncontended.wait.p50 | 700us | - | not judged',
+      'wait.mean | 5.00ms | 8.12ms | not judged',
+      'throughput | 90.0/s | 3,120/s | not judged',
       'Times from another run are shown, and never judged.',
     ]);
   });
@@ -108,7 +108,7 @@ describe('the history of a lock', () => {
     const separate = 'The runs were separate, so the load of the machine can cause a difference.';
     expect(historyTrends(results)).toEqual([
       chart('Commands for a free lock, run by run', 'number', 'Counts hold on any machine.', 2, 3),
-      chart('Time for a free lock, run by run', 'us', separate, 600, 450),
+      chart('Uncontended wait p50, run by run', 'us', separate, 600, 450),
       chart('Locks per second, run by run', 'hz', separate, 90, 70),
     ]);
   });

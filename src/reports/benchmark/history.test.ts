@@ -46,14 +46,14 @@ it('judges the counts of a stored run, and only shows its times', () => {
   expect(page.answer).toEqual([
     `lock costs more ${than}: a free lock needs 4 round trips to lock instead of 1. In return, a free lock needs 7 commands to lock and unlock instead of 9. If you want this, add --accept cost.roundTrips=4`,
   ]);
-  expect(linesOf(page.blocks[0])).toEqual([
+  expect(linesOf(page.blocks[1])).toEqual([
     'stored lock | now',
     'round trips for a free lock | 1 | 4 | ✗ worse [violation]',
     'round trips for its release | 2 | 2',
     'commands for each job | 9 | 7 | ✓ better [good]',
-    'time for a free lock, p50 | 600us | 950us | not judged',
-    'mean wait | 8.12ms | 5.50ms | not judged',
-    'locks/s | 3,120 | 80.0 | not judged',
+    'uncontended.wait.p50 | 600us | 950us | not judged',
+    'wait.mean | 8.12ms | 5.50ms | not judged',
+    'throughput | 3,120/s | 80.0/s | not judged',
   ]);
   expect(caseLinesOf(page).filter((line) => !line.startsWith('passed'))).toEqual([
     'failure | baseline | round trips to lock | 4 round trips to lock instead of 1',
@@ -143,8 +143,8 @@ it('sorts runs by their date, and names the commit that changed a count', () => 
   const page = pageOf(last, first, stored(run('lock', { throughputHz: 900 }), '01T09:30'));
   expect(textsOf(page)).toEqual([
     'lock: at abcdef0 (2026-03-09), a free lock needs 6 commands to lock and unlock instead of 2, on 3 servers instead of 1. The run before was on 2026-03-01.',
-    expect.stringMatching(/^No lock was held/),
-    expect.stringMatching(/^These are 3 separate runs/),
+    'These are 3 separate runs, so small differences in speed between them can be chance.',
+    'Without a lock, 412 of 1,000 jobs overlapped.',
   ]);
   expect(page.suites.map(({ name }) => name)).toEqual([
     'lock (abcdef0, 2026-03-09)',
@@ -168,7 +168,7 @@ it('sorts runs by their date, and names the commit that changed a count', () => 
       ],
     },
     {
-      title: 'Time for a free lock, run by run',
+      title: 'Uncontended wait p50, run by run',
       unit: 'us',
       hint: expect.stringContaining('load of the machine') as string,
     },
@@ -193,9 +193,7 @@ it('fails if one of several runs has failed', () => {
     first,
     result([run('other', { verdicts: [failed('mutual-exclusion', 2)] })], { exitCode: 5, partial: true }),
   );
-  expect(textsOf(page).slice(0, 3).join('\n')).toMatch(
-    /^other: two clients.*\nThe results are incomplete.*\nlock: no lock was held/,
-  );
+  expect(textsOf(page).slice(0, 3).join('\n')).toMatch(/^other: two clients.*\nThe results are incomplete.*/);
   expect([page.outcome, page.partial, page.trends]).toEqual([
     'failed',
     expect.stringContaining('ended early'),

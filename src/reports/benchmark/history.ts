@@ -1,12 +1,12 @@
 /** Compares runs of different days: today's run with a stored baseline, and the trend of many stored runs. */
 import type { CountChange, StoredBaseline } from '../../contract/baseline.js';
 import { costKinds, type Result, type RunResult } from '../../contract/index.js';
-import { formatNumber, formatUs } from '../../base/units.js';
+import { formatRate, formatUs } from '../../base/units.js';
 import { countChanges, freeCountOf } from '../../measure/compare/count-changes.js';
 import type { Table, TestCase, Trend } from '../shared/page.js';
 import { groupBy, inWords } from '../shared/text.js';
 import { throughputOf } from './contestant.js';
-import { countText } from './costs.js';
+import { countText } from './further-tables.js';
 import { acceptValue } from '../../rules/limits.js';
 import { acceptSentence, changeTable, endSentence, notCounted, type ChangeRow } from '../shared/changes.js';
 
@@ -79,9 +79,9 @@ export function baselineTable({ baseline, runs: [run] }: Result): readonly Table
       const title = one.name === 'roundTripsPerGrant' ? titles[one.name] : costKinds[one.cost].title;
       return [title, figure(one.baseline), figure(one.candidate), one.verdict];
     }),
-    ['time for a free lock, p50', formatUs(times.freeLockUs), formatUs(run.freeKey?.acquireUs.p50 ?? null), 'unknown'],
-    ['mean wait', formatUs(times.meanWaitUs), formatUs(run.waitUs.mean), 'unknown'],
-    ['locks/s', formatNumber(times.throughputHz), formatNumber(throughputOf(run)), 'unknown'],
+    ['uncontended.wait.p50', formatUs(times.freeLockUs), formatUs(run.freeKey?.acquireUs.p50 ?? null), 'unknown'],
+    ['wait.mean', formatUs(times.meanWaitUs), formatUs(run.waitUs.mean), 'unknown'],
+    ['throughput', formatRate(times.throughputHz), formatRate(throughputOf(run)), 'unknown'],
   ];
   return [
     changeTable(`stored ${baseline.strategy}`, 'now', rows, ['Times from another run are shown, and never judged.']),
@@ -148,7 +148,7 @@ export function historyTrends(results: readonly Result[]): readonly Trend[] {
       'Counts hold on any machine.',
       (run: RunResult) => freeCountOf(run, 'commandsPerGrant'),
     ],
-    ['Time for a free lock', 'us', times, (run: RunResult) => run.freeKey?.acquireUs.p50],
+    ['Uncontended wait p50', 'us', times, (run: RunResult) => run.freeKey?.acquireUs.p50],
     ['Locks per second', 'hz', times, throughputOf],
   ] as const;
   return charts.flatMap(([title, unit, hint, valueOf]) => {

@@ -14,7 +14,7 @@ const machine: MachineResult = {
 
 it('draws bars only for the locks per second, and says what the check across machines cannot see', () => {
   const [{ columns, remarks }] = machinesOf([run('a', { machines: [machine] })]);
-  expect(columns.filter(({ hasBars }) => hasBars).map(({ title }) => title)).toEqual(['locks/s']);
+  expect(columns.filter(({ hasBars }) => hasBars).map(({ title }) => title)).toEqual(['throughput']);
   expect(remarks).toEqual([
     'All machines started together, with a difference of at most 2.00ms. Their clocks are never compared: one process on the machine that ran lockbench noted when each client began and stopped to use the lock. It cannot see an overlap that ended before a client had reported, or one with a client that was still inside when its lease ended.',
   ]);

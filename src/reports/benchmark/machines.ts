@@ -1,5 +1,5 @@
 import type { MachineResult, RunResult } from '../../contract/index.js';
-import { formatMs, formatNumber, formatUs } from '../../base/units.js';
+import { formatMs, formatRate, formatUs } from '../../base/units.js';
 import { numberCell, type Column, type Table } from '../shared/page.js';
 
 /**
@@ -20,7 +20,7 @@ export function machinesOf(runs: readonly RunResult[]): readonly Table[] {
       label: 'machine',
       rows: rows.map(({ label }) => ({ label })),
       columns: [
-        { ...column('locks/s', formatNumber, ({ throughputHz }) => throughputHz), hasBars: true },
+        { ...column('throughput', formatRate, ({ throughputHz }) => throughputHz), hasBars: true },
         column('wait p50', formatUs, ({ waitUs }) => waitUs.p50),
         column('acquire p50', formatUs, ({ acquireUs }) => acquireUs.p50),
         column('nearest server', formatUs, ({ roundTripsUs }) => extreme(Math.min, roundTripsUs)),

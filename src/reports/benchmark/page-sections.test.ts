@@ -67,14 +67,13 @@ describe('the sections', () => {
     expect(titlesOf(pageOf(run('a')))).toEqual(['table', 'table', 'What stands out', 'Ran on', 'Checks']);
   });
 
-  it('begin with the costs below the overview, unless there are zones or a baseline', () => {
+  it('begin with the costs below the main table, unless there is a baseline', () => {
     const firstTitles = (given: Result): string[] => mainTables(given).map(({ columns }) => columns[0].title);
     const runs = [run('a', { freeKey: freeKey() })];
     const times = { freeLockUs: 1, meanWaitUs: 2, throughputHz: 3 };
     const baseline = { path: 'old', strategy: 'a', startedAt: '2026-02-01', projectCommit: null, counts: [], times };
-    expect(firstTitles(result(runs))).toEqual(['lock p50', 'round trips to lock']);
-    expect(firstTitles(result(runs, { baseline }))).toEqual(['lock p50']);
-    expect(firstTitles(result([{ ...runs[0], zones }]))).toEqual(['free lock']);
+    expect(firstTitles(result(runs))).toEqual(['throughput', 'round trips to lock']);
+    expect(firstTitles(result(runs, { baseline }))).toEqual(['throughput']);
   });
 
   it('list the findings by their level, and mark those that the answer tells', () => {
@@ -84,14 +83,14 @@ describe('the sections', () => {
     expect(findings.slice(0, 2).map(({ isInAnswer }) => isInAnswer)).toEqual([true, undefined]);
   });
 
-  it('leave a failed check that is no violation to the warnings, unless its run has a violation', () => {
+  it('leave a failed check that is no violation to the warnings', () => {
     const keysLeft = failed('keys-left', 2, [], false);
     const broken = run('b', { verdicts: [failed('mutual-exclusion', 1), keysLeft] });
     const findings = findingsOf(result([run('a', { verdicts: [keysLeft] }), broken]));
     expect(findings.map(({ level, labels, isInAnswer }) => [level, ...labels, isInAnswer])).toEqual([
       ['violation', 'b', true],
       ['warning', 'a', false],
-      ['warning', 'b', true],
+      ['warning', 'b', false],
     ]);
   });
 
@@ -181,7 +180,7 @@ describe('the test suite for CI', () => {
     ['0 violations found in 1,200 grants', { verdicts: [passed('mutual-exclusion'), passed('assumptions', 1200)] }],
   ])('has a summary that ends with "%s"', (text, changes) => {
     expect(pageOf(run('a', changes)).suites[0].summary).toBe(
-      `3,120 grants per second, acquire latency p50 412us and p99 1.93ms, ${text}`,
+      `throughput 3,120/s, wait.mean 8.12ms, wait.p99 41.2ms, ${text}`,
     );
   });
 
@@ -193,7 +192,7 @@ describe('the test suite for CI', () => {
       failed('assumptions', 1, ['a jump']),
     ];
     expect(caseLinesOf(pageOf(run('a', { contenders: 1, thresholds: [limit], verdicts }))).slice(3)).toEqual([
-      'skipped | threshold | violations<1 | not decided, because this run could not have shown a violation',
+      'skipped | threshold | violations<1 | not decided, because this run could not have shown a violation (1 client, 1 key)',
       'error | validity | validity | a gap; a jump',
     ]);
   });

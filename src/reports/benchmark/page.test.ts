@@ -3,21 +3,7 @@ import type { Evidence, LockFinding, ThresholdResult } from '../../contract/inde
 import { cleanSearch } from '../scorecard/cards.testing.js';
 import { caseLinesOf, csvRowsOf, textsOf } from '../shared/lines.testing.js';
 import { checkedPage, runPage } from './page.js';
-import {
-  calm,
-  control,
-  failed,
-  fault,
-  findingsOf,
-  latency,
-  passed,
-  result,
-  round,
-  run,
-  series,
-  undecided,
-  type RunChanges,
-} from './testing.js';
+import { control, failed, fault, passed, result, round, run, series, undecided, type RunChanges } from './testing.js';
 
 const limit = (text: string, ok: boolean, observed: number | null = 7) =>
   ({ text, ok, observed, metric: 'grants', unit: 'count', why: '' }) as ThresholdResult;
@@ -53,16 +39,16 @@ it('fails in CI only what sets the exit code', () => {
   expect(caseLinesOf(page)).toEqual([
     'passed | check | mutual-exclusion',
     'failure | check | lost-updates | 5 updates of the protected data were lost',
-    expect.stringMatching(/^skipped \| check \| keys-left \| not promised: 1 key of/),
+    'skipped | check | keys-left | not promised: 1 key of the lock remained on the servers after all clients had released it',
     'skipped | check | overstay | undecided: it hung',
-    expect.stringMatching(/^error \| check \| accounting \| .* contradict/),
-    'passed | threshold | x | 7',
-    'failure | threshold | y | 7, not met',
-    'passed | threshold | z | 7',
+    'error | check | accounting | the results of this run cannot be trusted, because its records contradict each other',
+    'passed | threshold | x | 7 (200 requests/s, 16 clients, 1 key)',
+    'failure | threshold | y | 7, not met (200 requests/s, 16 clients, 1 key)',
+    'passed | threshold | z | 7 (200 requests/s, 16 clients, 1 key)',
     'error | validity | validity | a record is missing',
   ]);
   expect(page.suites[0].summary).toBe(
-    '3,120 grants per second, acquire latency p50 412us and p99 1.93ms, 5 violations found in 31,204 grants',
+    'throughput 3,120/s, wait.mean 8.12ms, wait.p99 41.2ms, 5 violations found in 31,204 grants',
   );
 });
 
@@ -118,12 +104,12 @@ it('draws only the faults and outages of the round that it shows', () => {
     fairness: { jain: 1, starved: 0, grantsOf: [4, 9] },
   });
   const page = runPage(result([eventful, plain]));
-  expect(page.blocks.slice(1)).toMatchObject([
+  expect(page.blocks.slice(2)).toMatchObject([
     {
       kind: 'table',
       isDetail: true,
-      rows: [{ remark: 'violations in 1 of 2 trials: 90.0..140 grants/s' }, {}],
-      remarks: [expect.stringContaining('median')],
+      rows: [{ remark: 'violations in 1 of 2 trials: throughput 90.0..140/s' }, {}],
+      remarks: [expect.stringContaining('acquire'), expect.stringContaining('median')],
     },
     {
       title: 'Timeline of one round',
@@ -159,7 +145,8 @@ it('says where it ran, and how to repeat it', () => {
 it('says nothing about speed if only the records are checked', () => {
   const page = checkedPage(result([run('a')], { warnings: ['a file is missing'] }), () => []);
   expect(textsOf(page)).toEqual([
-    'No lock was held by two clients at the same time (31,204 grants checked). Without a lock, 412 of 1,000 jobs overlapped.',
+    'No lock was held by two clients at the same time (31,204 grants checked).',
+    'Without a lock, 412 of 1,000 jobs overlapped.',
   ]);
   expect(page.blocks).toMatchObject([
     { kind: 'facts', title: 'Checks' },
@@ -191,22 +178,22 @@ const paused = { verdicts: [failed('overstay', 1)], faults: [fault({ name: 'paus
 
 it.each<[RegExp, RunChanges]>([
   [
-    /^a: two clients .* prevented this\. The cause: .* ended \(lockbench tests this on purpose\), and so deleted .* its own client\.$/m,
+    /^a: two clients .* blames the lock\. The cause: .* ended \(lockbench tests this on purpose\), and so deleted .* its own client\.$/m,
     {
       lateHolders: { grants: 3 },
       verdicts: [failed('keys-left', 1), { ...failed('mutual-exclusion', 1), evidence: [stolen] }],
     },
   ],
   [
-    /^a: two clients .*\(1 time\)\. This happened after the fault cut: .* changed a clock\./,
+    /^a: two clients .*\(1 time\); .* tolerate\. This happened after the fault cut: .* changed a clock\./,
     { verdicts: [failed('mutual-exclusion-recheck', 1)], faults: [fault({ breaksClocks: true })] },
   ],
   [
-    /^a: .* had already ended .* longer than the TTL\. .* During this time, the fault cut began/,
+    /^a: .* had already ended .* longer than the TTL\. During this time, the fault cut began/,
     { verdicts: [{ ...failed('granted-in-time', 1), evidence: [lateGrant] }], faults: [fault()] },
   ],
   [
-    /^a: 3 updates lost\. The cause: a client continued .* A stood still\. This is not a bug in the lock/,
+    /^a: a client continued .*\(3 updates lost\).* not the lock.* A stood still/,
     { ...paused, harm: { words: 'updates lost', count: 3, costOnly: false } },
   ],
   [
@@ -216,7 +203,7 @@ it.each<[RegExp, RunChanges]>([
   [/^a: a client continued to work/, { verdicts: [passed('mutual-exclusion'), failed('contiguity', 1)] }],
   [/^a: the data that the lock should protect was damaged/, { verdicts: [failed('contiguity', 1)] }],
   [
-    /^a: A deleted the lock of B \[late-release\]\.\nTo get a correct lock/,
+    /^The check real-jobs blames a: A deleted the lock of B \[late-release\]\.\nTo get a correct lock/,
     {
       lockTest: { ...cleanSearch, findings: [bug] },
       verdicts: [
@@ -231,11 +218,11 @@ it.each<[RegExp, RunChanges]>([
     },
   ],
   [
-    /^a: not decided: clients that wait\.\na: 16 clients/,
+    /^a: not decided: clients that wait\./,
     { lockTest: { ...cleanSearch, untested: ['waiting'] }, verdicts: [passed('overstay'), undecided('real-jobs', '')] },
   ],
   [
-    /^a: it stays away.*\na: 16 clients.*\na: the lock ignores the TTL.*\nNo lock/,
+    /^a: it stays away.*\nWithout a lock.*\na: the lock ignores the TTL/,
     {
       lockTest: {
         ...cleanSearch,
@@ -273,71 +260,13 @@ it.each<[RegExp, RunChanges]>([
     { thresholds: [limit('x', false), limit('y', false), limit('z', true)] },
   ],
   [/^3 of 3 thresholds were not met\./, { thresholds: ['x', 'y', 'z'].map((text) => limit(text, false)) }],
-  [/^a: in 10 % of the requests, the lease ended before the job/, { cutShortJobs: 3121 }],
-  [/^a: the clients got 31,204 locks\./, { throughputHz: null }],
+  [/^a had jobs that were cut short/, { cutShortJobs: 3121 }],
   [/^a: this lock runs in its own process.* at least 140us/m, { clientOptions: { processRoundTripUs: 140 } }],
-  [/^Not decided: one client/m, { contenders: 1 }],
-  [/^Not decided: .* its own key/m, { keyChoice: 'own' }],
+  [/^not decided: one client/m, { contenders: 1 }],
+  [/^not decided: .* its own key/m, { keyChoice: 'own' }],
   [/^Without a lock \(none\).* as expected\.$/m, control(3)],
   [
     /^Without a lock .* This did no harm\./,
     { ...control(3), verdicts: [{ ...failed('mutual-exclusion', 3), isHarmless: true }] },
   ],
 ])('concludes %s', (text, changes) => expect(textsOf(runPage(result([run('a', changes)]))).join('\n')).toMatch(text));
-
-const silent = (node: number, code: 'DOWN' | 'RESET' | 'TIMEOUT', count: number) => ({ node, code, count });
-
-it.each<[string, (value: number) => RunChanges, number, number]>([
-  [
-    'waited for a CPU core up to 10 %',
-    (runQueueWaitRatio) => ({ resources: { ...calm, runQueueWaitRatio } }),
-    0.1,
-    0.099,
-  ],
-  ['90 % busy', (machineBusyRatio) => ({ resources: { ...calm, machineBusyRatio } }), 0.9, 0.899],
-  ['event loops', (eventLoopDelayUsP99) => ({ resources: { ...calm, eventLoopDelayUsP99 } }), 20_000, 19_999],
-  ['a server used a whole core', (is) => ({ resources: { ...calm, limitedBy: is ? 'server' : 'lock' } }), 1, 0],
-  ['not steady', (unsteady) => ({ warmup: { longestMs: 1, count: 2, unsteady } }), 1, 0],
-  [
-    'delay was 2.03ms, and the median response time was 8.12ms',
-    (us) => ({ load: rate, latencyUs: { sendDelay: latency(us, 1, 1) } }),
-    2031,
-    2030,
-  ],
-  ['fairness index', (jain) => ({ fairness: { jain, starved: 0 } }), 0.79, 0.8],
-  ['never got the lock', (grants) => ({ grants, load: rate, fairness: { jain: 1, starved: 1 } }), 80, 79],
-  ['the last holder got the lock again', (handoffHz) => ({ handoffHz, throughputHz: 100 }), 49, 50],
-  [
-    'at the last try',
-    (busy) => ({
-      attempts: 1000,
-      refused: { busy, tooLate: 0, unreachable: 0 },
-      retry: { ...run('a').retry, limit: 2 },
-    }),
-    10,
-    9,
-  ],
-  ['most commands were retries', (commandsPerGrant) => ({ commandsPerGrant }), 6, 5.9],
-  ['latency is missing', (count) => ({ grants: 1000, latencyUs: { acquire: latency(1, 1, 1, count) } }), 990, 991],
-  [
-    'the smallest number was 30',
-    (count) => ({ waitUs: latency(1, null, 1, 400), latencyUs: { release: latency(1, null, 1, count) } }),
-    30,
-    0,
-  ],
-  ['A single trial', (count) => ({ faults: [fault()], trials: { count, violated: 0 } }), 1, 2],
-  ['2 clients crashed while they held a lock', (count) => ({ orphans: { count, longestMs: 5 } }), 2, 1],
-  [
-    'on server 1 and server 2 (4 without an answer in time) and server 3 (5 not sent because there was no connection, 6 without an answer because the connection closed)',
-    (count) => ({
-      nodeFailures: [silent(0, 'TIMEOUT', 4), silent(1, 'TIMEOUT', count), silent(2, 'DOWN', 5), silent(2, 'RESET', 6)],
-    }),
-    4,
-    3,
-  ],
-])('says "%s" only from its limit on', (text, changesOf, beyond, within) => {
-  const other = run('b', { waitUs: latency(1, null, 1, 700) });
-  const says = (value: number): boolean =>
-    findingsOf(result([run('a', changesOf(value)), other])).some((one) => one.text.includes(text));
-  expect([says(beyond), says(within)]).toEqual([true, false]);
-});

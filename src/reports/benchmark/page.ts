@@ -21,8 +21,7 @@ import {
   type Timeline,
   type Table,
 } from '../shared/page.js';
-import { safetyAnswer, statementsOf } from './answer.js';
-import { behaviourFindings } from './behaviour.js';
+import { partialText, safetyAnswer, summaryOfRun } from './answer.js';
 import { callsTables } from './calls.js';
 import { growthOf } from './diagnosis.js';
 import {
@@ -34,27 +33,33 @@ import {
   throughputOf,
   windowMs,
 } from './contestant.js';
-import { differenceFindings } from './differences.js';
 import { storyBlock } from '../simulation/page.js';
-import { summaryOf } from '../shared/first-screen.js';
 import { isCutOff } from '../shared/timeline.js';
-import { doubtFindings, partialText } from './doubts.js';
-import { checkFacts, isUndecided, planLines, rateFacts, setupFacts, thresholdFacts, thresholdText } from './facts.js';
+import {
+  checkFacts,
+  isUndecided,
+  judgedLoad,
+  planLines,
+  rateFacts,
+  setupFacts,
+  thresholdFacts,
+  thresholdText,
+} from './facts.js';
 import { faultFacts, faultFindings } from './faults.js';
 import { figuresOf } from './figures.js';
 import { firstVersionOf } from './first-version.js';
 import { baselineCases, baselineTable } from './history.js';
 import { machinesOf } from './machines.js';
-import { overviewOf } from './overview.js';
 import { csvTableOf } from './columns.js';
 import { refusalFindings } from './refusals.js';
 import { cleanFindings, failureText, invalidityFindings, undecidedFindings, verdictFindings } from './verdicts.js';
-import { survivalOf } from './survival.js';
-import { costsOf } from './costs.js';
-import { shareZones, zoneMapOf, zonesTable } from './zones.js';
-import { failoverStatements } from './failover-answer.js';
-import { failoverBars, failoverRuns, failoverTable } from './failover-table.js';
+import { shareZones, zoneMapOf } from './zones.js';
+import { failoverSummary } from './failover-answer.js';
+import { failoverBars, failoverRuns } from './failover-table.js';
 import { groupBy, plural } from '../shared/text.js';
+import { costTables, troubleTables } from './further-tables.js';
+import { mainTable, metricCell } from './main-table.js';
+import { warningsOf } from './warnings.js';
 
 /**
  * Creates the report of a run. `histograms` reads the recorded latencies from files, and is called only by formats that
@@ -78,7 +83,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
   return {
     title: 'lockbench',
     outcome: outcomeOf(exitCode, !runs.some((run) => heldTwice(run) === 'not decided')),
-    ...summaryOf(failovers.length > 0 ? failoverStatements(result, failovers) : statementsOf(result)),
+    ...(failovers.length > 0 ? failoverSummary(result, failovers) : summaryOfRun(result)),
     ...(failovers.length > 0 && { failovers: failoverBars(failovers) }),
     intro: planLines(result),
     blocks: blocksOf(result),
@@ -204,10 +209,7 @@ function timelineOf(run: RunResult): Timeline['contestants'][number] {
 }
 
 export function mainTables({ runs, baseline }: Result): readonly Table[] {
-  const failovers = failoverRuns(runs);
-  if (failovers.length > 0) return [failoverTable(failovers)];
-  if (shareZones(runs)) return [zonesTable(runs)];
-  return [overviewOf(runs), ...(baseline ? [] : costsOf(runs))];
+  return [mainTable(runs), ...troubleTables(runs), ...(baseline ? [] : costTables(runs))];
 }
 
 function blocksOf(result: Result): readonly Block[] {
@@ -218,10 +220,9 @@ function blocksOf(result: Result): readonly Block[] {
   const withFaults = runs.filter(isEventful);
   const ofRound = runs.some(({ repeats }) => repeats.length > 1) ? ' of one round' : '';
   return [
-    ...baselineTable(result),
     ...(hasCalls(runs)
       ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls, runs[0]!)))
-      : [...mainTables(result), ...survivalOf(runs), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }]),
+      : [...mainTables(result), ...baselineTable(result), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }]),
     ...(withFaults.length === 0
       ? []
       : [
@@ -245,22 +246,17 @@ function blocksOf(result: Result): readonly Block[] {
 
 /** Returns the report section "What stands out", with the most serious findings first. */
 export function findingsOf(result: Result): Block[] {
-  if (hasCalls(result.runs)) return findingsBlock(doubtFindings(result));
-  const broken = result.runs.filter(({ verdicts }) => verdicts.some(isViolation)).map(({ strategy }) => strategy);
-  // The answer tells no warning. But the warnings of a run with a violation usually follow from that violation.
-  const isInAnswer = ({ level, labels }: Finding): boolean => level !== 'warning' || broken.includes(labels[0]);
+  if (hasCalls(result.runs)) return findingsBlock(warningsOf(result));
   const all = [
     ...[...verdictFindings(result), ...refusalFindings(result.runs)].map((one) => ({
       ...one,
-      isInAnswer: isInAnswer(one),
+      isInAnswer: one.level !== 'warning',
     })),
     ...result.runs.flatMap(invalidityFindings),
-    ...doubtFindings(result),
+    ...warningsOf(result),
     ...faultFindings(result),
     ...cleanFindings(result),
-    ...behaviourFindings(result),
     ...undecidedFindings(result),
-    ...differenceFindings(result),
   ];
   return findingsBlock(levels.flatMap((level) => all.filter((one) => one.level === level)));
 }
@@ -292,7 +288,7 @@ function suiteOf(run: RunResult, result: Result): TestSuite {
         name: threshold.text,
         group: 'threshold',
         outcome: isUndecided(threshold, run) ? 'skipped' : threshold.ok ? 'passed' : 'failure',
-        message: thresholdText(threshold, run),
+        message: thresholdText(threshold, run) + judgedLoad(threshold, run),
       })),
       {
         name: 'validity',
@@ -325,8 +321,8 @@ function figuresText(run: RunResult): string {
       : count === 'undecided'
         ? 'violations undecided'
         : `${formatCount(count)} ${plural(count, 'violation')} found in ${formatCount(checkedGrants(run))} grants`;
-  const { p50, p99 } = run.latencyUs.acquire;
-  return `${formatNumber(throughputOf(run))} grants per second, acquire latency p50 ${formatUs(p50)} and p99 ${formatUs(p99)}, ${exclusion}`;
+  const figures = ['throughput', 'wait.mean', 'wait.p99'].map((name) => `${name} ${metricCell(name, run).text}`);
+  return [...figures, exclusion].join(', ');
 }
 
 /** The metrics that are exported to github-action-benchmark. Do not rename them: the names identify stored values. */

@@ -91,10 +91,9 @@ describe('the text about a fault', () => {
         openShare: { before: 0, during: 0, after: 0.5 },
       }),
     ];
-    const medians = 'was 100us before it and at least 300us after it';
     expect([...textsOf({ faults }), ...textsOf({ faults, calls: app() })]).toEqual([
-      `${ran}. The median wait ${medians}. Of the finished requests, 40 % failed during it`,
-      `${ran}. The median time of a call ${medians}. Of the finished calls, 40 % failed during it`,
+      'the fault freeze ran from 2.00s to 3.00s. The median wait was 100us before it and at least 300us after it. Of the finished requests, 40.0 % failed during it',
+      'the fault freeze ran from 2.00s to 3.00s. The median time of a call was 100us before it and at least 300us after it. Of the finished calls, 40.0 % failed during it',
     ]);
   });
 

@@ -1,11 +1,11 @@
 /** The sentences about requests that did not succeed, and about what each fault did to them. For locks and for calls. */
-import { formatCount, formatMs, formatUs } from '../../base/units.js';
+import { formatCount, formatMs, formatPercent, formatUs } from '../../base/units.js';
 import type { FaultRecord, PlannedRequests, Requests, RunResult, SeriesPoint } from '../../contract/index.js';
 import { requestsOf } from '../../measure/metrics/capacity.js';
 import { inWords, plural } from '../shared/text.js';
 import { startMs } from '../shared/timeline.js';
 import { faultName, windowMs } from './contestant.js';
-import { failuresIn, inProse, medianCell, phases, shareText } from './waits.js';
+import { failuresIn, inProse, medianCell, phases } from './waits.js';
 
 /** A call is named if a fault makes it this many times slower than it ever was before. */
 const slowerFactor = 3;
@@ -70,7 +70,7 @@ function mediansText(fault: FaultRecord, run: RunResult): readonly string[] {
   const failures: string[] = [];
   for (const phase of phases) {
     const [share, cell] = [failuresIn(fault, phase), medianCell(fault, phase)];
-    if (share !== null) failures.push(`${shareText(share)} failed ${phase} it`);
+    if (share !== null) failures.push(`${formatPercent(share)} failed ${phase} it`);
     else if (cell.value !== undefined) medians.push(`${inProse(cell)} ${phase} it`);
   }
   const what = run.calls === undefined ? 'wait' : 'time of a call';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { RunResult, TopologyKind } from '../../contract/index.js';
-import { runWords, scorecardWords } from './same-locks.js';
+import { scorecardWords } from './same-locks.js';
 import { run, type RunChanges } from './testing.js';
 
 const on = (kind: TopologyKind, name: string, changes: RunChanges = {}): RunResult =>
@@ -23,11 +23,3 @@ it.each<[string, RunResult]>([
 ])('selects the lock and its servers with --strategy %s', (name, lock) => {
   expect(scorecardWords([lock])).toBe(`--strategy ${name}`);
 });
-
-it.each<[string, ...RunResult[]]>([
-  ['a,b', on('single', 'a'), on('quorum', 'b')],
-  ['a,b --topology sentinel', on('sentinel', 'a'), on('sentinel', 'b')],
-  ['a@topology=sentinel,b', on('sentinel', 'a'), on('single', 'b')],
-  ['a', on('single', 'a (2026-01-30)'), on('single', 'a (2026-01-31)')],
-  ['a,b,c --env HOST,PORT', run('a'), run('b', { env: [] }), run('c', { env: ['HOST', 'PORT'] })],
-])('repeats a run with --strategy %s', (words, ...locks) => expect(runWords(locks)).toBe(`--strategy ${words}`));

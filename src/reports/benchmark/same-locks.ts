@@ -23,19 +23,9 @@ function nameWithTopology(run: RunResult): string {
   return `${name}${hasSettings ? ',' : '@'}topology=${kind}`;
 }
 
-function wordsWith(locks: readonly RunResult[], name: (run: RunResult) => string): string {
-  const words = `--strategy ${shellQuoted([...new Set(locks.map(name))].join())}`;
-  const variables = locks.find(({ env = [] }) => env.length > 0)?.env;
-  return variables === undefined ? words : `${words} --env ${variables.join()}`;
-}
-
-export function runWords(locks: readonly RunResult[]): string {
-  const [kind = null, ...others] = new Set(locks.map(chosenTopology));
-  if (kind === null || others.length > 0) return wordsWith(locks, nameWithTopology);
-  return `${wordsWith(locks, nameOf)} --topology ${kind}`;
-}
-
 /** The scorecard does not apply `--topology` to the locks in `--strategy`. */
 export function scorecardWords(locks: readonly RunResult[]): string {
-  return wordsWith(locks, nameWithTopology);
+  const words = `--strategy ${shellQuoted([...new Set(locks.map(nameWithTopology))].join())}`;
+  const variables = locks.find(({ env = [] }) => env.length > 0)?.env;
+  return variables === undefined ? words : `${words} --env ${variables.join()}`;
 }

@@ -71,12 +71,11 @@ it('keeps the seed, the folder, the machine and the warnings of each run', () =>
 it('tells a failure once, and always prints that the runs were separate', () => {
   const broken = run('b', { verdicts: [failed('mutual-exclusion', 2)], clientOptions: { processRoundTripUs: 90 } });
   const page = pageOf(result([run('a')]), result([broken], { exitCode: 5 }));
-  expect(textsOf(page)).toEqual([
-    expect.stringMatching(/^b: two clients held the lock/),
-    expect.stringMatching(/^a: no lock was held by two clients/),
-    'These are 2 separate runs, so small differences in speed between them can be chance.',
-    expect.stringMatching(/^b: this lock runs in its own process/),
-  ]);
+  expect(textsOf(page)).toEqual(
+    [/^b: /, /^These are 2 separate/, /^b: this lock runs in its own/, /^Without a lock/].map((text): unknown =>
+      expect.stringMatching(text),
+    ),
+  );
   expect(page.notes?.map(({ shown }) => shown)).toEqual(['always', 'always', 'always']);
 });
 

@@ -2,8 +2,8 @@ import { exitCodes, mostSeriousExitCode, type Result, type StoredHistograms } fr
 import { isViolation } from '../../judge/checks/shared/run-checks.js';
 import type { Page } from '../shared/page.js';
 import { omit } from '../../base/omit.js';
-import { noted, summaryOf } from '../shared/first-screen.js';
-import { failureAnswer, partialAnswer, safetyAnswer, tableNotes } from './answer.js';
+import { noted } from '../shared/first-screen.js';
+import { failureAnswer, partialAnswer, tableNotes } from './answer.js';
 import { historyAnswer, historyTrends, shortCommit } from './history.js';
 import { runPage } from './page.js';
 
@@ -55,16 +55,11 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
     runs: results.flatMap(({ runs }) => runs),
     comparisons: [],
   };
-  const texts = [
-    ...failureAnswer(all.runs),
-    ...partialAnswer(all),
-    ...historyAnswer(originals),
-    ...safetyAnswer(all).slice(failureAnswer(all.runs).length),
-    `These are ${results.length} separate runs, so small differences in speed between them can be chance.`,
-  ];
+  const chance = `These are ${results.length} separate runs, so small differences in speed between them can be chance.`;
   return {
     ...runPage(all, () => renamed.flatMap(({ histograms }) => histograms())),
-    ...summaryOf([...noted('always', texts), ...tableNotes(all.runs)]),
+    answer: [...failureAnswer(all.runs), ...partialAnswer(all), ...historyAnswer(originals)],
+    notes: [...noted('always', [chance]), ...tableNotes(all.runs)],
     intro: results.map(({ folder, runs }, at) =>
       [`${folder ?? `Run ${at + 1}`} (${runs.map(({ strategy }) => strategy).join(', ')})`, ...pages[at].intro].join(
         ': ',

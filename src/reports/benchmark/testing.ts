@@ -18,7 +18,7 @@ import { historyOf, verdictOf } from '../../judge/checks/testing.js';
 import type { Finding, Reporter } from '../shared/page.js';
 import { printed } from '../shared/testing.js';
 import { runPage } from './page.js';
-import { statementsOf } from './answer.js';
+import { summaryOfRun } from './answer.js';
 
 const none = { mean: null, p50: null, p90: null, p99: null, p999: null, max: null };
 export const nothingMeasured: LatencySummary = { count: 0, ...none };
@@ -299,7 +299,10 @@ export function findingsOf(of: Result): readonly Finding[] {
 }
 
 /** Returns the conclusion of a report, and all its notes. */
-export const answerOf = (of: Result): readonly string[] => statementsOf(of).map(({ text }) => text);
+export const answerOf = (of: Result): readonly string[] => {
+  const { answer, notes } = summaryOfRun(of);
+  return [...answer, ...notes.map(({ text }) => text)];
+};
 
 export const quorum = {
   topology: { kind: 'quorum', nodes: 5, replicas: 0 },

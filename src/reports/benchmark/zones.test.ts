@@ -42,14 +42,12 @@ it('tells the outages first, names their timer, and does not clear a failover', 
     inZones('sentinel', { ms: 2500, untilMs: 3500 }, sentinel),
     inZones('redlock', { ms: 60, untilMs: 1060 }),
   ];
-  expect(answerOf(result(runs))[0]).toBe(
-    'After the loss of zone 1 (kill), single did not recover in this run, and only redlock had no outage.',
-  );
+  expect(answerOf(result(runs))[0]).toBe('single did not recover in this run.');
   for (const part of [
     'on a primary after 1400ms here',
     'default is 30s',
-    'sentinel can still grant',
-    'not seen',
+    'can grant a lock twice',
+    '0 of 31,204',
     'waitTimeout=140ms',
   ])
     expect(text(runs).replaceAll('1.4s', '1400ms')).toContain(part);
@@ -83,7 +81,7 @@ it('names the node timeout of a Redis Cluster', () => {
 
 it('says that --latency leaves the servers next to each other', () => {
   const etcd = run('etcd', { latencyMs: [2, 35], topology: { kind: 'cluster', nodes: 3, replicas: 0 } });
-  expect(text([etcd, run('single', { latencyMs: [2, 35] })])).toContain('the servers of etcd are next to each other');
+  expect(text([etcd, run('single', { latencyMs: [2, 35] })])).toContain('--latency does not delay links');
 });
 
 it('draws no latency where no request succeeded, and none above the maximum', () => {

@@ -21,16 +21,20 @@ for (const table of document.querySelectorAll('table.sortable')) {
       // Cells without a number come last in both directions.
       const compare = (a, b) =>
         typeof a !== typeof b ? (typeof a === 'number' ? -1 : 1) : sign * (typeof a === 'number' ? a - b : a.localeCompare(b));
-      table.tBodies[0].append(...[...table.tBodies[0].rows].sort((a, b) => compare(keyOf(a), keyOf(b))));
+      for (const body of table.tBodies)
+        body.append(...[...body.querySelectorAll('tr:not(.heading)')].sort((a, b) => compare(keyOf(a), keyOf(b))));
     });
   });
 }
 for (const input of document.querySelectorAll('input[type=search]')) {
-  const rows = [...input.closest('.card').querySelectorAll('tbody tr')];
+  const rows = [...input.closest('.card').querySelectorAll('tbody tr:not(.heading)')];
   input.hidden = false;
   input.addEventListener('input', () => {
     const words = input.value.toLowerCase().split(' ');
-    for (const row of rows) row.hidden = !words.every((word) => row.textContent.toLowerCase().includes(word));
+    const textOf = (row) => row.textContent + (row.parentNode.querySelector('.heading')?.textContent ?? '');
+    for (const row of rows) row.hidden = !words.every((word) => textOf(row).toLowerCase().includes(word));
+    for (const heading of input.closest('.card').querySelectorAll('.heading'))
+      heading.hidden = heading.parentNode.querySelector('tr:not(.heading, [hidden])') === null;
   });
 }
 `;

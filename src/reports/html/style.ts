@@ -39,6 +39,7 @@ tbody tr:last-child>*{border-bottom:0}
 th:first-child{text-align:left}
 thead th{color:var(--soft);font-size:14px;font-weight:500;vertical-align:bottom}
 thead .group{text-align:center}
+table tbody .heading th{white-space:normal;font-weight:400;color:var(--soft);padding-top:14px}
 .option{white-space:nowrap}
 tr[hidden]{display:none}
 .long{max-height:75vh;padding-top:0}

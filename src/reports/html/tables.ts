@@ -78,8 +78,25 @@ export function tableOf({ label, rows, columns, isWide: wantsWide }: Table, labe
   const idOf = (column: Column, row: number): string => `${label}-${column.title}-${row}`.replaceAll(/\W+/g, '-');
   const isWide = wantsWide ?? columns.length > usualColumns;
   const wraps = !isWide && columns.length > phoneColumns && rows.length <= longTable;
-  const groups = groupBy(columns, ({ group = '' }) => group);
+  const groups = neighbours(columns);
   const hasGroups = groups.some(([group]) => group !== '');
+  const sections = groupBy([...rows.keys()], (at) => rows[at].heading ?? '');
+  const headingOf = (heading: string): Markup =>
+    heading === ''
+      ? nothing
+      : html`<tr class="heading">
+          <th scope="rowgroup" colspan="${columns.length + 1}">${heading}</th>
+        </tr>`;
+  const rowOf = (at: number, section: readonly number[]): Markup => {
+    const { label: name, about } = rows[at];
+    const colour = colourOf(labels.indexOf(name));
+    return html`<tr>
+      <th scope="row">
+        ${labels.includes(name) ? html`<i class="swatch" style="background:${colour}"></i>` : nothing}${name}${about === undefined ? nothing : html`<small>${about}</small>`}
+      </th>
+      ${columns.map((column) => tableCell(column, at, section, colour, idOf(column, at)))}
+    </tr>`;
+  };
   return html`<table class="sortable ${isWide ? 'wide' : ''} ${wraps ? 'wraps' : ''}">
     <thead>
       ${
@@ -92,20 +109,15 @@ export function tableOf({ label, rows, columns, isWide: wantsWide }: Table, labe
       }
       <tr>
         <th scope="col">${label}</th>
-        ${groups.flatMap(([, of]) => of.map(headOf))}
+        ${columns.map(headOf)}
       </tr>
     </thead>
-    <tbody>
-      ${rows.map(
-        (row, at) =>
-          html`<tr>
-            <th scope="row">
-              ${labels.includes(row.label) ? html`<i class="swatch" style="background:${colourOf(labels.indexOf(row.label))}"></i>` : nothing}${row.label}${row.about === undefined ? nothing : html`<small>${row.about}</small>`}
-            </th>
-            ${groups.flatMap(([, of]) => of.map((column) => tableCell(column, at, colourOf(labels.indexOf(row.label)), idOf(column, at))))}
-          </tr>`,
-      )}
-    </tbody>
+    ${sections.map(
+      ([heading, places]) =>
+        html`<tbody>
+          ${headingOf(heading)}${places.map((at) => rowOf(at, places))}
+        </tbody>`,
+    )}
   </table>`;
 }
 
@@ -114,7 +126,7 @@ function headOf({ title }: Column): Markup {
   return /\S{16}/.test(title) ? html`<th scope="col" class="name">${title}</th>` : html`<th scope="col">${title}</th>`;
 }
 
-function tableCell(column: Column, row: number, colour: string, id: string): Markup {
+function tableCell(column: Column, row: number, section: readonly number[], colour: string, id: string): Markup {
   const { cells, hasBars } = column;
   const title = fullTitleOf(column);
   const cell = cells[row];
@@ -123,7 +135,7 @@ function tableCell(column: Column, row: number, colour: string, id: string): Mar
       <button class="cell" popovertarget="${id}">${cellOf(cell)}</button>${detailOf(cell.detail, id)}
     </td>`;
   if (cell.value === undefined) return html`<td data-title="${title}">${cellOf(cell)}</td>`;
-  const share = cell.value / Math.max(...cells.map(({ value = 0 }) => value), 1e-9);
+  const share = cell.value / Math.max(...section.map((at) => cells[at].value ?? 0), 1e-9);
   const bar =
     hasBars === true ? html`<i class="bar" style="--share:${share.toFixed(3)};background:${colour}"></i>` : nothing;
   return html`<td data-title="${title}" data-value="${String(cell.value)}">${cellOf(cell)}${bar}</td>`;
@@ -182,4 +194,15 @@ function cellOf({ text, level, isGood, remark }: Cell): Markup {
   const kind = isGood === true ? 'good' : level;
   const shown = kind === undefined ? html`${text}` : html`<b class="pill ${kind}">${text}</b>`;
   return remark === undefined ? shown : html`${shown}<small>${remark}</small>`;
+}
+
+/** Joins the neighbouring columns that have the same group. */
+function neighbours(columns: readonly Column[]): [group: string, of: Column[]][] {
+  const groups: [string, Column[]][] = [];
+  for (const column of columns) {
+    const last = groups.at(-1);
+    if (last?.[0] === (column.group ?? '')) last[1].push(column);
+    else groups.push([column.group ?? '', [column]]);
+  }
+  return groups;
 }

@@ -1,10 +1,12 @@
-/** Puts a report in the order of its first screen: one sentence, the tables, and then the notes. */
+/** Puts a report in the order of its first screen: the answer, the tables, and then the notes. */
 import type { Block, Note, Page } from './page.js';
 
 export const noted = (shown: Note['shown'], texts: readonly string[]): Note[] => texts.map((text) => ({ text, shown }));
 
+export type Summary = Required<Pick<Page, 'answer' | 'notes'>>;
+
 /** Makes the first statement the answer of a page, and the others its notes. */
-export function summaryOf(statements: readonly Note[]): Required<Pick<Page, 'answer' | 'notes'>> {
+export function summaryOf(statements: readonly Note[]): Summary {
   return { answer: statements.slice(0, 1).map(({ text }) => text), notes: statements.slice(1) };
 }
 
@@ -23,13 +25,13 @@ const firstSentence = /^(?:[^"]|"[^"]*")*?\.(?= [A-Z])/;
 export function firstScreenOf({ answer, notes, blocks }: Page): FirstScreen {
   if (notes === undefined) return { top: answer, tables: [], notes: [], rest: blocks };
   const [text = '', ...others] = answer;
-  const conclusion = (others.length === 0 && firstSentence.exec(text)?.[0]) || text;
+  const conclusion = firstSentence.exec(text)?.[0] ?? text;
   const reasons = text.slice(conclusion.length).trim();
   const tables = blocks.filter((block) => block.kind === 'table' && block.isDetail !== true);
   return {
-    top: conclusion === '' ? [] : [conclusion, ...others],
+    top: [conclusion, ...(others.length > 0 ? [reasons] : []), ...others].filter((one) => one !== ''),
     tables,
-    notes: reasons === '' ? notes : [...noted('always', [reasons]), ...notes],
+    notes: reasons === '' || others.length > 0 ? notes : [...noted('always', [reasons]), ...notes],
     rest: blocks.filter((block) => !tables.includes(block)),
   };
 }

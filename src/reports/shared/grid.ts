@@ -1,6 +1,6 @@
-/** Formats a table as text. If the table is too wide, some columns are left out. */
+/** Formats a table as text. If the table is too wide, columns with a rank are left out, and the last ones continue below. */
 import type { TextStyle, Paint } from '../../base/terminal-text.js';
-import type { Cell, Column, Level, Table } from './page.js';
+import { headingAt, type Cell, type Column, type Level, type Table } from './page.js';
 import { wrap } from './text.js';
 import { stringWidth } from './width.js';
 
@@ -27,22 +27,35 @@ export function layOut(
   width: number,
   paint: Paint,
 ): Grid {
-  const labels = rows.map(({ label }) => stringWidth(label));
+  const indent = rows.some(({ heading }) => heading !== undefined) ? '  ' : '';
+  const labels = rows.map(({ label }) => stringWidth(indent + label));
   const shown = fitting(columns, width - Math.max(title.length, Math.min(labelWidthLimit, Math.max(0, ...labels))));
+  const leftOut = columns.filter((column) => !shown.includes(column));
+  const fits = (at: number): boolean => at > 0 && !isSameGroup(shown, at) && totalWidth(shown.slice(0, at)) <= width;
+  const breakAt = totalWidth(shown) <= width ? -1 : shown.findLastIndex((_, at) => fits(at));
+  if (breakAt > 0) {
+    const [left, right] = [shown.slice(0, breakAt), shown.slice(breakAt)].map(
+      (part) => layOut({ label: title, rows, columns: part }, width, paint).lines,
+    );
+    return { lines: [...left, '', ...right], leftOut };
+  }
   const freeWidth = width - totalWidth(shown);
-  const labelWidth = Math.max(title.length, ...labels.filter((length) => length <= freeWidth));
+  const corner = title.length <= freeWidth && indent === '' ? title : '';
+  const labelWidth = Math.max(corner.length, ...labels.filter((length) => length <= freeWidth));
   const [top, bottom] = heads(shown);
-  const lines = [' '.repeat(labelWidth) + top, title.padEnd(labelWidth) + bottom]
+  const lines = [' '.repeat(labelWidth) + top, corner.padEnd(labelWidth) + bottom]
     .map((line) => line.trimEnd())
     .filter((line) => line !== '')
     .map((line) => paint('bold', line));
   rows.forEach(({ label, remark }, row) => {
     const cells = shown.map((column, at) => cellText(column, row, gapBefore(shown, at), paint)).join('');
-    if (labels[row] > labelWidth) lines.push(...wrap(label, width), ' '.repeat(labelWidth) + cells);
-    else lines.push(label + ' '.repeat(labelWidth - labels[row]) + cells);
+    const heading = headingAt(rows, row);
+    if (heading !== undefined) lines.push(...wrap(heading, width, '', 4));
+    if (labels[row] > labelWidth) lines.push(...wrap(label, width, indent), ' '.repeat(labelWidth) + cells);
+    else lines.push(indent + label + ' '.repeat(labelWidth - labels[row]) + cells);
     if (remark !== undefined) lines.push(paint('dim', `  ${remark}`));
   });
-  return { lines, leftOut: columns.filter((column) => !shown.includes(column)) };
+  return { lines, leftOut };
 }
 
 /** Removes columns until the table fits. The columns with the lowest rank are removed first. */

@@ -19,7 +19,7 @@ export interface Page {
   readonly outcome: 'passed' | 'failed' | 'not valid' | 'undecided';
   /** The main result in a few sentences. Can be empty. */
   readonly answer: readonly string[];
-  /** The sentences below the tables. If set, only the first sentence of `answer` stands above the tables. */
+  /** The sentences below the tables. If set, a single text in `answer` has only its first sentence above the tables. */
   readonly notes?: readonly Note[];
   /** True if Markdown folds all but the first answer and the rows that have changed. Default: false */
   readonly isForReview?: boolean;
@@ -77,7 +77,7 @@ export interface FailoverBars {
 export interface Note {
   readonly text: string;
   /** Says when the short report prints this note. It counts the others, and the full report has all notes. */
-  readonly shown: 'always' | 'if it fits' | 'in full report';
+  readonly shown: 'always' | 'in full report';
 }
 
 export interface ZoneMap {
@@ -177,6 +177,8 @@ export interface Table extends AnyBlock {
 
 interface Row {
   readonly label: string;
+  /** Stands above this row. Neighbouring rows with the same heading share it. */
+  readonly heading?: string;
   /** True if two compared versions differ in this row. Default: false */
   readonly hasChanged?: boolean;
   readonly remark?: string;
@@ -368,4 +370,9 @@ export function outcomeOf(exitCode: number, isDecided: boolean): Page['outcome']
     default:
       return 'not valid';
   }
+}
+
+/** Returns the heading that begins at a row. Undefined if the row continues the one before it, or has none. */
+export function headingAt(rows: Table['rows'], at: number): string | undefined {
+  return rows[at].heading === rows[at - 1]?.heading ? undefined : rows[at].heading;
 }

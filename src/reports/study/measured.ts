@@ -38,5 +38,11 @@ export function withSettings(result: Result, settings: Settings): Result {
     strategy: `${run.strategy} ${values}`,
     ...(run.failover && { failover: { ...run.failover, lock: `${run.failover.lock} ${values}` } }),
   }));
-  return { ...result, runs, warnings: result.warnings.map((text) => `${values}: ${text}`), comparisons: [] };
+  const warnings = result.warnings.flatMap((text) => {
+    const own = result.runs.find(({ strategy }) => text.startsWith(`${strategy}: `))?.strategy;
+    return own === undefined
+      ? runs.map(({ strategy }) => `${strategy}: ${text}`)
+      : `${own} ${values}${text.slice(own.length)}`;
+  });
+  return { ...result, runs, warnings, comparisons: [] };
 }

@@ -19,7 +19,7 @@ const contended = studyOf({ contenders: ['1', '16'] }, ({ contenders }) => {
 describe('the report of a study', () => {
   it('gives each lock and value a row of the ordinary table', () => {
     expect(printed(table, studyPage(contended))).toMatch(
-      /^single, 1 .* 2\.00ms .*\nredlock, 1 .*\nsingle, 16 .* 900ms /m,
+      /^1 client.*\n {2}single .* 2\.00ms .*\n {2}redlock .*\ncontended: 16 clients.*\n {2}single .* 900ms /m,
     );
   });
 
@@ -30,8 +30,8 @@ describe('the report of a study', () => {
         run('single', { requests, ...(ttl === '100ms' && { cutShortJobs: 24 }) }),
       ]),
     );
-    expect(page.answer).toEqual(['single --ttl 100ms: in 12 % of the requests, the lease ended before the job did.']);
-    expect(printed(table, page)).toMatch(/^5s .* 0 % .*\n100ms .* 12 % /m);
+    expect(page.answer).toEqual(['single --ttl 100ms had jobs that were cut short at the end of their lease.']);
+    expect(printed(table, page)).toMatch(/--ttl 5s\s+0 %\n.*--ttl 100ms\s+12.0 %$/m);
   });
 
   it('names the servers of all runs, each one once', () => {
@@ -47,8 +47,8 @@ describe('the report of a study', () => {
   it('has a row for each combination, also in CSV and Markdown', () => {
     const study = studyOf({ contenders: ['1', '4'], ttl: ['1s', '2s'] }, () => [run('single')]);
     const page = studyPage(study);
-    expect(printed(table, page)).toMatch(/^1, 1s .*\n1, 2s .*\n4, 1s .*\n4, 2s /m);
-    expect(printed(markdown, page)).toContain('| `4, 2s` |');
+    expect(printed(table, page)).toMatch(/1 --ttl 1s[^]*1 --ttl 2s[^]*4 --ttl 1s[^]*4 --ttl 2s/);
+    expect(printed(markdown, page)).toContain('| `single --contenders 4 --ttl 2s` |');
     expect(printed(csv, page)).toMatch(/^option contenders,option ttl,.*\r?\n1,1s,/);
   });
 
@@ -65,7 +65,7 @@ describe('the report of a study', () => {
     });
     expect(page.outcome).toBe('failed');
     expect(page.answer[0]).toMatch(/^setnx --ttl 50ms: two clients held/);
-    expect(printed(table, page)).toMatch(/^setnx, 50ms .* BROKEN$/m);
+    expect(printed(table, page)).toMatch(/^ {2}setnx --ttl 50ms .* 3 of 31,204$/m);
   });
 
   it('draws each measured value, with the option on the x-axis', () => {
@@ -134,14 +134,13 @@ describe('the report of a study', () => {
     it('says first that they are not valid, and concludes nothing from them', () => {
       const page = pageWith(['1s', '2s', '3s']);
       expect(page.answer[0]).toMatch(/^single --ttl 1s.* 600 locks per second/);
-      expect(JSON.stringify(page.notes)).not.toContain('mean wait');
+      expect(JSON.stringify(page.notes)).not.toContain('wait.mean');
       expect(page.trends).toEqual([]);
     });
 
     it('compares only the other runs, and marks them in the table', () => {
       const page = pageWith(['2s']);
-      expect(page.notes?.find(({ text }) => text.includes('mean wait'))?.text).toMatch(/--ttl 1s and .* --ttl 3s/);
-      expect(printed(table, page)).toMatch(/^1s .* yes\n2s .* NO\n3s .* yes$/m);
+      expect(printed(table, page).match(/\S+ \(not valid\)/)?.[0]).toBe('2s (not valid)');
       expect(page.trends!.map(({ curves }) => curves[0].points.map(({ x }) => x))).toEqual([
         [0, 2],
         [0, 2],

@@ -1,7 +1,5 @@
-/** Estimates the time to get a free lock across a network. `bench:known-answers` holds it against runs with `--latency`. */
+/** The figures of a free lock, also in results of older versions. */
 import type { RunResult } from '../../contract/index.js';
-
-export const networkUs = 1000;
 
 /** Returns whether a grant can wait for a message between two servers. The file of a user does not say so. */
 export function serversWaitForEachOther({ topology, options }: Pick<RunResult, 'topology' | 'options'>): boolean {
@@ -18,20 +16,4 @@ export function freeLockUsOf({ freeLockUs, freeKey }: Pick<RunResult, 'freeLockU
 /** Returns the round trips to get a free lock. Results of older versions have only the number of writes. */
 export function tripsToLock({ freeKey }: Pick<RunResult, 'freeKey'>): number | null {
   return freeKey?.acquireWaits ?? freeKey?.acquireRoundTrips ?? null;
-}
-
-/** Returns null if the run has a network already, or if the distance between the servers matters too. */
-export function estimateUs(run: RunResult): number | null {
-  const trips = tripsToLock(run);
-  const hereUs = freeLockUsOf(run);
-  if (
-    !trips ||
-    !run.freeKey?.isLocal ||
-    hereUs === null ||
-    run.latencyMs.length > 0 ||
-    run.zones !== undefined ||
-    serversWaitForEachOther(run)
-  )
-    return null;
-  return trips * networkUs + hereUs;
 }

@@ -1,0 +1,48 @@
+/** Names the loads of a run by their settings. The main table and the thresholds use the same words. */
+import { formatCount, formatSettingMs } from '../../base/units.js';
+import type { RunResult } from '../../contract/index.js';
+import { holdOption } from '../../rules/hold.js';
+import { contendersInZones, zonesThinkMs } from '../../rules/zones.js';
+import { plural } from '../shared/text.js';
+
+const counted = (count: number, noun: string): string => `${formatCount(count)} ${plural(count, noun)}`;
+
+function distancesOf({ zones, latencyMs }: RunResult): readonly string[] {
+  if (zones !== undefined) return [`zones ${zones.roundTripsMs.map(formatSettingMs).join()}`];
+  return latencyMs.some(Boolean) ? [`latency ${latencyMs.map(formatSettingMs).join()}`] : [];
+}
+
+export function uncontendedHeading(run: RunResult): string {
+  const { zones, workers, contenders } = run;
+  const clients = zones === undefined ? contenders : Math.min(contenders, workers * contendersInZones);
+  const pace = zones === undefined ? 'no hold or pause' : `no hold, pause ${formatSettingMs(zonesThinkMs)}`;
+  return [`uncontended: ${counted(clients, 'client')}`, 'a key each', pace, ...distancesOf(run)].join(', ');
+}
+
+/** Returns the first words of `loadHeading`, such as "contended: 8 clients, 1 key". */
+export function loadName({ load, contenders, keys, keyChoice }: RunResult): string {
+  const choice = keys > 1 && keyChoice !== 'uniform' ? ` (${keyChoice})` : '';
+  const clients = `${counted(contenders, 'client')}, ${keyChoice === 'own' ? 'a key each' : counted(keys, 'key') + choice}`;
+  if (load.targetHz === null) return contenders > 1 && keyChoice !== 'own' ? `contended: ${clients}` : clients;
+  const rates = [load.targetHz, load.rampToHz ?? []].flat().map((hz) => hz.toLocaleString('en-US'));
+  return `${rates.join(' to ')} requests/s${load.shape === 'rate' ? '' : ` (${load.shape})`}, ${clients}`;
+}
+
+export function loadHeading(run: RunResult): string {
+  const { load, thinkMs, ttlMs, workload, holder } = run;
+  const faults = new Set(
+    run.faults.map(({ name, zone }) => `fault ${name}${zone === undefined ? '' : `:zone-${zone}`}`),
+  );
+  const settings = [
+    loadName(run),
+    `hold ${holdOption(run)}`,
+    load.targetHz === null && `pause ${formatSettingMs(thinkMs)}`,
+    load.shape === 'bursts' && `every ${formatSettingMs(thinkMs)}`,
+    `TTL ${formatSettingMs(ttlMs)}`,
+    workload !== 'hold' && `workload ${workload}`,
+    holder === 'naive' && 'holder naive',
+    ...distancesOf(run),
+    ...faults,
+  ];
+  return settings.filter(Boolean).join(', ');
+}

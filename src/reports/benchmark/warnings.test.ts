@@ -1,0 +1,75 @@
+import { expect, it } from 'vitest';
+import { defaultRetry, type Comparison, type Resources } from '../../contract/index.js';
+import table from '../table.js';
+import { runPage } from './page.js';
+import { speedAnswer } from './speed.js';
+import { calm, etcd, fault, latency, quorum, result, run, type RunChanges } from './testing.js';
+import { warningsOf } from './warnings.js';
+
+const using = (changes: Partial<Resources>): RunChanges => ({ resources: { ...calm, ...changes } });
+const load = { shape: 'rate', targetHz: 100, achievedHz: 100 };
+const late = (us: number): RunChanges => ({
+  load,
+  latencyUs: { sendDelay: latency(us, 900, 900), response: latency(400, 900, 900) },
+});
+const unheld = { key: 0, ms: 5000, gaps: 1, shortestMs: 5000, longestMs: 5000, waiting: 3, leaseLongWaits: 3 };
+const retry = { ...defaultRetry, minMs: 6 };
+
+const kinds: [words: string, applies: RunChanges, nearly: RunChanges][] = [
+  ['CPU was overloaded', using({ runQueueWaitRatio: 0.1 }), using({ runQueueWaitRatio: 0.09, machineBusyRatio: 0.89 })],
+  ['a whole core', using({ limitedBy: 'server' }), {}],
+  ['the bottleneck', using({ limitedBy: 'generator' }), {}],
+  ['event loop', using({ eventLoopDelayUsP99: 20_000 }), using({ eventLoopDelayUsP99: 19_999 })],
+  ['warm-up', { warmup: { longestMs: 1, count: 1, unsteady: 1 } }, { warmup: { longestMs: 1, count: 1, unsteady: 0 } }],
+  ['later than planned', late(101), late(100)],
+  ['at the end', { ...quorum, unreachable: ['master 1'] }, { ...quorum, unreachable: ['master 1'], faults: [fault()] }],
+  ['calls of the lock failed', { errors: { HUNG: 1 } }, { errors: { HUNG: 0 } }],
+  ['no answer', { nodeFailures: [{ node: 0, code: 'TIMEOUT', count: 1 }] }, {}],
+  ['refused commands', { nodeFailures: [{ node: 0, code: 'ERR', count: 1 }] }, {}],
+  ['were dropped', { backlog: { peak: 9, dropped: 1 } }, { backlog: { peak: 9, dropped: 0 } }],
+  ['free for long', { unheld }, { unheld, faults: [fault()] }],
+  [
+    'never got the lock',
+    { fairness: { jain: 0.9, starved: 1 } },
+    { fairness: { jain: 0.9, starved: 1 }, load, grants: 20 },
+  ],
+  ['far more often', { fairness: { jain: 0.79, starved: 0 } }, { fairness: { jain: 0.8, starved: 0 } }],
+  ['--retry had no effect', { retry, attempts: 900, tries: 900 }, { retry, attempts: 900, tries: 901 }],
+  ['Use --zones', { ...etcd, latencyMs: [5] }, { ...quorum, latencyMs: [5] }],
+];
+
+it.each(kinds)('one warning with "%s" names the locks that it applies to', (words, applies, nearly) => {
+  const found = warningsOf(result([run('a', applies), run('b', nearly), run('c', applies)]));
+  expect(found).toMatchObject([{ labels: ['a', 'c'], text: expect.stringContaining(words) }]);
+});
+
+it('the short report drops no warning, and has one line for each kind', () => {
+  const runs = kinds.map(([, changes], at) => run(`l${at}`, changes));
+  const warnings = ['l0: 3 jobs were slow', 'l1: 4 jobs were slow'];
+  const text = table.render(runPage(result(runs, { warnings })), { columns: 80, colour: false, brief: true });
+  const lines = /^warning[^]*?(?=\n\n)/m.exec(text)?.[0].split('\n');
+  expect(lines).toHaveLength(kinds.length + 1);
+  expect(lines).toContain('warning (l0, l1): 3 jobs were slow (and 1 similar)');
+});
+
+it('a ratio is told only with an interval above 1.05, and never at a given rate or with a fault', () => {
+  const against = (other: string, low: number): Comparison => ({
+    measurement: 'chosen',
+    fastest: 'a',
+    other,
+    ratio: { low, estimate: 2, high: 3 },
+  });
+  const comparisons = [against('b', 1.5), against('c', 1.05)];
+  const told = (changes: RunChanges) =>
+    speedAnswer(
+      result(
+        ['a', 'b', 'c'].map((name) => run(name, changes)),
+        { comparisons },
+      ),
+    );
+  expect(told({}).slice(0, 2)).toEqual([
+    'By throughput, a is 1.5 to 3.0 times as fast as b; a and c do not differ clearly.',
+    expect.stringContaining('For the top speed'),
+  ]);
+  expect([told({ load }), told({ faults: [fault()] })]).toEqual([[], []]);
+});

@@ -1,0 +1,28 @@
+import { existsSync, renameSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { readTextFile } from '../base/small-file.js';
+import { writeWholeFile } from '../base/whole-file.js';
+import { makeFolder } from '../measure/record/run-folder.js';
+
+/** Keeps the results of finished tests in a file. */
+export class FinishedTests {
+  readonly #results: Record<string, unknown>;
+
+  constructor(private readonly file: string | null) {
+    const text = file !== null && existsSync(file) ? readTextFile(file) : '{}';
+    this.#results = JSON.parse(text) as Record<string, unknown>;
+  }
+
+  find<T>(key: string): T | undefined {
+    return this.#results[key] as T | undefined;
+  }
+
+  keep(key: string, result: unknown): void {
+    if (this.file === null) return;
+    this.#results[key] = result;
+    makeFolder(dirname(this.file));
+    // Replaces the file in one step, so that it stays complete if the program is killed.
+    writeWholeFile(`${this.file}.new`, JSON.stringify(this.#results, null, 2));
+    renameSync(`${this.file}.new`, this.file);
+  }
+}

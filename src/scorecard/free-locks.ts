@@ -1,0 +1,66 @@
+/** Measures how long a free lock takes. For a user's own lock, this also runs the search for mistakes. */
+import { LockbenchError, type LockTest } from '../contract/index.js';
+import { runBenchmark } from '../measure/run/benchmark.js';
+import { reasonOf } from './cell.js';
+import type { FinishedTests } from './finished-tests.js';
+import type { Resolve } from './tests.js';
+
+interface FreeLock {
+  /** Label of the lock, used to look up its test result. */
+  readonly strategy: string;
+  readonly freeLockUs: number | null;
+  readonly lockTest?: LockTest;
+}
+
+interface Options {
+  readonly strategies: readonly string[];
+  readonly resolve: Resolve;
+  readonly out: string;
+  readonly signal: AbortSignal;
+}
+
+/** The servers and workers of so many locks run at once. */
+const mostInterleaved = 8;
+const keyOf = (strategy: string): string => `free lock of ${strategy}`;
+
+async function measureTogether({ strategies, resolve, out, signal }: Options): Promise<readonly FreeLock[]> {
+  const plan = resolve({ strategy: strategies, duration: '3s' });
+  const measurements = plan.measurements.filter(({ name }) => name === 'free');
+  const { runs } = await runBenchmark({ ...plan, measurements }, { out, signal, control: false });
+  return plan.strategies.map(({ label }) => {
+    const { freeLockUs = null, lockTest } = runs.find((run) => run.strategy === label) ?? {};
+    return { strategy: label, freeLockUs, ...(lockTest && { lockTest }) };
+  });
+}
+
+/** Returns the figures of each lock, and the reason for each lock that cannot run. */
+export async function measureFreeLocks(
+  options: Options,
+  finished: FinishedTests,
+): Promise<{ measured: Map<string, FreeLock>; missing: Map<string, string> }> {
+  const { strategies, signal } = options;
+  const measured = new Map<string, FreeLock>();
+  const missing = new Map<string, string>();
+  const measure = async (group: readonly string[]): Promise<void> => {
+    if (signal.aborted) return;
+    try {
+      for (const [index, free] of (await measureTogether({ ...options, strategies: group })).entries()) {
+        measured.set(group[index], free);
+        if (!signal.aborted) finished.keep(keyOf(group[index]), free);
+      }
+    } catch (error) {
+      // Without the user's own lock, there is nothing to compare.
+      if (error instanceof LockbenchError && error.code === 'BAD_PLUGIN') throw error;
+      // An error of one lock, such as a missing server program, must not stop the others.
+      if (group.length === 1) missing.set(group[0], reasonOf(error));
+      else for (const strategy of group) await measure([strategy]);
+    }
+  };
+  for (const strategy of strategies) {
+    const stored = finished.find<FreeLock>(keyOf(strategy));
+    if (stored !== undefined) measured.set(strategy, stored);
+  }
+  const open = strategies.filter((strategy) => !measured.has(strategy));
+  while (open.length > 0) await measure(open.splice(0, mostInterleaved));
+  return { measured, missing };
+}
