@@ -33,7 +33,15 @@ export async function openBackend(
   const { client, topology, file } = choice;
   const open = await openers[portOf(choice)]();
   const isPrimaryOnly = file === null && (topology?.kind === 'replicated' || topology?.kind === 'sentinel');
-  return open({ ...settings, client, endpoints, isPrimaryOnly, isRedisCluster: topology?.kind === 'redis-cluster' });
+  const hasMovingAddress = topology?.kind === 'replicated';
+  return open({
+    ...settings,
+    client,
+    endpoints,
+    isPrimaryOnly,
+    hasMovingAddress,
+    isRedisCluster: topology?.kind === 'redis-cluster',
+  });
 }
 
 /** Imports the client library before it is needed, so that the first call of `openBackend` is faster. */

@@ -85,7 +85,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
       /^single sustains 100 jobs .* HELD TWICE .* --like single --retry (\d+ms) .* Set the TTL to 2s.* Renewal is not needed.* Retry after about \1/,
     );
     const page = join(room, out.trimEnd().split(' ').at(-1)!);
-    expect(readFileSync(page, 'utf8')).toMatch(/single: server restarts[^]*restarts without its data/);
+    expect(readFileSync(page, 'utf8')).toMatch(/single: restart without data[^]*restarts without its data/);
     const { rows, tuning } = JSON.parse(readFileSync(join(dirname(page), 'scorecard.json'), 'utf8')) as Scorecard;
     // These figures come from virtual time. Five keys allow at most 5 / 21 ms.
     expect(rows[0].underLoad?.mostHz).toSatisfy((hz: number) => hz > 120 && hz < 238);
@@ -112,7 +112,9 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(code, err).toBe(4);
     expect((JSON.parse(out) as Scorecard).rows[0].underLoad).toMatchObject({ time: 'virtual', carries: false });
     const folder = runFolders(room).find((one) => one.includes('scorecard')) ?? '';
-    expect((await bench(['report', folder]).ended).out).toMatch(/holder crashes +after .*\nserver dies +no recovery\n/);
+    expect((await bench(['report', folder]).ended).out).toMatch(
+      /holder crashes +after .*\n.*\nserver dies +no recovery\n/,
+    );
   });
 
   it('--full continues after the finished tests', { tags: ['long'] }, async () => {
@@ -137,7 +139,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
 
   eachCase(
     [
-      long(['setnx:clock-jump', 6, 'not decided, because the fault tests what happens when a lease ends']),
+      long(['setnx:clock-jump', 0, 'lockbench set the clock of']),
       long(['simple-redis-mutex:pause-acquire', 5, '[granted-late]']),
       long(['single-fair:pause-acquire', 0, 'no mistake']),
     ] as const,
@@ -158,6 +160,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     [['--explain', 'single:earthquake'], 'expected a lock and a fault'],
     [['--explain', 'single:replica-promoted'], 'not possible with single'],
     [['--ttl', '5s'], 'does not support --ttl'],
+    [['--persistence', 'always'], 'npx lockbench --persistence always --strategy redlock'],
     [['--hold', '20ms'], 'also needs --rate'],
     [['--rate', '100..500'], 'expected one number'],
     [['--rate', '100', '--clients', 'many'], 'expected a whole number'],

@@ -21,7 +21,7 @@ import { shortagesOf } from '../scorecard/load-limits.js';
 import { runScorecard, type Scorecard, scorecardFile, type ScorecardOptions } from '../scorecard/scorecard.js';
 import { choose, isWorseThanSingle } from '../scorecard/choice.js';
 import { mistakesOf, type ScorecardRow } from '../scorecard/row.js';
-import { situations, testsOf } from '../scorecard/tests.js';
+import { judgedFaults, testsOf } from '../scorecard/tests.js';
 import { textOption, type Args } from './args.js';
 import { givenOptions } from './make-plan.js';
 import { loadOf, writeCode } from './scorecard-options.js';
@@ -30,6 +30,7 @@ import { prepareRun } from './run.js';
 import { prepareSimulation } from './simulate.js';
 import type { PrepareCommand, PreparedCommand } from './step.js';
 import { RunStore } from '../measure/record/run-folder.js';
+import { shellQuoted } from '../base/shell-text.js';
 
 /** The locks that are tested by default. */
 const usual = [
@@ -130,8 +131,22 @@ function refuseOthers(given: RawOptions, file: string | undefined): void {
   throw new LockbenchError(
     'BAD_ARGUMENT',
     `lockbench scorecard does not support ${others.map((name) => `--${name}`).join(' and ')}`,
-    'Settings of a lock follow its name, such as --strategy redlock@nodes=3.',
+    others.every((name) => serverOptions.includes(name))
+      ? 'Settings of a lock follow its name, such as --strategy redlock@nodes=3.'
+      : `Each column has a fixed set-up. A benchmark takes yours: ${benchmarkWith(given, file)}`,
   );
+}
+
+function benchmarkWith(given: RawOptions, file: string | undefined): string {
+  const options = { ...given, strategy: [file ?? [], given['strategy'] ?? []].flat().join() || 'redlock' };
+  const words = Object.entries(options).flatMap(([name, values]: [string, unknown]) =>
+    [values]
+      .flat()
+      .map((value) =>
+        typeof value === 'boolean' ? `--${value ? '' : 'no-'}${name}` : `--${name} ${shellQuoted(String(value))}`,
+      ),
+  );
+  return commandLine(words.join(' '));
 }
 
 /** Returns the locks that the user chose, or null if the user chose none. */
@@ -183,8 +198,8 @@ function prepareExplanation(
   onPhase: (text: string) => void,
 ): Promise<PreparedCommand> {
   const [strategy, name] = lockAndFault(text);
-  // The user can name a fault, or a column of the scorecard that groups several faults, such as "clock-jumps".
-  const names = situations.find(({ title }) => title.replace(' ', '-') === name)?.faults ?? [name];
+  // The user can name a fault, or a group of faults, such as "clock-jumps".
+  const names = judgedFaults.get(name) ?? [name];
   if (!catalogue.faults.some((fault) => names.includes(fault.name)))
     throw new LockbenchError(
       'BAD_ARGUMENT',

@@ -62,6 +62,7 @@ export const noteNames = [
   'kept-after-death',
   'long-lease',
   'works-after-disconnect',
+  'no-signal',
   'lost-wake-up',
   'slow-recovery',
   'leak',
@@ -90,6 +91,7 @@ export const ruleTexts = {
   'locked-out': 'a client does not get the lock any more, although nobody works',
   'works-after-disconnect':
     'the lock ends with its connection. After a connection had broken, its job went on beside the next holder',
+  'no-signal': 'a renewal was refused, but the job got no signal and went on',
   crashes: 'an error that nobody handles ends the program',
   stuck: 'a call never ends if its connection dies, because it has no timeout',
   'never-reconnects': 'after a connection has broken, its process never gets the lock again',

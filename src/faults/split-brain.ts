@@ -3,7 +3,7 @@
  * primary, and both primaries grant the lock. Source: Redis documentation, "High availability with Redis Sentinel",
  * "Example 2: basic setup with three boxes".
  */
-import type { Fault, FaultLab, FaultServer } from '../contract/index.js';
+import type { Fault, FaultLab, FaultServer, InjectedFault } from '../contract/index.js';
 import { failoverTimerMs } from '../rules/failover-runs.js';
 import { keepHolderInside, names } from './shared/held-lock.js';
 import {
@@ -14,6 +14,8 @@ import {
   watchPromotion,
   type Promotion,
 } from './shared/sentinel.js';
+import { promotePostgres, waitAtCommitsFor } from '../backends/postgres/postgres-replicas.js';
+import { splitOffMinority } from './shared/minority-split.js';
 
 interface SplitBrainOptions {
   readonly minReplicas: number;
@@ -21,6 +23,9 @@ interface SplitBrainOptions {
 }
 
 const lockCommands = /^cmdstat_(?:set|setnx|eval|evalsha):.*?calls=(\d+).*?rejected_calls=(\d+)/gm;
+
+const isolationText = (client: string): string =>
+  `lockbench isolated the primary and ${client}: they could reach only each other`;
 
 async function countLockCommands(server: FaultServer): Promise<number> {
   const stats = String(await server.call('INFO', 'commandstats'));
@@ -70,9 +75,10 @@ async function beginPartition(lab: FaultLab): Promise<string> {
 async function moveAddress(lab: FaultLab): Promise<Promotion> {
   const [primary, server, ...others] = lab.servers;
   await lab.sleep(failoverTimerMs(lab.topology));
-  await server.call('REPLICAOF', 'NO', 'ONE');
+  const isRedis = lab.backend === 'redis';
+  await (isRedis ? server.call('REPLICAOF', 'NO', 'ONE') : promotePostgres(server));
   const writableMs = lab.nowMs();
-  await Promise.all(others.map((replica) => lab.follow(replica, server)));
+  if (isRedis) await Promise.all(others.map((replica) => lab.follow(replica, server)));
   await lab.movePrimary(server, 'keep');
   for (const link of lab.links([primary], 'others')) {
     await link.reset();
@@ -82,9 +88,28 @@ async function moveAddress(lab: FaultLab): Promise<Promotion> {
   return { server, writableMs, toldMs: lab.nowMs(), isHosted: true };
 }
 
+async function splitPostgres(lab: FaultLab, { minReplicas }: SplitBrainOptions): Promise<InjectedFault> {
+  const [primary] = lab.servers;
+  if (minReplicas > 0) {
+    lab.onHeal(() => waitAtCommitsFor(primary, 0));
+    await waitAtCommitsFor(primary, lab.topology.replicas);
+  }
+  const atMs = lab.nowMs();
+  const what = isolationText(await beginPartition(lab));
+  const promotion = await moveAddress(lab);
+  const holder = await keepHolderInside(lab);
+  return {
+    what: `${what}; ${describePromotion(promotion, atMs)}`,
+    atMs,
+    steps: [{ atMs, what, server: primary }, ...stepsOf(promotion)],
+    lost: [primary],
+    probe: () => Promise.resolve(holder === null ? 'no client got a lock after the promotion' : null),
+  };
+}
+
 export default {
   name: 'split-brain',
-  help: 'disconnects the primary and one worker from all other servers and workers, so that a replica becomes a second primary',
+  help: 'disconnects one worker and the primary, or a minority with the leader, from all other servers and workers. A replica then becomes a second primary',
   hits: 'replication',
   defaultTarget: 'primary',
   clients: 'one',
@@ -94,7 +119,7 @@ export default {
       default: 0,
       min: 0,
       max: 16,
-      help: 'value of the Redis setting min-replicas-to-write on all servers',
+      help: 'value of the Redis setting min-replicas-to-write on all servers. Above 0, each commit of PostgreSQL waits for all replicas',
     },
     maxLag: {
       kind: 'integer',
@@ -106,14 +131,20 @@ export default {
   },
   scorecard: {
     options: { duration: '11s' },
-    predictions: [{ outcome: 'BROKEN', why: 'Two servers are primary at the same time, and both grant the lock.' }],
+    predictions: [
+      { locks: ['quorum', 'cluster'], outcome: 'held', why: 'Only one side has a majority of the servers.' },
+      { outcome: 'BROKEN', why: 'Two servers are primary at the same time, and both grant the lock.' },
+    ],
   },
-  needs: { ownServers: true, relay: true, replicationRelay: true },
+  needs: { ownServers: true, relay: true, replicationRelay: true, peerRelay: true },
   defaults: failoverDefaults,
-  backends: ['redis'],
   refuses: ({ topology }) =>
-    topology.replicas > 0 ? null : 'this fault needs replicas. Use a strategy such as failover-sentinel',
+    topology.replicas > 0 || topology.nodes > 2
+      ? null
+      : 'this fault needs replicas, or at least 3 servers. Use a strategy such as failover-sentinel',
   async strike(lab, options) {
+    if (lab.topology.replicas === 0) return splitOffMinority(lab);
+    if (lab.backend === 'postgres') return splitPostgres(lab, options);
     const [primary] = lab.servers;
     let promoted: FaultServer | null = null;
     await requireReplicas(lab, options);
@@ -124,7 +155,7 @@ export default {
     const atMs = lab.nowMs();
     const client = await beginPartition(lab);
     const promotion = await promotionAfter();
-    const what = `lockbench isolated the primary and ${client}: they could reach only each other`;
+    const what = isolationText(client);
     if (promotion === null)
       return { what, atMs, probe: () => Promise.resolve('the sentinels did not promote a replica') };
 

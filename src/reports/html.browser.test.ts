@@ -17,10 +17,10 @@ import { findChromium, openBrowser } from './html/browser.testing.js';
 import { scorecardPage } from './scorecard/page.js';
 import type { Page } from './shared/page.js';
 import { printed } from './shared/testing.js';
-import { situations } from '../scorecard/tests.js';
 import type { Study } from '../measure/studies/study.js';
 import { studyPage } from './study/page.js';
 import { studyOf } from './study/testing.js';
+import { judgedFaults } from '../scorecard/tests.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-page-'));
 const executable = findChromium();
@@ -257,7 +257,7 @@ describe('the HTML report in a browser', { timeout: 180_000 }, () => {
       hasTokens: true,
       hasMistake: false,
       freeLockUs: 12_345,
-      cells: situations.map(({ faults }) => ({
+      cells: [...judgedFaults.values()].map((faults) => ({
         ...cell,
         fault: faults[0]!,
         outcome,

@@ -1,8 +1,7 @@
 /** Measures short outages again. The tests of a scorecard share the cores, and that alone can cause such an outage. */
 import type { Step } from '../measure/studies/steps.js';
 import { shortestOutageMs } from '../rules/outages.js';
-import type { ScorecardCell } from './cell.js';
-import { isOpen } from './choice.js';
+import { isOpen, type ScorecardCell } from './cell.js';
 
 /** On two shared cores, Redlock with one dead server had gaps of up to 500 ms between grants, and 44 ms alone. */
 const shortOutageMs = 3 * shortestOutageMs;

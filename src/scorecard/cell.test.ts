@@ -3,8 +3,10 @@ import { standstillEvidence } from '../judge/checks/assumptions.js';
 import { judged } from '../judge/checks/shared/verdict.js';
 import { etcd, fault, run, type RunChanges } from '../reports/benchmark/testing.js';
 import { LockbenchError, type ErrorCode, type FaultOutcome } from '../contract/index.js';
-import { cellOfTrials, emptyCell, outageOf, outcomeOf, reasonOf } from './cell.js';
+import { emptyCell, reasonOf } from './cell.js';
 import { planOf } from '../measure/run/testing.js';
+import { cellOfTrials } from './measure-cell.js';
+import { outageOf, outcomeOf } from './verdicts/of-run.js';
 
 it('calls harm a late write only if the run could have shown two holders', async () => {
   const test = { isInstant: false, plan: await planOf({ strategy: 'postgres' }) };

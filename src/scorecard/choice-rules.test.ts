@@ -3,9 +3,10 @@ import { expect, it } from 'vitest';
 import type { LockFindingName } from '../contract/index.js';
 import { cell, cleanSearch, event, row } from '../reports/scorecard/cards.testing.js';
 import type { ScorecardCell } from './cell.js';
-import { cellOf, choose, isWorseThanSingle, needsSynchronousReplicas, untestedOf, withCode } from './choice.js';
+import { choose, isWorseThanSingle, needsSynchronousReplicas, untestedOf, withCode } from './choice.js';
 import type { Confirmation } from './load.js';
 import type { ScorecardRow } from './row.js';
+import { faultCell } from './events.js';
 
 const own = row('own', [], { lockTest: cleanSearch });
 
@@ -55,7 +56,7 @@ it('finds the first lock that has code', () => {
 
 it('takes the cell of the first fault of a situation, and never that of an event', () => {
   const cells = [cell('b', 'held'), cell('a', 'BROKEN', { event: 'server dies' }), cell('a', 'no lock')];
-  expect(cellOf(row('lock', cells), { faults: ['c', 'a', 'b'] })).toBe(cells[2]);
+  expect(faultCell(row('lock', cells), 'c', 'a', 'b')).toBe(cells[2]);
 });
 
 it('names what was not tested by its event, its situation or its fault', () => {
@@ -66,9 +67,13 @@ it('names what was not tested by its event, its situation or its fault', () => {
     cell('kill', 'held'),
   ];
   expect(untestedOf(row('postgres-lease@a=1', cells, { backend: 'postgres' }))).toEqual([
+    'holder crashes',
+    'server dies',
+    'network splits',
+    'restart without data',
     'clock jumps',
     'planned switch',
-    'server restarts',
+    'restart with data',
     'slow',
   ]);
   expect(untestedOf(row('a', [cell('clock-jump', 'held')], { backend: 'etcd' }))).toEqual([]);

@@ -1,8 +1,8 @@
 /** Chooses the locks that a scorecard recommends. The rules are in docs/scorecard-rules.md. */
 import type { LockFindingName } from '../contract/index.js';
-import type { ScorecardCell } from './cell.js';
+import { isOpen, isSafe, type ScorecardCell } from './cell.js';
 import type { ScorecardRow } from './row.js';
-import { situations, type Situation } from './tests.js';
+import { deathCellOf, events, faultCell, fullTitleOf, titleOf } from './events.js';
 
 export interface Choice {
   /** The recommended lock for avoiding duplicate work. Missing if no lock can be recommended. */
@@ -23,49 +23,20 @@ export function withCode(rows: readonly ScorecardRow[]): ScorecardRow | undefine
   return rows.find(({ strategy }) => ['single', 'failover-sentinel', 'redlock', 'postgres-lease'].includes(strategy));
 }
 
-/** Test results in which two clients never changed the same data. */
-const safeOutcomes: ReadonlySet<ScorecardCell['outcome']> = new Set(['held', 'refused', 'no lock']);
-
-export function isOpen({ outcome }: ScorecardCell): boolean {
-  return outcome === 'not decided' || outcome === 'not tested';
-}
-
-/** Returns the test result of a lock for one failure situation. Undefined if the lock has no test for it. */
-export function cellOf({ cells }: ScorecardRow, { faults }: Pick<Situation, 'faults'>): ScorecardCell | undefined {
-  return faults.flatMap((name) => cells.find(({ fault, event }) => fault === name && !event) ?? [])[0];
-}
-
-/** Returns the cell of a lost server. A row without the takeover has only a server that comes back. */
-export function deathCellOf(row: ScorecardRow): ScorecardCell | undefined {
-  return row.cells.find(({ event }) => event === 'server dies') ?? cellOf(row, situations[0]);
-}
-
-/** Returns true for a failure that is possible in production but cannot be tested with this lock. */
-export function isOutOfReach(row: ScorecardRow, situation: Situation): boolean {
-  const names = [row.backend, row.strategy.split('@')[0]];
-  return cellOf(row, situation) === undefined && situation.alsoPossible?.some((name) => names.includes(name)) === true;
-}
-
-/** Returns the names of the failures that can affect this lock but have no test result. */
+/** Returns the names of the events that can happen to this lock but have no test result. */
 export function untestedOf(row: ScorecardRow): readonly string[] {
-  const titleOf = ({ fault, event }: ScorecardCell): string =>
-    event ?? situations.find(({ faults }) => faults.includes(fault))?.title ?? fault;
-  return [
-    ...situations.filter((one) => isOutOfReach(row, one)).map(({ title }) => title),
-    ...row.cells.filter(isOpen).map(titleOf),
-  ];
+  const missing = events.filter((one) => one.tables.includes('designs') && !one.cellOf(row) && one.canHappen?.(row));
+  return [...missing.map(fullTitleOf), ...row.cells.filter(isOpen).map((cell) => titleOf(row, cell))];
 }
 
-/** Returns whether failover breaks the lock with asynchronous replication, but not with synchronous replication. */
+const curesSplit = ({ cures = [] }: ScorecardRow): boolean =>
+  cures.some((cure) => cure.with.event === 'servers split' && isSafe(cure.with));
+
+/** Returns whether a replica breaks the lock with asynchronous replication, but not with synchronous replication. */
 export function needsSynchronousReplicas(row: ScorecardRow): boolean {
-  const [lagging, synchronous] = ['promote-lagging', 'promote-synchronous'].map((one) =>
-    cellOf(row, { faults: [one] }),
-  );
-  return (
-    lagging?.outcome === 'BROKEN' &&
-    synchronous !== undefined &&
-    (safeOutcomes.has(synchronous.outcome) || isOpen(synchronous))
-  );
+  const synchronous = faultCell(row, 'promote-synchronous');
+  if (synchronous === undefined || !(isSafe(synchronous) || isOpen(synchronous))) return false;
+  return faultCell(row, 'promote-lagging')?.outcome === 'BROKEN' || curesSplit(row);
 }
 
 /**
@@ -119,11 +90,14 @@ function isUsable(row: ScorecardRow, rows: readonly ScorecardRow[]): boolean {
 }
 
 function isFenced(row: ScorecardRow): boolean {
-  const isSafe = (cell: ScorecardCell): boolean =>
-    safeOutcomes.has(cell.outcome) ||
-    isOpen(cell) ||
-    ((cell.fault === 'promote-lagging' || cell.fault === 'failover') && needsSynchronousReplicas(row));
-  return row.hasTokens && row.cells.some(({ outcome }) => outcome === 'refused') && row.cells.every(isSafe);
+  const isAllowed = (cell: ScorecardCell): boolean => {
+    if (isSafe(cell) || isOpen(cell)) return true;
+    // The tokens are there to stop a job that goes on without its lock.
+    if (cell.event === 'lock lost') return true;
+    if (cell.event === 'servers split') return curesSplit(row);
+    return (cell.fault === 'promote-lagging' || cell.fault === 'failover') && needsSynchronousReplicas(row);
+  };
+  return row.hasTokens && row.cells.some(({ outcome }) => outcome === 'refused') && row.cells.every(isAllowed);
 }
 
 /**

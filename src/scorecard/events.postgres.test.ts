@@ -7,8 +7,8 @@ import { eachCase, long } from '../base/cases.testing.js';
 import { makeTempFolder, removeTempFolders } from '../cli/testing.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import { resolvePlan } from '../plan/resolve.js';
-import { measureCell } from './cell.js';
-import { eventTestsOf } from './events.js';
+import { measureCell } from './measure-cell.js';
+import { eventTestsOf } from './tests.js';
 
 afterAll(removeTempFolders);
 const catalogue = await openCatalogue();
@@ -21,11 +21,19 @@ eachCase(
     ['etcd', 'server dies', 'held'],
     long(['zookeeper', 'server dies', 'held']),
     long(['setnx', 'holder crashes', 'no lock']),
-    long(['redlock', 'network splits', 'held']),
+    ['redlock', 'servers split', 'held'],
+    ['etcd', 'servers split', 'held'],
+    ['zookeeper', 'servers split', 'held'],
+    ['postgres', 'servers split', 'BROKEN'],
+    ['postgres-lease', 'servers split', 'BROKEN'],
   ],
   '%s, %s: %s',
   async (lock, event, outcome) => {
-    const tests = eventTestsOf(lock, catalogue.faults, (options) => resolvePlan(options, catalogue, 1), 1);
+    const tests = eventTestsOf(lock, {
+      faults: catalogue.faults,
+      resolve: (options) => resolvePlan(options, catalogue, 1),
+      trials: 1,
+    });
     const [test] = tests.filter((one) => one.event === event);
     const cell = await measureCell(test, {
       trials: 1,

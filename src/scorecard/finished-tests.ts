@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { readTextFile } from '../base/small-file.js';
 import { writeWholeFile } from '../base/whole-file.js';
 import { makeFolder } from '../measure/record/run-folder.js';
+import { commandLine } from '../base/command-line.js';
 
 /** Keeps the results of finished tests in a file. */
 export class FinishedTests {
@@ -25,4 +26,9 @@ export class FinishedTests {
     writeWholeFile(`${this.file}.new`, JSON.stringify(this.#results, null, 2));
     renameSync(`${this.file}.new`, this.file);
   }
+}
+
+/** Returns the key under which a test result is stored. The key does not depend on how lockbench was started. */
+export function keyOf({ command }: { readonly command: string }): string {
+  return command.replace(commandLine(''), 'bench');
 }

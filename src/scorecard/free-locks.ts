@@ -3,7 +3,7 @@ import { LockbenchError, type LockTest } from '../contract/index.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import { reasonOf } from './cell.js';
 import type { FinishedTests } from './finished-tests.js';
-import type { Resolve } from './tests.js';
+import { setUpOf, type RunOptions, type Resolve } from './set-up.js';
 
 interface FreeLock {
   /** Label of the lock, used to look up its test result. */
@@ -21,10 +21,12 @@ interface Options {
 
 /** The servers and workers of so many locks run at once. */
 const mostInterleaved = 8;
-const keyOf = (strategy: string): string => `free lock of ${strategy}`;
 
-async function measureTogether({ strategies, resolve, out, signal }: Options): Promise<readonly FreeLock[]> {
-  const plan = resolve({ strategy: strategies, duration: '3s' });
+async function measureTogether(
+  { strategies, resolve, out, signal }: Options,
+  setUp: RunOptions,
+): Promise<readonly FreeLock[]> {
+  const plan = resolve({ ...setUp, strategy: strategies, duration: '3s' });
   const measurements = plan.measurements.filter(({ name }) => name === 'free');
   const { runs } = await runBenchmark({ ...plan, measurements }, { out, signal, control: false });
   return plan.strategies.map(({ label }) => {
@@ -37,14 +39,19 @@ async function measureTogether({ strategies, resolve, out, signal }: Options): P
 export async function measureFreeLocks(
   options: Options,
   finished: FinishedTests,
+  changes: RunOptions = {},
 ): Promise<{ measured: Map<string, FreeLock>; missing: Map<string, string> }> {
-  const { strategies, signal } = options;
+  const { strategies, resolve, signal } = options;
+  const setUpFor = (strategy: string): RunOptions => ({ ...setUpOf(resolve({ strategy }).strategies[0]), ...changes });
+  const setUpText = (strategy: string): string => Object.entries(setUpFor(strategy)).join(' ');
+  const keyOf = (strategy: string): string => `free lock of ${strategy} ${setUpText(strategy)}`.trimEnd();
   const measured = new Map<string, FreeLock>();
   const missing = new Map<string, string>();
   const measure = async (group: readonly string[]): Promise<void> => {
     if (signal.aborted) return;
     try {
-      for (const [index, free] of (await measureTogether({ ...options, strategies: group })).entries()) {
+      const locks = await measureTogether({ ...options, strategies: group }, setUpFor(group[0]));
+      for (const [index, free] of locks.entries()) {
         measured.set(group[index], free);
         if (!signal.aborted) finished.keep(keyOf(group[index]), free);
       }
@@ -61,6 +68,9 @@ export async function measureFreeLocks(
     if (stored !== undefined) measured.set(strategy, stored);
   }
   const open = strategies.filter((strategy) => !measured.has(strategy));
-  while (open.length > 0) await measure(open.splice(0, mostInterleaved));
+  for (const text of new Set(open.map(setUpText))) {
+    const alike = open.filter((strategy) => setUpText(strategy) === text);
+    while (alike.length > 0) await measure(alike.splice(0, mostInterleaved));
+  }
   return { measured, missing };
 }

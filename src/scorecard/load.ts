@@ -23,7 +23,7 @@ import { runBenchmark } from '../measure/run/benchmark.js';
 import { ceilingHz, retryDelaysFor, roundUp, ttlFor } from './load-limits.js';
 import type { LockTests } from '../measure/run/own-locks.js';
 import { reasonOf } from './cell.js';
-import type { Resolve } from './tests.js';
+import type { Resolve } from './set-up.js';
 
 /** The result of testing one lock under the user's workload. */
 export interface LoadResult {

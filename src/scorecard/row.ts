@@ -2,7 +2,19 @@ import type { BackendName, LockTest, TopologyKind } from '../contract/index.js';
 import type { ScorecardCell } from './cell.js';
 import type { Confirmation, LoadResult } from './load.js';
 
-/** All test results for one lock, shown as one row of the scorecard table. */
+export interface Cure {
+  readonly name: 'fsync' | 'delayed restart' | 'WAIT' | 'synchronous replica';
+  readonly against: string;
+  /** The same event without the cure and with it. */
+  readonly without: ScorecardCell;
+  readonly with: ScorecardCell;
+  /** With the cure: an event that can show its price, and one that can still break the lock. */
+  readonly price?: ScorecardCell;
+  readonly limit?: ScorecardCell;
+  readonly freeLockUs?: number;
+}
+
+/** All test results for one lock. The tables show them as one column. */
 export interface ScorecardRow {
   readonly strategy: string;
   readonly backend: BackendName;
@@ -10,6 +22,9 @@ export interface ScorecardRow {
   readonly missing?: string;
   readonly servers: number;
   readonly topology: TopologyKind;
+  /** The servers of all tests and of `freeLockUs`. Missing in results of older versions. */
+  readonly setUp?: { readonly nodes: number; readonly replicas: number; readonly hasFsync: boolean };
+  readonly cures?: readonly Cure[];
   readonly hasTokens: boolean;
   /** True if the lock has a known bug. For example, it may never expire, or may release another client's lock. */
   readonly hasMistake: boolean;

@@ -1,19 +1,22 @@
 /** Tests locks with faults, one lock and one fault at a time, and compares the results with the predictions. */
-import { commandLine } from '../base/command-line.js';
 import { type Fault, type Load, type LockTest } from '../contract/index.js';
 import { silent, type Observer } from '../base/observer.js';
 import { claimsOf, lockTestsOf } from '../measure/run/own-locks.js';
 import { stepsAlone } from './alone.js';
-import { brokenAnyway, emptyCell, interrupted, measureCell, type ScorecardCell } from './cell.js';
-import { cellsOfSearch, eventTestsOf } from './events.js';
 import { confirmChoice } from './last-step.js';
 import { tryLoad, type LoadOptions, type LoadResult, type Tuning } from './load.js';
 import { mistakesOf, type ScorecardRow } from './row.js';
-import { situations, testsOf, type Resolve, type Test } from './tests.js';
 import { isSimulated } from './simulated-cell.js';
 import { runSteps, type Step } from '../measure/studies/steps.js';
-import { FinishedTests } from './finished-tests.js';
+import { FinishedTests, keyOf } from './finished-tests.js';
 import { measureFreeLocks } from './free-locks.js';
+import { brokenAnyway, emptyCell, interrupted, type ScorecardCell } from './cell.js';
+import { measureCell } from './measure-cell.js';
+import { lanesOf } from './lanes.js';
+import { setUpOf, type Resolve } from './set-up.js';
+import { cellsOfSearch, playEvents } from './story-cells.js';
+import { eventTestsOf, judgedFaults, testsOf, type Test } from './tests.js';
+import { withCures } from './with-cures.js';
 
 export interface Scorecard {
   readonly schemaVersion: 1;
@@ -53,9 +56,6 @@ export interface ScorecardOptions extends Pick<LoadOptions, 'writeCode'> {
   readonly signal: AbortSignal;
 }
 
-/** Number of real-time tests that run concurrently. These tests need little CPU time, because they mostly wait. */
-const atOnce = 4;
-
 export async function runScorecard(options: ScorecardOptions): Promise<Scorecard> {
   const { strategies, faults, resolve, signal, file, trials, load } = options;
   const observer = options.observer ?? silent;
@@ -78,7 +78,7 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
       : cellsOfSearch(resolve({ strategy }).strategies[0], lockTest);
   };
   const events = options.withEvents
-    .flatMap((strategy) => eventTestsOf(strategy, faults, resolveTested, trials))
+    .flatMap((strategy) => eventTestsOf(strategy, { faults, resolve: resolveTested, trials }))
     .filter(({ strategy, event }) => !searched(strategy).some((cell) => cell.event === event));
   const judged = strategies.flatMap((strategy) => testsOf(strategy, choices, faults, resolveTested, trials));
   const tests = [...judged, ...events];
@@ -118,14 +118,20 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
   const open = [...events, ...judged].filter((test) => !cells.has(test));
   const isInVirtualTime = ({ plan, fault, event }: Test): boolean =>
     event === undefined && isSimulated(plan.strategies[0]!, fault);
-  const simulated = open.filter(isInVirtualTime).map(stepOf);
-  const others = open.filter((test) => !isInVirtualTime(test)).map(stepOf);
-  const lanes = [simulated, ...Array<Iterable<Step<ScorecardCell>>>(atOnce).fill(others.values())];
-  await runSteps(lanes, { finished: cells.size, observer, signal });
+  await runSteps(lanesOf(open, isInVirtualTime, stepOf), { finished: cells.size, observer, signal });
   const repeats = events.flatMap((test) => stepsAlone(cells.get(test), stepOf(test)));
   await runSteps([repeats], { finished: cells.size, observer, signal });
-  const tested = strategies.map((strategy): ScorecardRow => {
-    const [{ topology, claims, backend }] = resolve({ strategy }).strategies;
+  const played = new Map<string, readonly ScorecardCell[]>();
+  for (const [strategy, { lockTest }] of measured) {
+    if (!options.withEvents.includes(strategy) || mistakesOf(lockTest).length > 0) continue;
+    if (lockTest !== undefined) observer.phase(`playing further events with ${strategy}`);
+    played.set(strategy, await playEvents(resolve({ strategy }), lockTest, signal));
+  }
+  const plain = strategies.map((strategy): ScorecardRow => {
+    const [design] = resolve({ strategy }).strategies;
+    const { topology, claims, backend } = design;
+    const used = resolve({ strategy, ...setUpOf(design) });
+    const { nodes, replicas } = used.strategies[0].topology;
     const { freeLockUs = null, lockTest } = measured.get(strategy) ?? {};
     const [why, breaksWithoutFault, loaded] = [missing.get(strategy), withoutFault(strategy), underLoad.get(strategy)];
     return {
@@ -134,6 +140,7 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
       ...(why === undefined ? {} : { missing: why }),
       servers: topology.nodes + topology.replicas,
       topology: topology.kind,
+      setUp: { nodes, replicas, hasFsync: used.persistence === 'always' },
       hasTokens: claims.fences === true,
       hasMistake:
         !claims.expires || !claims.ownerRelease || mistakesOf(lockTest).length > 0 || breaksWithoutFault !== undefined,
@@ -145,9 +152,10 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
       cells: tests
         .filter((test) => test.strategy === strategy)
         .map((test) => cells.get(test) ?? emptyCell(test, interrupted))
-        .concat(searched(strategy)),
+        .concat(searched(strategy), played.get(strategy) ?? []),
     };
   });
+  const tested = await withCures(plain, { ...options, lockTests, observer }, finished);
   const { rows, tuning } =
     load === null
       ? { rows: tested, tuning: null }
@@ -165,8 +173,8 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
 }
 
 function choicesOf({ hasOnlyEvents, file, faults }: ScorecardOptions): readonly (readonly string[])[] {
-  if (hasOnlyEvents === true) return [];
-  return file === null ? situations.map((one) => one.faults) : faults.map(({ name }) => [name]);
+  if (hasOnlyEvents === true) return [['restart-empty']];
+  return file === null ? [...judgedFaults.values()] : faults.map(({ name }) => [name]);
 }
 
 /** Returns a placeholder result if the test makes no sense for the user's lock. Otherwise returns null. */
@@ -177,9 +185,4 @@ function cellWithoutRun(test: Test, lockTest: LockTest | undefined): ScorecardCe
   return isElsewhere === true && test.hitsServers
     ? { ...emptyCell(test, 'the lock does not use the servers that this fault hits'), outcome: 'not decided' }
     : null;
-}
-
-/** Returns the key under which a test result is stored. The key does not depend on how lockbench was started. */
-function keyOf({ command }: { readonly command: string }): string {
-  return command.replace(commandLine(''), 'bench');
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { missingLibrary } from '../base/packages.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import { resolvePlan } from '../plan/resolve.js';
-import { situations, testsOf } from './tests.js';
+import { judgedFaults, testsOf } from './tests.js';
 
 const catalogue = await openCatalogue();
 const names = catalogue.faults.map(({ name }) => name);
@@ -24,6 +24,6 @@ describe('the scorecard', () => {
   });
 
   it('has only columns with known faults', () => {
-    expect(names).toEqual(expect.arrayContaining(situations.flatMap(({ faults }) => faults)));
+    expect(names).toEqual(expect.arrayContaining([...judgedFaults.values()].flat()));
   });
 });

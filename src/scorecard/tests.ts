@@ -3,7 +3,6 @@ import { shellQuoted } from '../base/shell-text.js';
 import { commandLine } from '../base/command-line.js';
 import {
   LockbenchError,
-  type BackendName,
   type Fault,
   type LockTrait,
   type Plan,
@@ -12,69 +11,23 @@ import {
 } from '../contract/index.js';
 import { setupWords } from '../judge/virtual-time/refusal.js';
 import { hasPlannedSwitch, isFailover } from '../rules/failover-runs.js';
+import { events, type EventRun } from './events.js';
+import { setUpOf, type RunOptions, type Resolve } from './set-up.js';
+import type { EventName } from './event-names.js';
 
-/** A kind of failure, such as "server dies". Each is one column of the scorecard table. */
-export interface Situation {
-  readonly title: string;
-  /** Describes the failure in one or two sentences. */
-  readonly text: string;
-  /** Backends and locks for which this failure is possible but cannot be tested. Default: none */
-  readonly alsoPossible?: readonly (BackendName | 'postgres-lease')[];
-  /** Names of the faults that cause this failure. Each lock is tested with the first one that applies to it. */
-  readonly faults: readonly string[];
-}
-
-export const situations: readonly Situation[] = [
-  {
-    title: 'server dies',
-    text: 'One server is killed, and comes back 3 s later. In a cluster, it is the leader.',
-    faults: ['kill'],
-  },
-  {
-    title: 'server restarts',
-    text: 'A Redis server comes back without its data, as after a crash before its next snapshot. Other servers keep their data.',
-    faults: ['restart-empty', 'restart'],
-  },
-  {
-    title: 'replica promoted',
-    text: 'The primary dies, and a replica takes over that has not received the newest lock.',
-    faults: ['promote-lagging', 'sentinel-failover'],
-  },
-  {
-    title: 'synchronous replica',
-    text: 'The primary of PostgreSQL dies, and a replica takes over for which each commit has waited.',
-    faults: ['promote-synchronous'],
-  },
-  {
-    title: 'clock jumps',
-    text: 'The clock of a server jumps past the end of all leases.',
-    faults: ['clock-jump'],
-    alsoPossible: ['etcd', 'zookeeper', 'postgres-lease'],
-  },
-  {
-    title: 'client pauses',
-    text: 'The holder checks its lease, stands still until the lease has ended, and then writes.',
-    faults: ['pause-before-write'],
-  },
-  {
-    title: 'pause, disconnect',
-    text: 'The holder stands still before it writes, and meanwhile its connection to PostgreSQL ends.',
-    faults: ['pause-disconnected'],
-  },
-];
-
-export type EventName =
-  | 'job throws'
-  | 'job outlasts the TTL'
-  | 'holder crashes'
-  | 'connection breaks'
-  | 'server restarts'
-  | 'server dies'
-  | 'server falls silent'
-  | 'planned switch'
-  | 'network splits';
-
-export type RunOptions = Readonly<Record<string, string | number | readonly string[]>>;
+/**
+ * The faults whose cells can change the exit code, by their names for `--explain`. A lock gets the first fault of each
+ * list that applies to it.
+ */
+export const judgedFaults = new Map([
+  ['server-dies', ['kill']],
+  ['server-restarts', ['restart-empty', 'restart']],
+  ['replica-promoted', ['promote-lagging', 'sentinel-failover']],
+  ['synchronous-replica', ['promote-synchronous']],
+  ['clock-jumps', ['clock-jump']],
+  ['client-pauses', ['pause-before-write']],
+  ['pause,-disconnect', ['pause-disconnected']],
+]);
 
 /**
  * Returns the command-line options for testing a lock with a fault.
@@ -82,7 +35,7 @@ export type RunOptions = Readonly<Record<string, string | number | readonly stri
  * Some tests of quorum locks first disconnect the holder from two of five servers. The holder then has only three, so
  * the loss of one more key breaks the lock.
  */
-function optionsFor(fault: Fault, { label, backend, topology: { kind }, claims }: StrategyPlan): RunOptions {
+export function optionsFor(fault: Fault, { label, backend, topology: { kind }, claims }: StrategyPlan): RunOptions {
   const { lasts, options } = fault.scorecard;
   const hitsLeader = kind === 'cluster' && fault.hits === 'servers' && fault.needs.ownServers === true;
   const needsBareMajority =
@@ -100,7 +53,6 @@ function optionsFor(fault: Fault, { label, backend, topology: { kind }, claims }
     ...(fault.needs.resource === true && claims.fences === true && !label.includes('fencing=')
       ? { fencing: 'reads+writes' }
       : {}),
-    ...(backend === 'redis' ? {} : { persistence: 'always' }),
     // Add a PostgreSQL replica for failover tests. The lease must last longer than the promotion of the replica.
     ...(backend === 'postgres' && fault.hits === 'replication'
       ? { topology: 'replicated', replicas: 1, ttl: '3s', duration: '6s' }
@@ -126,9 +78,9 @@ export interface Test {
   readonly prediction: Prediction | null;
   /** True if the fault is a single event without a duration. */
   readonly isInstant: boolean;
+  /** Limits a search in virtual time. */
+  readonly stories?: number | undefined;
 }
-
-export type Resolve = (options: RunOptions) => Plan;
 
 /** Plans the test of one lock with one fault. Returns null if the fault does not apply to the lock. */
 export function testOf(
@@ -137,8 +89,9 @@ export function testOf(
   fault: Fault,
   resolve: Resolve,
   trials: number,
-  options = optionsFor(fault, design),
+  given = optionsFor(fault, design),
 ): Test | null {
+  const options = { ...setUpOf(design), ...given };
   const isReplicated = isFailover(fault) && options['topology'] === 'replicated';
   const traits = traitsOf(isReplicated ? { ...design, topology: { ...design.topology, kind: 'replicated' } } : design);
   const prediction = fault.scorecard.predictions.find(({ locks }) => locks?.some((one) => traits.has(one)) ?? true);
@@ -200,6 +153,35 @@ export function testsOf(
     }
     return [];
   });
+}
+
+/** Several runs share the machine, so their clients pause often. */
+const lightLoad = { ttl: '1s', workers: 2, contenders: 2, hold: '10ms', think: '30ms', retry: 'full-jitter:5ms-100ms' };
+
+export interface Planner {
+  readonly faults: readonly Fault[];
+  readonly resolve: Resolve;
+  readonly trials: number;
+}
+
+/** Returns null if the fault does not apply to the lock. */
+export function eventTestOf(
+  strategy: string,
+  { event, options }: EventRun,
+  { faults, resolve, trials }: Planner,
+): Test | null {
+  const [design] = resolve({ strategy }).strategies;
+  const fault = faults.find(({ name }) => name === options.fault.split(/[:@]/)[0]);
+  const test = fault && testOf(strategy, design, fault, resolve, trials, { ...lightLoad, ...options });
+  // The design says nothing about the client of a user.
+  return test ? { ...test, event, ...(design.env !== undefined && { prediction: null }) } : null;
+}
+
+export function eventTestsOf(strategy: string, planner: Planner): Test[] {
+  const [design] = planner.resolve({ strategy }).strategies;
+  return events
+    .flatMap((event) => event.run?.(design) ?? [])
+    .flatMap((run) => eventTestOf(strategy, run, planner) ?? []);
 }
 
 function commandOf(strategy: string, design: StrategyPlan, options: RunOptions): string {

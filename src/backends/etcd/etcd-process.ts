@@ -57,7 +57,7 @@ export async function etcdPrograms(
 ): Promise<readonly ServerProgram[]> {
   const token = `lockbench-${process.pid}-${freshSeed().toString(36)}`;
   const [forClients, forPeers] = await Promise.all([roles, roles].map((all) => Promise.all(all.map(freeAddress))));
-  const announced = peers?.hasZones
+  const announced = peers
     ? await peers.share(forPeers, { by: 'HTTP header', markOf: (_, { port }) => `X-PeerURLs: ${urlOf(port)}` })
     : forPeers;
   const nodes = roles.map((role, i): Node => ({

@@ -49,6 +49,8 @@ export interface ClientRequest extends ClientSettings {
   readonly isRedisCluster?: boolean;
   /** Whether a lock library gets one client for the primary, and none for its replicas. Default: false */
   readonly isPrimaryOnly?: boolean;
+  /** Whether the first address can move to a new primary. Default: false */
+  readonly hasMovingAddress?: boolean;
 }
 
 /**

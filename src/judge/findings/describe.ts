@@ -119,6 +119,7 @@ function factsOf(history: History, violation: Violation): readonly Sentence[] {
     case 'slow-recovery':
     case 'lost-wake-up':
       return [`${client} got the lock only ${time} after it was free`, last];
+    case 'no-signal':
     case 'blocks-itself':
       return [request && sent(history, request)];
     default:

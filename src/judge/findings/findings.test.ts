@@ -6,6 +6,7 @@ import { parseStory, storyText, type StoryPlan } from '../stories/story.js';
 import { Written } from '../stories/written.testing.js';
 import { Findings, type FindingsOptions, type Teller } from './findings.js';
 import type { ToldFinding } from './telling.js';
+import type { StoryTimes } from '../stories/story-times.js';
 
 interface Bug {
   readonly name: LockFindingName;
@@ -50,6 +51,7 @@ function tellerOf(bugs: readonly Bug[]): Teller {
       Promise.resolve({
         findings: shownBy(story, ({ isFlaky }) => !(isFlaky && isProof)),
         story: {} as Story,
+        times: {} as StoryTimes,
         isUndecided: false,
       }),
   };

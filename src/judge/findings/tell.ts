@@ -244,6 +244,8 @@ function conclusionOf({ rule, clients: [first = 'Nobody', second], ms = 0, job }
       return `Nobody has worked for ${time}, but the lock is extended again and again`;
     case 'works-after-disconnect':
       return `${second} still works, although its lock has ended with its connection`;
+    case 'no-signal':
+      return `${first} still works, although ${second} has taken its lock`;
     case 'crashes':
       return 'In production, the program would have to be started again';
     case 'blocks-itself':

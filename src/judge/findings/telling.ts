@@ -16,6 +16,7 @@ import { describe, needsContrast, type Replayed } from './describe.js';
 import { drawingOf } from './drawing.js';
 import { eventsOf } from './tell.js';
 import { placeText, requestText } from './words.js';
+import { timesOf, type StoryTimes } from '../stories/story-times.js';
 
 export interface ToldFinding extends Suspect {
   readonly finding: LockFinding;
@@ -34,6 +35,7 @@ export interface Telling {
   /** The events of the run. If a fencing token blocked a write, the events end there. */
   readonly story: Story;
   readonly isUndecided: boolean;
+  readonly times: StoryTimes;
 }
 
 export interface TellingSetup {
@@ -94,7 +96,12 @@ export async function tellingOf(plan: StoryPlan, history: History, setup: Tellin
     const isOneProcess = new Set([...plan.clients.map(({ process }) => process), ...plan.rivals]).size === 1;
     findings.push({ ...suspect, finding, cause: cause?.kind ?? null, cure: cureFor(history, violation), isOneProcess });
   }
-  return { story: storyOf(null), findings, isUndecided: findings.length === 0 && hasNoResult(history) };
+  return {
+    story: storyOf(null),
+    findings,
+    isUndecided: findings.length === 0 && hasNoResult(history),
+    times: timesOf(history),
+  };
 }
 
 async function replay(plan: StoryPlan, history: History, violation: Violation, setup: TellingSetup): Promise<Replayed> {

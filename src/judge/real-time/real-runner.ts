@@ -39,6 +39,7 @@ const sharedClients = storiesAtOnce / 2;
 const longestFaultMs: Readonly<Record<string, number>> = {
   usual: 3_500,
   'silent-connection': 10_500,
+  'slow-answer': 12_000,
   'minority-down': 8_000,
 };
 

@@ -17,6 +17,7 @@ import {
 import { isValidAt, type Leases } from './lease.js';
 import { connectionEndOf, keptBySession, misplacedUnlock } from './sessions.js';
 import type { Violation } from './violation.js';
+import { missingSignal } from './renewal.js';
 
 /**
  * Returns the idle timeout in ms. The test ends when clients have waited this long for an unused lock. In simulated
@@ -207,6 +208,7 @@ export function notesOf(history: History, leases: Leases): readonly Violation[] 
     ...history.jobs.flatMap((job) => (isValidAt(leases.get(job)!, job.leftMs) ? (keptAfter(history, job) ?? []) : [])),
     ...blockedWithoutHolder(history),
     ...history.jobs.flatMap((job) => afterDisconnect(history, job) ?? []),
+    ...history.jobs.flatMap((job) => missingSignal(history, job, leases) ?? []),
     ...history.jobs.flatMap((job) => lateStart(history, job) ?? []),
   ];
 }

@@ -126,3 +126,35 @@ export function lostRenewal(history: History, job: Job, leases: Leases): Violati
     request: requests.findLast((one) => hasFailed(one) && signatures.includes(one.signature)),
   };
 }
+
+/** A lock has at least this many ms to abort its job after a refused renewal. */
+const signalMs = 500;
+
+/** Detects a job that goes on, although its renewal was answered while another client had the lock. */
+export function missingSignal(history: History, job: Job, leases: Leases): Violation | null {
+  const { renewal, endsWithConnection } = history.facts;
+  const { call, enteredMs, isAborted } = job;
+  const leftMs = Math.min(job.leftMs, history.endMs);
+  if (renewal === null || endsWithConnection === true || isAborted || call.returnedMs < leftMs) return null;
+  const isAlone = !history.calls.some(
+    (one) => one !== call && one.process === call.process && one.calledMs < leftMs && one.returnedMs > enteredMs,
+  );
+  if (!isAlone) return null;
+  const waitMs = Math.max(signalMs, 3 * renewal.everyMs);
+  for (const [next, lease] of leases) {
+    if (next.call.lock !== call.lock || next.enteredMs <= enteredMs) continue;
+    const request = requestsOf(history, call.process, next.enteredMs, Math.min(next.leftMs, leftMs - waitMs)).find(
+      (one) =>
+        renewal.requests.includes(one.signature) &&
+        one.fate === null &&
+        one.executedMs < next.leftMs &&
+        !hasError(one) &&
+        isValidAt(lease, one.executedMs) &&
+        impairmentsOf(history, call.process, one.atMs + marginMs, leftMs).length === 0,
+    );
+    if (request === undefined) continue;
+    const clients = [call.client, next.call.client];
+    return { rule: 'no-signal', name: 'no-signal', atMs: request.atMs + signalMs, clients, job, request };
+  }
+  return null;
+}

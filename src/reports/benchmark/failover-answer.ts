@@ -8,17 +8,18 @@ import {
   hasSpareServer,
   startsNewProcess,
 } from '../../rules/failover-runs.js';
-import { formatCount, formatMs, formatSettingMs } from '../../base/units.js';
+import { formatMs, formatSettingMs } from '../../base/units.js';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { Result } from '../../contract/index.js';
 import { isExclusion, isViolation } from '../../judge/checks/shared/run-checks.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import { lockNotes, leadingNotes } from '../shared/lock-findings.js';
-import { groupBy, inWords, plural } from '../shared/text.js';
+import { groupBy, inWords } from '../shared/text.js';
 import { failureAnswer, partialAnswer, tableNotes, thresholdAnswer } from './answer.js';
 import { runsWithoutLock, timesText, wasHit } from './contestant.js';
 import { doubleGrantsOf, isOneLock, type RunInFailover } from './failover-table.js';
 import { timerText } from './outages.js';
+import { symptomOf } from '../../measure/metrics/failover-symptom.js';
 
 type Runs = readonly RunInFailover[];
 
@@ -27,8 +28,6 @@ const events: Readonly<Record<FailoverKind, string>> = {
   silent: 'a silent primary',
   planned: 'a planned switch',
 };
-/** A call that has taken this long is named as one that did not return. */
-const hangingMs = 3000;
 
 const byLock = (runs: Runs) => groupBy(runs, ({ failover }) => failover.lock);
 const having = (recovery: FailoverResult['recovery'], runs: Runs): Runs =>
@@ -64,19 +63,6 @@ function twoHoldersText(run: RunInFailover): string {
       ? 'failed, as a failover to a replica allows'
       : 'blames the lock';
   return `${lock}: two clients held the lock at the same time in the run with ${events[how]} (${timesText(doubleGrantsOf(run))}); the check mutual-exclusion ${blame}.`;
-}
-
-/** Says what a stuck process saw. Null if the records show nothing. */
-function symptomOf({ failover, nodeFailures, topology }: RunInFailover): string | null {
-  const { stuckProcesses, unansweredMs, lastError } = failover;
-  if (stuckProcesses === 0) return null;
-  const refused = nodeFailures.find(({ code, node }) => code === 'READONLY' && node === 0);
-  if (refused !== undefined && topology.kind === 'replicated')
-    return `it sent ${formatCount(refused.count)} ${plural(refused.count, 'command')} to the old primary, which answered READONLY`;
-  if (unansweredMs >= hangingMs) return `a call of the lock had not returned after ${formatMs(unansweredMs)}`;
-  return lastError === null
-    ? 'an old process did not get even a free lock'
-    : `its last error was "${lastError.replace(/\.$/, '')}"`;
 }
 
 function observationsOf(run: RunInFailover): readonly string[] {

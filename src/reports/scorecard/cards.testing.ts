@@ -2,9 +2,9 @@ import type { LockTest } from '../../contract/index.js';
 import type { ScorecardCell } from '../../scorecard/cell.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import type { Scorecard } from '../../scorecard/scorecard.js';
-import type { EventName } from '../../scorecard/tests.js';
 import type { Page } from '../shared/page.js';
 import { scorecardPage } from './page.js';
+import type { EventName } from '../../scorecard/event-names.js';
 
 export const cleanSearch: LockTest = {
   ttlMs: 1000,

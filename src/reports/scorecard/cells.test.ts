@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { ScorecardCell } from '../../scorecard/cell.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
-import type { Situation } from '../../scorecard/tests.js';
 import type { Table } from '../shared/page.js';
 import { cell, cleanSearch, event, row } from './cards.testing.js';
 import { cellFor, isUnexpected, legendOf, sessionNotes, wordsOf } from './cells.js';
+import type { ScorecardEvent } from '../../scorecard/events.js';
 
 const lock = row('a');
 const predicted = (outcome: 'no lock' | 'BROKEN') => ({ prediction: { outcome, why: 'It has one server.' } });
@@ -25,7 +25,7 @@ it('explains each word of a table once, from the worst to the best', () => {
     ['data safe', 'A client tried to write after its lease, and the storage rejected its old fencing token.'],
     ['not decided', 'The test says nothing about the lock.'],
     ['not tested', 'The test did not run.'],
-    ['-', 'This test does not apply to the lock.'],
+    ['-', 'This set-up cannot get the event.'],
   ];
   const cells = meanings.map(([word]) => ({ text: `${word} 2 of 5`, level: 'warning' }) as const).reverse();
   expect(legendOf([...cells, ...cells])).toEqual(
@@ -77,26 +77,33 @@ describe('the words of a cell', () => {
 });
 
 describe('the explanation of a cell', () => {
-  const situation: Situation = { title: 'power fails', text: 'It is dark.', faults: ['kill'], alsoPossible: ['etcd'] };
+  const eventWith = (given?: ScorecardCell): ScorecardEvent => ({
+    title: 'power fails',
+    text: 'It is dark.',
+    when: '',
+    tables: [],
+    cellOf: () => given,
+    canHappen: ({ backend }) => backend === 'etcd',
+  });
   const title = 'a: power fails';
 
   it('tells a test that does not apply from one that cannot run', () => {
-    expect(cellFor(lock, situation, undefined, 1)).toEqual({
+    expect(cellFor(lock, eventWith(), 1)).toEqual({
       text: '-',
-      detail: { title, texts: ['It is dark.', 'This test does not apply to the lock.'] },
+      detail: { title, texts: ['It is dark.', 'This set-up cannot get the event.'] },
     });
-    expect(cellFor({ ...lock, backend: 'etcd' }, situation, undefined, 1)).toEqual({
+    expect(cellFor({ ...lock, backend: 'etcd' }, eventWith(), 1)).toEqual({
       text: 'not tested',
       level: 'warning',
       detail: {
         title,
-        texts: ['It is dark.', 'This can happen to the lock, but lockbench cannot cause it on its servers.'],
+        texts: ['It is dark.', 'This can happen to the lock, but the scorecard has no such test for it.'],
       },
     });
   });
 
   it('has the reason right after the meaning if no prediction came true', () => {
-    const { detail } = cellFor(lock, situation, cell('kill', 'not tested', { why: 'no server' }), 1);
+    const { detail } = cellFor(lock, eventWith(cell('kill', 'not tested', { why: 'no server' })), 1);
     expect(detail?.texts).toEqual(['It is dark.', 'The test did not run. Reason: no server.']);
   });
 
@@ -110,7 +117,7 @@ describe('the explanation of a cell', () => {
       'Tested in virtual time, so the result is the same on every machine. The fault came at another step in each of 1,200 stories.',
     ],
   ])('has the method, the story and the command of %j', (more, method) => {
-    expect(cellFor(lock, situation, cell('kill', 'held', more), 1)).toEqual({
+    expect(cellFor(lock, eventWith(cell('kill', 'held', more)), 1)).toEqual({
       text: 'one holder',
       isGood: true,
       detail: {

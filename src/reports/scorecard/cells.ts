@@ -1,12 +1,11 @@
 /** Builds the cells of the scorecard, a table of locks and faults. A click on a cell shows its explanation. */
 import { formatCount, noFigure } from '../../base/units.js';
 import type { FaultOutcome } from '../../contract/index.js';
-import type { ScorecardCell } from '../../scorecard/cell.js';
-import { isOpen, isOutOfReach } from '../../scorecard/choice.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
-import type { Situation } from '../../scorecard/tests.js';
 import type { Cell, Table } from '../shared/page.js';
 import { plural } from '../shared/text.js';
+import { isGood, isOpen, type ScorecardCell } from '../../scorecard/cell.js';
+import { eventOf, fullTitleOf, type ScorecardEvent } from '../../scorecard/events.js';
 
 /** Label and explanation of each test outcome, from worst to best. Outcomes without a verdict come last. */
 export const outcomeTexts: Readonly<Record<ScorecardCell['outcome'], readonly [word: string, meaning: string]>> = {
@@ -22,10 +21,6 @@ export const outcomeTexts: Readonly<Record<ScorecardCell['outcome'], readonly [w
   'not tested': ['not tested', 'The test did not run.'],
 };
 
-export function isGood({ outcome }: ScorecardCell): boolean {
-  return outcome === 'held' || outcome === 'refused';
-}
-
 export function isUnexpected(cell: ScorecardCell): boolean {
   const { outcome, prediction, simulated } = cell;
   // Simulations do not test availability. So a simulated pass is no surprise, even if an outage was predicted.
@@ -36,22 +31,21 @@ export function isUnexpected(cell: ScorecardCell): boolean {
 const ifJobStops = 'if job stops';
 const endsSessions = /^(restart|reset|failover|promote-)/;
 
-function heldText({ event, outageMs }: ScorecardCell): string {
-  if (event === 'job throws') return 'released';
-  if (event === 'job outlasts the TTL') return 'keeps the lock';
-  if (event === 'network splits') return 'one side works';
+function heldText({ outageMs }: ScorecardCell): string {
   if (outageMs === null) return 'one holder';
   return outageMs === 0 ? 'no outage' : `after ${(outageMs / 1000).toFixed(1)}s`;
 }
 
 function stuckText({ event, outageMs, prediction }: ScorecardCell): string {
-  if (event === undefined || event === 'network splits') return 'unavailable';
-  const isByDesign = prediction?.outcome === 'no lock';
-  if (event === 'job throws' || (event === 'holder crashes' && isByDesign)) return 'stays locked';
-  return isByDesign || !outageMs ? 'no recovery' : `not within ${Math.floor(outageMs / 1000)}s`;
+  if (event === undefined) return 'unavailable';
+  return prediction?.outcome === 'no lock' || !outageMs ? 'no recovery' : `not within ${Math.floor(outageMs / 1000)}s`;
 }
 
-function textOf(cell: ScorecardCell): string {
+function textOf(row: ScorecardRow, cell: ScorecardCell): string {
+  // A lease of a crashed holder may end after the run.
+  const mayEnd = cell.event === 'holder crashes' && cell.prediction?.outcome !== 'no lock';
+  const words = cell.words ?? eventOf(row, cell)?.words?.[cell.outcome as FaultOutcome];
+  if (words !== undefined && !mayEnd) return words;
   if (cell.outcome === 'held') return heldText(cell);
   if (cell.outcome === 'no lock') return stuckText(cell);
   return cell.outcome === 'BROKEN' && (cell.rule ?? 'overlap') === 'overlap'
@@ -65,18 +59,20 @@ export function wordsOf(row: ScorecardRow, cell: ScorecardCell, trials: number):
   const endsWithSession = row.lockTest === undefined ? row.endsWithSession : row.lockTest.endsWithConnection;
   if (outcome === 'held' && endsWithSession && endsSessions.test(cell.fault))
     return { text: ifJobStops, level: 'warning' };
-  if (isGood(cell)) return { text: textOf(cell), isGood: true };
+  if (cell.event === 'waiter' && isGood(cell)) return { text: textOf(row, cell) };
+  if (isGood(cell)) return { text: textOf(row, cell), isGood: true };
   const count = outcomes?.[outcome as FaultOutcome];
-  const text = trials > 1 && count !== undefined ? `${textOf(cell)} ${count} of ${decided}` : textOf(cell);
+  const text = trials > 1 && count !== undefined ? `${textOf(row, cell)} ${count} of ${decided}` : textOf(row, cell);
   return { text, level: outcome === 'BROKEN' ? 'violation' : 'warning' };
 }
 
 const meanings: Readonly<Record<string, string>> = {
   'HELD TWICE': 'Two jobs ran at the same time.',
   [ifJobStops]: 'The lock ends with its connection. A job that does not stop at once works beside the next holder.',
+  'one side': 'Only one side of the split got locks.',
   after: 'The lock worked again after this time, and was not seen to be held twice.',
   ...Object.fromEntries(Object.values(outcomeTexts)),
-  [noFigure]: 'This test does not apply to the lock.',
+  [noFigure]: 'This set-up cannot get the event.',
 };
 
 export function legendOf(cells: readonly Cell[]): NonNullable<Table['legend']> {
@@ -107,29 +103,26 @@ function methodOf(cell: ScorecardCell): readonly string[] {
   return [`Tested in ${trials} ${plural(trials, 'trial')} in real time.${doubt}`];
 }
 
-export function cellFor(
-  row: ScorecardRow,
-  situation: Situation,
-  cell: ScorecardCell | undefined,
-  trials: number,
-): Cell {
-  const title = `${row.strategy}: ${situation.title}`;
+export function cellFor(row: ScorecardRow, event: ScorecardEvent, trials: number): Cell {
+  const cell = event.cellOf(row);
+  const title = `${row.strategy}: ${fullTitleOf(event)}`;
   if (cell === undefined)
-    return isOutOfReach(row, situation)
+    return event.canHappen?.(row)
       ? {
           text: 'not tested',
           level: 'warning',
           detail: {
             title,
-            texts: [situation.text, 'This can happen to the lock, but lockbench cannot cause it on its servers.'],
+            texts: [event.text, 'This can happen to the lock, but the scorecard has no such test for it.'],
           },
         }
-      : { text: noFigure, detail: { title, texts: [situation.text, meanings[noFigure]] } };
+      : { text: noFigure, detail: { title, texts: [event.text, meanings[noFigure]] } };
   const { outcome, prediction, why, story = [], command } = cell;
   const texts = [
-    situation.text,
+    event.text,
     [
-      outcomeTexts[outcome][1],
+      cell.words === undefined ? outcomeTexts[outcome][1] : `Result: ${cell.words}.`,
+      cell.symptom === undefined ? '' : `Seen: ${cell.symptom}.`,
       prediction?.outcome === outcome ? prediction.why : '',
       why === '' ? '' : `Reason: ${why}.`,
     ]

@@ -1,12 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import type { ScorecardCell } from '../../scorecard/cell.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
-import { situations, type EventName } from '../../scorecard/tests.js';
 import { caseLinesOf, csvRowsOf, linesOf, remarksOf, textsOf } from '../shared/lines.testing.js';
 import { aboutLock, adviceOf, recommendationOf } from './answers.js';
 import { cell, cleanSearch, event, pageOf, row } from './cards.testing.js';
 import { cellFor, wordsOf } from './cells.js';
-import { designAnswer, designTables, ownAnswer, ownTables } from './events.js';
+import { events } from '../../scorecard/events.js';
+import { eventTables } from './events.js';
+import { ownAnswer } from './first-sentence.js';
+import type { EventName } from '../../scorecard/event-names.js';
 
 const byDesign = { prediction: { outcome: 'no lock', why: 'It has one server.' } } as const;
 const single = row('single', [
@@ -25,7 +27,7 @@ const etcd = row(
     cell('restart', 'held', { outageMs: 0 }),
     cell('pause-before-write', 'refused'),
     event('server dies', 'held', { outageMs: 470, timer: { backend: 'etcd', ms: 250 } }),
-    event('network splits', 'held'),
+    event('servers split', 'held'),
   ],
   { backend: 'etcd', topology: 'cluster', servers: 3, hasTokens: true, freeLockUs: 2100 },
 );
@@ -35,12 +37,13 @@ describe('two designs', () => {
     expect(pageOf([single, etcd], { full: true }).blocks.flatMap(linesOf)).toEqual([
       'event | single | etcd',
       'free lock | 300us | 2.10ms',
-      'holder crashes | after 1.0s [good] | -',
+      'holder crashes | after 1.0s [good] | not tested [warning]',
+      'holder pauses | stale write [warning] | data safe [good]',
       'server dies | no recovery [warning] | after 0.5s [good]',
-      'network splits | unavailable [warning] | one side works [good]',
-      'server restarts | HELD TWICE [violation] | no outage [good]',
+      'network splits | others wait [warning] | one side [good]',
+      'restart with data | - | no outage [good]',
+      'restart without data | HELD TWICE [violation] | not tested [warning]',
       'clock jumps | not decided [warning] | not tested [warning]',
-      'client pauses | stale write [warning] | data safe [good]',
       'to protect | use | code',
       'a cheap job | single | npx lockbench init lock.ts --like single',
       'shared data | etcd | -',
@@ -55,15 +58,16 @@ describe('two designs', () => {
       'Predictions that did not come true',
       'single | restart-empty: BROKEN instead of unavailable. The prediction was: It has one server.',
       'Tests without a result',
-      'single | clock-jump: not decided. Reason: it missed',
+      'single | clock jumps: not decided. Reason: it missed',
     ]);
   });
 
   it('get the worst cell and the timers on the first screen, and the advice in the full report', () => {
     const page = pageOf([single, etcd]);
-    const other = 'etcd (a cluster of 3 servers; not tested: clock jumps)';
+    const other = 'etcd (a cluster of 3 servers; not tested: holder crashes, restart without data and clock jumps)';
     expect(textsOf(page)).toEqual([
-      'A fault broke single, and single gave no lock after a server had died.',
+      expect.stringMatching(/^The locks differ: after a server dies, single gives no lock;/),
+      'Against stale writes, let your storage check the fencing tokens of etcd.',
       'The times rest on short timers: TTL 1s, etcd 250ms.',
       expect.stringMatching(/scorecard --explain single:restart-empty$/),
       'Against duplicate work, use single (one Redis server; not tested: clock jumps). No other lock is clearly faster.',
@@ -73,7 +77,7 @@ describe('two designs', () => {
       expect.stringContaining('idempotency key'),
       expect.stringContaining('FOR UPDATE'),
     ]);
-    expect(page.notes?.slice(0, 2).map(({ shown }) => shown)).toEqual(['always', 'in full report']);
+    expect(page.notes?.slice(1, 3).map(({ shown }) => shown)).toEqual(['always', 'in full report']);
     expect(page).toMatchObject({
       title: 'Scorecard',
       outcome: 'passed',
@@ -93,8 +97,7 @@ describe('two designs', () => {
       'passed | fault | slow',
     ]);
     expect(page.suites[1]).toMatchObject({
-      summary:
-        'restart: no outage, pause-before-write: data safe, server dies: after 0.5s, network splits: one side works',
+      summary: 'restart: no outage, pause-before-write: data safe, server dies: after 0.5s, servers split: one side',
       properties: { servers: 3 },
     });
     expect(csvRowsOf(page)).toHaveLength(12);
@@ -114,21 +117,13 @@ describe('two designs', () => {
 });
 
 it('puts four locks into a table, and explains the used words once', () => {
-  const tables = designTables([single, single, single, single, etcd], 1);
+  const tables = eventTables([single, single, single, single, etcd], 'designs', 1);
   expect(tables.map(({ columns, legend }) => [columns.length, legend?.map((one) => one.cell.text)])).toEqual([
     [4, undefined],
-    [1, ['HELD TWICE', 'after', 'stale write', 'unavailable', 'data safe', 'not decided', 'not tested']],
+    [1, ['HELD TWICE', 'one side', 'after', 'stale write', 'data safe', 'not decided', 'not tested']],
   ]);
   for (const { meaning } of tables[1].legend ?? []) expect(meaning).toMatch(/\w\.$/);
 });
-
-it.each<[string, ScorecardRow[]]>([
-  ['No test showed two holders.', [etcd]],
-  ['A fault broke single,', [single]],
-  ['A fault broke all 2 locks,', [single, single]],
-  ['A fault broke single and b,', [single, { ...single, strategy: 'b' }, etcd]],
-  ['A fault broke 3 of 4 locks,', [single, single, single, etcd]],
-])('answers "%s"', (text, rows) => expect(designAnswer(rows)).toContain(text));
 
 it.each<[string, ScorecardCell]>([
   ['released', event('job throws', 'held')],
@@ -139,10 +134,10 @@ it.each<[string, ScorecardCell]>([
   ['no recovery', event('server dies', 'no lock')],
   ['unavailable', cell('kill', 'no lock', { outcomes: { 'no lock': 1 } })],
   ['BROKEN', cell('kill', 'BROKEN', { rule: 'late-grant' })],
-])('has the cell "%s"', (text, given) => expect(wordsOf(single, given, 1).text).toBe(text));
+])('has the cell "%s"', (text, given) => expect(wordsOf(row('a', [given]), given, 1).text).toBe(text));
 
 it.each<[ScorecardCell | undefined, ...RegExp[]]>([
-  [undefined, /does not apply/],
+  [undefined, /cannot get/],
   [cell('story', 'held'), /^The lock was never held twice\.$/],
   [cell('kill', 'not tested', { ...byDesign, why: 'no server' }), /did not run\. +Reason: no server\.$/],
   [cell('kill', 'no lock', byDesign), /twice\. It has one server\.$/, /1 trial in real time\.$/],
@@ -151,10 +146,10 @@ it.each<[ScorecardCell | undefined, ...RegExp[]]>([
   [cell('kill', 'held', { ...byDesign, simulated: true, trials: 70 }), /twice\.$/, /virtual time.* 70 stories/],
   [cell('kill', 'BROKEN', { simulated: true }), /^Two clients/, /every machine\.$/],
 ])('says how much the cell %# proves', (given, ...texts) => {
-  const { detail, remark } = cellFor(single, situations[0], given, 1);
+  const { detail, remark } = cellFor(single, { ...events[1], cellOf: () => given }, 1);
   expect(detail).toMatchObject({
-    title: 'single: server dies',
-    texts: [situations[0].text, ...texts.map((one): unknown => expect.stringMatching(one))],
+    title: 'single: job throws',
+    texts: [events[1].text, ...texts.map((one): unknown => expect.stringMatching(one))],
   });
   expect(remark).toBeUndefined();
 });
@@ -165,10 +160,9 @@ describe("a user's lock", () => {
   it.each<[EventName, ScorecardCell['outcome'], string]>([
     ['connection breaks', 'BROKEN', 'lets two jobs run at once after its connection breaks'],
     ['job throws', 'no lock', 'stays locked after a job throws'],
-    ['server restarts', 'no lock', 'does not work again after its server restarts'],
     ['holder crashes', 'no lock', 'does not work again after its holder crashes'],
     ['planned switch', 'BROKEN', 'lets two jobs run at once after a planned switch'],
-    ['server falls silent', 'no lock', 'does not work again after its server falls silent'],
+    ['server falls silent', 'no lock', 'does not work again after a server falls silent'],
     ['job outlasts the TTL', 'BROKEN', 'lets two jobs run at once if a job outlasts the TTL'],
   ])('that fails "%s" gets a sentence, a row and a command', (name, outcome, text) => {
     const lock = own(event(name, outcome));
@@ -178,9 +172,17 @@ describe("a user's lock", () => {
       expect.stringContaining('--threshold'),
     ]);
     expect(ownAnswer(lock, lock)[0]).toBe(`own ${text}, like the known lock.`);
-    const [{ rows, columns }] = ownTables([lock], 1);
+    const [{ rows, columns }] = eventTables([lock], 'own', 1);
     expect(rows).toEqual([{ label: 'free lock' }, { label: name }]);
     expect(columns[0].cells[1].detail?.texts[0]).toMatch(/^The /);
+  });
+
+  it('has both restarts, under different names', () => {
+    const lock = own(event('server restarts', 'held', { outageMs: 0 }), cell('restart-empty', 'BROKEN'));
+    expect(linesOf(eventTables([lock], 'own', 1)[0]).slice(2)).toEqual([
+      'restart with data | no outage [good]',
+      'restart without data | HELD TWICE [violation]',
+    ]);
   });
 
   it('passes only if each event is decided', () => {
@@ -228,7 +230,7 @@ it('recommends nothing if nothing was measured', () => {
     missing: 'no server',
   });
   expect(textsOf(pageOf([missing]))).toEqual(['No lock could be measured.', 'a was not tested: no server']);
-  expect(pageOf([missing]).blocks.slice(1).flatMap(linesOf)).toEqual([]);
+  expect(pageOf([missing]).blocks.flatMap(linesOf).join()).not.toContain('to protect');
   const interrupted = 'The scorecard was interrupted, so some tests are missing.';
   expect(pageOf([], { partial: true })).toMatchObject({ answer: [interrupted], partial: interrupted, intro: [] });
 });

@@ -86,8 +86,8 @@ describe('the tables', () => {
     ];
     expect(linesOf(pageOf([row('a', cells)]).blocks.at(-1)!)).toEqual([
       'Tests without a result',
-      'a | cut, job throws: not decided. Reason: it missed',
-      'a | kill: not tested. Reason: no server',
+      'a | cut; job throws: not decided. Reason: it missed',
+      'a | server down for 3 s: not tested. Reason: no server',
     ]);
   });
 });
@@ -132,7 +132,7 @@ it('moves the timers to the full report together with the designs', () => {
 });
 
 it('explains "if job stops" only for a table on the first screen', () => {
-  const session = row('b', [cell('restart', 'held')], { endsWithSession: true });
+  const session = row('b', [cell('restart', 'held')], { backend: 'postgres', endsWithSession: true });
   const isExplained = (exitCode: number): boolean =>
     textsOf(pageOf([own, session], { known }, exitCode)).some((text) => text.startsWith('if job stops'));
   expect([0, 5].map(isExplained)).toEqual([false, true]);

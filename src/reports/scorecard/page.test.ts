@@ -52,6 +52,7 @@ it('does not call a lease in PostgreSQL immune to a clock that jumps', () => {
     ...single,
     strategy,
     backend: 'postgres' as const,
+    ...(strategy === 'postgres' && { endsWithSession: true as const }),
   }));
   expect(rowOf(scorecardPage({ ...card, rows }, 0, ''), 'clock jumps')).toMatchObject([
     { text: '-' },
@@ -73,7 +74,10 @@ it('says how often a lock broke, and what was predicted', () => {
     folder: null,
   };
   const card = { schemaVersion: 1, startedAt: '', trials: 10, partial: false, full: false } as const;
-  const [shown] = rowOf(scorecardPage({ ...card, rows: [{ ...single, cells: [cell] }] }, 0, ''), 'server dies');
+  const [shown] = rowOf(
+    scorecardPage({ ...card, rows: [{ ...single, cells: [{ ...cell, event: 'server dies' }] }] }, 0, ''),
+    'server dies',
+  );
   expect(shown).toMatchObject({ text: 'HELD TWICE 3 of 10', level: 'violation', remark: 'predicted: unavailable' });
 });
 
@@ -87,10 +91,10 @@ it('a lock with a mistake comes first, and is not recommended', () => {
 });
 
 it('does not show a restart in green if the lock rests on a job that stops at once', () => {
-  const lease = { ...single, cells: cellsOf({ restart: 'held' }) };
+  const lease = { ...single, backend: 'postgres' as const, cells: cellsOf({ restart: 'held' }) };
   const cells = rowOf(
     scorecardPage({ ...card, rows: [lease, { ...lease, endsWithSession: true }] }, 0, ''),
-    'server restarts',
+    'restart with data',
   );
   expect(cells.map(({ text, isGood }) => [text, isGood])).toEqual([
     ['one holder', true],
@@ -117,7 +121,7 @@ it('leads with the event that only the lock of the user fails, and names its com
   };
   const known: ScorecardRow = { ...single, cells: [shared, { ...held, event: 'server dies', outageMs: 3260 }] };
   const page = scorecardPage({ ...card, rows: [own], known }, 0, '');
-  expect(page.answer).toEqual(['own does not work again after its server dies.']);
+  expect(page.answer).toEqual(['own does not work again after a server dies.']);
   expect(rowOf(page, 'server dies').slice(0, 2)).toMatchObject([{ text: 'not within 14s' }, { text: 'after 3.3s' }]);
   expect(textsOf(page)).toContain('To repeat "server dies": again');
 });
@@ -174,7 +178,7 @@ it.each([
   [
     'held',
     'not decided',
-    'use postgres-lease (a row in a PostgreSQL table, if its replicas are synchronous; not tested: clock jumps and server dies).',
+    'use postgres-lease (a row in a PostgreSQL table, if its replicas are synchronous; not tested: holder crashes, server dies, network splits, restart without data, clock jumps and server down for 3 s).',
   ],
   ['BROKEN', 'no lock', 'shared data none of these'],
 ] as const)(

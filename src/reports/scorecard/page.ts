@@ -5,15 +5,18 @@ import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { formatCount, formatSettingMs } from '../../base/units.js';
 import type { Scorecard } from '../../scorecard/scorecard.js';
-import type { ScorecardCell } from '../../scorecard/cell.js';
-import { choose, isOpen, deathCellOf } from '../../scorecard/choice.js';
+import { isGood, isOpen, type ScorecardCell } from '../../scorecard/cell.js';
+import { choose } from '../../scorecard/choice.js';
 import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
 import { noted, summaryOf } from '../shared/first-screen.js';
 import { lockNotes } from '../shared/lock-findings.js';
 import { type Block, type Fact, type Page, type TestCase, type Note } from '../shared/page.js';
 import { aboutLock, brokenTexts, notesOf, sentinelNote, rejectedTexts, adviceOf, recommendationOf } from './answers.js';
-import { isGood, isUnexpected, outcomeTexts, wordsOf, sessionNotes } from './cells.js';
-import { designAnswer, designTables, ownAnswer, ownTables } from './events.js';
+import { isUnexpected, outcomeTexts, wordsOf, sessionNotes } from './cells.js';
+import { deathCellOf, titleOf } from '../../scorecard/events.js';
+import { cureTables, staleWriteNotes } from './cures.js';
+import { eventTables } from './events.js';
+import { designAnswer, ownAnswer } from './first-sentence.js';
 import { carryText, impossibleTexts, loadBlocks, settingsTexts } from './load.js';
 import { groupBy } from '../shared/text.js';
 
@@ -28,14 +31,14 @@ export function scorecardPage(
   const own = rows
     .slice(0, 1)
     .find((row) => shown.includes(row) && row.lockTest && row.cells.some(({ event }) => event));
-  const mine = own === undefined ? [] : ownTables([own, ...(known ? [known] : [])], trials);
+  const mine = own === undefined ? [] : eventTables([own, ...(known ? [known] : [])], 'own', trials);
   // A user's lock is compared with other designs on the first screen only if that decides the exit code.
   const isDetail = known !== undefined && load === undefined && exitCode === exitCodes.ok;
-  const designs = designTables(shown, trials).map((table) => ({ ...table, isDetail }));
+  const designs = eventTables(shown, 'designs', trials).map((table) => ({ ...table, isDetail }));
   const isMeasured = rows.some(({ freeLockUs }) => freeLockUs !== null);
   const statements = [
     ...noted('always', [...leadingTexts(card, own, shown), ...sessionNotes(isDetail ? mine : [...mine, ...designs])]),
-    ...noted(isDetail ? 'in full report' : 'always', timerNotes(shown)),
+    ...noted(isDetail ? 'in full report' : 'always', [...staleWriteNotes(shown), ...timerNotes(shown)]),
     ...noted('always', notesOf(rows, tuning?.strategy)),
     ...noted('in full report', [...sentinelNote(shown), ...explainHint(shown), ...(isMeasured ? adviceOf(rows) : [])]),
     ...shown.flatMap(searchNotes),
@@ -61,8 +64,10 @@ export function scorecardPage(
     blocks: [
       ...mine,
       ...designs,
+      ...cureTables(shown),
       ...(load === undefined ? [] : loadBlocks(load, shown, tuning)),
       ...(isMeasured ? [{ ...recommendationOf(rows), isDetail }] : []),
+      ...eventTables(shown, 'further', trials),
       ...factBlocks.flatMap(([title, facts]): readonly Block[] =>
         facts.length === 0 ? [] : [{ kind: 'facts', title, facts }],
       ),
@@ -128,7 +133,7 @@ function leadingTexts(
 }
 
 /** The table shows these findings already. */
-const inTable = /^(no-renewal|never-reconnects|works-after-disconnect|kept-after-failure|no-stories)$/;
+const inTable = /^(no-renewal|never-reconnects|works-after-disconnect|kept-after-failure|no-signal|no-stories)$/;
 
 function searchNotes({ strategy, lockTest, cells }: ScorecardRow): readonly Note[] {
   if (lockTest === undefined) return [];
@@ -188,11 +193,12 @@ function disagreements({ strategy, cells }: ScorecardRow): readonly Fact[] {
 }
 
 /** Lists a lock's tests that have no result, grouped by the reason. A lock that is `missing` has a note instead. */
-function reasons({ strategy, cells, missing }: ScorecardRow): readonly Fact[] {
+function reasons(row: ScorecardRow): readonly Fact[] {
+  const { strategy, cells, missing } = row;
   if (missing !== undefined) return [];
   return groupBy(cells.filter(isOpen), ({ outcome, why }) => `${outcome}. Reason: ${why}`).map(([text, of]) => ({
     labels: [strategy],
-    text: `${of.length === cells.length ? '' : `${of.map(({ fault, event }) => event ?? fault).join(', ')}: `}${text}`,
+    text: `${of.length === cells.length ? '' : `${of.map((cell) => titleOf(row, cell)).join('; ')}: `}${text}`,
   }));
 }
 

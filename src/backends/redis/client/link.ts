@@ -3,7 +3,7 @@
  * primary.
  */
 import { after } from '../../../base/clock.js';
-import type { LockbenchError, ScriptDecl } from '../../../contract/index.js';
+import type { Failure, LockbenchError, ScriptDecl } from '../../../contract/index.js';
 import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import { performHandshake, type RoleAddress } from './handshake.js';
 import { LockConnection } from './lock-connection.js';
@@ -21,6 +21,8 @@ export interface LinkSettings {
   readonly meter: RoundMeter;
   /** If true, connects again after a lost connection or a failed attempt. */
   readonly reconnect: boolean;
+  /** True if the address can move to a new primary, while old connections stay open. Default: false */
+  readonly canMove?: boolean;
 }
 
 export interface LinkEvents {
@@ -40,13 +42,14 @@ export class PersistentConnection {
   #backoffMs = firstBackoffMs;
   #stopTimer: () => void = () => {};
   #closed = false;
+  #probe: PersistentConnection | null = null;
   readonly #stopListening: () => void;
 
   constructor(
     private readonly settings: LinkSettings,
     private readonly events: LinkEvents,
   ) {
-    this.lane = new LockConnection(settings.meter);
+    this.lane = new LockConnection(settings.meter, (failure) => this.#handleFailure(failure));
     this.#stopListening = settings.at.onMove(() => this.#reconnectElsewhere());
     this.#connect();
   }
@@ -106,6 +109,37 @@ export class PersistentConnection {
     this.events.up?.(connection);
   }
 
+  #handleFailure({ code }: Failure): void {
+    if (this.settings.canMove !== true || !this.lane.up) return;
+    if (code === 'READONLY') this.#reconnectIf(() => true, 'the server has become a replica');
+    if (code === 'TIMEOUT' && this.settings.reconnect) this.#probe ??= this.#openProbe();
+  }
+
+  /**
+   * Leaves a silent connection only if a new one gets answers. A server that is only slow must get a release on the same
+   * connection as its acquire, or it could run them in the wrong order.
+   */
+  #openProbe(): PersistentConnection {
+    const up = (): void => {
+      this.#closeProbe();
+      this.#reconnectIf(() => this.lane.hasOverdueReply, 'the connection is silent, and a new one works');
+    };
+    return new PersistentConnection({ ...this.settings, reconnect: false }, { up, failed: () => this.#closeProbe() });
+  }
+
+  #closeProbe(): void {
+    this.#probe?.close();
+    this.#probe = null;
+  }
+
+  /** Decides after the replies that have arrived already are read. */
+  #reconnectIf(isNeeded: () => boolean, reason: string): void {
+    const attempt = this.#attempts;
+    after(0, () => {
+      if (attempt === this.#attempts && isNeeded()) this.#handleLoss(reason);
+    });
+  }
+
   #reconnectElsewhere(): void {
     this.#backoffMs = firstBackoffMs;
     this.#handleLoss(`the sentinels reported a new address for ${this.settings.at.name}`);
@@ -126,6 +160,7 @@ export class PersistentConnection {
   #disconnect(): void {
     this.#attempts += 1;
     this.#stopTimer();
+    this.#closeProbe();
     const connection = this.#connection;
     this.#connection = null;
     connection?.destroy();

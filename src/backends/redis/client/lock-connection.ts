@@ -39,7 +39,10 @@ export class LockConnection implements RedisConnection, ReplyHandler {
 
   readonly failures = new FailureCounts();
 
-  constructor(private readonly meter: RoundMeter) {}
+  constructor(
+    private readonly meter: RoundMeter,
+    private readonly onFailure?: (failure: Failure) => void,
+  ) {}
 
   get connectionNumber(): number {
     return this.#incarnation;
@@ -51,6 +54,10 @@ export class LockConnection implements RedisConnection, ReplyHandler {
 
   get unansweredCount(): number {
     return this.#inFlight.length;
+  }
+
+  get hasOverdueReply(): boolean {
+    return this.#lateReplies > 0;
   }
 
   send(command: Command, timeoutMs: number, tag: number, done: OnReply): void {
@@ -117,6 +124,7 @@ export class LockConnection implements RedisConnection, ReplyHandler {
     const failure = serverFailure(message, this.#inFlight.isScript);
     this.failures.add(failure);
     this.#completeFirst(failure, null);
+    this.onFailure?.(failure);
   }
 
   #completeFirst(failure: Failure | null, reply: Reply): void {
@@ -132,7 +140,9 @@ export class LockConnection implements RedisConnection, ReplyHandler {
     this.meter.answered();
     this.failures.unanswered.TIMEOUT += 1;
     this.#lateReplies += 1;
-    done(tag, timeoutFailure(timeoutMs), null);
+    const failure = timeoutFailure(timeoutMs);
+    done(tag, failure, null);
+    this.onFailure?.(failure);
   }
 
   #failDown(tag: number, done: OnReply): void {

@@ -16,6 +16,8 @@ export interface ClientSettings {
   readonly scripts: readonly ScriptDecl[];
   /** Maximum time in ms to wait until all servers are connected. After this time, `openNodes` resolves anyway. */
   readonly readyWaitMs: number;
+  /** Whether the first address can move to a new primary. Default: false */
+  readonly hasMovingAddress?: boolean;
 }
 
 export interface NodeSet {
@@ -75,7 +77,8 @@ export async function openNodes(
           ? fixedAddress(endpoint)
           : new SentinelResolver(endpoint.sentinel, endpoints, { connectRaw, connectTimeoutMs });
       if (at instanceof SentinelResolver) resolvers.push(at);
-      const link = { connectRaw, at, connectTimeoutMs, scripts, meter };
+      const canMove = index === 0 && settings.hasMovingAddress === true;
+      const link = { connectRaw, at, connectTimeoutMs, scripts, meter, canMove };
       nodes.push(new ClientNode(index, link, { up, refused }));
     }
     up();

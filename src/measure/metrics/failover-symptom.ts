@@ -1,0 +1,18 @@
+import { formatCount, formatMs } from '../../base/units.js';
+import type { RunResult } from '../../contract/index.js';
+
+/** A call that has taken this long is named as one that did not return. */
+const hangingMs = 3000;
+
+/** Says what a process saw that has not recovered from a failover. Null if there is no such process. */
+export function symptomOf({ failover, nodeFailures, topology }: RunResult): string | null {
+  if (failover === undefined || failover.stuckProcesses === 0) return null;
+  const { unansweredMs, lastError } = failover;
+  const refused = nodeFailures.find(({ code, node }) => code === 'READONLY' && node === 0);
+  if (refused !== undefined && topology.kind === 'replicated')
+    return `it sent ${formatCount(refused.count)} ${refused.count === 1 ? 'command' : 'commands'} to the old primary, which answered READONLY`;
+  if (unansweredMs >= hangingMs) return `a call of the lock had not returned after ${formatMs(unansweredMs)}`;
+  return lastError === null
+    ? 'an old process did not get even a free lock'
+    : `its last error was "${lastError.replace(/\.$/, '')}"`;
+}

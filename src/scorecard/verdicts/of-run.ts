@@ -1,0 +1,97 @@
+/** Judges a benchmark with a fault. */
+import { type FaultRecord, type RunResult } from '../../contract/index.js';
+import { heldTwice } from '../../judge/checks/shared/run-checks.js';
+import { shortestOutageMs } from '../../rules/outages.js';
+import { longestOutage } from '../../measure/metrics/outage.js';
+import type { Test } from '../tests.js';
+import { symptomOf } from '../../measure/metrics/failover-symptom.js';
+import { hasSpareServer } from '../../rules/failover-runs.js';
+import type { ScorecardCell, Verdict } from '../cell.js';
+
+export const disappeared = 'a held lock disappeared from the servers, but no other client took it';
+
+export function verdictOfRun(run: RunResult, test: Pick<Test, 'isInstant' | 'plan'>): Verdict {
+  const [outcome, why] = outcomeOf(run, test);
+  const symptom = hasSpareServer(run.topology) ? symptomOf(run) : null;
+  return {
+    outcome,
+    why,
+    outageMs: outageOf(run),
+    ...(run.timerMs !== undefined && { timer: { backend: run.backend, ms: run.timerMs } }),
+    ...(symptom !== null && { symptom }),
+    refusedOperations: run.refusedOperations,
+    trials: 1,
+    story: storyOf(run),
+  };
+}
+
+export function outcomeOf(
+  run: RunResult,
+  test: Pick<Test, 'isInstant' | 'plan'>,
+): readonly [ScorecardCell['outcome'], why: string] {
+  const wasGrantedLate = run.verdicts.some(({ check, verdict }) => check === 'granted-in-time' && verdict === 'fail');
+  if (heldTwice(run) === 'BROKEN' || wasGrantedLate) return ['BROKEN', ''];
+  // A run in which lockbench stalled cannot detect overlapping holders reliably, so leave it undecided.
+  const { evidence = [] } = run.verdicts.find(({ check }) => check === 'assumptions') ?? {};
+  if (evidence.some((one) => one.kind === 'count' && one.what === 'standstill-ms'))
+    return ['not decided', 'the machine was so busy that lockbench stood still'];
+  if (run.harm !== null && run.harm.count > 0) return ['late write', ''];
+  const idle = run.faults.find(({ effective }) => !effective);
+  if (idle !== undefined) return ['not decided', idle.whyNoEffect ?? 'the fault had no effect'];
+  if (run.failover?.recovery === 'not decided') return ['not decided', 'the run ended before the recovery was decided'];
+  if (run.failover?.recovery === 'no recovery') return ['no lock', ''];
+  if (run.failover === undefined && run.faults.some((fault) => isStuck(fault, test))) return ['no lock', ''];
+  if (run.faults.some(({ startedMs }) => (startedMs ?? 0) > test.plan.durationMs - stuckMs))
+    return ['not decided', 'the machine was so busy that the fault began too late'];
+  if (heldTwice(run) !== 'never')
+    return ['not decided', 'the run did not show whether two clients held the lock at the same time'];
+  if (hasFaultRemovedLock(run)) return ['not decided', disappeared];
+  return [run.refusedOperations > 0 ? 'refused' : 'held', ''];
+}
+
+/** Ignores locks that end with their session, because a lost session removes them by design. */
+function hasFaultRemovedLock({ claims, faults, verdicts }: RunResult): boolean {
+  if (claims.lease === 'session') return false;
+  const canRemoveLock = faults.some(({ lost, breaksClocks }) => lost.length > 0 || breaksClocks);
+  return canRemoveLock && verdicts.some(({ check, verdict }) => check === 'validity-honoured' && verdict === 'fail');
+}
+
+/** A lock counts as stuck only if no client could get it for longer than this time, in ms. */
+const stuckMs = 1000;
+/**
+ * A lock counts as stuck if it is unavailable for this share of the fault's duration. The value is below 1, because
+ * pending requests can still succeed after the fault starts.
+ */
+const stuckShare = 0.8;
+
+/** Returns whether the lock was unavailable during most of the fault, or never became available again. */
+function isStuck(
+  { name, longestGap, startedMs, healedMs }: FaultRecord,
+  { isInstant, plan }: Pick<Test, 'isInstant' | 'plan'>,
+): boolean {
+  if (longestGap === null || longestGap.ms <= stuckMs) return false;
+  // Cap the fault's duration at the planned value, because the measured value can be too long on a busy machine.
+  const plannedMs = plan.faults.find((one) => one.name === name)?.durationMs ?? Infinity;
+  const faultMs = Math.min(plannedMs, (healedMs ?? Infinity) - (startedMs ?? 0));
+  return longestGap.untilMs === null || (!isInstant && longestGap.ms >= stuckShare * faultMs);
+}
+
+/** Returns 0 only if the run could have shown an outage. */
+export function outageOf(run: RunResult): number | null {
+  const { faults, orphans, topology } = run;
+  if (faults.every(({ startedMs }) => startedMs === null)) return null;
+  const outage = longestOutage(run, faults);
+  if (outage !== null) return outage.ms;
+  // After a slow start, a whole lease can look like a usual wait.
+  if (orphans.longestMs > shortestOutageMs) return orphans.longestMs;
+  // A client holds the only key during a restart, which hides the election.
+  const isHidden = topology.kind === 'cluster' && faults.some(({ restartedMs }) => restartedMs !== undefined);
+  return isHidden ? null : 0;
+}
+
+function storyOf({ faults, harm }: RunResult): readonly string[] {
+  const events = faults.flatMap(({ startedMs, what }) =>
+    startedMs === null ? [] : `${(startedMs / 1000).toFixed(3)} s  ${what}`,
+  );
+  return harm === null || harm.count === 0 ? events : [...events, `${harm.words}: ${harm.count}`];
+}
