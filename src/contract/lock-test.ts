@@ -178,6 +178,8 @@ export interface Simulation {
   readonly refusedWrites?: number;
   /** An example story in which the storage rejects a write with an old fencing token. Missing if there is none. */
   readonly refusal?: Story;
+  /** The story of `--story`. */
+  readonly played?: Story;
   /** Versions of Node.js, the Redis client and the server. A replay with other versions may give another result. */
   readonly versions: Readonly<Record<string, string>>;
 }

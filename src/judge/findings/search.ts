@@ -48,6 +48,8 @@ export interface SearchResult {
   readonly isConclusive: boolean;
   readonly refusedWrites: number;
   readonly refusal: Story | null;
+  /** The single story that was asked for. */
+  readonly played?: Story;
 }
 
 export const nothingPlayed: SearchResult = {
@@ -99,6 +101,7 @@ export class Search {
   /** Share of the work limit that the current phase may use. The rest is reserved for the later phases. */
   #workShare = 0.85;
   #refusal: Story | null = null;
+  #single: Story | null = null;
 
   constructor(
     private readonly runner: Runner,
@@ -196,6 +199,7 @@ export class Search {
     await this.#findings.proveCures(this.#allPlots.map((plot) => plot.story));
     this.#counts.undecided += Number(isUndecided);
     this.#counts.plots += 1;
+    this.#single = story;
     this.#counts.refusedWrites += story.refusedWrites ?? 0;
     if (story.refusedWrites !== undefined) this.#refusal = story;
   }
@@ -227,6 +231,7 @@ export class Search {
       isConclusive: !this.#findings.hasGivenUp && undecided < this.#stories,
       refusedWrites,
       refusal: this.#refusal,
+      ...(this.#single && { played: this.#single }),
     };
   }
 

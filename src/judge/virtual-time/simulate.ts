@@ -214,6 +214,7 @@ export function simulationOf(
     staysAfterFailedJob: findings.some(({ name }) => name === 'kept-after-failure'),
     ...(refusedWrites === 0 ? {} : { refusedWrites }),
     ...(refusal === null ? {} : { refusal }),
+    ...(result.played && { played: result.played }),
     versions: { node: process.version.slice(1), ...versions },
   };
 }

@@ -9,7 +9,7 @@ export function serversWaitForEachOther({ topology, options }: Pick<RunResult, '
 }
 
 /** Returns the median time to get a free lock. Results of older versions have it only at full load. */
-export function freeLockUsOf({ freeLockUs, freeKey }: Pick<RunResult, 'freeLockUs' | 'freeKey'>): number | null {
+function freeLockUsOf({ freeLockUs, freeKey }: Pick<RunResult, 'freeLockUs' | 'freeKey'>): number | null {
   return freeLockUs === undefined ? (freeKey?.acquireUs.p50 ?? null) : freeLockUs;
 }
 

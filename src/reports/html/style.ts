@@ -11,6 +11,12 @@ function variables(values: readonly string[]): string {
   return values.map((value, at) => `--c${at}:${value}`).join(';');
 }
 
+const rowsAsBlocks = (
+  table: string,
+): string => `${table} tbody{display:grid;grid-template-columns:repeat(auto-fill,minmax(260px,1fr));column-gap:32px}
+${table} thead{display:none}${table} tbody tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}${table} tbody th{display:block;border:0}
+${table} td{display:flex;justify-content:space-between;padding:3px 5px;border:0}${table} td::before{content:attr(data-title);color:var(--soft);text-align:left;padding-right:8px}${table} td:not(:has(.pill)),${table} td::before{overflow-wrap:anywhere}${table} .bar{display:none}${table} tr.heading{grid-column:1/-1}`;
+
 /** Styles of the HTML report, for light and dark screens, phones and printers. */
 export const style = `
 :root{color-scheme:light dark;--page:#fafaf8;--card:#fff;--ink:#1b1b19;--soft:#66655f;--line:#e5e3dc;--blue:#0072b2;
@@ -51,8 +57,8 @@ table.wide th,table.wide td{white-space:normal;padding:8px 5px}
 table.wide tbody th{overflow-wrap:anywhere;min-width:7.5em}
 table.wide thead .name{overflow-wrap:anywhere}
 table.wraps tbody th{white-space:normal;overflow-wrap:anywhere;min-width:8em}
-table.wide .pill{max-width:8em;padding:1px 7px;font-size:13px;border-radius:12px;text-align:center}
-@media screen and (min-width:1160px){.card:has(>table.wide){margin-inline:max(-140px,(920px - 100vw)/2)}}
+table.wide .pill{max-width:10em;padding:1px 7px;font-size:13px;border-radius:12px;text-align:center}
+@media screen and (min-width:1160px){.card:has(>table.wide.many){margin-inline:max(-140px,(920px - 100vw)/2)}}
 th button{font:inherit;color:inherit;background:none;border:0;padding:0;cursor:pointer;text-align:inherit}
 th button:hover{color:var(--ink)}
 th[aria-sort] button::after{content:' ↑'}
@@ -117,9 +123,8 @@ svg .green{fill:var(--green);font-weight:650}
 svg .silent{fill:var(--card);stroke:var(--red)}
 @media screen and (max-width:620px){main{padding:24px 14px 48px}.card{padding:12px}svg.wide{display:none}svg.narrow{display:block}
 .lead{font-size:16px}th,td{padding:7px 5px;font-size:14px}tbody th{white-space:normal;overflow-wrap:anywhere;min-width:84px}thead th,.pill{font-size:12px}.swatch{margin-right:5px}.bar{left:5px;width:calc((100% - 10px)*var(--share))}}
-@media screen and (max-width:1159px){table.wide tbody{display:grid;grid-template-columns:repeat(auto-fill,minmax(260px,1fr));column-gap:32px}
-table.wide thead{display:none}table.wide tbody tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}table.wide tbody th{display:block;border:0}
-table.wide td{display:flex;justify-content:space-between;padding:3px 5px;border:0}table.wide td::before{content:attr(data-title);color:var(--soft);text-align:left;padding-right:8px}table.wide td:not(:has(.pill)),table.wide td::before{overflow-wrap:anywhere}table.wide .bar{display:none}}
+@media screen and (max-width:1159px){${rowsAsBlocks('table.wide.many')}}
+@media screen and (max-width:620px){${rowsAsBlocks('table.wide')}}
 @media screen and (max-width:620px){table.wraps thead{display:none}table.wraps tbody tr{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));align-items:end;padding:4px 0}
 table.wraps tbody tr+tr{border-top:1px solid var(--line)}table.wraps tbody th{grid-column:1/-1;border:0;padding:3px 5px}table.wraps .bar{display:none}
 table.wraps td{border:0;padding:3px 5px;text-align:left;white-space:normal}table.wraps td::before{content:attr(data-title);display:block;color:var(--soft);font-size:11px;line-height:1.2}}

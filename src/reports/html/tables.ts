@@ -71,6 +71,8 @@ function fieldText(field: Field): string {
 
 /** A table with more columns than this gets a wider layout. On narrow screens, each of its rows becomes a block. */
 const usualColumns = 8;
+/** A wide table with at most this many columns becomes blocks only on a phone. */
+const fewColumns = 4;
 /** On a phone, the cells of a short table with more columns than this wrap, so that all of them are visible. */
 const phoneColumns = 3;
 
@@ -97,7 +99,9 @@ export function tableOf({ label, rows, columns, isWide: wantsWide }: Table, labe
       ${columns.map((column) => tableCell(column, at, section, colour, idOf(column, at)))}
     </tr>`;
   };
-  return html`<table class="sortable ${isWide ? 'wide' : ''} ${wraps ? 'wraps' : ''}">
+  return html`<table
+    class="sortable ${isWide ? 'wide' : ''} ${columns.length > fewColumns ? 'many' : ''} ${wraps ? 'wraps' : ''}"
+  >
     <thead>
       ${
         hasGroups

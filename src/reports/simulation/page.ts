@@ -151,6 +151,9 @@ export function simulationPage(
         ),
       ),
       ...(refusal === undefined ? [] : [storyBlock(refusal, 'How such a write was refused', false)]),
+      ...(simulation.played && told.length === 0 && !refusal
+        ? [storyBlock(simulation.played, 'What happened', false)]
+        : []),
     ],
     repeat: null,
     environment: '',
