@@ -88,7 +88,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
   it('names the whole budget if it is too short, and claims nothing about real time', { tags: ['long'] }, async () => {
     const { code, out, err } = await compare(appWith('one more random number'), '--budget', '4s');
     expect(code, out + err).toBe(0);
-    expect(firstSentence(out)).toContain('no slower than on main in virtual time');
+    expect(firstSentence(out)).toContain('was not compared with main in full');
     expect(out.replace(/\s+/g, ' ')).toContain(
       '--budget 4s is too short: with these settings, a comparison takes at least 12s',
     );

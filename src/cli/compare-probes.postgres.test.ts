@@ -111,11 +111,33 @@ describe.runIf(runsPostgres)(`the probes of compare --against${skipped}`, { time
     expect(document.changedLines).toEqual({ 'lock.mjs': [9] });
   });
 
+  const blocking = advisory("await ask('pg_advisory_lock');");
+  const edited = (from: string, to: string): Files => ({ 'lock.mjs': blocking['lock.mjs'].replace(from, to) });
+
+  it('fail 16 advisory ids for all names', { tags: ['long'] }, async () => {
+    const document = await compared(
+      blocking,
+      edited('hashtext($1)', 'hashtext($1) & 15'),
+      '--env DATABASE_URL --budget 0',
+    );
+    expect(failuresOf(document)).toMatchObject([4, { name: 'cost.blockedNames' }]);
+  });
+
+  it('only note a smaller pool', { tags: ['long'] }, async () => {
+    const document = await compared(blocking, edited('Pool({', 'Pool({ max: 5,'), '--env DATABASE_URL --budget 0');
+    expect(document).toMatchObject({
+      exitCode: 0,
+      answer: { verdict: 'worse' },
+      jobsAtOnce: { baseline: 10, candidate: 5 },
+    });
+  });
+
   it('fail one queue for all names without judging a time', async () => {
     const queue = onRedis('return (last = last.then(set, set));');
     const document = await compared(onRedis('return set();'), queue, '--env REDIS_URL --budget 0');
     expect(failuresOf(document)).toMatchObject([4, { name: 'cost.manyNames' }]);
     expect(document.cpu).toBeUndefined();
+    expect(document.jobsAtOnce).toEqual({ baseline: 50, candidate: 50, verdict: 'same' });
   });
 
   it('name the line that takes the CPU time', { tags: ['long'] }, async () => {

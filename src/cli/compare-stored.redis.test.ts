@@ -47,6 +47,11 @@ it('repeats the load of a stored run, but neither its addresses nor its code', a
   const worse = await json('compare --baseline night.json --candidate redlock@fanout=sequential', 4);
   expect(worse.baseline!.counts[0]).toMatchObject({ baseline: 1, verdict: 'worse' });
 
+  const both = await json(`compare --baseline night.json --candidate ${worse.folder}`, 4);
+  expect(both.baseline).toMatchObject({ answer: { verdict: 'worse' }, counts: worse.baseline?.counts });
+  const again = await json(`compare --baseline ${worse.folder} --candidate ${worse.folder}`, 0);
+  expect(again.baseline?.answer?.verdict).toBe('no worse');
+
   const renamed = { ...worse, runs: [{ ...worse.runs[0], strategy: 'redlock' }] };
   expect(historyAnswer([renamed, stored, same])).toEqual([
     expect.stringMatching(`^redlock: at ${second}.* round trips to lock instead of 1.* before was at ${first}`),

@@ -8,7 +8,7 @@ import { LockbenchError, type Result, type RunResult } from '../contract/index.j
 import { commandLine } from '../base/command-line.js';
 import { holdOption } from '../rules/hold.js';
 import { readSmallFile, whyUnreadable } from '../base/small-file.js';
-import { withBaseline } from '../measure/compare/count-changes.js';
+import { withBaseline, type Baseline } from '../measure/compare/count-changes.js';
 import { currentResult } from '../measure/record/stored-run.js';
 import type { RawOptions } from '../plan/options.js';
 import { parseJson } from '../plan/parse-json.js';
@@ -32,7 +32,7 @@ const hotShare = 0.7;
 
 const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
-/** Returns whether the value of `--baseline` is meant as a stored run, and not as a lock. */
+/** Returns whether the value of `--baseline` or `--candidate` is meant as a stored run, and not as a lock. */
 export function isStoredRun(value: unknown): boolean {
   if (typeof value !== 'string' || value.startsWith('exec:')) return false;
   const isMissingRun = /^(\.\/)?results\//.test(value) && !existsSync(value) && !/\.[cm]?[jt]s(@|$)/i.test(value);
@@ -50,20 +50,20 @@ function refuse(
   throw new LockbenchError('BAD_ARGUMENT', message, hint);
 }
 
-function textOf(file: string): string {
+function textOf(file: string, option = 'baseline'): string {
   try {
     return readSmallFile(file);
   } catch (error) {
-    return refuse(`--baseline: ${file} cannot be read: ${whyUnreadable(error)}`);
+    return refuse(`--${option}: ${file} cannot be read: ${whyUnreadable(error)}`);
   }
 }
 
-function readBaseline(path: string): { result: Result; planFile: string | null } {
+export function readStoredRun(path: string, option: string): { result: Result; planFile: string | null } {
   const file = isFolder(path) ? join(path, summaryFile) : path;
   const hint = `Name the folder of a benchmark run, its ${summaryFile}, or the output of --json.`;
-  const stored = parseJson(textOf(file), file, hint) as Partial<Result> | null;
+  const stored = parseJson(textOf(file, option), file, hint) as Partial<Result> | null;
   if (stored?.runs?.[0]?.waitUs === undefined || stored.environment === undefined)
-    refuse(`--baseline: ${file} is not the result of a benchmark that has measured a lock`, hint);
+    refuse(`--${option}: ${file} is not the result of a benchmark that has measured a lock`, hint);
   const planFile = join(dirname(file), 'plan.json');
   return {
     result: currentResult(stored as Result, dirname(file)),
@@ -132,13 +132,20 @@ async function clientOf(candidate: string, { client }: RunResult, args: Args): P
   return design !== null && design.topology !== 'none' && clientsOf(design).includes(client) ? { client } : {};
 }
 
+export function limitsOf(args: Args): Pick<Baseline, 'accepted' | 'inconclusiveFails'> {
+  return {
+    accepted: [args['accept'] ?? []].flat().flatMap((one) => String(one).split(/[\s,]+/)),
+    inconclusiveFails: parsedOption(args, 'inconclusive') === 'fail',
+  };
+}
+
 export async function prepareStored(args: Args): Promise<PreparedCommand> {
   const path = String(args['baseline']);
   const texts = typeof args['candidate'] === 'string' ? parseStrategies([args['candidate']]) : [];
   if (texts.length !== 1) refuse('a comparison with a stored run needs one lock as --candidate');
   const unused = ['budget', 'build'].find((option) => args[option] !== undefined);
   if (unused !== undefined) refuse(`--${unused} has no effect, because the stored run sets the load and its length`);
-  const { result, planFile } = readBaseline(path);
+  const { result, planFile } = readStoredRun(path, 'baseline');
   const [candidate, { name }] = [String(args['candidate']), texts[0]];
   const run = chooseRun(result, candidate, name);
   const stored = planFile === null ? loadOf(run) : storedOptions(parseStoredPlan(textOf(planFile)));
@@ -158,8 +165,7 @@ export async function prepareStored(args: Args): Promise<PreparedCommand> {
     path,
     result,
     run,
-    accepted: [args['accept'] ?? []].flat().flatMap((one) => String(one).split(/[\s,]+/)),
-    inconclusiveFails: parsedOption(args, 'inconclusive') === 'fail',
+    ...limitsOf(args),
   };
   return prepareBenchmark({ ...args, ...options, strategy: candidate }, (now) => withBaseline(now, baseline));
 }

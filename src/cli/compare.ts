@@ -24,6 +24,7 @@ import { isStoredRun, prepareStored } from './compare-stored.js';
 export const prepareComparison: PrepareCommand = async (args, onPhase) => {
   if (args['against'] !== undefined || args._[1] !== undefined)
     return (await import('./compare-against.js')).prepareAgainst(args, onPhase);
+  if (isStoredRun(args['candidate'])) return (await import('./compare-two-runs.js')).prepareTwoRuns(args);
   return isStoredRun(args['baseline']) ? prepareStored(args) : prepare('compare', args, onPhase);
 };
 export const prepareCalibration: PrepareCommand = (args, onPhase) => prepare('calibrate', args, onPhase);

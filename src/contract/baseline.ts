@@ -1,5 +1,6 @@
 /** The comparison of a run with a stored one (`compare --baseline results/RUN`). */
 import type { CostName } from './costs.js';
+import type { GateAnswer } from './gate-answer.js';
 
 export interface CountChange {
   /** `roundTripsPerGrant` is the sum of the other two counts of round trips. */
@@ -12,6 +13,13 @@ export interface CountChange {
 }
 
 export interface StoredBaseline {
+  /** The answer for all compared locks. Missing in `further`, and in older results. */
+  readonly answer?: GateAnswer;
+  /** With two stored runs: the baselines of the second and later locks, and the locks that only one run has. */
+  readonly further?: readonly StoredBaseline[];
+  readonly unmatched?: readonly string[];
+  /** The load of the stored run, if the candidate had another. */
+  readonly otherLoad?: string;
   readonly path: string;
   readonly strategy: string;
   readonly startedAt: string;

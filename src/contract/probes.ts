@@ -33,6 +33,13 @@ const kinds = {
     by: 20,
     follows: /^cost\.(roundTrips|releaseRoundTrips|acquire|connections)$/,
   },
+  'cost.blockedNames': {
+    title: 'two names exclude each other',
+    unit: 'number',
+    times: 1,
+    by: 1,
+    follows: /^cost\.manyNames$/,
+  },
   'cost.rowsRead': {
     title: `rows read beside ${probeSizes.heldLocks.toLocaleString('en')} held locks`,
     unit: 'number',
@@ -61,6 +68,12 @@ export interface ProbeChange {
   /** The reason for the verdict `unknown`. */
   readonly why?: string;
   readonly cause?: ProbeCause;
+}
+
+/** The number of jobs on different names that one process runs at the same time. */
+export interface JobsAtOnce extends Pick<ProbeChange, 'baseline' | 'candidate' | 'why'> {
+  /** `lower` is only a note. */
+  readonly verdict: 'lower' | 'better' | 'same' | 'unknown';
 }
 
 export interface GrownFunction {

@@ -633,7 +633,7 @@ export const comparisonOptions: Readonly<Record<string, Option>> = group('Compar
   },
   candidate: {
     ...text,
-    help: 'the new lock that you want to compare with the baseline, such as redlock or ./my-lock.js',
+    help: 'the new lock that you want to compare with the baseline, such as redlock or ./my-lock.js, or a second stored run',
     commands: ['compare'],
   },
   budget: {

@@ -6,6 +6,7 @@ import { relative } from 'node:path';
 import { visible } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import type { Reporter, TestCase } from './shared/page.js';
+import { groupBy } from './shared/text.js';
 
 export default {
   name: 'github',
@@ -13,11 +14,10 @@ export default {
   render({ suites, partial }) {
     const found = (level: 'error' | 'warning', outcome: TestCase['outcome']): string[] =>
       suites.flatMap((suite) =>
-        suite.cases
-          .filter((one) => one.outcome === outcome)
-          .map(({ name, message, evidence = [], place }) =>
+        onePerLine(suite.cases.filter((one) => one.outcome === outcome)).map(
+          ({ name, message, evidence = [], place }) =>
             annotation(level, `${suite.name}: ${name}`, [message, ...linesOf(evidence)].join('\n'), place),
-          ),
+        ),
       );
     return [
       ...found('error', 'failure'),
@@ -27,6 +27,18 @@ export default {
     ].join('');
   },
 } satisfies Reporter;
+
+/** Merges the cases that mark the same source line. */
+function onePerLine(cases: readonly TestCase[]): readonly TestCase[] {
+  const keyOf = (one: TestCase): string =>
+    one.place ? `${relative('', one.place.file)}:${one.place.line}` : String(cases.indexOf(one));
+  return groupBy(cases, keyOf).map(([, all]) => ({
+    ...all[0],
+    name: all.map(({ name }) => name).join(', '),
+    message: all.map(({ message }) => message).join('\n'),
+    evidence: all.flatMap(({ evidence = [] }) => evidence),
+  }));
+}
 
 function annotation(
   level: 'error' | 'warning' | 'notice',

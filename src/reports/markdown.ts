@@ -25,9 +25,9 @@ export default {
     const { title, intro, environment, repeat, folder } = page;
     const { top, tables, notes, rest } = firstScreenOf(page);
     const isFolded = page.isForReview === true;
-    const shown = isFolded ? top.slice(0, 1) : top;
+    const shown = isFolded ? top.filter((text, at) => at === 0 || page.gaps?.includes(text)) : top;
     const details = [
-      top.slice(shown.length).map((text) => `- ${escaped(text)}`),
+      top.filter((text) => !shown.includes(text)).map((text) => `- ${escaped(text)}`),
       ...tables.map(blockLines),
       notes.map(({ text }) => `- ${escaped(text)}`),
       intro.map((line) => `${escaped(line)}  `),

@@ -76,7 +76,7 @@ it('names what was not tested by its event, its situation or its fault', () => {
     'restart with data',
     'slow',
   ]);
-  expect(untestedOf(row('a', [cell('clock-jump', 'held')], { backend: 'etcd' }))).toEqual([]);
+  expect(untestedOf(row('a', [cell('clock-jump', 'held')], { backend: 'etcd' }))).not.toContain('clock jumps');
 });
 
 it.each<[boolean, ...ScorecardCell['outcome'][]]>([

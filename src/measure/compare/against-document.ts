@@ -5,12 +5,13 @@
 import { exitCodes, type Costs, type Coverage, type LockFinding, type ThresholdResult } from '../../contract/index.js';
 import type { PackageChange } from '../../contract/package-change.js';
 import { growthKinds, type Growth, type GrowthName } from '../../contract/growth.js';
-import { type CpuChange, type ProbeChange } from '../../contract/probes.js';
+import { type CpuChange, type JobsAtOnce, type ProbeChange } from '../../contract/probes.js';
 import type { GrowthChange } from './growth-changes.js';
 import type { CostChange } from './cost-changes.js';
 import type { OverallVerdict } from './document.js';
 import type { Metric } from './judge.js';
 import type { EarlyEnd } from './stopping.js';
+import type { GateAnswer } from '../../contract/gate-answer.js';
 
 export const againstFile = 'against.json';
 /** With `--accept real-time`, a slowdown in the benchmark on real servers does not fail the comparison. */
@@ -68,6 +69,8 @@ export interface AgainstDocument {
   readonly folder: string | null;
   readonly partial: boolean;
   readonly exitCode: number;
+  /** Missing in older results. */
+  readonly answer?: GateAnswer;
   readonly revision: {
     readonly name: string;
     /** The commit that was compared. For a branch, this is the commit that the work tree is built on. */
@@ -91,6 +94,8 @@ export interface AgainstDocument {
   readonly exact: ExactPart;
   /** Missing if the exact part has decided, and in older results. */
   readonly probes?: readonly ProbeChange[];
+  /** Missing without probes, and for a lock in another program. */
+  readonly jobsAtOnce?: JobsAtOnce;
   /** Missing if the CPU time was not measured, for example with `--budget 0`. */
   readonly cpu?: CpuChange;
   /** The lines of code that the change adds or alters, in the lock file and each file that a finding names. */
@@ -108,7 +113,7 @@ export function regressionsOf({ costs }: ExactPart): readonly CostChange[] {
   return costs.filter(isFailure);
 }
 
-export function isFailure(change: Pick<CpuChange, 'verdict' | 'isAccepted'> | undefined): boolean {
+export function isFailure(change: { readonly verdict: string; readonly isAccepted: boolean } | undefined): boolean {
   return change?.verdict === 'worse' && !change.isAccepted;
 }
 

@@ -38,6 +38,7 @@ import { identicalPart } from './identical.js';
 import type { ComparePlan } from './plan.js';
 import { allowanceOf } from './allowance.js';
 import { runProbes, type Probed } from './probes/probes.js';
+import { lockAnswer } from './gate-answer.js';
 
 export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'external' | 'budgetShares'> {
   readonly keys: RealTimePart['keys'];
@@ -107,8 +108,9 @@ export async function compareAgainst(plan: AgainstPlan, options: LockOptions): P
     ...judged,
     changedLines: await options.changedLines(filesIn(judged)),
   };
-  store.writeJson(againstFile, document);
-  return document;
+  const answered = { answer: lockAnswer(document), ...document };
+  store.writeJson(againstFile, answered);
+  return answered;
 }
 
 /** Returns the source files that the findings name. */

@@ -103,6 +103,7 @@ describe('a result with a stored baseline', () => {
     expect(withBaseline(now, baselineOf(stored, { result: night }))).toEqual({
       ...now,
       baseline: {
+        answer: { verdict: 'no worse', compared: ['round trips', 'commands'], notDecided: [], leftOut: ['times'] },
         path: 'results/old',
         strategy: 'old',
         startedAt: 'last night',

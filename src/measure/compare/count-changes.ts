@@ -1,8 +1,9 @@
 /** Compares the counted costs of a free lock in two runs. Counts hold on any machine, and times do not. */
-import type { CountChange } from '../../contract/baseline.js';
+import type { CountChange, StoredBaseline } from '../../contract/baseline.js';
 import { costKinds, exitCodes, type CostName, type Result, type RunResult } from '../../contract/index.js';
 import { accepts } from '../../rules/limits.js';
 import { verdictOf } from './cost-changes.js';
+import { storedRunAnswer } from './gate-answer.js';
 
 type RoundTrips = Readonly<Record<'acquire' | 'release' | 'total', number | null>>;
 
@@ -77,37 +78,49 @@ export function countChanges(
   ];
 }
 
-export interface Baseline {
+export interface Baseline extends Pick<StoredBaseline, 'unmatched' | 'otherLoad'> {
   readonly path: string;
   readonly result: Result;
   readonly run: RunResult;
+  /** The stored runs for the second and later locks of the candidate. */
+  readonly further?: readonly RunResult[];
   readonly accepted: readonly string[];
   readonly inconclusiveFails: boolean;
 }
 
+function storedBaseline(
+  { path, result, accepted, otherLoad }: Baseline,
+  run: RunResult,
+  now: RunResult,
+): StoredBaseline {
+  return {
+    path,
+    strategy: run.strategy,
+    startedAt: result.startedAt,
+    projectCommit: result.environment.projectCommit ?? null,
+    counts: countChanges(run, now, accepted),
+    times: {
+      freeLockUs: run.freeKey?.acquireUs.p50 ?? null,
+      meanWaitUs: run.waitUs.mean,
+      throughputHz: run.throughputHz,
+    },
+    ...(otherLoad !== undefined && { otherLoad }),
+  };
+}
+
 /** Adds the comparison with a stored run to a result. A violation or a run that is not valid keeps its exit code. */
-export function withBaseline(
-  result: Result,
-  { path, result: stored, run, accepted, inconclusiveFails }: Baseline,
-): Result {
+export function withBaseline(result: Result, given: Baseline): Result {
   if (result.runs.length === 0) return result;
-  const counts = countChanges(run, result.runs[0], accepted);
-  const isOpen = counts.every(({ verdict }) => verdict === 'unknown');
-  const fails = counts.some(({ verdict }) => verdict === 'worse') || (isOpen && inconclusiveFails);
+  const { unmatched = [], inconclusiveFails } = given;
+  const first = { ...storedBaseline(given, given.run, result.runs[0]), ...(unmatched.length > 0 && { unmatched }) };
+  const further = (given.further ?? []).map((run, at) => storedBaseline(given, run, result.runs[at + 1]));
+  const fails = ({ counts }: StoredBaseline): boolean =>
+    counts.some(({ verdict }) => verdict === 'worse') ||
+    (inconclusiveFails && counts.every(({ verdict }) => verdict === 'unknown'));
+  const all = [first, ...further];
   return {
     ...result,
-    exitCode: result.exitCode === exitCodes.ok && fails ? exitCodes.threshold : result.exitCode,
-    baseline: {
-      path,
-      strategy: run.strategy,
-      startedAt: stored.startedAt,
-      projectCommit: stored.environment.projectCommit ?? null,
-      counts,
-      times: {
-        freeLockUs: run.freeKey?.acquireUs.p50 ?? null,
-        meanWaitUs: run.waitUs.mean,
-        throughputHz: run.throughputHz,
-      },
-    },
+    exitCode: result.exitCode === exitCodes.ok && all.some(fails) ? exitCodes.threshold : result.exitCode,
+    baseline: { answer: storedRunAnswer(result, all), ...first, ...(further.length > 0 && { further }) },
   };
 }

@@ -102,7 +102,7 @@ it('a stored baseline judges counts, and never times', () => {
   expect(judged(night(2, 15), ['cost.commands']).exitCode).toBe(0);
   expect(judged({ ...night(2, 15), exitCode: 5 }).exitCode).toBe(5);
   expect(runPage(judged(night(2, 15))).answer[0]).toContain('(1111111, 2026-03-01): a free lock needs 15 commands');
-  expect(runPage(judged(night(2, 15), [], run('redlock', { freeKey: null }))).answer[0]).toContain('not decided');
+  expect(runPage(judged(night(2, 15), [], run('redlock', { freeKey: null }))).answer[0]).toContain('not compared');
 });
 
 it('a report of several runs names the commit at which a count has changed', () => {
@@ -124,12 +124,12 @@ const builtIn = (acquireRoundTrips: number, roundTripsPerGrant: number): Result 
 
 it.each<[string, Result, Result, string[], number, RegExp]>([
   ['more waits', waits(1, 4), waits(3, 4), [], 4, /--accept cost.roundTrips=3$/m],
-  ['more writes', waits(1, 2), waits(1, 4), [], 0, /no more round trips or commands/],
-  ['fewer waits', waits(3, 4), waits(1, 4), [], 0, /costs less/],
+  ['more writes', waits(1, 2), waits(1, 4), [], 0, /no worse .* in round trips and commands/],
+  ['fewer waits', waits(3, 4), waits(1, 4), [], 0, /It is better/],
   ['an accepted size', waits(1, 4), waits(3, 4), ['cost.roundTrips=3'], 0, /you have accepted/],
   ['too small a size', waits(1, 4), waits(3, 4), ['cost.roundTrips=2'], 4, /costs more/],
   ['the name that earlier versions suggested', waits(1, 2), waits(3, 4), ['cost.releaseRoundTrips'], 0, /accepted/],
-  ['an older run of a file', ofFile({}), waits(1, 4), [], 0, /but round trips to lock .* were not judged/],
+  ['an older run of a file', ofFile({}), waits(1, 4), [], 0, /Not decided: round trips/],
   ['an older acquire', builtIn(1, 2), builtIn(2, 3), [], 4, /--accept cost.roundTrips=2$/m],
   ['an older release', builtIn(1, 2), builtIn(1, 3), [], 4, /--accept cost.releaseRoundTrips=2$/m],
   ['an older sum', night(1, 4), builtIn(2, 3), [], 4, /3 round trips to lock and unlock instead of 2/],

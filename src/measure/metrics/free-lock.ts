@@ -8,11 +8,6 @@ export function serversWaitForEachOther({ topology, options }: Pick<RunResult, '
     : topology.replicas > 0 && String(options['waitReplicas']) !== '0';
 }
 
-/** Returns the median time to get a free lock. Results of older versions have it only at full load. */
-function freeLockUsOf({ freeLockUs, freeKey }: Pick<RunResult, 'freeLockUs' | 'freeKey'>): number | null {
-  return freeLockUs === undefined ? (freeKey?.acquireUs.p50 ?? null) : freeLockUs;
-}
-
 /** Returns the round trips to get a free lock. Results of older versions have only the number of writes. */
 export function tripsToLock({ freeKey }: Pick<RunResult, 'freeKey'>): number | null {
   return freeKey?.acquireWaits ?? freeKey?.acquireRoundTrips ?? null;

@@ -148,7 +148,7 @@ interface Change {
 const token = 'const token = randomUUID();';
 const harmless = {
   exitCode: 0,
-  says: /^our-lock is no slower than on main( in virtual time)?, and has no new mistake\.$/,
+  says: /^our-lock (is no worse than main in mistakes, counted costs|was not compared with main in full\.)/,
 };
 
 export const changes = {

@@ -37,7 +37,7 @@ describe('a comparison with a stored run', () => {
 
   it.each<[string, ...CountChange[]]>([
     [
-      'new: not decided, because the two runs have not both counted the costs of a free lock. A run without --keys, --rate or --fault does that.',
+      'new was not compared with the stored run (2026-02-01). Not decided: round trips and commands. Left out: times. Only a run without --keys, --rate or --fault counts the costs of a free lock.',
       commands('unknown', null, 2),
     ],
     [
@@ -47,7 +47,7 @@ describe('a comparison with a stored run', () => {
       acquire('worse', 1, 2),
     ],
     [
-      `new needs no more commands for a free lock ${than}, but round trips to lock and round trips to unlock were not judged. Today's run lacks counts for that.`,
+      'new was not compared with the stored run (2026-02-01) in full. Not decided: round trips. Left out: times. Passed: commands. The candidate lacks some counts.',
       acquire('unknown', null, 1),
       release('unknown', 1, null),
       commands('same', 2, 2),

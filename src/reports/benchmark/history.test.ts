@@ -33,6 +33,8 @@ function against(
 }
 
 const than = 'than in the stored run (abcdef0, 2026-03-01)';
+const noWorse =
+  'lock is no worse than the stored run (abcdef0, 2026-03-01) in round trips and commands. Left out: times.';
 const older = { acquireWaits: null, releaseWaits: null, acquireRoundTrips: 1 };
 const ownKeys = (roundTripsPerGrant: number): RunResult => run('lock', { keyChoice: 'own', roundTripsPerGrant });
 const ownClient = { file: './lock.mjs', client: null };
@@ -62,27 +64,15 @@ it('judges the counts of a stored run, and only shows its times', () => {
 });
 
 it.each<[number, RunResult, RunResult, string, string]>([
-  [0, counted(), counted(), '', `lock needs no more round trips or commands for a free lock ${than}.`],
-  [
-    0,
-    counted(),
-    counted({ acquireWaits: 1.04, releaseWaits: 0.7 }),
-    '',
-    `lock needs no more round trips or commands for a free lock ${than}.`,
-  ],
-  [
-    0,
-    counted(),
-    counted({ acquireWaits: 1.3, releaseWaits: 1.3 }),
-    '',
-    `lock does not need clearly more round trips or commands for a free lock ${than}.`,
-  ],
+  [0, counted(), counted(), '', noWorse],
+  [0, counted(), counted({ acquireWaits: 1.04, releaseWaits: 0.7 }), '', noWorse],
+  [0, counted(), counted({ acquireWaits: 1.3, releaseWaits: 1.3 }), '', noWorse],
   [
     0,
     counted(),
     counted({ releaseWaits: 0 }),
     '',
-    `lock costs less ${than}: a free lock needs 0 round trips to unlock instead of 1.`,
+    `${noWorse} It is better: a free lock needs 0 round trips to unlock instead of 1.`,
   ],
   [
     0,
@@ -110,14 +100,14 @@ it.each<[number, RunResult, RunResult, string, string]>([
     counted(older, ownClient),
     counted({ acquireRoundTrips: 5 }, ownClient),
     '',
-    `lock needs no more commands for a free lock ${than}, but round trips to lock and round trips to unlock were not judged. The stored run lacks these counts, so store a new one.`,
+    'lock was not compared with the stored run (abcdef0, 2026-03-01) in full. Not decided: round trips. Left out: times. Passed: commands. The stored run lacks some counts, so store a new one.',
   ],
   [
     4,
     ownKeys(2),
     ownKeys(5),
     '',
-    `lock costs more ${than}: a free lock needs 5 round trips to lock and unlock instead of 2, but round trips to lock were not judged. Today's run lacks counts for that. If you want this, add --accept cost.roundTrips=5`,
+    `lock costs more ${than}: a free lock needs 5 round trips to lock and unlock instead of 2. The candidate lacks some counts. If you want this, add --accept cost.roundTrips=5`,
   ],
 ])('the comparison %# ends with %i', (exitCode, before, now, accept, text) => {
   const compared = against(before, now, accept);
@@ -126,7 +116,7 @@ it.each<[number, RunResult, RunResult, string, string]>([
 
 it('fails without counts only on request, and hides no violation', () => {
   const page = runPage(against(run('lock'), counted()));
-  expect(page.answer[0]).toMatch(/^lock: not decided/);
+  expect(page.answer[0]).toMatch(/^lock was not compared/);
   expect(caseLinesOf(page).filter((line) => line.startsWith('skipped'))).toHaveLength(4);
   const strict = { inconclusiveFails: true };
   expect(

@@ -3,12 +3,14 @@ import type { CountChange, StoredBaseline } from '../../contract/baseline.js';
 import { costKinds, type Result, type RunResult } from '../../contract/index.js';
 import { formatRate, formatUs } from '../../base/units.js';
 import { countChanges, freeCountOf } from '../../measure/compare/count-changes.js';
-import type { Table, TestCase, Trend } from '../shared/page.js';
+import type { Page, Table, TestCase, Trend } from '../shared/page.js';
 import { groupBy, inWords } from '../shared/text.js';
 import { throughputOf } from './contestant.js';
 import { countText } from './further-tables.js';
 import { acceptValue } from '../../rules/limits.js';
 import { acceptSentence, changeTable, endSentence, notCounted, type ChangeRow } from '../shared/changes.js';
+import { storedRunAnswer } from '../../measure/compare/gate-answer.js';
+import { gateSentence, withGateAnswer } from '../shared/gate-words.js';
 
 const titles: Readonly<Record<CountChange['name'], string>> = {
   acquireRoundTrips: 'round trips to lock',
@@ -35,43 +37,57 @@ function shownCounts(counts: readonly CountChange[]): readonly CountChange[] {
   return Object.keys(titles).flatMap((name) => counts.filter((one) => one.name === name && name !== hidden));
 }
 
-export function baselineAnswer({ baseline, runs }: Result): readonly string[] {
-  if (baseline === undefined) return [];
-  const [{ strategy }] = runs;
-  const counts = shownCounts(baseline.counts);
-  const [worse, accepted, better, same, unknown] = ['worse', 'accepted', 'better', 'same', 'unknown'].map((verdict) =>
-    counts.filter((one) => one.verdict === verdict),
-  );
-  if (unknown.length === counts.length)
-    return [
-      `${strategy}: not decided, because the two runs have not both counted the costs of a free lock. A run without --keys, --rate or --fault does that.`,
-    ];
-  const than = `than in ${baselineName(baseline)}`;
-  const needs = (changes: readonly CountChange[]): string => `a free lock needs ${inWords(changes.map(changeText))}`;
-  const lines: string[] = [];
-  if (worse.length > 0) lines.push(`${strategy} costs more ${than}: ${needs(worse)}`);
-  if (accepted.length > 0) lines.push(`${strategy}: you have accepted that ${needs(accepted)}`);
-  if (better.length > 0)
-    lines.push(lines.length > 0 ? `In return, ${needs(better)}` : `${strategy} costs less ${than}: ${needs(better)}`);
-  const units = new Set(same.map(({ name }) => titles[name].replace(/ to .*/, '')));
-  // A count is `same` also if it has risen by less than its limit.
-  const hasRisen = same.some((one) => Number(countText(one.candidate)) > Number(countText(one.baseline)));
-  const noMore = hasRisen ? 'does not need clearly more' : 'needs no more';
-  if (lines.length === 0) lines.push(`${strategy} ${noMore} ${[...units].join(' or ')} for a free lock ${than}`);
-  // A run may show only its first sentence above the tables.
-  if (unknown.length > 0) lines[0] += `, but ${inWords(unknown.map(({ name }) => titles[name]))} were not judged`;
-  const lacksToday = unknown.some(({ candidate }) => candidate === null);
-  if (unknown.length > 0)
-    lines.push(
-      lacksToday ? "Today's run lacks counts for that" : 'The stored run lacks these counts, so store a new one',
-    );
-  const values = worse.map(({ cost, candidate }) => acceptValue(cost, costKinds[cost], candidate));
-  if (values.length > 0) lines.push(acceptSentence(values));
-  return [lines.map(endSentence).join(' ')];
+/** Returns the baseline of each run, in the order of the runs. */
+const baselinesOf = ({ baseline }: Result): readonly StoredBaseline[] =>
+  baseline ? [baseline, ...(baseline.further ?? [])] : [];
+
+export function withBaselineAnswer(page: Page, result: Result): Page {
+  return result.baseline ? withGateAnswer(page, storedRunAnswer(result, baselinesOf(result))) : page;
 }
 
-export function baselineTable({ baseline, runs: [run] }: Result): readonly Table[] {
-  if (baseline === undefined) return [];
+function whyUncounted({ counts }: StoredBaseline): readonly string[] {
+  const unknown = counts.filter(({ verdict }) => verdict === 'unknown');
+  if (unknown.length === counts.length)
+    return ['Only a run without --keys, --rate or --fault counts the costs of a free lock'];
+  if (unknown.length === 0) return [];
+  return [
+    unknown.some(({ candidate }) => candidate === null)
+      ? 'The candidate lacks some counts'
+      : 'The stored run lacks some counts, so store a new one',
+  ];
+}
+
+function sentenceOf(result: Result, baseline: StoredBaseline, { strategy }: RunResult): string {
+  const answer = storedRunAnswer(result, [baseline]);
+  const [worse, accepted, better] = ['worse', 'accepted', 'better'].map((verdict) =>
+    shownCounts(baseline.counts).filter((one) => one.verdict === verdict),
+  );
+  const needs = (changes: readonly CountChange[]): string => `a free lock needs ${inWords(changes.map(changeText))}`;
+  const lines: string[] = [];
+  if (answer.verdict !== 'worse') lines.push(gateSentence(answer, strategy, baselineName(baseline), null));
+  if (worse.length > 0) lines.push(`${strategy} costs more than in ${baselineName(baseline)}: ${needs(worse)}`);
+  if (accepted.length > 0) lines.push(`${strategy}: you have accepted that ${needs(accepted)}`);
+  if (better.length > 0) lines.push(`${answer.verdict === 'worse' ? 'In return,' : 'It is better:'} ${needs(better)}`);
+  lines.push(...whyUncounted(baseline));
+  if (worse.length > 0)
+    lines.push(acceptSentence(worse.map(({ cost, candidate }) => acceptValue(cost, costKinds[cost], candidate))));
+  return lines.map(endSentence).join(' ');
+}
+
+export function baselineAnswer(result: Result): readonly string[] {
+  const all = baselinesOf(result).map((one, at) => ({
+    ...storedRunAnswer(result, [one]),
+    text: sentenceOf(result, one, result.runs[at]),
+  }));
+  return ['worse', 'not compared', 'no worse'].flatMap((wanted) =>
+    all.flatMap(({ verdict, text }) => (verdict === wanted && text !== '' ? text : [])),
+  );
+}
+
+export const baselineTable = (result: Result): readonly Table[] =>
+  baselinesOf(result).map((one, at) => tableOf(one, result.runs[at]));
+
+function tableOf(baseline: StoredBaseline, run: RunResult): Table {
   const { counts, times } = baseline;
   const figure = (count: number | null): string => (count === null ? notCounted : countText(count));
   const rows: readonly ChangeRow[] = [
@@ -83,13 +99,13 @@ export function baselineTable({ baseline, runs: [run] }: Result): readonly Table
     ['wait.mean', formatUs(times.meanWaitUs), formatUs(run.waitUs.mean), 'unknown'],
     ['throughput', formatRate(times.throughputHz), formatRate(throughputOf(run)), 'unknown'],
   ];
-  return [
-    changeTable(`stored ${baseline.strategy}`, 'now', rows, ['Times from another run are shown, and never judged.']),
-  ];
+  const remarks = ['Times from another run are shown, and never judged.'];
+  if (baseline.otherLoad !== undefined) remarks.push(`The baseline had another load (${baseline.otherLoad}).`);
+  return changeTable(`stored ${baseline.strategy}`, 'now', rows, remarks);
 }
 
-export function baselineCases({ baseline }: Result): readonly TestCase[] {
-  return (baseline?.counts ?? []).map((change) => ({
+export function baselineCases(result: Result, run = result.runs[0]): readonly TestCase[] {
+  return (baselinesOf(result).at(result.runs.indexOf(run))?.counts ?? []).map((change) => ({
     name: titles[change.name],
     group: 'baseline',
     outcome: change.verdict === 'worse' ? 'failure' : change.verdict === 'unknown' ? 'skipped' : 'passed',

@@ -48,7 +48,7 @@ import {
 import { faultFacts, faultFindings } from './faults.js';
 import { figuresOf } from './figures.js';
 import { firstVersionOf } from './first-version.js';
-import { baselineCases, baselineTable } from './history.js';
+import { baselineCases, baselineTable, withBaselineAnswer } from './history.js';
 import { machinesOf } from './machines.js';
 import { csvTableOf } from './columns.js';
 import { refusalFindings } from './refusals.js';
@@ -80,7 +80,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
     ? 'servers that lockbench has not named'
     : [...new Set(environment.servers.map(({ version }) => version))].join(', ');
   const failovers = failoverRuns(runs);
-  return {
+  const page: Page = {
     title: 'lockbench',
     outcome: outcomeOf(exitCode, !runs.some((run) => heldTwice(run) === 'not decided')),
     ...(failovers.length > 0 ? failoverSummary(result, failovers) : summaryOfRun(result)),
@@ -110,6 +110,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
       grantsOf.length < 2 || calls !== undefined ? [] : [{ label: strategy, grantsOf, waitUsOf }],
     ),
   };
+  return withBaselineAnswer(page, result);
 }
 
 const mostCurves = 6;
@@ -283,7 +284,7 @@ function suiteOf(run: RunResult, result: Result): TestSuite {
     },
     cases: [
       ...run.verdicts.map((verdict): TestCase => ({ name: verdict.check, group: 'check', ...caseOf(run, verdict) })),
-      ...baselineCases(result),
+      ...baselineCases(result, run),
       ...run.thresholds.map((threshold): TestCase => ({
         name: threshold.text,
         group: 'threshold',

@@ -19,7 +19,9 @@ const grown = (name: GrowthName, large: number, more: Partial<GrowthFigure> = {}
   ...more,
 });
 const growing = (...figures: GrowthFigure[]) => version({}, { figures });
-const passes = 'lock is no slower than on main, and has no new mistake.';
+const passes = expect.stringMatching(
+  /^lock is no worse than main in mistakes.*counted costs.*\. Left out: [^:]*$/,
+) as string;
 
 describe('a change with a loss, a gain and an accepted cost', () => {
   const before = version({ 'cost.roundTrips': [1], 'cost.acquire': [9000], 'cost.bytes': [300], 'cost.commands': [7] });
@@ -46,7 +48,7 @@ describe('a change with a loss, a gain and an accepted cost', () => {
       suites: [
         {
           name: 'lock against main',
-          summary: answer.join('\n'),
+          summary: expect.stringContaining(`${answer.join('\n')}\nLeft out: `) as string,
           properties: { revision: 'main', commit: 'a', exitCode: 4 },
         },
       ],
@@ -80,6 +82,9 @@ describe('a change with a loss, a gain and an accepted cost', () => {
       'passed | cost | cost.bytes | each job sends 5,000 bytes instead of 300',
     ]);
     expect(csvRowsOf(page)[2]).toEqual({
+      answer: 'worse',
+      notDecided: '',
+      leftOut: 'probes; CPU time; real time',
       strategy: 'lock',
       revision: 'a',
       cost: 'cost.acquire',
@@ -184,7 +189,10 @@ const examples: Record<string, Example> = {
   },
   'a new lock': {
     of: () => changed({ whyNoBaseline: 'main lacks it' }, { baseline: null, costs: [], newNotes: [leak] }),
-    answer: ['lock: no mistake was found.', 'Nothing was compared, because main lacks it.', 'Note: timers stay.'],
+    answer: [
+      'lock was not compared with main, because main lacks it. Not decided: mistakes and speed. The search found no mistake in the new version.',
+      'Note: timers stay.',
+    ],
     rows: ['now', 'mistakes | none'],
   },
   'a broken lock without a working baseline': {
@@ -242,7 +250,7 @@ const examples: Record<string, Example> = {
   noise: {
     of: () => changed(timed('inconclusive', 0)),
     answer: [
-      'lock is no slower than on main in virtual time, and has no new mistake.',
+      'lock was not compared with main in full. Not decided: real time with free keys. Left out: probes, CPU time and real time with contended keys. Passed: mistakes and counted costs.',
       'In real time, free keys were not decided, because the measurements vary too much. lock could be up to 43 % slower. This does not fail the comparison.',
     ],
     rows: ['real time, free keys | 800/s | 800/s | not decided'],
@@ -254,7 +262,10 @@ const examples: Record<string, Example> = {
         ...timed('inconclusive', 0, { verdict: 'invalid', why: 'it stalled', metrics: [] }),
         inconclusiveFails: true,
       }),
-    answer: ['In real time, free keys were not decided, because it stalled.'],
+    answer: [
+      'lock was not compared with main in full. Not decided: real time with free keys. Left out: probes, CPU time and real time with contended keys. Passed: mistakes and counted costs.',
+      'In real time, free keys were not decided, because it stalled. With --inconclusive fail, this fails the comparison.',
+    ],
     rows: ['real time, free keys | - | - | not decided'],
     cases: ['failure | real time | free keys | it stalled'],
   },
@@ -287,7 +298,7 @@ const examples: Record<string, Example> = {
   'no costs at all': {
     of: () => compared({ ...version(), costs: null }, { ...version(), costs: null }),
     answer: [
-      'lock has no new mistake since main, but its speed was not decided.',
+      'lock was not compared with main in full. Not decided: counted costs. Left out: probes, CPU time and real time. Passed: mistakes.',
       'Not counted: all costs, because the lock cannot run in virtual time.',
     ],
   },
@@ -364,7 +375,7 @@ const examples: Record<string, Example> = {
   'a mended growth': {
     of: () => compared(growing(grown(scripts, 2000)), growing(grown(scripts, 3))),
     answer: [
-      'lock is better than on main: after 2,000 lock names, the server has got 3 scripts instead of 2,000. It has no new mistake.',
+      'lock is no worse than main in mistakes and counted costs. Left out: probes, CPU time and real time. It is better: after 2,000 lock names, the server has got 3 scripts instead of 2,000.',
     ],
     rows: ['scripts in the server after 2,000 lock names | 2,000 | 3 | ✓ better [good]'],
   },
@@ -438,8 +449,8 @@ it.each(Object.entries(examples))('tells %s', (_, { of, answer, rows = [], cases
   const page = againstPage(of());
   expect(page.answer).toEqual(answer);
   for (const row of rows) expect(linesOf(page.blocks[0])).toContain(row);
-  expect(caseLinesOf(page).filter((line) => !line.startsWith('passed'))).toEqual(cases);
-  expect(page.outcome === 'passed').toBe(cases.every((line) => line.startsWith('skipped')));
+  expect(caseLinesOf(page).filter((line) => !/^(passed|skipped . answer)/.test(line))).toEqual(cases);
+  expect(['passed', 'undecided'].includes(page.outcome)).toBe(cases.every((line) => line.startsWith('skipped')));
 });
 
 it('says where it has counted, and that it was interrupted', () => {
@@ -450,7 +461,7 @@ it('says where it has counted, and that it was interrupted', () => {
     ),
   );
   expect(page.intro).toEqual(['Costs are counted at a real server.', 'The probes ran at a real server.']);
-  expect(page.answer[0]).toContain('no slower than on main by its counted costs');
+  expect(page.answer[0]).toContain('not compared with main in full, because the run was interrupted');
   expect(page.partial).toContain('interrupted');
   expect(remarksOf(page.blocks[0])).toEqual(['main is a. Now is b.']);
 });

@@ -1,7 +1,7 @@
 /** Builds the report of `lockbench compare --against`: the verdict, its cause, and a table of both lock versions. */
 import { commandLine } from '../../base/command-line.js';
 import { formatFigure } from '../../base/units.js';
-import { costKinds, exitCodes, type CostName, type LockFinding, type ThresholdResult } from '../../contract/index.js';
+import { costKinds, type CostName, type LockFinding, type ThresholdResult } from '../../contract/index.js';
 import { probeKinds } from '../../contract/probes.js';
 import {
   growthRegressionsOf,
@@ -46,6 +46,8 @@ import { acceptValue } from '../../rules/limits.js';
 import { decidingMetrics } from '../../measure/compare/judge.js';
 import { acceptSentence, changeTable, endSentence, worstFirst, type ChangeRow } from '../shared/changes.js';
 import { gapSentences, whyUncounted } from './gap-words.js';
+import { lockAnswer } from '../../measure/compare/gate-answer.js';
+import { gateSentence, withGateAnswer } from '../shared/gate-words.js';
 
 /** Metrics that affect latency. If one of them gets worse, the report calls the lock "slower". */
 const slowing: readonly CostName[] = [
@@ -61,10 +63,13 @@ const roots: readonly CostName[] = ['cost.leaks', 'cost.connections'];
 const minor: readonly CostName[] = ['cost.acquire', 'cost.connections'];
 const shownPackages = 6;
 
-export function againstPage(document: AgainstDocument): Page {
+export const againstPage = (document: AgainstDocument): Page => withGateAnswer(pageOf(document), lockAnswer(document));
+
+function pageOf(document: AgainstDocument): Page {
   const { strategy, revision, exact, exitCode, folder } = document;
   const answer = answerOf(document).map(endSentence);
   const { coverage } = exact.candidate;
+  const jobs = document.jobsAtOnce ? [{ ...document.jobsAtOnce, name: 'jobsAtOnce' } as const] : [];
   return {
     title: 'Comparison',
     outcome: outcomeOf(exitCode, true),
@@ -88,7 +93,7 @@ export function againstPage(document: AgainstDocument): Page {
     repeat: null,
     environment: '',
     startedAt: document.startedAt,
-    partial: document.partial ? 'the comparison was interrupted before its part in real time had ended' : null,
+    partial: document.partial ? 'the comparison was interrupted' : null,
     folder,
     document,
     suites: [
@@ -102,11 +107,11 @@ export function againstPage(document: AgainstDocument): Page {
     ],
     csvTable: {
       columns: ['strategy', 'revision', 'cost', 'unit', 'baseline', 'candidate', 'verdict'],
-      rows: [...exact.costs, ...(document.probes ?? [])].map(({ name, baseline, candidate, verdict }) => [
+      rows: [...exact.costs, ...(document.probes ?? []), ...jobs].map(({ name, baseline, candidate, verdict }) => [
         strategy,
         revision.commit,
         name,
-        { ...costKinds, ...probeKinds }[name].unit,
+        { ...costKinds, ...probeKinds, jobsAtOnce: { unit: 'number' } }[name].unit,
         baseline,
         candidate,
         verdict,
@@ -133,7 +138,7 @@ function worseText(change: CostChange, document: AgainstDocument): string {
 }
 
 function answerOf(document: AgainstDocument): readonly string[] {
-  const { strategy, revision, exact, whyNoBaseline, exitCode } = document;
+  const { strategy, revision, exact, whyNoBaseline } = document;
   const than = `than on ${revision.name}`;
   const found = [
     ...exact.newMistakes.map(
@@ -165,9 +170,9 @@ function answerOf(document: AgainstDocument): readonly string[] {
     ({ keys, why, metrics }) =>
       `In real time, ${keys} keys were not decided, because ${why || `the measurements vary too much. ${strategy} could be ${mostSlowdownText(metrics)}`}`,
   );
-  const fails = exitCode === exitCodes.threshold && found.length === 0;
   return [
-    ...(found.length > 0 ? found : fails || document.isIdentical === true ? [] : [passedText(document)]),
+    ...(found.length > 0 || document.isIdentical === true ? found : [passedText(document)]),
+    ...(found.length > 0 ? probeTexts(document, 'lower').map((text) => `Note: ${text}`) : []),
     ...probeNotes(document),
     ...gapSentences(document),
     ...fasterSentences(document),
@@ -177,11 +182,15 @@ function answerOf(document: AgainstDocument): readonly string[] {
           `So lockbench did not measure its speed or look for mistakes. To test the lock itself, use ${commandLine('simulate')}`,
         ]
       : []),
-    ...(whyNoBaseline === null || exact.baselineFailure !== undefined
+    ...(whyNoBaseline === null || exact.baselineFailure !== undefined || found.length === 0
       ? []
       : [`Nothing was compared, because ${whyNoBaseline}`]),
     ...exact.oldMistakes.map((one) => `As on ${revision.name}, ${mistakeText(one)}`),
-    ...undecided.map((text) => (document.inconclusiveFails ? text : `${text}. This does not fail the comparison`)),
+    ...undecided.map((text) =>
+      document.inconclusiveFails
+        ? `${text}. With --inconclusive fail, this fails the comparison`
+        : `${text}. This does not fail the comparison`,
+    ),
     ...noteTexts({
       findings: exact.newNotes.filter(({ name }) => name !== 'leak' || exact.baseline === null),
       ttlMs: 1000,
@@ -254,23 +263,23 @@ function acceptedText(document: AgainstDocument): string | null {
   return realTime.some(({ verdict }) => verdict === 'regression') ? 'it is slower in real time' : null;
 }
 
+/** Returns the first line if no change has failed. */
 function passedText(document: AgainstDocument): string {
-  const { strategy, revision, exact, realTime } = document;
-  if (exact.baseline === null) return `${strategy}: no mistake was found`;
-  const gains = inWords(gainsOf(document));
-  const better = gains === '' ? '' : `. It is better: ${gains}`;
-  const accepted = acceptedText(document);
-  if (accepted !== null) return `${strategy} has no new mistake. You have accepted that ${accepted}${better}`;
-  const higher = probeTexts(document, 'higher');
-  if (higher.length > 0) return `${strategy} passes against ${revision.name}, but ${higher[0]}${better}`;
-  const isCounted = exact.costs.some(({ verdict }) => verdict !== 'unknown');
-  const isOpen = undecidedInRealTime(document).length > 0;
-  if (!isCounted && (isOpen || realTime.length === 0))
-    return `${strategy} has no new mistake since ${revision.name}, but its speed was not decided${better}`;
-  if (gains !== '') return `${strategy} is better than on ${revision.name}: ${gains}. It has no new mistake`;
-  const counted = exact.candidate.costs?.isAtRealServer === true ? ' by its counted costs' : ' in virtual time';
-  const where = isOpen ? counted : '';
-  return `${strategy} is no slower than on ${revision.name}${where}, and has no new mistake`;
+  const { strategy, revision, exact, whyNoBaseline, partial } = document;
+  const answer = lockAnswer(document);
+  const losses = [...probeTexts(document, 'lower'), ...probeTexts(document, 'higher')];
+  const [accepted, gains] = [acceptedText(document), gainsOf(document)];
+  const texts: string[] = [];
+  if (answer.verdict !== 'worse')
+    texts.push(
+      gateSentence(answer, strategy, revision.name, whyNoBaseline ?? (partial ? 'the run was interrupted' : null)),
+    );
+  if (losses.length > 0)
+    texts.push(`${strategy} is worse than on ${revision.name}: ${inWords(losses)}. This is only a note`);
+  if (accepted !== null) texts.push(`${strategy} has no new mistake. You have accepted that ${accepted}`);
+  if (exact.baseline === null) texts.push('The search found no mistake in the new version');
+  if (gains.length > 0) texts.push(`It is better: ${inWords(gains)}`);
+  return texts.join('. ');
 }
 
 function realTimeText({ keys, metrics }: RealTimePart): string {

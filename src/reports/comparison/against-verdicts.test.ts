@@ -11,7 +11,9 @@ import { againstPage, revisionRemarks, thresholdCase } from './against-page.js';
 import { changed, compared, version, type Counted } from './against.testing.js';
 
 const origin = { file: 'src/lock.mjs', line: 14, packages: [] };
-const passes = 'lock is no slower than on main, and has no new mistake.';
+const passes = expect.stringMatching(
+  /^lock is no worse than main in mistakes.*counted costs.*\. Left out: [^:]*$/,
+) as string;
 const uncounted = { ...version(), costs: null };
 const noCosts = 'Not counted: all costs, because the lock cannot run in virtual time.';
 const mistake: LockFinding = { name: 'never-expires', isMistake: true, text: 'the key stays' };
@@ -44,13 +46,15 @@ describe('the answer', () => {
       'names only two of three gains',
       () => compared(fallen, version()),
       [
-        'lock is better than on main: a free lock takes 0 round trips instead of 3 and a release takes 0 round trips instead of 2. It has no new mistake.',
+        'lock is no worse than main in mistakes and counted costs. Left out: probes, CPU time and real time. It is better: a free lock takes 0 round trips instead of 3 and a release takes 0 round trips instead of 2.',
       ],
     ],
     [
       'names only the mistake that is gone',
       () => compared({ ...version(), mistakes: ['a', 'b'] }, { ...version(), mistakes: ['a'] }),
-      ['lock is better than on main: b was not found any more. It has no new mistake.'],
+      [
+        'lock is no worse than main in mistakes and counted costs. Left out: probes, CPU time and real time. It is better: b was not found any more.',
+      ],
     ],
     [
       'names no repair after a search without a result',
@@ -65,21 +69,21 @@ describe('the answer', () => {
       'names a gain beside more CPU time',
       () => changed({ cpu: higherCpu }, {}, compared(version({ 'cost.commands': [5] }), version())),
       [
-        'lock passes against main, but a job takes 30.0us of CPU time instead of 20.0us. It is better: each job sends 0 commands instead of 5.',
+        'lock is worse than on main: a job takes 30.0us of CPU time instead of 20.0us. This is only a note. It is better: each job sends 0 commands instead of 5.',
       ],
     ],
     [
       'names a repair beside an unknown speed',
       () => compared({ ...uncounted, mistakes: ['a'] }, uncounted),
       [
-        'lock has no new mistake since main, but its speed was not decided. It is better: a was not found any more.',
+        'lock was not compared with main in full. Not decided: counted costs. Left out: probes, CPU time and real time. Passed: mistakes. It is better: a was not found any more.',
         noCosts,
       ],
     ],
     [
       'trusts real time if no cost was counted',
       () => changed({ realTime: [timed('free', 'equivalent')] }, {}, compared(uncounted, uncounted)),
-      [passes, noCosts],
+      [expect.stringContaining('Passed: mistakes and real time with free keys') as string, noCosts],
     ],
     [
       'leaves the speed open if only the new version has costs, and real time is not decided',
@@ -90,7 +94,7 @@ describe('the answer', () => {
           compared(uncounted, version()),
         ),
       [
-        'lock has no new mistake since main, but its speed was not decided.',
+        'lock was not compared with main in full. Not decided: counted costs and real time with contended keys. Left out: probes, CPU time and real time with free keys. Passed: mistakes.',
         'Not counted on main: all costs, because the lock cannot run in virtual time.',
         'In real time, contended keys were not decided, because it stalled. This does not fail the comparison.',
       ],
@@ -172,7 +176,7 @@ describe('the page', () => {
       environment: '',
       startedAt: 'noon',
       folder: 'results/one',
-      partial: 'the comparison was interrupted before its part in real time had ended',
+      partial: 'the comparison was interrupted',
       document,
     });
     expect(page.blocks.flatMap(linesOf)).toEqual([
@@ -186,7 +190,15 @@ describe('the page', () => {
       ['lock: cost.acquire', 1100],
       ['lock: cost.bytes', 90],
     ]);
-    expect(Object.values(csvRowsOf(page).at(-1)!)).toEqual(['lock', 'a', 'cost.wakeUp', 'us', 700, 800, 'same']);
+    expect(Object.values(csvRowsOf(page).at(-1)!).slice(0, 7)).toEqual([
+      'lock',
+      'a',
+      'cost.wakeUp',
+      'us',
+      700,
+      800,
+      'same',
+    ]);
     expect(caseLinesOf(page).filter((line) => !line.startsWith('skipped'))).toEqual([
       'passed | validity | search for mistakes',
       'passed | cost | cost.acquire | time for a free lock: 1.10ms',
@@ -231,6 +243,7 @@ describe('the page', () => {
       'passed | validity | search for mistakes',
       'passed | real time | free keys | improvement',
       'passed | real time | contended keys | equivalent',
+      'skipped | answer | not compared | Not decided: counted costs. Left out: probes and CPU time',
     ]);
   });
 

@@ -15,7 +15,7 @@ const mail = { effects: [{ text: 'mail', count: 1, place: at(9) }] };
 // The release takes one more round trip: 1,000 ms / 20 and 1,000 ms / 4.
 const longer =
   'pay holds order:* for 19 round trips instead of 3, because app.ts:7 sends "SELECT price" 16 times. With 1 ms for a round trip, one such lock allows 50 calls per second instead of 250';
-const passes = 'shop: no new mistake was found, and no call holds a lock much longer than on main.';
+const passes = 'shop is no worse than main in mistakes and holds.';
 
 it('shows a query in a loop in each format', () => {
   const page = pageOf(
@@ -35,7 +35,13 @@ it('shows a query in a loop in each format', () => {
     isForReview: true,
     partial: null,
     intro: [expect.stringContaining('played 40 orders')],
-    suites: [{ name: 'shop against main', summary: answer.join('\n'), properties: { exitCode: 4 } }],
+    suites: [
+      {
+        name: 'shop against main',
+        summary: expect.stringContaining(`${answer.join('\n')}\nLeft out: `) as string,
+        properties: { exitCode: 4 },
+      },
+    ],
   });
   expect(page.blocks.flatMap(linesOf)).toEqual([
     'main | now',
@@ -113,7 +119,10 @@ it.each([
 ] as const)('still shows a loss with the excuse "%s"', (excuse, title) => {
   const regressions = regressionsOf([pay], [loop]).map((one) => ({ ...one, excuse }));
   const page = pageOf([pay], [loop], { regressions, exitCode: 0 });
-  expect(page.answer).toEqual(['shop: no new mistake was found.', `${title}: ${longer}.`]);
+  expect(page.answer).toEqual([
+    'shop: no new mistake was found, and each worse hold is allowed.',
+    `${title}: ${longer}.`,
+  ]);
   expect(linesOf(page.blocks[0])).toContain(`pay holds order:* | 3 round trips | 19 round trips | ${excuse}`);
   expect(caseLinesOf(page)[1]).toMatch(/^passed/);
 });
@@ -134,15 +143,23 @@ it.each<[Partial<CallsAgainstDocument>, string, ...string[]]>([
     { whyUndecided: 'setup fails', exitCode: 6, notTested: ['pay'] },
     'error',
     'shop: not decided, because setup fails.',
-    'Not tested: pay.',
   ],
-  [{ baseline: null, whyNoBaseline: 'main lacks it' }, 'passed', 'shop: nothing was compared, because main lacks it.'],
+  [
+    { baseline: null, whyNoBaseline: 'main lacks it' },
+    'passed',
+    'shop was not compared with main, because main lacks it. Not decided: mistakes and holds.',
+  ],
   [
     { notTested: ['ship'] },
     'passed',
-    'shop: no new mistake was found, and no tested call holds a lock much longer than on main. Not tested: ship.',
+    'shop was not compared with main in full. Not decided: ship. Passed: mistakes and holds.',
   ],
-  [{ orders: [12, 40] }, 'passed', passes, 'The search played 12 of 40 orders. A longer --budget plays more.'],
+  [
+    { orders: [12, 40] },
+    'passed',
+    `${passes} Left out: some orders.`,
+    'The search played 12 of 40 orders. A longer --budget plays more.',
+  ],
   [{ thresholds, exitCode: 4 }, 'passed', 'The threshold cost.hold<1ms is not met: the value is 3.00ms.'],
   [
     { oldMistakes: [finding('a'), finding('b')] },
@@ -160,7 +177,7 @@ it.each<[Partial<CallsAgainstDocument>, string, ...string[]]>([
       ],
     },
     'passed',
-    passes,
+    'shop was not compared with main in full. Not decided: mistakes. Passed: holds.',
     'Not known to be new: a of pay+ship. Accepted: d of pay+ship. Questions: c of pay+ship. Notes: b of pay+ship (orders.at). To see more: npx lockbench simulate',
   ],
 ])('does not hide the limit %# of a comparison', (more, search, ...answer) => {

@@ -18,6 +18,8 @@ import { inWords, plural } from '../shared/text.js';
 import { lanesOf } from '../simulation/calls-page.js';
 import { revisionRemarks, thresholdCase, thresholdText } from './against-page.js';
 import { acceptSentence, changeTable, endSentence, type ChangeMark, type ChangeRow } from '../shared/changes.js';
+import { callsAnswer } from '../../measure/compare/gate-answer.js';
+import { gateSentence, withGateAnswer } from '../shared/gate-words.js';
 
 const counted = (count: number, noun: string): string => `${formatCount(count)} ${plural(count, noun)}`;
 const lineText = ({ file, line }: SourceLine): string => `${file}:${line}`;
@@ -91,17 +93,26 @@ function unclearTexts({
   return [`${strategy} has a mistake that may be new or old. With --inconclusive fail, this fails the comparison`];
 }
 
+function passedTexts(document: CallsAgainstDocument): readonly string[] {
+  const { strategy, revision, whyNoBaseline, partial, exitCode } = document;
+  const answer = callsAnswer(document);
+  const why = whyNoBaseline ?? (partial ? 'the run was interrupted' : null);
+  if (exitCode !== exitCodes.ok && why === null) return [];
+  if (document.isIdentical)
+    return [
+      `${strategy} is the same as on ${revision.name}: all files and packages are identical. So lockbench did not look for mistakes`,
+    ];
+  if (answer.verdict !== 'worse') return [gateSentence(answer, strategy, revision.name, why)];
+  return exitCode === exitCodes.ok ? [`${strategy}: no new mistake was found, and each worse hold is allowed`] : [];
+}
+
 function answerOf(document: CallsAgainstDocument): readonly string[] {
-  const { strategy, revision, regressions, baseline, candidate, whyNoBaseline, whyUndecided, orders } = document;
+  const { strategy, revision, regressions, baseline, candidate, whyUndecided, orders } = document;
   const failing = regressions.filter(({ excuse }) => excuse === null);
   const onlyIn = (calls: readonly CallCosts[], others: readonly CallCosts[], title: string): readonly string[] => {
     const names = calls.flatMap(({ name }) => (others.some((one) => one.name === name) ? [] : name));
     return names.length === 0 ? [] : [`${title}: ${inWords(names)}`];
   };
-  const untested = document.notTested?.length ? [`Not tested: ${inWords(document.notTested)}`] : [];
-  const passed = document.isIdentical
-    ? `${strategy} is the same as on ${revision.name}: all files and packages are identical. So lockbench did not look for mistakes`
-    : `${strategy}: no new mistake was found${regressions.length > 0 ? '' : `, and no ${untested.length > 0 ? 'tested ' : ''}call holds a lock much longer than on ${revision.name}`}`;
   return [
     ...document.newMistakes.flatMap((one) => [
       mistakeText(one),
@@ -113,11 +124,7 @@ function answerOf(document: CallsAgainstDocument): readonly string[] {
     ...(failing.length === 0 ? [] : [acceptSentence(failing.map((one) => acceptValueOf(one, candidate)))]),
     ...document.thresholds.filter(({ ok }) => !ok).map(thresholdText),
     ...unclearTexts(document),
-    ...(whyNoBaseline !== null
-      ? [`${strategy}: nothing was compared, because ${whyNoBaseline}`]
-      : document.exitCode === exitCodes.ok
-        ? [[passed, ...untested].join('. ')]
-        : untested),
+    ...passedTexts(document),
     ...gainsOf(document).map((one) => `Better than on ${revision.name}: ${gainText(one)}`),
     ...regressions.flatMap((one) =>
       one.excuse === null
@@ -223,7 +230,10 @@ function casesOf(document: CallsAgainstDocument): readonly TestCase[] {
   ];
 }
 
-export function callsAgainstPage(document: CallsAgainstDocument): Page {
+export const callsAgainstPage = (document: CallsAgainstDocument): Page =>
+  withGateAnswer(pageOf(document), callsAnswer(document));
+
+function pageOf(document: CallsAgainstDocument): Page {
   const { strategy, revision, exitCode, folder, startedAt, baseline, candidate } = document;
   const answer = answerOf(document).map(endSentence);
   const figures = candidate.flatMap((call) =>

@@ -1,19 +1,20 @@
 /** The parts of the report of `compare --against` that tell about the probes and the CPU time. */
 import { formatFigure } from '../../base/units.js';
-import { probeKinds, probeSizes, type CpuChange, type ProbeChange, type ProbeName } from '../../contract/probes.js';
+import { probeKinds, probeSizes, type CpuChange, type JobsAtOnce, type ProbeChange } from '../../contract/probes.js';
 import { isFailure, realTimeName, type AgainstDocument } from '../../measure/compare/against-document.js';
 import { acceptValue } from '../../rules/limits.js';
 import { acceptSentence, notCounted, type ChangeMark, type ChangeRow } from '../shared/changes.js';
 import { originText } from '../shared/lock-findings.js';
 import type { TestCase } from '../shared/page.js';
-import { inWords } from '../shared/text.js';
+import { groupBy, inWords } from '../shared/text.js';
 import { shortNumber } from './cost-words.js';
 
 /** A figure differs between runs, so its size for `--accept` gets this margin. */
 const margin = 1.5;
 
 /** A probe or the CPU time, in words. */
-interface Told extends Pick<CpuChange, 'verdict' | 'isAccepted' | 'why'> {
+interface Told extends Pick<CpuChange, 'isAccepted' | 'why'> {
+  readonly verdict: (CpuChange | JobsAtOnce)['verdict'];
   readonly name: string;
   readonly cells: readonly [title: string, before: string, now: string];
   readonly text: string;
@@ -23,18 +24,44 @@ interface Told extends Pick<CpuChange, 'verdict' | 'isAccepted' | 'why'> {
   readonly place: TestCase['place'] | null;
 }
 
-function figuresOf({ baseline, candidate }: ProbeChange | CpuChange, isTime: boolean): readonly string[] {
+function figuresOf({ baseline, candidate }: ProbeChange | CpuChange | JobsAtOnce, isTime: boolean): readonly string[] {
   return [baseline, candidate].map((value) => {
     if (value === null) return notCounted;
     return isTime ? formatFigure(value, 'us') : shortNumber(value);
   });
 }
 
+function toldBlocked(change: ProbeChange): Told {
+  const { name, baseline, candidate, cause } = change;
+  const [before, now] = [baseline, candidate].map((count) =>
+    count === null ? notCounted : ['not seen', 'yes'][count],
+  );
+  const text = candidate
+    ? `different names exclude each other${cause ? `, such as ${cause.text}` : ''}`
+    : 'no names were seen to exclude each other';
+  return { ...change, cells: [probeKinds[name].title, before, now], text, accept: name, line: undefined, place: null };
+}
+
+function toldJobs(change: JobsAtOnce): Told {
+  const [before, now] = figuresOf(change, false);
+  return {
+    ...change,
+    name: 'jobs at once',
+    isAccepted: false,
+    cells: [`jobs at once, of ${probeSizes.names} names`, before, now],
+    text: `one process runs ${now} of ${probeSizes.names} jobs at once instead of ${before}`,
+    accept: '',
+    line: undefined,
+    place: null,
+  };
+}
+
 function toldProbe(change: ProbeChange, { exact }: AgainstDocument): Told {
   const { name, cause, candidate } = change;
+  if (name === 'cost.blockedNames') return toldBlocked(change);
   const kind = probeKinds[name];
   const [before, now] = figuresOf(change, kind.unit === 'us');
-  const texts: Readonly<Record<ProbeName, string>> = {
+  const texts: Readonly<Record<typeof name, string>> = {
     'cost.wakeUp': `the hand-over to a waiter takes ${now}`,
     'cost.waiterRequests': `a waiter sends ${now} requests per second`,
     'cost.manyNames': `${probeSizes.names} different names at once take ${now} round trips`,
@@ -68,8 +95,12 @@ function toldCpu(change: CpuChange): Told {
 }
 
 function toldOf(document: AgainstDocument): readonly Told[] {
-  const { probes = [], cpu } = document;
-  return [...probes.map((one) => toldProbe(one, document)), ...(cpu === undefined ? [] : [toldCpu(cpu)])];
+  const { probes = [], jobsAtOnce, cpu } = document;
+  return [
+    ...probes.map((one) => toldProbe(one, document)),
+    ...(jobsAtOnce ? [toldJobs(jobsAtOnce)] : []),
+    ...(cpu === undefined ? [] : [toldCpu(cpu)]),
+  ];
 }
 
 /** Returns each change with this verdict as a part of a sentence. */
@@ -81,7 +112,7 @@ export function probeFailures(document: AgainstDocument): readonly string[] {
   const failed = toldOf(document).filter(isFailure);
   if (failed.length === 0) return [];
   const [first, ...others] = failed;
-  const how = ['cost.wakeUp', 'cost.manyNames'].includes(first.name) ? 'is slower' : 'costs more';
+  const how = ['cost.wakeUp', 'cost.manyNames', 'cost.blockedNames'].includes(first.name) ? 'is slower' : 'costs more';
   return [
     `${document.strategy} ${how} than on ${document.revision.name}: ${first.text}`,
     ...others.map(({ text }) => `Also, ${text}`),
@@ -91,12 +122,15 @@ export function probeFailures(document: AgainstDocument): readonly string[] {
 }
 
 export function probeNotes(document: AgainstDocument): readonly string[] {
+  const open = toldOf(document).filter(({ why }) => why !== undefined);
   const grown = (document.cpu?.grown ?? []).map(
     ({ name, file, line, addedUs }) => `${name || 'a function'} (${file}:${line}, about ${shortNumber(addedUs)}us)`,
   );
   return [
     ...(grown.length === 0 ? [] : [`The CPU time of a job has grown most in ${inWords(grown)}`]),
-    ...toldOf(document).flatMap(({ name, why }) => (why === undefined ? [] : `Not counted: ${name}, because ${why}`)),
+    ...groupBy(open, ({ why = '' }) => why).map(
+      ([why, all]) => `Not counted: ${inWords(all.map(({ name }) => name))}, because ${why}`,
+    ),
   ];
 }
 

@@ -7,6 +7,7 @@ export const notCounted = 'not counted';
 const marks = {
   worse: { text: '✗ worse', level: 'violation' },
   higher: { text: 'higher', level: 'warning' },
+  lower: { text: 'lower', level: 'warning' },
   better: { text: '✓ better', isGood: true },
   same: { text: '' },
   accepted: { text: 'accepted' },
@@ -25,7 +26,7 @@ export type ChangeRow = readonly [
   place?: string | undefined,
 ];
 
-const changeMarks: readonly ChangeMark[] = ['worse', 'higher', 'accepted', 'repair', 'better'];
+const changeMarks: readonly ChangeMark[] = ['worse', 'higher', 'lower', 'accepted', 'repair', 'better'];
 
 export function worstFirst(rows: readonly ChangeRow[]): readonly ChangeRow[] {
   const changed = changeMarks.flatMap((wanted) => rows.filter(([, , , mark]) => mark === wanted));

@@ -22,10 +22,11 @@ export interface FirstScreen {
 /** Matches the first of several sentences. A full stop in double quotes ends no sentence. */
 const firstSentence = /^(?:[^"]|"[^"]*")*?\.(?= [A-Z])/;
 
-export function firstScreenOf({ answer, notes, blocks }: Page): FirstScreen {
-  if (notes === undefined) return { top: answer, tables: [], notes: [], rest: blocks };
-  const [text = '', ...others] = answer;
-  const conclusion = firstSentence.exec(text)?.[0] ?? text;
+export function firstScreenOf({ answer, notes, blocks, gaps }: Page): FirstScreen {
+  const lines = [...answer, ...(gaps ?? [])];
+  if (notes === undefined) return { top: lines, tables: [], notes: [], rest: blocks };
+  const [text = '', ...others] = lines;
+  const conclusion = gaps ? text : (firstSentence.exec(text)?.[0] ?? text);
   const reasons = text.slice(conclusion.length).trim();
   const tables = blocks.filter((block) => block.kind === 'table' && block.isDetail !== true);
   return {

@@ -23,6 +23,8 @@ export interface Page {
   readonly notes?: readonly Note[];
   /** True if Markdown folds all but the first answer and the rows that have changed. Default: false */
   readonly isForReview?: boolean;
+  /** Only for a comparison: the parts that it lacks, unless its answer names them. They are never folded. */
+  readonly gaps?: readonly string[];
   readonly intro: readonly string[];
   readonly blocks: readonly Block[];
   /** The command that repeats the run, with an introduction. Null if the report does not show a command. */

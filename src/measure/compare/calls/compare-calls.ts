@@ -21,6 +21,7 @@ import { callCosts, callsAgainstFile, type CallCosts, type CallsAgainstDocument,
 import { ageOf, harmsLike, hasTwoIds, type Searched } from './mistake-age.js';
 import { acceptTarget, regressionsOf } from './regressions.js';
 import { accepts, splitSize } from '../../../rules/limits.js';
+import { callsAnswer } from '../gate-answer.js';
 
 type Settings = Omit<CallsRequest, 'signal'>;
 type Found = Omit<
@@ -275,6 +276,7 @@ export async function compareCalls(
     exitCode: signal.aborted ? options.interruptedExitCode() : exitCodeOf(judged, plan.inconclusiveFails),
     ...judged,
   };
-  store.writeJson(callsAgainstFile, document);
-  return document;
+  const answered = { answer: callsAnswer(document), ...document };
+  store.writeJson(callsAgainstFile, answered);
+  return answered;
 }

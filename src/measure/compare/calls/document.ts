@@ -83,6 +83,7 @@ export interface CallsAgainstDocument extends Pick<
   | 'folder'
   | 'partial'
   | 'exitCode'
+  | 'answer'
   | 'revision'
   | 'workTree'
   | 'packages'

@@ -15,6 +15,7 @@ import { loadLockModule } from '../../../user-code/lock-file.js';
 import { errorOf } from '../../../user-code/user-code.js';
 
 import { profileOf } from './profile.js';
+import { countInside, excludes, findPair, type TwoNames } from './name-steps.js';
 
 const ttlMs = 10_000;
 const lastingTtlMs = 600_000;
@@ -88,6 +89,10 @@ const steps = {
     const { waits } = await countWaits(() => repeat(job, probeSizes.names, probeSizes.names), { longestHoldMs: 100 });
     return { waits, sent: requests?.take() ?? [] };
   },
+
+  countInside: (all: readonly string[], quietMs: number) => countInside(lock, all, quietMs),
+  findPair: (all: readonly string[]) => findPair(lock, all),
+  excludes: (pair: TwoNames) => excludes(lock, pair),
 
   /** Takes locks, and never releases them. */
   keep: (count: number) => repeat(() => acquire(lock, newName(), lastingTtlMs), count, probeSizes.callers),

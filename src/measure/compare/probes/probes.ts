@@ -13,6 +13,7 @@ import { handOver } from './hand-over.js';
 import { manyNames } from './many-names.js';
 import { rowsRead } from './rows-read.js';
 import { changeOf, isProbeAccepted, verdictOf, type Pair, type Readings } from './verdicts.js';
+import { probeNames } from './jobs-at-once.js';
 
 export interface ProbePlan {
   readonly versions: Pair<StrategyPlan>;
@@ -24,7 +25,7 @@ export interface ProbePlan {
   onPhase(text: string): void;
 }
 
-export type Probed = Pick<AgainstDocument, 'probes' | 'cpu'>;
+export type Probed = Pick<AgainstDocument, 'probes' | 'jobsAtOnce' | 'cpu'>;
 
 interface Probe {
   readonly names: readonly ProbeName[];
@@ -70,12 +71,16 @@ async function changesOf(probe: Probe, setups: Pair<RealSetup>, plan: ProbePlan)
 async function probeAt(setups: Pair<RealSetup>, plan: ProbePlan): Promise<Probed> {
   const { exact, accepted } = plan;
   const probes: ProbeChange[] = [];
+  // This probe comes first, because a later one leaves locks behind.
+  const names = isProgram(plan) ? null : await probeNames(setups);
   for (const probe of probesFor(plan)) probes.push(...(await changesOf(probe, setups, plan)));
+  if (names) probes.push({ ...names.blocked, isAccepted: isProbeAccepted(names.blocked, exact, accepted) });
+  const counted = { probes, ...(names && { jobsAtOnce: names.jobsAtOnce }) };
   const allowance = allowanceOf(exact, accepted, probes) ?? 1;
   const hasFailed = probes.some(isFailure);
-  if (!plan.judgesTime || isProgram(plan) || hasFailed || allowance === Infinity) return { probes };
+  if (!plan.judgesTime || isProgram(plan) || hasFailed || allowance === Infinity) return counted;
   plan.onPhase('measuring the CPU time of the client');
-  return { probes, cpu: { ...(await cpuChange(setups, allowance)), isAccepted: accepted.includes(realTimeName) } };
+  return { ...counted, cpu: { ...(await cpuChange(setups, allowance)), isAccepted: accepted.includes(realTimeName) } };
 }
 
 export async function runProbes(plan: ProbePlan): Promise<Probed> {

@@ -3,6 +3,7 @@ import { isRise } from '../../../contract/costs.js';
 import {
   probeKinds,
   type CpuChange,
+  type JobsAtOnce,
   type ProbeCause,
   type ProbeChange,
   type ProbeName,
@@ -62,6 +63,13 @@ export function isProbeAccepted(
     ...newGrowths.filter(({ isAccepted }) => isAccepted).map((one) => one.candidate.name),
   ];
   return covered.some((one) => kind.follows.test(one));
+}
+
+/** Returns the verdict on which all counts of the jobs at once agree. A change counts from a third. */
+export function jobsVerdictOf(counts: readonly Pair<number>[]): JobsAtOnce['verdict'] {
+  const isLoss = (from: number, to: number): boolean => from > to && 3 * to <= 2 * from;
+  if (counts.every(([before, now]) => isLoss(before, now))) return 'lower';
+  return counts.every(([before, now]) => isLoss(now, before)) ? 'better' : 'same';
 }
 
 const cpuNote = { times: 1.2, by: 5 };

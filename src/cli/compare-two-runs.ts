@@ -1,0 +1,76 @@
+/** `lockbench compare --baseline results/A --candidate results/B`: compares two stored runs, and changes neither. */
+import { commandLine } from '../base/command-line.js';
+import { exitCodes, LockbenchError, type Result, type RunResult } from '../contract/index.js';
+import { withBaseline } from '../measure/compare/count-changes.js';
+import { loadHeading } from '../reports/benchmark/loads.js';
+import { runPage } from '../reports/benchmark/page.js';
+import type { Args } from './args.js';
+import { isStoredRun, limitsOf, readStoredRun } from './compare-stored.js';
+import { givenOptions } from './make-plan.js';
+import type { PreparedCommand } from './step.js';
+import { chooseReports, publish } from './write-reports.js';
+
+function refuse(message: string): never {
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    message,
+    `Example: ${commandLine('compare --baseline results/RUN-1 --candidate results/RUN-2')}`,
+  );
+}
+
+const namesOf = (runs: readonly RunResult[]): string[] => runs.map(({ strategy }) => strategy);
+
+/** Matches the locks by their names. Two runs with one lock each match in any case. */
+function pairsOf(before: Result, now: Result): readonly (readonly [RunResult, RunResult])[] {
+  if (before.runs.length === 1 && now.runs.length === 1) return [[before.runs[0], now.runs[0]]];
+  const pairs = now.runs.flatMap((run) =>
+    before.runs.filter(({ strategy }) => strategy === run.strategy).map((old) => [old, run] as const),
+  );
+  if (pairs.length === 0)
+    refuse(
+      `the runs have no lock in common: one has ${namesOf(before.runs).join(', ')}, and the other ${namesOf(now.runs).join(', ')}`,
+    );
+  return pairs;
+}
+
+/** Returns the exit code of a stored run, without the comparison that it may have been part of. */
+function ownExitCode({ exitCode, runs }: Result): Result['exitCode'] {
+  if (exitCode >= exitCodes.interrupted) return exitCodes.invalid;
+  const meetsThresholds = runs.every(({ thresholds }) => thresholds.every(({ ok }) => ok));
+  return exitCode === exitCodes.threshold && meetsThresholds ? exitCodes.ok : exitCode;
+}
+
+export async function prepareTwoRuns(args: Args): Promise<PreparedCommand> {
+  if (!isStoredRun(args['baseline'])) refuse('--candidate is a stored run, so --baseline must be one too');
+  const options = [
+    ...Object.keys(givenOptions(args)),
+    ...['budget', 'build'].filter((name) => args[name] !== undefined),
+  ];
+  const unused = options.find((name) => name !== 'accept' && name !== 'out');
+  if (unused !== undefined) refuse(`--${unused} has no effect, because both runs are stored`);
+  const plan = { baseline: String(args['baseline']), candidate: String(args['candidate']) };
+  const [before, now] = Object.entries(plan).map(([option, path]) => readStoredRun(path, option).result);
+  const pairs = pairsOf(before, now);
+  const [run, ...further] = pairs.map(([old]) => old);
+  const unmatched = (result: Result): RunResult[] => result.runs.filter((one) => !pairs.flat().includes(one));
+  const runs = [...pairs.map(([, one]) => one), ...unmatched(now)];
+  const result = withBaseline(
+    { ...now, runs, exitCode: ownExitCode(now) },
+    {
+      ...limitsOf(args),
+      path: plan.baseline,
+      result: before,
+      run,
+      further,
+      unmatched: namesOf([before, now].flatMap(unmatched)),
+      ...(loadHeading(run) !== loadHeading(runs[0]) && { otherLoad: loadHeading(run) }),
+    },
+  );
+  const reports = await chooseReports(args, false);
+  return {
+    plan,
+    locks: [],
+    dispose() {},
+    run: (progress) => publish(reports, runPage(result), result.exitCode, (text) => progress.note(text)),
+  };
+}
