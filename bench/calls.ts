@@ -105,21 +105,18 @@ publish(
   'calls',
   `# Apps and the verdicts about their calls
 
-${right} of ${rows.length} apps get the right verdict from \`simulate\`, with no option unless its row names one.
+${right} of ${rows.length} apps get the right verdict from \`simulate\`. Only those that need a failed request get an option for it.
 
 The first line of each file in \`test-data/calls/\` says what is right or wrong with it. These files and their labels were written by a model, and the rules were
 made with them in view, so expect misses with other apps.
-Seconds include the start of the servers and of the app. Memory is the peak of all processes, with the servers.${isQuick ? '' : ' The last column is a search with ten times the orders.'}
 
 The ${own.length} test apps use ioredis, node-redis, pg, postgres.js, Drizzle, Knex, Kysely, Sequelize, BullMQ, node-cron, cron, redlock and redis-semaphore.
 
 A fairer figure comes from 71 further apps that a model wrote and labelled without a look at the rules. At the first try, the search missed 6 of 34 mistakes, and blamed
 none of 37 correct apps. That trial cannot be repeated: the apps are not in this repository, and the rules have changed since.
-Of apps that were rebuilt from unseen public reports, the search at 28177a54 found 2 of 6. These apps are not in this repository either.
+Of apps that were rebuilt from unseen public reports, the search first found 2 of 6. These apps are not in this repository either.
 
-| app | mistake | lines of its story | stories | seconds | MB |${isQuick ? '' : ' longer search |'}
-| --- | --- | --: | --: | --: | --: |${isQuick ? '' : ' --- |'}
-${rows.join('\n')}
+${rows.flatMap((row) => (row.includes('(wrong)') ? `- ${row}` : [])).join('\n')}
 `,
   `bench:calls${isQuick ? ' -- --quick' : ''}`,
 );

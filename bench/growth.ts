@@ -1,5 +1,5 @@
 /** `npm run bench:growth`: counts how the costs of our Redis locks and of the libraries grow. Writes results/published/growth.md. */
-import { growthKinds, growthNames, type Growth } from '../src/contract/growth.js';
+import { growthNames, type Growth } from '../src/contract/growth.js';
 import { withRunner } from '../src/judge/virtual-time/simulate.js';
 import { catalogueFor } from '../src/plan/catalogue.js';
 import type { RawOptions } from '../src/plan/options.js';
@@ -47,7 +47,7 @@ async function growthOf(raw: RawOptions): Promise<Growth> {
 }
 
 const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
-const [rows, notes]: string[][] = [[], []];
+const rows: string[] = [];
 const chosen = process.argv.slice(2);
 for (const [label, raw] of Object.entries(locks)) {
   if (chosen.length > 0 && !chosen.includes(label)) continue;
@@ -64,20 +64,15 @@ for (const [label, raw] of Object.entries(locks)) {
     ...figures.filter(({ grows }) => grows).map((figure) => growthText(figure)),
     ...[...new Set(Object.values(missing))].map((why) => `some figures cannot be counted, because ${why}`),
   ];
-  notes.push(...texts.map((text) => `- \`${label}\`: ${text}.`));
   console.log([rows.at(-1), ...texts].join('\n  '));
 }
 const head = [
   line(['lock', ...growthNames.map((name) => name.slice('growth.'.length))]),
   line(['---', ...growthNames.map(() => '--:')]),
 ];
-const legend = growthNames.map((name) => `- \`${name}\`: ${growthKinds[name].title} ${growthKinds[name].condition}`);
 const page = [
   '# How costs grow',
   'Each figure is counted in virtual time, at the large value of [its condition](../../docs/compare.md#how-costs-grow). **Bold** marks a growth. An empty cell cannot happen to the lock, and `?` could not be counted. All locks have their default options.',
   [...head, ...rows].join('\n'),
-  legend.join('\n'),
-  '## Each growth',
-  notes.join('\n'),
 ];
 if (chosen.length === 0) publish('growth', page.join('\n\n'));

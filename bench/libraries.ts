@@ -1,8 +1,16 @@
 /** `npm run bench:libraries`: runs `lockbench conform` on the npm libraries, and writes results/published/libraries.md. */
 import type { ConformDocument } from '../src/judge/conform/results.js';
-import { faultOfCase } from '../src/reports/scorecard/libraries.js';
 import { reportOf } from './newest-report.js';
 import { publish } from './publish.js';
+
+/** Maps the name of a conformance test to the bug that the test detects. */
+const faultOfCase = {
+  'does-not-grant-after-late-answers': 'can return an expired lock',
+  'lease-ends-before-key-expires': 'trusts its lease a little too long',
+  'recovers-when-nobody-gets-a-quorum': 'blocks itself after a split vote',
+  'lost-answer-leaves-no-key': 'leaves its key after a lost answer',
+  'keeps-waiting-while-a-server-restarts': 'fails while a server restarts',
+} as const;
 
 const locks = [
   'redis-semaphore',
@@ -22,6 +30,9 @@ const faults = Object.entries(faultOfCase).map(([name, fault]) => {
   return `- **It ${fault}**: ${names.length} of ${locks.length}. ${names.join(', ')}`.trim();
 });
 
+/** The name of a failed test says what it checks, and `--case` prints the rest. */
+const names = markdown.replace(/^(- `[\w-]+`): .*/gm, '$1');
+
 publish(
   'libraries',
   `# Lock libraries for Node under test
@@ -38,5 +49,5 @@ The server is ${servers.find((name) => name.startsWith('Redis'))}, and the libra
 
 A lock counts once for each of its clients.
 
-${markdown}`,
+${names}`,
 );

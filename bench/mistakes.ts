@@ -145,6 +145,7 @@ ${on(valkey)}. That one is \`conform\`, \`ci\` or \`scorecard\`.`;
 const [broken, correct] = [lockFiles('broken'), lockFiles('correct')];
 const blamed = (some: readonly LockFile[]): number =>
   some.filter(({ name }) => Number(rows.get(name)?.row.split(' | ')[2]) > 0).length;
+const wrong = [...rows.values()].filter(({ isRight }) => !isRight);
 const text = `# Test locks and their verdicts
 
 The search finds a mistake in ${blamed(broken)} of ${broken.length} broken locks, and blames ${blamed(correct) || 'none'} of ${correct.length} correct ones. For the other broken locks, we expect only a note, or
@@ -155,12 +156,8 @@ Each lock gets the default search, and its only options are \`--env\` and \`--no
 
 The first line of each file in \`test-data/locks/\` says what is right or wrong with it, and names the public report if there is one. The files and their labels
 were written by a model. The rules of the judge were fitted to these locks, so expect misses and wrong explanations with other locks.
-[docs/findings.md](../../docs/findings.md) explains the names. A verdict is right only if one bug gives one finding. The seconds are those of \`simulate\`, with
-${availableParallelism()} locks at a time on ${availableParallelism()} cores.
-
-| lock | mistakes | findings | cure proven | notes | stories | seconds | ${isQuick ? 'server' : 'other commands'} |
-| --- | --- | --: | --- | --- | --: | --: | --- |
-${locks.map((lock) => rows.get(lock.name)!.row).join('\n')}
+[docs/findings.md](../../docs/findings.md) explains the names. A verdict is right only if one bug gives one finding.
+${wrong.map(({ row }) => `\n- Wrong: ${row}`).join('')}
 `;
 if (parts.length === 0) publish('mistakes', text, `bench:mistakes${isQuick ? ' -- --quick' : ''}`);
 else process.stdout.write(text);

@@ -1,5 +1,5 @@
 /**
- * Creates `docs/report.png`, a screenshot of the top of the HTML report. `npm run docs:picture` first measures three
+ * Creates `docs/report.png`, a screenshot of the top of the HTML report. `npm run docs:picture` first measures four
  * locks. `npm run docs:picture -- --folder results/NAME` uses the results of an earlier run instead. Needs Chromium.
  */
 import { spawnSync } from 'node:child_process';
@@ -12,7 +12,7 @@ import { findChromium, openBrowser } from '../src/reports/html/browser.testing.j
 
 const program = fileURLToPath(new URL('../../src/bin.mjs', import.meta.url));
 const picture = fileURLToPath(new URL('../../docs/report.png', import.meta.url));
-const measured = 'setnx,failover,redlock';
+const measured = 'setnx,single,failover,redlock';
 
 const { values } = parseArgs({ options: { folder: { type: 'string' } } });
 const executable = findChromium();
@@ -25,7 +25,7 @@ try {
   const page = join(temporary, 'report.html');
   writeFileSync(page, bench('report', folder, '--format', 'html'));
   const browser = await openBrowser(executable);
-  const tab = await browser.newPage({ viewport: { width: 1000, height: 1350 }, deviceScaleFactor: 1.5 });
+  const tab = await browser.newPage({ viewport: { width: 1000, height: 1440 }, deviceScaleFactor: 1.5 });
   await tab.goto(`file://${page}`);
   await tab.screenshot({ path: picture });
   await browser.close();

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 const root = join(import.meta.dirname, '..', '..');
 const git = (...words: string[]): string => execFileSync('git', words, { cwd: root, encoding: 'utf8' }).trim();
 const isChanged = git('status', '--porcelain', 'src', 'strategies', 'bench', 'docs/code') !== '';
-export const commit = `${git('rev-parse', '--short=8', 'HEAD')}${isChanged ? ' with changes' : ''}`;
+const commit = `${git('rev-parse', '--short=8', 'HEAD')}${isChanged ? ' with changes' : ''}`;
 
 const pathOf = (page: string): string => join(root, 'results', 'published', `${page}.md`);
 

@@ -1,24 +1,49 @@
 /**
- * `npm run bench:scorecard`: runs `lockbench scorecard --full`, and writes results/published/scorecard.md. Takes about half
- * an hour. An interrupted run resumes at the same commit.
+ * `npm run bench:scorecard`: writes results/published/scorecard.md in about ten minutes. With `--full`, writes faults.md
+ * instead. That takes up to an hour, and an interrupted run resumes at the same commit.
  */
+import { outcomeTexts } from '../src/reports/scorecard/cells.js';
+import type { ScorecardRow } from '../src/scorecard/row.js';
 import type { Scorecard } from '../src/scorecard/scorecard.js';
+import { judgedFaults } from '../src/scorecard/tests.js';
 import { reportOf } from './newest-report.js';
 import { publish } from './publish.js';
 
-const { markdown, json, servers } = reportOf('scorecard', '--full');
-const { rows } = json as Scorecard;
+const designs = 'setnx,single,failover,redlock,failover-sentinel,redlock-fenced,postgres,postgres-lease,etcd,zookeeper';
+const inScorecard = new Set([...judgedFaults.values()].map(([fault]) => fault));
 
-publish(
-  'scorecard',
-  `# Which lock breaks under which fault?
+function harmOf({ strategy, cells, breaksWithoutFault }: ScorecardRow): string {
+  if (breaksWithoutFault !== undefined) return `- \`${strategy}\` breaks without any fault: \`${breaksWithoutFault}\``;
+  const further = cells.filter(({ event, fault, outcome }) => !event && !inScorecard.has(fault) && outcome !== 'held');
+  const parts = Object.entries(outcomeTexts).flatMap(([outcome, [word]]) => {
+    const faults = further.filter((cell) => cell.outcome === outcome).map(({ fault }) => fault);
+    return faults.length === 0 ? [] : `**${word}**: ${faults.join(', ')}.`;
+  });
+  return `- \`${strategy}\` ${parts.join(' ') || 'had no harm.'}`;
+}
 
-The report of \`lockbench scorecard --full\`: ${rows.length} locks, each with up to ${Math.max(...rows.map(({ cells }) => cells.length))} faults, on ${servers.join(', ')}.
-[The rules](../../docs/scorecard-rules.md) explain the words and the faults, and [Known locks](../../docs/known-locks.md) explains the results.
+function publishFaults(): void {
+  const { json, servers } = reportOf('scorecard', '--full');
+  const text = `# Every lock under further faults
 
-A run can show that a lock breaks, but not that it never does. Several tests share the cores, which can make a lock look _unavailable_. [Speed](speed.md) has better figures than the column _free lock_.
+\`lockbench scorecard --full\` on ${servers.join(', ')}. [The scorecard](scorecard.md) has the most important events, and [Known locks](../../docs/known-locks.md) explains the results.
+A further fault that is not named did no harm, or does not apply to the lock. One run can miss a mistake. Several tests share the cores, which can make a lock look _unavailable_.
 
-## The report
+${(json as Scorecard).rows.map(harmOf).join('\n')}`;
+  publish('faults', text, 'bench:scorecard -- --full');
+}
 
-${markdown}`,
-);
+function publishDesigns(): void {
+  const { markdown, servers } = reportOf('scorecard', '--strategy', designs);
+  const [firstScreen] = markdown.split('- On the web page');
+  const text = `# Which design breaks in which event?
+
+\`lockbench scorecard --strategy ${designs}\` on ${servers.join(', ')}.
+[The rules](../../docs/scorecard-rules.md) explain the words and the events. A run can show that a lock breaks, but not that it never does. [Further faults](faults.md) include the libraries.
+
+${firstScreen}`;
+  publish('scorecard', text);
+}
+
+if (process.argv.includes('--full')) publishFaults();
+else publishDesigns();

@@ -37,6 +37,12 @@ it.each(documents)('%s links only to files and anchors that exist', (document) =
   expect(broken.map(([link]) => link)).toEqual([]);
 });
 
+it('the index links to every page', () => {
+  const linked = [...textOf('docs/README.md').matchAll(/\]\(([^)#]*)/g)].map(([, path]) => join('docs', path));
+  const pages = documents.filter((page) => /^(docs|results)\//.test(page));
+  expect(pages.filter((page) => !linked.includes(page))).toEqual(['docs/README.md']);
+});
+
 const claims = /## Figures\n([^]*?)\n## /
   .exec(textOf('README.md'))![1]
   .trim()

@@ -40,7 +40,7 @@ function replaceSection(section: string): void {
     )
     .join('\n');
   const count = (verdict: string): number => counted.split(`| ${verdict} |`).length - 1;
-  const head = `# Known answers\n\nlockbench's figures beside answers from a formula or another program. ${count(holds)} of ${count(holds) + count(missed)} rows hold. This count leaves out the sections that compare lockbench with itself or with our aim.\n`;
+  const head = `# Known answers\n\nlockbench's figures beside answers from a formula or another program. ${count(holds)} of ${count(holds) + count(missed)} rows hold. This count leaves out the sections that compare lockbench with itself.\n`;
   writePage('known-answers', `${head}\n${body}`);
 }
 

@@ -1,14 +1,9 @@
-/** Known answers for `--zones`, from the protocols. The same runs give results/published/zones.md. */
+/** Known answers for `--zones`, from the protocols. */
 import { median } from '../../src/base/statistics.js';
-import type { Result, RunResult } from '../../src/contract/index.js';
-import { zoneSettingTexts } from '../../src/reports/benchmark/zones.js';
-import { tableNotes } from '../../src/reports/benchmark/answer.js';
-import { mainTables } from '../../src/reports/benchmark/page.js';
-import { layOut } from '../../src/reports/shared/grid.js';
-import { publish } from '../publish.js';
+import type { RunResult } from '../../src/contract/index.js';
 import { atMost, lockbench, turns, type Part, type Row, type Tolerance } from './part.js';
 
-type Zones = readonly [number, number, number];
+export type Zones = readonly [number, number, number];
 /** Returns the time of a free lock, and that after the loss of zone 1. Null if the design cannot recover. */
 type Paper = (zones: Zones, isLedFromZone3: boolean) => readonly [before: number, after: number | null];
 
@@ -30,14 +25,14 @@ const paper: Readonly<Record<string, Paper>> = {
   zookeeper: (z, isFar) => [2 * z[0] + nearest(z), z[1] + laterWrite(z, isFar)],
 };
 
-const far: Zones = [2, 35, 80];
-const region: Zones = [1, 1, 1];
+export const far: Zones = [2, 35, 80];
+export const region: Zones = [1, 1, 1];
 const together: Zones = [0, 0, 0];
 /** These servers need several ms for a lock themselves, and that time changes with the speed of the machine. */
 const slowDesigns = ['etcd', 'zookeeper'];
 const quickDesigns = Object.keys(paper).filter((design) => !slowDesigns.includes(design));
 
-function commandFor(zones: Zones, designs = Object.keys(paper), workers = 8): string {
+export function commandFor(zones: Zones, designs = Object.keys(paper), workers = 8): string {
   const clients = `--workers ${workers} --contenders 1`;
   return `--strategy ${designs.join()} ${clients} --zones ${zones.join('ms,')}ms --fault kill:zone-1`;
 }
@@ -73,17 +68,6 @@ function rowsOf(zones: Zones, run: RunResult, near: readonly RunResult[]): reado
   return [first, [`${name}, without zone 1${led}`, after, afterMs(run) - ownMs, close]];
 }
 
-function section(result: Result, zones: Zones): string {
-  const { runs } = result;
-  const remarks = [...tableNotes(runs).map(({ text }) => text), ...zoneSettingTexts(runs)];
-  const tables = mainTables(result).map((table) => layOut(table, 120, (_, text) => text).lines.join('\n'));
-  const command = `\`\`\`sh\nnpx lockbench ${commandFor(zones)}\n\`\`\``;
-  const notes = remarks.map((text) => `- ${text}`).join('\n');
-  return [`## Zones ${zones.join(', ')} ms away`, command, `\`\`\`text\n${tables.join('\n\n')}\n\`\`\``, notes].join(
-    '\n\n',
-  );
-}
-
 /** Measures each design once. The slow ones get fewer clients, so that they do not wait for a core. */
 function measureAll(zones: Zones): readonly RunResult[] {
   const quick = lockbench(commandFor(zones, quickDesigns)).runs;
@@ -101,10 +85,6 @@ function usualRows(all: readonly (readonly Row[])[]): readonly Row[] {
 
 function zoneRows(): readonly Row[] {
   const inFar = lockbench(commandFor(far));
-  const head =
-    '# Designs across zones\n\nOne run for each setting, with 8 clients. [Zones](../../docs/zones.md) explains the columns. The outages rest on short timers, and vary with each election.';
-  const sections = [section(inFar, far), section(lockbench(commandFor(region)), region)];
-  publish('zones', [head, ...sections].join('\n\n'), 'bench:known-answers -- zones');
   const pairs = turns.map(() => ({ inRegion: measureAll(region), atZero: measureAll(together) }));
   return inFar.runs.flatMap((run, at) => {
     const near = pairs.map(({ atZero }) => atZero[at]);

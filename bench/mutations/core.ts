@@ -2,7 +2,6 @@
 import { readdirSync } from 'node:fs';
 
 export interface Scope {
-  readonly page: string;
   readonly title: string;
   readonly sampleSize: number;
   readonly parts: Readonly<Record<string, readonly string[]>>;
@@ -80,9 +79,8 @@ const verdictFiles: Scope['parts'] = {
 };
 
 export const scopes = {
-  core: { page: 'mutations', title: 'in the core of lockbench', sampleSize: 200, parts: coreFiles },
+  core: { title: 'in the core of lockbench', sampleSize: 200, parts: coreFiles },
   verdicts: {
-    page: 'mutations-verdicts',
     title: 'on the way from records to reports and exit codes',
     sampleSize: 100,
     parts: verdictFiles,

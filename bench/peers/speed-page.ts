@@ -33,7 +33,7 @@ export function speedTable(title: string, result: Result): string {
     formatRate(run.throughputHz),
     slowdown(result, 'hot', run),
   ]);
-  const head = ['lock', 'free lock', 'slower', 'free locks/s', 'one lock for all', 'slower'];
+  const head = ['lock', 'wait p50', 'slower', 'throughput', 'contended', 'slower'];
   const lines = [head, head.map((_, at) => (at === 0 ? ':--' : '--:')), ...rows].map((row) => `| ${row.join(' | ')} |`);
   return [`## ${title}`, '', ...lines, '', ...codeAgainstLibraries(runs), ''].join('\n');
 }
@@ -71,7 +71,7 @@ export function limitTable(result: Result): string {
 
 The CPU times are for one lock and its release. The last column follows from them: the rate at which each server would use a whole core of its own.
 
-| lock | free locks/s | slower | CPU of the client | CPU of all servers | the servers could do |
+| lock | throughput | slower | CPU of the client | CPU of all servers | the servers could do |
 | :-- | --: | --: | --: | --: | --: |
 ${rows.join('\n')}
 `;
@@ -79,8 +79,8 @@ ${rows.join('\n')}
 
 export function speedMethod({ environment }: Result, contenders: string): string {
   const { servers, node, cpu, cores } = environment;
-  return `- **free lock**: median time to get a lock that nobody else wants. **free locks/s**: with a lock for each of the ${contenders} clients.
-- **one lock for all**: how often per second the lock went to the next client, when ${contenders} clients want the same lock. Each holds it for 2 ms and then pauses for 10 ms.
+  return `- **wait p50** and **throughput** are uncontended, with a lock for each of the ${contenders} clients.
+- **contended**: the throughput when ${contenders} clients want the same lock. Each holds it for 2 ms and then pauses for 10 ms.
 - **slower**: how many times faster the fastest lock was, with the 95 % confidence interval. All locks are [interleaved](../../docs/method.md#interleaving-and-intervals) on the same servers.
 - \`profile=default\` is a library with the defaults of its Redis client. With \`pipelined\`, the client sends several commands in one write. \`raw\` and \`raw-fanout\` are a few lines of code without a library.
 - \`like-…\` is [the code of \`init --like\`](../../docs/code.md). It is compiled beforehand, like the libraries, and also sets up the renewal of each lock.

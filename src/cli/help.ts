@@ -17,7 +17,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
     words: '(no command)',
     help: 'measure how fast locks are, and check that two clients never hold the same lock at the same time',
     examples: [
-      ['', 'measure Redlock on five local Redis servers for about 15 seconds'],
+      ['--strategy redlock --nodes 5', 'measure Redlock on five local Redis servers for about 15 seconds'],
       ['--strategy single,redlock,redlock@quorum=all', 'compare three locks'],
       [
         '--strategy failover --fault promote-lagging@1s',
@@ -36,7 +36,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
         'scorecard --clients 50 --hold 20ms --rate 300 --keys 20 --latency 1ms',
         'also find out which lock sustains your load, and with which settings',
       ],
-      ['scorecard ./our-lock.mjs', 'compare your own lock with the locks single and etcd'],
+      ['scorecard ./our-lock.mjs', 'take your own lock through each event, beside a known one'],
       ['scorecard --explain redlock:clock-jump', 'show what happens to Redlock when the clock of a server jumps'],
     ],
   },
@@ -64,6 +64,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
         'compare --baseline single --candidate ./my-lock.js --budget 20s',
         'compare your own lock with single, in 20 seconds',
       ],
+      ['compare --baseline results/RUN-1 --candidate results/RUN-2', 'compare two stored runs'],
     ],
   },
   calibrate: {
@@ -160,7 +161,20 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
 
 /** These options come first in the help of their command. */
 const mostUsed: Readonly<Partial<Record<Command, readonly string[]>>> = {
-  run: ['strategy', 'env', 'rate', 'hold', 'keys', 'ttl', 'duration', 'fault', 'threshold', 'report'],
+  run: [
+    'strategy',
+    'nodes',
+    'clients',
+    'env',
+    'rate',
+    'hold',
+    'keys',
+    'ttl',
+    'duration',
+    'fault',
+    'threshold',
+    'report',
+  ],
   scorecard: ['rate', 'hold', 'keys', 'key-choice', 'load', 'clients', 'latency'],
   simulate: ['env', 'sql', 'story', 'accept', 'fault', 'for'],
   compare: ['against', 'env', 'build', 'threshold'],
@@ -172,17 +186,37 @@ const footer = (): readonly string[] => [
   'Exit codes: 0: success. 1: error in lockbench. 2: wrong arguments. 3: something is missing on this machine, such as a server. 4: a threshold was not met, or a lock became slower. 5: a lock failed, or a client continued to work after its lease had ended. 6: the results are not valid. 130: interrupted.',
 ];
 
+function usageOf(command: Command, columns: number): readonly string[] {
+  if (command !== 'run') return wrap(`lockbench ${command}: ${commandHelp[command].help}.`, columns);
+  return [`Usage: ${commandLine('[COMMAND] [options]')}`, '', ...list(Object.values(commandHelp), columns)];
+}
+
+const joined = (sections: readonly (readonly string[])[]): string =>
+  `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
+
+/** Returns the text of `-h`. An option has only the first sentence of its help. */
+export function shortHelpText(columns: number, command: Command = 'run'): string {
+  const all = Object.entries(optionsOf(command));
+  const options = (mostUsed[command] ?? [])
+    .flatMap((name) => all.filter(([one]) => one === name))
+    .map(([name, option]) => ({ words: `--${name}`, help: option.help.split('. ')[0] }));
+  return joined([
+    usageOf(command, columns),
+    ['Examples:', ...commandHelp[command].examples.map(([words]) => `  ${commandLine(words)}`)],
+    ...(options.length === 0 ? [] : [['Most used options:', ...list(options, columns)]]),
+    [`All options: ${commandLine(command === 'run' ? '--help' : `${command} --help`)}`],
+  ]);
+}
+
 export function helpText(columns: number, command: Command = 'run'): string {
-  const { help, examples } = commandHelp[command];
+  const { examples } = commandHelp[command];
   const all = Object.entries(optionsOf(command));
   const first = (mostUsed[command] ?? []).flatMap((name) => all.filter(([one]) => one === name));
   const groups = groupBy([...first, ...all.filter((one) => !first.includes(one))], (one) =>
     first.includes(one) ? 'Most used options' : one[1].group,
   );
   const sections = [
-    command === 'run'
-      ? [`Usage: ${commandLine('[COMMAND] [options]')}`, '', ...list(Object.values(commandHelp), columns)]
-      : wrap(`lockbench ${command}: ${help}.`, columns),
+    usageOf(command, columns),
     [
       'Examples:',
       ...examples.flatMap(([words, text]) => [`  ${commandLine(words)}`, ...wrap(text, columns, '      ')]),
@@ -191,7 +225,7 @@ export function helpText(columns: number, command: Command = 'run'): string {
     ['This program:', ...list(Object.entries(infoOptions).map(questionOf), columns)],
     footer().flatMap((text) => wrap(text, columns)),
   ];
-  return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
+  return joined(sections);
 }
 
 interface Entry {
@@ -211,5 +245,5 @@ function entryOf([name, field]: readonly [string, Option]): Entry {
 }
 
 function questionOf([name, help]: readonly [string, string]): Entry {
-  return { words: name === 'help' ? '-h, --help' : `--${name}`, help };
+  return { words: `--${name}`, help };
 }

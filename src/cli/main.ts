@@ -36,7 +36,7 @@ const widestHelp = 110;
 async function printInfo(topic: 'help' | 'version', words: readonly string[]): Promise<number> {
   const text =
     topic === 'help'
-      ? (await import('./help.js')).helpText(
+      ? (await import('./help.js'))[words.includes('--help') ? 'helpText' : 'shortHelpText'](
           Math.min(widestHelp, process.stdout.columns ?? widestHelp),
           words.find(isCommand),
         )

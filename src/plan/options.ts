@@ -779,4 +779,7 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
   },
 });
 
-export const infoOptions = { help: 'print this help', version: 'print the version' } as const;
+export const infoOptions = {
+  help: 'print all options. -h prints the most used ones',
+  version: 'print the version',
+} as const;

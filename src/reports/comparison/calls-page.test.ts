@@ -62,6 +62,9 @@ it('shows a query in a loop in each format', () => {
     'skipped | cost | list',
   ]);
   expect(csvRowsOf(page)[2]).toEqual({
+    answer: 'worse',
+    notDecided: '',
+    leftOut: 'the holds of the new call list',
     strategy: 'shop',
     revision: 'a',
     call: 'pay',

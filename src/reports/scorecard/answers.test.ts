@@ -62,10 +62,10 @@ describe('the advice', () => {
     ]);
   });
 
-  it('names the libraries for a quorum with their faults, and no alternative if there is none', () => {
+  it('points to the libraries, and names no alternative if there is none', () => {
     expect(adviceOf([row('redlock', [], { topology: 'quorum', servers: 5 })]).slice(0, -2)).toEqual([
       expect.stringMatching(/^Against duplicate work, use redlock \(5 independent Redis servers;/),
-      'Libraries like redlock: redlock-v4 (leaves its key after a lost answer), redlock-universal (trusts its lease a little too long), redlock-v5 (can return an expired lock and blocks itself after a split vote).',
+      expect.stringContaining('known-locks.md#libraries'),
     ]);
   });
 

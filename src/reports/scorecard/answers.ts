@@ -6,7 +6,7 @@ import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
 import { codeHint, mistakeText } from '../shared/lock-findings.js';
 import type { Table } from '../shared/page.js';
 import { inWords } from '../shared/text.js';
-import { faultOfCase, libraries } from './libraries.js';
+import { documentPath } from '../../base/documents.js';
 import { backends } from '../../backends/registry.js';
 
 /** Returns a short description of a lock, such as "5 independent Redis servers". */
@@ -35,10 +35,10 @@ function named(row: ScorecardRow): string {
   return `${row.strategy} (${parts.join('; ')})`;
 }
 
-function librariesFor({ strategy, backend, topology }: ScorecardRow): readonly string[] {
-  const fitting = libraries.filter((one) => backend === 'redis' && one.topology === topology);
-  const texts = fitting.map(({ name, fails }) => `${name} (${inWords(fails.map((one) => faultOfCase[one]))})`);
-  return texts.length === 0 ? [] : [`Libraries like ${strategy}: ${texts.join(', ')}.`];
+function librariesFor({ backend }: ScorecardRow): readonly string[] {
+  return backend === 'redis'
+    ? [`Before you use a published library, read ${documentPath('known-locks.md')}#libraries`]
+    : [];
 }
 
 function codeOf(row: ScorecardRow | undefined): string {

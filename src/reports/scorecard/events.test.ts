@@ -71,7 +71,7 @@ describe('two designs', () => {
       'The times rest on short timers: TTL 1s, etcd 250ms.',
       expect.stringMatching(/scorecard --explain single:restart-empty$/),
       'Against duplicate work, use single (one Redis server; not tested: clock jumps). No other lock is clearly faster.',
-      'Libraries like single: redis-semaphore (can return an expired lock), simple-redis-mutex (can return an expired lock and fails while a server restarts).',
+      expect.stringContaining('known-locks.md#libraries'),
       `If the lock must outlast a dead server, use ${other}.`,
       `For shared data, use ${other}.`,
       expect.stringContaining('idempotency key'),

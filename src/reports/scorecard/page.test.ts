@@ -1,11 +1,9 @@
-import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { LockFinding, LockTest } from '../../contract/index.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { type Cell, type Page } from '../shared/page.js';
 import { textsOf } from '../shared/lines.testing.js';
 import { printed } from '../shared/testing.js';
-import { libraries } from './libraries.js';
 import table from '../table.js';
 import { scorecardPage } from './page.js';
 
@@ -235,10 +233,4 @@ it('says which lock the last step has rejected, and which one it has not confirm
   expect(answer(failed, open)).toMatch(
     /No real run has confirmed that redlock sustains[^]*duplicate work, use redlock/,
   );
-});
-
-it.each(libraries)('names only faults of $name that its published test has found', ({ name, fails }) => {
-  const published = readFileSync(new URL('../../../../results/published/libraries.md', import.meta.url), 'utf8');
-  const section = published.split('\n### ').find((text) => text.startsWith(`${name} `));
-  for (const test of fails) expect(section).toContain(`\`${test}\``);
 });
