@@ -84,7 +84,7 @@ describe('--report', { timeout: 180_000 }, () => {
     const ended = await bench([...args, '--duration', '1500ms', '--warmup', '0'], { room }).ended;
     expect(ended.code).toBe(3);
     expect(ended.err).toContain('the report csv could not be written to file/no.csv');
-    expect(ended.out).toContain('free key');
+    expect(ended.out).toContain('uncontended');
     const read = (name: string): string => readFileSync(join(room, 'out', name), 'utf8');
     expect(readdirSync(join(room, 'out')).sort()).toEqual(['deep', 'gh.txt', 'result.json', 'run.hlog']);
     expect(read('deep/junit.xml')).toContain('failures="0"');

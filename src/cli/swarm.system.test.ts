@@ -55,7 +55,7 @@ describe.skipIf(manager === undefined || other === undefined)(
     it('runs clients on four machines, and has one report', async () => {
       const { code, report } = await run('lockbench', swarmFile);
       expect(code, report).toBe(0);
-      expect(report).toContain(' never');
+      expect(report).toMatch(/ 0 of \d/);
       expect(report).toContain('machine-2');
     });
 
