@@ -42,9 +42,11 @@ function eventLines(rows: readonly ScorecardRow[], kind: Kind, trials: number): 
 
 function tableOf(rows: readonly ScorecardRow[], kind: Kind, trials: number): Table {
   const lines = [...headLines(rows, kind), ...eventLines(rows, kind, trials)];
+  // An older result has no events, so only the further table shows a dead server.
+  const hasEvents = rows.some(({ cells }) => cells.some(({ event }) => event));
   return {
     kind: 'table',
-    ...(kind === 'further' ? { isDetail: true } : { isLeading: true }),
+    ...(kind === 'further' && hasEvents ? { isDetail: true } : { isLeading: true }),
     isWide: true,
     label: kind === 'further' ? 'further event' : 'event',
     rows: lines.map(({ label }) => ({ label })),

@@ -124,7 +124,7 @@ export function simulationPage(
   wayOut: readonly string[] = [],
   scorecardCommand?: string | null,
 ): Page {
-  const { strategy, found, findings, refusal, stories, versions, coverage, isDecided, runsCronJobsTwice } = simulation;
+  const { strategy, found, findings, stories, versions, coverage, isDecided, runsCronJobsTwice } = simulation;
   const list = Object.entries(versions).map(([name, version]) => (name in backends ? version : `${name} ${version}`));
   const mistakes = mistakesOf(simulation);
   const told = findings.filter(({ story }) => story !== undefined);
@@ -150,10 +150,7 @@ export function simulationPage(
           one !== first && stories > 1,
         ),
       ),
-      ...(refusal === undefined ? [] : [storyBlock(refusal, 'How such a write was refused', false)]),
-      ...(simulation.played && told.length === 0 && !refusal
-        ? [storyBlock(simulation.played, 'What happened', false)]
-        : []),
+      ...otherStories(simulation),
     ],
     repeat: null,
     environment: '',
@@ -189,4 +186,12 @@ export function simulationPage(
     },
     points: [],
   };
+}
+
+/** Returns the stories that belong to no finding. */
+function otherStories({ refusal, played, findings }: Simulation): Page['blocks'] {
+  if (refusal !== undefined) return [storyBlock(refusal, 'How such a write was refused', false)];
+  return played && findings.every(({ story }) => story === undefined)
+    ? [storyBlock(played, 'What happened', false)]
+    : [];
 }
