@@ -8,7 +8,8 @@ import { result } from './benchmark/testing.js';
 export const commandMetrics = ['commandsPerGrant', 'roundTripsPerGrant'] as const;
 
 /** Metrics of events, which may be 0. For a working lock, every other measured metric must be positive. */
-const mayBeZero = /^(violations|starved|unknown|errors|failed|outage|handoffs|growth\..*|refused\..*|.*\.count)$/;
+const mayBeZero =
+  /^(violations|starved|unknown|errors|(uncontended\.)?failed|outage|handoffs|growth\..*|refused\..*|.*\.count)$/;
 /** Metrics that need an option, or more samples than a short run has. */
 const mayBeMissing = /^(trialsViolated|overruns|(cost|growth|hold|extend|sendDelay|acquire)\..*|.*\.p\d+)$/;
 
@@ -24,7 +25,8 @@ export function expectHonestMetrics(run: RunResult, unmeasured: readonly string[
     const { observed, ok, why } = judgeThreshold(always, run);
     expect([ok, why === ''], about).toEqual([observed !== null, observed !== null]);
     if (field !== null) expect(rows[0][columns.indexOf(field)], about).toBe(observed);
-    if (unmeasured.includes(name)) expect(observed, about).toBeNull();
+    const lacksLoad = name.startsWith('uncontended.') && run.freeKey === null;
+    if (unmeasured.includes(name) || lacksLoad) expect(observed, about).toBeNull();
     else if (!mayBeMissing.test(name)) expect(observed, about).not.toBeNull();
     // The strategy `none` sends no requests, so its latencies may be 0.
     if (!mayBeZero.test(name) && run.design !== 'none') expect(observed, about).not.toBe(0);
