@@ -84,7 +84,7 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     expect(out.replace(/\s+/g, ' ')).toMatch(
       /^single sustains 100 jobs .* HELD TWICE .* --like single --retry (\d+ms) .* Set the TTL to 2s.* Renewal is not needed.* Retry after about \1/,
     );
-    const page = join(room, out.trimEnd().split(' ').at(-1)!);
+    const page = join(room, /\S+report\.html/.exec(out)![0]);
     expect(readFileSync(page, 'utf8')).toMatch(/single: restart without data[^]*restarts without its data/);
     const { rows, tuning } = JSON.parse(readFileSync(join(dirname(page), 'scorecard.json'), 'utf8')) as Scorecard;
     // These figures come from virtual time. Five keys allow at most 5 / 21 ms.
@@ -121,7 +121,8 @@ describe('bench scorecard', { timeout: 180_000 }, () => {
     const room = makeTempFolder();
     const args = ['scorecard', '--full', '--strategy', 'single', '--format', 'json'];
     const first = bench(args, { room });
-    await first.says('5 of');
+    // Five tests begin at once, so the sixth begins after one has finished.
+    await first.says('6 of');
     first.kill('SIGINT');
     const { code, err, out } = await first.ended;
     expect(code).toBe(130);
