@@ -64,7 +64,10 @@ describe('bench ci', { timeout: 180_000 }, () => {
       const { run } = JSON.parse(example) as { run: object[] };
       const { code, out, err } = await ci({ run: { ...run[0], strategy: 'single-del' } }, ['--duration', '5s']).ended;
       expect(code, err).toBe(5);
-      expect(out.replace(/\s+/g, ' ')).toContain('A release must delete only the lock of its own client');
+      // The cause is named only if a third client took the deleted lock, which depends on its retry delay.
+      expect(out.replace(/\s+/g, ' ')).toMatch(
+        /A release must delete only the lock of its own|validity-honoured blames the lock/,
+      );
     },
   );
 

@@ -166,7 +166,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
         'a comment',
         (app: App) => app.replace('const free', '// The lines move down.\n$&'),
         0,
-        /and has no new mistake\.$/,
+        /is no worse than main in mistakes/,
       ]),
       long(['one more round trip', changes['one more round trip'].make, 4, /2 round trips instead of 1/]),
     ] as const,
@@ -250,7 +250,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     app.git('commit', '--message', 'No lock file');
     const { code, out, err } = await compare(app);
     expect(code, out + err).toBe(0);
-    expect(out).toContain('Nothing was compared, because main does not have ./our-lock.mjs yet.');
+    expect(out).toContain('not compared with main, because main does not have ./our-lock.mjs yet.');
   });
 
   it('refuses wrong arguments', { tags: ['long'] }, async () => {

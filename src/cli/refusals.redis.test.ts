@@ -106,8 +106,7 @@ describe('bench shows', { timeout: 90_000 }, () => {
     const { code, out, err } = await run('--strategy', 'single', ...load, ...short);
     expect(code, err).toBe(0);
     expect(err).toContain('holds a lock for 5s or until the end of its lease');
-    const advice =
-      /^single: no client held the lock for the 5s of --hold, .* after 200ms.*--auto-extend, or a longer --ttl$/;
+    const advice = /^single: jobs outlast their lease of 200ms.*--auto-extend/;
     expect((JSON.parse(out) as Result).warnings).toContainEqual(expect.stringMatching(advice));
   });
 

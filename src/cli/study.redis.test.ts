@@ -37,6 +37,6 @@ describe('several values for an option', { timeout: 180_000 }, () => {
     expect(others).toEqual([]);
     expect(JSON.parse(readFileSync(join(folder, 'study.json'), 'utf8'))).toEqual(after);
     expect(existsSync(join(folder, 'report.html'))).toBe(true);
-    expect((await bench(['report', folder], { room }).ended).out).toContain('contenders, ttl');
+    expect((await bench(['report', folder], { room }).ended).out).toContain('single --contenders 2 --ttl 1s');
   });
 });
