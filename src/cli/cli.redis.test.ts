@@ -37,7 +37,7 @@ describe('bench', { timeout: 180_000 }, () => {
     const { code, out, err } = await ended;
     expect(code).toBe(0);
     expect(err).toContain('seed ');
-    for (const words of ['strategy', 'free key', 'redlock', ' never\n', 'Measured on ', 'Results: results/'])
+    for (const words of ['strategy', 'uncontended', 'redlock', ' 0 of ', 'Measured on ', 'Results: results/'])
       expect(out).toContain(words);
     expect(out.split('\n').every((line) => line.length <= 100)).toBe(true);
     await waitUntilAllEnded(room);

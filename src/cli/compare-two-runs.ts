@@ -46,7 +46,7 @@ export async function prepareTwoRuns(args: Args): Promise<PreparedCommand> {
     ...Object.keys(givenOptions(args)),
     ...['budget', 'build'].filter((name) => args[name] !== undefined),
   ];
-  const unused = options.find((name) => name !== 'accept' && name !== 'out');
+  const unused = options.find((name) => !['accept', 'out', 'format', 'report'].includes(name));
   if (unused !== undefined) refuse(`--${unused} has no effect, because both runs are stored`);
   const plan = { baseline: String(args['baseline']), candidate: String(args['candidate']) };
   const [before, now] = Object.entries(plan).map(([option, path]) => readStoredRun(path, option).result);

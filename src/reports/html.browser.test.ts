@@ -178,7 +178,7 @@ describe('the HTML report in a browser', { timeout: 180_000 }, () => {
     const rates = async (): Promise<number[]> =>
       (await attributesOf(table.locator('td:has(.bar)'), 'data-value')).map(Number);
     expect(await rates()).toEqual([950, 1800, 12_000]);
-    const head = table.getByRole('button', { name: 'locks/s' });
+    const head = table.getByRole('button', { name: 'throughput' });
     await head.focus();
     await tab.keyboard.press('Enter');
     await tab.keyboard.press('Enter');
@@ -189,7 +189,9 @@ describe('the HTML report in a browser', { timeout: 180_000 }, () => {
     const figures = tab.locator('table.plain tbody tr:visible');
     const count = await figures.count();
     await tab.getByRole('searchbox').fill('throughputHz');
-    expect(await figures.allInnerTexts()).toEqual([expect.stringMatching(/^throughputHz\s+950\s+1800\s+12000$/)]);
+    expect((await figures.allInnerTexts()).filter((text) => !text.startsWith('uncontendedThroughputHz'))).toEqual([
+      expect.stringMatching(/^throughputHz\s+950\s+1800\s+12000$/),
+    ]);
     await tab.getByRole('searchbox').fill('');
     expect(await figures.count()).toBe(count);
   });
@@ -197,11 +199,14 @@ describe('the HTML report in a browser', { timeout: 180_000 }, () => {
   it('marks in a study where clients begin to wait longer, and filters its long table', async () => {
     const tab = await open(study);
     expect(await tab.locator('svg.wide .ring:visible').count()).toBe(2);
-    const rows = tab.locator('.long tbody tr:visible');
+    const rows = tab.locator('.long tbody tr:not(.heading):visible');
     // Four rates, four TTLs and two locks.
     expect(await rows.count()).toBe(32);
-    await tab.getByRole('searchbox').fill('800, 4s');
-    expect(await rows.locator('th').allInnerTexts()).toEqual(['single, 800, 4s', 'redlock, 800, 4s']);
+    await tab.getByRole('searchbox').fill('800 4s');
+    expect(await rows.locator('th').allInnerTexts()).toEqual([
+      'single --rate 800 --ttl 4s',
+      'redlock --rate 800 --ttl 4s',
+    ]);
   });
 
   it('shows everything without scripts', async () => {
@@ -267,9 +272,9 @@ describe('the HTML report in a browser', { timeout: 180_000 }, () => {
     }));
     const card = { schemaVersion: 1, startedAt: '', trials: 10, partial: false, full: false, rows } as const;
     const tab = await openPage(scorecardPage(card, 0, ''));
-    const detail = tab.locator('[popover]').first();
+    const detail = tab.locator('[popover]', { hasText: 'holder pauses' }).first();
     expect(await detail.isVisible()).toBe(false);
-    await tab.locator('button.cell').first().click();
+    await tab.locator('button.cell', { hasText: 'stale write' }).first().click();
     expect(await detail.innerText()).toContain('A client wrote after its lease had ended');
     await tab.keyboard.press('Escape');
     const paperWidth = 700;
