@@ -1,5 +1,5 @@
 /**
- * `npm run bench:scorecard`: writes results/published/scorecard.md in about ten minutes. With `--full`, writes faults.md
+ * `npm run bench:scorecard`: writes results/published/scorecard.md in about five minutes. With `--full`, writes faults.md
  * instead. That takes up to an hour, and an interrupted run resumes at the same commit.
  */
 import { outcomeTexts } from '../src/reports/scorecard/cells.js';
@@ -9,7 +9,7 @@ import { judgedFaults } from '../src/scorecard/tests.js';
 import { reportOf } from './newest-report.js';
 import { publish } from './publish.js';
 
-const designs = 'setnx,single,failover,redlock,failover-sentinel,redlock-fenced,postgres,postgres-lease,etcd,zookeeper';
+const designs = 'failover-sentinel,redlock-fenced,postgres,postgres-lease,etcd,zookeeper';
 const inScorecard = new Set([...judgedFaults.values()].map(([fault]) => fault));
 
 function harmOf({ strategy, cells, breaksWithoutFault }: ScorecardRow): string {
@@ -39,7 +39,7 @@ function publishDesigns(): void {
   const text = `# Which design breaks in which event?
 
 \`lockbench scorecard --strategy ${designs}\` on ${servers.join(', ')}.
-[The rules](../../docs/scorecard-rules.md) explain the words and the events. A run can show that a lock breaks, but not that it never does. [Further faults](faults.md) include the libraries.
+[The rules](../../docs/scorecard-rules.md) explain the words and the events. A run can show that a lock breaks, but not that it never does. [The README](../../README.md) has four more designs, and [further faults](faults.md) include the libraries.
 
 ${firstScreen}`;
   publish('scorecard', text);

@@ -1,10 +1,10 @@
-/** `npm run bench:zones`: writes results/published/zones.md in about ten minutes. */
+/** `npm run bench:zones`: writes results/published/zones.md in about five minutes. */
 import { tableNotes } from '../src/reports/benchmark/answer.js';
 import { mainTables } from '../src/reports/benchmark/page.js';
 import { zoneSettingTexts } from '../src/reports/benchmark/zones.js';
 import { layOut } from '../src/reports/shared/grid.js';
 import { lockbench } from './known-answers/part.js';
-import { commandFor, far, region, type Zones } from './known-answers/zones.js';
+import { commandFor, far, type Zones } from './known-answers/zones.js';
 import { publish } from './publish.js';
 
 function section(zones: Zones): string {
@@ -20,5 +20,5 @@ function section(zones: Zones): string {
 }
 
 const head =
-  '# Designs across zones\n\nOne run for each setting, with 8 clients. [Zones](../../docs/zones.md) explains the columns. The outages rest on short timers, and vary with each election.';
-publish('zones', [head, section(far), section(region)].join('\n\n'));
+  '# Designs across zones\n\nOne run with 8 clients. [Zones](../../docs/zones.md) explains the columns. The outages rest on short timers, and vary with each election.';
+publish('zones', [head, section(far)].join('\n\n'));

@@ -26,7 +26,7 @@ const paper: Readonly<Record<string, Paper>> = {
 };
 
 export const far: Zones = [2, 35, 80];
-export const region: Zones = [1, 1, 1];
+const region: Zones = [1, 1, 1];
 const together: Zones = [0, 0, 0];
 /** These servers need several ms for a lock themselves, and that time changes with the speed of the machine. */
 const slowDesigns = ['etcd', 'zookeeper'];
