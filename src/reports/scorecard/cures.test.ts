@@ -45,3 +45,8 @@ it.each([
   const cures: Cure[] = [{ name: 'synchronous replica', against: 'a split', without, with: { ...without, outcome } }];
   expect(choose([row('a', [refused, without], { hasTokens: true, cures })]).fenced).toHaveLength(count);
 });
+
+it('names a lock whose power loss has shown nothing', () => {
+  const [{ remarks }] = cureTables([row('a', [], { cures: [fsync] }), row('b')]);
+  expect(remarks).toEqual(['No test has shown whether fsync helps b.']);
+});

@@ -60,6 +60,10 @@ export function cureTables(rows: readonly ScorecardRow[]): readonly Table[] {
   const remarks = triedIn(rows)
     .filter(({ cure }) => cure.with.outcome === 'BROKEN')
     .map(({ row, cure }) => `${row.strategy} broke in spite of the cure ${headingOf(cure)}.`);
+  const withFsync = lines.filter(({ cure }) => cure.name === 'fsync').map(({ row }) => row);
+  const others = rows.filter((row) => row.backend === 'redis' && !withFsync.includes(row));
+  if (withFsync.length > 0 && others.length > 0)
+    remarks.push(`No test has shown whether fsync helps ${inWords(others.map(({ strategy }) => strategy))}.`);
   if (lines.some(({ cure }) => cure.name === 'delayed restart'))
     remarks.push('A delayed restart helps neither a lock without an expiry nor fencing tokens.');
   return [
