@@ -90,7 +90,7 @@ it('has no metrics if the run ends before clients compete', async () => {
   const [run] = (await measure({ strategy: 'single' }, flawless, onlyFree)).runs;
   expectHonestMetrics(
     { ...run, freeKey: { ...run.freeKey!, commandsPerGrant: null, roundTripsPerGrant: null } },
-    metrics.map(({ name }) => name),
+    metrics.map(({ name }) => name).filter((name) => !name.startsWith('uncontended.')),
   );
   expect(run).toMatchObject({ throughputHz: null, handoffHz: null, fairness: { starved: null } });
 });
@@ -100,7 +100,7 @@ it('passes a run without a lock if a unique key prevents all damage, and still c
   const result = await measure({ ...options, fencing: 'unique' });
   const [run] = result.runs;
   expect([result.exitCode, run.harm!.count]).toEqual([0, 0]);
-  expect(printed(table, runPage(result))).toMatch(/^none: 0 invoices charged twice[^]* no harm$/m);
+  expect(printed(table, runPage(result))).toMatch(/^none: 0 invoices charged twice[^]* harmless$/m);
   expect(valueOf(metricNamed('violations')!, run)).toBeGreaterThan(0);
   expect((await measure(options)).exitCode).toBe(5);
 });
@@ -108,5 +108,5 @@ it('passes a run without a lock if a unique key prevents all damage, and still c
 it('counts the mistakes from the test of a lock file as violations', async () => {
   const test: LockTest = { ...flawless, findings: [{ name: 'late-release', isMistake: true }] };
   const result = await measure({ strategy: lockFile, keys: '1', threshold: ['violations==0'] }, test);
-  expect(printed(table, runPage(result))).toMatch(/BROKEN[^]*✗ violations==0: 1, not met/);
+  expect(printed(table, runPage(result))).toMatch(/real-jobs blames[^]*✗ violations==0 .*: 1, not met/);
 });
