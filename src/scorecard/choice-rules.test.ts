@@ -108,6 +108,17 @@ it.each<[string, boolean, ScorecardCell]>([
   expect(isWorseThanSingle(lock, [lock, single])).toBe(isWorse);
 });
 
+it.each(['split-brain', 'sentinel-failover', 'promote-restarted'])(
+  'blames a lock for %s only if its design should survive that',
+  (fault) => {
+    const verdicts = (['BROKEN', 'held'] as const).map((outcome) => {
+      const lock = row('own', [cell(fault, 'BROKEN', { prediction: { outcome, why: '' } })]);
+      return isWorseThanSingle(lock, [lock, row('single')]);
+    });
+    expect(verdicts).toEqual([false, true]);
+  },
+);
+
 it('excuses no broken fault if single was not tested', () => {
   expect(isWorseThanSingle(row('own', [cell('restart', 'BROKEN')]), [])).toBe(true);
 });

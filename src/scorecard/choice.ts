@@ -64,14 +64,24 @@ const unwanted: ReadonlySet<LockFindingName> = new Set([
   'release-fails',
 ]);
 
+/** The faults in which a replica takes over that can lack the lock. */
+const takeovers: ReadonlySet<string> = new Set([
+  'promote-lagging',
+  'promote-restarted',
+  'sentinel-failover',
+  'cluster-failover',
+  'split-brain',
+  'cut-one-way',
+]);
+
 /**
  * Returns whether this lock fails a fault test that the basic one-server Redis lock (`single`) does not fail. Ignores
- * predicted failures caused by replication lag, because `single` has no replica.
+ * the predicted failures of a takeover, because `single` has no replica.
  */
 export function isWorseThanSingle({ cells }: ScorecardRow, rows: readonly ScorecardRow[]): boolean {
   const single = rows.find(({ strategy }) => strategy === 'single');
   const isExpected = ({ fault, prediction }: ScorecardCell): boolean =>
-    (fault === 'promote-lagging' && prediction?.outcome === 'BROKEN') ||
+    (takeovers.has(fault) && prediction?.outcome === 'BROKEN') ||
     single?.cells.some((cell) => cell.fault === fault && !cell.event && cell.outcome === 'BROKEN') === true;
   return cells.some((cell) => cell.outcome === 'BROKEN' && !cell.event && !isExpected(cell));
 }
@@ -94,7 +104,7 @@ function isFenced(row: ScorecardRow): boolean {
     if (isSafe(cell) || isOpen(cell)) return true;
     // The tokens are there to stop a job that goes on without its lock.
     if (cell.event === 'lock lost') return true;
-    if (cell.event === 'servers split') return curesSplit(row);
+    if (cell.event === 'servers split' || cell.fault === 'split-brain') return curesSplit(row);
     return (cell.fault === 'promote-lagging' || cell.fault === 'failover') && needsSynchronousReplicas(row);
   };
   return row.hasTokens && row.cells.some(({ outcome }) => outcome === 'refused') && row.cells.every(isAllowed);

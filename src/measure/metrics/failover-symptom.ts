@@ -1,5 +1,6 @@
 import { formatCount, formatMs } from '../../base/units.js';
 import type { RunResult } from '../../contract/index.js';
+import type { FailoverResult } from '../../contract/failover.js';
 
 /** A call that has taken this long is named as one that did not return. */
 const hangingMs = 3000;
@@ -15,4 +16,10 @@ export function symptomOf({ failover, nodeFailures, topology }: RunResult): stri
   return lastError === null
     ? 'an old process did not get even a free lock'
     : `its last error was "${lastError.replace(/\.$/, '')}"`;
+}
+
+export function whyRecoveryIsOpen({ wasStarved }: FailoverResult): string {
+  return wasStarved === true
+    ? 'clients or servers got too little CPU time to decide the recovery'
+    : 'the run ended before the recovery was decided';
 }

@@ -198,6 +198,11 @@ describe('a threshold on a lock that has not recovered', () => {
     expect(judged(one, { ...stuck, waitUs: latency(10, null, 90) }).ok).toBe(true);
   });
 
+  it('names a starved machine as the reason for an open recovery', () => {
+    const failover = { recovery: 'not decided', wasStarved: true } as NonNullable<RunResult['failover']>;
+    expect(judged(threshold('outage', '<', 1), run('a', { failover })).why).toContain('too little CPU time');
+  });
+
   it.each([
     ['not decided', 'outage', { ok: false, why: 'the run ended before the recovery was decided' }],
     ['not decided', 'errors', { ok: true }],

@@ -8,6 +8,7 @@ import { formatMs } from '../../base/units.js';
 import { longestOutage } from './outage.js';
 import { metricNamed, valueOrReason, type Metric } from './metrics.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
+import { whyRecoveryIsOpen } from './failover-symptom.js';
 
 /** Returns the thresholds for one strategy. The baseline `none` (no lock) gets only the thresholds that name it. */
 export function thresholdsFor(
@@ -37,7 +38,7 @@ function whyUnbounded({ metric, operator }: ThresholdPlan, run: RunResult): stri
   if (!['<', '<=', '=='].includes(operator)) return null;
   const isCutShort = run.faults.length > 0 && run.waitUs.atLeast?.some((name) => metric === `wait.${name}`) === true;
   if (!isCutShort && metric !== 'outage' && metric !== 'failed') return null;
-  if (run.failover?.recovery === 'not decided') return 'the run ended before the recovery was decided';
+  if (run.failover?.recovery === 'not decided') return whyRecoveryIsOpen(run.failover);
   const outage = longestOutage(run);
   if (outage === null || outage.untilMs !== null) return null;
   return `the lock did not recover in the last ${formatMs(outage.ms)} of the run, so this figure has no upper limit`;

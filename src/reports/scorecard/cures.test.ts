@@ -15,9 +15,10 @@ it.each<[Partial<Cure>, ...string[]]>([
     'free lock takes 3.2 times as long',
     'restart without data',
   ],
-  [{ limit: open }, 'not measured', 'not seen'],
-  [{ name: 'WAIT', price: event('server dies', 'no lock') }, 'no lock after a server dies', 'not seen'],
-  [{ name: 'WAIT', price: open }, 'waits for each replica', 'not seen'],
+  [{ limit: open }, 'not measured', 'not decided'],
+  [{ limit: held }, 'not measured', 'not seen'],
+  [{ name: 'WAIT', price: event('server dies', 'no lock') }, 'no lock after a server dies', 'not tested'],
+  [{ name: 'WAIT', price: open }, 'waits for each replica', 'not tested'],
   [{ without: held }],
   [{ with: broken }],
   [{ with: open }],
@@ -43,7 +44,8 @@ it.each([
 ] as const)('a split that is %s with a synchronous replica leaves %i locks for shared data', (outcome, count) => {
   const without = event('servers split', 'BROKEN');
   const cures: Cure[] = [{ name: 'synchronous replica', against: 'a split', without, with: { ...without, outcome } }];
-  expect(choose([row('a', [refused, without], { hasTokens: true, cures })]).fenced).toHaveLength(count);
+  const cells = [refused, without, cell('split-brain', 'BROKEN')];
+  expect(choose([row('a', cells, { hasTokens: true, cures })]).fenced).toHaveLength(count);
 });
 
 it('names a lock whose power loss has shown nothing', () => {

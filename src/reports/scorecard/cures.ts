@@ -5,6 +5,7 @@ import { hasHelped } from '../../scorecard/cures.js';
 import type { Cure, ScorecardRow } from '../../scorecard/row.js';
 import type { Cell, Table } from '../shared/page.js';
 import { groupBy, inWords } from '../shared/text.js';
+import { isOpen } from '../../scorecard/cell.js';
 
 interface Tried {
   readonly row: ScorecardRow;
@@ -32,7 +33,8 @@ function priceOf({ row, cure }: Tried): string {
 }
 
 function limitOf({ row, cure: { limit } }: Tried): Cell {
-  if (limit?.outcome !== 'BROKEN') return { text: 'not seen' };
+  if (limit === undefined) return { text: 'not tested' };
+  if (limit.outcome !== 'BROKEN') return { text: isOpen(limit) ? limit.outcome : 'not seen' };
   const text = limit.fault === 'clock-jump' ? 'clock jumps' : 'restart without data';
   const texts = row.topology === 'quorum' ? ['The lock is on a bare majority.'] : [];
   return {

@@ -4,7 +4,7 @@ import { heldTwice } from '../../judge/checks/shared/run-checks.js';
 import { shortestOutageMs } from '../../rules/outages.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import type { Test } from '../tests.js';
-import { symptomOf } from '../../measure/metrics/failover-symptom.js';
+import { symptomOf, whyRecoveryIsOpen } from '../../measure/metrics/failover-symptom.js';
 import { hasSpareServer } from '../../rules/failover-runs.js';
 import type { ScorecardCell, Verdict } from '../cell.js';
 
@@ -38,7 +38,7 @@ export function outcomeOf(
   if (run.harm !== null && run.harm.count > 0) return ['late write', ''];
   const idle = run.faults.find(({ effective }) => !effective);
   if (idle !== undefined) return ['not decided', idle.whyNoEffect ?? 'the fault had no effect'];
-  if (run.failover?.recovery === 'not decided') return ['not decided', 'the run ended before the recovery was decided'];
+  if (run.failover?.recovery === 'not decided') return ['not decided', whyRecoveryIsOpen(run.failover)];
   if (run.failover?.recovery === 'no recovery') return ['no lock', ''];
   if (run.failover === undefined && run.faults.some((fault) => isStuck(fault, test))) return ['no lock', ''];
   if (run.faults.some(({ startedMs }) => (startedMs ?? 0) > test.plan.durationMs - stuckMs))
