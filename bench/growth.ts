@@ -47,7 +47,7 @@ async function growthOf(raw: RawOptions): Promise<Growth> {
 }
 
 const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
-const rows: string[] = [];
+const rows = new Map<string, readonly string[]>();
 const chosen = process.argv.slice(2);
 for (const [label, raw] of Object.entries(locks)) {
   if (chosen.length > 0 && !chosen.includes(label)) continue;
@@ -59,20 +59,26 @@ for (const [label, raw] of Object.entries(locks)) {
     if (name === 'growth.keys.serverTime') return figure.grows ? '**grows**' : 'no growth';
     return figure.grows ? `**${largeText(figure)}**` : largeText(figure);
   });
-  rows.push(line([`\`${label}\``, ...cells]));
+  rows.set(`\`${label}\``, cells);
   const texts = [
     ...figures.filter(({ grows }) => grows).map((figure) => growthText(figure)),
     ...[...new Set(Object.values(missing))].map((why) => `some figures cannot be counted, because ${why}`),
   ];
-  console.log([rows.at(-1), ...texts].join('\n  '));
+  console.log([line([label, ...cells]), ...texts].join('\n  '));
 }
-const head = [
-  line(['lock', ...growthNames.map((name) => name.slice('growth.'.length))]),
-  line(['---', ...growthNames.map(() => '--:')]),
+const titles = growthNames.map((name) => name.slice('growth.'.length));
+const isFlat = titles.map((_, at) => [...rows.values()].every((cells) => !/^[*?]/.test(cells[at])));
+const shortLine = (label: string, cells: readonly string[]): string =>
+  line([label, ...cells.filter((_, at) => !isFlat[at])]);
+const table = [
+  shortLine('lock', titles),
+  shortLine('---', Array<string>(titles.length).fill('--:')),
+  ...[...rows].map(([label, cells]) => shortLine(label, cells)),
 ];
 const page = [
   '# How costs grow',
   'Each figure is counted in virtual time, at the large value of [its condition](../../docs/compare.md#how-costs-grow). **Bold** marks a growth. An empty cell cannot happen to the lock, and `?` could not be counted. All locks have their default options.',
-  [...head, ...rows].join('\n'),
+  table.join('\n'),
+  `No lock grows in ${titles.filter((_, at) => isFlat[at]).join(', ')}. The command below prints those figures too.`,
 ];
 if (chosen.length === 0) publish('growth', page.join('\n\n'));

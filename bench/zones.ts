@@ -10,7 +10,8 @@ import { publish } from './publish.js';
 function section(zones: Zones): string {
   const result = lockbench(commandFor(zones));
   const { runs } = result;
-  const remarks = [...tableNotes(runs).map(({ text }) => text), ...zoneSettingTexts(runs)];
+  const always = tableNotes(runs).filter(({ shown }) => shown === 'always');
+  const remarks = [...always.map(({ text }) => text), ...zoneSettingTexts(runs)];
   const tables = mainTables(result).map((table) => layOut(table, 120, (_, text) => text).lines.join('\n'));
   const command = `\`\`\`sh\nnpx lockbench ${commandFor(zones)}\n\`\`\``;
   const notes = remarks.map((text) => `- ${text}`).join('\n');

@@ -21,7 +21,7 @@ export interface Table {
 
 export interface Part {
   readonly title: string;
-  /** True if the expected values come from lockbench itself or from our aim. Such rows are shown, but not counted. */
+  /** True if the expected values come from lockbench itself. Such rows are shown, but not counted. */
   readonly isOwnAnswer?: true;
   readonly method: string;
   rows(): readonly Row[] | Promise<readonly Row[] | Table>;

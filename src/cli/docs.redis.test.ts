@@ -196,7 +196,10 @@ function optionsPage(): string {
   const plain = (text: string): string => text.replace(/[\\*_<[]/g, '\\$&');
   const entry = ([name, option]: readonly [string, Option]): string => {
     const choices = option.kind === 'choice' ? ` ${option.choices.join('|')}` : '';
-    const usual = option.kind === 'boolean' ? '' : ` Default: ${plain(defaultOf(option))}.`;
+    const usual =
+      option.kind === 'boolean' || (defaultOf(option) === 'none' && option.kind !== 'choice')
+        ? ''
+        : ` Default: ${plain(defaultOf(option))}.`;
     return `- \`--${name}${choices}\`: ${plain(option.help)}.${usual} _(${option.commands.join(', ')})_`;
   };
   return [

@@ -17,7 +17,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
     words: '(no command)',
     help: 'measure how fast locks are, and check that two clients never hold the same lock at the same time',
     examples: [
-      ['--strategy redlock --nodes 5', 'measure Redlock on five local Redis servers for about 15 seconds'],
+      ['--strategy redlock --nodes 5', 'measure Redlock on five local Redis servers'],
       ['--strategy single,redlock,redlock@quorum=all', 'compare three locks'],
       [
         '--strategy failover --fault promote-lagging@1s',

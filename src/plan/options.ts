@@ -682,7 +682,7 @@ export const otherOptions: Readonly<Record<string, Option>> = group('The run', {
   full: {
     kind: 'boolean',
     default: false,
-    help: 'test all locks and installed lock libraries with all faults. This takes about half an hour. If you interrupt it, run the same command again to continue',
+    help: 'test all locks and installed lock libraries with all faults. This takes up to an hour. If you interrupt it, run the same command again to continue',
     commands: ['scorecard'],
   },
   install: {
