@@ -61,7 +61,7 @@ describe.each([
     const room = makeTempFolder();
     writeFileSync(join(room, 'stuck.mjs'), stuck(name));
     const { code, out, err } = await benchUntilHit(['--strategy', './stuck.mjs', ...options], { room });
-    expect(code, err).toBe(exitCodes.violation);
+    expect(code, err + JSON.stringify(availabilityIn(out))).toBe(exitCodes.violation);
     expect(availabilityIn(out)).toMatchObject({ verdict: 'fail' });
   });
 });

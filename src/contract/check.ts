@@ -208,6 +208,8 @@ export interface CheckContext {
   readonly nodeNames: readonly string[];
   /** Names of the servers that are too far away for a timeout of the lock. They count as down. Default: none */
   readonly tooFar?: readonly string[];
+  /** True for etcd, ZooKeeper and Sentinel, whose elections are in `History.leaderless`. Default: false */
+  readonly hasElections?: boolean;
   readonly contenderNames: (contender: number) => string;
   /** Returns the index of the worker (thread or process) that runs this contender. Returns null in simulations. */
   readonly workerOf: (contender: number) => number | null;

@@ -52,10 +52,10 @@ function othersSilent(
   outage: Outage,
   all: readonly Outage[],
   { silentServers }: History,
-  { claims: { toleratesDown: tolerated, recoversMs } }: CheckContext,
+  { claims: { toleratesDown: tolerated }, hasElections }: CheckContext,
 ): Evidence | null {
   // In an election, healthy servers do not answer either. `slowElection` judges those.
-  if (recoversMs !== undefined) return null;
+  if (hasElections === true) return null;
   const others = silentServers - new Set(all.flatMap(({ servers }) => servers)).size;
   const seen = outage.servers.length + others;
   if (others <= 0 || seen <= tolerated) return null;

@@ -29,6 +29,13 @@ describe.each([availability, deadlockFreedom])('$name, if nobody gets the lock f
   });
 });
 
+it('blames a stall under a new leader, although other servers were silent in the election', () => {
+  const waits = [{ key: 0, sinceNs: 1e9, untilNs: 12e9 }];
+  const leaderless = [{ fromNs: 1e9, toNs: 2e9 }];
+  const history = historyOf([], { windowNs: [0, 12e9], waits, faults: [cut], silentServers: 3, leaderless });
+  expect(verdictOf(availability, history, { ...cluster, hasElections: true })?.verdict).toBe('fail');
+});
+
 describe.each([overstay, grantedInTime])('$name, if a client is late', (check) => {
   it.each<[string, Partial<History>, string]>([
     ['with the CPU', { faults: [cut] }, 'fail'],

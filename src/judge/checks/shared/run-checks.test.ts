@@ -57,9 +57,14 @@ describe('the context of the checks', () => {
       isTtlDoubtful: false,
       harm: context.harm,
       nodeNames: ['a', 'b', 'c'],
+      hasElections: false,
       tooFar: [],
     });
     expect([contenderNames(11), workerOf(11)]).toEqual(['w2.3', 2]);
+  });
+
+  it.each(['cluster', 'sentinel'] as const)('knows that the topology %s has elections', (kind) => {
+    expect(contextWith({}, { topology: { ...strategy.topology, kind } }).hasElections).toBe(true);
   });
 
   it('adds the time of a hand-over to a fixed retry delay', () => {

@@ -37,6 +37,7 @@ export function contextOf(
     isTtlDoubtful: strategy.env !== undefined && plan.ttlMs % 1000 !== 0,
     harm,
     nodeNames,
+    hasElections: ['cluster', 'sentinel'].includes(strategy.topology.kind),
     tooFar: tooFarServers({ ...plan, latencyMs: plan.latencyMs ?? [] }, strategy.topology, strategy.options).flatMap(
       ({ servers }) => servers.map((at) => nodeNames[at]),
     ),
