@@ -101,7 +101,9 @@ export default defineConfig({
     },
     server: { deps: { external: [/\/dist\/(?!.*\.test\.js$)/] } },
     reporters: [isQuick ? 'minimal' : 'default', closingLine],
-    tags: [{ name: 'long', description: 'A whole search, or a further case of something that CI covers.' }],
+    tags: [
+      { name: 'long', description: 'A whole search, or a further case of something that CI covers.', timeout: 600_000 },
+    ],
     // These timeouts only catch hanging tests. They must be generous enough for slow machines.
     testTimeout: 180_000,
     hookTimeout: 90_000,

@@ -25,7 +25,7 @@ const correctLock = (address: string): string => `import { randomUUID } from 'no
         };
       };`;
 
-describe('bench scorecard', { timeout: 180_000 }, () => {
+describe('bench scorecard', () => {
   it('fails if your own lock has a mistake, and does not recommend it', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const code = `import Redis from 'ioredis';
