@@ -10,7 +10,7 @@ import { reportOf } from './newest-report.js';
 import { publish } from './publish.js';
 
 const designs = 'failover-sentinel,redlock-fenced,postgres,postgres-lease,etcd,zookeeper';
-const inScorecard = new Set([...judgedFaults.values()].map(([fault]) => fault));
+const inScorecard = new Set([...judgedFaults.values()].map(([fault]) => fault)).add('split-brain');
 
 function harmOf({ strategy, cells, breaksWithoutFault }: ScorecardRow): string {
   if (breaksWithoutFault !== undefined) return `- \`${strategy}\` breaks without any fault: \`${breaksWithoutFault}\``;
@@ -26,7 +26,7 @@ function publishFaults(): void {
   const { json, servers } = reportOf('scorecard', '--full');
   const text = `# Every lock under further faults
 
-\`lockbench scorecard --full\` on ${servers.join(', ')}. [The scorecard](scorecard.md) has the most important events, and [Known locks](../../docs/known-locks.md) explains the results.
+\`lockbench scorecard --full\` on ${servers.join(', ')}. This page leaves out the events of [the scorecard](scorecard.md), such as a split. [Known locks](../../docs/known-locks.md) explains the results.
 A further fault that is not named did no harm, or does not apply to the lock. One run can miss a mistake. Several tests share the cores, which can make a lock look _unavailable_.
 
 ${(json as Scorecard).rows.map(harmOf).join('\n')}`;
