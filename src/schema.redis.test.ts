@@ -127,7 +127,7 @@ describe('the schema of comparisons', () => {
   });
 });
 
-describe('the output', { timeout: 180_000 }, () => {
+describe('the output', () => {
   it('of --dry-run matches its schema', async () => {
     const many =
       '--strategy single,redlock@quorum=all,failover --fault cut:1@100ms+100ms --latency 1ms --trials 2'.split(' ');
@@ -183,7 +183,7 @@ describe('the output', { timeout: 180_000 }, () => {
   });
 });
 
-describe('the output of a comparison', { timeout: 180_000 }, () => {
+describe('the output of a comparison', () => {
   it(
     'finds no regression in a calibration, and the stored file matches its schema, too',
     { tags: ['long'] },

@@ -33,7 +33,7 @@ export async function acquire(key, ttlMs) {
   return path;
 }
 
-describe('the code of an app', { timeout: 180_000 }, () => {
+describe('the code of an app', () => {
   eachCase(
     [
       ['process.exit(1);', /lock\.mjs:7: the lock calls process\.exit\(1\)/],
@@ -97,7 +97,7 @@ describe('the code of an app', { timeout: 180_000 }, () => {
   });
 });
 
-describe('the recipes of docs/own-lock.md', { timeout: 180_000 }, () => {
+describe('the recipes of docs/own-lock.md', () => {
   const [, text] = readFileSync(join(root, 'docs', 'own-lock.md'), 'utf8').split('\n## Recipes\n');
   const files = [...text.matchAll(/```js\n(\/\/ (\S+)[^]*?)```/g)].map(([, code, name]) => [name!, code!] as const);
   const plain = readFileSync(lockWith(''), 'utf8');
@@ -131,7 +131,7 @@ describe('the recipes of docs/own-lock.md', { timeout: 180_000 }, () => {
   );
 });
 
-describe('a machine without /proc, a compiler, taskset and apt', { timeout: 180_000 }, () => {
+describe('a machine without /proc, a compiler, taskset and apt', () => {
   const bare = (more: NodeJS.ProcessEnv): NodeJS.ProcessEnv => {
     const preload = new URL('../base/other-system.testing.js', import.meta.url);
     const empty = makeTempFolder();

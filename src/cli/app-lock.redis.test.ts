@@ -38,7 +38,7 @@ function run(room: string, args: string, env: NodeJS.ProcessEnv = {}): Promise<E
   return bench(args.split(' '), { room, env }).ended;
 }
 
-describe('the lock of an app', { timeout: 180_000 }, () => {
+describe('the lock of an app', () => {
   it('gets the address of the server in environment variables, and can be measured again', async () => {
     const room = folderWith({ 'lock.mjs': app(hostAndPort), 'our-lock.mjs': ownLock });
     const args = '--strategy ./our-lock.mjs --env REDIS_HOST,REDIS_PORT --keys 1 --isolate process --duration 500ms';

@@ -36,7 +36,7 @@ function ciUntilMeasured(config: unknown): Promise<Ended & { readonly room: stri
   );
 }
 
-describe('bench ci', { timeout: 180_000 }, () => {
+describe('bench ci', () => {
   it('runs every step, and the worst result decides the exit code', async () => {
     const config = {
       run: [

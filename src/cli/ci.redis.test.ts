@@ -16,7 +16,7 @@ function run(args: readonly string[], env: NodeJS.ProcessEnv = {}): { room: stri
 const json = ({ out }: Ended): Result => JSON.parse(out) as Result;
 const texts = (...thresholds: readonly string[]): string[] => thresholds.flatMap((text) => ['--threshold', text]);
 
-describe('a threshold', { timeout: 180_000 }, () => {
+describe('a threshold', () => {
   it('that is missed causes exit code 4', async () => {
     const args = ['--strategy', 'single,none', '--keys', '1000', ...short, '--format', 'json'];
     const kept = await run([...args, ...texts('acquire.p50<1m', 'none:attempts>1')]).ended;
@@ -69,7 +69,7 @@ describe('a threshold', { timeout: 180_000 }, () => {
   });
 });
 
-describe('--report', { timeout: 180_000 }, () => {
+describe('--report', () => {
   it('writes all other files if one of them cannot be written', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'file'), '');
@@ -119,7 +119,7 @@ describe('--report', { timeout: 180_000 }, () => {
   });
 });
 
-describe('in GitHub Actions', { timeout: 180_000 }, () => {
+describe('in GitHub Actions', () => {
   it('the report goes to the summary of the job, and annotations go to standard error', async () => {
     const room = makeTempFolder();
     mkdirSync(join(room, 'gh'));

@@ -31,7 +31,7 @@ async function waitUntilAllEnded(room: string): Promise<void> {
   expect(await processesLeftIn(room)).toEqual([]);
 }
 
-describe('bench', { timeout: 180_000 }, () => {
+describe('bench', () => {
   it('measures the default strategy without options', async () => {
     const { ended, room } = bench(short);
     const { code, out, err } = await ended;

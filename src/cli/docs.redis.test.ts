@@ -75,7 +75,7 @@ function roomWithLocks(): string {
   return room;
 }
 
-describe('the documents', { timeout: 180_000 }, () => {
+describe('the documents', () => {
   const before = process.cwd();
   beforeAll(() => process.chdir(roomWithLocks()));
   afterAll(() => process.chdir(before));

@@ -11,7 +11,7 @@ const short = ['--warmup', '100ms', '--ttl', '1s', '--format', 'json'];
 
 afterAll(removeTempFolders);
 
-describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, { timeout: 180_000 }, () => {
+describe.skipIf(!runsEtcd)(`bench on etcd${skipped}`, () => {
   it('measures locks, and reports their durability', async () => {
     const { code, out, err } = await bench(['--strategy', 'etcd', '--duration', '3s', ...short]).ended;
     expect(code, err).toBe(0);

@@ -41,7 +41,7 @@ async function waitForLock(): Promise<void> {
   }
 }
 
-describe('runs on an external Redis', { timeout: 180_000 }, () => {
+describe('runs on an external Redis', () => {
   it('use different keys, and warn if two of them run at the same time', { tags: ['long'] }, async () => {
     const long = run('--strategy single --warmup 100ms --duration 3s');
     await long.says('measuring');

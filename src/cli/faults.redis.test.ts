@@ -39,7 +39,7 @@ function hasMeasuredGrant({ room }: Running): boolean {
   return rows.some((row) => Number(row.split(',')[column]) > 0);
 }
 
-describe('a run that is ended during a fault', { timeout: 180_000 }, () => {
+describe('a run that is ended during a fault', () => {
   const processes = ['--duration', '60s', '--isolate', 'process', '--workload', 'counter'];
 
   eachCase(
@@ -67,7 +67,7 @@ describe('a run that is ended during a fault', { timeout: 180_000 }, () => {
   );
 });
 
-describe('a run whose main process was paused', { timeout: 180_000 }, () => {
+describe('a run whose main process was paused', () => {
   it('is not valid if all processes stood still while free locks were measured', { tags: ['long'] }, async () => {
     const running = bench(['--strategy', 'single', '--warmup', '0', '--duration', '30s', '--format', 'json']);
     await running.says('measuring');

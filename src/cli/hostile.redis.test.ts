@@ -55,7 +55,7 @@ function roomWith(source: string): string {
 
 afterAll(removeTempFolders);
 
-describe('a strategy file', { timeout: 180_000 }, () => {
+describe('a strategy file', () => {
   eachCase(
     [
       ['ends at import', 'run'],

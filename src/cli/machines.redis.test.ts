@@ -53,7 +53,7 @@ async function waitForLock(): Promise<void> {
 
 const resultOf = ({ out }: { readonly out: string }): Result => JSON.parse(out) as Result;
 
-describe('a run with several machines', { timeout: 180_000 }, () => {
+describe('a run with several machines', () => {
   it('has one verdict, and shows each machine', async () => {
     const machines = [startWorker(), startWorker()];
     const ended = await run('--strategy single,none --machines 2 --duration 600ms --warmup 100ms').ended;

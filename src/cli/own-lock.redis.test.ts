@@ -59,7 +59,7 @@ function run(source: string, ...more: string[]): Promise<Ended> {
   return bench(['--strategy', './our-lock.mjs', ...more], { room }).ended;
 }
 
-describe('a lock module', { timeout: 180_000 }, () => {
+describe('a lock module', () => {
   it('passes with withLock', async () => {
     const { code, out, err } = await run(job, '--duration', '2s', '--format', 'json');
     expect(code, err).toBe(0);
@@ -126,7 +126,7 @@ describe('a lock module', { timeout: 180_000 }, () => {
   });
 });
 
-describe('Ctrl-C while a lock from a file is tested', { timeout: 180_000 }, () => {
+describe('Ctrl-C while a lock from a file is tested', () => {
   eachCase(
     [
       [['--strategy', './own.mjs'], 'looking for mistakes', 'before anything was measured'],

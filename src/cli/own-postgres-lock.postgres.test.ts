@@ -94,7 +94,7 @@ export default () => ({ acquire: async (key) => (await send('PUT', key)) && { ke
   }
 });
 
-describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, { timeout: 180_000 }, () => {
+describe.skipIf(!runsPostgres)(`a lock of a user on PostgreSQL${skipped}`, () => {
   it('is written by init, creates its table, and is measured', async () => {
     await run('init', 'new.mjs', '--backend', 'postgres');
     const { code, out, err } = await run(

@@ -13,7 +13,7 @@ const short = ['--duration', '700ms', '--warmup', '100ms', '--ttl', '300ms', '--
 
 afterAll(removeTempFolders);
 
-describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, { timeout: 180_000 }, () => {
+describe.skipIf(!runsPostgres)(`bench on PostgreSQL${skipped}`, () => {
   it('measures locks on PostgreSQL and on Redis in one run, and reports the durability of both', async () => {
     const args = ['--strategy', 'single,postgres', '--persistence', 'always', ...short];
     const { code, out, err } = await bench(args).ended;

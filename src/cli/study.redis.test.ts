@@ -7,7 +7,7 @@ import { bench, makeTempFolder, removeTempFolders, runFolders } from './testing.
 
 afterAll(removeTempFolders);
 
-describe('several values for an option', { timeout: 180_000 }, () => {
+describe('several values for an option', () => {
   it('measure each combination, and the same command continues after an interruption', async () => {
     const room = makeTempFolder();
     const args = '--strategy single --contenders 1,2 --ttl 1s,2s --duration 1s --format json'.split(' ');

@@ -8,7 +8,7 @@ import { commonMistakes, expectStoredFinding, lockNamed, stored } from './stored
 
 const broken = lockFiles('broken');
 
-describe('the test locks', { timeout: 180_000 }, () => {
+describe('the test locks', () => {
   const mistakes = broken.filter(({ expected }) => expected !== null && isMistakeName(expected));
   it('every lock with a mistake has a stored story', () => {
     expect(mistakes.map(({ name }) => name).filter((name) => stored[name] === undefined)).toEqual([]);

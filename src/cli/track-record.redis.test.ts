@@ -22,7 +22,7 @@ const checkOf = (section: string): string => /Detected\s+by\s+`(.+?)`/.exec(sect
 /** The tests of the faults and the mutants make each of these checks fail in CI. */
 const errors = trackRecord().map((one) => (checkOf(one[1]) === 'fencing-order' ? one : long(one)));
 
-describe('the track record', { timeout: 180_000 }, () => {
+describe('the track record', () => {
   eachCase(errors, '%s', async (_, section) => {
     const [, check, command] = /Detected\s+by\s+`(.+?)`[^]*```sh\nnpx lockbench (.+)/.exec(section) ?? [];
     const words = [...command.split(' '), ...(command.startsWith('conform') ? [] : short)];

@@ -21,7 +21,7 @@ const mistakes: Readonly<Record<string, RegExp>> = {
 /** No other simulation in CI has a lock that is granted too late. */
 const errors = trackRecord().map((one) => (one[1].includes('`granted-in-time`') ? one : long(one)));
 
-describe('the track record in virtual time', { timeout: 180_000 }, () => {
+describe('the track record in virtual time', () => {
   eachCase(errors, '%s', async (_, section) => {
     const [, check, lock, option, value] =
       /Detected\s+by\s+`(.+?)`[^]*`npx lockbench simulate (\S+) --(\S+) (\S+)`/.exec(section)!;

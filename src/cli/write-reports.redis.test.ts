@@ -28,7 +28,7 @@ const reports = (...texts: readonly string[]): string[] => texts.flatMap((text) 
 const compare = ['compare', '--baseline', 'single', '--candidate', 'single'];
 const conform = ['conform', '--strategy', 'single', '--client', 'ioredis', '--case', 'grants-a-free-lock'];
 
-describe('bench compare', { timeout: 180_000 }, () => {
+describe('bench compare', () => {
   it(
     'writes all other reports if one of them cannot be written, and adds annotations for GitHub',
     { tags: ['long'] },
@@ -62,7 +62,7 @@ describe('bench compare', { timeout: 180_000 }, () => {
   );
 });
 
-describe('bench conform', { timeout: 180_000 }, () => {
+describe('bench conform', () => {
   it('writes all other reports if one of them cannot be written, and adds annotations for GitHub', async () => {
     const { room, env, read } = job();
     const files = reports('junit=out/junit.xml', 'json=out/c.json', 'table=file/no', 'markdown=out/c.md');

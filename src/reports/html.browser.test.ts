@@ -143,7 +143,7 @@ async function readCurves(tab: Tab, percentile: string): Promise<Readonly<Record
   );
 }
 
-describe('the HTML report in a browser', { timeout: 180_000 }, () => {
+describe('the HTML report in a browser', () => {
   beforeEach(({ skip }) => {
     skip(executable === null, 'no Chromium was found. Install it, or set LOCKBENCH_CHROMIUM to its path');
   });

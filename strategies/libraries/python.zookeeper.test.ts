@@ -20,7 +20,7 @@ afterAll(removeTempFolders);
 
 const isMissing = findPythonPackages() === null || 'missing' in findZookeeper();
 
-describe.skipIf(isMissing)('locks of Python packages', { timeout: 180_000 }, () => {
+describe.skipIf(isMissing)('locks of Python packages', () => {
   eachCase(
     [
       ['redis-py', []],
@@ -69,7 +69,7 @@ describe.skipIf(isMissing)('locks of Python packages', { timeout: 180_000 }, () 
   });
 });
 
-describe('the function using of redlock', { timeout: 180_000 }, () => {
+describe('the function using of redlock', () => {
   it('explains why a job ran twice', async () => {
     const args = ['--strategy', 'sesamecare-redlock@call=using', '--nodes', '1', '--holder', 'naive', '--ttl', '1s'];
     const { code, out } = await benchUntilHit([...args, '--duration', '3s', '--fault', 'pause-holder']);

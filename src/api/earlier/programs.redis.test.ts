@@ -64,7 +64,7 @@ const measured = (strategy: string): object => ({
   thresholds: ['violations==0: true', 'grants>0: true'],
 });
 
-describe('programs for the version 1661b1c', { timeout: 180_000 }, () => {
+describe('programs for the version 1661b1c', () => {
   it('get the same results from the tools for lock designs', async () => {
     const expected: unknown = JSON.parse(readFileSync(join(programsOf('1661b1c'), 'exports.json'), 'utf8'));
     expect(await outputOf('1661b1c', 'exports.mjs')).toEqual(expected);
@@ -169,7 +169,7 @@ describe('programs for the version 1661b1c', { timeout: 180_000 }, () => {
   });
 });
 
-describe('programs for the version 72363dd', { timeout: 180_000 }, () => {
+describe('programs for the version 72363dd', () => {
   eachCase(['acquire-lock', long('with-lock')], 'can measure their own locks: %s', async (name) => {
     const file = `./${name}.mjs`;
     expect(await outputOf('72363dd', 'run.mjs', String(server.endpoint.port), file)).toEqual({
@@ -182,7 +182,7 @@ describe('programs for the version 72363dd', { timeout: 180_000 }, () => {
   });
 });
 
-describe('programs for the version d6527bca', { timeout: 180_000 }, () => {
+describe('programs for the version d6527bca', () => {
   const documentOf = (name: string): unknown => releasedDocument(`d6527bca/documents/${name}.json`);
 
   it('can call simulate(), also with the number of a story', async () => {

@@ -4,7 +4,7 @@ import type { Result } from '../../contract/index.js';
 import { runsPgbouncer, skipped, startPgbouncer, type Pgbouncer } from './pgbouncer.testing.js';
 import { postgres } from './postgres.testing.js';
 
-describe.skipIf(!runsPgbouncer)(`PostgreSQL behind PgBouncer${skipped}`, { timeout: 180_000 }, () => {
+describe.skipIf(!runsPgbouncer)(`PostgreSQL behind PgBouncer${skipped}`, () => {
   let own: Awaited<ReturnType<typeof postgres>>;
   let pooler: Pgbouncer;
   beforeAll(async () => void (own = await postgres()));

@@ -32,7 +32,7 @@ async function external(order: readonly number[], wanted = topology): Promise<Ru
   return opened.provision(wanted);
 }
 
-describe('a Redis Cluster', { timeout: 180_000 }, () => {
+describe('a Redis Cluster', () => {
   test('is ready, and the keys of the run are found and removed on all primaries', async () => {
     for (const server of servers.controls)
       expect(await server.call('CLUSTER', 'INFO')).toMatch(/cluster_state:ok[^]*cluster_known_nodes:6/);

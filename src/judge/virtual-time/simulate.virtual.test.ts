@@ -78,7 +78,7 @@ export default ({ urls }) => {
   } };
 };`;
 
-describe('a simulation', { timeout: 180_000 }, () => {
+describe('a simulation', () => {
   eachCase(
     [
       [

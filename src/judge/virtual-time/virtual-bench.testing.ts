@@ -123,7 +123,7 @@ export class VirtualBench {
  * `bench` only inside a test or a hook.
  */
 export function inVirtualTime(title: string, tests: (bench: () => VirtualBench) => void): void {
-  describe(title, { timeout: 180_000 }, () => {
+  describe(title, () => {
     let bench: VirtualBench | null = null;
     beforeAll(async () => {
       bench = await VirtualBench.open();

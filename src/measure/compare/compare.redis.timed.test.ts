@@ -60,7 +60,7 @@ async function waitUntilAllEnded(room: string): Promise<void> {
   expect(await processesLeftIn(room)).toEqual([]);
 }
 
-describe('bench compare', { timeout: 180_000 }, () => {
+describe('bench compare', () => {
   it('counts fewer round trips if all nodes are asked at the same time', async () => {
     const one = ['--contenders', '1', '--budget', '18s', '--seed', '1'];
     const { ended, room } = bench(compare('redlock@fanout=sequential', 'redlock', ...one));

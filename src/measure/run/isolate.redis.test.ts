@@ -48,7 +48,7 @@ async function result(raw: RawOptions): Promise<Result> {
 const failed = ({ runs }: Result): string[] =>
   runs[0].verdicts.filter(({ verdict }) => verdict === 'fail').map(({ check }) => check);
 
-describe.each(['thread', 'process'] as const)('a run with --isolate %s', { timeout: 180_000 }, (isolate) => {
+describe.each(['thread', 'process'] as const)('a run with --isolate %s', (isolate) => {
   const tags = isolate === 'thread' ? [] : ['long'];
 
   it('counts every operation', async () => {
@@ -90,7 +90,7 @@ describe.each(['thread', 'process'] as const)('a run with --isolate %s', { timeo
   });
 });
 
-describe('worker processes', { timeout: 180_000 }, () => {
+describe('worker processes', () => {
   const args = [
     '--keys',
     '1',

@@ -50,7 +50,7 @@ async function violationsIn(tab: Tab): Promise<unknown> {
   );
 }
 
-describe('docs/debate.html', { timeout: 180_000 }, () => {
+describe('docs/debate.html', () => {
   beforeEach((context) => context.skip(executable === null, 'needs Chromium'));
 
   it('is small, and shows for each story what was recorded', async () => {

@@ -77,7 +77,7 @@ function roomWith(name: string, token: string): string {
   return room;
 }
 
-describe('a run with the resource in a process of its own', { timeout: 180_000 }, () => {
+describe('a run with the resource in a process of its own', () => {
   eachCase(
     ['inventory', long('counter'), long('payments'), long('scheduler'), long('dedup'), long('cache-fill')],
     'finds violations in the workload %s without a lock, and none with a lock',
