@@ -27,7 +27,7 @@ function publishFaults(): void {
   const text = `# Every lock under further faults
 
 \`lockbench scorecard --full\` on ${servers.join(', ')}. This page leaves out the events of [the scorecard](scorecard.md), such as a split. [Known locks](../../docs/known-locks.md) explains the results.
-A further fault that is not named did no harm, or does not apply to the lock. One run can miss a mistake. Several tests share the cores, which can make a lock look _unavailable_.
+A fault that is not listed did no harm in this run, or does not apply to the lock. One run can miss a bug: for example, a delayed restart can make the tokens of \`redlock-fenced\` go backwards. Several tests share the cores, which can make a lock look _unavailable_.
 
 ${(json as Scorecard).rows.map(harmOf).join('\n')}`;
   publish('faults', text, 'bench:scorecard -- --full');

@@ -21,5 +21,5 @@ function section(zones: Zones): string {
 }
 
 const head =
-  '# Designs across zones\n\nOne run with 8 clients. [Zones](../../docs/zones.md) explains the columns. The outages rest on short timers, and vary with each election.';
+  '# Designs across zones\n\nOne run with 8 clients. [Zones](../../docs/zones.md) explains the columns. The outages rest on short timers, and vary with each election. The latency of etcd includes a new lease per acquire, while ZooKeeper reuses its session.';
 publish('zones', [head, section(far)].join('\n\n'));

@@ -1,5 +1,5 @@
 // A lock in a PostgreSQL table, with fencing tokens, for data that two clients must never change. Write it in `fenced`.
-// Needs at most 32 connections for each process to DATABASE_URL (PostgreSQL 13+, also behind PgBouncer): 4 to take
+// Each process pools 32 connections to DATABASE_URL (PostgreSQL 13+, also behind PgBouncer): 4 to acquire
 // locks, 4 to renew and release them, and one for each running `fenced`, up to 24. Only these 24 can be the app's own
 // (`usePool`), because a full pool would stop the renewal. Further calls of `fenced` wait up to 10 s, and then fail.
 // In `fenced`, a job must write through its `client`, and await each statement (no callbacks or cursors). It may use
@@ -10,7 +10,10 @@
 // connection delays the renewal by 5 s, so only a TTL of 40 s or more survives it if all four go silent at once.
 // A process that freezes while it sends a statement keeps its rows locked until it goes on or ends.
 // Failover: running transactions fail, and new calls connect again. After `CommitUnknown`, read the data before you
-// repeat a write. An asynchronous replica can lose the last commits: two jobs then run, and a token is given twice.
+// repeat a write. This database must not fail over to an asynchronous replica: two jobs can then run, and tokens can
+// go backwards. A jump of the server's clock also lets two jobs run, and only `fenced` protects the data then.
+// While the only synchronous replica is down, all writes stop. Each timed-out commit then leaves a connection on the
+// server, beyond the 32, until the database refuses new clients. Cancelling such a commit forfeits its replication.
 import type { Work } from './pg.js';
 import { ConfigError, closePools, createTable, inTime, pg, poolFor, sqlState, transaction } from './pg.js';
 

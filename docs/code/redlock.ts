@@ -3,7 +3,7 @@
 // own clients are not safe here: a blocking command would delay the renewal, and their queues would send old attempts.
 // Failover: clients get the lock, without a message, while a minority is down. A job whose lock is on a bare majority
 // is aborted if one of these servers fails. Two jobs can run at once if a server loses a key (restart, eviction, a
-// replica takes over) or its clock jumps. Keep such a server down for the longest TTL.
+// replica takes over) or its clock jumps. Keep a crashed server down for longer than the longest TTL in use.
 // A renewal does not put a lost key back, so a rolling restart without persistence aborts a long job.
 // Clients that ask at once can split the votes. With `waitMs` 0, none of them then runs its job.
 import { PermanentError, serverAt } from './redis-server.js';

@@ -1,12 +1,14 @@
 // Work that must never be done twice, such as a payment. This needs no lock: PostgreSQL refuses a second row with the
 // same key. It does not put different keys in order: protect a balance with FOR UPDATE, or a conditional UPDATE.
-// Needs at most 24 connections for each process to DATABASE_URL (PostgreSQL 13+, also behind PgBouncer), or `usePool`.
+// Each process pools 24 connections to DATABASE_URL (PostgreSQL 13+, also behind PgBouncer), or uses `usePool`.
 // Each running job has one. Further jobs wait up to 10 s for a connection, and then fail without having run.
 // A job must write through its `client`, and await each statement (no callbacks or cursors). It may use savepoints.
 // It must not send COMMIT, ROLLBACK or a SET without LOCAL, or wait for another `once`. The client refuses statements
 // after the job. A process that freezes while it sends a statement keeps its key and rows until it goes on or ends.
 // Failover: running jobs fail, and new ones connect again. After any error, also `CommitUnknown`, call `once` again
 // with the same key. An asynchronous replica can lose a key together with its writes, and the job then runs again.
+// While the only synchronous replica is down, all writes stop. Each timed-out commit then leaves a connection on the
+// server, beyond the 24, until the database refuses new clients. Cancelling such a commit forfeits its replication.
 import { closePools, createTable, transaction, type Work } from './pg.js';
 
 /** Creates the table, or copy the statement into a migration. Delete a row only when its key can never come again. */

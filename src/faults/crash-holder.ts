@@ -13,7 +13,10 @@ export default {
     options: { ttl: '1s', duration: '5s' },
     predictions: [
       { locks: ['never-expires'], outcome: 'no lock', why: 'Nobody deletes the key of the crashed holder.' },
-      { outcome: 'held', why: 'The lock becomes free when the lease or the session of the holder ends.' },
+      {
+        outcome: 'held',
+        why: "The lock is released when the holder's lease expires, or when the server notices that its session has ended.",
+      },
     ],
   },
   needs: { isolate: 'process' },

@@ -29,6 +29,15 @@ interface CurePlan extends Pick<Cure, 'name' | 'against'> {
 
 export const hasHelped = (cure: Cure): boolean => cure.without.outcome === 'BROKEN' && isSafe(cure.with);
 
+/**
+ * Returns whether the test of a mitigation says anything about this design. The tests of fsync and of a delayed restart
+ * never promote a replica, and neither mitigation helps if the promoted replica lags.
+ */
+export function appliesTo({ topology }: ScorecardRow, name: Cure['name']): boolean {
+  const hasReplicas = topology !== 'single' && topology !== 'quorum';
+  return !(hasReplicas && (name === 'fsync' || name === 'delayed restart'));
+}
+
 async function tryCure(plan: CurePlan): Promise<Cure | null> {
   const without = await plan.without();
   if (without?.outcome !== 'BROKEN') return null;
@@ -129,9 +138,11 @@ function plansFor(row: ScorecardRow, tools: CureTools): readonly CurePlan[] {
 }
 
 export function cureTrialsOf(row: ScorecardRow, tools: CureTools): readonly CureTrial[] {
-  return plansFor(row, tools).map((plan) => ({
-    name: plan.name,
-    isSimulated: plan.isSimulated === true,
-    run: () => tryCure(plan),
-  }));
+  return plansFor(row, tools)
+    .filter(({ name }) => appliesTo(row, name))
+    .map((plan) => ({
+      name: plan.name,
+      isSimulated: plan.isSimulated === true,
+      run: () => tryCure(plan),
+    }));
 }

@@ -2,11 +2,12 @@ import { describe, expect, it } from 'vitest';
 import type { Evidence, FaultRecord, RunResult, ThresholdResult } from '../../contract/index.js';
 import { failureAnswer, safetyAnswer, thresholdAnswer } from './answer.js';
 import { control, failed, fault, freeKey, passed, result, run, series, undecided, type RunChanges } from './testing.js';
+import { fencingAdvice as fencing } from '../shared/advice.js';
 
 const said = (changes: RunChanges): readonly string[] => failureAnswer([run('a', changes)]);
 const twice = 'a: two clients held the lock at the same time (3 times);';
 const blame = 'the check mutual-exclusion blames the lock.';
-const fencing = 'Only storage that rejects old fencing tokens can protect the data.';
+
 const verdicts = [failed('mutual-exclusion', 3)];
 
 describe('a lock that failed', () => {

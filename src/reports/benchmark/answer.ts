@@ -43,6 +43,7 @@ import {
 } from './verdicts.js';
 import { waitNotes } from './waits.js';
 import { shareZones, zoneSettingTexts } from './zones.js';
+import { fencingAdvice } from '../shared/advice.js';
 
 /**
  * In the answer, a violation comes first, and then a run that cannot be trusted. It is empty if nothing went wrong.
@@ -205,9 +206,7 @@ function failureOf(run: RunResult): string[] {
         ];
   }
   if (hasBlockedRenewal(run))
-    return [
-      `${strategy}: ${withBlame(blockedRenewalText, 'overstay', ofHolder)}. Only storage that rejects old fencing tokens can protect the data.`,
-    ];
+    return [`${strategy}: ${withBlame(blockedRenewalText, 'overstay', ofHolder)}. ${fencingAdvice}`];
   const { check } = violated.find((one) => one.check === 'overstay') ?? violated[0];
   if (check !== 'overstay' && whyDespiteExclusion(run) === null)
     return [
@@ -215,9 +214,7 @@ function failureOf(run: RunResult): string[] {
     ];
   const damage = damageOf(run);
   const late = `a client continued to work after its lease had ended, beside the next holder${damage === null ? '' : ` (${formatCount(damage.count)} ${damage.words})`}`;
-  return [
-    `${strategy}: ${withBlame(late, check, ofHolder)}.${causeOf(run, 'overstay')} Only storage that rejects old fencing tokens can protect the data.`,
-  ];
+  return [`${strategy}: ${withBlame(late, check, ofHolder)}.${causeOf(run, 'overstay')} ${fencingAdvice}`];
 }
 
 const ofHolder = 'blames the holder, not the lock';

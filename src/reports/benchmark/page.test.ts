@@ -203,7 +203,7 @@ it.each<[RegExp, RunChanges]>([
   [/^a: a client continued to work/, { verdicts: [passed('mutual-exclusion'), failed('contiguity', 1)] }],
   [/^a: the data that the lock should protect was damaged/, { verdicts: [failed('contiguity', 1)] }],
   [
-    /^The check real-jobs blames a: A deleted the lock of B \[late-release\]\.\nTo get a correct lock/,
+    /^The check real-jobs blames a: A deleted the lock of B \[late-release\]\.\nTo generate a lock/,
     {
       lockTest: { ...cleanSearch, findings: [bug] },
       verdicts: [

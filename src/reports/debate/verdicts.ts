@@ -73,7 +73,7 @@ export function verdictOf(choice: DebateChoice, story: PaymentStory): DebateVerd
     return {
       title: 'Kleppmann’s advice works',
       reason:
-        'Each lock has a higher number than the one before, and the bank refuses a lower number than it has seen. So worker A can come as late as it likes.',
+        'Each lock has a higher number than the one before, and the bank records and checks that number on every read and write. So worker A can come as late as it likes.',
       source: {
         name: 'Kleppmann: Making the lock safe with fencing',
         url: `${kleppmann}#making-the-lock-safe-with-fencing`,

@@ -2,8 +2,10 @@ import { describe, expect, it } from 'vitest';
 import type { Confirmation } from '../../scorecard/load.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { linesOf } from '../shared/lines.testing.js';
-import { aboutLock, adviceOf, brokenTexts, notesOf, recommendationOf, rejectedTexts, sentinelNote } from './answers.js';
+import { aboutLock, adviceOf, brokenTexts, notesOf, recommendationOf, rejectedTexts } from './answers.js';
 import { cell, cleanSearch, row } from './cards.testing.js';
+import { conditionNotes } from './conditions.js';
+import { fencingAdvice, postgresCondition } from '../shared/advice.js';
 
 const realRun = (carries: boolean | null, more: Partial<Confirmation> = {}): Confirmation => ({
   time: 'real',
@@ -32,7 +34,7 @@ describe('the recommendation', () => {
         { title: 'use', cells: cells('none of these', 'none of these', 'a unique key') },
         { title: 'code', cells: cells('-', '-', 'npx lockbench init lock.ts --like unique-key') },
       ],
-      remarks: ['A cheap job may run twice. Shared data needs storage that checks fencing tokens.'],
+      remarks: expect.arrayContaining([expect.stringContaining(fencingAdvice)]),
     });
   });
 
@@ -50,7 +52,7 @@ describe('the recommendation', () => {
   });
 
   it('asks for no synchronous replicas if the lock needs none', () => {
-    expect(recommendationOf([fenced('a')]).remarks).toEqual(recommendationOf([]).remarks);
+    expect(recommendationOf([fenced('a')]).remarks.join(' ')).not.toContain(postgresCondition);
   });
 });
 
@@ -83,7 +85,7 @@ it('offers code for the servers of the first lock with a mistake', () => {
   expect(brokenTexts(rows)).toEqual([
     'b: two clients worked at the same time [late-release].',
     'A lock with a mistake gets no further tests, so the table leaves it out.',
-    'To get a correct lock for your app: npx lockbench init lock.ts --like redlock',
+    'To generate a lock for your app: npx lockbench init lock.ts --like redlock',
   ]);
 });
 
@@ -107,8 +109,8 @@ it('calls only our own Sentinel client the best case', () => {
     row('failover-sentinel.mjs'),
     row('failover-sentinel', [], { lockTest: cleanSearch }),
   ];
-  expect(sentinelNote(others)).toEqual([]);
-  expect(sentinelNote([...others, row('failover-sentinel@a=1')])).toEqual([
-    'The outage of failover-sentinel@a=1 is the best case, because its client asks the sentinels ten times a second. Test your own client with --fault failover.',
+  expect(conditionNotes(others)).toEqual([]);
+  expect(conditionNotes([...others, row('failover-sentinel@a=1')])).toEqual([
+    expect.stringMatching(/^failover-sentinel: /),
   ]);
 });

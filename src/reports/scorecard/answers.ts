@@ -1,13 +1,14 @@
 /** Recommends a solution for each of three needs: avoiding duplicate work, protecting shared data, and payments. */
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { noFigure } from '../../base/units.js';
-import { choose, mostNamed, withCode, needsSynchronousReplicas, untestedOf } from '../../scorecard/choice.js';
+import { choose, mostNamed, withCode, untestedOf } from '../../scorecard/choice.js';
 import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
 import { codeHint, mistakeText } from '../shared/lock-findings.js';
 import type { Table } from '../shared/page.js';
 import { inWords } from '../shared/text.js';
 import { documentPath } from '../../base/documents.js';
 import { backends } from '../../backends/registry.js';
+import { fencingAdvice, postgresCondition } from '../shared/advice.js';
 
 /** Returns a short description of a lock, such as "5 independent Redis servers". */
 export function aboutLock({ backend, topology, servers, hasTokens, endsWithSession, lockTest }: ScorecardRow): string {
@@ -29,7 +30,8 @@ export function aboutLock({ backend, topology, servers, hasTokens, endsWithSessi
 function named(row: ScorecardRow): string {
   const untested = untestedOf(row);
   const parts = [
-    `${aboutLock(row)}${needsSynchronousReplicas(row) ? ', if its replicas are synchronous' : ''}`,
+    aboutLock(row),
+    ...(row.backend === 'postgres' ? [postgresCondition] : []),
     ...(untested.length === 0 ? [] : [`not tested: ${inWords(untested)}`]),
   ];
   return `${row.strategy} (${parts.join('; ')})`;
@@ -48,6 +50,16 @@ function codeOf(row: ScorecardRow | undefined): string {
   return design === undefined ? noFigure : commandLine(`init lock.ts --like ${design}`);
 }
 
+/** Says where to take fencing tokens from, and under which conditions they protect shared data. */
+function sharedDataAdvice(fenced: readonly ScorecardRow[], simplest: ScorecardRow | undefined): readonly string[] {
+  const names = fenced.length > 0 ? fenced.map(({ strategy }) => strategy) : ['postgres-lease', 'etcd'];
+  const texts = [`${fencingAdvice} Take the tokens from ${inWords(names, 'or')}.`];
+  if (fenced.length === 0 || [...fenced, simplest].some((row) => row?.backend === 'postgres'))
+    texts.push(`On PostgreSQL, ${postgresCondition}.`);
+  if (fenced.length === 0) texts.push(`To test them: ${commandLine(`scorecard --strategy ${names.join(',')}`)}`);
+  return texts;
+}
+
 /** Returns one row for each need. */
 export function recommendationOf(rows: readonly ScorecardRow[]): Table {
   const { simplest, fenced } = choose(rows);
@@ -56,7 +68,6 @@ export function recommendationOf(rows: readonly ScorecardRow[]): Table {
   const safest = withCode(candidates) ?? candidates.at(0);
   const locks = [simplest, safest].map((row) => row?.strategy ?? 'none of these');
   const commands = [codeOf(simplest), codeOf(safest), commandLine('init lock.ts --like unique-key')];
-  const replicas = safest && needsSynchronousReplicas(safest) ? ', and its replicas must be synchronous' : '';
   return {
     kind: 'table',
     label: 'to protect',
@@ -66,7 +77,7 @@ export function recommendationOf(rows: readonly ScorecardRow[]): Table {
       { title: 'use', cells: [...locks, 'a unique key'].map((text) => ({ text })) },
       { title: 'code', cells: commands.map((text) => ({ text })) },
     ],
-    remarks: [`A cheap job may run twice. Shared data needs storage that checks fencing tokens${replicas}.`],
+    remarks: ['A cheap job may run twice.', ...sharedDataAdvice(candidates, simplest)],
   };
 }
 
@@ -123,13 +134,4 @@ export function notesOf(rows: readonly ScorecardRow[], tuned: string | undefined
           `${strategy} breaks without any fault, so the table leaves it out. To see it, you may need several runs: ${breaksWithoutFault}`,
         ]),
   ]);
-}
-
-/** Returns a note if an outage was measured with the Sentinel client of lockbench. */
-export function sentinelNote(rows: readonly ScorecardRow[]): readonly string[] {
-  const row = rows.find(({ strategy, lockTest }) => lockTest === undefined && /^failover-sentinel(@|$)/.test(strategy));
-  if (row === undefined) return [];
-  return [
-    `The outage of ${row.strategy} is the best case, because its client asks the sentinels ten times a second. Test your own client with --fault failover.`,
-  ];
 }

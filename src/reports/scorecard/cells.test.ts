@@ -5,6 +5,7 @@ import type { Table } from '../shared/page.js';
 import { cell, cleanSearch, event, row } from './cards.testing.js';
 import { cellFor, isUnexpected, legendOf, sessionNotes, wordsOf } from './cells.js';
 import type { ScorecardEvent } from '../../scorecard/events.js';
+import { fencingAdvice } from '../shared/advice.js';
 
 const lock = row('a');
 const predicted = (outcome: 'no lock' | 'BROKEN') => ({ prediction: { outcome, why: 'It has one server.' } });
@@ -17,12 +18,12 @@ it('explains each word of a table once, from the worst to the best', () => {
     ['if job stops', sessionMeaning],
     ['after', 'The lock worked again after this time, and was not seen to be held twice.'],
     ['BROKEN', 'Two clients had the lock at once, one got it after its lease, or a token did not grow.'],
-    [
-      'stale write',
-      'A client wrote after its lease had ended. No lock can prevent this, but storage that rejects old fencing tokens can.',
-    ],
+    ['stale write', expect.stringContaining(fencingAdvice)],
     ['unavailable', 'No client could get the lock until the fault ended. It was never held twice.'],
-    ['data safe', 'A client tried to write after its lease, and the storage rejected its old fencing token.'],
+    [
+      'data safe',
+      'A client tried to write after its lease, and was rejected by storage that checks fencing tokens on reads and writes.',
+    ],
     ['not decided', 'The test says nothing about the lock.'],
     ['not tested', 'The test did not run.'],
     ['-', 'This set-up cannot get the event.'],

@@ -6,16 +6,17 @@ import type { Cell, Table } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 import { isGood, isOpen, type ScorecardCell } from '../../scorecard/cell.js';
 import { eventOf, fullTitleOf, type ScorecardEvent } from '../../scorecard/events.js';
+import { fencingAdvice } from '../shared/advice.js';
 
 /** Label and explanation of each test outcome, from worst to best. Outcomes without a verdict come last. */
 export const outcomeTexts: Readonly<Record<ScorecardCell['outcome'], readonly [word: string, meaning: string]>> = {
   BROKEN: ['BROKEN', 'Two clients had the lock at once, one got it after its lease, or a token did not grow.'],
-  'late write': [
-    'stale write',
-    'A client wrote after its lease had ended. No lock can prevent this, but storage that rejects old fencing tokens can.',
-  ],
+  'late write': ['stale write', `A client wrote after its lease had ended. No lock can prevent this. ${fencingAdvice}`],
   'no lock': ['unavailable', 'No client could get the lock until the fault ended. It was never held twice.'],
-  refused: ['data safe', 'A client tried to write after its lease, and the storage rejected its old fencing token.'],
+  refused: [
+    'data safe',
+    'A client tried to write after its lease, and was rejected by storage that checks fencing tokens on reads and writes.',
+  ],
   held: ['works', 'The lock was never held twice.'],
   'not decided': ['not decided', 'The test says nothing about the lock.'],
   'not tested': ['not tested', 'The test did not run.'],

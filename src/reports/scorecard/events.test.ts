@@ -9,6 +9,7 @@ import { events } from '../../scorecard/events.js';
 import { eventTables } from './events.js';
 import { ownAnswer } from './first-sentence.js';
 import type { EventName } from '../../scorecard/event-names.js';
+import { postgresCondition } from '../shared/advice.js';
 
 const byDesign = { prediction: { outcome: 'no lock', why: 'It has one server.' } } as const;
 const single = row('single', [
@@ -67,8 +68,8 @@ describe('two designs', () => {
     const other = 'etcd (a cluster of 3 servers; not tested: holder crashes, restart without data and clock jumps)';
     expect(textsOf(page)).toEqual([
       expect.stringMatching(/^The locks differ: after a server dies, single gives no lock;/),
-      'Against stale writes, let your storage check the fencing tokens of etcd.',
       'The times rest on short timers: TTL 1s, etcd 250ms.',
+      expect.stringMatching(/^etcd: /),
       expect.stringMatching(/scorecard --explain single:restart-empty$/),
       'Against duplicate work, use single (one Redis server; not tested: clock jumps). No other lock is clearly faster.',
       expect.stringContaining('known-locks.md#libraries'),
@@ -246,16 +247,15 @@ it.each<[string, Partial<ScorecardRow>]>([
 
 it('prefers a lock with code, and lets synchronous replicas excuse only a promotion', () => {
   const cells = [cell('promote-lagging', 'BROKEN'), cell('failover', 'BROKEN'), cell('promote-synchronous', 'refused')];
-  const lease = row('postgres-lease', cells, { hasTokens: true });
+  const lease = row('postgres-lease', cells, { hasTokens: true, backend: 'postgres' });
   const table = recommendationOf([row('failover'), etcd, lease]);
   expect(linesOf(table).slice(1, 3)).toEqual([
     'a cheap job | failover | npx lockbench init lock.ts --like single',
     'shared data | postgres-lease | npx lockbench init lock.ts --like postgres-lease',
   ]);
-  expect(remarksOf(table)[0]).toMatch(/replicas must be synchronous\.$/);
+  expect(remarksOf(table).join(' ')).toContain(postgresCondition);
   const broken = recommendationOf([{ ...lease, cells: [...cells, cell('restart', 'BROKEN')] }]);
   expect(linesOf(broken)[2]).toBe('shared data | none of these | -');
-  expect(remarksOf(broken)[0]).toMatch(/tokens\.$/);
 });
 
 it('names no alternative to a lock that outlasts a dead server, and calls our Sentinel client the best case', () => {

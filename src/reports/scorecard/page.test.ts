@@ -82,9 +82,7 @@ it('says how often a lock broke, and what was predicted', () => {
 it('a lock with a mistake comes first, and is not recommended', () => {
   const [first, ...others] = answerFor([{ name: 'late-release', isMistake: true }]);
   expect(first).toContain('./own.mjs: two clients worked at the same time [late-release]');
-  expect(others.join('\n')).toMatch(
-    /^A lock with a mistake .*\nTo get a correct lock .* --like single\n[^]*use single/,
-  );
+  expect(others.join('\n')).toMatch(/^A lock with a mistake .*\nTo generate a lock .* --like single\n[^]*use single/);
   expect(others.join('\n')).not.toContain('./own.mjs');
 });
 
@@ -176,7 +174,7 @@ it.each([
   [
     'held',
     'not decided',
-    'use postgres-lease (a row in a PostgreSQL table, if its replicas are synchronous; not tested: holder crashes, server dies, network splits, restart without data, clock jumps and server down for 3 s).',
+    "use postgres-lease (a row in a PostgreSQL table; the lock's database must not fail over to an asynchronous replica; not tested: holder crashes, server dies, network splits, restart without data, clock jumps and server down for 3 s).",
   ],
   ['BROKEN', 'no lock', 'shared data none of these'],
 ] as const)(

@@ -11,10 +11,11 @@ import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
 import { noted, summaryOf } from '../shared/first-screen.js';
 import { lockNotes } from '../shared/lock-findings.js';
 import { type Block, type Fact, type Page, type TestCase, type Note } from '../shared/page.js';
-import { aboutLock, brokenTexts, notesOf, sentinelNote, rejectedTexts, adviceOf, recommendationOf } from './answers.js';
+import { aboutLock, brokenTexts, notesOf, rejectedTexts, adviceOf, recommendationOf } from './answers.js';
 import { isUnexpected, outcomeTexts, wordsOf, sessionNotes } from './cells.js';
 import { deathCellOf, titleOf } from '../../scorecard/events.js';
-import { cureTables, staleWriteNotes } from './cures.js';
+import { conditionNotes } from './conditions.js';
+import { cureTables } from './cures.js';
 import { eventTables } from './events.js';
 import { designAnswer, ownAnswer } from './first-sentence.js';
 import { carryText, impossibleTexts, loadBlocks, settingsTexts } from './load.js';
@@ -38,9 +39,9 @@ export function scorecardPage(
   const isMeasured = rows.some(({ freeLockUs }) => freeLockUs !== null);
   const statements = [
     ...noted('always', [...leadingTexts(card, own, shown), ...sessionNotes(isDetail ? mine : [...mine, ...designs])]),
-    ...noted(isDetail ? 'in full report' : 'always', [...staleWriteNotes(shown), ...timerNotes(shown)]),
+    ...noted(isDetail ? 'in full report' : 'always', [...timerNotes(shown), ...conditionNotes(shown)]),
     ...noted('always', notesOf(rows, tuning?.strategy)),
-    ...noted('in full report', [...sentinelNote(shown), ...explainHint(shown), ...(isMeasured ? adviceOf(rows) : [])]),
+    ...noted('in full report', [...explainHint(shown), ...(isMeasured ? adviceOf(rows) : [])]),
     ...shown.flatMap(searchNotes),
   ];
   const factBlocks = [

@@ -20,6 +20,7 @@ import { shellQuoted } from '../../base/shell-text.js';
 import { faultKinds } from '../../judge/stories/faults.js';
 import { inWords, plural } from './text.js';
 import type { BackendName, TopologyKind } from '../../contract/index.js';
+import { postgresCondition } from './advice.js';
 
 /** Returns a line of the user's code, such as "lock.mjs:14". */
 export function originText({ file, line }: Origin): string {
@@ -109,12 +110,15 @@ export function mistakeText(finding: LockFinding): string {
   return replay === null ? text : `${text}. To see what happens: ${replay}`;
 }
 
-/** Returns the `lockbench init` command that generates a correct lock for these servers. Empty if there is none. */
+/** Returns the `lockbench init` command that generates a lock for these servers. Empty if there is none. */
 export function codeHint(backend: BackendName, topology: TopologyKind): readonly string[] {
   const onRedis: Partial<Record<TopologyKind, string>> = { quorum: 'redlock', sentinel: 'failover-sentinel' };
   const design = backend === 'postgres' ? 'postgres-lease' : (onRedis[topology] ?? 'single');
   const hasCode = backend === 'postgres' || (backend === 'redis' && topology !== 'redis-cluster');
-  return hasCode ? [`To get a correct lock for your app: ${commandLine(`init lock.ts --like ${design}`)}`] : [];
+  const condition = backend === 'postgres' ? ` (${postgresCondition})` : '';
+  return hasCode
+    ? [`To generate a lock for your app${condition}: ${commandLine(`init lock.ts --like ${design}`)}`]
+    : [];
 }
 
 export function eventText({ atMs, text, line, file }: StoryEvent): string {
