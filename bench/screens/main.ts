@@ -1,5 +1,5 @@
 /**
- * Runs generated command lines, and checks the sentences of each first screen against its figures.
+ * Runs generated command lines, and checks that the terminal, CSV, JSON and thresholds of each run agree.
  * `npm run bench:screens -- --seed 7 --count 40 --out FOLDER` saves each screen as `FOLDER/NUMBER.txt`.
  * `--only 3,17` runs some of the lines, and `--list` only prints them.
  * `--recheck` makes the screens again from the stored results.

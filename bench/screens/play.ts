@@ -6,6 +6,8 @@ import type { Result } from '../../src/contract/index.js';
 import { privateServers } from '../../src/servers/private.testing.js';
 import { ownServers } from './command-lines.js';
 import { contradictionsOf, screenColumns, screenOf } from './contradictions.js';
+import { disagreementsOf } from './formats.js';
+import { withoutEarlierVerdicts } from '../../src/base/earlier-names.js';
 
 export interface Played {
   /** Null if a signal has ended the command. */
@@ -20,7 +22,13 @@ const timeoutMs = 150_000;
 const resultFile = (folder: string): string => join(folder, 'result.json');
 
 function storedResult(folder: string): Result | null {
-  return existsSync(resultFile(folder)) ? (JSON.parse(readFileSync(resultFile(folder), 'utf8')) as Result) : null;
+  return existsSync(resultFile(folder))
+    ? withoutEarlierVerdicts(JSON.parse(readFileSync(resultFile(folder), 'utf8')) as Result)
+    : null;
+}
+
+function problemsOf(result: Result, screen: string): string[] {
+  return [...contradictionsOf(result, screen), ...disagreementsOf(result, screen)];
 }
 
 function lockbench(words: readonly string[]): Promise<Omit<Played, 'problems'>> {
@@ -52,7 +60,7 @@ export async function play(words: readonly string[], folder: string): Promise<Pl
   const ended = await (words.includes(ownServers) ? onOwnServers(all) : lockbench(all));
   const result = storedResult(folder);
   if (result === null || result.partial) return { ...ended, problems: ['the command has a complete result'] };
-  const problems = [...contradictionsOf(result, ended.screen)];
+  const problems = problemsOf(result, ended.screen);
   if (result.exitCode !== ended.exitCode) problems.push('the result has the exit code');
   return { ...ended, problems };
 }
@@ -60,5 +68,7 @@ export async function play(words: readonly string[], folder: string): Promise<Pl
 /** Makes the screen again from the result that `play` has stored. Null if there is none. */
 export function recheck(folder: string): Played | null {
   const result = storedResult(folder);
-  return result && { exitCode: result.exitCode, screen: screenOf(result), problems: contradictionsOf(result) };
+  return (
+    result && { exitCode: result.exitCode, screen: screenOf(result), problems: problemsOf(result, screenOf(result)) }
+  );
 }

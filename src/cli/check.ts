@@ -3,17 +3,8 @@
  * servers.
  */
 import { join } from 'node:path';
-import {
-  exitCodes,
-  LockbenchError,
-  type Check,
-  type CheckContext,
-  type RunResult,
-  type Verdict,
-  type Workload,
-} from '../contract/index.js';
-import { combineVerdicts, isViolation, judgeHistory } from '../judge/checks/shared/run-checks.js';
-import { invalidity } from '../measure/metrics/run-validity.js';
+import { LockbenchError, type Check, type CheckContext, type Verdict, type Workload } from '../contract/index.js';
+import { combineVerdicts, judgeHistory } from '../judge/checks/shared/run-checks.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { nowMs } from '../base/clock.js';
@@ -31,6 +22,7 @@ import { runFolder } from './report.js';
 import { chooseReports, noteOnStderr, publish } from './write-reports.js';
 import { progressFor } from './step.js';
 import { runsOfPlan } from '../rules/failover-runs.js';
+import { exitCodeOf } from '../measure/metrics/assessment.js';
 
 const progressEveryMs = 2000;
 
@@ -68,15 +60,10 @@ export async function checkCommand(args: Args): Promise<number> {
   }
   progress.end();
   const runs = result.runs.map((run) => ({ ...run, verdicts: verdictsOf.get(run.strategy) ?? [] }));
-  const exitCode = exitCodeOf(runs, missing);
+  const withoutThresholds = runs.map((run) => ({ ...run, thresholds: [] }));
+  const exitCode = exitCodeOf(withoutThresholds, missing.length > 0);
   const page = checkedPage({ ...result, runs, exitCode, warnings: missing }, () => readHistograms(folder));
   return publish({ ...reports, brief: false }, page, exitCode, noteOnStderr);
-}
-
-function exitCodeOf(runs: readonly RunResult[], missing: readonly string[]): number {
-  if (runs.some(({ verdicts }) => verdicts.some(isViolation))) return exitCodes.violation;
-  const isInvalid = missing.length > 0 || runs.some((run) => invalidity(run).length > 0);
-  return isInvalid ? exitCodes.invalid : exitCodes.ok;
 }
 
 function judgeRound(

@@ -174,6 +174,7 @@ function installedLocks({ strategies }: Catalogue): readonly string[] {
 function exitCodeOf({ rows, load }: Scorecard, file: string | undefined): number {
   if (rows.some(({ lockTest }) => mistakesOf(lockTest).length > 0)) return exitCodes.violation;
   const [own] = rows;
+  if (file !== undefined && own.breaksWithoutFault !== undefined) return exitCodes.violation;
   if (file !== undefined && isUntested(own!)) return exitCodes.invalid;
   const isCompared = file !== undefined && rows.some(({ strategy }) => strategy === 'single');
   if (isCompared && isWorseThanSingle(own!, rows)) return exitCodes.violation;

@@ -26,3 +26,4 @@ export * from './payment.js';
 export * from './scene.js';
 export * from './simulation.js';
 export type * from './requests.js';
+export * from './assessment.js';

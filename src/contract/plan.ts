@@ -132,6 +132,8 @@ export interface Measurement {
   /** Length of one time window in ms. A measurement consists of several time windows. */
   readonly windowMs: number;
   readonly windows: number;
+  /** Further windows are added until each lock has this many samples for a threshold. Default: 0 */
+  readonly leastSamples?: number;
   /** Number of rounds. Each round starts new workers, which then measure `windows` time windows. */
   readonly generations: number;
   readonly settings: Partial<

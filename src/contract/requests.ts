@@ -1,6 +1,6 @@
 /** What has become of the requests of a run. A request is one wish for a lock with all its retries, or one call of an app. */
 
-/** Counts the requests whose planned start was in the measurement. The last four numbers add up to `asked`. */
+/** Counts the requests whose planned start was in the measurement. The four outcomes add up to `asked`. */
 export interface Requests {
   readonly asked: number;
   readonly succeeded: number;
@@ -10,6 +10,8 @@ export interface Requests {
   readonly failed: number;
   /** The request had not ended, or not even begun, some seconds after the run. */
   readonly open: number;
+  /** The part of `succeeded` that ended more than 2 s after the measurement. Missing if 0. */
+  readonly overdue?: number;
 }
 
 /** The requests that a closed loop would have sent in outages, at its earlier pace. */

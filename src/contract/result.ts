@@ -24,6 +24,7 @@ import type {
   ThresholdResult,
 } from './plan.js';
 import type { FailoverResult } from './failover.js';
+import type { RunAssessment } from './assessment.js';
 
 export const resultSchemaVersion = 2;
 
@@ -34,7 +35,7 @@ export const resultSchemaVersion = 2;
  * - service: time from the first attempt to the result, including all retries
  * - response: time from the planned start of a request to its result
  * - sendDelay: time from the planned start of a request to its actual start
- * - wait: like `response`, but also counts requests that waited during the whole measurement
+ * - wait: like `response`, but also counts the requests that a closed loop would have sent in an outage
  */
 export const latencyNames = ['acquire', 'release', 'extend', 'service', 'response', 'sendDelay', 'wait'] as const;
 export type LatencyName = (typeof latencyNames)[number];
@@ -232,6 +233,8 @@ export interface RunResult extends Hold {
   readonly requests?: Requests;
   /** These requests count in `waitUs` and in the metric `failed`, but in no count. Missing if there were none. */
   readonly unsent?: UnsentRequests;
+  /** Number of warm-up requests that waited through a whole round. They count only in `waitUs.max`. Missing if 0. */
+  readonly starvedRequests?: number;
   readonly cutOff?: CutOffClients;
   /** Number of jobs that had to stop because their lease ended. Missing if there were none. */
   readonly cutShortJobs?: number;
@@ -352,6 +355,8 @@ export interface RunResult extends Hold {
    */
   readonly lateHolders: {
     readonly grants: number;
+    /** Number of violations in this phase. Missing if 0, and in older results. */
+    readonly violations?: number;
     /** TTL of the locks in this test, in ms. Missing in results of older versions. */
     readonly ttlMs?: number;
     /** The error that stopped all clients from getting the lock. Missing if a client got it. */
@@ -362,6 +367,10 @@ export interface RunResult extends Hold {
   /** Results for each client machine. Missing if all clients ran on one machine. */
   readonly machines?: readonly MachineResult[];
   readonly thresholds: readonly ThresholdResult[];
+  /** Every metric by its threshold name, such as `wait.p99`. Times are in microseconds, and null is not measured. */
+  readonly metrics?: Readonly<Record<string, number | null>>;
+  /** The verdict that the reports show. Like `metrics`, it is missing only in the files of older versions. */
+  readonly assessment?: RunAssessment;
 }
 
 /**

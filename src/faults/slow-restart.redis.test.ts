@@ -8,9 +8,9 @@ import { findRedis } from '../backends/redis/redis-binary.js';
 import { repeatIfMissed } from '../base/repeat.testing.js';
 import { shellQuoted } from '../base/shell-text.js';
 import type { Result } from '../contract/index.js';
-import { heldTwice } from '../judge/checks/shared/run-checks.js';
 import { longestOutage } from '../measure/metrics/outage.js';
 import { runPlan } from './testing.js';
+import { heldTwice } from '../measure/metrics/assessment.testing.js';
 
 /** Writes a script that starts Redis after two seconds, and returns its path. */
 function writeSlowRedis(folder: string): string {

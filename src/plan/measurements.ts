@@ -7,7 +7,7 @@
  */
 import { freeKeySettings } from '../rules/keys.js';
 import type { Measurement, Plan } from '../contract/index.js';
-import { thresholdTimeMs } from './threshold-time.js';
+import { thresholdTimeMs, withUncontendedSamples } from './threshold-time.js';
 import type { GivenOptions } from './read-options.js';
 import { zonesThinkMs } from '../rules/zones.js';
 
@@ -56,6 +56,11 @@ const longestWarmupMs = 10_000;
 
 /** Adds the measurements and their warm-up. Extends the default duration if a threshold needs more samples. */
 export function withMeasurements(plan: Settings, given: GivenOptions): Plan {
+  const whole = withPhases(plan, given);
+  return given.duration === undefined ? withUncontendedSamples(whole) : whole;
+}
+
+function withPhases(plan: Settings, given: GivenOptions): Plan {
   // Only under a constant load can locks take turns.
   const isSteady = plan.faults.length === 0 && plan.rateHz === null && plan.operations === null;
   const isDefault = isSteady && !plan.trials && given.keys === undefined && given['key-choice'] === undefined;

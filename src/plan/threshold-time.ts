@@ -1,14 +1,10 @@
 /** Estimates how long a benchmark must run to collect enough samples for its thresholds, such as 1,000 for a p99. */
 import type { Plan, ThresholdPlan } from '../contract/index.js';
 import { neededSamples } from '../measure/metrics/metrics.js';
+import { longestSamplingMs } from '../rules/limits.js';
 
 /** Estimated time in ms to pass a lock from one holder to the next. The value is high, to allow for slow machines. */
 const handoffMs = 18;
-/**
- * Upper limit for the estimated duration, so that nobody starts a run of hours by mistake. `--duration` can exceed it.
- */
-const longestMs = 300_000;
-
 type Load = Pick<
   Plan,
   | 'thresholds'
@@ -25,7 +21,7 @@ type Load = Pick<
 
 export function thresholdTimeMs(plan: Load): number {
   const neededMs = plan.thresholds.map((threshold) => neededSamples(threshold.metric) * sampleMs(threshold, plan));
-  return Math.min(longestMs, Math.ceil(Math.max(0, ...neededMs) / plan.repeat / 1000) * 1000);
+  return Math.min(longestSamplingMs, Math.ceil(Math.max(0, ...neededMs) / plan.repeat / 1000) * 1000);
 }
 
 /** Returns the estimated time in ms between two samples of a threshold's metric. */
@@ -39,4 +35,13 @@ function sampleMs({ metric }: ThresholdPlan, plan: Load): number {
   if (!metric.startsWith('extend.') || extendEveryMs === null) return cycleMs;
   // A short hold time means that leases are never extended. Return 0, because a longer run would add no samples.
   return holdMs < extendEveryMs ? 0 : cycleMs / Math.floor(holdMs / extendEveryMs);
+}
+
+/** Lets the uncontended phase continue until its thresholds have enough samples, because its speed cannot be estimated. */
+export function withUncontendedSamples(plan: Plan): Plan {
+  const uncontended = plan.thresholds.filter(({ metric }) => metric.startsWith('uncontended.'));
+  const leastSamples = Math.max(0, ...uncontended.map(({ metric }) => neededSamples(metric)));
+  if (leastSamples === 0) return plan;
+  const measurements = plan.measurements.map((one) => (one.name === 'free' ? { ...one, leastSamples } : one));
+  return { ...plan, measurements };
 }

@@ -158,7 +158,7 @@ describe('markdown', () => {
       markdown,
       result([run('single', { verdicts: [failed('mutual-exclusion', 3, evidence)], thresholds })]),
     );
-    expect(text).toContain('- **VIOLATION** `single`: two clients held the lock at the same time: 3 of 31,204 holders');
+    expect(text).toContain('- **VIOLATION** `single`: two clients held the lock at the same time (3 times in 31,204');
     expect(text).toContain('  ```text\n  key 0: *two* inside\n    +0.1 s  w0.0 enters\n  ```');
     expect(text).toContain('- `single`: FAILED: mutual-exclusion (3 times)');
     expect(text).toContain(

@@ -163,8 +163,8 @@ it.each(['chosen', 'late'] as const)(
     const result = await run([hot, { ...overlap, measurement }], { threshold: 'throughput>99' });
     const page = runPage(result);
     expect([result.exitCode, page.outcome]).toEqual([5, 'failed']);
-    expect(cellsOf(result)).toMatchObject({ violations: expect.stringMatching(/^1 of /) });
-    expect(page.answer[0]).toContain('two clients held the lock at the same time (1 time)');
+    expect(printed(table, page)).toMatch(/ 1 of \d+\n/);
+    expect(page.answer[0]).toContain('two clients held the lock at the same time (1 time');
     expect(outcomesOf(page.suites[0])).toMatchObject({ 'mutual-exclusion': 'failure', validity: 'passed' });
     expect(result.runs[0].grants).toBe(measurement === 'late' ? 40 : 42);
   },

@@ -59,3 +59,6 @@ export function acceptValue(name: string, { unit, by }: CostKind, figure: number
   if (figure - size > by / 2) size += 10 ** (Math.floor(Math.log10(figure)) - 1);
   return unit === 'us' ? `${name}=${size / 1000}ms` : `${name}=${Number(size.toPrecision(2))}`;
 }
+
+/** A phase is lengthened for its thresholds up to this time in ms. `--duration` can exceed it. */
+export const longestSamplingMs = 300_000;

@@ -6,7 +6,7 @@ import { LockbenchError, type ErrorCode, type FaultOutcome } from '../contract/i
 import { emptyCell, reasonOf } from './cell.js';
 import { planOf } from '../measure/run/testing.js';
 import { cellOfTrials } from './measure-cell.js';
-import { outageOf, outcomeOf } from './verdicts/of-run.js';
+import { outageOf, outcomeOf, verdictOfRun } from './verdicts/of-run.js';
 
 it('calls harm a late write only if the run could have shown two holders', async () => {
   const test = { isInstant: false, plan: await planOf({ strategy: 'postgres' }) };
@@ -31,7 +31,7 @@ it('lets a lock that disappeared outweigh good runs, but not two holders', () =>
     ...emptyCell({ fault: 'power-loss', prediction: null, command: '' }, why),
     outcome,
   });
-  const lost = trial('not decided', 'a held lock disappeared from the servers, but no other client took it');
+  const lost = { ...trial('not decided'), hasFailedCheck: true } as const;
   const idle = trial('not decided', 'the fault had no effect');
   expect(cellOfTrials([trial('held')], [idle])?.outcome).toBe('held');
   expect(cellOfTrials([trial('held')], [lost, idle])).toBe(lost);
@@ -57,4 +57,22 @@ it.each<[ErrorCode, hint: string, reason: string]>([
   ['SERVER_FAILED', '', 'no etcd'],
 ])('gives the reason for %s with the hint %j', (code, hint, reason) => {
   expect(reasonOf(new LockbenchError(code, 'no etcd.', hint))).toBe(reason);
+});
+
+it.each([
+  ['overstay', { outcome: 'late write' }],
+  ['granted-in-time', { outcome: 'BROKEN', rule: 'granted-late' }],
+  ['fencing-order', { outcome: 'BROKEN', rule: 'fence-not-growing' }],
+  ['deadlock-freedom', { outcome: 'no lock' }],
+  ['keys-left', { outcome: 'not decided', hasFailedCheck: true }],
+])('a run that fails %s has no green cell', async (check, cell) => {
+  const test = { isInstant: true, plan: await planOf({ strategy: 'single' }) };
+  const verdicts = [judged('mutual-exclusion', true, 0, 10, []), judged(check, true, 1, 10, [])];
+  expect(verdictOfRun(run('single', { verdicts }), test)).toMatchObject(cell);
+});
+
+it('lets a failover without recovery outweigh one that recovered', () => {
+  const empty = emptyCell({ fault: 'failover', prediction: null, command: '' }, '');
+  const trials = (['no lock', 'no lock', 'held'] as const).map((outcome) => ({ ...empty, outcome }));
+  expect(cellOfTrials(trials, [])).toMatchObject({ outcome: 'no lock', outcomes: { 'no lock': 2, held: 1 } });
 });

@@ -8,7 +8,7 @@ export interface ScorecardCell {
   readonly fault: string;
   /** Marks the cell of an event. It never changes the exit code. */
   readonly event?: EventName;
-  /** The rule that a story has broken. Missing for a run in real time. */
+  /** The rule that the lock has broken. Default: `overlap` */
   readonly rule?: string;
   readonly outcome: FaultOutcome | 'not decided' | 'not tested';
   readonly prediction: Prediction | null;
@@ -35,6 +35,8 @@ export interface ScorecardCell {
   readonly symptom?: string;
   /** Explains why there is no clear result. Otherwise empty. */
   readonly why: string;
+  /** True if an inconclusive run failed a check. A repeat that goes well does not clear it. */
+  readonly hasFailedCheck?: true;
   readonly command: string;
   readonly folder: string | null;
   /** True if the result comes from a simulation. Missing if it comes from a benchmark in real time. */

@@ -16,7 +16,6 @@ import {
   type RunResult,
   type StrategyPlan,
 } from '../contract/index.js';
-import { isViolation } from '../judge/checks/shared/run-checks.js';
 import { checkSimulation } from '../judge/virtual-time/simulate.js';
 import { VirtualRunner } from '../judge/virtual-time/virtual-runner.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
@@ -24,6 +23,7 @@ import { ceilingHz, retryDelaysFor, roundUp, ttlFor } from './load-limits.js';
 import type { LockTests } from '../measure/run/own-locks.js';
 import { reasonOf } from './cell.js';
 import type { Resolve } from './set-up.js';
+import { assess } from '../measure/metrics/assessment.js';
 
 /** The result of testing one lock under the user's workload. */
 export interface LoadResult {
@@ -315,9 +315,11 @@ export function judgeLastRun(run: RunResult): Partial<Confirmation> {
     jobs: [run.attempts, failed] as const,
     waitUs: { p50: run.waitUs.p50, p99: run.waitUs.p99 },
   };
-  const violation = run.verdicts.find(isViolation);
+  const violation = assess(run).failures.at(0);
   if (violation !== undefined) return { ...measured, carries: false, why: `the check ${violation.check} failed` };
-  const hasKeptUp = rateReached(run) || run.grants >= keptUpShare * run.attempts;
+  const finished = run.grants - (run.requests?.overdue ?? 0);
+  const hasKeptUp = rateReached(run) || finished >= keptUpShare * run.attempts;
+  if (assess(run).whyUntested === 'disturbed') return { ...measured, why: 'the run was disturbed' };
   if (failed === 0 && hasKeptUp) return { ...measured, carries: true };
   if (isSmall(run)) return { ...measured, why: 'this machine is too small or too busy for the load' };
   return {
@@ -326,6 +328,6 @@ export function judgeLastRun(run: RunResult): Partial<Confirmation> {
     why:
       failed > 0
         ? `${failed} of ${run.attempts} jobs did not get their lock`
-        : `only ${run.grants} of ${run.attempts} jobs had run at its end`,
+        : `only ${finished} of ${run.attempts} jobs had run at its end`,
   };
 }

@@ -6,8 +6,7 @@ import { runBenchmark } from '../measure/run/benchmark.js';
 import type { LockTests } from '../measure/run/own-locks.js';
 import type { Test } from './tests.js';
 import { searchFault } from './simulated-cell.js';
-import { brokenAnyway, emptyCell, interrupted, reasonOf, type ScorecardCell } from './cell.js';
-import { disappeared } from './verdicts/of-run.js';
+import { brokenAnyway, emptyCell, interrupted, isGood, reasonOf, type ScorecardCell } from './cell.js';
 import { verdictOf } from './verdicts/verdict.js';
 
 export interface CellOptions {
@@ -26,8 +25,9 @@ const maxRepeats = 2;
 const maxMisses = 5;
 
 export async function measureCell(test: Test, options: CellOptions): Promise<ScorecardCell> {
-  if (test.event !== undefined) return repeatTest(test, options);
-  const simulated = await simulateTest(test, options.signal);
+  const isUsersLock = test.plan.strategies[0].env !== undefined;
+  if (test.event !== undefined && !isUsersLock) return repeatTest(test, options);
+  const simulated = test.event === undefined ? await simulateTest(test, options.signal) : null;
   if (simulated !== null) return simulated;
   const cell = await repeatTest(test, options);
   if (cell.outcome !== 'BROKEN' || test.prediction?.outcome === 'BROKEN') return cell;
@@ -72,15 +72,15 @@ export async function repeatTest(test: Test, options: CellOptions): Promise<Scor
   return cellOfTrials(decided, missed) ?? emptyCell(test, interrupted);
 }
 
-/** Merges all runs of a test. A run in which a held lock disappeared outweighs the runs that went well. */
+/** Merges all runs of a test. A run that failed a check outweighs the runs that went well. */
 export function cellOfTrials(
   decided: readonly ScorecardCell[],
   missed: readonly ScorecardCell[],
 ): ScorecardCell | undefined {
-  const withLostLock = missed.find(({ why }) => why === disappeared);
-  if (decided.length === 0) return withLostLock ?? missed.at(-1);
+  const failed = missed.find(({ hasFailedCheck }) => hasFailedCheck);
+  if (decided.length === 0) return failed ?? missed.at(-1);
   const cell = merge(decided);
-  return cell.outcome === 'held' ? (withLostLock ?? cell) : cell;
+  return isGood(cell) ? (failed ?? cell) : cell;
 }
 
 /**
@@ -101,8 +101,10 @@ const decisiveFirst = ['BROKEN', 'late write', 'refused', 'held', 'no lock'] as 
 
 function merge(trials: readonly ScorecardCell[]): ScorecardCell {
   // A predicted outage can need a certain moment too, such as a holder on the far side of a partition.
+  // A failover without recovery always counts, because it is watched for long enough to rule out a busy machine.
   const expected = trials.find(
-    ({ event, outcome, prediction }) => event && outcome === 'no lock' && prediction?.outcome === outcome,
+    ({ event, fault, outcome, prediction }) =>
+      outcome === 'no lock' && (fault === 'failover' || (event && prediction?.outcome === outcome)),
   );
   const groups = decisiveFirst.map((outcome) => trials.filter((trial) => trial.outcome === outcome));
   const first = groups.filter(({ length }) => length > 0)[0];

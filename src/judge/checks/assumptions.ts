@@ -5,7 +5,7 @@
  * - Nobody else disturbed the run, for example by restarting a server.
  */
 import { standstillLimitMs } from '../../base/standstill.js';
-import type { Check, CountEvidence, CountName, Evidence } from '../../contract/index.js';
+import { rowFlags, type Check, type CountEvidence, type CountName, type Evidence } from '../../contract/index.js';
 import { because, judged, recordsMissing, undecided } from './shared/verdict.js';
 
 /** Returns evidence for the report if the lockbench process was stalled for too long. Otherwise returns null. */
@@ -20,15 +20,17 @@ export default {
   open(history) {
     const { windowNs, disturbances, standstillMs } = history;
     let seen = 0;
+    let grants = 0;
     let backwards = 0;
     let outOfOrder = 0;
     let lastNs = 0;
     return {
-      rows: ({ count, enterNs, leaveNs }) => {
+      rows: ({ count, enterNs, leaveNs, flags }) => {
         seen += count;
         for (let row = 0; row < count; row += 1) {
           if (!(enterNs[row] > 0 && leaveNs[row] >= enterNs[row])) backwards += 1;
           if (enterNs[row] < lastNs) outOfOrder += 1;
+          if ((flags[row] & rowFlags.unknown) === 0) grants += 1;
           lastNs = enterNs[row];
         }
       },
@@ -50,7 +52,7 @@ export default {
           ...[standstillEvidence(standstillMs) ?? []].flat(),
         ];
         const violations = wrong.reduce((sum, one) => sum + Math.abs(one.seen - one.expected), others.length);
-        return judged(this.name, true, violations, seen, [...wrong, ...others]);
+        return judged(this.name, true, violations, grants, [...wrong, ...others]);
       },
     };
   },

@@ -3,7 +3,7 @@
  * happen, for example, if the client is paused just before its write.
  */
 import type { Check, ResourceRows } from '../../contract/index.js';
-import { because, excuseForLateness, judgedIfComplete, undecided } from './shared/verdict.js';
+import { because, excuseForLateness, judgedIfComplete, undecided, wasStarvedAt } from './shared/verdict.js';
 import { SectionFinder, diagramOfGrants, refused, resourceEvidence } from './shared/resource-operations.js';
 
 const maxEvidence = 4;
@@ -43,9 +43,10 @@ export default {
         });
         const lateContender = described.length > 0 ? rows.contender[described[0].late] : null;
         const section = grantsToDraw.found.find(({ contender }) => contender === lateContender);
+        const wereAllStarved = late.every((one) => wasStarvedAt(history, context, rows.atNs[one.late]));
         return {
           ...judgedIfComplete(history, this.name, context.claims.exclusion, late.length, grants, evidence),
-          excuse: excuseForLateness(history, context, section),
+          excuse: excuseForLateness(history, context, section, wereAllStarved),
         };
       },
     };

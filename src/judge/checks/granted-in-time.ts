@@ -13,6 +13,7 @@ export default {
   open(history, context) {
     const { exclusion } = context.claims;
     const hasWrongClocks = history.faults.some(({ breaksClocks }) => breaksClocks);
+    let grants = 0;
     let late = 0;
     let starved = 0;
     const evidence: LeaseEvidence[] = [];
@@ -20,12 +21,13 @@ export default {
       rows: (block) => {
         for (let row = 0; row < block.count; row += 1) {
           const flags = block.flags[row];
+          if ((flags & rowFlags.unknown) === 0) grants += 1;
           if ((flags & rowFlags.lateGrant) === 0) continue;
           const waitedMs = block.acquireUs[row] / 1000;
           // After its wall clock jumps, a client can mistake a fresh lease for an expired one. This is not a violation.
           if (hasWrongClocks && waitedMs < context.ttlMs / 2) continue;
           late += 1;
-          if (wasStarvedAt(history, block.validUntilNs[row])) starved += 1;
+          if (wasStarvedAt(history, context, block.validUntilNs[row])) starved += 1;
           if (evidence.length === maxEvidence) continue;
           evidence.push({ ...leaseEvidence('granted-late', history, context, block, row), waitedMs });
         }
@@ -34,7 +36,7 @@ export default {
         const { count } = history.rows;
         if (count === 0 && history.lost.length === 0)
           return undecided(this.name, exclusion, because('nothing-granted'));
-        const result = judgedIfComplete(history, this.name, exclusion, late, count, evidence);
+        const result = judgedIfComplete(history, this.name, exclusion, late, grants, evidence);
         return late > 0 && starved === late ? { ...result, excuse: because('no-cpu') } : result;
       },
     };

@@ -2,15 +2,17 @@
  * Checks for lost updates, which happen when two clients change the protected data at the same time. An update was lost
  * if a counter is too low, or if the same value was written to an item twice.
  */
-import type {
-  Check,
-  CheckContext,
-  CountEvidence,
-  History,
-  CheckResult,
-  ResourceHistory,
+import {
+  rowFlags,
+  type Check,
+  type CheckContext,
+  type CountEvidence,
+  type History,
+  type CheckResult,
+  type ResourceHistory,
+  type RunChecker,
 } from '../../contract/index.js';
-import { excuseForLateness, because, judgedIfComplete, undecided } from './shared/verdict.js';
+import { excuseForLateness, because, judgedIfComplete, undecided, wasStarvedAt } from './shared/verdict.js';
 import { SectionFinder, diagramOfGrants, resourceEvidence, writesSeen } from './shared/resource-operations.js';
 
 const name = 'lost-updates';
@@ -22,7 +24,7 @@ export default {
   open(history, context) {
     const { resource } = history;
     if (resource === null || context.harm?.costOnly === true) return null;
-    if (resource.kind === 'memory') return { close: () => inMemory(history, context, resource) };
+    if (resource.kind === 'memory') return memoryChecker(history, context, resource);
     const { exclusion } = context.claims;
     const { rows } = resource;
     const { accepted, repeated } = writesSeen(rows);
@@ -39,19 +41,39 @@ export default {
           const found = { what: 'written-twice', harm: context.harm?.one ?? null, diagram } as const;
           return resourceEvidence(found, history, context, rows, again, first);
         });
+        const wereAllStarved = repeated.every(({ again }) => wasStarvedAt(history, context, rows.atNs[again]));
         return {
           ...judgedIfComplete(history, name, exclusion, repeated.length, accepted, evidence),
-          excuse: excuseForLateness(history, context, grantsToDraw.found[0]),
+          excuse: excuseForLateness(history, context, grantsToDraw.found[0], wereAllStarved),
         };
       },
     };
   },
 } satisfies Check;
 
+type Counts = Extract<ResourceHistory, { kind: 'memory' }>;
+
+/** Checks counters in shared memory. They record no times, so a loss is dated by the holders that overran their lease. */
+function memoryChecker(history: History, context: CheckContext, counts: Counts): RunChecker {
+  let overruns = 0;
+  let starved = 0;
+  return {
+    rows: ({ count, flags, leaveNs, validUntilNs }) => {
+      for (let row = 0; row < count; row += 1) {
+        if (leaveNs[row] < validUntilNs[row] || (flags[row] & rowFlags.unknown) !== 0) continue;
+        overruns += 1;
+        if (wasStarvedAt(history, context, validUntilNs[row])) starved += 1;
+      }
+    },
+    close: () => inMemory(history, context, counts, overruns > 0 && starved === overruns),
+  };
+}
+
 function inMemory(
   history: History,
   context: CheckContext,
-  { believed, found }: Extract<ResourceHistory, { kind: 'memory' }>,
+  { believed, found }: Counts,
+  wereAllStarved: boolean,
 ): CheckResult {
   const evidence: CountEvidence[] = believed.flatMap((expected, key) => {
     const seen = found[key];
@@ -65,6 +87,6 @@ function inMemory(
     return undecided(name, context.claims.exclusion, because('nothing-written'));
   return {
     ...judgedIfComplete(history, name, context.claims.exclusion, lost, made, evidence),
-    excuse: excuseForLateness(history, context, undefined),
+    excuse: excuseForLateness(history, context, undefined, wereAllStarved),
   };
 }

@@ -26,6 +26,8 @@ export default {
         wrongReleaser: null,
         diagram: null,
       }));
-    return { close: () => judged(this.name, context.claims.exclusion, doubleGrants, history.rows.count, evidence) };
+    return {
+      close: () => judged(this.name, context.claims.exclusion, doubleGrants, history.counters.grants, evidence),
+    };
   },
 } satisfies Check;

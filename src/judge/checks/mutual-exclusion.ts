@@ -19,13 +19,12 @@ export default {
     return {
       rows: (block) => sweep.rows(block),
       close: () => {
-        const { count } = history.rows;
-        if (!sweep.hasGrants && history.lost.length === 0)
+        if (sweep.grants === 0 && history.lost.length === 0)
           return undecided(this.name, exclusion, because('nothing-granted'));
         const evidence = sweep.broken
           .slice(0, maxEvidence)
           .map((broken, at) => evidenceOf(history, context, broken, at === 0));
-        return judgedIfComplete(history, this.name, exclusion, sweep.brokenLeases, count, evidence);
+        return judgedIfComplete(history, this.name, exclusion, sweep.brokenLeases, sweep.grants, evidence);
       },
     };
   },

@@ -3,7 +3,15 @@
  * contenders work at the same time. This is a mistake of the holder, not of the lock.
  */
 import type { Check } from '../../contract/index.js';
-import { because, excuseForLateness, judgedIfComplete, sinceOpeningMs, spanMs, undecided } from './shared/verdict.js';
+import {
+  because,
+  excuseForLateness,
+  judgedIfComplete,
+  sinceOpeningMs,
+  spanMs,
+  undecided,
+  wasStarvedAt,
+} from './shared/verdict.js';
 import { overlapDiagram } from './shared/diagram.js';
 import { OverlapSweep } from './shared/overlaps.js';
 import { diagramSourceOf } from './shared/diagram-source.js';
@@ -12,7 +20,10 @@ export default {
   name: 'overstay',
   help: 'a client stops its work before another client gets its lock',
   open(history, context) {
-    const sweep = new OverlapSweep(history.rows.keys);
+    let wereAllStarved = true;
+    const sweep = new OverlapSweep(history.rows.keys, (atNs, kind) => {
+      if (kind === 'overstay') wereAllStarved &&= wasStarvedAt(history, context, atNs);
+    });
     return {
       rows: (block) => sweep.rows(block),
       close: () => {
@@ -29,9 +40,11 @@ export default {
           wrongReleaser: null,
           diagram: overlapDiagram(diagramSourceOf(history), context, overlap),
         }));
-        const excuses = sweep.overstayed.map(({ inside }) => excuseForLateness(history, context, inside));
+        const excuses = sweep.overstayed.map(({ inside }) =>
+          excuseForLateness(history, context, inside, wereAllStarved),
+        );
         return {
-          ...judgedIfComplete(history, this.name, false, sweep.overstays, history.rows.count, evidence),
+          ...judgedIfComplete(history, this.name, false, sweep.overstays, sweep.grants, evidence),
           excuse: excuses.includes(null) ? null : (excuses[0] ?? null),
         };
       },

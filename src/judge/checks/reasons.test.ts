@@ -5,8 +5,9 @@ import assumptions from './assumptions.js';
 import keysLeft from './keys-left.js';
 import lostUpdates from './lost-updates.js';
 import mutualExclusion from './mutual-exclusion.js';
-import { heldTwice, isViolation, judgeHistory } from './shared/run-checks.js';
+import { isViolation, judgeHistory } from './shared/run-checks.js';
 import { context, historyOf, verdictOf } from './testing.js';
+import { heldTwice } from '../../measure/metrics/assessment.testing.js';
 
 const job = { contender: 1, enter: 0, leave: 100, validUntil: 1000 };
 const key = { keysLeft: ['a'] };

@@ -23,6 +23,7 @@ export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResult
   let first: { readonly side: Side; readonly result: WindowResult; readonly isDisturbed: boolean } | null = null;
   await runGeneration({
     ...turns,
+    isComparison: true,
     contestants: sides.map((side) => contestants[side]),
     doubleGrantLimit: () => Infinity,
     isOver: () => isEnough(pairs),

@@ -40,9 +40,15 @@ export function requestsOf({ requests, attempts, grants, refused, cancelled }: R
   );
 }
 
+/** Counts the requests that were still open after the short drain, so that a longer drain cannot raise the capacity. */
+const unfinished = ({ open, overdue = 0 }: Requests): number => open + overdue;
+
 /** @param standingQueue This many requests can still be open at the end without counting as lost. */
 export function lostShare(all: readonly Requests[], standingQueue = 0): number {
-  const lost = sum(all, ({ asked, succeeded, open }) => asked - succeeded - Math.min(open, standingQueue));
+  const lost = sum(
+    all,
+    (one) => one.asked - one.succeeded + (one.overdue ?? 0) - Math.min(unfinished(one), standingQueue),
+  );
   return lost / (sum(all, ({ asked }) => asked) || 1);
 }
 
@@ -116,7 +122,9 @@ export function backlogGrows(series: readonly SeriesPoint[], standingQueue = 0):
     before >= leastGrowth && after >= 1.2 * before && after - before >= Math.max(leastGrowth, growingShare * asked);
   // Long calls also fill up during a short run, but they do not become slower.
   const meanUs = sum(middle, (one) => one.asked * (one.meanUs ?? 0)) / asked;
-  const isSlower = meanUs > 1.5 * Math.min(...all.map(({ minUs }) => minUs ?? Infinity));
+  // If only the longer drain let requests finish, any slowdown counts.
+  const slowerFactor = middle.some(({ overdue }) => overdue) ? 1.01 : 1.5;
+  const isSlower = meanUs > slowerFactor * Math.min(...all.map(({ minUs }) => minUs ?? Infinity));
   return isGrowing && finalBacklog >= last[0].backlog && (isSlower || middle.some(({ open }) => open > 0));
 }
 

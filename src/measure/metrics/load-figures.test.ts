@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { SeriesPoint } from '../../contract/index.js';
-import { heldTwice } from '../../judge/checks/shared/run-checks.js';
 import { fault, run } from '../../reports/benchmark/testing.js';
 import { missedRateBeforeFault } from './run-validity.js';
+import { heldTwice } from './assessment.testing.js';
 
 /** Returns one point for each second, with 100 new requests. */
 function seriesOf(grantsEachSecond: readonly number[]): SeriesPoint[] {

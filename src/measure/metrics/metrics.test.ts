@@ -146,7 +146,7 @@ describe('a run with calls', () => {
   });
 
   it('takes the violations from the check of the app', () => {
-    const verdicts = [failed('mutual-exclusion', 5), failed('check', 1)];
+    const verdicts = [failed('check', 1)];
     expect(valueIn('violations', { ...withLocks(), verdicts })).toBe(1);
     expect(valueIn('violations', withLocks())).toBe('the calls have no check that has run');
   });

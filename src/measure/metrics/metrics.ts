@@ -22,11 +22,11 @@ import { formatCount } from '../../base/units.js';
 import { sentPerGrant } from '../record/counters.js';
 import { minSamplesAbove } from '../record/histogram.js';
 import { windowMs, type Round } from '../record/round.js';
-import { violationsOrUndecided } from '../../judge/checks/shared/run-checks.js';
 import { failedShare } from './failed.js';
 import { longestOutage } from './outage.js';
 import { hasNoFreeRate, hasNoRate } from './run-validity.js';
 import { growthKinds, growthNames, type GrowthName } from '../../contract/growth.js';
+import { assess } from './assessment.js';
 
 export interface Metric {
   /** Name for the option `--threshold`. */
@@ -414,7 +414,7 @@ function figureOf(
   summary: LatencySummary,
   { operations }: RunResult,
 ): number | string {
-  if (summary.count === 0 && statistic !== 'count') return `no ${latency} latency was measured`;
+  if (summary.count === 0 && (summary[statistic] ?? null) === null) return `no ${latency} latency was measured`;
   if (summary[statistic] === undefined) return `this result is from a version that did not store ${statistic}`;
   const needed = neededSamples(`${latency}.${statistic}`);
   const factor = Math.ceil((safetyFactor * needed) / summary.count);
@@ -433,10 +433,10 @@ function trialsViolated(run: RunResult): number | string {
 }
 
 function violations(run: RunResult): number | string {
-  if (run.calls !== undefined)
-    return run.verdicts.find(({ check }) => check === 'check')?.violations ?? 'the calls have no check that has run';
-  const count = violationsOrUndecided(run);
-  if (count === 'undecided')
-    return 'no violation was found, but lockbench could not decide whether two clients held the lock at the same time';
-  return count ?? 'this run did not check whether two clients held the lock at the same time';
+  const { violations: count, whyUntested } = assess(run);
+  if (count !== null) return count;
+  if (whyUntested !== 'not-checked') return 'the safety checks of this run are inconclusive';
+  return run.calls === undefined
+    ? 'this run did not check whether two clients held the lock at the same time'
+    : 'the calls have no check that has run';
 }

@@ -66,18 +66,14 @@ describe('a threshold', () => {
     ],
     ['wait.max', { waitUs: nothingMeasured }, 'no wait latency was measured'],
     ['violations', { verdicts: [] }, 'did not check'],
-    ['violations', { verdicts: [undecided('mutual-exclusion', 'a worker died')] }, 'could not decide'],
+    ['violations', { verdicts: [undecided('mutual-exclusion', 'a worker died')] }, 'inconclusive'],
     ['commandsPerGrant', { commandsPerGrant: null }, 'cannot see their commands'],
     ['commandsPerGrant', { commandsPerGrant: null, grants: 0 }, 'no client got the lock'],
     // Earlier versions stored 0 for lock files.
     ['roundTripsPerGrant', { roundTripsPerGrant: 0 }, 'cannot see their commands'],
     ['starved', { fairness: { jain: null, starved: 0 } }, 'no client got the lock'],
     ['throughput', { throughputHz: 0, repeats: [round(1, 0)] }, 'Use a longer --duration'],
-    [
-      'trialsViolated',
-      { trials: { count: 5, violated: 0 }, faults: [fault({ effective: false })] },
-      'could not decide',
-    ],
+    ['trialsViolated', { trials: { count: 5, violated: 0 }, faults: [fault({ effective: false })] }, 'inconclusive'],
     ['jain', { fairness: { jain: null, starved: 0 } }, 'no client got the lock'],
   ])('on %s counts as failed if there is no value', (metric, changes, words) => {
     for (const operator of ['<', '>=', '!='] as const) {

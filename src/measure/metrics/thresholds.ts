@@ -4,11 +4,12 @@
  */
 import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
 import { omit } from '../../base/omit.js';
-import { formatMs } from '../../base/units.js';
+import { formatMs, formatPercent } from '../../base/units.js';
 import { longestOutage } from './outage.js';
-import { metricNamed, valueOrReason, type Metric } from './metrics.js';
+import { metricNamed, valueOrReason } from './metrics.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 import { whyRecoveryIsOpen } from './failover-symptom.js';
+import { sharesOf } from './failed.js';
 
 /** Returns the thresholds for one strategy. The baseline `none` (no lock) gets only the thresholds that name it. */
 export function thresholdsFor(
@@ -20,17 +21,42 @@ export function thresholdsFor(
   );
 }
 
-function valueOfCall(metric: Metric, run: RunResult, call: string): number | string {
+/** Returns the run with only the requests of one call. Null if that call was not measured. */
+function runOfCall(run: RunResult, call: string): RunResult | null {
   const {
     requests,
     responseUs,
     throughputHz = null,
     errors = 0,
   } = run.calls?.calls.find(({ name }) => name === call) ?? {};
-  if (responseUs === undefined || !requests?.asked) return `no call of ${call} was measured`;
+  if (responseUs === undefined || !requests?.asked) return null;
   const latencies = { waitUs: responseUs, latencyUs: { ...run.latencyUs, response: responseUs } };
   const counts = { attempts: requests.asked, grants: requests.succeeded, errors: { errors } };
-  return valueOrReason(metric, { ...omit(run, 'unsent'), ...latencies, ...counts, requests, throughputHz });
+  return { ...omit(run, 'unsent'), ...latencies, ...counts, requests, throughputHz };
+}
+
+/** Returns the share of a threshold's requests that were still open at the end. */
+export function openShareFor({ call }: Pick<ThresholdPlan, 'call'>, run: RunResult): number {
+  const scope = call === undefined ? run : runOfCall(run, call);
+  return (scope && sharesOf(scope).open) ?? 0;
+}
+
+/** From this share of open requests, a threshold on `failed` must hold even if they all fail. */
+const decisiveOpenShare = 0.1;
+
+/** Returns why the open requests could exceed a limit on `failed`. Null if they are too few for that. */
+function whyTooManyOpen(threshold: ThresholdPlan, run: RunResult, failed: number | null): string | null {
+  if (threshold.metric !== 'failed' || failed === null) return null;
+  const open = openShareFor(threshold, run);
+  if (open < decisiveOpenShare || holds(threshold, failed * (1 - open) + open)) return null;
+  return `${formatPercent(open)} of the requests were still open at the end, and could exceed the limit. Of the others, ${formatPercent(failed)} failed`;
+}
+
+function valueFor({ metric: name, call }: ThresholdPlan, run: RunResult): number | string {
+  const metric = metricNamed(name);
+  if (metric === undefined) return `lockbench has no metric with the name ${name}`;
+  const scope = call === undefined ? run : runOfCall(run, call);
+  return scope === null ? `no call of ${call} was measured` : valueOrReason(metric, scope);
 }
 
 /** Returns why a figure meets no upper limit: the lock has not recovered, so the figure would have grown. Else null. */
@@ -45,22 +71,14 @@ function whyUnbounded({ metric, operator }: ThresholdPlan, run: RunResult): stri
 }
 
 export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
-  const metric = metricNamed(threshold.metric);
-  const figure =
-    metric === undefined
-      ? `lockbench has no metric with the name ${threshold.metric}`
-      : threshold.call === undefined
-        ? valueOrReason(metric, run)
-        : valueOfCall(metric, run, threshold.call);
-  const judged = judgeFigure(threshold, figure);
-  const why = judged.ok || judged.observed === null ? whyUnbounded(threshold, run) : null;
+  const judged = judgeFigure(threshold, valueFor(threshold, run));
+  if (!judged.ok && judged.observed !== null) return judged;
+  const why = whyUnbounded(threshold, run) ?? whyTooManyOpen(threshold, run, judged.observed);
   if (why !== null) return judgeFigure(threshold, why);
   // With a rising request rate, the overall value can pass although the last seconds were too slow. In that case, use
   // the value from the moment of the failure.
   const limit = run.course?.limits.find((one) => one.threshold === threshold.text);
-  return limit !== undefined && (judged.ok || judged.observed === null)
-    ? judgeFigure(threshold, limit.observed)
-    : judged;
+  return limit === undefined ? judged : judgeFigure(threshold, limit.observed);
 }
 
 /**

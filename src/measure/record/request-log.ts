@@ -5,6 +5,7 @@
 import type { Plan } from '../../contract/index.js';
 import { bucketCount, bucketIndex, emptyHistogram, highestNs, lowestInBucket, recordNs } from './histogram.js';
 import { windowIndex } from './shared.js';
+import { shortDrainMs } from '../../rules/drain.js';
 
 export const outcomeIndex = { succeeded: 0, gaveUp: 1, failed: 2, open: 3 } as const;
 export type OutcomeIndex = (typeof outcomeIndex)[keyof typeof outcomeIndex];
@@ -12,6 +13,8 @@ export type OutcomeIndex = (typeof outcomeIndex)[keyof typeof outcomeIndex];
 export interface Slot<Buckets = ReadonlyMap<number, number>> {
   /** Number of the requests that were planned in this slot, by `outcomeIndex`. */
   readonly outcomes: number[];
+  /** See `Requests.overdue`. Default: 0 */
+  overdue?: number;
   /** True if these requests were calculated, and never sent. */
   readonly isAdded?: true;
   sumNs: number;
@@ -100,6 +103,8 @@ export class RequestLog {
     const slot = this.#slotAt(call, plannedNs);
     const ns = endNs - plannedNs;
     slot.outcomes[outcome] += 1;
+    if (endNs > window[windowIndex.closeNs] + shortDrainMs * 1e6 && outcome === outcomeIndex.succeeded)
+      slot.overdue = (slot.overdue ?? 0) + 1;
     slot.sumNs += ns;
     if (outcome === outcomeIndex.gaveUp || outcome === outcomeIndex.failed) slot.lostNs = (slot.lostNs ?? 0) + ns;
     slot.minNs = Math.min(slot.minNs, ns);

@@ -11,7 +11,15 @@ export function requestsIn(slots: readonly Slot[]): Requests {
   const [succeeded, gaveUp, failed, open] = Object.values(outcomeIndex).map((at) =>
     sum(slots, ({ outcomes }) => outcomes[at]),
   );
-  return { asked: succeeded + gaveUp + failed + open, succeeded, gaveUp, failed, open };
+  const overdue = sum(slots, (slot) => slot.overdue ?? 0);
+  return {
+    asked: succeeded + gaveUp + failed + open,
+    succeeded,
+    gaveUp,
+    failed,
+    open,
+    ...(overdue > 0 && { overdue }),
+  };
 }
 
 /** Returns the slots of each point. A point can cover several slots, because lockbench may have been late. */

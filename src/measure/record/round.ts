@@ -41,6 +41,8 @@ export interface Round {
   /** The requests of the workers that have sent their report. Missing in results of older versions. */
   readonly requests?: Requests;
   readonly unsent?: UnsentRequests;
+  /** The warm-up requests that waited through the whole round, and the longest wait if they are included. */
+  readonly starvedRequests?: { readonly count: number; readonly longestWaitUs: number };
   readonly cutOff?: CutOffClients;
   /** Number of jobs that had to stop because their lease ended. Missing if there were none. */
   readonly cutShortJobs?: number;

@@ -20,6 +20,8 @@ import { windowOf } from './window.js';
 import { withAfterFault } from './after-fault.js';
 import { lightTurns, measureLightLoad } from './light-load.js';
 import { withFailover } from './failover/failover-watch.js';
+import { needsWindow } from './enough-samples.js';
+import { sampleCount } from '../record/histogram.js';
 
 export interface Contestant {
   readonly strategy: StrategyPlan;
@@ -29,7 +31,7 @@ export interface Contestant {
   readonly keyPrefix: string;
 }
 
-export interface Turns extends BenchmarkContext {
+export interface Turns extends BenchmarkContext, Pick<RoundSpec, 'isComparison'> {
   readonly contestants: readonly Contestant[];
   /** Workers that are already running, one array for each strategy. If null, new workers are started. */
   readonly startedWorkers: readonly (readonly StartedWorker[])[] | null;
@@ -138,7 +140,12 @@ export async function runGeneration(turns: Turns): Promise<void> {
     for (const measurement of due) {
       const lastRounds = new Map<Contestant, MeasuredRound>();
       const before = measurement.generations * (repeat - 1) + generation - (plan.generations - measurement.generations);
-      for (let window = 0; window < measurement.windows && turns.isOver?.() !== true; window += 1) {
+      const samples = contestants.map(() => 0);
+      for (
+        let window = 0;
+        needsWindow(measurement, plan.repeat, window, samples) && turns.isOver?.() !== true;
+        window += 1
+      ) {
         const round = before * measurement.windows + window + 1;
         for (const at of shuffled([...contestants.keys()], random)) {
           if (signal.aborted) return;
@@ -175,6 +182,7 @@ export async function runGeneration(turns: Turns): Promise<void> {
           clock.finished(measurement.name, nowMs() - startMs);
           turns.onRound(contestant, measured);
           lastRounds.set(contestant, measured);
+          if (measurement.leastSamples !== undefined) samples[at] += sampleCount(windowOf(measured).histograms.service);
         }
       }
       if (measurement.name === 'free') await addLightLoads(turns, lastRounds);

@@ -6,7 +6,7 @@ import { readConflicts } from '../record/cell.js';
 import type { ChunkSource } from '../record/chunk-places.js';
 import { isUnanswered, sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
 import { Handoffs, ViolationSeries, OrphanedLocks, CutShortJobs } from './grant-counts.js';
-import { mergeHistograms, type Round, type RoundData } from '../record/round.js';
+import { mergeHistograms, type Histograms, type Round, type RoundData } from '../record/round.js';
 import { controlOf, liveIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import { readHistory } from '../record/stored-run.js';
 import type { WorkerReport } from '../worker/protocol.js';
@@ -21,6 +21,7 @@ import { resourcesUsed } from './usage.js';
 import { requestsIn } from '../record/request-series.js';
 import { withOutages } from './outages/account.js';
 import { GrantGaps } from './outages/grant-gaps.js';
+import { exactMaxNs, sampleCount } from '../record/histogram.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
@@ -88,6 +89,9 @@ export function collect(
           reports.map((report) => report[what]),
           stored.history.counters.grants,
         );
+  const recorded = mergeHistograms(columns.map((worker) => worker.histograms));
+  // `wait` must describe the same requests as `failed`, so it leaves out those of the warm-up.
+  const histograms = { ...recorded, wait: recorded.response.slice() };
   const round: Round = {
     strategy: spec.strategy.label,
     measurement: spec.measurement,
@@ -97,6 +101,7 @@ export function collect(
     nodeNames: spec.servers.servers.map(({ name }) => name),
     measured: sumCounters(columns.map((worker) => worker.measured)),
     requests: requestsIn(logs.flatMap(({ slots }) => slots)),
+    ...starvedRequestsIn(recorded),
     grantsInWindow: live(liveIndex.grantsInWindow),
     startedInWindow: live(liveIndex.startedInWindow),
     handoffs: handoffs.count,
@@ -126,7 +131,6 @@ export function collect(
     interrupted: spec.signal.aborted,
   };
   const kept = reports.flatMap((report) => report.kept);
-  const histograms = mergeHistograms(columns.map((worker) => worker.histograms));
   return {
     round: withOutages(round, { spec, measured }, gaps, histograms, workerGaps.all),
     folder: basename(spec.historyFolder!),
@@ -136,6 +140,11 @@ export function collect(
     histograms,
     machines: machineRounds(spec.plan, columns),
   };
+}
+
+function starvedRequestsIn({ wait, response }: Histograms): Pick<Round, 'starvedRequests'> {
+  const count = sampleCount(wait) - sampleCount(response);
+  return count > 0 ? { starvedRequests: { count, longestWaitUs: Math.round(exactMaxNs(wait) / 1000) } } : {};
 }
 
 /**

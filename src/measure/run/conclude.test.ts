@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { RepeatResult, ThresholdResult } from '../../contract/index.js';
 import { failed, fault, run } from '../../reports/benchmark/testing.js';
-import { exitCodeOf } from './conclude.js';
+import { exitCodeOf } from '../metrics/assessment.js';
 
 const crossed: ThresholdResult = {
   text: 'acquire.p99<1us',

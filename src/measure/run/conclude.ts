@@ -21,14 +21,8 @@ import { listPlugins } from '../../user-code/plugins.js';
 import { planFor, type BenchmarkContext } from './round-spec.js';
 import type { UncontendedResults } from './window.js';
 import { countHarm, countRefused } from '../../judge/checks/shared/resource-operations.js';
-import { contextOf, judgeHistory, isViolation } from '../../judge/checks/shared/run-checks.js';
-import {
-  dueHzOf,
-  fellBehindInFailover,
-  hasLostTooManyServers,
-  invalidity,
-  startedOnTime,
-} from '../metrics/run-validity.js';
+import { contextOf, judgeHistory } from '../../judge/checks/shared/run-checks.js';
+import { dueHzOf, fellBehindInFailover, hasLostTooManyServers, startedOnTime } from '../metrics/run-validity.js';
 import { judgeThreshold, thresholdsFor } from '../metrics/thresholds.js';
 import type { Round } from '../record/round.js';
 import type { CollectedRound } from './collect.js';
@@ -47,6 +41,8 @@ import type { RunStore } from '../record/run-folder.js';
 import { longestOutage } from '../metrics/outage.js';
 import { capacityOfRamp } from '../metrics/ramp-capacity.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
+import { exitCodeOf } from '../metrics/assessment.js';
+import { withExportedFields } from '../metrics/exported.js';
 
 /** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
 export interface Rounds {
@@ -164,7 +160,7 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
   const { startedAt, warnings, failure, endedEarly, control, interruptedExitCode } = ending;
   const isPossible = !signal.aborted && failure === null && parts.machines?.isComplete !== false;
   const power = control && isPossible ? (powerOfContestant(plan, rounds) ?? (await detectionPower(parts))) : null;
-  const runs = plan.strategies.flatMap((strategy) => resultOf(parts, rounds, strategy, power));
+  const runs = plan.strategies.flatMap((strategy) => resultOf(parts, rounds, strategy, power)).map(withExportedFields);
   const interrupted = signal.aborted;
   const judged = [...rounds.judged.values()].flat();
   const lost = judged.some(({ round }) => round.history.lost.length > 0);
@@ -189,17 +185,6 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
     ),
   };
   return writeResult(store, ending.amend?.(result) ?? result, judged, rounds.free);
-}
-
-/**
- * Returns the exit code of the most serious problem. A broken lock comes first, then a run that is not valid, and then
- * a threshold that was not met.
- */
-export function exitCodeOf(runs: readonly RunResult[], lost: boolean): number {
-  if (runs.some((run) => run.verdicts.some(isViolation))) return exitCodes.violation;
-  if (lost || runs.some((run) => invalidity(run).length > 0)) return exitCodes.invalid;
-  if (runs.some((run) => run.thresholds.some(({ ok }) => !ok))) return exitCodes.threshold;
-  return exitCodes.ok;
 }
 
 /** Returns a warning for each lock that was not measured, or only partly, because the run ended early. */

@@ -1,5 +1,7 @@
-/** Extends a short measurement of a free lock that has too few samples for a median, for example on a busy machine. */
+/** Extends an uncontended measurement that has too few samples for a median or for a threshold. */
 import { mergedHistogram, sampleCount, samplesFor } from '../record/histogram.js';
+import type { Measurement } from '../../contract/index.js';
+import { longestSamplingMs } from '../../rules/limits.js';
 
 /** Limit for the further windows together, in ms. */
 const mostAddedMs = 6000;
@@ -20,4 +22,21 @@ export async function withEnoughSamples(
     all = mergedHistogram([all, more]);
   }
   return all;
+}
+
+/**
+ * Returns whether one set of workers must measure another window to reach its share of `leastSamples`.
+ * @param samples The number of samples that each lock has after `windows` windows.
+ */
+export function needsWindow(
+  measurement: Measurement,
+  repeat: number,
+  windows: number,
+  samples: readonly number[],
+): boolean {
+  if (windows < measurement.windows) return true;
+  const { leastSamples = 0, generations, windowMs } = measurement;
+  const workerSets = generations * repeat;
+  const hasTimeLeft = workerSets * (windows + 1) * windowMs <= longestSamplingMs;
+  return hasTimeLeft && samples.some((count) => count > 0 && count * workerSets < leastSamples);
 }

@@ -11,7 +11,7 @@ export function machineRounds({ machines = 0 }: Plan, workers: readonly WorkerCo
   return workersByMachine(machines, workers).map((own) => ({
     grants: own.reduce((sum, { live }) => sum + live[liveIndex.grantsInWindow], 0),
     acquire: sumOf(own.map(({ histograms }) => histograms.acquire)),
-    wait: sumOf(own.map(({ histograms }) => histograms.wait)),
+    wait: sumOf(own.map(({ histograms }) => histograms.response)),
   }));
 }
 

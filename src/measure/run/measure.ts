@@ -15,6 +15,7 @@ import { attemptsOf, isUnanswered, sumCounters } from '../record/counters.js';
 import type { FailoverWatch } from './failover/failover-watch.js';
 import type { FailoverRecords } from './failover/recovery-verdict.js';
 import { StarvationWatch, type Period } from '../../base/starvation.js';
+import { drainLimitMs } from '../../rules/drain.js';
 
 const pollMs = 20;
 /** Extra time in ms that is added to the warm-up, so that all workers are running when the measurement begins. */
@@ -24,8 +25,6 @@ const remoteOpeningMs = 150;
 /** Advance notice in ms when a measurement ends early. It gives all workers time to receive the new end time. */
 const noticeMs = 20;
 const remoteNoticeMs = 150;
-/** Maximum time in ms to wait for unfinished operations after the measurement. */
-const drainMs = 2000;
 /**
  * With `--abort-on-fail`, a measurement takes at least this many ms. A shorter one would have too little data to show
  * what went wrong.
@@ -113,7 +112,7 @@ export async function measure(
     const results = { overTime: watcher.end() };
     // An old primary that came back now would grant locks to the clients that still wait for it.
     if (spec.beforeHealing === undefined && failover === null) await schedule.end();
-    if (!signal.aborted) await drain(shared, plan, spec.shape.open, workerPool);
+    if (!signal.aborted) await drain(spec, shared, workerPool);
     const stopped = await Promise.all([workerPool.stop(), failover?.lateWorker.stop() ?? []]);
     return { ...results, answers: stopped.flat() };
   });
@@ -180,7 +179,8 @@ function closeWindow({ isolate, machines }: Plan, window: Float64Array, workerPo
  * Waits until the operations that began during the measurement have ended. Otherwise, the longest waits would be
  * missing in the results.
  */
-async function drain(shared: SharedBuffers, plan: Plan, open: boolean, workerPool: WorkerPool): Promise<void> {
+async function drain(spec: RoundSpec, shared: SharedBuffers, workerPool: WorkerPool): Promise<void> {
+  const { open } = spec.shape;
   const { window } = controlOf(shared);
   const columns = shared.workers.map(workerColumns);
   const closeNs = window[windowIndex.closeNs];
@@ -190,9 +190,9 @@ async function drain(shared: SharedBuffers, plan: Plan, open: boolean, workerPoo
       ({ live }, worker) =>
         workerPool.works(worker) && (live[liveIndex.pending] > 0 || (open && live[liveIndex.lastIntendedNs] < closeNs)),
     );
-  const untilNs = nowNs() + Math.min(drainMs, plan.waitMs + plan.ttlMs) * 1e6;
-  while ((!workerPool.hasCountersUpTo(closeNs) || busy()) && nowNs() < untilNs && !workerPool.allWorkersEnded)
-    await delay(1);
+  const untilNs = nowNs() + drainLimitMs(spec.plan, spec.measurement, spec.isComparison) * 1e6;
+  const isOver = (): boolean => nowNs() >= untilNs || workerPool.allWorkersEnded || spec.signal.aborted;
+  while ((!workerPool.hasCountersUpTo(closeNs) || busy()) && !isOver()) await delay(1);
 }
 
 function whyLost(answers: readonly (WorkerReport | string)[]): string[] {

@@ -23,6 +23,7 @@ import type { Measured, MeasuredRound } from './measure.js';
 import type { BenchmarkContext, RoundSpec } from './round-spec.js';
 import { noServers } from './servers-in-use.js';
 import { UncontendedResults, windowOf } from './window.js';
+import type { JudgedRound } from './summarise.js';
 
 /** One request of a client. */
 export interface WrittenRequest {
@@ -33,7 +34,9 @@ export interface WrittenRequest {
   readonly release?: number;
   readonly key?: number;
   /** Default: the client gets the lock */
-  readonly refusal?: 'busy' | 'too-late' | 'unreachable' | 'cancelled';
+  readonly refusal?: 'busy' | 'too-late' | 'unreachable' | 'cancelled' | 'no reply';
+  /** The lease has expired when the acquire returns. Default: false */
+  readonly isLateGrant?: boolean;
   /** The client's number among all clients. Default: `worker` */
   readonly contender?: number;
   /** The worker is killed at the end of `hold`, before it releases the lock. Default: false */
@@ -43,6 +46,8 @@ export interface WrittenRequest {
 export interface WrittenRound {
   readonly ms: number;
   readonly requests: readonly WrittenRequest[];
+  /** Index of the lock in the plan. Default: 0 */
+  readonly lock?: number;
   /** Default: `chosen` */
   readonly measurement?: RoundSpec['measurement'];
   readonly reports?: readonly Partial<WorkerReport>[];
@@ -61,8 +66,10 @@ function stepsOf(request: WrittenRequest, context: WorkerContext): Step[] {
   const begin: Step = [startMs, () => log.begins(key, startMs * 1e6)];
   const answer = (outcome: AcquireOutcome): Step => [enterMs, () => log.answered(outcome)];
   if (refusal === 'cancelled') return [begin, answer({ kind: refusal, tries: 1 })];
+  if (refusal === 'no reply') return [begin, [enterMs, () => log.abandon()]];
   if (refusal !== undefined) return [begin, answer({ kind: 'refused', why: refusal, tries: 4 })];
-  const grant = new Lease(String(key), 'token', enterMs + context.plan.ttlMs, startMs);
+  const leaseMs = request.isLateGrant === true ? 0 : context.plan.ttlMs;
+  const grant = new Lease(String(key), 'token', enterMs + leaseMs, startMs);
   const enter = answer({ kind: 'granted', grant, tries: 1, roundMs: wait, decidedMs: enterMs });
   if (request.isKilled === true) return [begin, enter, [enterMs + hold, () => log.abandon()]];
   return [
@@ -116,7 +123,7 @@ function seriesOf({ ms, requests }: WrittenRound, slotMs: number): MeasuredRound
 
 async function record(context: BenchmarkContext, written: WrittenRound, round: number): Promise<MeasuredRound> {
   const { plan } = context;
-  const [strategy] = plan.strategies;
+  const strategy = plan.strategies[written.lock ?? 0];
   const historyFolder = mkdtempSync(join(tmpdir(), 'lockbench-records-'));
   onTestFinished(() => rmSync(historyFolder, { recursive: true }));
   const shared = allocateShared(plan);
@@ -191,14 +198,16 @@ export async function resultOfRecords(
   const context = { plan, store, signal, workload, shape, faults: [], machines: null } as unknown as BenchmarkContext;
   const left = { keysLeft: [], hasWaiters: false, unreachable: [], disturbances: [], doubts: [], ...servers };
   const free = new UncontendedResults();
-  const judged = [];
+  const judged: JudgedRound[] = [];
   for (const [at, written] of rounds.entries()) {
     const round = await record(context, written, at + 1);
     if (written.measurement === 'free') free.add(0, windowOf(round), []);
-    else judged.push(await judgeRound(context, strategy, collect(round, left)));
+    else judged.push(await judgeRound(context, round.spec.strategy, collect(round, left)));
   }
   const all = {
-    judged: new Map([[strategy.label, judged]]),
+    judged: new Map(
+      plan.strategies.map(({ label }) => [label, judged.filter(({ round }) => round.strategy === label)]),
+    ),
     free: new Map(free.windows.length === 0 ? [] : [[strategy.label, free]]),
     warmups: new Map(),
     serversOf: new Map(),

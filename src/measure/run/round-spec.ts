@@ -37,6 +37,8 @@ export interface RoundSpec {
    * option.
    */
   readonly doubleGrantLimit: number;
+  /** True in `compare`, whose many short rounds keep the short drain. Default: false */
+  readonly isComparison?: boolean;
   /** True if the clients stop while a fault still lasts. They then do not wait for their last releases. */
   readonly endsDuringFault?: boolean;
   /** Measures something else with the same workers, after this measurement and before its faults are undone. */

@@ -90,7 +90,7 @@ export class RunClock {
     const elapsedMs = nowMs() - this.#startMs;
     let leftMs = -partMs;
     for (const [name, { windowMs, count, done, tookMs }] of this.#progress)
-      leftMs += (count - done) * (done > 0 ? tookMs / done : windowMs + usualExtraMs[name]);
+      leftMs += Math.max(0, count - done) * (done > 0 ? tookMs / done : windowMs + usualExtraMs[name]);
     return { elapsedMs, totalMs: elapsedMs + Math.max(0, leftMs) };
   }
 

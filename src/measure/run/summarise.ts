@@ -223,13 +223,14 @@ function totalRequests(rounds: readonly JudgedRound[]): Requests {
     const failed = tooLate + unreachable + unknown + errors;
     return { asked: attempts, succeeded: grants, gaveUp: busy, failed, open: attempts - grants - busy - failed };
   });
-  const total = (what: keyof Requests): number => all.reduce((count, one) => count + one[what], 0);
+  const total = (what: keyof Requests): number => all.reduce((count, one) => count + (one[what] ?? 0), 0);
   return {
     asked: total('asked'),
     succeeded: total('succeeded'),
     gaveUp: total('gaveUp'),
     failed: total('failed'),
     open: total('open'),
+    ...(total('overdue') > 0 && { overdue: total('overdue') }),
   };
 }
 
@@ -275,7 +276,12 @@ function lateHoldersOf(rounds: readonly JudgedRound[], ttlMs: number): RunResult
     refusal === undefined
       ? rounds.flatMap(({ round }) => round.incidents).at(-1)
       : `the server answered ${refusal.message}`;
-  return grants > 0 || error === undefined ? { grants, ttlMs } : { grants, ttlMs, error };
+  const violations = sum(
+    rounds.filter(({ round }) => isJudged(round)),
+    violationsOf,
+  );
+  const counts = { grants, ttlMs, ...(violations > 0 && { violations }) };
+  return grants > 0 || error === undefined ? counts : { ...counts, error };
 }
 
 /** Returns a warning if the lockbench process was paused, but too briefly to make the run invalid. */

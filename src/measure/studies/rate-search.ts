@@ -13,9 +13,10 @@ import {
   type RunResult,
 } from '../../contract/index.js';
 import { longestJobMs } from '../../rules/hold.js';
-import { invalidity, overloadOfRun } from '../metrics/run-validity.js';
+import { overloadOfRun } from '../metrics/run-validity.js';
 import { usesOwnServers, type FinishedRuns, type PlannedStudy, type Study, type StudyRun } from './study.js';
 import { runsOfPlan } from '../../rules/failover-runs.js';
+import { assess } from '../metrics/assessment.js';
 
 /** Initial request rate, per second. At this rate, a run of ten seconds has enough samples for the 99th percentile. */
 export const firstHz = 200;
@@ -62,7 +63,7 @@ export function rateRangeOf(runs: readonly StudyRun[], strategy: string): RateRa
     .sort((a, b) => a.rateHz - b.rateHz);
   const isMissed = ({ run, result }: RatedRun): boolean =>
     result.partial ||
-    invalidity(run).length > 0 ||
+    assess(run).whyInvalid.length > 0 ||
     overloadOfRun(run) !== null ||
     run.thresholds.some(({ ok, observed }) => !ok && observed !== null);
   const isUndecided = (one: RatedRun): boolean => !isMissed(one) && one.run.thresholds.some(({ ok }) => !ok);

@@ -39,8 +39,8 @@ export class Tally {
   }
 
   /**
-   * Returns whether a client waited for the lock during the whole measurement. These waits must be counted, because
-   * they are the longest ones.
+   * Returns whether a request from the warm-up waited through the whole measurement. Only the `wait` histogram gets
+   * these, so that a starved client shows. `collect.ts` separates them from the measured requests.
    */
   waitedThrough(intendedNs: number, endNs: number): boolean {
     const { window } = this.control;

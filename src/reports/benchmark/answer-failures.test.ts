@@ -12,7 +12,7 @@ const verdicts = [failed('mutual-exclusion', 3)];
 
 describe('a lock that failed', () => {
   const checks = [
-    ['mutual-exclusion', 'at the same time (1 time)'],
+    ['mutual-exclusion', 'at the same time (2 times)'],
     ['mutual-exclusion-recheck', 'at the same time (2 times)'],
     ['granted-in-time', 'the lease had already ended'],
     ['deadlock-freedom', 'clients were waiting; the check deadlock-freedom'],

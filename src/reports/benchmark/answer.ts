@@ -2,9 +2,9 @@
 import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatCount, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
-import { heldTwice, isExclusion, isViolation, missedFaults } from '../../judge/checks/shared/run-checks.js';
+import { isExclusion, missedFaults } from '../../judge/checks/shared/run-checks.js';
 import { endedBeforeMetrics, isTooFewSamples } from '../../measure/metrics/metrics.js';
-import { invalidity, rateReached } from '../../measure/metrics/run-validity.js';
+import { rateReached } from '../../measure/metrics/run-validity.js';
 import { isUnanswered } from '../../measure/record/counters.js';
 import { sentence } from '../shared/evidence.js';
 import { noted, summaryOf, type Summary } from '../shared/first-screen.js';
@@ -14,7 +14,7 @@ import type { Note } from '../shared/page.js';
 import { inWords, plural, groupBy } from '../shared/text.js';
 import { callsAnswer } from './calls.js';
 import {
-  checkedGrants,
+  lateViolationsOf,
   cleanGrants,
   damageOf,
   detectionPowerOf,
@@ -44,6 +44,8 @@ import {
 import { waitNotes } from './waits.js';
 import { shareZones, zoneSettingTexts } from './zones.js';
 import { fencingAdvice } from '../shared/advice.js';
+import { assess, hasFailed, isSafetyInconclusive, type WhyUntested } from '../../measure/metrics/assessment.js';
+import { isUndecided } from './facts.js';
 
 /**
  * In the answer, a violation comes first, and then a run that cannot be trusted. It is empty if nothing went wrong.
@@ -62,7 +64,7 @@ export function summaryOfRun(result: Result, isStudy = false): Summary {
     verdicts.some(({ check, verdict }) => check === 'real-jobs' && verdict === 'undecided'),
   );
   const grave = hasUntested ? searches : searched.flatMap(leadingNotes);
-  const broken = runs.filter(({ verdicts }) => verdicts.some(isViolation));
+  const broken = runs.filter(hasFailed);
   const sound = runs.filter((run) => !broken.includes(run));
   const answer = [
     ...failureAnswer(broken.filter((run) => !runsWithoutLock(run))),
@@ -149,7 +151,7 @@ function hasMistake({ lockTest }: RunResult): boolean {
 
 /** Returns whether a run's only problem is that it did not reach the requested `--rate`. */
 function isOnlyTooSlow(run: RunResult): boolean {
-  return !rateReached(run) && invalidity(run).length === 1;
+  return !rateReached(run) && assess(run).whyInvalid.length === 1;
 }
 
 /** Returns a summary that covers only correctness, and says nothing about speed. */
@@ -162,31 +164,39 @@ export function failureAnswer(runs: readonly RunResult[]): readonly string[] {
   return [...runs.filter((run) => !runsWithoutLock(run)), ...runs.filter(runsWithoutLock)].flatMap(failureOf);
 }
 
-/** If several checks fail, the summary explains only the one that is first in this list. */
-const mostSerious = [
-  'real-jobs',
-  'mutual-exclusion',
-  'mutual-exclusion-recheck',
-  'granted-in-time',
-  'deadlock-freedom',
-  'availability',
-  'validity-honoured',
-  'fencing-order',
-  'lost-lease-signalled',
-  'keys-left',
-];
+/** These checks can fail although the lock kept its promise. */
+const dataChecks = new Set(['overstay', 'lost-updates', 'contiguity']);
+
+/** Names the violations that an invalid run saw, and cannot attribute to the lock. */
+function ignoredTexts(run: RunResult): string[] {
+  const { ignored } = assess(run);
+  const [, recheck] = ignored.filter(isExclusion);
+  return ignored
+    .filter((one) => one !== recheck)
+    .map(({ check, evidence }) =>
+      withFullStop(
+        `${run.strategy}: the check ${check} is inconclusive. It saw this, but cannot attribute it to the lock: ${sentence(evidence[1])}`,
+      ),
+    );
+}
+
+function phaseText(run: RunResult): string {
+  const isOnlyLate = lateViolationsOf(run) > 0 && run.repeats.every(({ violations }) => violations === 0);
+  return isOnlyLate ? ', in the late-release phase' : '';
+}
 
 /** Returns a sentence that says why the lock or the run failed, or an empty array if there was no failure. */
 function failureOf(run: RunResult): string[] {
-  const { strategy, verdicts } = run;
-  const violated = verdicts.filter(isViolation);
+  const { strategy } = run;
+  const violated = assess(run).failures;
   if (violated.length === 0)
     return invalidityFindings(run)
       .slice(0, 1)
-      .map(({ text }) => `${strategy}: ${text.replace(/\.$/, '')}.`);
+      .map(({ text }) => `${strategy}: ${text.replace(/\.$/, '')}.`)
+      .concat(ignoredTexts(run));
   if (runsWithoutLock(run))
     return [`Without a lock (${strategy}), several clients worked at the same time, as expected.`];
-  const [verdict] = mostSerious.flatMap((name) => violated.find(({ check }) => check === name) ?? []);
+  const verdict = violated.find(({ check }) => !dataChecks.has(check));
   // Leaves out untested behaviour, because the report lists it separately (see `lockNotes`).
   if (verdict?.check === 'real-jobs')
     return verdict.evidence
@@ -194,7 +204,7 @@ function failureOf(run: RunResult): string[] {
       .map((one) => withFullStop(`The check real-jobs blames ${strategy}: ${sentence(one)}`));
   if (verdict !== undefined) {
     const failure = isExclusion(verdict)
-      ? `two clients held the lock at the same time (${timesText(verdict.violations)})`
+      ? `two clients held the lock at the same time (${timesText(verdict.violations)}${phaseText(run)})`
       : failureText(run, verdict);
     const assumption = brokenAssumption(run, verdict.check);
     return assumption === null
@@ -207,7 +217,7 @@ function failureOf(run: RunResult): string[] {
   }
   if (hasBlockedRenewal(run))
     return [`${strategy}: ${withBlame(blockedRenewalText, 'overstay', ofHolder)}. ${fencingAdvice}`];
-  const { check } = violated.find((one) => one.check === 'overstay') ?? violated[0];
+  const { check } = violated[0];
   if (check !== 'overstay' && whyDespiteExclusion(run) === null)
     return [
       `${strategy}: ${withBlame('the data that the lock should protect was damaged', check, 'cannot tell who is to blame')}.`,
@@ -246,7 +256,9 @@ function causeOf(run: RunResult, check: string): string {
 
 export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   // Skips runs that ended too early to measure their thresholds, for example after Ctrl-C.
-  const all = runs.flatMap((run) => (endedBeforeMetrics(run) ? [] : run.thresholds));
+  const all = runs.flatMap((run) =>
+    endedBeforeMetrics(run) ? [] : run.thresholds.filter((one) => one.ok || !isUndecided(one, run)),
+  );
   const missed = all.filter(({ ok }) => !ok).length;
   if (missed === 0) return [];
   const rare = all.filter(({ why }) => isTooFewSamples(why));
@@ -292,16 +304,18 @@ function processAnswer(runs: readonly RunResult[]): string[] {
   );
 }
 
+const untestedTexts: Partial<Record<WhyUntested, string>> = {
+  'one-client': 'one client cannot overlap with another. Use -c 2 or more',
+  'own-keys': 'each client has its own key',
+  'no-contention': 'no jobs overlap even without a lock. Use fewer --keys or more --hold',
+};
+
 /** Says whether this load could show a violation at all. */
 function controlAnswer(runs: readonly RunResult[]): string[] {
-  const locks = runs.filter((run) => !runsWithoutLock(run) && heldTwice(run) !== 'BROKEN' && heldTwice(run) !== null);
-  const reasons = locks.flatMap(({ contenders, keyChoice, detectionPower }) => {
-    if (contenders === 1) return 'one client cannot overlap with another. Use -c 2 or more';
-    if (keyChoice === 'own') return 'each client has its own key';
-    return detectionPower?.violationsPer1000 === 0
-      ? 'no jobs overlap even without a lock. Use fewer --keys or more --hold'
-      : [];
-  });
+  const locks = runs.filter(
+    (run) => !runsWithoutLock(run) && !assess(run).hasTwoHolders && assess(run).whyUntested !== 'not-checked',
+  );
+  const reasons = locks.flatMap((run) => untestedTexts[assess(run).whyUntested ?? 'not-checked'] ?? []);
   const texts = [...new Set(reasons)].map((reason) => `not decided: ${reason}.`);
   const controls = runs.filter(runsWithoutLock);
   const shares = locks.flatMap((run) => (run.detectionPower ?? detectionPowerOf(controls))?.violationsPer1000 || []);
@@ -313,9 +327,9 @@ function controlAnswer(runs: readonly RunResult[]): string[] {
 
 function cleanAnswer(runs: readonly RunResult[]): string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));
-  const clean = locks.filter((run) => heldTwice(run) === 'never' && !run.verdicts.some(isViolation));
+  const clean = locks.filter((run) => assess(run).violations === 0 && !isSafetyInconclusive(run));
   if (clean.length === 0) return [];
-  const grants = clean.reduce((sum, run) => sum + (cleanGrants(run) || checkedGrants(run)), 0);
+  const grants = clean.reduce((sum, run) => sum + (cleanGrants(run) || assess(run).checkedAcquires), 0);
   const subject = clean.length === locks.length ? 'No lock' : `${namesOf(clean)}: no lock`;
   return [`${subject} was held by two clients at the same time (${formatCount(grants)} grants checked).`];
 }

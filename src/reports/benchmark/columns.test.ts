@@ -185,7 +185,9 @@ it.each<[string, RunChanges, Record<string, unknown>]>([
 
 it('leaves the settings and counts of locks empty for calls', () => {
   const calls = { calls: [], locks: [], hottestKeys: [], pool: null, leftOut: [] };
-  const ofCalls = Object.fromEntries(fieldsOf({ ...full, calls }));
+  const ofCalls = Object.fromEntries(
+    fieldsOf({ ...full, calls, verdicts: full.verdicts.filter(({ verdict }) => verdict === 'pass') }),
+  );
   const emptied = Object.keys({ ...first, ...afterLatencies }).filter((name) => ofCalls[name] === null);
   expect(emptied.filter((name) => !name.startsWith('acquire')).join(' ')).toBe(
     'client holder workload ttlMs holdMs waitMs tries refusedBusy refusedTooLate refusedUnreachable unknown handoffHz ' +

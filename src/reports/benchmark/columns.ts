@@ -7,6 +7,8 @@ import { endedBeforeMetrics, metrics, valueOf } from '../../measure/metrics/metr
 import { highestRate } from '../shared/evidence.js';
 import type { Field, Page } from '../shared/page.js';
 import { cleanGrants, libraryOf, throughputOf } from './contestant.js';
+import { exportedAssessment } from '../../measure/metrics/exported.js';
+import { tripsToLock } from '../../measure/metrics/free-lock.js';
 
 type Columns = Readonly<Record<string, (run: RunResult, result: Result) => Field>>;
 
@@ -92,7 +94,7 @@ const faultColumns: Columns = {
   thresholdsCrossed: (run) => run.thresholds.filter(({ ok }) => !ok).length,
 };
 
-/** Add new columns only at the end, because other programs may rely on the positions of the existing columns. */
+/** Other programs may rely on the positions of these columns. */
 const columns: Columns = {
   ...planColumns,
   ...countColumns,
@@ -102,13 +104,28 @@ const columns: Columns = {
   ...faultColumns,
 };
 
+/** These columns follow those of the metrics. Add new columns here, at the end. */
+const appendedColumns: Columns = {
+  outcome: (run) => exportedAssessment(run).outcome,
+  outcomeReason: (run) => exportedAssessment(run).reason,
+  checkedAcquires: (run) => exportedAssessment(run).checkedAcquires,
+  openShare: (run) => exportedAssessment(run).openShare,
+  lowerBounds: (run) => exportedAssessment(run).lowerBounds.join(';'),
+  neverRecovered: (run) => exportedAssessment(run).neverRecovered,
+  uncontendedRoundTrips: tripsToLock,
+  uncontendedOneClientP50Us: (run) => run.freeLockUs ?? null,
+  uncontendedCommands: (run) => run.freeKey?.commandsPerGrant ?? null,
+  uncontendedClientCpuUs: (run) => run.freeKey?.clientCpuUs ?? null,
+  uncontendedBusiestServerCpuUs: (run) => run.freeKey?.busiestServerCpuUs ?? null,
+};
+
 /** These columns are empty for the calls of an app, because its own code takes the locks. */
 const onlyForLocks =
-  /^(client|holder|workload|(ttl|hold|wait)Ms|tries|refused[A-Z].*|backlog.*|resource|fencing|orphans.*)$/;
+  /^(client|holder|workload|(ttl|hold|wait)Ms|tries|checkedAcquires|refused[A-Z].*|backlog.*|resource|fencing|orphans.*)$/;
 
 export function csvTableOf(result: Result): Page['csvTable'] {
   // Appends the metrics that have no fixed position in `columns`.
-  const all = { ...columns, ...metricColumns() };
+  const all = { ...columns, ...metricColumns(), ...appendedColumns };
   return {
     columns: Object.keys(all),
     rows: result.runs.map((run) =>

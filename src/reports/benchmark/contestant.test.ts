@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import type { RunResult, ThresholdResult } from '../../contract/index.js';
 import {
-  checkedGrants,
   cleanGrants,
   createFinding,
   detectionPowerOf,
@@ -18,6 +17,7 @@ import {
   wasHit,
 } from './contestant.js';
 import { control, etcd, failed, fault, passed, run, undecided, type RunChanges } from './testing.js';
+import { assess } from '../../measure/metrics/assessment.js';
 
 it('takes only a run without servers and without a promise for the control run', () => {
   const { topology, claims } = control(1);
@@ -91,7 +91,7 @@ it('counts the grants that were checked, and those that passed', () => {
   const runs = [verdicts, [undecided('assumptions', ''), failed('mutual-exclusion', 1)]].map((all) =>
     run('a', { verdicts: all, grants: 50 }),
   );
-  expect(runs.map(checkedGrants)).toEqual([80, 50]);
+  expect(runs.map((one) => assess(one).checkedAcquires)).toEqual([80, 50]);
   expect(runs.map(cleanGrants)).toEqual([70, 0]);
 });
 

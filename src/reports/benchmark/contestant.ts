@@ -1,10 +1,10 @@
-import type { FaultRecord, RunResult } from '../../contract/index.js';
-import { isExclusion, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { exitCodes, type FaultRecord, type RunResult } from '../../contract/index.js';
+import { isExclusion } from '../../judge/checks/shared/run-checks.js';
 import { metricNamed, valueOf } from '../../measure/metrics/metrics.js';
-import { invalidity } from '../../measure/metrics/run-validity.js';
 import { formatCount } from '../../base/units.js';
 import type { EvidenceItem, Finding, Level } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
+import { assess, exitCodeOf } from '../../measure/metrics/assessment.js';
 
 /**
  * Returns whether this is the control run, `--strategy none`. It uses no lock, so the checks should find violations.
@@ -15,7 +15,7 @@ export function runsWithoutLock(run: RunResult): boolean {
 
 /** Returns whether a run is valid, has no violations and meets all thresholds. */
 export function hasPassed(run: RunResult): boolean {
-  return !run.verdicts.some(isViolation) && run.thresholds.every(({ ok }) => ok) && invalidity(run).length === 0;
+  return exitCodeOf([run], false) === exitCodes.ok;
 }
 
 export const namesOf = (runs: readonly RunResult[]): string => inWords(runs.map(({ strategy }) => strategy));
@@ -59,11 +59,6 @@ export function throughputOf(run: RunResult): number | null {
 export function libraryOf({ client, clientOptions, backend }: RunResult): string {
   const { library } = clientOptions;
   return client ?? (typeof library === 'string' ? library : backend);
-}
-
-/** Returns the number of successful acquires that were checked for violations, including those of the warm-up. */
-export function checkedGrants({ verdicts, grants }: RunResult): number {
-  return verdicts.find(({ check }) => check === 'assumptions')?.samples || grants;
 }
 
 /**
@@ -117,7 +112,17 @@ export function createFinding(
 export function detectionPowerOf(runs: readonly RunResult[]): RunResult['detectionPower'] {
   const control = runs.find((run) => runsWithoutLock(run) && run.grants > 0);
   if (control === undefined) return runs.flatMap(({ detectionPower }) => detectionPower ?? [])[0] ?? null;
-  const grants = checkedGrants(control);
+  const grants = assess(control).checkedAcquires;
   const violations = Math.max(0, ...control.verdicts.filter(isExclusion).map((verdict) => verdict.violations));
   return { grants, violationsPer1000: (1000 * violations) / grants };
+}
+
+/** Returns the number of violations in the late-release phase. */
+export function lateViolationsOf(run: RunResult): number {
+  const { lateHolders, repeats } = run;
+  if (lateHolders === null) return 0;
+  if (lateHolders.violations !== undefined) return lateHolders.violations;
+  // An older result has no count for that phase, but a violation outside its contended rounds must be from there.
+  if (repeats.length === 0 || repeats.some(({ violations }) => violations > 0)) return 0;
+  return Math.max(0, ...assess(run).failures.map(({ check, violations }) => (check === 'real-jobs' ? 0 : violations)));
 }

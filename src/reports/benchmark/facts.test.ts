@@ -106,7 +106,7 @@ it('lists the two checks of mutual exclusion once', () => {
   expect(checkFacts(result([run('a', { verdicts }), run('b', { verdicts: [] })]))).toEqual([
     {
       labels: ['a'],
-      text: 'FAILED: keys-left (2 times, not promised), mutual-exclusion (4 times). Checks without a result: overstay. 1 check passed',
+      text: 'FAILED: keys-left (2 times, not promised), mutual-exclusion (5 times). Checks without a result: overstay. 1 check passed',
     },
     { labels: ['b'], text: 'no check was made' },
   ]);

@@ -20,9 +20,10 @@ import { failedShare } from '../../measure/metrics/failed.js';
 import type { Fact } from '../shared/page.js';
 import { groupBy, plural } from '../shared/text.js';
 import { libraryOf, roundsWord, timesText } from './contestant.js';
-import { isMetricLowerBound } from './waits.js';
 import { loadName } from './loads.js';
-import { isZeroUndecided } from './main-table.js';
+import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
+import { openShareFor } from '../../measure/metrics/thresholds.js';
+import { isMetricLowerBound } from '../../measure/metrics/exported.js';
 
 export function planLines({ environment, seed, startedAt, runs }: Result): readonly string[] {
   const lines = [`lockbench ${environment.lockbench}, seed ${seed}, ${startedAt}`];
@@ -164,14 +165,15 @@ function durabilityText({ backend, durability, persistence, topology: { nodes } 
  * Returns the results of all checks for each lock, such as `FAILED: mutual-exclusion (412 times). 8 checks passed`.
  */
 export function checkFacts({ runs }: Result): readonly Fact[] {
-  return sharedFacts(runs, ({ verdicts }) => {
+  return sharedFacts(runs, (run) => {
+    const { verdicts } = run;
     const titles = { fail: 'FAILED', undecided: 'Checks without a result' } as const;
     const parts = (['fail', 'undecided'] as const).flatMap((kind) => {
       const found = verdicts.filter(({ verdict }) => verdict === kind);
       // Two checks test mutual exclusion. If both have the same result, list only the first.
       const second = found.filter(isExclusion).at(1);
       const shown = found.filter((verdict) => verdict !== second);
-      return shown.length === 0 ? [] : `${titles[kind]}: ${shown.map(checkText).join(', ')}`;
+      return shown.length === 0 ? [] : `${titles[kind]}: ${shown.map((one) => checkText(one, run)).join(', ')}`;
     });
     const passed = verdicts.filter(({ verdict }) => verdict === 'pass').length;
     if (passed > 0) parts.push(`${passed} ${plural(passed, 'check')} passed`);
@@ -179,10 +181,11 @@ export function checkFacts({ runs }: Result): readonly Fact[] {
   });
 }
 
-function checkText(verdict: Verdict): string {
+function checkText(verdict: Verdict, run: RunResult): string {
   if (verdict.verdict !== 'fail') return verdict.check;
   const blame = isViolation(verdict) || isInvalid(verdict) ? '' : ', not promised';
-  return `${verdict.check} (${timesText(verdict.violations)}${blame})`;
+  const { violations } = (isExclusion(verdict) && assess(run).failures.find(isExclusion)) || verdict;
+  return `${verdict.check} (${timesText(violations)}${blame})`;
 }
 
 /**
@@ -200,9 +203,11 @@ export function rateFacts({ runs }: Result): readonly Fact[] {
     }));
 }
 
-/** Returns whether a threshold is met only because the run could not have shown a violation. */
-export const isUndecided = ({ ok, metric }: ThresholdResult, run: RunResult): boolean =>
-  ok && (metric === 'violations' || metric === 'trialsViolated') && isZeroUndecided(run);
+/** Returns whether a threshold on violations has no result, and has not set the exit code either. */
+export function isUndecided({ ok, metric }: ThresholdResult, run: RunResult): boolean {
+  if (metric !== 'violations' && metric !== 'trialsViolated') return false;
+  return isSafetyInconclusive(run) && (ok || assess(run).outcome === 'invalid');
+}
 
 export function thresholdFacts({ runs }: Result): readonly Fact[] {
   const facts = runs.flatMap((run) =>
@@ -218,13 +223,21 @@ export function thresholdFacts({ runs }: Result): readonly Fact[] {
 export function thresholdText(threshold: ThresholdResult, run?: RunResult): string {
   const { observed, unit, ok, why } = threshold;
   if (run !== undefined && isUndecided(threshold, run))
-    return 'not decided, because this run could not have shown a violation';
+    return `not decided, because this run ${ok ? 'could not have shown a violation' : 'is not valid'}`;
   if (observed === null) return `not met, because ${why}`;
   const bound = run !== undefined && isMetricLowerBound(threshold.metric, run) ? 'at least ' : '';
   const value =
-    bound + formatFigure(observed, unit) + (/^acquire\.(?!count)/.test(threshold.metric) ? ' without waiting' : '');
+    bound +
+    formatFigure(observed, unit) +
+    (/^acquire\.(?!count)/.test(threshold.metric) ? ' without waiting' : '') +
+    openText(threshold, run);
   if (!ok) return `${value}, not met`;
   return run === undefined ? value : value + failedHint(threshold, run);
+}
+
+function openText(threshold: ThresholdResult, run: RunResult | undefined): string {
+  if (threshold.metric !== 'failed' || run === undefined) return '';
+  return ` (${formatPercent(openShareFor(threshold, run))} still open)`;
 }
 
 /** Points to the metric `failed`, because requests can fail quickly and without an error. */

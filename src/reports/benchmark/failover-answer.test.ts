@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import { exitCodes, type RunResult } from '../../contract/index.js';
-import { exitCodeOf } from '../../measure/run/conclude.js';
 import table from '../table.js';
 import { runPage } from './page.js';
 import { failed, fault, rendered, result, run } from './testing.js';
+import { exitCodeOf } from '../../measure/metrics/assessment.js';
 
 const recovered = {
   recovery: 'recovered',

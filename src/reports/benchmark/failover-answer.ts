@@ -11,7 +11,7 @@ import {
 import { formatMs, formatSettingMs } from '../../base/units.js';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { Result } from '../../contract/index.js';
-import { isExclusion, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { isExclusion } from '../../judge/checks/shared/run-checks.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import { lockNotes, leadingNotes } from '../shared/lock-findings.js';
 import { groupBy, inWords } from '../shared/text.js';
@@ -20,6 +20,7 @@ import { runsWithoutLock, timesText, wasHit } from './contestant.js';
 import { doubleGrantsOf, isOneLock, type RunInFailover } from './failover-table.js';
 import { timerText } from './outages.js';
 import { symptomOf } from '../../measure/metrics/failover-symptom.js';
+import { assess, hasFailed } from '../../measure/metrics/assessment.js';
 
 type Runs = readonly RunInFailover[];
 
@@ -32,7 +33,7 @@ const events: Readonly<Record<FailoverKind, string>> = {
 const byLock = (runs: Runs) => groupBy(runs, ({ failover }) => failover.lock);
 const having = (recovery: FailoverResult['recovery'], runs: Runs): Runs =>
   runs.filter(({ failover }) => failover.recovery === recovery);
-const hasTwoHolders = ({ verdicts }: RunInFailover): boolean => verdicts.filter(isExclusion).some(isViolation);
+const hasTwoHolders = (run: RunInFailover): boolean => assess(run).failures.some(isExclusion);
 
 function subjectOf(some: Runs): string {
   const locks = byLock(some).map(([lock]) => lock);
@@ -126,11 +127,10 @@ function otherFailures(runs: Runs): readonly string[] {
   const measured = runs
     .filter((run) => !hasTwoHolders(run))
     .map((run) => ({ ...run, verdicts: run.verdicts.filter(({ check }) => check !== 'real-jobs') }));
-  const hasViolation = ({ verdicts }: RunInFailover): boolean => verdicts.some(isViolation);
   const mayBeInvalid = measured.filter(
-    (run) => !hasViolation(run) && (run.failover.recovery !== 'not decided' || !wasHit(run)),
+    (run) => !hasFailed(run) && (run.failover.recovery !== 'not decided' || !wasHit(run)),
   );
-  return failureAnswer([...[...searches, ...measured].filter(hasViolation), ...mayBeInvalid]);
+  return failureAnswer([...[...searches, ...measured].filter(hasFailed), ...mayBeInvalid]);
 }
 
 export function failoverSummary(result: Result, runs: Runs): Summary {

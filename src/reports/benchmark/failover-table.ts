@@ -5,6 +5,7 @@ import type { RunResult } from '../../contract/index.js';
 import { isExclusion } from '../../judge/checks/shared/run-checks.js';
 import { numberCell, type Cell, type FailoverBars, type Column } from '../shared/page.js';
 import { runsWithoutLock } from './contestant.js';
+import { assess } from '../../measure/metrics/assessment.js';
 
 export type RunInFailover = RunResult & { readonly failover: FailoverResult };
 
@@ -31,8 +32,8 @@ function labelsOf(runs: readonly RunInFailover[]): string[] {
   return runs.map(({ strategy, failover }) => (isOneLock(runs) ? titles[failover.how] : strategy));
 }
 
-export function doubleGrantsOf({ verdicts }: RunResult): number {
-  return Math.max(0, ...verdicts.filter(isExclusion).map(({ violations }) => violations));
+export function doubleGrantsOf(run: RunResult): number {
+  return assess(run).failures.find(isExclusion)?.violations ?? 0;
 }
 
 function readyCell({ failover: { serversReadyMs } }: RunInFailover): Cell {

@@ -37,14 +37,14 @@ describe('a run of `single`', () => {
     [
       'the number of violations among all checked grants',
       { grants: 1837, verdicts: [failed('mutual-exclusion', 1951), passed('assumptions', 2010)] },
-      'violation single: two clients held the lock at the same time: 1,951 of 2,010 holders still had a valid lease when another client got the lock. The lock should',
+      'violation single: two clients held the lock at the same time (1,951 times in 2,010 checked acquires). The lock should',
     ],
     [
       'violations that two checks found, only once',
       {
         verdicts: [failed('mutual-exclusion', 37), failed('mutual-exclusion-recheck', 36), failed('lost-updates', 35)],
       },
-      'A second, independent check found the same problem 36 times. The lock should have prevented this.\n',
+      'A second, independent check confirms it. The lock should have prevented this.\n',
       'violation single: 35 updates of the protected data were lost',
     ],
     [
@@ -239,7 +239,7 @@ describe('a result', () => {
   it('lists the violations of `none` last, without a warning', () => {
     const output = said(result([control(412), run('single', { verdicts: [failed('lost-updates', 1)] })]));
     expect(output[0]).toMatch(/^violation single: 1 update of the protected data was lost/);
-    expect(output[1]).toMatch(/^violation none: .*412 of .*This is expected, because this strategy has no lock\.$/);
+    expect(output[1]).toMatch(/^violation none: .*412 times .*This is expected, because this strategy has no lock\.$/);
     const faults = [fault({ longestGap: { ms: 4000, untilMs: null } })];
     expect(all({ ...control(3), faults })).not.toContain('warning');
   });

@@ -17,6 +17,9 @@ function runOf(run: RunResult): unknown {
   return {
     ...omit(
       run,
+      'metrics',
+      'assessment',
+      'starvedRequests',
       'design',
       'file',
       'env',

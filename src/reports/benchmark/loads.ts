@@ -46,3 +46,8 @@ export function loadHeading(run: RunResult): string {
   ];
   return settings.filter(Boolean).join(', ');
 }
+
+export function lateHeading({ lateHolders }: RunResult): string {
+  const ttl = lateHolders?.ttlMs === undefined ? '' : `, TTL ${formatSettingMs(lateHolders.ttlMs)}`;
+  return `late-release phase: some clients release after their lease expired${ttl}`;
+}

@@ -102,7 +102,7 @@ it.each<[string, RunChanges]>([
 it('marks a lower bound, and says how many samples a missing percentile needs', () => {
   const few = run('a', { waitUs: { ...latency(8000, null, 9000, 400), p90: 8500, atLeast: ['max'] } });
   expect(linesOf(mainTable([few]))[1]).toContain('| 8.50ms | - | ≥9.00ms |');
-  expect(mainTable([few]).remarks).toEqual(['-: p99 needs 1,000 samples. Use a longer run.']);
+  expect(mainTable([few]).remarks).toContain('-: p99 needs 1,000 samples, but this run had 400. Use a longer run.');
   expect(runPage(result([few])).notes?.map(({ text }) => text[0])).toContain('≥');
 });
 

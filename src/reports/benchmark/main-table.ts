@@ -1,22 +1,24 @@
 /** The first table of every run. Its columns never change, and each one shows the metric of its name. */
 import { formatCount, formatFigure, noFigure } from '../../base/units.js';
 import type { RunResult, Verdict } from '../../contract/index.js';
-import { heldTwice, isExclusion, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { isExclusion } from '../../judge/checks/shared/run-checks.js';
 import { endedBeforeMetrics, metricNamed, neededSamples, valueOf } from '../../measure/metrics/metrics.js';
-import { startsNewProcess } from '../../rules/failover-runs.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { groupBy, inWords } from '../shared/text.js';
-import { checkedGrants, isRamp } from './contestant.js';
-import { loadHeading, uncontendedHeading } from './loads.js';
-import { atLeast, isMetricLowerBound, notableShare } from './waits.js';
+import { isRamp, lateViolationsOf } from './contestant.js';
+import { lateHeading, loadHeading, uncontendedHeading } from './loads.js';
+import { atLeast, notableShare } from './waits.js';
+import { assess } from '../../measure/metrics/assessment.js';
+import { sum } from '../../measure/metrics/capacity.js';
+import { isMetricLowerBound } from '../../measure/metrics/exported.js';
 
 interface Load {
   readonly run: RunResult;
   readonly heading: string;
-  /** The first word in the names of this load's metrics. */
-  readonly prefix: '' | 'uncontended.';
+  readonly phase: 'uncontended' | 'main' | 'late';
 }
 
+const checkedRemark = 'of N: successful acquires that were checked, including warm-up and drain.';
 const percentiles = ['p50', 'p90', 'p99'];
 const notDecided: Cell = { text: 'not decided', level: 'warning' };
 
@@ -30,55 +32,66 @@ export function metricCell(name: string, run: RunResult): Cell {
 
 const isAboutOverlaps = (verdict: Verdict): boolean => isExclusion(verdict) || verdict.check === 'overstay';
 
-/** Returns true if a count of 0 says nothing: a violation could not show, or the machine may have caused one. */
-export function isZeroUndecided(run: RunResult): boolean {
-  const isExcused = run.verdicts.some(
-    ({ verdict, evidence }) => verdict === 'undecided' && evidence.some(({ kind }) => /overlap|stall/.test(kind)),
-  );
-  const lacksNewProcess = run.failover?.newProcessMs === null && startsNewProcess(run.topology);
-  return heldTwice(run) === 'not decided' || isExcused || lacksNewProcess;
+/** Returns the violations and the checked acquires of one row. The late-release phase has a row only if it failed. */
+function countsOf({ run, phase }: Load): readonly [violations: number, checked: number] {
+  const { violations, checkedAcquires } = assess(run);
+  const late = lateViolationsOf(run);
+  if (late === 0) return [violations ?? 0, checkedAcquires];
+  const lateAcquires = run.lateHolders?.grants ?? 0;
+  if (phase === 'late') return [late, lateAcquires];
+  return [sum(run.repeats, (round) => round.violations), checkedAcquires - lateAcquires];
 }
 
-function violationsCell(run: RunResult): Cell {
-  const { value = 0 } = metricCell('violations', run);
-  const overlaps = Math.max(0, ...run.verdicts.filter(isAboutOverlaps).map(({ violations }) => violations));
-  const ofGrants = `${formatCount(value)} of ${formatCount(checkedGrants(run))}`;
-  // Other checks do not count grants, but mistakes, keys or stalls.
-  if (run.verdicts.some(isViolation))
-    return { value, text: value === overlaps ? ofGrants : formatCount(value), level: 'violation' };
-  if (overlaps > 0) return { value: overlaps, text: `${formatCount(overlaps)} harmless` };
-  if (heldTwice(run) === null) return { text: noFigure };
-  return isZeroUndecided(run) ? notDecided : { value, text: ofGrants };
+function violationsCell(load: Load): Cell {
+  const { run, phase } = load;
+  const { failures, whyUntested } = assess(run);
+  if (phase === 'uncontended' || whyUntested === 'not-checked') return { text: noFigure };
+  if (whyUntested !== null) return notDecided;
+  const [value, checked] = countsOf(load);
+  const ofChecked = `${formatCount(value)} of ${formatCount(checked)}`;
+  if (value === 0) return { value, text: ofChecked };
+  if (failures.length === 0) return { value, text: `${formatCount(value)} harmless` };
+  // Other checks count bugs, keys or stalls, which are no share of the acquires.
+  const countsAcquires = failures.some((one) => isAboutOverlaps(one) && one.violations >= value);
+  return { value, text: countsAcquires ? ofChecked : formatCount(value), level: 'violation' };
+}
+
+function cellOf({ run, phase }: Load, metric: string): Cell {
+  if (phase === 'late') return { text: noFigure };
+  return metricCell(phase === 'uncontended' ? `uncontended.${metric}` : metric, run);
 }
 
 function missingPercentiles(loads: readonly Load[]): readonly string[] {
-  const waitOf = ({ run, prefix }: Load, statistic: string) => metricCell(`${prefix}wait.${statistic}`, run).value;
-  const missing = percentiles.filter((one) =>
-    loads.some((load) => waitOf(load, 'count') && waitOf(load, one) === undefined),
-  );
+  const samplesOf = (load: Load): number => cellOf(load, 'wait.count').value ?? 0;
+  const lacks = (load: Load, percentile: string): boolean =>
+    samplesOf(load) > 0 && cellOf(load, `wait.${percentile}`).value === undefined;
+  const missing = percentiles.filter((one) => loads.some((load) => lacks(load, one)));
+  if (missing.length === 0) return [];
   const needs = missing.map((one) => `${one} needs ${formatCount(neededSamples(`wait.${one}`))}`);
-  return needs.length === 0 ? [] : [`-: ${inWords(needs)} samples. Use a longer run.`];
+  const counts = loads.filter((load) => missing.some((one) => lacks(load, one))).map(samplesOf);
+  const range = [...new Set([Math.min(...counts), Math.max(...counts)])].map((count) => formatCount(count));
+  return [`-: ${inWords(needs)} samples, but this run had ${range.join(' to ')}. Use a longer run.`];
 }
 
 export function mainTable(runs: readonly RunResult[]): Table {
   const all = [
     ...runs
       .filter(({ freeKey }) => freeKey !== null)
-      .map((run): Load => ({ run, heading: uncontendedHeading(run), prefix: 'uncontended.' })),
+      .map((run): Load => ({ run, heading: uncontendedHeading(run), phase: 'uncontended' })),
     ...runs
       .filter((run) => !endedBeforeMetrics(run))
-      .map((run): Load => ({ run, heading: loadHeading(run), prefix: '' })),
+      .map((run): Load => ({ run, heading: loadHeading(run), phase: 'main' })),
+    ...runs
+      .filter((run) => lateViolationsOf(run) > 0)
+      .map((run): Load => ({ run, heading: lateHeading(run), phase: 'late' })),
   ];
   const loads = groupBy(all, ({ heading }) => heading).flatMap(([, of]) => of);
-  const cellsOf = (name: string): Cell[] => loads.map(({ run, prefix }) => metricCell(prefix + name, run));
+  const cellsOf = (name: string): Cell[] => loads.map((load) => cellOf(load, name));
   const columns: Column[] = [
     { title: 'throughput', hasBars: true, cells: cellsOf('throughput') },
     ...['mean', ...percentiles, 'max'].map((title) => ({ title, group: 'wait', cells: cellsOf(`wait.${title}`) })),
     { title: 'failed', cells: cellsOf('failed') },
-    {
-      title: 'violations',
-      cells: loads.map(({ run, prefix }) => (prefix === '' ? violationsCell(run) : { text: noFigure })),
-    },
+    { title: 'violations', cells: loads.map(violationsCell) },
   ];
   return {
     kind: 'table',
@@ -86,6 +99,10 @@ export function mainTable(runs: readonly RunResult[]): Table {
     isLeading: true,
     rows: loads.map(({ run, heading }) => ({ label: run.strategy, heading })),
     columns,
-    remarks: [...missingPercentiles(loads), ...(runs.some(isRamp) ? ['These figures mix all rates of the ramp.'] : [])],
+    remarks: [
+      ...(runs.some((run) => assess(run).whyUntested === null) ? [checkedRemark] : []),
+      ...missingPercentiles(loads),
+      ...(runs.some(isRamp) ? ['These figures mix all rates of the ramp.'] : []),
+    ],
   };
 }

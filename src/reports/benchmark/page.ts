@@ -4,9 +4,8 @@ import { withEarlierNames } from '../../base/earlier-names.js';
 import { omit } from '../../base/omit.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { formatCount, formatNumber, formatUs } from '../../base/units.js';
-import { heldTwice, isInvalid, isViolation, violationsOrUndecided } from '../../judge/checks/shared/run-checks.js';
+import { isInvalid, isViolation } from '../../judge/checks/shared/run-checks.js';
 import { metricNamed, valueOf } from '../../measure/metrics/metrics.js';
-import { invalidity } from '../../measure/metrics/run-validity.js';
 import { evidenceItemsOf, reasonOf, sentence } from '../shared/evidence.js';
 import {
   levels,
@@ -24,15 +23,7 @@ import {
 import { partialText, safetyAnswer, summaryOfRun } from './answer.js';
 import { callsTables } from './calls.js';
 import { growthOf } from './diagnosis.js';
-import {
-  nounOf,
-  checkedGrants,
-  createFinding,
-  runsWithoutLock,
-  libraryOf,
-  throughputOf,
-  windowMs,
-} from './contestant.js';
+import { nounOf, createFinding, runsWithoutLock, libraryOf, throughputOf, windowMs } from './contestant.js';
 import { storyBlock } from '../simulation/page.js';
 import { isCutOff } from '../shared/timeline.js';
 import {
@@ -60,6 +51,8 @@ import { groupBy, plural } from '../shared/text.js';
 import { costTables, troubleTables } from './further-tables.js';
 import { mainTable, metricCell } from './main-table.js';
 import { warningsOf } from './warnings.js';
+import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
+import { withExportedFields } from '../../measure/metrics/exported.js';
 
 /**
  * Creates the report of a run. `histograms` reads the recorded latencies from files, and is called only by formats that
@@ -82,7 +75,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
   const failovers = failoverRuns(runs);
   const page: Page = {
     title: 'lockbench',
-    outcome: outcomeOf(exitCode, !runs.some((run) => heldTwice(run) === 'not decided')),
+    outcome: outcomeOf(exitCode, !runs.some(isSafetyInconclusive)),
     ...(failovers.length > 0 ? failoverSummary(result, failovers) : summaryOfRun(result)),
     ...(failovers.length > 0 && { failovers: failoverBars(failovers) }),
     intro: planLines(result),
@@ -93,7 +86,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
     startedAt: result.startedAt,
     partial: result.partial ? partialText(result) : null,
     folder,
-    document: withEarlierNames(result),
+    document: withEarlierNames({ ...result, runs: runs.map(withExportedFields) }),
     firstVersion: () => firstVersionOf(result),
     suites: runs.map((run) => suiteOf(run, result)),
     csvTable: csvTableOf(result),
@@ -268,7 +261,7 @@ function findingsBlock(findings: readonly Finding[]): Block[] {
 
 /** Converts checks and thresholds to test cases for CI. Only results that cause a non-zero exit code are failures. */
 function suiteOf(run: RunResult, result: Result): TestSuite {
-  const reasons = invalidity(run).map(sentence);
+  const reasons = assess(run).whyInvalid.map(sentence);
   return {
     name: run.strategy,
     summary: figuresText(run),
@@ -315,15 +308,15 @@ function caseOf(run: RunResult, verdict: Verdict): Pick<TestCase, 'outcome' | 'm
 function figuresText(run: RunResult): string {
   if (run.calls !== undefined)
     return `${formatNumber(throughputOf(run))} calls per second, p99 ${formatUs(run.waitUs.p99)}`;
-  const count = violationsOrUndecided(run);
-  const exclusion =
-    count === null
-      ? 'violations not checked'
-      : count === 'undecided'
-        ? 'violations undecided'
-        : `${formatCount(count)} ${plural(count, 'violation')} found in ${formatCount(checkedGrants(run))} grants`;
   const figures = ['throughput', 'wait.mean', 'wait.p99'].map((name) => `${name} ${metricCell(name, run).text}`);
-  return [...figures, exclusion].join(', ');
+  return [...figures, violationsText(run)].join(', ');
+}
+
+function violationsText(run: RunResult): string {
+  const { violations, checkedAcquires } = assess(run);
+  if (isSafetyInconclusive(run)) return 'violations undecided';
+  if (violations === null) return 'violations not checked';
+  return `${formatCount(violations)} ${plural(violations, 'violation')} found in ${formatCount(checkedAcquires)} grants`;
 }
 
 /** The metrics that are exported to github-action-benchmark. Do not rename them: the names identify stored values. */

@@ -1,16 +1,17 @@
 /** Reports reads and writes that the storage refused, because of an outdated fencing token or a unique constraint. */
 import type { RunResult } from '../../contract/index.js';
 import { formatCount } from '../../base/units.js';
-import { hasHarmlessOverlaps, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { hasHarmlessOverlaps } from '../../judge/checks/shared/run-checks.js';
 import { evidenceItemsOf, isRefusal, type Refusal } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 import { createFinding } from './contestant.js';
+import { hasFailed } from '../../measure/metrics/assessment.js';
 
 /** Returns a summary sentence if fencing tokens protected the data during a fault. */
 export function refusalAnswer(run: RunResult): readonly string[] {
   const [refusal] = refusalsOf(run);
-  if (refusal === undefined || isDamaged(run) || !run.faults.some(({ effective }) => effective)) return [];
+  if (refusal === undefined || hasFailed(run) || !run.faults.some(({ effective }) => effective)) return [];
   const { operation, other } = refusal;
   const word = wordOf(refusal);
   const lease = leaseHadEnded(refusal) ? 'Its lease had ended, and client' : 'Client';
@@ -42,13 +43,9 @@ export function refusalFindings(runs: readonly RunResult[]): readonly Finding[] 
       const text = `the storage refused ${formatCount(count)} late ${plural(count, wordOf(evidence[0]!), 'reads and writes')}, because ${plural(count, 'its fencing token was', 'their fencing tokens were')} too old`;
       // Keeps only the diagrams from the evidence, because its sentences describe the same events.
       const diagrams = evidenceItemsOf({ ...verdict, evidence }).filter((item) => typeof item !== 'string');
-      return createFinding(isDamaged(run) ? 'note' : 'protected', run, text, diagrams);
+      return createFinding(hasFailed(run) ? 'note' : 'protected', run, text, diagrams);
     }),
   );
-}
-
-function isDamaged({ verdicts }: RunResult): boolean {
-  return verdicts.some(isViolation);
 }
 
 function refusalsOf({ verdicts }: RunResult): readonly Refusal[] {

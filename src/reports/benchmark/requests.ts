@@ -50,7 +50,7 @@ function effectOf(
   untilMs: number,
 ): { text: string; isClear: boolean } | null {
   const during = plannedBetween(series, fromMs, untilMs);
-  const total = (what: keyof Requests): number => during.reduce((sum, one) => sum + one[what], 0);
+  const total = (what: keyof Requests): number => during.reduce((sum, one) => sum + (one[what] ?? 0), 0);
   if (total('asked') === 0) return null;
   // A request that was still running when the fault began does not show the time before it.
   const before = series.flatMap(({ tMs, planned }) =>

@@ -1,11 +1,11 @@
 import { exitCodes, mostSeriousExitCode, type Result, type StoredHistograms } from '../../contract/index.js';
-import { isViolation } from '../../judge/checks/shared/run-checks.js';
 import type { Page } from '../shared/page.js';
 import { omit } from '../../base/omit.js';
 import { noted } from '../shared/first-screen.js';
 import { failureAnswer, partialAnswer, tableNotes } from './answer.js';
 import { historyAnswer, historyTrends, shortCommit } from './history.js';
 import { runPage } from './page.js';
+import { hasFailed } from '../../measure/metrics/assessment.js';
 
 export interface StoredRun {
   readonly result: Result;
@@ -25,7 +25,7 @@ function nameAmong(results: readonly Result[], own: Result, strategy: string): s
 
 /** A violation comes first, also if its run or another one was interrupted. */
 function jointExitCode(results: readonly Result[]): number {
-  const hasViolation = results.some(({ runs }) => runs.some(({ verdicts }) => verdicts.some(isViolation)));
+  const hasViolation = results.some(({ runs }) => runs.some(hasFailed));
   return hasViolation ? exitCodes.violation : mostSeriousExitCode(results.map(({ exitCode }) => exitCode));
 }
 

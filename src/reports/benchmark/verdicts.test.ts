@@ -26,7 +26,12 @@ describe('the text of a failed check', () => {
   const crash = fault({ name: 'crash-holder' });
 
   it.each<[string, number, RunChanges, string]>([
-    ['mutual-exclusion-recheck', 1200, {}, 'two clients held the lock at the same time (1,200 times)'],
+    [
+      'mutual-exclusion-recheck',
+      1200,
+      {},
+      'two clients held the lock at the same time (1,200 times in 31,204 checked acquires)',
+    ],
     ['lost-updates', 2, { resource: 'server' }, 'two clients read the same value, and both changed it (2 times)'],
     ['lost-updates', 2, { harm }, '2 updates of the protected data were lost'],
     ['keys-left', 1, {}, '1 key of the lock remained on the servers after all clients had released it'],
@@ -141,7 +146,7 @@ describe('the findings about failed checks', () => {
   it('begin with mutual exclusion, and name the second check only there', () => {
     const verdicts = [failed('own', 1), failed('mutual-exclusion-recheck', 5), failed('mutual-exclusion', 6)];
     expect(found(withVerdicts(...verdicts))).toEqual([
-      `violation | a | ${twice} (5 times). A second, independent check found the same problem 6 times. ${shouldHave}`,
+      `violation | a | ${twice} (6 times in 31,204 checked acquires). A second, independent check confirms it. ${shouldHave}`,
       `violation | a | the check own failed (1 time). ${shouldHave}`,
     ]);
   });

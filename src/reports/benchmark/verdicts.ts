@@ -1,26 +1,12 @@
 import type { Result, RunResult, Verdict } from '../../contract/index.js';
 import { formatCount, formatMs, formatNumber, formatPercent } from '../../base/units.js';
-import {
-  heldTwice,
-  isExclusion,
-  isInvalid,
-  isViolation,
-  violationsOrUndecided,
-} from '../../judge/checks/shared/run-checks.js';
-import { invalidity } from '../../measure/metrics/run-validity.js';
+import { isExclusion, isInvalid, isViolation } from '../../judge/checks/shared/run-checks.js';
 import { evidenceItemsOf, highestRate, reasonOf, sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
-import {
-  checkedGrants,
-  cleanGrants,
-  createFinding,
-  runsWithoutLock,
-  detectionPowerOf,
-  timesText,
-  trialsText,
-} from './contestant.js';
+import { cleanGrants, createFinding, runsWithoutLock, detectionPowerOf, timesText, trialsText } from './contestant.js';
 import { brokenAssumption } from './faults.js';
+import { assess, hasFailed, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 
 export function failureText(run: RunResult, { check, claimed, violations, evidence }: Verdict): string {
   const n = formatCount(violations);
@@ -29,9 +15,11 @@ export function failureText(run: RunResult, { check, claimed, violations, eviden
     case 'real-jobs':
       return evidence.map(sentence).join('\n');
     case 'mutual-exclusion':
-      return `two clients held the lock at the same time: ${n} of ${formatCount(checkedGrants(run))} holders still had a valid lease when another client got the lock`;
-    case 'mutual-exclusion-recheck':
-      return `two clients held the lock at the same time (${times})`;
+    case 'mutual-exclusion-recheck': {
+      const { failures, checkedAcquires } = assess(run);
+      const count = failures.find(isExclusion)?.violations ?? violations;
+      return `two clients held the lock at the same time (${timesText(count)} in ${formatCount(checkedAcquires)} checked acquires)`;
+    }
     case 'lost-updates':
       if (run.resource !== 'server')
         return `${n} ${plural(violations, 'update', 'updates')} of the protected data ${plural(violations, 'was', 'were')} lost`;
@@ -90,14 +78,14 @@ export function hasBlockedRenewal({ claims, faults, verdicts }: RunResult): bool
 /** Returns a finding for each reason why the results of a run are not valid. */
 export function invalidityFindings(run: RunResult): readonly Finding[] {
   const disturbed = run.verdicts.filter((one) => isInvalid(one) && one.evidence.length > 1);
-  return [...new Set(invalidity(run).map(sentence))].map((reason, at) => ({
+  return [...new Set(assess(run).whyInvalid.map(sentence))].map((reason, at) => ({
     ...createFinding(
       'warning',
       run,
       `the results of this run are not valid, because ${reason}`,
       at === 0 ? disturbed.flatMap(evidenceItemsOf) : [],
     ),
-    isInAnswer: at === 0 && !run.verdicts.some(isViolation),
+    isInAnswer: at === 0 && !hasFailed(run),
   }));
 }
 
@@ -119,10 +107,7 @@ function failuresOf(run: RunResult): Finding[] {
     .map((verdict) => {
       // The text of this check already has all its evidence, and ends with a command that people copy.
       if (verdict.check === 'real-jobs') return createFinding('violation', run, failureText(run, verdict));
-      const secondCheck =
-        verdict === first && second !== undefined
-          ? `A second, independent check found the same problem ${timesText(second.violations)}`
-          : '';
+      const secondCheck = verdict === first && second !== undefined ? 'A second, independent check confirms it' : '';
       const text = [failureText(run, verdict), secondCheck, promiseText(run, verdict)]
         .filter((one) => one !== '')
         .join('. ');
@@ -193,11 +178,7 @@ function harmOf(run: RunResult): Finding[] {
     // Do not report the same damage twice: a failed check `lost-updates` already mentions it.
     else if (!verdicts.some(({ check, verdict }) => check === 'lost-updates' && verdict === 'fail'))
       found.push(
-        createFinding(
-          verdicts.some(isViolation) ? 'violation' : 'warning',
-          run,
-          `the protected data was damaged: ${damage}`,
-        ),
+        createFinding(hasFailed(run) ? 'violation' : 'warning', run, `the protected data was damaged: ${damage}`),
       );
   }
   if (orphans.count > 0) {
@@ -213,7 +194,7 @@ function harmOf(run: RunResult): Finding[] {
 
 /** Returns a note that lists the locks without violations, and the sample size for each. */
 export function cleanFindings({ runs }: Result): Finding[] {
-  const clean = runs.filter((run) => !runsWithoutLock(run) && violationsOrUndecided(run) === 0);
+  const clean = runs.filter((run) => !runsWithoutLock(run) && assess(run).violations === 0);
   if (clean.length === 0) return [];
   const seen = clean.map((run) => {
     const isPromised = run.verdicts.some((verdict) => isExclusion(verdict) && verdict.claimed);
@@ -242,7 +223,7 @@ function cleanText(run: RunResult): string {
     const count = faults.filter(({ effective }) => effective).length;
     return `${ofRun} with ${formatCount(count)} ${plural(count, 'fault')}`;
   }
-  if (heldTwice(run) === 'not decided') return ofRun;
+  if (isSafetyInconclusive(run)) return ofRun;
   // Only runs without faults get a confidence bound per acquire. A fault affects only a few acquires, so the total
   // number of acquires would overstate the confidence.
   if (trials === null)
@@ -258,7 +239,7 @@ function cleanText(run: RunResult): string {
 /** Lists the checks that have no result, with the reason. Skips reasons that `invalidityFindings` already reports. */
 export function undecidedFindings({ runs }: Result): Finding[] {
   const reasons = runs.flatMap((run) => {
-    const known = invalidity(run).map(sentence);
+    const known = assess(run).whyInvalid.map(sentence);
     const open = run.verdicts.filter((one) => one.verdict === 'undecided' && !known.includes(reasonOf(one)));
     return groupBy(open, reasonOf).map(([reason, verdicts]) => {
       const checks = inWords(verdicts.map(({ check }) => check));

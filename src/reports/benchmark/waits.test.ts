@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { FaultRecord, LatencySummary, Requests, RunResult } from '../../contract/index.js';
 import type { Cell, Column } from '../shared/page.js';
 import { failing, fault, latency, run, type RunChanges } from './testing.js';
-import { hasManyFailures, isMetricLowerBound, medianCell, medianColumns, waitNotes } from './waits.js';
+import { hasManyFailures, medianCell, medianColumns, waitNotes } from './waits.js';
+import { isMetricLowerBound } from '../../measure/metrics/exported.js';
 
 /** Creates 1,000 requests. */
 function requests(lost: Partial<Requests>): RunChanges {

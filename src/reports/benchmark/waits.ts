@@ -2,12 +2,11 @@
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { FaultRecord, RunResult } from '../../contract/index.js';
 import { failedShare, sharesOf } from '../../measure/metrics/failed.js';
-import { longestOutage } from '../../measure/metrics/outage.js';
 import { noted } from '../shared/first-screen.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 import { distortingShare } from '../shared/timeline.js';
-import { namesOf, shownFaults, shortNamesOf } from './contestant.js';
+import { namesOf, sentencesOf, shownFaults, shortNamesOf } from './contestant.js';
 
 export const phases = ['before', 'during', 'after'] as const;
 export type Phase = (typeof phases)[number];
@@ -16,12 +15,6 @@ export type Phase = (typeof phases)[number];
 export const notableShare = 0.01;
 
 export const hasManyFailures = (run: RunResult): boolean => (failedShare(run) ?? 0) >= notableShare;
-
-/** Returns whether the value of a metric, such as `wait.p99`, is only a lower bound. */
-export function isMetricLowerBound(metric: string, run: RunResult): boolean {
-  if (metric === 'outage') return longestOutage(run)?.untilMs === null;
-  return run.waitUs.atLeast?.some((statistic) => metric === `wait.${statistic}`) === true;
-}
 
 export const atLeast = (cell: Cell): Cell => (cell.value === undefined ? cell : { ...cell, text: `≥${cell.text}` });
 export const inProse = ({ text }: Cell): string => text.replace('≥', 'at least ');
@@ -71,6 +64,16 @@ function unsentTexts(runs: readonly RunResult[]): readonly string[] {
   ];
 }
 
+function starvedTexts(runs: readonly RunResult[]): readonly string[] {
+  return sentencesOf(runs, ({ starvedRequests: count = 0, repeats, calls }) => {
+    if (count === 0 || calls !== undefined) return [];
+    const period = repeats.length > 1 ? 'a whole round' : 'the whole measurement';
+    return [
+      `${formatCount(count)} warm-up ${plural(count, 'request')} waited through ${period}. Only max includes that`,
+    ];
+  });
+}
+
 function fewClientsTexts(runs: readonly RunResult[]): readonly string[] {
   const few = runs.filter(({ load }) => load.suggestedClients !== undefined);
   if (few.length === 0) return [];
@@ -84,7 +87,7 @@ function fewClientsTexts(runs: readonly RunResult[]): readonly string[] {
 export function waitNotes(runs: readonly RunResult[], columns: readonly Column[]): readonly Note[] {
   const hasBounds = columns.some(({ cells }) => cells.some(({ text }) => text.startsWith('≥')));
   const hasWaits = columns.length > 0;
-  const texts = [...unsentTexts(runs), ...fewClientsTexts(runs)];
+  const texts = [...unsentTexts(runs), ...starvedTexts(runs), ...fewClientsTexts(runs)];
   const omitting = runs.filter(({ load, outages, unsent }) => load.targetHz === null && outages?.length && !unsent);
   if (hasWaits && omitting.length > 0)
     texts.push(

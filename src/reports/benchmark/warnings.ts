@@ -2,12 +2,13 @@
 import { formatCount, formatNumber, formatPercent, formatUs } from '../../base/units.js';
 import { defaultRetry, type Result, type RunResult } from '../../contract/index.js';
 import { serversWaitForEachOther } from '../../measure/metrics/free-lock.js';
-import { hasLostTooManyServers, invalidity, rateReached } from '../../measure/metrics/run-validity.js';
+import { hasLostTooManyServers, rateReached } from '../../measure/metrics/run-validity.js';
 import { isUnanswered } from '../../measure/record/counters.js';
 import { sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { groupBy, inWords } from '../shared/text.js';
 import { createFinding, isRamp, runsWithoutLock, timesText, windowMs } from './contestant.js';
+import { assess } from '../../measure/metrics/assessment.js';
 
 /** By the text of the warning: returns its evidence, true if there is none, or a falsy value if it does not apply. */
 type Kinds = Readonly<Record<string, (run: RunResult) => string | boolean>>;
@@ -128,7 +129,7 @@ function findingsOf(kinds: Kinds, runs: readonly RunResult[]): Finding[] {
 
 /** Returns the warnings that the run has stored as texts. Texts that differ only in their numbers are one kind. */
 function storedWarnings({ runs, warnings }: Result): Finding[] {
-  const told = runs.flatMap((run) => invalidity(run).map(sentence));
+  const told = runs.flatMap((run) => assess(run).whyInvalid.map(sentence));
   const all = runs.flatMap((run) => run.incidents.map((text) => ({ of: [run], text })));
   for (const text of warnings.filter((one) => !told.some((reason) => one.includes(reason)))) {
     const run = runs.find(({ strategy }) => text.startsWith(`${strategy}: `));

@@ -101,15 +101,29 @@ export function adviceOf(rows: readonly ScorecardRow[]): readonly string[] {
   ];
 }
 
+function faultlessTexts({
+  strategy,
+  breaksWithoutFault,
+}: {
+  strategy: string;
+  breaksWithoutFault?: string | undefined;
+}): readonly string[] {
+  if (breaksWithoutFault === undefined) return [];
+  return [
+    `${strategy} breaks without any fault, so the table leaves it out. To see it, you may need several runs: ${breaksWithoutFault}`,
+  ];
+}
+
 /** Returns a sentence for each bug in a user's lock. Locks with bugs are left out of the scorecard's table. */
 export function brokenTexts(rows: readonly ScorecardRow[]): readonly string[] {
   const mistakes = rows.flatMap(({ strategy, lockTest }) =>
     mistakesOf(lockTest).map((one) => withFullStop(`${strategy}: ${mistakeText(one)}`)),
   );
   const [first] = rows.filter(({ lockTest }) => mistakesOf(lockTest).length > 0);
-  if (first === undefined) return [];
+  const faultless = rows.filter(({ lockTest }) => lockTest !== undefined).flatMap(faultlessTexts);
+  if (first === undefined) return faultless;
   const leftOut = 'A lock with a mistake gets no further tests, so the table leaves it out.';
-  return [...mistakes, leftOut, ...codeHint(first.backend, first.topology)];
+  return [...mistakes, ...faultless, leftOut, ...codeHint(first.backend, first.topology)];
 }
 
 /** Returns a sentence for each lock that the last step has rejected. */
@@ -123,15 +137,11 @@ export function rejectedTexts(rows: readonly ScorecardRow[]): readonly string[] 
 
 /** @param tuned The lock whose real run the report tells together with its settings. */
 export function notesOf(rows: readonly ScorecardRow[], tuned: string | undefined): readonly string[] {
-  return rows.flatMap(({ strategy, missing, breaksWithoutFault, confirmation }) => [
+  return rows.flatMap(({ strategy, missing, breaksWithoutFault, confirmation, lockTest }) => [
     ...(confirmation?.carries === null && strategy !== tuned
       ? [`No real run has confirmed that ${strategy} sustains your load, because ${confirmation.why}.`]
       : []),
     ...(missing === undefined ? [] : [`${strategy} was not tested: ${missing}`]),
-    ...(breaksWithoutFault === undefined
-      ? []
-      : [
-          `${strategy} breaks without any fault, so the table leaves it out. To see it, you may need several runs: ${breaksWithoutFault}`,
-        ]),
+    ...(lockTest === undefined ? faultlessTexts({ strategy, breaksWithoutFault }) : []),
   ]);
 }

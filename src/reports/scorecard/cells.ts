@@ -57,6 +57,8 @@ function textOf(row: ScorecardRow, cell: ScorecardCell): string {
 /** Returns the text and colour of a cell. A failure in repeated trials has a count, such as "HELD TWICE 2 of 5". */
 export function wordsOf(row: ScorecardRow, cell: ScorecardCell, trials: number): Cell {
   const { outcome, outcomes, trials: decided } = cell;
+  if (isGood(cell) && trials > 1 && outcomes?.['no lock'] !== undefined)
+    return { text: `unavailable ${outcomes['no lock']} of ${decided}`, level: 'warning' };
   const endsWithSession = row.lockTest === undefined ? row.endsWithSession : row.lockTest.endsWithConnection;
   if (outcome === 'held' && endsWithSession && endsSessions.test(cell.fault))
     return { text: ifJobStops, level: 'warning' };

@@ -1,6 +1,6 @@
 import type { Result, RunResult, Settings } from '../../contract/index.js';
-import { invalidity } from '../../measure/metrics/run-validity.js';
 import { type Study, settingsText } from '../../measure/studies/study.js';
+import { assess } from '../../measure/metrics/assessment.js';
 
 /** The result of one lock with one combination of option values. */
 export interface Measured {
@@ -23,7 +23,7 @@ export function measuredLocks(study: Pick<Study, 'runs'>): ReadonlyMap<string, r
 }
 
 export function isValid(run: RunResult): boolean {
-  return invalidity(run).length === 0;
+  return assess(run).whyInvalid.length === 0;
 }
 
 export function without(settings: Settings, option: string): Settings {

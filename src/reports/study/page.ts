@@ -4,7 +4,6 @@
 import { commandLine } from '../../base/command-line.js';
 import { withEarlierNames } from '../../base/earlier-names.js';
 import { shellQuoted } from '../../base/shell-text.js';
-import { heldTwice } from '../../judge/checks/shared/run-checks.js';
 import { rateRangeOf } from '../../measure/studies/rate-search.js';
 import { mapResults, settingsText, type Study } from '../../measure/studies/study.js';
 import { csvTableOf } from '../benchmark/columns.js';
@@ -16,6 +15,7 @@ import { inWords, plural } from '../shared/text.js';
 import { trendsOf } from './curves.js';
 import { measuredLocks, resultsOf, withSettings } from './measured.js';
 import { reportOfRows } from './rows.js';
+import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 
 export function studyPage(study: Study): Page {
   const { options, runs, seed, exitCode, partial, folder, startedAt } = study;
@@ -24,7 +24,7 @@ export function studyPage(study: Study): Page {
   const pages = results.map(({ settings, result }) => runPage(withSettings(result, settings)));
   const csvTables = results.map(({ result }) => csvTableOf(result));
   const isDecided = results.every(({ result }) =>
-    result.runs.every((run) => runsWithoutLock(run) || heldTwice(run) !== 'not decided'),
+    result.runs.every((run) => runsWithoutLock(run) || !isSafetyInconclusive(run)),
   );
   const missing = runs.filter(({ exitCode: code, result }) => code !== null && result === null);
   const report = reportOfRows(study);

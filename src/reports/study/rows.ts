@@ -1,6 +1,5 @@
 /** The tables and sentences of a study: those of one run, with a row for each lock and combination of values. */
 import type { Result, RunResult } from '../../contract/index.js';
-import { isViolation } from '../../judge/checks/shared/run-checks.js';
 import type { Study } from '../../measure/studies/study.js';
 import { failureAnswer, summaryOfRun, tableNotes } from '../benchmark/answer.js';
 import { hasPassed } from '../benchmark/contestant.js';
@@ -15,13 +14,14 @@ import { noted, type Summary } from '../shared/first-screen.js';
 import type { Block, Page, Table } from '../shared/page.js';
 import { isValid, resultsOf, withSettings } from './measured.js';
 import { searchAnswer } from './rate-answer.js';
+import { hasFailed } from '../../measure/metrics/assessment.js';
 
 /** The short report of a large study counts its further problems. */
 const mostProblems = 8;
 
 function summaryOfStudy(study: Study, all: Result): Summary {
   const { runs } = all;
-  const broken = failureAnswer(runs.filter(({ verdicts }) => verdicts.some(isViolation)));
+  const broken = failureAnswer(runs.filter(hasFailed));
   if (study.thresholds !== undefined) return { answer: [...broken, ...searchAnswer(study)], notes: tableNotes(runs) };
   if (failoverRuns(runs).length > 0) return failoverSummary(all, failoverRuns(runs));
   const told = runs[0].calls === undefined ? runs : runs.filter((run) => !hasPassed(run));

@@ -1,21 +1,25 @@
 /** Judges a benchmark with a fault. */
 import { type FaultRecord, type RunResult } from '../../contract/index.js';
-import { heldTwice } from '../../judge/checks/shared/run-checks.js';
 import { shortestOutageMs } from '../../rules/outages.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import type { Test } from '../tests.js';
 import { symptomOf, whyRecoveryIsOpen } from '../../measure/metrics/failover-symptom.js';
 import { hasSpareServer } from '../../rules/failover-runs.js';
 import type { ScorecardCell, Verdict } from '../cell.js';
+import { assess, hasFailed, type Assessment } from '../../measure/metrics/assessment.js';
 
-export const disappeared = 'a held lock disappeared from the servers, but no other client took it';
+const disappeared = 'a held lock disappeared from the servers, but no other client took it';
 
 export function verdictOfRun(run: RunResult, test: Pick<Test, 'isInstant' | 'plan'>): Verdict {
   const [outcome, why] = outcomeOf(run, test);
   const symptom = hasSpareServer(run.topology) ? symptomOf(run) : null;
+  const rule = brokenRule(assess(run));
+  const hasFailedCheck = outcome === 'not decided' && (hasFailed(run) || hasFaultRemovedLock(run));
   return {
     outcome,
     why,
+    ...(rule !== undefined && { rule }),
+    ...(hasFailedCheck && { hasFailedCheck }),
     outageMs: outageOf(run),
     ...(run.timerMs !== undefined && { timer: { backend: run.backend, ms: run.timerMs } }),
     ...(symptom !== null && { symptom }),
@@ -25,17 +29,41 @@ export function verdictOfRun(run: RunResult, test: Pick<Test, 'isInstant' | 'pla
   };
 }
 
-export function outcomeOf(
-  run: RunResult,
-  test: Pick<Test, 'isInstant' | 'plan'>,
-): readonly [ScorecardCell['outcome'], why: string] {
-  const wasGrantedLate = run.verdicts.some(({ check, verdict }) => check === 'granted-in-time' && verdict === 'fail');
-  if (heldTwice(run) === 'BROKEN' || wasGrantedLate) return ['BROKEN', ''];
-  // A run in which lockbench stalled cannot detect overlapping holders reliably, so leave it undecided.
-  const { evidence = [] } = run.verdicts.find(({ check }) => check === 'assumptions') ?? {};
-  if (evidence.some((one) => one.kind === 'count' && one.what === 'standstill-ms'))
-    return ['not decided', 'the machine was so busy that lockbench stood still'];
-  if (run.harm !== null && run.harm.count > 0) return ['late write', ''];
+type Outcome = readonly [ScorecardCell['outcome'], why: string];
+
+/** The checks that break a lock without two holders, with the name of their rule in the simulation. */
+const rules: Readonly<Record<string, string>> = {
+  'granted-in-time': 'granted-late',
+  'fencing-order': 'fence-not-growing',
+};
+const staleWriteChecks = new Set(['overstay', 'lost-updates', 'contiguity']);
+const outageChecks = new Set(['deadlock-freedom', 'availability']);
+
+function brokenRule({ hasTwoHolders, failures }: Assessment): string | undefined {
+  return hasTwoHolders ? undefined : failures.map(({ check }) => rules[check]).find(Boolean);
+}
+
+export function outcomeOf(run: RunResult, test: Pick<Test, 'isInstant' | 'plan'>): Outcome {
+  const assessment = assess(run);
+  const { failures, hasTwoHolders, whyUntested, outcome, reason } = assessment;
+  if (hasTwoHolders || brokenRule(assessment) !== undefined) return ['BROKEN', ''];
+  if (whyUntested === 'disturbed')
+    return ['not decided', `the run was disturbed, for example by a busy machine (${reason})`];
+  if ((run.harm?.count ?? 0) > 0 || failures.some(({ check }) => staleWriteChecks.has(check)))
+    return ['late write', ''];
+  const ofFault = outcomeOfFault(run, test);
+  if (ofFault !== null) return ofFault;
+  if (failures.some(({ check }) => outageChecks.has(check))) return ['no lock', ''];
+  if (whyUntested !== null)
+    return ['not decided', 'the run did not show whether two clients held the lock at the same time'];
+  if (hasFaultRemovedLock(run)) return ['not decided', disappeared];
+  if (outcome === 'failed') return ['not decided', `the check ${reason} failed, although two holders were not seen`];
+  if (outcome === 'invalid') return ['not decided', `the run was not valid (${reason})`];
+  return [run.refusedOperations > 0 ? 'refused' : 'held', ''];
+}
+
+/** Returns the outcome of a fault that missed the lock, or left it unavailable. Otherwise null. */
+function outcomeOfFault(run: RunResult, test: Pick<Test, 'isInstant' | 'plan'>): Outcome | null {
   const idle = run.faults.find(({ effective }) => !effective);
   if (idle !== undefined) return ['not decided', idle.whyNoEffect ?? 'the fault had no effect'];
   if (run.failover?.recovery === 'not decided') return ['not decided', whyRecoveryIsOpen(run.failover)];
@@ -43,10 +71,7 @@ export function outcomeOf(
   if (run.failover === undefined && run.faults.some((fault) => isStuck(fault, test))) return ['no lock', ''];
   if (run.faults.some(({ startedMs }) => (startedMs ?? 0) > test.plan.durationMs - stuckMs))
     return ['not decided', 'the machine was so busy that the fault began too late'];
-  if (heldTwice(run) !== 'never')
-    return ['not decided', 'the run did not show whether two clients held the lock at the same time'];
-  if (hasFaultRemovedLock(run)) return ['not decided', disappeared];
-  return [run.refusedOperations > 0 ? 'refused' : 'held', ''];
+  return null;
 }
 
 /** Ignores locks that end with their session, because a lost session removes them by design. */

@@ -32,8 +32,8 @@ export interface BrokenLease extends Overlap {
 const keptLimit = 16;
 
 export class OverlapSweep {
-  /** False as long as no row is a grant. A request without an answer has a row too. */
-  hasGrants = false;
+  /** Number of successful acquires. A request without a reply has a row too, but does not count. */
+  grants = 0;
   /** Number of leases during which another client also got the lock. Each lease counts at most once. */
   brokenLeases = 0;
   /** Counts how often a client got the lock while the previous holder was still working with an expired lease. */
@@ -55,7 +55,7 @@ export class OverlapSweep {
 
   constructor(
     keys: number,
-    private readonly onFound: (atNs: number) => void = () => {},
+    private readonly onFound: (atNs: number, kind: 'double grant' | 'overstay') => void = () => {},
   ) {
     this.#inside = new Float64Array(keys * keyFields).fill(-Infinity);
   }
@@ -64,7 +64,7 @@ export class OverlapSweep {
     const inside = this.#inside;
     for (let row = 0; row < rows.count; row += 1) {
       if ((rows.flags[row] & rowFlags.unknown) !== 0) continue;
-      this.hasGrants = true;
+      this.grants += 1;
       const key = rows.key[row];
       const enterNs = rows.enterNs[row];
       const leaveNs = rows.leaveNs[row];
@@ -91,7 +91,7 @@ export class OverlapSweep {
       return;
     }
     this.brokenLeases += 1;
-    this.onFound(rows.enterNs[row]);
+    this.onFound(rows.enterNs[row], 'double grant');
     const lease = { inside: this.#get(key, key * keyFields), entering: sectionOf(rows, row), entered: 1 };
     const kept = this.broken.length < keptLimit;
     if (kept) this.broken.push(lease);
@@ -100,7 +100,7 @@ export class OverlapSweep {
 
   #overstay(rows: GrantRows, row: number): void {
     this.overstays += 1;
-    this.onFound(rows.enterNs[row]);
+    this.onFound(rows.enterNs[row], 'overstay');
     if (this.overstayed.length === keptLimit) return;
     const key = rows.key[row];
     this.overstayed.push({ inside: this.#get(key, key * keyFields + sectionFields), entering: sectionOf(rows, row) });

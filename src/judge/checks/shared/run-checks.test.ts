@@ -17,14 +17,15 @@ import {
   combineVerdicts,
   contextOf,
   hasHarmlessOverlaps,
-  heldTwice,
   isInvalid,
   isViolation,
   judgeHistory,
   violationsOf,
-  violationsOrUndecided,
   missedFaults,
 } from './run-checks.js';
+import { heldTwice } from '../../../measure/metrics/assessment.testing.js';
+import { assess } from '../../../measure/metrics/assessment.js';
+import { run as runOf } from '../../../reports/benchmark/testing.js';
 
 const text = (words: string): Evidence => ({ kind: 'text', text: words });
 const hit = faultOf('kill', ['master 1'], 10, 20);
@@ -218,7 +219,7 @@ it('counts the violations of the worst check that blames the lock', () => {
   expect(violationsOf({ verdicts: [] })).toBe(0);
 });
 
-it.each<[ReturnType<typeof violationsOrUndecided>, Verdict[], RunResult['faults']]>([
+it.each<[number | 'undecided' | null, Verdict[], RunResult['faults']]>([
   [5, [broken, failed('overstay', 5, 9)], [missed]],
   [3, [{ ...broken, isHarmless: true }, failed('accounting', 8, 9)], []],
   [1, [failed('keys-left', 1, 9)], []],
@@ -227,7 +228,8 @@ it.each<[ReturnType<typeof violationsOrUndecided>, Verdict[], RunResult['faults'
   ['undecided', [exclusive], [hit, missed]],
   [0, [exclusive, notDecided('keys-left')], [hit]],
 ])('gives %s as the number of violations (case %#)', (answer, verdicts, faults) => {
-  expect(violationsOrUndecided({ verdicts, faults })).toBe(answer);
+  const { violations, whyUntested } = assess(runOf('a', { verdicts, faults }));
+  expect(whyUntested === 'check-inconclusive' ? 'undecided' : violations).toBe(answer);
 });
 
 describe('"held twice"', () => {
@@ -238,7 +240,7 @@ describe('"held twice"', () => {
   };
 
   it.each<[ReturnType<typeof heldTwice>, string, Partial<RunResult>]>([
-    [null, 'exclusion was not checked', { verdicts: [failed('overstay', 1, 9)] }],
+    [null, 'exclusion was not checked', { verdicts: [] }],
     ['BROKEN', 'one of two checks fails', { verdicts: [exclusive, failed('mutual-exclusion-recheck', 1, 9)] }],
     ['BROKEN', 'a story shows an overlap', { verdicts: afterStory('overlap') }],
     ['never', 'a story shows another mistake', { verdicts: afterStory('stuck') }],

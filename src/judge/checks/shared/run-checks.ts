@@ -162,7 +162,7 @@ export function isExclusion({ check }: Pick<Verdict, 'check'>): boolean {
 }
 
 /** Returns whether two clients worked at the same time in the test of a user's own lock. */
-function letsJobsOverlap({ evidence }: Verdict): boolean {
+export function letsJobsOverlap({ evidence }: Verdict): boolean {
   return evidence.some((one) => {
     if (one.kind !== 'lock-finding') return false;
     const { name, story } = one.finding;
@@ -203,50 +203,4 @@ export function isInvalid(verdict: Verdict): boolean {
  */
 export function violationsOf({ verdicts }: Pick<RunResult, 'verdicts'>): number {
   return Math.max(0, ...verdicts.filter(isViolation).map((verdict) => verdict.violations));
-}
-
-/**
- * Returns one of:
- * - the number of violations
- * - 'undecided' if no violation was found, but the test was inconclusive
- * - null if mutual exclusion was not checked
- */
-export function violationsOrUndecided(run: Pick<RunResult, 'verdicts' | 'faults'>): number | 'undecided' | null {
-  const exclusion = run.verdicts.filter(isExclusion);
-  // Violations of mutual exclusion count even if they damaged no data.
-  const violations = Math.max(violationsOf(run), ...exclusion.map((verdict) => verdict.violations));
-  if (violations > 0) return violations;
-  if (exclusion.length === 0) return null;
-  const isUndecided =
-    exclusion.some(({ verdict }) => verdict === 'undecided') || run.faults.some((one) => !one.effective);
-  return isUndecided ? 'undecided' : 0;
-}
-
-/**
- * Returns the report's answer to the question "Did two clients hold the lock at the same time?" Returns null if this
- * was not checked.
- */
-export function heldTwice({
-  verdicts,
-  faults,
-  detectionPower,
-  contenders,
-  keyChoice,
-  topology,
-}: Pick<RunResult, 'verdicts' | 'faults' | 'detectionPower' | 'contenders' | 'keyChoice'> & Partial<RunResult>):
-  'never' | 'BROKEN' | 'not decided' | null {
-  const exclusion = verdicts.filter(isExclusion);
-  if (exclusion.length === 0) return null;
-  if (exclusion.some(({ verdict }) => verdict === 'fail') || verdicts.some(letsJobsOverlap)) return 'BROKEN';
-  const isOpen =
-    exclusion.some(({ verdict }) => verdict === 'undecided') ||
-    // Without a lock, only chance keeps the jobs apart.
-    topology?.kind === 'none' ||
-    faults.some((one) => !one.effective) ||
-    // No two clients have asked for the same lock.
-    contenders === 1 ||
-    keyChoice === 'own' ||
-    // Even the control run without a lock had no violations, so these settings cannot detect a broken lock.
-    detectionPower?.violationsPer1000 === 0;
-  return isOpen ? 'not decided' : 'never';
 }

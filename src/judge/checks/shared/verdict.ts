@@ -81,25 +81,34 @@ const riskyShare = 0.8;
 /**
  * Checks whether an outside delay, such as a slow machine, can explain why a holder overran its lease.
  * Returns that reason, or null. In a run with injected faults, only a starved machine counts.
+ * @param wereAllStarved True if `wasStarvedAt` explains every violation of the check.
  */
 export function excuseForLateness(
-  history: Pick<History, 'faults' | 'starved'>,
+  history: Pick<History, 'faults'>,
   { holder, holdMs, ttlMs }: CheckContext,
   section: Pick<HoldingPeriod, 'enterNs' | 'validUntilNs' | 'flags'> | undefined,
+  wereAllStarved: boolean,
 ): ReasonEvidence | null {
   if (holdMs === null) return null;
-  if (history.faults.length > 0 && !wasStarvedAt(history, section?.validUntilNs)) return null;
+  if (history.faults.length > 0 && !wereAllStarved) return null;
   const wasExtended = section !== undefined && (section.flags & rowFlags.extended) !== 0;
   const leaseMs = section === undefined ? ttlMs : (section.validUntilNs - section.enterNs) / 1e6;
   const wasDelayed = holder === 'guarded' || wasExtended || holdMs < riskyShare * leaseMs;
   return wasDelayed ? because('late-holder') : null;
 }
 
+const starvationMarginMs = 1000;
+
 /**
- * Returns whether the machine, and no fault, can have paused a client.
- * @param atNs Default: at any time
+ * Returns whether CPU starvation, and no fault, can explain a failure at `atNs`. Its effects can last for one more lease
+ * and one retry delay.
  */
-export function wasStarvedAt({ faults, starved = [] }: Pick<History, 'faults' | 'starved'>, atNs?: number): boolean {
+export function wasStarvedAt(
+  { faults, starved = [] }: Pick<History, 'faults' | 'starved'>,
+  { ttlMs, retryMaxMs }: Pick<CheckContext, 'ttlMs' | 'retryMaxMs'>,
+  atNs: number,
+): boolean {
   if (faults.some(({ name }) => name.startsWith('pause-'))) return false;
-  return starved.some(({ fromNs, toNs }) => atNs === undefined || (fromNs <= atNs && atNs <= toNs));
+  const aftermathNs = (ttlMs + retryMaxMs + starvationMarginMs) * 1e6;
+  return starved.some(({ fromNs, toNs }) => fromNs <= atNs && atNs <= toNs + aftermathNs);
 }

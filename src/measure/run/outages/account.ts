@@ -1,5 +1,5 @@
 /** Adds the outages of a round to its figures, and the requests that a closed loop did not send in them. */
-import type { MeasuredOutage, RunResult, UnsentRequests } from '../../../contract/index.js';
+import type { LatencySummary, MeasuredOutage, RunResult, UnsentRequests } from '../../../contract/index.js';
 import { lengthOf } from '../../../rules/outages.js';
 import { withLowerBounds } from '../../metrics/failed.js';
 import { summariseLatency } from '../../record/hdr.js';
@@ -98,11 +98,17 @@ function totalUnsent(parts: readonly Pick<Round, 'unsent'>[]): UnsentRequests {
   return { count: total('count'), failed: total('failed'), open: total('open'), surplus: total('surplus') };
 }
 
+/** Raises the maximum to the wait of a starved request. It is a lower bound, because the drain does not wait for it. */
+function withLongestWait(waits: LatencySummary, longestUs: number): LatencySummary {
+  if (longestUs <= Math.ceil(waits.max ?? 0)) return waits;
+  return { ...waits, max: longestUs, atLeast: waits.atLeast ?? ['max'] };
+}
+
 /** Combines the outages and the waits of all rounds. */
 export function accountOf(
   rounds: readonly Round[],
   waits: Float64Array,
-): Pick<RunResult, 'waitUs' | 'outages' | 'unsent' | 'cutOff' | 'cutShortJobs'> {
+): Pick<RunResult, 'waitUs' | 'outages' | 'unsent' | 'cutOff' | 'cutShortJobs' | 'starvedRequests'> {
   const unsent = totalUnsent(rounds);
   const cutOff = rounds
     .flatMap((round) => round.cutOff ?? [])
@@ -111,8 +117,11 @@ export function accountOf(
   const cutShortJobs = rounds.reduce((sum, round) => sum + (round.cutShortJobs ?? 0), 0);
   const summary = summariseLatency(waits, unsent.count);
   const cutShort = rounds.reduce((sum, round) => sum + cutShortIn(round), 0);
+  const measured = withLowerBounds(summary, cutShort / Math.max(1, summary.count + unsent.count));
+  const starved = rounds.flatMap((round) => round.starvedRequests ?? []);
   return {
-    waitUs: withLowerBounds(summary, cutShort / Math.max(1, summary.count + unsent.count)),
+    waitUs: withLongestWait(measured, Math.max(0, ...starved.map(({ longestWaitUs }) => longestWaitUs))),
+    ...(starved.length > 0 && { starvedRequests: starved.reduce((sum, { count }) => sum + count, 0) }),
     outages: rounds.flatMap(({ outages = [] }) => outages),
     ...(unsent.count + unsent.surplus > 0 && { unsent }),
     ...(cutOff && { cutOff }),

@@ -1,0 +1,144 @@
+/**
+ * Turns the checks of a run into its one verdict. Exit codes, thresholds, reports and scorecard cells all read this
+ * assessment, so that they cannot disagree.
+ */
+import {
+  exitCodes,
+  type Evidence,
+  type NodeFailure,
+  type RunAssessment,
+  type RunResult,
+  type Verdict,
+} from '../../contract/index.js';
+import { isExclusion, isInvalid, isViolation, letsJobsOverlap } from '../../judge/checks/shared/run-checks.js';
+import { startsNewProcess } from '../../rules/failover-runs.js';
+import { invalidity } from './run-validity.js';
+
+/** Why "no violations" would say nothing about the lock. */
+export type WhyUntested =
+  | 'not-checked'
+  | 'check-inconclusive'
+  | 'disturbed'
+  | 'no-lock'
+  | 'one-client'
+  | 'own-keys'
+  | 'no-contention'
+  | 'unattributed'
+  | 'no-new-process';
+
+export interface Assessment extends Pick<RunAssessment, 'outcome' | 'reason' | 'checkedAcquires'> {
+  /** The checks that count as violations, the most serious first. The two checks of mutual exclusion appear as one. */
+  readonly failures: readonly Verdict[];
+  /** The checks that saw a violation which the machine or another user of the servers may have caused. */
+  readonly ignored: readonly Verdict[];
+  readonly whyInvalid: readonly (Evidence | NodeFailure)[];
+  readonly whyUntested: WhyUntested | null;
+  /** True if two clients held the lock at the same time, even if a unique key made that harmless. */
+  readonly hasTwoHolders: boolean;
+  /** The highest count of one check, because several checks can count the same event. Null if 0 cannot be trusted. */
+  readonly violations: number | null;
+}
+
+const mostSeriousFirst = [
+  'real-jobs',
+  'mutual-exclusion',
+  'mutual-exclusion-recheck',
+  'granted-in-time',
+  'deadlock-freedom',
+  'availability',
+  'validity-honoured',
+  'fencing-order',
+  'lost-lease-signalled',
+  'keys-left',
+  'overstay',
+];
+
+const highestCount = (verdicts: readonly Verdict[]): number => Math.max(0, ...verdicts.map((one) => one.violations));
+
+function failuresOf({ verdicts }: RunResult): readonly Verdict[] {
+  const failed = verdicts.filter(isViolation);
+  const ranked = mostSeriousFirst.flatMap((name) => failed.filter(({ check }) => check === name));
+  const exclusion = ranked.filter(isExclusion);
+  return [...new Set([...ranked, ...failed])].flatMap((verdict) => {
+    if (!isExclusion(verdict)) return verdict;
+    return verdict === exclusion[0] ? { ...verdict, violations: highestCount(exclusion) } : [];
+  });
+}
+
+/** Returns whether a check is inconclusive although it saw something. Its first evidence is then the reason. */
+const hasObservation = ({ verdict, evidence }: Verdict): boolean => verdict === 'undecided' && evidence.length > 1;
+
+/** Returns why the checks have no count that can be trusted. Null if they have one. */
+function whyUncounted({ verdicts, faults, calls }: RunResult): WhyUntested | null {
+  const safety = verdicts.filter((one) => (calls === undefined ? isExclusion(one) : one.check === 'check'));
+  if (verdicts.some((one) => isInvalid(one) && one.verdict === 'fail')) return 'disturbed';
+  if (safety.length === 0) return 'not-checked';
+  const hasMissedFault = faults.some(({ effective }) => !effective);
+  return hasMissedFault || safety.some(({ verdict }) => verdict === 'undecided') ? 'check-inconclusive' : null;
+}
+
+/** Returns why the run could not have shown a broken lock. Null if it could. */
+function whyUndetectable(run: RunResult): WhyUntested | null {
+  const { topology, contenders, keyChoice, detectionPower, verdicts, failover, calls } = run;
+  if (calls !== undefined) return null;
+  if (topology.kind === 'none') return 'no-lock';
+  if (contenders === 1) return 'one-client';
+  if (keyChoice === 'own') return 'own-keys';
+  if (detectionPower?.violationsPer1000 === 0) return 'no-contention';
+  const seen = verdicts.flatMap(({ verdict, evidence }) => (verdict === 'undecided' ? evidence : []));
+  if (seen.some(({ kind }) => kind === 'overlap' || kind === 'stall')) return 'unattributed';
+  return failover?.newProcessMs === null && startsNewProcess(topology) ? 'no-new-process' : null;
+}
+
+function identifierOf(reason: Evidence | NodeFailure): string {
+  if ('code' in reason) return reason.code;
+  return 'what' in reason ? reason.what : 'other';
+}
+
+function verdictOf({
+  failures,
+  whyInvalid,
+  whyUntested,
+}: Pick<Assessment, 'failures' | 'whyInvalid' | 'whyUntested'>): Pick<Assessment, 'outcome' | 'reason'> {
+  if (failures.length > 0) return { outcome: 'failed', reason: failures[0].check };
+  if (whyInvalid.length > 0) return { outcome: 'invalid', reason: identifierOf(whyInvalid[0]) };
+  return { outcome: whyUntested === null ? 'passed' : 'untested', reason: whyUntested };
+}
+
+export function assess(run: RunResult): Assessment {
+  const { verdicts } = run;
+  const failures = failuresOf(run);
+  const overlaps = verdicts.filter((one) => isExclusion(one) && one.verdict === 'fail');
+  const violations = highestCount([...failures, ...overlaps]);
+  const uncounted = whyUncounted(run);
+  const whyUntested = violations > 0 ? null : (uncounted ?? whyUndetectable(run));
+  const reasons = { failures, whyInvalid: invalidity(run), whyUntested };
+  return {
+    ...verdictOf(reasons),
+    ...reasons,
+    ignored: uncounted === 'disturbed' ? verdicts.filter(hasObservation) : [],
+    hasTwoHolders: overlaps.length > 0 || verdicts.some(letsJobsOverlap),
+    violations: violations === 0 && uncounted !== null ? null : violations,
+    checkedAcquires: verdicts.find(({ check }) => check === 'assumptions')?.samples || run.grants,
+  };
+}
+
+export const hasFailed = (run: RunResult): boolean => assess(run).outcome === 'failed';
+
+/** Returns whether the run checked safety and found no violation, but that result says nothing about the lock. */
+export function isSafetyInconclusive(run: RunResult): boolean {
+  const { whyUntested } = assess(run);
+  return whyUntested !== null && whyUntested !== 'not-checked';
+}
+
+/**
+ * Returns the exit code of the most serious problem: a violation, then an invalid run, then a missed threshold.
+ * @param isIncomplete True if records are missing.
+ */
+export function exitCodeOf(runs: readonly RunResult[], isIncomplete: boolean): number {
+  const outcomes = new Set(runs.map((run) => assess(run).outcome));
+  if (outcomes.has('failed')) return exitCodes.violation;
+  if (isIncomplete || outcomes.has('invalid')) return exitCodes.invalid;
+  if (runs.some((run) => run.thresholds.some(({ ok }) => !ok))) return exitCodes.threshold;
+  return exitCodes.ok;
+}

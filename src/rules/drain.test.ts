@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+import { planOf } from '../measure/run/testing.js';
+import { drainLimitMs } from './drain.js';
+
+it.each([
+  [{}, 'hot', 2000],
+  [{ threshold: 'failed<1%' }, 'hot', 6000],
+  [{ threshold: 'failed<1%' }, 'late', 2000],
+  [{ keys: '1' }, 'chosen', 6000],
+  [{ keys: '1', wait: '0' }, 'chosen', 2000],
+  [{ keys: '1', wait: '100s' }, 'chosen', 30_000],
+  [{ fault: 'kill', threshold: 'failed<1%' }, 'chosen', 2000],
+] as const)('with %o, the phase %s drains for up to %i ms, and compare for 2 s', async (options, phase, ms) => {
+  const plan = await planOf({ strategy: 'single', ...options });
+  expect([drainLimitMs(plan, phase), drainLimitMs(plan, phase, true)]).toEqual([ms, 2000]);
+});

@@ -1,0 +1,23 @@
+/** How long lockbench waits for measured requests that are still open when the measurement ends. The load continues. */
+import type { Measurement, Plan } from '../contract/index.js';
+
+/** The usual limit in ms. A request that needs longer counts against the capacity, even if the drain lets it finish. */
+export const shortDrainMs = 2000;
+/** Time in ms for a request to report its timeout after `--wait`. */
+const timeoutMarginMs = 1000;
+const longestDrainMs = 30_000;
+
+/**
+ * Returns the longest drain in ms. For a custom load or a threshold it outlasts `--wait`, because a short run could
+ * otherwise never see a timeout. A fault ends with the measurement, so a longer drain would measure healthy servers.
+ */
+export function drainLimitMs(
+  { waitMs, ttlMs, faults, thresholds }: Pick<Plan, 'waitMs' | 'ttlMs' | 'faults' | 'thresholds'>,
+  measurement: Measurement['name'],
+  isComparison = false,
+): number {
+  const usualMs = Math.min(shortDrainMs, waitMs + ttlMs);
+  const needsAllRequests = measurement === 'chosen' || (measurement === 'hot' && thresholds.length > 0);
+  if (!needsAllRequests || faults.length > 0 || isComparison) return usualMs;
+  return Math.max(usualMs, Math.min(longestDrainMs, waitMs + timeoutMarginMs));
+}
