@@ -20,6 +20,8 @@ import { noCounts } from '../src/measure/record/counters.js';
 import type { Round } from '../src/measure/record/round.js';
 import { chunkFile } from '../src/measure/record/run-folder.js';
 import { result, run } from '../src/reports/benchmark/testing.js';
+import { readRounds } from '../src/measure/record/stored-run.js';
+import { WaitSplitter } from '../src/measure/run/wait-breakdown.js';
 
 const { values } = parseArgs({
   options: {
@@ -196,6 +198,21 @@ function judge(folder: string): Promise<ProcessUsage & { readonly seconds: numbe
   );
 }
 
+/** Measures the wait breakdown, which a run computes in its own pass over the same records. */
+function breakdownCost(folder: string): string {
+  const { rows } = readRounds(folder)[0].history(() => {});
+  const bytesBefore = process.memoryUsage().arrayBuffers;
+  const splitter = new WaitSplitter(rows, Number(values.workers) * Number(values.contenders));
+  const mb = (process.memoryUsage().arrayBuffers - bytesBefore) / 2 ** 20;
+  let ns = 0;
+  for (const block of rows.blocks()) {
+    const startNs = nowNs();
+    splitter.rows(block);
+    ns += nowNs() - startNs;
+  }
+  return `the wait breakdown adds ${(ns / 1e9).toFixed(2)} s and ${mb.toFixed(0)} MB`;
+}
+
 async function main(): Promise<void> {
   for (const text of values.grants.split(',')) {
     const grants = Number(text);
@@ -208,6 +225,7 @@ async function main(): Promise<void> {
         `${grants.toLocaleString('en')} grants: ${seconds.toFixed(2)} s, ${cpuSeconds.toFixed(2)} s of CPU time`,
         `${Math.round(grants / seconds).toLocaleString('en')} grants/s`,
         `at most ${peakMb.toFixed(0)} MB`,
+        breakdownCost(folder),
         `load average ${loadavg()[0].toFixed(1)}`,
       ];
       process.stdout.write(`${words.join(', ')}\n`);

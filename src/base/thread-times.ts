@@ -18,6 +18,23 @@ export function mainThreadTimes(pid: number): ScheduleTimes | null {
   return read(`/proc/${pid}/schedstat`);
 }
 
+/** The unit of the times in `/proc/PID/stat`. */
+const tickNs = 1e7;
+
+/** Returns the CPU time of the child processes of `pid` that have ended, or 0 if it cannot be read. */
+export function endedChildrenCpuNs(pid: number): number {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+    const [userTicks, systemTicks] = stat
+      .slice(stat.lastIndexOf(')') + 2)
+      .split(' ')
+      .slice(13, 15);
+    return (Number(userTicks) + Number(systemTicks)) * tickNs;
+  } catch {
+    return 0;
+  }
+}
+
 /** Returns the CPU time and the waiting time of a process, summed over all its threads. */
 export function processTimes(pid: number): ScheduleTimes | null {
   let cpuNs = 0;

@@ -336,7 +336,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
       expect,
     }) => {
       const { app, sql, charges, connections } = await newDatabase(design);
-      const stated = Number(/at most (\d+) connections/.exec(codeLike(design, './lock.ts', new Set()).lock)![1]);
+      const stated = Number(/pools (\d+) connections/.exec(codeLike(design, './lock.ts', new Set()).lock)![1]);
       await sql.query('BEGIN; LOCK TABLE charges');
       const failed = await Promise.allSettled(times(80, (at) => inTransaction(app, `job-${at}`, charge, 300)));
       expect(await connections()).toBeLessThanOrEqual(stated);

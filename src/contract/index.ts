@@ -27,3 +27,4 @@ export * from './scene.js';
 export * from './simulation.js';
 export type * from './requests.js';
 export * from './assessment.js';
+export * from './wait-breakdown.js';

@@ -25,6 +25,7 @@ import type {
 } from './plan.js';
 import type { FailoverResult } from './failover.js';
 import type { RunAssessment } from './assessment.js';
+import type { ServerLoad, WaitBreakdown } from './wait-breakdown.js';
 
 export const resultSchemaVersion = 2;
 
@@ -286,6 +287,10 @@ export interface RunResult extends Hold {
   /** Time from the planned start of a lock request to its result. Includes requests that did not get the lock. */
   readonly waitUs: LatencySummary;
   readonly latencyUs: Readonly<Record<Exclude<LatencyName, 'wait'>, LatencySummary>>;
+  /** Missing for application tests, on several machines, in older results, and if records are missing. */
+  readonly waitBreakdown?: WaitBreakdown;
+  /** Missing in older results. */
+  readonly serverLoad?: ServerLoad;
   readonly backlog: { readonly peak: number; readonly dropped: number };
   readonly resources: Resources;
   readonly verdicts: readonly Verdict[];
@@ -314,7 +319,7 @@ export interface RunResult extends Hold {
   /** Locks whose holder crashed: their number, and the longest time in ms that one of them blocked other clients. */
   readonly orphans: { readonly count: number; readonly longestMs: number };
   /**
-   * Statistics of the periods in which a lock was free although clients waited for it. Covers only the lock with the
+   * Statistics of the periods in which no job ran although clients waited for the lock. Covers only the lock with the
    * longest total time. Ignores periods shorter than half a TTL. Null if there were no such periods.
    */
   readonly unheld: {

@@ -1,7 +1,7 @@
 import type { Plan } from '../contract/index.js';
 import { holdText } from '../rules/lease-text.js';
 import { formatSettingMs } from '../base/units.js';
-import { formatRetry } from './retry-text.js';
+import { formatRetry } from '../rules/retry-name.js';
 import { runsOfPlan } from '../rules/failover-runs.js';
 
 function durationText(plan: Plan): string {

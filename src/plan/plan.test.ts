@@ -5,7 +5,8 @@ import { describePlan } from './describe.js';
 import { missingUnits } from './missing-units.js';
 import { resolvePlan } from './resolve.js';
 import type { RawOptions } from './options.js';
-import { formatRetry, parseRetry } from './retry-text.js';
+import { formatRetry } from '../rules/retry-name.js';
+import { parseRetry } from './retry-text.js';
 import { parseStoredPlan, restorePlan } from './stored-plan.js';
 import { parseStrategies } from './strategy-text.js';
 

@@ -3,7 +3,7 @@
  * times are optional.
  */
 import { defaultRetry, type RetryPlan } from '../contract/index.js';
-import { formatSettingMs, parseDurationMs } from '../base/units.js';
+import { parseDurationMs } from '../base/units.js';
 import type { Parsed } from './read-options.js';
 
 const defaultTimes: Readonly<Record<RetryPlan['kind'], readonly [number, number]>> = {
@@ -22,10 +22,4 @@ export function parseRetry(text: string): Parsed<Omit<RetryPlan, 'limit'>> {
   if (minMs == null || maxMs == null || maxMs < minMs || (kind === 'full-jitter' && minMs === 0))
     return { expected: expectedFormat };
   return { value: { kind, minMs, maxMs } };
-}
-
-export function formatRetry({ kind, minMs, maxMs }: RetryPlan): string {
-  return kind === 'fixed'
-    ? `fixed:${formatSettingMs(minMs)}`
-    : `${kind}:${formatSettingMs(minMs)}-${formatSettingMs(maxMs)}`;
 }

@@ -17,6 +17,7 @@ import { colourOf, style } from './html/style.js';
 import { everyFigure, filterOf, isLong, matrixOf, mostColumns, tableOf } from './html/tables.js';
 import { firstScreenOf } from './shared/first-screen.js';
 import { failoverChart } from './html/failover-chart.js';
+import { stackedBars } from './html/stacked-bars.js';
 
 export default {
   name: 'html',
@@ -120,10 +121,11 @@ function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
   const figures = page.notes === undefined ? [] : later.filter(({ kind }) => kind !== 'findings');
   const others = later.filter((block) => !urgent.includes(block) && !figures.includes(block));
   const [chart = nothing, ...charts] = orderedCharts(page, labels);
+  const main = [chart, ...breakdownSections(page)];
   const notes = notesOf(firstScreenOf(page).notes);
   return [
     ...partsOf(first),
-    ...(urgent.length > 0 ? [notes, ...partsOf(urgent), chart] : [chart, notes]),
+    ...(urgent.length > 0 ? [notes, ...partsOf(urgent), ...main] : [...main, notes]),
     ...partsOf(figures),
     ...charts,
     ...partsOf([...others, ...page.blocks.filter(isFolded)]),
@@ -160,6 +162,17 @@ function folded(title: string, parts: readonly Part[]): Part {
         <summary><h2>${title}</h2></summary>
         ${parts}
       </details>`;
+}
+
+function breakdownSections({ blocks }: Page): readonly Part[] {
+  return blocks.flatMap((block) => {
+    if (block.kind !== 'table') return [];
+    const parts = block.columns.filter(({ isStacked }) => isStacked);
+    if (parts.length === 0) return [];
+    const title = 'Where the mean wait went';
+    const chart = section(title, stackedBars(title, block.rows, parts), 'Successful requests only. Shorter is better.');
+    return [isLong(block) ? folded(title, [chart]) : chart];
+  });
 }
 
 function failoverSection({ failovers }: Page): Part {

@@ -41,6 +41,11 @@ export interface AdminCommands {
   facts(admin: Admin): Promise<Omit<ServerFacts, 'name'>>;
   /** Returns the CPU time in ms that the server has used since its start. NaN if the server does not report it. */
   cpuMs(admin: Admin): Promise<number>;
+  /**
+   * Returns an id for each client connection, without those of lockbench, replicas and sentinels. Missing if they cannot
+   * be listed, and for the user's servers, which have other clients too.
+   */
+  clientIds?(admin: Admin): Promise<readonly string[]>;
   /** Returns the server's limits and rounding for lease durations. Missing if it grants every duration as requested. */
   leaseRules?(admin: Admin): Promise<LeaseRules>;
   /** Returns whether this server is the leader of its cluster. Only etcd and ZooKeeper have a leader. */

@@ -15,6 +15,7 @@ import type { Fleet, Member } from './fleet.js';
 import { leaseFor } from './lease-rules.js';
 import type { ShimNeeds } from './preload/preload.js';
 import { nowMs, wallClock } from '../base/clock.js';
+import { ConnectionCounter } from './connection-counter.js';
 
 export interface ServerNeeds extends ShimNeeds {
   /** Puts proxies between the servers, for zones and network faults. Default: direct connections */
@@ -54,6 +55,8 @@ export interface RunningServers {
   readonly families: readonly (readonly number[])[];
   /** Returns the CPU time in ms that each server has used since its start. NaN if a server does not report it. */
   cpuMs(): Promise<readonly number[]>;
+  /** Missing if there are no servers. */
+  readonly connections?: ConnectionCounter;
   leaseFor(ttlMs: number): ServerLease;
   /** Calls `listener` when a server stops unexpectedly. Returns a function that removes the listener. */
   onIncident(listener: (text: string) => void): () => void;
@@ -100,8 +103,10 @@ export async function runningServersOf(
   disturbances: RunningServers['disturbances'] = () => Promise.resolve(noDisturbances),
 ): Promise<RunningServers> {
   const [servers, leaseRules] = await Promise.all([fleet.facts(), fleet.leaseRules()]);
+  const connections = new ConnectionCounter(fleet);
   let stopping: Promise<void> | null = null;
   return {
+    connections,
     endpoints: fleet.members.map(({ endpoint }, i) =>
       i === 0 && watch !== null ? { ...endpoint, sentinel: watch.role } : endpoint,
     ),
@@ -134,6 +139,7 @@ export async function runningServersOf(
       watch?.fleet.stopReporting();
       return (stopping ??= stop().finally(() => {
         fleet.close();
+        connections.close();
         watch?.fleet.close();
       }));
     },

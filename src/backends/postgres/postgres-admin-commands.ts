@@ -140,3 +140,10 @@ async function openPostgresAdmin(endpoint: NodeEndpoint, timeoutMs: number): Pro
 function toReply(value: bigint | number | boolean | null): Reply {
   return typeof value === 'bigint' ? String(value) : typeof value === 'boolean' ? Number(value) : value;
 }
+
+/** Returns the process id of each client connection, without lockbench's own. */
+export async function clientIds(admin: Admin): Promise<readonly string[]> {
+  const query = `SELECT pid::text FROM pg_stat_activity
+    WHERE backend_type = 'client backend' AND state IS NOT NULL AND application_name <> 'lockbench'`;
+  return ((await admin.call(query)) as unknown as readonly (readonly [string])[]).map(([pid]) => pid);
+}

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { BackendServers } from '../../servers/backend-servers.js';
 import { giveToServerUser } from '../../servers/server-user.js';
 import { findPostgres, noPostgres, reachablePostgres } from './postgres-binary.js';
-import { postgresAdminCommands as adminCommands } from './postgres-admin-commands.js';
+import { clientIds, postgresAdminCommands as adminCommands } from './postgres-admin-commands.js';
 import { inspectPostgres } from './postgres-external.js';
 import { postgresArgs, postgresProgram } from './postgres-process.js';
 import { isolatedContainer } from './foreign-servers.js';
@@ -24,7 +24,7 @@ export const postgresServers: BackendServers = {
           'the programs postgres and initdb are not on PATH, in the usual folders or in the cache folder of lockbench',
       };
     return {
-      adminCommands,
+      adminCommands: { ...adminCommands, clientIds },
       async programs(roles, runFolder) {
         const reachable = await reachablePostgres(binaries, giveToServerUser(runFolder), runFolder);
         const isReplicated = roles.some(({ kind }) => kind === 'replica');
@@ -36,7 +36,7 @@ export const postgresServers: BackendServers = {
     // The server in the container needs a password, because other machines can connect to its port.
     const password = randomBytes(passwordBytes).toString('hex');
     return {
-      adminCommands,
+      adminCommands: { ...adminCommands, clientIds },
       image: ownVariable('BENCH_POSTGRES_IMAGE') ?? usualImage,
       otherImage: 'To use another image, set BENCH_POSTGRES_IMAGE',
       port: 5432,

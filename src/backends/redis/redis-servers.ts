@@ -16,6 +16,7 @@ import { cpuMsIn, infoOf, modeIn, serverInfoOf, settingIn, settingNames, version
 import { connectedReplicas, followingReplicas } from './replicas.js';
 import { openRedisWitness } from './redis-witness.js';
 import { roleOf } from './sentinels.js';
+import { clientListing } from './redis-clients.js';
 
 const port = 6379;
 const passwordBytes = 16;
@@ -46,7 +47,7 @@ export const redisServers: BackendServers = {
     if (binary === null)
       return { missing: 'there is no redis-server or valkey-server on PATH or in the cache folder of lockbench' };
     return {
-      adminCommands,
+      adminCommands: { ...adminCommands, ...clientListing },
       async programs(roles, runFolder, peers) {
         const reachable = await reachableBinary(binary, giveToServerUser(runFolder), runFolder);
         if (peers?.hasZones && roles.some(({ kind }) => kind !== 'master'))
@@ -63,7 +64,7 @@ export const redisServers: BackendServers = {
     // The server in the container needs a password, because other machines can connect to its port.
     const password = randomBytes(passwordBytes).toString('hex');
     return {
-      adminCommands,
+      adminCommands: { ...adminCommands, ...clientListing },
       image,
       otherImage: 'To use another image, set --image',
       port,

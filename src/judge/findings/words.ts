@@ -74,11 +74,11 @@ export function whoIn(history: History, process: number): string {
 
 export function senderOf(history: History, { process, sender, atMs }: Request): string {
   const open = history.calls.filter((one) => one.process === process && one.calledMs <= atMs && one.returnedMs >= atMs);
-  // If the client is not known, assumes the only client whose call is running. In virtual time, a request with
-  // a line but no client comes from code outside of the calls, such as a timer.
+  // A running call proves nothing if the process has other clients, because their callbacks can outlive their calls.
+  // On the simulated clock, a request with a line but no client comes from outside of the calls, such as a timer.
   const isOutside = history.isVirtual && sender.place !== null;
-  const client = sender.client ?? (open.length === 1 && !isOutside ? open[0]!.client : null);
-  const [first] = namesIn(history, process, atMs);
+  const [first, ...others] = namesIn(history, process, atMs);
+  const client = sender.client ?? (open.length === 1 && others.length === 0 && !isOutside ? open[0].client : null);
   return client ?? (first === undefined ? 'a new process' : `the process of ${first}`);
 }
 

@@ -17,7 +17,7 @@ import { CommandPlaces } from './command-places.js';
 /** The place of a client process in one story. */
 export interface Role {
   readonly process: number;
-  readonly listener: Pick<StageListener, 'connects' | 'arrives'>;
+  readonly listener: Pick<StageListener, 'arrives' | 'connects' | 'greeted'>;
   /** Prefix of all lock names in the story. */
   readonly name: string;
 }
@@ -120,6 +120,7 @@ class Link {
       const request = this.#open.shift();
       if (request != null)
         Object.assign(request, { answers: [...request.answers, text], executedMs: nowMs(), isInTransaction });
+      else this.relay.roleIn(null)?.listener.greeted?.(text);
     }
     if (isLost) this.break();
     else if (!this.#isSilent) this.answers.pass(() => this.client.write(bytes, 'latin1'));

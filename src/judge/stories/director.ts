@@ -23,6 +23,7 @@ import { patienceOf } from './progress.js';
 import { KeyRecorder, signatureOf } from './recorder.js';
 import type { Stage, StageListener } from './stage.js';
 import type { ClientPlan, StoryPlan } from './story.js';
+import { isUnexpectedError } from './error-reply.js';
 
 interface Client {
   /** A letter, given at the first call of the client. */
@@ -185,6 +186,10 @@ export class Director implements StageListener {
 
   connects(process: number, server: number): boolean {
     return this.#faults.connects(process, server);
+  }
+
+  greeted(reply: string): void {
+    if (isUnexpectedError(reply)) this.history.handshakeError = reply;
   }
 
   stalled(process: number, fromMs: number, untilMs: number): void {

@@ -18,6 +18,7 @@ import { leaseFromOutside } from './outside-lease.js';
 import { longTtlMs } from './plots.js';
 import { codeOf } from './recorder.js';
 import type { ClientPlan, StoryPlan } from './story.js';
+import { lastErrorReply } from './error-reply.js';
 
 /** Result of a trial run that only observes how the lock works. */
 export interface Probe {
@@ -180,8 +181,10 @@ export async function knowsExtend(prober: Prober, { facts }: Learned): Promise<b
   return history.jobs[0]?.extensions.some(isSent) ?? false;
 }
 
-function refuseUnusable({ calls, jobs, deaths, facts }: History): void {
-  const refuse = (what: string, hint: string): never => {
+function refuseUnusable({ calls, jobs, deaths, facts, requests, handshakeError }: History): void {
+  const reply = jobs.length === 0 ? lastErrorReply(requests, handshakeError) : null;
+  const refuse = (what: string, guess: string): never => {
+    const hint = reply === null ? guess : `The lock was never acquired. The server's last error reply was: ${reply}`;
     const error = deaths[0]?.error ?? calls.findLast((call) => call.error !== null)?.error;
     const place = error?.place == null ? '' : `${error.place.file}:${error.place.line}: `;
     throw new LockbenchError(

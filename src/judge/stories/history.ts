@@ -185,6 +185,8 @@ export interface History {
   readonly writes: KeyState[];
   /** In real time: the times at which a read has found the lock taken. A busy machine leaves gaps between them. */
   readonly seenTakenMs: number[];
+  /** The last unexpected error reply to the setup of a connection, such as WRONGPASS. */
+  handshakeError?: string;
   /** The time at which each process was launched, by process number. */
   readonly starts: Map<number, number>;
   readonly impairments: Impairment[];

@@ -61,6 +61,8 @@ export interface StageListener {
     sender: Sender,
     fate?: Fate,
   ): { readonly request: Request; readonly forMs: number };
+  /** Reports the reply to a command that only sets up a connection, such as AUTH. These commands are no requests. */
+  greeted?(reply: string): void;
   /**
    * Reports the current value and expiry time of a lock's key.
    * @param value Null if the key does not exist.

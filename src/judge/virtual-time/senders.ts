@@ -5,6 +5,7 @@
  */
 import { createRequire } from 'node:module';
 import type { Sender } from '../stories/history.js';
+import { signatureOf } from '../stories/recorder.js';
 
 type Send = (this: unknown, command: unknown, ...rest: unknown[]) => unknown;
 
@@ -36,6 +37,12 @@ export function watchClients(folders: readonly string[]): void {
   }
 }
 
+/** Gives EVAL the key of the equal EVALSHA, because a library repeats that command after NOSCRIPT from its own callback. */
+function keyOf(process: number, words: readonly string[]): string {
+  const isScript = /^eval(sha)?$/i.test(words[0] ?? '');
+  return `${process} ${(isScript ? [signatureOf([words]), ...words.slice(2)] : words).join()}`;
+}
+
 /** Remembers the last sender of each command, for one story. */
 export class Senders {
   readonly #senders = new Map<string, Sender>();
@@ -45,7 +52,7 @@ export class Senders {
     onCommand = (words) => {
       const [process, sender] = current();
       const bytes = words.map((word) => (Buffer.isBuffer(word) ? word : Buffer.from(String(word))).toString('latin1'));
-      if (sender.place !== null) this.#senders.set(`${process} ${bytes.join()}`, sender);
+      if (sender.place !== null) this.#senders.set(keyOf(process, bytes), sender);
     };
   }
 
@@ -54,7 +61,7 @@ export class Senders {
    * is used. The recorded sender is less reliable, because two clients can send equal commands.
    */
   of(process: number, words: readonly string[], atSocket: Sender): Sender {
-    return atSocket.client === null ? (this.#senders.get(`${process} ${words.join()}`) ?? atSocket) : atSocket;
+    return atSocket.client === null ? (this.#senders.get(keyOf(process, words)) ?? atSocket) : atSocket;
   }
 
   static stop(): void {

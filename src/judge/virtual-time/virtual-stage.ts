@@ -88,7 +88,8 @@ export class VirtualStage implements Stage {
     for (const [server, network] of this.#networks.entries()) {
       network.accepts = ({ number }) => (this.used.add(server), listener.connects(number, server));
       network.interfere = ({ number }, commands, sender, isSwallowed) => {
-        if (commands.every(isGreeting)) return null;
+        if (commands.every(isGreeting))
+          return { fate: null, executed: (replies) => replies.forEach((one) => listener.greeted?.(one)) };
         const { request, forMs } = listener.arrives(
           number,
           server,

@@ -19,6 +19,8 @@ import {
   type RunResult,
   type Resources,
   type SeriesPoint,
+  type ServerLoad,
+  type WaitBreakdown,
 } from '../../contract/index.js';
 import { mergedHistogram } from './histogram.js';
 import type { FailoverResult } from '../../contract/failover.js';
@@ -64,6 +66,9 @@ export interface Round {
   readonly roundTrips: number | null;
   readonly errors: Readonly<Record<string, number>>;
   readonly nodeFailures: readonly NodeFailure[];
+  /** Missing if the records cannot support it. */
+  readonly waitBreakdown?: WaitBreakdown;
+  readonly serverLoad?: ServerLoad;
   readonly backlog: Backlog;
   readonly orphans: RunResult['orphans'];
   readonly unheld: RunResult['unheld'];

@@ -17,11 +17,12 @@ import { Recovery } from '../metrics/recovery.js';
 import type { RoundSpec } from './round-spec.js';
 import { machineRounds } from './machine-results.js';
 import { WorstKeyGaps } from '../../judge/checks/shared/gaps.js';
-import { resourcesUsed } from './usage.js';
+import { busiestServerShare, resourcesUsed } from './usage.js';
 import { requestsIn } from '../record/request-series.js';
 import { withOutages } from './outages/account.js';
 import { GrantGaps } from './outages/grant-gaps.js';
 import { exactMaxNs, sampleCount } from '../record/histogram.js';
+import { WaitSplitter } from './wait-breakdown.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
@@ -74,7 +75,11 @@ export function collect(
   const gaps = new GrantGaps(windowNs, paused, spec.plan.workers * spec.plan.contenders);
   const workerGaps = new WorkerGaps(windowNs, spec.plan);
   const cutShort = new CutShortJobs();
-  readRows(read, [...recoveries, gaps, workerGaps, cutShort, handoffs, orphans, unheld, series]);
+  const splitter = new WaitSplitter(read.rows, spec.plan.workers * spec.plan.contenders);
+  readRows(read, [...recoveries, gaps, workerGaps, cutShort, handoffs, orphans, unheld, series, splitter]);
+  // An application takes its locks itself, and on several machines the job times include messages to a central clock.
+  const hasJobTimes = spec.strategy.calls === undefined && spec.plan.machines === undefined && read.lost.length === 0;
+  const waitBreakdown = hasJobTimes ? splitter.result() : null;
   const logs = reports.flatMap(({ requests }) => requests);
   const faults = recoveries.map((recovery) => recovery.result());
   const history: History = { ...read, faults };
@@ -126,6 +131,11 @@ export function collect(
       windowMs: (closeNs - openNs) / 1e6,
       grants: live(liveIndex.grantsInWindow),
     }),
+    ...(waitBreakdown && { waitBreakdown }),
+    serverLoad: {
+      cpuRatio: busiestServerShare(measured, (closeNs - openNs) / 1e6),
+      peakConnections: measured.peakConnections ?? null,
+    },
     ...otherFields,
     series: series.result(),
     interrupted: spec.signal.aborted,

@@ -16,6 +16,7 @@ import type { FailoverWatch } from './failover/failover-watch.js';
 import type { FailoverRecords } from './failover/recovery-verdict.js';
 import { StarvationWatch, type Period } from '../../base/starvation.js';
 import { drainLimitMs } from '../../rules/drain.js';
+import { ConnectionWatch } from './live/connection-watch.js';
 
 const pollMs = 20;
 /** Extra time in ms that is added to the warm-up, so that all workers are running when the measurement begins. */
@@ -37,6 +38,7 @@ export interface Measured {
   readonly serverCpuMs: readonly number[];
   /** CPU time of the busiest server from the first request to the last, in ms. Null if unknown. */
   readonly busiestServerMs: number | null;
+  readonly peakConnections?: number | null;
   readonly reports: readonly WorkerReport[];
   readonly lost: readonly string[];
   readonly standstillMs: number;
@@ -70,6 +72,7 @@ export async function measure(
   const readServerCpuMs = (): Promise<readonly number[]> =>
     servers.families.every((pids) => pids.length > 0) ? Promise.resolve([]) : servers.cpuMs();
   const cpuBeforeMs = await readServerCpuMs();
+  const cpuReadNs = nowNs();
   const idle = sampleUsage(servers.families);
   window[windowIndex.openNs] =
     nowNs() + (plan.warmupMs + (plan.machines === undefined ? openingMs : remoteOpeningMs)) * 1e6;
@@ -82,6 +85,7 @@ export async function measure(
   const starvation = new StarvationWatch(1000, () =>
     spec.historyFolder === null ? [] : sampleUsage(servers.families).servers,
   );
+  const connections = new ConnectionWatch(spec);
   const leader = watchLeader(spec);
   const columns = shared.workers.map(workerColumns);
   const total = (index: number): number => columns.reduce((sum, { live }) => sum + live[index], 0);
@@ -93,7 +97,10 @@ export async function measure(
     standstill.look();
     clock.look();
     starvation.look(nowNs());
-    if (nowNs() >= window[windowIndex.openNs]) begin ??= sampleUsage(servers.families);
+    if (nowNs() >= window[windowIndex.openNs]) {
+      begin ??= sampleUsage(servers.families);
+      connections.look(nowNs());
+    }
     watcher.look();
     leader?.look(nowNs(), total(liveIndex.grantsInWindow), hasWaiters(shared));
     if (ended) continue;
@@ -120,6 +127,8 @@ export async function measure(
   const longestMs = standstill.look();
   const standstillMs = longestMs > standstillLimitMs ? longestMs : inWindowMs;
   const serverCpuMs = (await readServerCpuMs()).map((ms, i) => ms - cpuBeforeMs[i]);
+  // The CPU time that servers report also covers the warm-up and the drain.
+  const measuredShare = (window[windowIndex.closeNs] - window[windowIndex.openNs]) / (nowNs() - cpuReadNs);
   const afterFault = await spec.beforeHealing?.(overTime.series);
   const faults = await schedule.end();
   const reports = answers.filter((answer) => typeof answer !== 'string');
@@ -130,7 +139,8 @@ export async function measure(
     ...(afterFault && { afterFault }),
     begin: begin ?? end,
     end,
-    serverCpuMs,
+    serverCpuMs: serverCpuMs.map((ms) => ms * measuredShare),
+    peakConnections: await connections.end(),
     busiestServerMs: busiestServerMs(idle, sampleUsage(servers.families)) ?? (Math.max(0, ...serverCpuMs) || null),
     reports,
     lost: whyLost(answers),

@@ -32,6 +32,7 @@ import { LateWorker } from './failover/late-worker.js';
 
 export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
   const { plan, strategy, observer, historyFolder, machines } = spec;
+  if (spec.isComparison !== true) await spec.servers.connections?.beginTurn(strategy.label);
   // A separate process can store the data that the lock protects. Runs on several machines always start this process,
   // because it also provides their common clock.
   const isUsed = plan.resource === 'server';

@@ -32,6 +32,7 @@ import { failureTimerOf } from '../../backends/registry.js';
 import { zonesOf } from '../../rules/zones.js';
 import { rolesOf, sentinelRolesOf } from '../../servers/roles.js';
 import { worstFailover } from './failover/recovery-verdict.js';
+import { combineBreakdowns } from './wait-breakdown.js';
 
 export interface JudgedRound {
   readonly round: Round;
@@ -142,6 +143,7 @@ export function summarise(
       histograms.wait,
     ),
     latencyUs,
+    ...contentionOf(rounds.map(({ round }) => round)),
     backlog: {
       peak: Math.max(0, ...rounds.map(({ round }) => round.backlog.peak)),
       dropped: sum(rounds, ({ round }) => round.backlog.dropped),
@@ -194,6 +196,18 @@ export function summarise(
     }),
     thresholds: [],
   };
+}
+
+function contentionOf(rounds: readonly Round[]): Pick<RunResult, 'waitBreakdown' | 'serverLoad'> {
+  const waitBreakdown = combineBreakdowns(rounds.map((round) => round.waitBreakdown));
+  const loads = rounds.flatMap((round) => round.serverLoad ?? []);
+  const ratios = loads.flatMap(({ cpuRatio }) => cpuRatio ?? []);
+  const peaks = loads.flatMap(({ peakConnections }) => peakConnections ?? []);
+  const serverLoad = {
+    cpuRatio: ratios.length === 0 ? null : median(ratios),
+    peakConnections: peaks.length === 0 ? null : Math.max(...peaks),
+  };
+  return { ...(waitBreakdown && { waitBreakdown }), ...(loads.length > 0 && { serverLoad }) };
 }
 
 /** Returns the zones of the servers, and the timer of their failover. */

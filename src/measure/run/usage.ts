@@ -1,6 +1,6 @@
 /** Measures the CPU time of servers and workers, and decides which of them limited the throughput. */
 import type { Resources } from '../../contract/index.js';
-import { machineTimes, processTimes, type ScheduleTimes } from '../../base/thread-times.js';
+import { endedChildrenCpuNs, machineTimes, processTimes, type ScheduleTimes } from '../../base/thread-times.js';
 import type { WorkerReport } from '../worker/protocol.js';
 
 /** A thread that uses more than 85 % of a CPU core counts as fully loaded. */
@@ -30,7 +30,9 @@ function timesOf([pid, ...children]: readonly number[]): ServerTimes | null {
   if (pid === undefined || own === null) return null;
   const all = [own, ...children.flatMap((child) => processTimes(child) ?? [])];
   const sum = (of: (times: ScheduleTimes) => number): number => all.reduce((total, one) => total + of(one), 0);
-  return { pid, cpuNs: sum(({ cpuNs }) => cpuNs), queuedNs: sum(({ queuedNs }) => queuedNs) };
+  // PostgreSQL has a process for each connection, whose time would be lost when it closes.
+  const endedNs = children.length > 0 ? endedChildrenCpuNs(pid) : 0;
+  return { pid, cpuNs: sum(({ cpuNs }) => cpuNs) + endedNs, queuedNs: sum(({ queuedNs }) => queuedNs) };
 }
 
 /**
@@ -61,11 +63,25 @@ export interface UsageInput {
   readonly serverCpuMs: readonly number[];
 }
 
+type ServerUsage = Pick<UsageInput, 'begin' | 'end' | 'serverCpuMs'>;
+
+/** Returns the CPU time of each server in ms, or NaN where it is unknown. */
+function cpuMsOfServers({ begin, end, serverCpuMs }: ServerUsage): readonly number[] {
+  return end.servers.map((times, at) => {
+    if (times === null) return serverCpuMs[at] ?? NaN;
+    return (between(begin.servers[at], times)?.cpuNs ?? NaN) / 1e6;
+  });
+}
+
+/** Returns the CPU use of the busiest server, where 1 is one core. Null unless that of every server is known. */
+export function busiestServerShare(usage: ServerUsage, windowMs: number): number | null {
+  const serversMs = cpuMsOfServers(usage);
+  return sumKnown(serversMs) === null ? null : largestShare(serversMs, windowMs);
+}
+
 export function resourcesUsed({ begin, end, windowMs, grants, reports, serverCpuMs }: UsageInput): Resources {
   const passed = end.servers.map((times, i) => between(begin.servers[i], times));
-  const serversMs = passed.map((times, i) =>
-    times !== null ? times.cpuNs / 1e6 : end.servers[i] === null ? (serverCpuMs[i] ?? NaN) : NaN,
-  );
+  const serversMs = cpuMsOfServers({ begin, end, serverCpuMs });
   const workerCpuMs = reports.map((report) => (report.cpuNs === null ? NaN : report.cpuNs / 1e6));
   const pacerCpuMs = reports.flatMap(({ pacerCpuNs }) => (pacerCpuNs === null ? [] : pacerCpuNs / 1e6));
   const queuedMs = [

@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { Evidence, FaultRecord, RunResult, ThresholdResult } from '../../contract/index.js';
-import { failureAnswer, safetyAnswer, thresholdAnswer } from './answer.js';
+import { failureAnswer, furtherFailures, safetyAnswer, thresholdAnswer } from './answer.js';
 import { control, failed, fault, freeKey, passed, result, run, series, undecided, type RunChanges } from './testing.js';
 import { fencingAdvice as fencing } from '../shared/advice.js';
 
-const said = (changes: RunChanges): readonly string[] => failureAnswer([run('a', changes)]);
+const said = (changes: RunChanges): readonly string[] =>
+  failureAnswer([run('a', changes)]).filter((text) => !furtherFailures(run('a', changes)).includes(text));
 const twice = 'a: two clients held the lock at the same time (3 times);';
 const blame = 'the check mutual-exclusion blames the lock.';
 
@@ -182,4 +183,11 @@ describe('the sentence about two holders', () => {
   ])('says only what the runs can show: case %#', (runs, ...texts) =>
     expect(safetyAnswer(result(runs))).toEqual(texts),
   );
+});
+
+it('names each check that counts as a violation once', () => {
+  const checks = ['mutual-exclusion', 'keys-left', 'lost-updates'];
+  const verdicts = [...checks, 'mutual-exclusion-recheck'].map((check) => failed(check, 2));
+  const text = failureAnswer([run('a', { verdicts })]).join(' ');
+  expect(checks.map((check) => text.split(check).length - 1)).toEqual([1, 1, 1]);
 });

@@ -161,7 +161,18 @@ export function safetyAnswer({ runs }: Result): readonly string[] {
 
 /** Returns a sentence for each lock that failed, and for each run that is not valid. */
 export function failureAnswer(runs: readonly RunResult[]): readonly string[] {
-  return [...runs.filter((run) => !runsWithoutLock(run)), ...runs.filter(runsWithoutLock)].flatMap(failureOf);
+  return [...runs.filter((run) => !runsWithoutLock(run)), ...runs.filter(runsWithoutLock)].flatMap((run) => [
+    ...failureOf(run),
+    ...furtherFailures(run),
+  ]);
+}
+
+/** Returns a sentence for each failed check after the most serious one. */
+export function furtherFailures(run: RunResult): readonly string[] {
+  if (runsWithoutLock(run)) return [];
+  return assess(run)
+    .failures.slice(1)
+    .map((one) => `${run.strategy}: the check ${one.check} also failed: ${failureText(run, one)}.`);
 }
 
 /** These checks can fail although the lock kept its promise. */
@@ -196,7 +207,7 @@ function failureOf(run: RunResult): string[] {
       .concat(ignoredTexts(run));
   if (runsWithoutLock(run))
     return [`Without a lock (${strategy}), several clients worked at the same time, as expected.`];
-  const verdict = violated.find(({ check }) => !dataChecks.has(check));
+  const verdict = dataChecks.has(violated[0].check) ? undefined : violated[0];
   // Leaves out untested behaviour, because the report lists it separately (see `lockNotes`).
   if (verdict?.check === 'real-jobs')
     return verdict.evidence

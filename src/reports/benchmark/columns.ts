@@ -104,8 +104,18 @@ const columns: Columns = {
   ...faultColumns,
 };
 
-/** These columns follow those of the metrics. Add new columns here, at the end. */
+/** Add new columns here, at the end. */
 const appendedColumns: Columns = {
+  ...metricColumns(
+    ...['wait', 'acquire', 'release', 'extend', 'service', 'response', 'sendDelay'].map((name) => `${name}P95Us`),
+  ),
+  ...metricColumns('failedShare', 'outageUs', 'uncontendedThroughputHz'),
+  ...metricColumns(
+    ...['MeanUs', 'P50Us', 'P90Us', 'P95Us', 'P99Us', 'P999Us', 'MaxUs', 'Count'].map(
+      (value) => `uncontendedWait${value}`,
+    ),
+  ),
+  ...metricColumns('uncontendedFailedShare'),
   outcome: (run) => exportedAssessment(run).outcome,
   outcomeReason: (run) => exportedAssessment(run).reason,
   checkedAcquires: (run) => exportedAssessment(run).checkedAcquires,
@@ -117,6 +127,12 @@ const appendedColumns: Columns = {
   uncontendedCommands: (run) => run.freeKey?.commandsPerGrant ?? null,
   uncontendedClientCpuUs: (run) => run.freeKey?.clientCpuUs ?? null,
   uncontendedBusiestServerCpuUs: (run) => run.freeKey?.busiestServerCpuUs ?? null,
+  waitQueuedUs: (run) => run.waitBreakdown?.queuedUs ?? null,
+  waitOvertakenUs: (run) => run.waitBreakdown?.overtakenUs ?? null,
+  waitNoJobUs: (run) => run.waitBreakdown?.noJobUs ?? null,
+  waitNotSentUs: (run) => run.waitBreakdown?.notSentUs ?? null,
+  busiestServerCpuRatio: (run) => run.serverLoad?.cpuRatio ?? null,
+  peakConnections: (run) => run.serverLoad?.peakConnections ?? null,
 };
 
 /** These columns are empty for the calls of an app, because its own code takes the locks. */
@@ -125,7 +141,7 @@ const onlyForLocks =
 
 export function csvTableOf(result: Result): Page['csvTable'] {
   // Appends the metrics that have no fixed position in `columns`.
-  const all = { ...columns, ...metricColumns(), ...appendedColumns };
+  const all = { ...columns, ...appendedColumns, ...metricColumns() };
   return {
     columns: Object.keys(all),
     rows: result.runs.map((run) =>

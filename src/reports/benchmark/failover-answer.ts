@@ -15,7 +15,7 @@ import { isExclusion } from '../../judge/checks/shared/run-checks.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import { lockNotes, leadingNotes } from '../shared/lock-findings.js';
 import { groupBy, inWords } from '../shared/text.js';
-import { failureAnswer, partialAnswer, tableNotes, thresholdAnswer } from './answer.js';
+import { failureAnswer, furtherFailures, partialAnswer, tableNotes, thresholdAnswer } from './answer.js';
 import { runsWithoutLock, timesText, wasHit } from './contestant.js';
 import { doubleGrantsOf, isOneLock, type RunInFailover } from './failover-table.js';
 import { timerText } from './outages.js';
@@ -124,20 +124,22 @@ function otherFailures(runs: Runs): readonly string[] {
     strategy,
     verdicts: run.verdicts.filter(({ check }) => check === 'real-jobs'),
   }));
-  const measured = runs
-    .filter((run) => !hasTwoHolders(run))
-    .map((run) => ({ ...run, verdicts: run.verdicts.filter(({ check }) => check !== 'real-jobs') }));
+  const measured = runs.filter((run) => !hasTwoHolders(run)).map(withoutSearch);
   const mayBeInvalid = measured.filter(
     (run) => !hasFailed(run) && (run.failover.recovery !== 'not decided' || !wasHit(run)),
   );
   return failureAnswer([...[...searches, ...measured].filter(hasFailed), ...mayBeInvalid]);
 }
 
+function withoutSearch(run: RunInFailover): RunInFailover {
+  return { ...run, verdicts: run.verdicts.filter(({ check }) => check !== 'real-jobs') };
+}
+
 export function failoverSummary(result: Result, runs: Runs): Summary {
   const searches = byLock(runs).flatMap(([lock, [{ lockTest }]]) => (lockTest ? lockNotes(lock, lockTest) : []));
   const grave = byLock(runs).flatMap(([strategy, [run]]) => leadingNotes({ ...run, strategy }));
   const answer = [
-    ...runs.filter(hasTwoHolders).map(twoHoldersText),
+    ...runs.filter(hasTwoHolders).flatMap((run) => [twoHoldersText(run), ...furtherFailures(withoutSearch(run))]),
     ...otherFailures(runs),
     ...partialAnswer(result),
     ...(having('recovered', runs).length === runs.length ? thresholdAnswer(runs) : [recoveryText(runs)]),

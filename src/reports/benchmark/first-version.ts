@@ -20,6 +20,8 @@ function runOf(run: RunResult): unknown {
       'metrics',
       'assessment',
       'starvedRequests',
+      'waitBreakdown',
+      'serverLoad',
       'design',
       'file',
       'env',

@@ -42,7 +42,9 @@ const baselinesOf = ({ baseline }: Result): readonly StoredBaseline[] =>
   baseline ? [baseline, ...(baseline.further ?? [])] : [];
 
 export function withBaselineAnswer(page: Page, result: Result): Page {
-  return result.baseline ? withGateAnswer(page, storedRunAnswer(result, baselinesOf(result))) : page;
+  // The columns from `outcome` on are newer than those of the answer, which must keep their positions.
+  const position = page.csvTable.columns.indexOf('outcome');
+  return result.baseline ? withGateAnswer(page, storedRunAnswer(result, baselinesOf(result)), position) : page;
 }
 
 function whyUncounted({ counts }: StoredBaseline): readonly string[] {

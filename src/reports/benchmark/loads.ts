@@ -3,7 +3,8 @@ import { formatCount, formatSettingMs } from '../../base/units.js';
 import type { RunResult } from '../../contract/index.js';
 import { holdOption } from '../../rules/hold.js';
 import { contendersInZones, zonesThinkMs } from '../../rules/zones.js';
-import { plural } from '../shared/text.js';
+import { groupBy, plural } from '../shared/text.js';
+import { formatRetry } from '../../rules/retry-name.js';
 
 const counted = (count: number, noun: string): string => `${formatCount(count)} ${plural(count, noun)}`;
 
@@ -50,4 +51,25 @@ export function loadHeading(run: RunResult): string {
 export function lateHeading({ lateHolders }: RunResult): string {
   const ttl = lateHolders?.ttlMs === undefined ? '' : `, TTL ${formatSettingMs(lateHolders.ttlMs)}`;
   return `late-release phase: some clients release after their lease expired${ttl}`;
+}
+
+/** Returns whether the clients poll a busy lock by the retry policy. A queue, or a lock that retries itself, ignores it. */
+function usesRetryPolicy(run: RunResult): boolean {
+  const { claims, options, clientOptions, topology, file, retry, waitMs, tries, attempts } = run;
+  if (waitMs === 0 || retry.limit === 0 || claims.fifo === true || topology.kind === 'none') return false;
+  if (file !== undefined || 'processRoundTripUs' in clientOptions) return tries > attempts;
+  return topology.kind !== 'cluster' && options['waiting'] !== 'queue' && !('profile' in options);
+}
+
+/** Returns the end of a heading that names the retry policies of its rows, and their locks unless all share one. */
+export function retryHeading(runs: readonly RunResult[]): string {
+  const locks = runs.filter(({ topology }) => topology.kind !== 'none');
+  const policies = groupBy(locks.filter(usesRetryPolicy), ({ retry }) => formatRetry(retry));
+  return policies
+    .map(([policy, of]) => {
+      if (of.length === locks.length) return `, retry ${policy}`;
+      const names = of.map(({ strategy }) => strategy).filter((name) => !name.includes(policy));
+      return names.length === 0 ? '' : `, retry ${policy} (${names.join(', ')})`;
+    })
+    .join('');
 }

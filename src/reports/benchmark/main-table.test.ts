@@ -61,21 +61,21 @@ it.each<[RunChanges, ...string[]]>([
   [
     { freeKey: freeKey(), holdMs: 50 },
     'uncontended: 16 clients, a key each, no hold or pause',
-    'contended: 16 clients, 1 key, hold 50ms, pause 10ms, TTL 2s',
+    'contended: 16 clients, 1 key, hold 50ms, pause 10ms, TTL 2s, retry full-jitter:5ms-500ms',
   ],
   [{ freeKey: freeKey(), repeats: [] }, 'uncontended: 16 clients, a key each, no hold or pause'],
   [
     { keyChoice: 'own', holder: 'naive', latencyMs: [1] },
-    '16 clients, a key each, hold 2ms, pause 10ms, TTL 2s, holder naive, latency 1ms',
+    '16 clients, a key each, hold 2ms, pause 10ms, TTL 2s, holder naive, latency 1ms, retry full-jitter:5ms-500ms',
   ],
   [
     { load: { shape: 'bursts', targetHz: 1250, achievedHz: 1250 }, keys: 9, keyChoice: 'zipf', faults: [fault()] },
-    '1,250 requests/s (bursts), 16 clients, 9 keys (zipf), hold 2ms, every 10ms, TTL 2s, fault cut',
+    '1,250 requests/s (bursts), 16 clients, 9 keys (zipf), hold 2ms, every 10ms, TTL 2s, fault cut, retry full-jitter:5ms-500ms',
   ],
   [
     { freeKey: freeKey(), zones, workers: 2 },
     'uncontended: 8 clients, a key each, no hold, pause 100ms, zones 1ms,20ms',
-    'contended: 16 clients, 1 key, hold 2ms, pause 10ms, TTL 2s, zones 1ms,20ms',
+    'contended: 16 clients, 1 key, hold 2ms, pause 10ms, TTL 2s, zones 1ms,20ms, retry full-jitter:5ms-500ms',
   ],
 ])('has the same columns, and the true settings in each heading: case %#', (changes, ...headings) => {
   const { rows, columns } = mainTable([run('a', { workload: 'hold', repeats: [round(1, 100)], ...changes })]);
@@ -132,4 +132,11 @@ it('tells the worst trouble of each lock, and the worst lock first', () => {
     'b had an outage of 2.20s.',
     'a had failed requests.',
   ]);
+});
+
+it('names the retry policy only for the locks that use it', () => {
+  const polling = run('polling');
+  const fair = run('fair', { claims: { ...polling.claims, fifo: true } });
+  const own = run('own', { file: './own.mjs', tries: 9, attempts: 9 });
+  expect(mainTable([polling, fair, own]).rows[0].heading).toMatch(/, retry full-jitter:5ms-500ms \(polling\)$/);
 });

@@ -6,7 +6,7 @@ import { endedBeforeMetrics, metricNamed, neededSamples, valueOf } from '../../m
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { groupBy, inWords } from '../shared/text.js';
 import { isRamp, lateViolationsOf } from './contestant.js';
-import { lateHeading, loadHeading, uncontendedHeading } from './loads.js';
+import { lateHeading, loadHeading, retryHeading, uncontendedHeading } from './loads.js';
 import { atLeast, notableShare } from './waits.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { sum } from '../../measure/metrics/capacity.js';
@@ -73,14 +73,19 @@ function missingPercentiles(loads: readonly Load[]): readonly string[] {
   return [`-: ${inWords(needs)} samples, but this run had ${range.join(' to ')}. Use a longer run.`];
 }
 
+function mainLoads(runs: readonly RunResult[]): readonly Load[] {
+  return groupBy(runs, loadHeading).flatMap(([settings, of]) => {
+    const heading = settings + retryHeading(of);
+    return of.map((run): Load => ({ run, heading, phase: 'main' }));
+  });
+}
+
 export function mainTable(runs: readonly RunResult[]): Table {
   const all = [
     ...runs
       .filter(({ freeKey }) => freeKey !== null)
       .map((run): Load => ({ run, heading: uncontendedHeading(run), phase: 'uncontended' })),
-    ...runs
-      .filter((run) => !endedBeforeMetrics(run))
-      .map((run): Load => ({ run, heading: loadHeading(run), phase: 'main' })),
+    ...mainLoads(runs.filter((run) => !endedBeforeMetrics(run))),
     ...runs
       .filter((run) => lateViolationsOf(run) > 0)
       .map((run): Load => ({ run, heading: lateHeading(run), phase: 'late' })),

@@ -53,6 +53,7 @@ import { mainTable, metricCell } from './main-table.js';
 import { warningsOf } from './warnings.js';
 import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { withExportedFields } from '../../measure/metrics/exported.js';
+import { contentionTables } from './contention.js';
 
 /**
  * Creates the report of a run. `histograms` reads the recorded latencies from files, and is called only by formats that
@@ -203,7 +204,7 @@ function timelineOf(run: RunResult): Timeline['contestants'][number] {
 }
 
 export function mainTables({ runs, baseline }: Result): readonly Table[] {
-  return [mainTable(runs), ...troubleTables(runs), ...(baseline ? [] : costTables(runs))];
+  return [mainTable(runs), ...troubleTables(runs), ...contentionTables(runs), ...(baseline ? [] : costTables(runs))];
 }
 
 function blocksOf(result: Result): readonly Block[] {

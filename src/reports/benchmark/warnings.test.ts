@@ -27,7 +27,7 @@ const kinds: [words: string, applies: RunChanges, nearly: RunChanges][] = [
   ['no answer', { nodeFailures: [{ node: 0, code: 'TIMEOUT', count: 1 }] }, {}],
   ['refused commands', { nodeFailures: [{ node: 0, code: 'ERR', count: 1 }] }, {}],
   ['were dropped', { backlog: { peak: 9, dropped: 1 } }, { backlog: { peak: 9, dropped: 0 } }],
-  ['free for long', { unheld }, { unheld, faults: [fault()] }],
+  ['no job was running', { unheld }, { unheld, faults: [fault()] }],
   [
     'never got the lock',
     { fairness: { jain: 0.9, starved: 1 } },

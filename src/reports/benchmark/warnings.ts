@@ -22,7 +22,7 @@ const limits = {
   jain: 0.8,
   /** Share of the grants that must go to another client than the last holder. */
   handoffs: 0.5,
-  /** Share of the time in which a lock may be free while clients wait. */
+  /** Share of the time in which no job may be running while clients wait. */
   unheld: 0.1,
   /** A lock that never retries in this many estimated conflicts ignores `--retry`. */
   conflicts: 20,
@@ -58,7 +58,7 @@ const ofLocks: Kinds = {
       .join('; '),
   'releases were dropped, so locks stayed until their TTL': ({ backlog: { dropped, peak } }) =>
     dropped > 0 && `${formatCount(dropped)}, because up to ${formatCount(peak)} others were unfinished`,
-  'a lock was free for long, although clients waited': unheldTime,
+  'no job was running although clients were waiting': unheldTime,
   'some clients never got the lock': (run) =>
     showsFairness(run) && (run.fairness.starved ?? 0) > 0 && `${run.fairness.starved} of ${run.contenders}`,
   'some clients got the lock far more often': (run) => showsFairness(run) && unfairness(run),

@@ -20,7 +20,8 @@ export function gateSentence(answer: GateAnswer, subject: string, other: string,
   return [lead, ...gapTexts(answer), ...(compared.length > 0 ? [`Passed: ${inWords(compared)}`] : [])].join('. ');
 }
 
-export function withGateAnswer(page: Page, answer: GateAnswer): Page {
+/** @param position Where the answer's columns go in the CSV. Default: at the end */
+export function withGateAnswer(page: Page, answer: GateAnswer, position = page.csvTable.columns.length): Page {
   const { verdict, notDecided, leftOut } = answer;
   const gaps = gapTexts(answer).join('. ');
   const isTold =
@@ -41,8 +42,8 @@ export function withGateAnswer(page: Page, answer: GateAnswer): Page {
       cases: suite.cases.every(({ outcome }) => outcome === 'passed') ? [...suite.cases, ...skipped] : suite.cases,
     })),
     csvTable: {
-      columns: [...columns, ...Object.keys(fields)],
-      rows: rows.map((row) => [...row, ...Object.values(fields)]),
+      columns: columns.toSpliced(position, 0, ...Object.keys(fields)),
+      rows: rows.map((row) => row.toSpliced(position, 0, ...Object.values(fields))),
     },
   };
 }

@@ -192,6 +192,8 @@ export interface Column {
   readonly title: string;
   /** Heading above this column. Neighbouring columns with the same heading share it. */
   readonly group?: string;
+  /** True if the HTML report draws this column as one part of a stacked bar for each row. Default: false */
+  readonly isStacked?: boolean;
   /** A shorter title in two lines, for terminals. */
   readonly head?: readonly [top: string, bottom: string];
   /** If the table is too wide, the columns with the lowest rank are dropped first. Default: never dropped */

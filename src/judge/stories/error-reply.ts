@@ -1,0 +1,26 @@
+/** Finds the server error that a lock may have swallowed. */
+import { hideSecrets } from '../../base/passwords.js';
+import type { Request } from './history.js';
+
+/** Clients handle these replies themselves: an unknown script, a redirection, or an optional part of the handshake. */
+const routine =
+  /^-(NOSCRIPT|MOVED|ASK|NOPROTO) |unknown (sub)?command.{0,40}['`](hello|setinfo|maint_notifications)\b/i;
+const longestReply = 300;
+
+export const isUnexpectedError = (reply: string): boolean => reply.startsWith('-') && !routine.test(reply);
+
+/**
+ * Returns the last error reply that is not routine, without passwords. Null if there is none. An error of the handshake
+ * counts if no request was refused, or if it explains their NOAUTH.
+ */
+export function lastErrorReply(requests: readonly Pick<Request, 'answers'>[], handshakeError?: string): string | null {
+  const last = requests.flatMap(({ answers }) => answers).findLast(isUnexpectedError);
+  const reply = last === undefined || last.startsWith('-NOAUTH') ? (handshakeError ?? last) : last;
+  if (reply === undefined) return null;
+  // Redis repeats the arguments of an unknown command or a wrong HELLO, and one of them can be a password.
+  const text = reply
+    .slice(1)
+    .trim()
+    .replace(/, with args beginning with.*|(?<=HELLO option) .*/s, '');
+  return hideSecrets(text).slice(0, longestReply);
+}

@@ -1,0 +1,71 @@
+/** Shows where the wait went under the contended or custom load, and what that load cost the servers. */
+import { formatCount, formatPercent, formatUs } from '../../base/units.js';
+import type { RunResult, WaitBreakdown } from '../../contract/index.js';
+import { requestsOf } from '../../measure/metrics/capacity.js';
+import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
+import { runsWithoutLock, sentencesOf } from './contestant.js';
+import { countText } from './further-tables.js';
+import { notableShare } from './waits.js';
+
+const partHeads: readonly (readonly [part: keyof WaitBreakdown, title: string])[] = [
+  ['queuedUs', 'queued'],
+  ['overtakenUs', 'overtaken'],
+  ['noJobUs', 'no job running'],
+  ['notSentUs', 'not yet sent'],
+];
+
+function leftOutTexts(run: RunResult): readonly string[] {
+  const all = requestsOf(run).asked + (run.unsent?.count ?? 0);
+  const share = 1 - (run.waitBreakdown?.requests ?? all) / all;
+  if (!(share >= notableShare)) return [];
+  const which = run.unsent?.count ? 'failed, were still open or were never sent' : 'failed or were still open';
+  return [`the breakdown leaves out the ${formatPercent(share)} of requests that ${which}`];
+}
+
+export function contentionTables(all: readonly RunResult[]): readonly Table[] {
+  const runs = all.filter((run) => run.serverLoad !== undefined && !runsWithoutLock(run));
+  if (runs.length === 0) return [];
+  const cellsOf = (of: (run: RunResult) => number | null | undefined, format = formatUs): Cell[] =>
+    runs.map((run) => numberCell(of(run) ?? null, format));
+  const hasRate = runs.some(({ load }) => load.targetHz !== null);
+  const hasBreakdown = runs.some(({ waitBreakdown }) => waitBreakdown !== undefined);
+  const parts = partHeads
+    .filter(([part]) => hasBreakdown && (hasRate || part !== 'notSentUs'))
+    .map(([part, title]): Column => ({
+      title,
+      group: 'where the mean wait went',
+      isStacked: true,
+      cells: cellsOf(({ waitBreakdown }) => waitBreakdown?.[part]),
+    }));
+  const group = 'busiest server';
+  const columns: Column[] = [
+    ...parts,
+    {
+      title: 'commands per acquire',
+      head: ['commands', 'per acquire'],
+      cells: cellsOf((run) => run.commandsPerGrant, countText),
+    },
+    {
+      title: 'CPU',
+      group,
+      cells: cellsOf(
+        ({ serverLoad }) => serverLoad?.cpuRatio,
+        (ratio) => formatPercent(ratio, 2),
+      ),
+    },
+    {
+      title: 'peak connections',
+      head: ['', 'peak conns'],
+      group,
+      cells: cellsOf(({ serverLoad }) => serverLoad?.peakConnections, formatCount),
+    },
+  ];
+  const remarks = [
+    "queued, overtaken: behind an earlier request's job, or behind a later one's.",
+    'no job running: retry delays, round trips, or a key that was not released.',
+    ...(hasRate ? ['not yet sent: the request was due, and waited for a client.'] : []),
+    ...sentencesOf(runs, leftOutTexts),
+  ];
+  const rows = runs.map(({ strategy }) => ({ label: strategy }));
+  return [{ kind: 'table', isLeading: true, label: 'under load', rows, columns, remarks: hasBreakdown ? remarks : [] }];
+}
