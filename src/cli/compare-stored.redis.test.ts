@@ -43,6 +43,8 @@ it('repeats the load of a stored run, but neither its addresses nor its code', a
   });
 
   writeFileSync(join(room, 'night.json'), JSON.stringify(stored));
+  await json('compare --baseline night.json --candidate night.json --threshold commandsPerGrant>1', 0);
+  await json('compare --baseline night.json --candidate night.json --threshold commandsPerGrant<1', 4);
   const second = commit();
   const worse = await json('compare --baseline night.json --candidate redlock@fanout=sequential', 4);
   expect(worse.baseline!.counts[0]).toMatchObject({ baseline: 1, verdict: 'worse' });

@@ -9,6 +9,10 @@ import { isStoredRun, limitsOf, readStoredRun } from './compare-stored.js';
 import { givenOptions } from './make-plan.js';
 import type { PreparedCommand } from './step.js';
 import { chooseReports, publish } from './write-reports.js';
+import { judgeThreshold, thresholdsFor } from '../measure/metrics/thresholds.js';
+import { Problems } from '../plan/problems.js';
+import { readOptions } from '../plan/read-options.js';
+import { resolveThresholds } from '../plan/resolve-thresholds.js';
 
 function refuse(message: string): never {
   throw new LockbenchError(
@@ -37,7 +41,26 @@ function pairsOf(before: Result, now: Result): readonly (readonly [RunResult, Ru
 function ownExitCode({ exitCode, runs }: Result): Result['exitCode'] {
   if (exitCode >= exitCodes.interrupted) return exitCodes.invalid;
   const meetsThresholds = runs.every(({ thresholds }) => thresholds.every(({ ok }) => ok));
-  return exitCode === exitCodes.threshold && meetsThresholds ? exitCodes.ok : exitCode;
+  if (exitCode !== exitCodes.ok && exitCode !== exitCodes.threshold) return exitCode;
+  return meetsThresholds ? exitCodes.ok : exitCodes.threshold;
+}
+
+/** Evaluates `--threshold` on a stored run, in addition to the thresholds that it was run with. */
+function withThresholds(result: Result, args: Args): Result {
+  const problems = new Problems();
+  const texts = readOptions({ threshold: givenOptions(args)['threshold'] }, problems).threshold ?? [];
+  const strategies = result.runs.map(({ strategy, failover, topology }) => ({
+    label: failover?.lock ?? strategy,
+    topology,
+  }));
+  // A metric that the stored run lacks fails its threshold with the reason, so none is refused here.
+  const thresholds = resolveThresholds(texts, { strategies, trials: true, rateHz: 1, extendEveryMs: 1 }, problems);
+  problems.throwIfAny();
+  const runs = result.runs.map((run, at) => {
+    const added = thresholdsFor({ thresholds }, strategies[at]).map((one) => judgeThreshold(one, run));
+    return { ...run, thresholds: [...run.thresholds.filter(({ text }) => !texts.includes(text)), ...added] };
+  });
+  return { ...result, runs };
 }
 
 export async function prepareTwoRuns(args: Args): Promise<PreparedCommand> {
@@ -46,10 +69,11 @@ export async function prepareTwoRuns(args: Args): Promise<PreparedCommand> {
     ...Object.keys(givenOptions(args)),
     ...['budget', 'build'].filter((name) => args[name] !== undefined),
   ];
-  const unused = options.find((name) => !['accept', 'out', 'format', 'report'].includes(name));
+  const unused = options.find((name) => !['accept', 'threshold', 'out', 'format', 'report'].includes(name));
   if (unused !== undefined) refuse(`--${unused} has no effect, because both runs are stored`);
   const plan = { baseline: String(args['baseline']), candidate: String(args['candidate']) };
-  const [before, now] = Object.entries(plan).map(([option, path]) => readStoredRun(path, option).result);
+  const [before, stored] = Object.entries(plan).map(([option, path]) => readStoredRun(path, option).result);
+  const now = withThresholds(stored, args);
   const pairs = pairsOf(before, now);
   const [run, ...further] = pairs.map(([old]) => old);
   const unmatched = (result: Result): RunResult[] => result.runs.filter((one) => !pairs.flat().includes(one));

@@ -12,6 +12,13 @@ export interface CountChange {
   readonly verdict: 'worse' | 'accepted' | 'better' | 'same' | 'unknown';
 }
 
+export interface OptionChange {
+  /** An option of the command, such as `--retry`, or of the lock, such as `fanout`. */
+  readonly option: string;
+  readonly baseline: string;
+  readonly candidate: string;
+}
+
 export interface StoredBaseline {
   /** The answer for all compared locks. Missing in `further`, and in older results. */
   readonly answer?: GateAnswer;
@@ -20,6 +27,10 @@ export interface StoredBaseline {
   readonly unmatched?: readonly string[];
   /** The load of the stored run, if the candidate had another. */
   readonly otherLoad?: string;
+  /** The options that differ between the runs. Missing in older results. */
+  readonly optionChanges?: readonly OptionChange[];
+  /** The adapter of the stored run. Missing for a built-in lock, and in older results. */
+  readonly file?: string;
   readonly path: string;
   readonly strategy: string;
   readonly startedAt: string;

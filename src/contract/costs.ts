@@ -31,9 +31,14 @@ export const costKinds = {
   'cost.overtaking': { title: 'jobs that overtake a waiting client', unit: 'ratio', times: 1.5, by: 0.1 },
   'cost.waiterCommands': { title: 'commands of a waiter per second', unit: 'number', times: 1.5, by: 5 },
   'cost.leaks': { title: 'left behind by 1,000 jobs', unit: 'number', times: 1.5, by: 1 },
+  'cost.longWaitHandoff': { title: 'handoff after a wait of 3 to 6 s', unit: 'us', times: 5, by: 200_000 },
+  'cost.splitVote': { title: 'recovery from a split vote', unit: 'us', times: 5, by: 200_000 },
 } as const satisfies Record<string, CostKind>;
 export type CostName = keyof typeof costKinds;
 export const costNames = Object.keys(costKinds) as readonly CostName[];
+
+/** Returns whether a cost measures a stall that only some locks can have. A comparison passes without its value. */
+export const isStallCost = (name: string): boolean => name === 'cost.longWaitHandoff' || name === 'cost.splitVote';
 
 /** The costs of one call of an app that can fail a comparison. */
 export const callCostKinds = {
@@ -77,6 +82,8 @@ export interface Costs {
   readonly values: Readonly<Partial<Record<CostName, readonly number[]>>>;
   /** The reason why some metrics could not be measured. Null if all were measured. */
   readonly whyMissing: string | null;
+  /** Why `cost.longWaitHandoff` or `cost.splitVote` was tried, but has no value. */
+  readonly skipped?: Readonly<Partial<Record<CostName, string>>>;
   /** True if the costs were counted at a real server, and not in virtual time. Default: false */
   readonly isAtRealServer?: boolean;
   readonly commands: readonly JobCommand[];

@@ -16,7 +16,7 @@ const kinds = {
     unit: 'us',
     times: 5,
     by: 20_000,
-    follows: /^cost\.(handOver|wait|acquire|connections)$|^growth\.\w+\.(idle|wait)$/,
+    follows: /^cost\.(handOver|longWaitHandoff|wait|acquire|connections)$|^growth\.\w+\.(idle|wait)$/,
     isTime: true,
   },
   'cost.waiterRequests': {

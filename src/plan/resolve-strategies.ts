@@ -120,6 +120,8 @@ function checkUse(given: GivenOptions, plans: readonly StrategyPlan[], problems:
   for (const option of ['nodes', 'replicas'] as const) {
     const kinds = topologiesByOption[option];
     if (given[option] === undefined || plans.some(({ topology }) => kinds.includes(topology.kind))) continue;
+    // `--nodes 1` states what these locks do anyway.
+    if (option === 'nodes' && plans.some(({ topology }) => topology.nodes === given.nodes)) continue;
     const chosen = plans.map(({ name }) => name).join(', ');
     problems.refuse(
       `--${option}`,

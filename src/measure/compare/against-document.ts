@@ -2,7 +2,15 @@
  * Format of `against.json`, the result of comparing a lock with an older git revision (`compare --against`). The JSON
  * schema is in results/schema/against.schema.json.
  */
-import { exitCodes, type Costs, type Coverage, type LockFinding, type ThresholdResult } from '../../contract/index.js';
+import {
+  exitCodes,
+  isStallCost,
+  type StrategyPlan,
+  type Costs,
+  type Coverage,
+  type LockFinding,
+  type ThresholdResult,
+} from '../../contract/index.js';
 import type { PackageChange } from '../../contract/package-change.js';
 import { growthKinds, type Growth, type GrowthName } from '../../contract/growth.js';
 import { type CpuChange, type JobsAtOnce, type ProbeChange } from '../../contract/probes.js';
@@ -88,6 +96,8 @@ export interface AgainstDocument {
    * only for thresholds. Absent in results of older versions.
    */
   readonly isIdentical?: boolean;
+  /** The servers on which both versions ran. Missing in older results. */
+  readonly testedOn?: Pick<StrategyPlan, 'backend' | 'topology'>;
   readonly packages: readonly PackageChange[];
   readonly accepted: readonly string[];
   readonly inconclusiveFails: boolean;
@@ -144,7 +154,10 @@ export function lostGrowthsOf({
 
 /** Returns the costs, such as round trips, that could be counted for the old version but not for the new one. */
 export function lostCostsOf({ costs }: ExactPart): readonly CostChange[] {
-  return costs.filter(({ baseline, candidate, isAccepted }) => baseline !== null && candidate === null && !isAccepted);
+  return costs.filter(
+    ({ name, baseline, candidate, isAccepted }) =>
+      baseline !== null && candidate === null && !isAccepted && !isStallCost(name),
+  );
 }
 
 /**

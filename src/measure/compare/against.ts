@@ -39,6 +39,7 @@ import type { ComparePlan } from './plan.js';
 import { allowanceOf } from './allowance.js';
 import { runProbes, type Probed } from './probes/probes.js';
 import { lockAnswer } from './gate-answer.js';
+import { withHeartbeat } from './heartbeat.js';
 
 export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'external' | 'budgetShares'> {
   readonly keys: RealTimePart['keys'];
@@ -77,7 +78,9 @@ export async function compareAgainst(plan: AgainstPlan, options: LockOptions): P
   const { observer, signal } = options;
   const { strategy, revision, workTree, packages, accepted, inconclusiveFails, isIdentical } = plan;
   const startedAt = wallClock();
-  const { exact, whyNoBaseline } = await (isIdentical ? identicalPart : exactPart)(plan, options);
+  const { exact, whyNoBaseline } = await withHeartbeat(observer, (beating) =>
+    (isIdentical ? identicalPart : exactPart)(plan, { ...options, observer: beating }),
+  );
   const store = RunStore.named(options.out, `against-${plan.candidate.name}`, startedAt, (text) => observer.note(text));
   const realTime: RealTimePart[] = [];
   const counted = { isIdentical, exact, realTime, accepted, inconclusiveFails };
@@ -104,6 +107,7 @@ export async function compareAgainst(plan: AgainstPlan, options: LockOptions): P
     revision,
     workTree,
     whyNoBaseline,
+    testedOn: { backend: plan.candidate.backend, topology: plan.candidate.topology },
     packages,
     ...judged,
     changedLines: await options.changedLines(filesIn(judged)),
@@ -204,9 +208,7 @@ function test(
   { servers }: AgainstPlan,
   { observer, signal }: AgainstOptions,
 ): Promise<LockTest> {
-  const onPhase = (text: string): void => {
-    if (text.includes('real time')) observer.phase(`${strategy.label}: ${text}`);
-  };
+  const onPhase = (text: string): void => observer.phase(`${strategy.label}: ${text}`);
   return withOwnServers(strategy, servers, (setup) =>
     testLock({ ...setup, signal, hasCosts: true, hasGrowth: true, isCompared: true, onPhase }),
   );

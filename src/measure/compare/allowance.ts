@@ -6,7 +6,14 @@ import type { ExactPart } from './against-document.js';
 import type { CostChange } from './cost-changes.js';
 
 /** These costs do not slow down a free lock. */
-const contentionCosts: readonly CostName[] = ['cost.wait', 'cost.handOver', 'cost.overtaking', 'cost.waiterCommands'];
+const contentionCosts: readonly CostName[] = [
+  'cost.wait',
+  'cost.handOver',
+  'cost.overtaking',
+  'cost.waiterCommands',
+  'cost.longWaitHandoff',
+  'cost.splitVote',
+];
 const virtualRoundTripUs = 1000;
 
 const addedBy = (change: CostChange | undefined): number => (change?.candidate ?? 0) - (change?.baseline ?? 0);

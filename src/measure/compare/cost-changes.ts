@@ -2,7 +2,7 @@
  * Decides which costs of a lock, such as round trips or bytes sent, differ between two versions. Small differences are
  * ignored, because they can be random.
  */
-import { costKinds, costNames, isRise, type CostName, type Costs } from '../../contract/index.js';
+import { costKinds, costNames, isRise, isStallCost, type CostName, type Costs } from '../../contract/index.js';
 import { costOrReason } from '../metrics/metrics.js';
 import { accepts } from '../../rules/limits.js';
 
@@ -25,9 +25,11 @@ export function verdictOf(name: CostName, before: number | null, now: number | n
  * Returns whether the seeds of one version are above those of the other, by the Mann-Whitney U test. Ranks, because one
  * large value would hide a difference of the means. With 12 seeds each, chance does this once in 200,000 times.
  */
-function isAbove(high: readonly number[], low: readonly number[]): boolean {
+function isAbove(high: readonly number[], low: readonly number[], name: CostName): boolean {
   const exceptions = high.reduce((count, value) => count + low.filter((other) => other >= value).length, 0);
-  return exceptions <= (high.length * low.length) / 32;
+  // Even a long backoff sometimes ends just after the release. The wide limits of these costs guard against chance.
+  const allowedShare = isStallCost(name) ? 1 / 4 : 1 / 32;
+  return exceptions <= allowedShare * high.length * low.length;
 }
 
 export function costChanges(
@@ -36,16 +38,24 @@ export function costChanges(
   accepted: readonly string[],
 ): readonly CostChange[] {
   if (baseline === null && candidate === null) return [];
-  return costNames.map((name) => {
+  const wasTried = (name: CostName): boolean =>
+    [baseline, candidate].some((costs) => (costs?.values[name] ?? costs?.skipped?.[name]) !== undefined);
+  const names = costNames.filter((name) => !isStallCost(name) || wasTried(name));
+  const changes = names.map((name): CostChange => {
     const [before, now] = [baseline, candidate].map((costs) => {
       const figure = costOrReason(name, costs ?? undefined);
       return typeof figure === 'number' ? figure : null;
     });
     const [oldSeeds, newSeeds] = [baseline, candidate].map((costs) => costs?.values[name] ?? []);
     const verdict = verdictOf(name, before, now);
-    const isChance =
-      (verdict === 'worse' && !isAbove(newSeeds, oldSeeds)) || (verdict === 'better' && !isAbove(oldSeeds, newSeeds));
+    const [high, low] = verdict === 'worse' ? [newSeeds, oldSeeds] : [oldSeeds, newSeeds];
+    const isChance = (verdict === 'worse' || verdict === 'better') && !isAbove(high, low, name);
     const isAccepted = accepts(accepted, name, costKinds[name], now);
     return { name, baseline: before, candidate: now, isAccepted, verdict: isChance ? 'same' : verdict };
   });
+  // A slower handoff also lengthens both stalls. With a size, it covers them only in the change that raises it.
+  const coversStalls =
+    accepted.includes('cost.handOver') ||
+    changes.some(({ name, verdict, isAccepted }) => name === 'cost.handOver' && verdict === 'worse' && isAccepted);
+  return changes.map((one) => (coversStalls && isStallCost(one.name) ? { ...one, isAccepted: true } : one));
 }

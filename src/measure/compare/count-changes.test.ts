@@ -104,6 +104,7 @@ describe('a result with a stored baseline', () => {
       ...now,
       baseline: {
         answer: { verdict: 'no worse', compared: ['round trips', 'commands'], notDecided: [], leftOut: ['times'] },
+        optionChanges: [],
         path: 'results/old',
         strategy: 'old',
         startedAt: 'last night',

@@ -4,6 +4,7 @@ import { costKinds, exitCodes, type CostName, type Result, type RunResult } from
 import { accepts } from '../../rules/limits.js';
 import { verdictOf } from './cost-changes.js';
 import { storedRunAnswer } from './gate-answer.js';
+import { optionChanges } from './option-changes.js';
 
 type RoundTrips = Readonly<Record<'acquire' | 'release' | 'total', number | null>>;
 
@@ -98,6 +99,8 @@ function storedBaseline(
     strategy: run.strategy,
     startedAt: result.startedAt,
     projectCommit: result.environment.projectCommit ?? null,
+    ...(run.file !== undefined && { file: run.file }),
+    optionChanges: optionChanges(run, now),
     counts: countChanges(run, now, accepted),
     times: {
       freeLockUs: run.freeKey?.acquireUs.p50 ?? null,

@@ -6,7 +6,7 @@ import { RunStore } from '../record/run-folder.js';
 import { ClockWatch } from '../run/clock-watch.js';
 import { environment } from '../run/environment.js';
 import { silent, type Observer } from '../../base/observer.js';
-import { commonTopology, describeServers, provisionAll, type ServersInUse } from '../run/servers-in-use.js';
+import { commonTopology, provisionAll, type ServersInUse } from '../run/servers-in-use.js';
 import type { RunOptions } from '../run/benchmark.js';
 import { ServerHosts, type Disturbances } from '../../backends/open-servers.js';
 import { calibrationOf, floorOf, readCalibration, writeCalibration } from './calibration.js';
@@ -16,6 +16,7 @@ import { floorFor } from './contended-floor.js';
 import { compareSchemaVersion, exitCodeOf, type CompareDocument } from './document.js';
 import { comparisonWithEarlierNames } from './earlier-fields.js';
 import { sides, type ComparePlan } from './plan.js';
+import { describeServers } from '../../backends/describe-servers.js';
 
 export interface ExperimentOptions extends RunOptions {
   /** Benchmark settings that baseline and candidate share. The comparison sets its own durations. */

@@ -1,7 +1,7 @@
 /** Decides between worse, no worse and not compared, for locks, calls and stored runs. */
 import type { StoredBaseline } from '../../contract/baseline.js';
 import type { GateAnswer } from '../../contract/gate-answer.js';
-import { exitCodes, type Result } from '../../contract/index.js';
+import { exitCodes, isStallCost, type Result } from '../../contract/index.js';
 import {
   growthRegressionsOf,
   hasNewViolation,
@@ -44,7 +44,9 @@ function costParts(document: AgainstDocument): readonly Part[] {
   const nameOf = (name: string): string => (candidate.costs?.isAtRealServer ? 'costs in virtual time' : name);
   return [
     ['counted costs', 'compared'],
-    ...unknown.map((one): Part => (one.baseline === one.candidate ? [nameOf(one.name), 'leftOut'] : open(one.name))),
+    ...unknown.map((one): Part =>
+      one.baseline === one.candidate || isStallCost(one.name) ? [nameOf(one.name), 'leftOut'] : open(one.name),
+    ),
     ...(newGrowths === undefined ? [['growth', 'leftOut'] as const] : []),
     ...missing.map((name): Part => [name, lost.some((one) => one === name) ? 'notDecided' : 'leftOut']),
   ];

@@ -125,7 +125,7 @@ const builtIn = (acquireRoundTrips: number, roundTripsPerGrant: number): Result 
 it.each<[string, Result, Result, string[], number, RegExp]>([
   ['more waits', waits(1, 4), waits(3, 4), [], 4, /--accept cost.roundTrips=3$/m],
   ['more writes', waits(1, 2), waits(1, 4), [], 0, /no worse .* in round trips and commands/],
-  ['fewer waits', waits(3, 4), waits(1, 4), [], 0, /It is better/],
+  ['fewer waits', waits(3, 4), waits(1, 4), [], 0, /Only uncontended counts/],
   ['an accepted size', waits(1, 4), waits(3, 4), ['cost.roundTrips=3'], 0, /you have accepted/],
   ['too small a size', waits(1, 4), waits(3, 4), ['cost.roundTrips=2'], 4, /costs more/],
   ['the name that earlier versions suggested', waits(1, 2), waits(3, 4), ['cost.releaseRoundTrips'], 0, /accepted/],

@@ -357,7 +357,8 @@ export function countedOrReason(name: string, { costs, growth }: Pick<LockTest, 
 export function costOrReason(name: CostName, costs: Costs | undefined): number | string {
   if (costs === undefined) return 'costs are counted only for a lock file that can run in virtual time';
   const values = costs.values[name];
-  if (values === undefined) return `this cost could not be counted, because ${costs.whyMissing}`;
+  if (values === undefined)
+    return `this cost could not be counted, because ${costs.skipped?.[name] ?? costs.whyMissing ?? 'it does not apply to this lock'}`;
   return Number((values.reduce((total, value) => total + value, 0) / values.length).toFixed(3));
 }
 

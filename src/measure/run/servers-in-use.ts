@@ -2,21 +2,14 @@
  * Starts the servers. Strategies share the same servers if possible, so that a difference in speed comes from the locks
  * and not from the servers.
  */
-import {
-  sentinelCount,
-  type BackendName,
-  type Fault,
-  type Plan,
-  type StrategyPlan,
-  type Topology,
-} from '../../contract/index.js';
+import { type BackendName, type Fault, type Plan, type StrategyPlan, type Topology } from '../../contract/index.js';
 import { createTables } from '../../judge/own-lock/tables.js';
 import type { RunningServers, ServerHosts } from '../../backends/open-servers.js';
 import { sharedSessionsError, shimsFor } from '../../faults/shared/fault-needs.js';
 import { PeerRelays } from '../../faults/shared/peer-relays.js';
 import { openServerLinks } from '../../faults/shared/server-links.js';
 import type { Contestant } from './by-turns.js';
-import { backends, failureTimerOf } from '../../backends/registry.js';
+import { failureTimerOf } from '../../backends/registry.js';
 
 export interface ServersInUse {
   /** Servers of each strategy, in the same order as the strategies. */
@@ -156,27 +149,6 @@ function firstOf(servers: RunningServers, count: number): RunningServers {
     unreachable: async () => (await servers.unreachable()).filter((name) => names.includes(name)),
     silent: async () => (await servers.silent()).filter((name) => names.includes(name)),
   };
-}
-
-/** Returns text such as "5 independent Redis servers". */
-export function describeServers({ backend, topology }: Pick<StrategyPlan, 'backend' | 'topology'>): string {
-  const product = backends[backend].product;
-  switch (topology.kind) {
-    case 'none':
-      return 'no server';
-    case 'single':
-      return `one ${product} server`;
-    case 'quorum':
-      return `${topology.nodes} independent ${product} servers`;
-    case 'cluster':
-      return `${topology.nodes} ${product} servers in a cluster`;
-    case 'redis-cluster':
-      return `a Redis Cluster with ${topology.nodes} ${topology.nodes === 1 ? 'primary' : 'primaries'} and ${topology.replicas} ${topology.replicas === 1 ? 'replica' : 'replicas'}`;
-    case 'replicated':
-      return `a ${product} primary with ${topology.replicas} ${topology.replicas === 1 ? 'replica' : 'replicas'}`;
-    case 'sentinel':
-      return `a ${product} primary with ${topology.replicas} ${topology.replicas === 1 ? 'replica' : 'replicas'} and ${sentinelCount} sentinels`;
-  }
 }
 
 export const noServers: RunningServers = {

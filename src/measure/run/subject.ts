@@ -4,7 +4,8 @@ import type { GuardFolder } from '../../user-code/guard/guard-folder.js';
 import type { ServerHosts } from '../../backends/open-servers.js';
 import type { Contestant } from './by-turns.js';
 import type { BenchmarkContext } from './round-spec.js';
-import { describeServers, type ServersInUse } from './servers-in-use.js';
+import { type ServersInUse } from './servers-in-use.js';
+import { describeServers } from '../../backends/describe-servers.js';
 
 export interface Subject {
   readonly noun: 'lock' | 'app';

@@ -65,7 +65,8 @@ describe('a comparison with a stored run', () => {
       'uncontended.wait.p50 | 700us | - | not judged',
       'wait.mean | 5.00ms | 8.12ms | not judged',
       'throughput | 90.0/s | 3,120/s | not judged',
-      'Times from another run are shown, and never judged.',
+      expect.stringContaining('--nodes'),
+      expect.stringContaining('compare --baseline old --candidate new'),
     ]);
   });
 

@@ -34,7 +34,7 @@ function against(
 
 const than = 'than in the stored run (abcdef0, 2026-03-01)';
 const noWorse =
-  'lock is no worse than the stored run (abcdef0, 2026-03-01) in round trips and commands. Left out: times.';
+  'lock is no worse than the stored run (abcdef0, 2026-03-01) in round trips and commands. Left out: times. Only uncontended counts were checked, so a slower lock can pass.';
 const older = { acquireWaits: null, releaseWaits: null, acquireRoundTrips: 1 };
 const ownKeys = (roundTripsPerGrant: number): RunResult => run('lock', { keyChoice: 'own', roundTripsPerGrant });
 const ownClient = { file: './lock.mjs', client: null };
@@ -67,13 +67,7 @@ it.each<[number, RunResult, RunResult, string, string]>([
   [0, counted(), counted(), '', noWorse],
   [0, counted(), counted({ acquireWaits: 1.04, releaseWaits: 0.7 }), '', noWorse],
   [0, counted(), counted({ acquireWaits: 1.3, releaseWaits: 1.3 }), '', noWorse],
-  [
-    0,
-    counted(),
-    counted({ releaseWaits: 0 }),
-    '',
-    `${noWorse} It is better: a free lock needs 0 round trips to unlock instead of 1.`,
-  ],
+  [0, counted(), counted({ releaseWaits: 0 }), '', noWorse],
   [
     0,
     counted(),

@@ -11,6 +11,7 @@ import { acceptValue } from '../../rules/limits.js';
 import { acceptSentence, changeTable, endSentence, notCounted, type ChangeRow } from '../shared/changes.js';
 import { storedRunAnswer } from '../../measure/compare/gate-answer.js';
 import { gateSentence, withGateAnswer } from '../shared/gate-words.js';
+import { baselineLimits } from './baseline-limits.js';
 
 const titles: Readonly<Record<CountChange['name'], string>> = {
   acquireRoundTrips: 'round trips to lock',
@@ -69,7 +70,8 @@ function sentenceOf(result: Result, baseline: StoredBaseline, { strategy }: RunR
   if (answer.verdict !== 'worse') lines.push(gateSentence(answer, strategy, baselineName(baseline), null));
   if (worse.length > 0) lines.push(`${strategy} costs more than in ${baselineName(baseline)}: ${needs(worse)}`);
   if (accepted.length > 0) lines.push(`${strategy}: you have accepted that ${needs(accepted)}`);
-  if (better.length > 0) lines.push(`${answer.verdict === 'worse' ? 'In return,' : 'It is better:'} ${needs(better)}`);
+  if (answer.verdict === 'no worse') lines.push('Only uncontended counts were checked, so a slower lock can pass');
+  if (better.length > 0 && answer.verdict === 'worse') lines.push(`In return, ${needs(better)}`);
   lines.push(...whyUncounted(baseline));
   if (worse.length > 0)
     lines.push(acceptSentence(worse.map(({ cost, candidate }) => acceptValue(cost, costKinds[cost], candidate))));
@@ -101,9 +103,7 @@ function tableOf(baseline: StoredBaseline, run: RunResult): Table {
     ['wait.mean', formatUs(times.meanWaitUs), formatUs(run.waitUs.mean), 'unknown'],
     ['throughput', formatRate(times.throughputHz), formatRate(throughputOf(run)), 'unknown'],
   ];
-  const remarks = ['Times from another run are shown, and never judged.'];
-  if (baseline.otherLoad !== undefined) remarks.push(`The baseline had another load (${baseline.otherLoad}).`);
-  return changeTable(`stored ${baseline.strategy}`, 'now', rows, remarks);
+  return changeTable(`stored ${baseline.strategy}`, 'now', rows, baselineLimits(baseline, run));
 }
 
 export function baselineCases(result: Result, run = result.runs[0]): readonly TestCase[] {

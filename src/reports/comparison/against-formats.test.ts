@@ -61,6 +61,7 @@ describe('a change with a loss, a gain and an accepted cost', () => {
       'round trips for a free lock | 1 | 2 | ✗ lock.mjs:14 [violation]',
       'bytes sent for each job | 300 | 5,000 | accepted',
       'time for a free lock | 9.00ms | 4.00ms | ✓ better [good]',
+      'mistakes | late-release | none | ✓ better [good]',
       'round trips for its release | 0 | 0',
       'commands for each job | 7 | 7',
       'wait with 8 clients, p90 | 0us | 0us',
@@ -68,7 +69,6 @@ describe('a change with a loss, a gain and an accepted cost', () => {
       'jobs that overtake a waiting client | 0 % | 0 %',
       'commands of a waiter per second | 0 | 0',
       'left behind by 1,000 jobs | nothing | nothing',
-      'mistakes | late-release | none',
     ]);
   });
 
@@ -243,7 +243,7 @@ const examples: Record<string, Example> = {
   },
   'four times the throughput': {
     of: () => changed(timed('improvement', 3)),
-    answer: [passes, 'It is faster in real time, with free keys: throughput 4.00 times as high.'],
+    answer: [passes],
     rows: ['real time, free keys | 800/s | 3,200/s | ✓ better [good]'],
   },
   // With 30 % fewer locks per second, each takes 1 / 0.7 = 1.43 times as long.
@@ -314,7 +314,7 @@ const examples: Record<string, Example> = {
         ),
       ),
     answer: [
-      'lock has no new mistake. You have accepted that a free lock takes 3 round trips instead of 2. It is better: each job sends 5 commands instead of 8.',
+      'lock has no new mistake. You have accepted that a free lock takes 3 round trips instead of 2.',
       'Because of the accepted costs, only free keys were measured in real time. These costs allow 1.5 times the time.',
     ],
   },
@@ -374,9 +374,7 @@ const examples: Record<string, Example> = {
   },
   'a mended growth': {
     of: () => compared(growing(grown(scripts, 2000)), growing(grown(scripts, 3))),
-    answer: [
-      'lock is no worse than main in mistakes and counted costs. Left out: probes, CPU time and real time. It is better: after 2,000 lock names, the server has got 3 scripts instead of 2,000.',
-    ],
+    answer: ['lock is no worse than main in mistakes and counted costs. Left out: probes, CPU time and real time.'],
     rows: ['scripts in the server after 2,000 lock names | 2,000 | 3 | ✓ better [good]'],
   },
   'a growth that is no longer counted': {
@@ -428,7 +426,7 @@ const examples: Record<string, Example> = {
         },
       }),
     answer: [
-      'lock costs more than on main: a job takes 90.0us of CPU time instead of 20.0us (lock.mjs:14 has grown most).',
+      'lock costs more than on main: a job takes 90.0us of CPU time instead of 20.0us (lock.mjs:14 has grown most). Warning: only the new version could not finish the probe cost.rowsRead: it hung.',
       'If you want this, add --accept real-time',
       'The CPU time of a job has grown most in a function (src/lock.mjs:14, about 60us).',
       'Not counted: cost.rowsRead, because it hung.',

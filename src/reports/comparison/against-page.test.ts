@@ -23,7 +23,7 @@ it.each([
   ['more than the accepted size', trips(1), trips(3), oneMore, 4, 'cost.roundTrips=3'],
   ['names without a size', trips(1), trips(6), 'cost.roundTrips,cost.acquire', 0, 'Real time was not measured'],
   ['a growth beyond its size', scripts(1), scripts(4000), `${name}=2000`, 4, `${name}=4000`],
-  ['a mended growth', scripts(2000), scripts(1), '', 0, 'It is better: after'],
+  ['a mended growth', scripts(2000), scripts(1), '', 0, 'is no worse'],
   ['a count that was cut off', scripts(9), scripts(9, { isAtLeast: true }), '', 0, `limit: ${name} (over 9)`],
   ['a gap of main', version({}, { missing: { [name]: 'it hung' } }), scripts(1), '', 0, `Not counted on main: ${name}`],
   ['no costs', uncounted, uncounted, '', 0, 'Not counted: all costs'],
@@ -80,7 +80,7 @@ it.each<readonly [Partial<AgainstDocument>, number, string]>([
   [{ probes: [queue] }, 4, 'take 100 round trips instead of 20 (lock.mjs:14: SET'],
   [{ probes: [queue] }, 4, '--accept cost.manyNames=150'],
   [{ probes: [{ ...queue, isAccepted: true }] }, 0, 'You have accepted that 50 different names'],
-  [{ probes: [{ ...queue, verdict: 'better' }] }, 0, 'It is better: 50 different names'],
+  [{ probes: [{ ...queue, verdict: 'better' }] }, 0, 'is no worse'],
   [
     { probes: [{ ...queue, candidate: null, verdict: 'unknown', why: 'it hung' }] },
     0,

@@ -43,11 +43,11 @@ import {
   mendedGrowths,
 } from './growth-words.js';
 import { acceptValue } from '../../rules/limits.js';
-import { decidingMetrics } from '../../measure/compare/judge.js';
 import { acceptSentence, changeTable, endSentence, worstFirst, type ChangeRow } from '../shared/changes.js';
 import { gapSentences, whyUncounted } from './gap-words.js';
 import { lockAnswer } from '../../measure/compare/gate-answer.js';
 import { gateSentence, withGateAnswer } from '../shared/gate-words.js';
+import { testedOnText } from '../shared/tested-on.js';
 
 /** Metrics that affect latency. If one of them gets worse, the report calls the lock "slower". */
 const slowing: readonly CostName[] = [
@@ -56,6 +56,8 @@ const slowing: readonly CostName[] = [
   'cost.acquire',
   'cost.wait',
   'cost.handOver',
+  'cost.longWaitHandoff',
+  'cost.splitVote',
 ];
 /** Regressions in these metrics are reported first, because they usually cause the other regressions. */
 const roots: readonly CostName[] = ['cost.leaks', 'cost.connections'];
@@ -67,13 +69,15 @@ export const againstPage = (document: AgainstDocument): Page => withGateAnswer(p
 
 function pageOf(document: AgainstDocument): Page {
   const { strategy, revision, exact, exitCode, folder } = document;
-  const answer = answerOf(document).map(endSentence);
+  const [verdict, ...details] = answerOf(document).map(endSentence);
+  const answer = [[verdict, ...candidateWarnings(document)].join(' '), ...details];
   const { coverage } = exact.candidate;
   const jobs = document.jobsAtOnce ? [{ ...document.jobsAtOnce, name: 'jobsAtOnce' } as const] : [];
   return {
     title: 'Comparison',
     outcome: outcomeOf(exitCode, true),
     answer,
+    ...(document.testedOn && document.isIdentical !== true && { gaps: [testedOnText(document.testedOn)] }),
     isForReview: true,
     intro: [
       exact.candidate.costs?.isAtRealServer === true
@@ -131,6 +135,14 @@ function pageOf(document: AgainstDocument): Page {
   };
 }
 
+/** Warns of each probe that only the old version could finish, for example because the new one threw. */
+function candidateWarnings({ probes = [], partial }: AgainstDocument): readonly string[] {
+  const unfinished = probes.filter(({ baseline, candidate }) => baseline !== null && candidate === null && !partial);
+  return unfinished.map(({ name, why }) =>
+    endSentence(`Warning: only the new version could not finish the probe ${name}: ${why}`),
+  );
+}
+
 function worseText(change: CostChange, document: AgainstDocument): string {
   const cause = causeOf(change, document);
   const why = cause === null ? '' : change.name === 'cost.leaks' ? ` (${cause.text})` : `, because ${cause.text}`;
@@ -175,7 +187,6 @@ function answerOf(document: AgainstDocument): readonly string[] {
     ...(found.length > 0 ? probeTexts(document, 'lower').map((text) => `Note: ${text}`) : []),
     ...probeNotes(document),
     ...gapSentences(document),
-    ...fasterSentences(document),
     ...(document.isIdentical === true
       ? [
           `${strategy} is the same as on ${revision.name}: all files and packages are identical`,
@@ -232,23 +243,20 @@ function howWorse(name: CostName): string {
   return slowing.includes(name) ? 'is slower' : name === 'cost.overtaking' ? 'is less fair' : 'costs more';
 }
 
+function fixedBugsOf({ exact: { baseline, candidate } }: AgainstDocument): readonly string[] {
+  return baseline?.mistakes.filter((name) => candidate.isDecided && !candidate.mistakes.includes(name)) ?? [];
+}
+
 /** Returns the repaired mistakes, and the first two costs that have fallen. The table has the others. */
 function gainsOf(document: AgainstDocument): readonly string[] {
-  const { baseline, candidate, costs } = document.exact;
-  const repaired = baseline?.mistakes.filter((name) => candidate.isDecided && !candidate.mistakes.includes(name)) ?? [];
+  const { costs } = document.exact;
+  const repaired = fixedBugsOf(document);
   const fallen = [
     ...costs.filter(({ verdict }) => verdict === 'better').map((one) => changeText(one, document)),
     ...mendedGrowths(document).map(growthChangeText),
     ...probeTexts(document, 'better'),
   ];
   return [...(repaired.length === 0 ? [] : [`${inWords(repaired)} was not found any more`]), ...fallen.slice(0, 2)];
-}
-
-function fasterSentences({ realTime }: AgainstDocument): readonly string[] {
-  return realTime.flatMap(({ keys, verdict, metrics }) => {
-    const words = gatedWords(decidingMetrics(metrics), 'improvement');
-    return verdict === 'improvement' && words !== '' ? `It is faster in real time, with ${keys} keys: ${words}` : [];
-  });
 }
 
 /** Returns the first change that passes only because of `--accept`. */
@@ -268,7 +276,7 @@ function passedText(document: AgainstDocument): string {
   const { strategy, revision, exact, whyNoBaseline, partial } = document;
   const answer = lockAnswer(document);
   const losses = [...probeTexts(document, 'lower'), ...probeTexts(document, 'higher')];
-  const [accepted, gains] = [acceptedText(document), gainsOf(document)];
+  const accepted = acceptedText(document);
   const texts: string[] = [];
   if (answer.verdict !== 'worse')
     texts.push(
@@ -278,7 +286,6 @@ function passedText(document: AgainstDocument): string {
     texts.push(`${strategy} is worse than on ${revision.name}: ${inWords(losses)}. This is only a note`);
   if (accepted !== null) texts.push(`${strategy} has no new mistake. You have accepted that ${accepted}`);
   if (exact.baseline === null) texts.push('The search found no mistake in the new version');
-  if (gains.length > 0) texts.push(`It is better: ${inWords(gains)}`);
   return texts.join('. ');
 }
 
@@ -334,6 +341,7 @@ function tableOf(document: AgainstDocument): Table {
     const mark = isAccepted ? 'accepted' : realTimeMarks[verdict];
     return [`real time, ${keys} keys`, figure('baseline'), figure('candidate'), mark];
   };
+  const markWithoutNewBugs = fixedBugsOf(document).length > 0 ? 'better' : 'same';
   const rows: readonly ChangeRow[] = [
     ...exact.costs
       .filter((one) => one.baseline !== null || one.candidate !== null)
@@ -350,7 +358,7 @@ function tableOf(document: AgainstDocument): Table {
       'mistakes',
       mistakesOf(baseline),
       mistakesOf(candidate),
-      newMistakes.length === 0 ? 'same' : 'worse',
+      newMistakes.length === 0 ? markWithoutNewBugs : 'worse',
       newMistakes[0]?.place ?? 'new',
     ],
     ...realTime.map(realTimeRow),

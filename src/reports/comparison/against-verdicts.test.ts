@@ -45,16 +45,12 @@ describe('the answer', () => {
     [
       'names only two of three gains',
       () => compared(fallen, version()),
-      [
-        'lock is no worse than main in mistakes and counted costs. Left out: probes, CPU time and real time. It is better: a free lock takes 0 round trips instead of 3 and a release takes 0 round trips instead of 2.',
-      ],
+      ['lock is no worse than main in mistakes and counted costs. Left out: probes, CPU time and real time.'],
     ],
     [
       'names only the mistake that is gone',
       () => compared({ ...version(), mistakes: ['a', 'b'] }, { ...version(), mistakes: ['a'] }),
-      [
-        'lock is no worse than main in mistakes and counted costs. Left out: probes, CPU time and real time. It is better: b was not found any more.',
-      ],
+      ['lock is no worse than main in mistakes and counted costs. Left out: probes, CPU time and real time.'],
     ],
     [
       'names no repair after a search without a result',
@@ -68,15 +64,13 @@ describe('the answer', () => {
     [
       'names a gain beside more CPU time',
       () => changed({ cpu: higherCpu }, {}, compared(version({ 'cost.commands': [5] }), version())),
-      [
-        'lock is worse than on main: a job takes 30.0us of CPU time instead of 20.0us. This is only a note. It is better: each job sends 0 commands instead of 5.',
-      ],
+      ['lock is worse than on main: a job takes 30.0us of CPU time instead of 20.0us. This is only a note.'],
     ],
     [
       'names a repair beside an unknown speed',
       () => compared({ ...uncounted, mistakes: ['a'] }, uncounted),
       [
-        'lock was not compared with main in full. Not decided: counted costs. Left out: probes, CPU time and real time. Passed: mistakes. It is better: a was not found any more.',
+        'lock was not compared with main in full. Not decided: counted costs. Left out: probes, CPU time and real time. Passed: mistakes.',
         noCosts,
       ],
     ],

@@ -1,6 +1,6 @@
 /** Builds the result of `compare --against` from written counts, with the rules of a real comparison. */
 import type { Growth } from '../../contract/growth.js';
-import { costNames, type Costs } from '../../contract/index.js';
+import { costNames, isStallCost, type Costs } from '../../contract/index.js';
 import {
   exitCodeAgainst,
   type AgainstDocument,
@@ -17,7 +17,7 @@ export function version(
   growth: Partial<Growth> = {},
   more: Partial<Costs> = {},
 ): Counted {
-  const zeros = Object.fromEntries(costNames.map((name) => [name, [0]]));
+  const zeros = Object.fromEntries(costNames.filter((name) => !isStallCost(name)).map((name) => [name, [0]]));
   const costs = { values: { ...zeros, ...values }, whyMissing: null, commands: [], retry: null, leaks: [], ...more };
   return { costs, growth: { figures: [], missing: {}, ...growth }, mistakes: [], coverage: null, isDecided: true };
 }

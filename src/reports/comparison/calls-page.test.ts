@@ -82,35 +82,19 @@ it('shows a query in a loop in each format', () => {
   });
 });
 
-it.each<[string, Partial<Hold>, string, string]>([
+it.each<[string, Partial<Hold>, string]>([
   [
     '96 ms',
     { sleepMs: 96 },
     'holds order:* for 99 ms instead of 3, of which it sleeps 96. With 1 ms for a round trip, one such lock allows 10 calls per second instead of 250',
-    'holds order:* for 3 round trips instead of 3 round trips, 96 ms',
   ],
-  [
-    '1 effect',
-    mail,
-    'now causes "mail" (app.ts:9) while it holds order:*',
-    'causes "mail" less often while it holds order:*',
-  ],
-  [
-    '1 effect',
-    { ...mail, kind: 'transaction' },
-    'now causes "mail" (app.ts:9) inside order:*',
-    'causes "mail" less often while it holds order:*',
-  ],
-  [
-    'all ids',
-    { blocks: ['pay'], place: null },
-    'now keeps out calls of pay for other ids while it holds order:*',
-    'keeps out fewer calls for other ids',
-  ],
-])('a hold with %s is a loss, and the way back is a gain', (cell, change, loss, gain) => {
+  ['1 effect', mail, 'now causes "mail" (app.ts:9) while it holds order:*'],
+  ['1 effect', { ...mail, kind: 'transaction' }, 'now causes "mail" (app.ts:9) inside order:*'],
+  ['all ids', { blocks: ['pay'], place: null }, 'now keeps out calls of pay for other ids while it holds order:*'],
+])('a hold with %s is a loss, and the way back is a gain', (cell, change, loss) => {
   expect(pageOf([pay], [call('pay', change)]).answer[0]).toBe(`pay ${loss}.`);
   const back = pageOf([call('pay', change)], [pay]);
-  expect(back).toMatchObject({ outcome: 'passed', answer: [passes, `Better than on main: pay ${gain}.`] });
+  expect(back).toMatchObject({ outcome: 'passed', answer: [passes] });
   expect(linesOf(back.blocks[0])).toContain(
     `pay holds order:* | 3 round trips, ${cell} | 3 round trips | ✓ better [good]`,
   );

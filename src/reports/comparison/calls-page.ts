@@ -54,12 +54,6 @@ function gainsOf({ baseline, candidate }: CallsAgainstDocument): readonly Regres
   return regressionsOf(candidate, baseline ?? []);
 }
 
-function gainText({ cost, call, hold, before, cause }: Regression): string {
-  if (cost === 'cost.heldEffects') return `${call} causes "${cause?.text}" less often while it holds ${hold.name}`;
-  if (cost === 'cost.sharedLocks') return `${call} keeps out fewer calls for other ids`;
-  return `${call} holds ${hold.name} for ${holdText(before)} instead of ${holdText(hold)}`;
-}
-
 const mistakeText = ({ calls, text, name }: LockFinding): string =>
   `${inWords(calls!)} ${plural(calls!.length, 'has', 'have')} a new mistake: ${text} [${name}]`;
 
@@ -125,7 +119,6 @@ function answerOf(document: CallsAgainstDocument): readonly string[] {
     ...document.thresholds.filter(({ ok }) => !ok).map(thresholdText),
     ...unclearTexts(document),
     ...passedTexts(document),
-    ...gainsOf(document).map((one) => `Better than on ${revision.name}: ${gainText(one)}`),
     ...regressions.flatMap((one) =>
       one.excuse === null
         ? []

@@ -40,6 +40,8 @@ export function changeText({ name, baseline, candidate }: CostChange, { exact }:
     'cost.handOver': `a waiting client gets the lock ${now} after its release ${instead}`,
     'cost.overtaking': `${now} of the jobs overtake a waiting client ${instead}`,
     'cost.waiterCommands': `a waiting client sends ${now} commands per second ${instead}`,
+    'cost.longWaitHandoff': `after a wait of 3 to 6 s, the handoff takes ${now} ${instead}`,
+    'cost.splitVote': `after a split vote, nobody holds the lock for ${now} ${instead}`,
     'cost.leaks': `1,000 jobs leave ${now} behind${baseline === 0 ? '' : ` ${instead}`}`,
   };
   return texts[name];

@@ -21,7 +21,7 @@ function gapsOf(version: Version, { exact }: AgainstDocument): readonly { name: 
   const { costs, growth } = version;
   if (costs === null) return [{ name: 'all costs', why: noVirtualTime }];
   const names = exact.costs.map(({ name }) => name).filter((name) => costs.values[name] === undefined);
-  const gaps = names.map((name) => ({ name, why: whyUncounted(version) }));
+  const gaps = names.map((name) => ({ name, why: costs.skipped?.[name] ?? whyUncounted(version) }));
   if (growth === undefined)
     return [...gaps, { name: 'how costs grow', why: costs.whyMissing ?? 'this result lacks it' }];
   return [

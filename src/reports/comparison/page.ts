@@ -19,6 +19,7 @@ import {
   violationSentence,
 } from './words.js';
 import { changeTable } from '../shared/changes.js';
+import { describeServers } from '../../backends/describe-servers.js';
 
 export function comparisonPage(document: CompareDocument): Page {
   const { kind, plan, verdict, exitCode, folder, environment } = document;
@@ -34,6 +35,7 @@ export function comparisonPage(document: CompareDocument): Page {
     title: kind === 'calibrate' ? 'Calibration' : 'Comparison',
     outcome: outcomeOf(exitCode, verdict !== 'inconclusive'),
     answer,
+    gaps: [...new Set(sides.map((side) => `Tested on ${describeServers(document.plan[side])}.`))],
     intro: sides.map((side) => `${side}: ${labelOf(document, side)}`),
     blocks: [
       figuresOf(document),

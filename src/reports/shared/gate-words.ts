@@ -33,7 +33,7 @@ export function withGateAnswer(page: Page, answer: GateAnswer, position = page.c
   return {
     ...page,
     ...(page.outcome === 'passed' && verdict === 'not compared' && { outcome: 'undecided' }),
-    gaps: isTold ? [] : [`${gaps}.`],
+    gaps: [...(isTold ? [] : [`${gaps}.`]), ...(page.gaps ?? [])],
     suites: page.suites.map((suite) => ({
       ...suite,
       summary: suite.summary.includes(gaps) ? suite.summary : `${suite.summary}\n${gaps}.`,

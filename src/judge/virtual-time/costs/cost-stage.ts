@@ -98,6 +98,8 @@ export class CostStage {
   readonly origin: () => Origin | null;
   /** The blocking commands behind which another request has waited, once for each such request. */
   readonly blockers: (Sent | undefined)[] = [];
+  /** Returns the extra time in ms that a request of a process takes to reach a server. */
+  extraDelayMs: (process: SimProcess, server: number) => number = () => 0;
   #onSent: (() => void) | null = null;
   #lateAnswer: { readonly process: SimProcess; readonly forMs: number; readonly left: number[] } | null = null;
   #crash: string | null = null;
@@ -136,6 +138,8 @@ export class CostStage {
         this.#onSent?.();
         const startMs = real.nowMs();
         const executed = (): void => void (sent[0].serverUs ??= 1000 * (real.nowMs() - startMs));
+        const delayMs = this.extraDelayMs(process, at);
+        if (delayMs > 0) return { fate: 'hold-command', forMs: delayMs, executed };
         const late = this.#lateAnswer;
         const isLate = late?.process === process && late.left[at]-- === 0;
         return isLate ? { fate: 'hold-answer', forMs: late.forMs, executed } : { fate: null, executed };
@@ -233,11 +237,20 @@ export class CostStage {
   }
 
   /** Calls the lock once, and returns whether the client has got it. */
-  async tryOnce({ process, lock }: Client, name: string, patienceMs: number): Promise<boolean> {
-    let hasEntered = false;
+  async tryOnce(client: Client, name: string, patienceMs: number): Promise<boolean> {
+    return (await this.acquireOnce(client, name, patienceMs)) !== null;
+  }
+
+  /** Calls the lock once, and returns the time at which the client acquired it. Null if it gave up. */
+  async acquireOnce({ process, lock }: Client, name: string, patienceMs = waitMs): Promise<number | null> {
+    let enteredMs: number | null = null;
     const order = { name, ttlMs: usualTtlMs, waitMs: patienceMs, jobMs: 1, fails: false, extendAfterMs: null };
-    await this.#inProcess(process, () => runCall(lock, order, ({ kind }) => void (hasEntered ||= kind === 'entered')));
-    return hasEntered;
+    await this.#inProcess(process, () =>
+      runCall(lock, order, ({ kind }) => {
+        if (kind === 'entered') enteredMs ??= this.nowMs;
+      }),
+    );
+    return enteredMs;
   }
 
   /** Returns whether `work` ends before the clients have sent `most` further commands. */

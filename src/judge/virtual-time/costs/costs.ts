@@ -15,6 +15,7 @@ import {
   type Sent,
 } from './cost-stage.js';
 import { findLeaks } from './leaks.js';
+import { measureStalls } from './stalls.js';
 
 type Values = Partial<Record<CostName, number>>;
 
@@ -63,8 +64,10 @@ export async function measureCosts(given: CostSetup): Promise<Costs> {
   const leaks = await findLeaks(setup, true);
   if (typeof leaks === 'string') whyMissing ??= leaks;
   else values['cost.leaks'] = [leaks.reduce((sum, leak) => sum + leak.perThousandJobs, 0)];
+  const stalls = await measureStalls(setup);
   return {
-    values,
+    ...stalls,
+    values: { ...values, ...stalls.values },
     whyMissing,
     commands: free?.commands ?? [],
     retry: waiter?.retry ?? null,

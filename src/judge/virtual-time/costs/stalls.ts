@@ -1,0 +1,82 @@
+/** Measures two stalls that short jobs and equal latencies hide: a backoff after a long wait, and a split vote. */
+import type { CostName, Costs } from '../../../contract/index.js';
+import { CostStage, roundTripMs, usualTtlMs, type CostSetup } from './cost-stage.js';
+
+/** The length of one stall in ms, or the reason why there is none to measure. */
+type Sample = { readonly ms: number; readonly hasOpenCalls?: boolean } | { readonly why: string };
+type Script = (stage: CostStage, seed: number) => Promise<Sample>;
+
+const name = 'the-lock';
+const [leastSeeds, mostSeeds] = [4, 12];
+/** No further seed runs after this many commands. A lock that sends so many polls often, so its results vary little. */
+const commandBudget = 3000;
+const mostEvents = 30_000;
+const [shortestJobMs, longestJobMs] = [3000, 6000];
+/** Steps of this share spread any number of seeds evenly, and never fall in step with a retry delay. */
+const goldenRatio = 0.618_034;
+
+async function handoffAfterLongWait(stage: CostStage, seed: number): Promise<Sample> {
+  const [holder, waiter] = [await stage.start(), await stage.start()];
+  const jobMs = Math.round(longestJobMs - (longestJobMs - shortestJobMs) * (((seed - 1) * goldenRatio) % 1));
+  let waiting: Promise<number | null> = Promise.resolve(null);
+  const onEntered = (): void => void (waiting = stage.acquireOnce(waiter, name));
+  const { leftMs } = await stage.job(holder, { name, jobMs, onEntered });
+  const enteredMs = await waiting;
+  if (enteredMs === null) return { why: 'a waiting client gives up before a job of 6 s has ended' };
+  return enteredMs < leftMs ? { why: 'the lease expires during a job of 6 s' } : { ms: enteredMs - leftMs };
+}
+
+/** Starts clients together, each closer to another minority of the servers, and waits until one holds the lock. */
+async function splitVote(stage: CostStage): Promise<Sample> {
+  const clients = await Promise.all(stage.servers.slice(0, 3).map(() => stage.start()));
+  // A first job loads the scripts, so that the vote is each client's next request.
+  for (const [at, client] of clients.entries()) await stage.job(client, { name: `${name}-${at}`, jobMs: 1 });
+  await stage.sleep(20 * roundTripMs);
+  const startMs = stage.nowMs;
+  stage.extraDelayMs = (process, server) => {
+    const isNear = clients[server % clients.length].process === process;
+    return isNear || stage.nowMs > startMs + 10 * roundTripMs ? 0 : 2 * roundTripMs;
+  };
+  let enteredMs = Infinity;
+  const onEntered = (): void => void (enteredMs = Math.min(enteredMs, stage.nowMs));
+  const jobs = Promise.all(clients.map((client) => stage.job(client, { name, jobMs: 1, onEntered })));
+  // A lock that stays blocked counts with the time until here.
+  const hasEnded = await Promise.race([
+    stage.within(commandBudget, jobs),
+    stage.sleep(3 * usualTtlMs).then(() => false),
+  ]);
+  return { ms: Math.min(enteredMs, stage.nowMs) - startMs, hasOpenCalls: !hasEnded };
+}
+
+/** Returns one value in microseconds for each seed, or the reason why a seed has none. */
+async function sample(setup: CostSetup, script: Script): Promise<readonly number[] | string> {
+  const valuesUs: number[] = [];
+  let commands = 0;
+  for (let seed = 1; seed <= (commands < commandBudget ? mostSeeds : leastSeeds); seed += 1) {
+    const result = await CostStage.play(setup, { seed, mostEvents }, async (stage) => ({
+      ...(await script(stage, seed)),
+      sent: stage.sent.length,
+    }));
+    if (typeof result === 'string') return result;
+    if ('why' in result) return result.why;
+    if (result.hasOpenCalls === true) setup.forget(false);
+    valuesUs.push(Math.round(1000 * result.ms));
+    commands += result.sent;
+  }
+  return valuesUs;
+}
+
+export async function measureStalls(setup: CostSetup): Promise<Pick<Costs, 'values' | 'skipped'>> {
+  const values: Partial<Record<CostName, readonly number[]>> = {};
+  const skipped: Partial<Record<CostName, string>> = {};
+  // The simulated processes of such a lock would share a connection, so its waits would mean nothing.
+  if (setup.keepsConnection === true) return { values };
+  const scripts = new Map<CostName, Script>([['cost.longWaitHandoff', handoffAfterLongWait]]);
+  if (setup.facts.servers > 1) scripts.set('cost.splitVote', splitVote);
+  for (const [cost, script] of scripts) {
+    const result = await sample(setup, script);
+    if (typeof result === 'string') skipped[cost] = result;
+    else values[cost] = result;
+  }
+  return { values, ...(Object.keys(skipped).length > 0 && { skipped }) };
+}

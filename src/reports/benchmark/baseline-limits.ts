@@ -1,0 +1,42 @@
+/** Says how little a comparison with a stored run has checked, and how to compare more. */
+import { commandLine } from '../../base/command-line.js';
+import { shellQuoted } from '../../base/shell-text.js';
+import type { StoredBaseline } from '../../contract/baseline.js';
+import type { RunResult } from '../../contract/index.js';
+import { testedOnText } from '../shared/tested-on.js';
+
+/** The options that a lock can also have after its `@`. */
+const ofOneLock = new Set(['--nodes', '--client', '--retry']);
+
+function sideOf(lock: string, side: 'baseline' | 'candidate', { optionChanges = [] }: StoredBaseline): string {
+  const settings = optionChanges
+    .filter((one) => ofOneLock.has(one.option) && !lock.includes(`${one.option.slice(2)}=`))
+    .filter((one) => !['none', '1'].includes(one[side]))
+    .map((one) => `${one.option.slice(2)}=${one[side]}`);
+  const separator = lock.includes('@') ? ',' : '@';
+  return `--${side} ${shellQuoted(settings.length === 0 ? lock : lock + separator + settings.join())}`;
+}
+
+/** Returns the command that measures both versions in turns. */
+export function timedCommand(baseline: StoredBaseline, { file, env = [], strategy, topology }: RunResult): string {
+  const commit = baseline.projectCommit?.replace(/-dirty$/, '') ?? 'main';
+  const words =
+    file !== undefined && file === (baseline.file ?? (baseline.strategy === strategy && file))
+      ? [shellQuoted(file), `--against ${shellQuoted(commit)}`]
+      : [
+          sideOf(baseline.file ?? baseline.strategy, 'baseline', baseline),
+          sideOf(file ?? strategy, 'candidate', baseline),
+        ];
+  if (env.length > 0) words.push(`--env ${shellQuoted(env.join())}`);
+  if (topology.kind === 'quorum') words.push(`--nodes ${topology.nodes}`);
+  return commandLine(`compare ${words.join(' ')}`);
+}
+
+export function baselineLimits(baseline: StoredBaseline, run: RunResult): readonly string[] {
+  const { optionChanges, otherLoad } = baseline;
+  const texts = [testedOnText(run)];
+  const changes = optionChanges?.map((one) => `${one.option} ${one.baseline} → ${one.candidate}`) ?? [];
+  if (changes.length > 0) texts.push(`Options that differ: ${changes.join(', ')}.`);
+  else if (otherLoad !== undefined) texts.push(`The baseline had another load (${otherLoad}).`);
+  return [...texts, `The times above were not checked. To compare time too: ${timedCommand(baseline, run)}`];
+}
