@@ -1,4 +1,4 @@
-# Servers for `npx lockbench --redis`: what a run against external servers needs. On loopback only, nothing is kept.
+# Test servers for running lockbench against external servers. They listen on loopback only, and persist no data.
 #
 #   docker compose --profile quorum up -d --wait
 #   npx lockbench --redis localhost:7001,localhost:7002,localhost:7003,localhost:7004,localhost:7005
@@ -24,14 +24,14 @@
 #
 # The last profile runs the clients in containers as well; see docs/machines.md. LOCKBENCH_STRATEGY and LOCKBENCH_MACHINES change the run.
 #
-# Another server: LOCKBENCH_IMAGE=valkey/valkey:8-alpine docker compose ... (the official images of both take these arguments).
+# To use Valkey: LOCKBENCH_IMAGE=valkey/valkey:8-alpine docker compose ... (its official image accepts the same arguments).
 
 x-redis: &redis
   image: ${LOCKBENCH_IMAGE:-redis:8-alpine}
   # Keeps the log messages of the servers out of the report. `docker compose logs` still shows them.
   attach: false
   command: [--save, '', --appendonly, 'no', --repl-diskless-sync-delay, '0']
-  # In memory: the images declare a volume for /data, which would stay behind otherwise.
+  # The images declare a volume for /data, which would be left behind without this tmpfs.
   tmpfs: /data
   healthcheck:
     test: [CMD, redis-cli, ping]
@@ -47,7 +47,7 @@ x-replica: &replica
     primary:
       condition: service_healthy
   healthcheck:
-    # Up only when it follows its primary.
+    # Healthy once it is connected to its primary.
     test: [CMD-SHELL, 'redis-cli role | grep -q connected']
     interval: 1s
     timeout: 1s
@@ -64,7 +64,7 @@ x-watched: &watched
 x-sentinel: &sentinel
   <<: *redis
   profiles: [sentinel]
-  # A sentinel writes its configuration itself, so it is given one of its own.
+  # A sentinel rewrites its configuration file, so each one needs its own copy.
   command:
     - sh
     - -c
@@ -82,7 +82,7 @@ x-sentinel: &sentinel
     watched-replica-2:
       condition: service_healthy
   healthcheck:
-    # Up only when it knows the two others.
+    # Healthy once it has discovered the other two sentinels.
     test: [CMD-SHELL, 'redis-cli -p 26379 sentinel ckquorum lockbench | grep -q "OK 3"']
     interval: 1s
     timeout: 1s
@@ -108,7 +108,8 @@ x-etcd: &etcd
     interval: 1s
     timeout: 2s
     retries: 30
-# Sessions from 400 ms on, as our own servers grant them; the image's usual 4 s would stretch every shorter lease.
+# Allows session timeouts down to 400 ms, like the servers that lockbench starts. The image's default minimum of 4 s
+# would lengthen every shorter lease.
 x-zookeeper: &zookeeper
   image: ${BENCH_ZOOKEEPER_IMAGE:-zookeeper:3.8}
   profiles: [zookeeper]

@@ -4,14 +4,14 @@ import Redis from 'ioredis';
 
 // lockbench calls this function in every worker, and uses the returned lock for many clients at once.
 export default ({ urls }) => {
-  // On a Redis Cluster: new Redis.Cluster(urls). Without a timeout, a call never ends if Redis does not answer.
+  // On a Redis Cluster: new Redis.Cluster(urls). Without a timeout, a call hangs if Redis is unresponsive.
   const redis = new Redis(urls[0], { commandTimeout: 1000 });
   return {
-    // Return the lock, or null if somebody else has it. lockbench then tries again.
+    // Return a handle for release(), or null if another client holds the lock. lockbench then retries.
     async acquire(key, ttlMs) {
       const token = randomUUID();
-      const answer = await redis.set(key, token, 'PX', ttlMs, 'NX');
-      return answer === 'OK' ? { key, token } : null;
+      const reply = await redis.set(key, token, 'PX', ttlMs, 'NX');
+      return reply === 'OK' ? { key, token } : null;
     },
     // Delete the key only if it is still yours.
     async release({ key, token }) {

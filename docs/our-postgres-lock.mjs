@@ -11,12 +11,12 @@ export async function setup({ urls }) {
 
 // lockbench calls this function in every worker, and uses the returned lock for many clients at once.
 export default ({ urls }) => {
-  // Without the timeouts, a call never ends if PostgreSQL does not answer.
+  // Without the timeouts, a call hangs if PostgreSQL is unresponsive.
   const pool = new pg.Pool({ connectionString: urls[0], query_timeout: 1000, connectionTimeoutMillis: 1000 });
-  // Without a listener, a broken connection ends the program.
+  // Without a listener, a broken connection crashes the process.
   pool.on('error', () => {});
   return {
-    // Return the lock, or null if somebody else has it. lockbench then tries again.
+    // Return a handle for release(), or null if another client holds the lock. lockbench then retries.
     async acquire(key, ttlMs) {
       const owner = randomUUID();
       const { rowCount } = await pool.query(

@@ -1,20 +1,31 @@
-// A lock on Redis with Sentinel, for work that should not be done twice. It has no fencing tokens.
+// A lock on Redis with Sentinel, for avoiding duplicate work. It has no fencing tokens.
+//
 // Settings: REDIS_SENTINELS (HOST:PORT,…) and REDIS_MASTER_NAME. Optional: REDIS_DB, REDIS_USERNAME, REDIS_PASSWORD,
 // REDIS_SENTINEL_USERNAME and REDIS_SENTINEL_PASSWORD. An ACL user needs SET, GET, DEL, PEXPIRE, EVAL, WAIT and SELECT.
-// Connections: 1 to the primary for each process, from the first call until `close()`. Jobs cannot use it.
-// Failover: it asks a sentinel before each new connection. A lock or a renewal counts only when a replica has it.
-// Run two replicas or more: without one, nobody gets the lock. A job is aborted if the failover outlasts its lease.
-// A failover can need a full resync: 5 s (repl-diskless-sync-delay) plus the copy of the data. Choose a TTL of twice
-// the outage: 15 s for a planned switch with little data, and twice down-after-milliseconds more for a crash.
-// Two jobs can still run at once: Sentinel can promote a replica that lacks the lock, and in a planned failover or a
-// partition, the old primary can keep a replica. Eviction, or a primary that restarts empty, also loses locks.
+//
+// Connections: 1 to the primary per process, from the first call until `close()`. Jobs cannot use it.
+//
+// Replicas: run at least two. An acquire or renewal succeeds only once a replica has acknowledged it, so nobody can
+// acquire the lock while no replica is available.
+//
+// Failover: the lock asks a sentinel for the primary before each new connection. A job is aborted if the failover
+// outlasts its lease. A failover can require a full resync, which takes 5 s (repl-diskless-sync-delay) plus the time to
+// copy the data.
+//
+// TTL: choose twice the expected outage. That is 15 s for a planned failover with little data. To survive a crash, add
+// twice down-after-milliseconds.
+//
+// Safety: two jobs can still run concurrently if
+// - Sentinel promotes a replica that lacks the lock,
+// - the old primary keeps a replica during a planned failover or a network partition, or
+// - the lock is evicted, or the primary restarts empty.
 import { PermanentError, serverAt } from './redis-server.js';
 
 /** Use `rediss` for TLS. */
 const scheme = 'redis';
-/** The limit for a replica to confirm a write. Other commands wait meanwhile, so keep it well below `timeoutMs`. */
+/** How long to wait for a replica's acknowledgement. This blocks other commands, so keep it well below `timeoutMs`. */
 const replicaWaitMs = 500;
-/** The shortest time between two searches for the primary. */
+/** Minimum interval between two lookups of the primary. */
 const searchPauseMs = 100;
 
 type Server = ReturnType<typeof serverAt>;
@@ -39,7 +50,7 @@ function readSettings() {
   return { sentinels, masterName, db };
 }
 
-/** The connection is never opened again, because the primary can move and WAIT covers only its own connection. */
+/** Connects without ever reconnecting, because the primary can move and WAIT covers only its own connection. */
 function connectOnce(address: string, prefix: 'REDIS' | 'REDIS_SENTINEL', db = ''): Server {
   throwIfClosed();
   const variables = [`${prefix}_USERNAME`, `${prefix}_PASSWORD`];
@@ -49,7 +60,7 @@ function connectOnce(address: string, prefix: 'REDIS' | 'REDIS_SENTINEL', db = '
   return serverAt(`${scheme}://${login}${address}/${db}`, `settings: ${variables.join(', ')}`, Infinity);
 }
 
-/** Returns the address of the primary, as one sentinel knows it. */
+/** Returns the primary's address according to one sentinel. */
 async function askSentinel(address: string, masterName: string): Promise<string> {
   const sentinel = connectOnce(address, 'REDIS_SENTINEL');
   const reply = await sentinel.call('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', masterName).finally(sentinel.close);
@@ -58,7 +69,7 @@ async function askSentinel(address: string, masterName: string): Promise<string>
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Returns the first answer. The sentinels take turns, because one that is cut off keeps naming the old primary. */
+/** Returns the first address found. Rotates the sentinels, because a partitioned one still reports the old primary. */
 async function askSentinels(): Promise<string> {
   const { sentinels, masterName } = readSettings();
   const first = sentinelTurn % sentinels.length;
@@ -81,7 +92,7 @@ async function findPrimary(): Promise<Server> {
   nextSearchAt = performance.now() + searchPauseMs;
   const server = connectOnce(await askSentinels(), 'REDIS', readSettings().db);
   try {
-    // A replica refuses WAIT. Unlike ROLE, this test needs no further permission.
+    // Verify that this is a primary: a replica rejects WAIT. Unlike ROLE, this needs no extra ACL permission.
     await server.call('WAIT', '0', '1');
     throwIfClosed();
     primary = server;
@@ -92,7 +103,7 @@ async function findPrimary(): Promise<Server> {
   }
 }
 
-/** Returns the connection to the primary. Calls that need a new one share one search. */
+/** Returns the connection to the primary. Concurrent calls that need a new one share a single lookup. */
 async function currentPrimary(): Promise<Server> {
   throwIfClosed();
   if (primary && !primary.isBroken()) return primary;
@@ -100,12 +111,12 @@ async function currentPrimary(): Promise<Server> {
   return search;
 }
 
-/** The WAIT that each connection has sent, until its answer arrives. */
+/** The in-flight WAIT of each connection. */
 const openWaits = new WeakMap<Server, Promise<unknown>>();
 
 /** Counts the replicas that have all earlier writes. WAIT blocks its connection, so calls share the next one. */
 async function countReplicas(server: Server): Promise<number> {
-  // A WAIT that is open now can be older than the caller's write. Any later one covers it.
+  // An in-flight WAIT may predate the caller's write. Only a later one is sure to cover it.
   await openWaits.get(server);
   let wait = openWaits.get(server);
   if (!wait) {
@@ -115,10 +126,10 @@ async function countReplicas(server: Server): Promise<number> {
   return Number(await wait);
 }
 
-/** Rejects unless a replica has the last write. `undo` runs before the connection is given up. */
+/** Rejects unless a replica has the last write. On failure, runs `undo` and then drops the connection. */
 async function waitForReplica(server: Server, undo?: () => Promise<unknown>): Promise<void> {
   if ((await countReplicas(server)) >= 1) return;
-  // After a planned failover, the old primary accepts writes for many seconds. Only its replicas have left.
+  // After a planned failover, the old primary accepts writes for many seconds. Its missing replicas give it away.
   const error = new Error(`no replica confirmed the lock within ${replicaWaitMs} ms`);
   await undo?.().catch(() => {});
   server.fail(error);
@@ -129,7 +140,7 @@ export const store = {
   async take(name: string, owner: string, ttlMs: number) {
     const server = await currentPrimary();
     if (!(await server.take(name, owner, ttlMs))) return null;
-    // A key that stays on an old primary would keep its other clients waiting there.
+    // Release on failure, because a key left on an old primary would keep its other clients waiting there.
     await waitForReplica(server, () => server.release(name, owner));
     return {};
   },

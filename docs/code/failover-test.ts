@@ -1,5 +1,6 @@
-// Starts its own Redis servers and sentinels, and makes a short search for mistakes. Then the primary crashes, falls
-// silent, and is replaced as planned. Two jobs at once in a failover do not fail the test, because that can happen.
+// Starts its own Redis servers and sentinels, and runs a short fault injection to find bugs. Then it tests three
+// failovers: a crash, an unresponsive primary and a planned failover. Jobs that overlap during a failover do not fail
+// the test, because this design cannot prevent that.
 test('the lock works again after each failover', { timeout: 600_000 }, async () => {
   const { openCatalogue, resolvePlan, runBenchmark } = await import('lockbench');
   const options = {
@@ -9,8 +10,8 @@ test('the lock works again after each failover', { timeout: 600_000 }, async () 
     fault: 'failover',
   };
   const { runs } = await runBenchmark(resolvePlan(options, await openCatalogue(options), 1), { out: 'results' });
-  const mistakes = runs[0]?.lockTest?.findings.filter(({ isMistake }) => isMistake);
-  assert.deepEqual(mistakes, []);
+  const bugs = runs[0]?.lockTest?.findings.filter(({ isMistake }) => isMistake);
+  assert.deepEqual(bugs, []);
   const outcomes = runs.map(({ failover }) => `${failover?.how}: ${failover?.recovery}`);
   assert.deepEqual(outcomes, ['crash: recovered', 'silent: recovered', 'planned: recovered']);
 });

@@ -1,14 +1,14 @@
 import { createClient } from 'redis';
 
-/** Never connects. `createClient` can build a large class for each new address, and `duplicate` does not. */
+/** Never connects. It exists for `duplicate`, because `createClient` can build a large class for each new address. */
 const template = createClient({});
 
 /** Opens one connection, which never reconnects or sends a command twice. Add options such as `socket.ca` here. */
 export function connect(url: string, onError: (error: Error) => void) {
-  // Unlike `disconnect`, the signal also ends a socket that is still connecting.
+  // Unlike `disconnect`, the signal also closes a socket that is still connecting.
   const end = new AbortController();
   const socket = { reconnectStrategy: false, signal: end.signal } as const;
-  // With maintenance notifications, the client would open a second connection, whose failure nobody can catch.
+  // With maintenance notifications, the client would open a second connection whose errors cannot be caught.
   const options = { url, socket, maintNotifications: 'disabled' } as const;
   const redis = template.duplicate(options);
   const disconnect = async () => redis.disconnect();

@@ -3,7 +3,7 @@ import * as driver from 'pg';
 // Before version 8.15, pg has no named exports for ES modules.
 const pg = (driver as unknown as { default?: typeof driver }).default ?? driver;
 
-/** A connection counts as dead if an answer of the server is overdue by this time. */
+/** A connection is considered dead once a reply is overdue by this long. */
 const answerMs = 5_000;
 const pools = new Map<string, driver.Pool>();
 let appPool: driver.Pool | undefined;
@@ -14,8 +14,8 @@ type Work<T> = (client: driver.PoolClient) => Promise<T>;
 class ConfigError extends Error {}
 
 /**
- * The COMMIT got no answer, so the work may be committed. After any other error, it is not committed, except for
- * statements that a job has sent in one string behind a forbidden ROLLBACK.
+ * The COMMIT got no reply, so the work may or may not be committed. Any other error means that it was not committed.
+ * The one exception is a job that breaks the rules by sending ROLLBACK and further statements in one query string.
  */
 export class CommitUnknown extends Error {
   override name = 'CommitUnknown';
@@ -32,7 +32,7 @@ function poolFor(purpose: string, max: number, connectionTimeoutMillis = answerM
   if (!/^(postgres(ql)?|socket):/i.test(connectionString))
     throw new ConfigError('set DATABASE_URL to an address such as postgres://user:password@host/database');
   const pool = new pg.Pool({ connectionString, max, connectionTimeoutMillis, allowExitOnIdle: true });
-  // The pool replaces a broken idle connection. Without a listener, the error would end the process.
+  // The pool replaces a broken idle connection. Without a listener, the error would crash the process.
   pool.on('error', () => {});
   pools.set(purpose, pool);
   return pool;
@@ -49,17 +49,17 @@ async function closePools(): Promise<void> {
 const sqlState = (error: unknown) =>
   error instanceof Object && 'severity' in error && 'code' in error ? String(error.code) : undefined;
 
-/** `query_timeout` ends only the wait, and not the statement. So the connection must be closed after it. */
+/** Adds a client-side timeout. It does not cancel the statement, so the connection must be closed after a timeout. */
 const inTime = (text: string) => ({ text, query_timeout: answerMs });
 
-/** Commits all that `work` writes, or nothing. The server rolls back if this process is silent for `idleMs`. */
+/** Commits all that `work` writes, or nothing. The server rolls back if this process is unresponsive for `idleMs`. */
 async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, signal?: AbortSignal): Promise<T> {
   if (!(limitMs >= 1 && limitMs <= 86_400_000)) throw new RangeError(`limitMs must be 1 ms to 1 day, not ${limitMs}`);
   const pool = poolFor('transactions', 24, 10_000);
   // Once `failure` is set, no further statement of the job is sent.
   let failure: unknown, lastSqlError: unknown, limit: NodeJS.Timeout | undefined;
   const fail = (error: unknown) => void (failure ??= error);
-  // The listener is added in the callback, because an error before the end of the `await` would end the process.
+  // Add the listener inside the callback, because an error before the `await` resumes would crash the process.
   const client = await new Promise<driver.PoolClient>((resolve, reject) =>
     pool.connect((error, taken) => (error ? reject(error) : resolve(taken!.on('error', fail)))),
   ).catch((cause: Error) => {
@@ -76,7 +76,7 @@ async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, s
     client.off('error', fail).release(isBroken);
   };
   const onJobError = (error: unknown): never => {
-    // After an error in the client, the statement may have run. 25P02 only repeats that an earlier one has failed.
+    // After a client-side error, the statement may have run. 25P02 only says that an earlier statement failed.
     if (sqlState(error) === undefined) fail(error);
     else if (sqlState(error) !== '25P02') lastSqlError = error;
     throw sqlState(error) === undefined ? failure : error;
@@ -92,7 +92,7 @@ async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, s
   const onAnswer = ({ status }: { status: string }) => {
     if (unanswered === 0) return;
     unanswered -= 1;
-    // Status I means that no transaction is open. A statement that pg has queued would now commit by itself.
+    // Status I means that no transaction is open, so a statement that pg has queued would autocommit.
     if (status === 'I') fail(new Error('the job must not send COMMIT or ROLLBACK. To roll back, throw an error'));
     if (status === 'I' && unanswered > 0) giveBack(true);
   };
@@ -104,8 +104,8 @@ async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, s
   connection.prependListener('readyForQuery', onAnswer);
   try {
     if (failure) throw failure;
-    // The TCP settings (Linux) cover silence in the middle of a result or a statement. A pooler needs its own.
-    // COMMIT evaluates an open cursor WITH HOLD. This one then fails, so that a COMMIT of the job rolls back.
+    // The TCP settings (Linux) detect a client that vanishes mid-statement or mid-result. A pooler needs its own.
+    // COMMIT evaluates any open cursor WITH HOLD. commit_guard then fails, so a COMMIT sent by the job rolls back.
     const begin = `BEGIN; SET LOCAL statement_timeout = ${Math.ceil(limitMs)};
       SET LOCAL idle_in_transaction_session_timeout = ${Math.ceil(idleMs)};
       SET LOCAL tcp_user_timeout = ${Math.ceil(idleMs)};
@@ -126,17 +126,17 @@ async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, s
     return result;
   } catch (error) {
     fail(new Error('the client was used after its job had failed', { cause: error }));
-    // The connection stays taken until its last statement has ended, so that statements cannot pile up on the server.
+    // Keep the connection checked out until its last statement finishes, so statements cannot pile up on the server.
     const isAlive = hasBegun && client.query('ROLLBACK').then(Boolean, () => false);
-    // After a failover, the connection can lead to a replica (25006).
+    // Discard a connection that points to a read-only replica after a failover (25006).
     void Promise.resolve(isAlive).then((isUsable) => giveBack(!isUsable || sqlState(lastSqlError) === '25006'));
     if (isCommitting && !(sqlState(error) && (await isAlive)))
-      throw new CommitUnknown(`the COMMIT got no answer, so the work may be committed: ${error}`, { cause: error });
+      throw new CommitUnknown(`the COMMIT got no reply, so the work may be committed: ${error}`, { cause: error });
     throw (sqlState(error) === '25P02' && lastSqlError) || error;
   }
 }
 
-/** Without the lock, CREATE TABLE IF NOT EXISTS fails if two processes run it at once. */
+/** Creates a table under an advisory lock, because concurrent CREATE TABLE IF NOT EXISTS statements can fail. */
 const createTable = (statement: string) =>
   transaction((client) => client.query(`SELECT pg_advisory_xact_lock(hashtext('create table')); ${statement}`), 30_000);
 

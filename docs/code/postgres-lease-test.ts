@@ -6,16 +6,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { PoolClient } from 'pg';
 import { close, CommitUnknown, fenced, LockTimeout, setup, withLock } from './postgres-lease.js';
 
-// Starts its own PostgreSQL. Runs the lock in several processes, with crashes, pauses and broken connections.
-// Fails if two jobs overlap, or if the lock stays taken.
+// Starts its own PostgreSQL. Runs the lock in several processes, with crashes, stalls and broken connections.
+// Fails if two jobs overlap, or if the lock is never released.
 test('the lock holds under faults', { timeout: 600_000 }, async () => {
   const { simulate } = await import('lockbench');
   const { isBroken, message } = await simulate('./postgres-lease.ts', { env: 'DATABASE_URL' });
   assert.equal(isBroken, false, message);
 });
 
-// The other tests need a database for tests in DATABASE_URL, and are skipped without it. They use random lock names,
-// and a table of their own that they drop.
+// The other tests need a test database in DATABASE_URL, and are skipped without it. They use random lock names, and
+// create and drop their own table.
 const onPostgres = { skip: !process.env['DATABASE_URL'], timeout: 30_000 };
 const tryOnce = (name: string) => withLock(name, 10_000, async () => 'free', 0);
 const run = (work: (client: PoolClient) => Promise<unknown>, limitMs?: number) =>
@@ -23,7 +23,7 @@ const run = (work: (client: PoolClient) => Promise<unknown>, limitMs?: number) =
 
 // transaction-test.ts
 
-test('jobs with the same name run one after the other, with growing tokens', onPostgres, async () => {
+test('jobs with the same name run one after the other, with increasing tokens', onPostgres, async () => {
   const name = `${randomUUID()} it's \\ $2`;
   const tokens: number[] = [];
   const job = async ({ fence }: { fence: bigint }) => {
@@ -35,7 +35,7 @@ test('jobs with the same name run one after the other, with growing tokens', onP
   assert.deepEqual(tokens, [1, 2, 3, 4, 5]);
 });
 
-test('a job keeps its lock beyond the TTL, also while all transactions are busy', onPostgres, async () => {
+test('a job keeps its lock beyond the TTL, even while all transactions are busy', onPostgres, async () => {
   const name = randomUUID();
   await withLock(name, 2_000, (lease) =>
     fenced(lease, async (client) => {
@@ -47,9 +47,9 @@ test('a job keeps its lock beyond the TTL, also while all transactions are busy'
   assert.equal(await tryOnce(name), 'free');
 });
 
-test('a write is refused if another holder has had the lock before it, or during it', onPostgres, async () => {
+test('a write is rejected if a newer holder acquired the lock before or during it', onPostgres, async () => {
   const name = randomUUID();
-  // Keeps a lease after its end, as a process does that has paused for a long time.
+  // Keep a stale lease, like a process that has stalled for a long time.
   const old = await withLock(name, 10_000, async (lease) => lease);
   const overtaken = fenced(old, (client) => charge(client, name).then(() => tryOnce(name)));
   await assert.rejects(overtaken, /another client has had the lock/);
@@ -58,7 +58,7 @@ test('a write is refused if another holder has had the lock before it, or during
   assert.equal(await countCharges(name), 0);
 });
 
-test('nobody gets the lock between the last check of a write and the end of its COMMIT', onPostgres, async () => {
+test('nobody acquires the lock between the last check of a write and the end of its COMMIT', onPostgres, async () => {
   const name = randomUUID();
   const old = await withLock(name, 10_000, async (lease) => lease);
   const gate = `pg_advisory_xact_lock(hashtext('${name}'))`;

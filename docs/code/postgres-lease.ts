@@ -1,31 +1,48 @@
-// A lock in a PostgreSQL table, with fencing tokens, for data that two clients must never change. Write it in `fenced`.
-// Each process pools 32 connections to DATABASE_URL (PostgreSQL 13+, also behind PgBouncer): 4 to acquire
-// locks, 4 to renew and release them, and one for each running `fenced`, up to 24. Only these 24 can be the app's own
-// (`usePool`), because a full pool would stop the renewal. Further calls of `fenced` wait up to 10 s, and then fail.
-// In `fenced`, a job must write through its `client`, and await each statement (no callbacks or cursors). It may use
-// savepoints. It must not send COMMIT, ROLLBACK or a SET without LOCAL, or wait for another `fenced`. The client
-// refuses statements after the job.
-// It needs READ COMMITTED, the default. On a higher level, `fenced` fails with error 40001 after a renewal.
-// A job can lose its lock if a COMMIT takes more than half of the TTL, or if the server has no connection left. A silent
-// connection delays the renewal by 5 s, so only a TTL of 40 s or more survives it if all four go silent at once.
-// A process that freezes while it sends a statement keeps its rows locked until it goes on or ends.
-// Failover: running transactions fail, and new calls connect again. After `CommitUnknown`, read the data before you
-// repeat a write. This database must not fail over to an asynchronous replica: two jobs can then run, and tokens can
-// go backwards. A jump of the server's clock also lets two jobs run, and only `fenced` protects the data then.
-// While the only synchronous replica is down, all writes stop. Each timed-out commit then leaves a connection on the
-// server, beyond the 32, until the database refuses new clients. Cancelling such a commit forfeits its replication.
+// A lock in a PostgreSQL table, with fencing tokens, for data that two clients must never change concurrently. Write
+// that data inside `fenced`.
+//
+// Requirements: PostgreSQL 13+, directly or behind PgBouncer, with the default isolation level READ COMMITTED. At a
+// higher level, `fenced` fails with error 40001 after a renewal.
+//
+// Connections: each process pools 32 connections to DATABASE_URL: 4 to acquire locks, 4 to renew and release them, and
+// one for each running `fenced`, up to 24. Further calls to `fenced` wait up to 10 s, and then fail. Only these 24 can
+// come from the app's own pool (`usePool`), because an exhausted pool would block renewals.
+//
+// Rules for a job inside `fenced`:
+// - Write through its `client`, and await each statement (no callbacks or cursors). Savepoints are allowed.
+// - Do not send COMMIT, ROLLBACK or a SET without LOCAL, and do not wait for another `fenced`.
+// - Do not keep the client: it rejects statements after the job has finished.
+//
+// Losing the lock: a job can lose its lock if a COMMIT takes more than half of the TTL, or if the server runs out of
+// connections. Each unresponsive connection delays a renewal by 5 s. If all four renewal connections become
+// unresponsive together, the lock survives only with a TTL of 40 s or more.
+//
+// Stalls: a process that stalls while sending a statement keeps its rows locked until it resumes or exits.
+//
+// Failover: running transactions fail, and new calls reconnect. After `CommitUnknown`, read the data before you retry a
+// write.
+//
+// Safety: this database must not fail over to an asynchronous replica. If it does, two jobs can run concurrently, and
+// tokens can go backwards. A clock jump on the server also lets two jobs run, and then only `fenced` protects the data.
+//
+// Synchronous replication: while the only synchronous replica is down, all writes stop. Each timed-out commit then
+// leaves a connection open on the server, in addition to the 32, until the database refuses new clients. If you cancel
+// a waiting commit, it takes effect without having been replicated.
 import type { Work } from './pg.js';
 import { ConfigError, closePools, createTable, inTime, pg, poolFor, sqlState, transaction } from './pg.js';
 
-/** Creates the table, or copy the statement into a migration. Never delete a row: its token would begin again. */
+/**
+ * Creates the table. You can copy the statement into a migration instead.
+ * Never delete a row, because its fencing token would restart at 1.
+ */
 export async function setup(): Promise<void> {
   await createTable(`CREATE TABLE IF NOT EXISTS leases (
     name text PRIMARY KEY, owner uuid NOT NULL, fence bigint NOT NULL, ends_at timestamptz NOT NULL)`);
 }
 
 /**
- * Sends a statement and its time limits in one message, so that they also hold behind a pooler, and the server gives up
- * before the client does. Such a message cannot have parameters, so the values are escaped.
+ * Sends a statement and its timeouts in one message, so that they also apply behind a pooler and the server times out
+ * before the client does. A multi-statement message cannot have parameters, so the values are escaped.
  */
 async function ask(purpose: 'take' | 'keep', statement: string, values: unknown[]) {
   const text = statement.replace(/\$(\d)/g, (_, n) => pg.Client.prototype.escapeLiteral(String(values[n - 1])));
@@ -37,9 +54,9 @@ async function ask(purpose: 'take' | 'keep', statement: string, values: unknown[
 
 const endOfLease = "clock_timestamp() + $3::int * interval '1 millisecond'";
 const isHeld = 'name = $1 AND owner = $2 AND ends_at > clock_timestamp()';
-/** The running attempts of this process. Waiters share them, so that a backlog does not overload the server. */
+/** In-flight acquires of this process, by lock name. Waiters share them, so a backlog cannot overload the server. */
 const attempts = new Map<string, Promise<unknown>>();
-/** The renewals that wait for their row. New commits wait for them, because overlapping ones would never free it. */
+/** Renewals that are waiting for a row lock. New commits wait for them, or overlapping commits would starve them. */
 const blockedRenewals = new Map<string, Promise<unknown>>();
 /** Slows waiters down, because an attempt costs almost as much as a transaction. */
 const refused = () => new Promise<null>((resolve) => setTimeout(resolve, 50, null));
@@ -48,7 +65,7 @@ export const store = {
   async take(name: string, owner: string, ttlMs: number) {
     const running = attempts.get(name);
     if (running) return running.then(refused);
-    // The first WHERE keeps a waiter from locking the row of a holder, and from waiting for the row.
+    // The first WHERE keeps a waiter from locking the holder's row or blocking on it.
     const take = `INSERT INTO leases SELECT $1, $2, 1, ${endOfLease} WHERE NOT EXISTS (SELECT FROM leases WHERE name = $1)
         OR EXISTS (SELECT FROM leases WHERE name = $1 AND ends_at < clock_timestamp() FOR UPDATE SKIP LOCKED)
       ON CONFLICT (name) DO UPDATE SET owner = $2, fence = leases.fence + 1, ends_at = ${endOfLease}
@@ -84,9 +101,9 @@ export const store = {
 };
 
 /**
- * Runs `write` in a transaction, which commits only if no newer holder has had the lock.
- * @param limitMs The longest time for `write`, which is then rolled back.
- *   A statement that is running is not cancelled: it has the same limit, and keeps its rows locked until it ends
+ * Runs `write` in a transaction, which commits only if no newer holder has acquired the lock.
+ * @param limitMs Timeout for `write`, after which the transaction is rolled back. A running statement is not cancelled:
+ * it has its own timeout of the same length, and keeps its rows locked until it finishes
  */
 export async function fenced<T>(
   lease: { name: string; fence: bigint; owner?: string; ttlMs?: number; signal?: AbortSignal },
@@ -102,7 +119,7 @@ export async function fenced<T>(
     await check(isLatest);
     const result = await write(client);
     await blockedRenewals.get(lease.name)?.catch(() => {});
-    // Nobody gets the lock from here until the COMMIT. Locking the row earlier would block the renewal.
+    // Nobody can acquire the lock from here until the COMMIT. Locking the row earlier would block renewals.
     await check(`${isLatest} FOR SHARE`);
     return result;
   };

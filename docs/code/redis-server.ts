@@ -1,18 +1,18 @@
 import { connect } from './ioredis.js';
 
-/** Keeps locks apart from the keys of the app. Processes with different prefixes do not exclude each other. */
+/** Separates locks from the app's keys. Processes with different prefixes do not exclude each other. */
 const keyPrefix = 'lock:';
-/** The limit for one command, with the time to connect. The server can still run a command that has timed out. */
+/** Timeout for one command, including the time to connect. The server may still run a command that has timed out. */
 const timeoutMs = 1_000;
-// After a pause, the key can belong to the next holder. Each script checks the owner in the same step.
+// After a stall, the key may belong to the next holder, so each script checks the owner atomically.
 const extendScript = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('pexpire', KEYS[1], ARGV[2])";
 const releaseScript = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])";
 
-/** A retry cannot cure this error. */
+/** An error that retrying cannot fix. */
 export class PermanentError extends Error {}
 const permanent = /WRONGPASS|NOAUTH|NOPERM|password|certificate|DB index|unknown command|^MOVED/;
 
-/** Connects when a command needs it, at most once in `reconnectMs`. `variable` is the source of `url`, for messages. */
+/** Connects on demand, at most once per `reconnectMs`. `variable` names the source of `url` in error messages. */
 export function serverAt(url: string, variable: string, reconnectMs = 100) {
   if (!/^rediss?:\/\/[^/]+(\/\d*)?(\?.*)?$/.test(url) || /%(?![\da-f]{2})/i.test(url) || !URL.canParse(url))
     throw new PermanentError(
@@ -20,7 +20,7 @@ export function serverAt(url: string, variable: string, reconnectMs = 100) {
     );
   const { hostname, port } = new URL(url);
   const address = `${hostname}:${port || 6379}`;
-  // Takes only the text, because an error of the client can carry the password in its other fields.
+  // Copy only the message, because other fields of the client's error can contain the password.
   const errorOf = ({ message, code }: NodeJS.ErrnoException) =>
     new (permanent.test(message) ? PermanentError : Error)(`Redis at ${address} (${variable}): ${message || code}`);
   const open = () => {
@@ -37,13 +37,13 @@ export function serverAt(url: string, variable: string, reconnectMs = 100) {
       if (!current || (current.broken.aborted && performance.now() - current.openedAt > reconnectMs)) current = open();
       const { client, fail, broken } = current;
       broken.throwIfAborted();
-      // A silent connection can stay open for many minutes, so a timeout ends it. The timeout counts ten ticks, because
-      // one timer would also fire if only this process was busy, before it has read the answer.
+      // An unresponsive connection can stay open for many minutes, so close it on timeout. Count ten ticks, because a
+      // single timer would also fire when this process was merely too busy to read the reply.
       let ticks = 0;
       const timer = setInterval(() => {
         if (++ticks < 10) return;
         clearInterval(timer);
-        fail(new Error(`no answer within ${timeoutMs} ms`));
+        fail(new Error(`no reply within ${timeoutMs} ms`));
         reject(broken.reason);
       }, timeoutMs / 10);
       void client.ready

@@ -5,8 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, test } from 'vitest';
 import { close, LockTimeout, withLock, type Lease } from './with-lock.js';
 
-// Starts its own Redis. Runs the lock in several processes, and tries each fault at each command: crashes, pauses,
-// late and lost answers, outages and restarts. Fails if two jobs overlap, or if the lock stays taken.
+// Starts its own Redis. Runs the lock in several processes, and injects each fault at each command: crashes, stalls,
+// late and lost replies, outages and restarts. Fails if two jobs overlap, or if the lock is never released.
 test('the lock holds under faults', { timeout: 600_000 }, async () => {
   const { simulate } = await import('lockbench');
   const { isBroken, message } = await simulate('./with-lock.ts', { env: 'REDIS_URL' });
@@ -67,7 +67,7 @@ test('a hung job is aborted and loses the lock, and its late release does not fr
   });
 });
 
-test('a wrong TTL is refused, and does not look like a busy lock', async () => {
+test('an invalid TTL is rejected, and does not look like a busy lock', async () => {
   const job = async () => assert.fail('the job must not run');
   for (const ttlMs of [0, NaN, Infinity]) await assert.rejects(withLock('report', ttlMs, job), RangeError);
 });

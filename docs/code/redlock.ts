@@ -1,11 +1,17 @@
-// Redlock on 3 or 5 independent Redis servers (REDIS_URLS), for work that should not be done twice. No fencing tokens.
-// Connections: 1 to each server for each process, from the first call until `close()`. Jobs cannot use them. The app's
-// own clients are not safe here: a blocking command would delay the renewal, and their queues would send old attempts.
-// Failover: clients get the lock, without a message, while a minority is down. A job whose lock is on a bare majority
-// is aborted if one of these servers fails. Two jobs can run at once if a server loses a key (restart, eviction, a
-// replica takes over) or its clock jumps. Keep a crashed server down for longer than the longest TTL in use.
-// A renewal does not put a lost key back, so a rolling restart without persistence aborts a long job.
-// Clients that ask at once can split the votes. With `waitMs` 0, none of them then runs its job.
+// Redlock on 3 or 5 independent Redis servers (REDIS_URLS), for avoiding duplicate work. It has no fencing tokens.
+//
+// Connections: 1 to each server per process, from the first call until `close()`. Jobs cannot use them. Do not
+// substitute the app's own clients: a blocking command would delay renewals, and their offline queues would send stale
+// acquires.
+//
+// Failover: clients can still acquire the lock while a minority of the servers is down, and no error is reported. A job
+// whose key is set on a bare majority is aborted if one of those servers fails. A renewal does not restore a lost key,
+// so a rolling restart without persistence aborts a long job.
+//
+// Safety: two jobs can run concurrently if a server loses a key (restart, eviction, failover to a replica) or its clock
+// jumps. Keep a crashed server down for longer than the longest TTL in use.
+//
+// Contention: concurrent clients can split the vote. If `waitMs` is 0, none of them then runs its job.
 import { PermanentError, serverAt } from './redis-server.js';
 
 type Server = ReturnType<typeof serverAt>;
@@ -21,7 +27,10 @@ function readServers(): Server[] {
   throw new PermanentError('REDIS_URLS must have the addresses of 3 or more different servers, separated by commas');
 }
 
-/** Asks all servers at once, and waits only until a majority agrees or cannot agree. Rejects if errors leave that open. */
+/**
+ * Asks all servers concurrently, and resolves as soon as a majority agrees or can no longer agree. Rejects if errors
+ * leave the result unknown.
+ */
 function vote(ask: (server: Server) => Promise<boolean>): Promise<boolean> {
   return new Promise((resolve, reject) => {
     if (isClosed) throw new PermanentError('the lock was used after close()');
@@ -41,11 +50,11 @@ function vote(ask: (server: Server) => Promise<boolean>): Promise<boolean> {
       }
       pending.delete(server);
       if (yes >= majority || no > minority) return resolve(yes >= majority);
-      // Clients that split the votes block each other, so they must not wait for a server that is probably down.
+      // In a split vote, clients block each other, so they must not wait for a server that is probably down.
       const isSplit = yes + no >= majority && [...pending].every((other) => failing.has(other));
       if (!isSplit && errors.length <= minority) return;
       const Failure = errors.filter(store.isPermanent).length > minority ? PermanentError : Error;
-      const silent = [...pending].map(({ address }) => `no answer yet from ${address}`);
+      const silent = [...pending].map(({ address }) => `no reply yet from ${address}`);
       reject(new Failure([`no majority: ${yes} yes, ${no} no`, ...errors.map((e) => e.message), ...silent].join('; ')));
     };
     for (const server of servers) void count(server);
@@ -55,7 +64,7 @@ function vote(ask: (server: Server) => Promise<boolean>): Promise<boolean> {
 export const store = {
   async take(name: string, owner: string, ttlMs: number) {
     if (await vote((server) => server.take(name, owner, ttlMs))) return {};
-    // The keys on a minority would keep other clients from a majority.
+    // Keys left on a minority of the servers could keep other clients from reaching a majority.
     await store.release(name, owner);
     return null;
   },

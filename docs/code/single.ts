@@ -1,9 +1,14 @@
-// A lock on one Redis (REDIS_URL, no Cluster), for work that should not be done twice. It has no fencing tokens.
-// Connections: 1 for each process, from the first call until `close()`. Jobs cannot use it. The app's own client is
-// not safe here: a blocking command would delay the renewal, and its queue would send old attempts after an outage.
-// Failover: it connects to the same address again. If Redis restarts or a replica takes over, a lock can be lost, and
-// two jobs run until the next renewal aborts the first. Eviction does the same: use `maxmemory-policy noeviction`.
-// With a TTL below about 4 s, one silent connection can cost a job its lock.
+// A lock on one Redis server (REDIS_URL, no Cluster), for avoiding duplicate work. It has no fencing tokens.
+//
+// Connections: 1 per process, from the first call until `close()`. Jobs cannot use it. Do not substitute the app's own
+// client: a blocking command would delay renewals, and its offline queue would send stale acquires after an outage.
+//
+// Failover: the lock reconnects to the same address.
+//
+// Safety: a lock can be lost if Redis restarts or a replica takes over. Two jobs then run concurrently until the next
+// renewal aborts the first. Eviction has the same effect, so use `maxmemory-policy noeviction`.
+//
+// TTL: below about 4 s, a single unresponsive connection can make a job lose its lock.
 import { PermanentError, serverAt } from './redis-server.js';
 
 let server: ReturnType<typeof serverAt> | undefined;

@@ -37,7 +37,7 @@ after(async () => {
   await close();
 });
 
-// Each job charges once, and then does this. `again` is a second charge, such as a fallback to another account.
+// What a job does after its first charge. `again` makes a second charge, such as a fallback to another account.
 type Step = (client: PoolClient, again: () => Promise<unknown>) => Promise<unknown>;
 const failures: [what: string, error: RegExp, step: Step, limitMs?: number][] = [
   ['throws', /declined/, () => Promise.reject(new Error('declined'))],
@@ -57,7 +57,7 @@ for (const [what, error, step, limitMs] of failures)
     assert.equal(await countCharges(id), 0);
   });
 
-test('a job can go on after a savepoint', onPostgres, async () => {
+test('a job can continue after rolling back to a savepoint', onPostgres, async () => {
   const id = randomUUID();
   await run(async (client) => {
     await client.query('SAVEPOINT first');
@@ -74,7 +74,7 @@ test('the client refuses statements after its job', onPostgres, async () => {
   await assert.rejects(charge(kept!, randomUUID()), /used after its job/);
 });
 
-test('a COMMIT without an answer is an error of its own', onPostgres, async () => {
+test('a COMMIT without a reply throws CommitUnknown', onPostgres, async () => {
   const call = run((client) => atCommit(client, endConnection));
   await assert.rejects(call, CommitUnknown);
 });

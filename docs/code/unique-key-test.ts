@@ -1,5 +1,5 @@
 // oxlint-disable no-floating-promises, no-unused-vars -- `init` inserts transaction-test.ts at the comment with its name
-// Needs a database for tests in DATABASE_URL. The tests use random keys, and a table of their own that they drop.
+// Needs a test database in DATABASE_URL. The tests use random keys, and create and drop their own table.
 import { strict as assert } from 'node:assert';
 import { randomUUID } from 'node:crypto';
 import { after, before, test } from 'node:test';
@@ -50,7 +50,7 @@ test('after CommitUnknown, the same key can be sent again', onPostgres, async ()
   assert.equal(await countCharges(key), 1);
 });
 
-test('an empty key is refused, because all jobs would share it', async () => {
+test('an empty key is rejected, because all jobs would share it', async () => {
   await assert.rejects(
     once('', async () => {}),
     TypeError,

@@ -1,17 +1,33 @@
-// Work that must never be done twice, such as a payment. This needs no lock: PostgreSQL refuses a second row with the
-// same key. It does not put different keys in order: protect a balance with FOR UPDATE, or a conditional UPDATE.
-// Each process pools 24 connections to DATABASE_URL (PostgreSQL 13+, also behind PgBouncer), or uses `usePool`.
-// Each running job has one. Further jobs wait up to 10 s for a connection, and then fail without having run.
-// A job must write through its `client`, and await each statement (no callbacks or cursors). It may use savepoints.
-// It must not send COMMIT, ROLLBACK or a SET without LOCAL, or wait for another `once`. The client refuses statements
-// after the job. A process that freezes while it sends a statement keeps its key and rows until it goes on or ends.
-// Failover: running jobs fail, and new ones connect again. After any error, also `CommitUnknown`, call `once` again
-// with the same key. An asynchronous replica can lose a key together with its writes, and the job then runs again.
-// While the only synchronous replica is down, all writes stop. Each timed-out commit then leaves a connection on the
-// server, beyond the 24, until the database refuses new clients. Cancelling such a commit forfeits its replication.
+// Runs work that must never be done twice, such as a payment. This needs no lock, because PostgreSQL rejects a second
+// row with the same key.
+//
+// Safety: jobs with different keys are not serialized. Protect a balance with FOR UPDATE or a conditional UPDATE.
+//
+// Requirements: PostgreSQL 13+, directly or behind PgBouncer.
+//
+// Connections: each process pools 24 connections to DATABASE_URL, or uses the app's own pool (`usePool`). Each running
+// job uses one. Further jobs wait up to 10 s for a connection, and then fail without having run.
+//
+// Rules for a job:
+// - Write through its `client`, and await each statement (no callbacks or cursors). Savepoints are allowed.
+// - Do not send COMMIT, ROLLBACK or a SET without LOCAL, and do not wait for another `once`.
+// - Do not keep the client: it rejects statements after the job has finished.
+//
+// Stalls: a process that stalls while sending a statement keeps its key and rows locked until it resumes or exits.
+//
+// Failover: running jobs fail, and new ones reconnect. After any error, including `CommitUnknown`, call `once` again
+// with the same key. A failover to an asynchronous replica can lose a key together with its writes, and the job then
+// runs again.
+//
+// Synchronous replication: while the only synchronous replica is down, all writes stop. Each timed-out commit then
+// leaves a connection open on the server, in addition to the 24, until the database refuses new clients. If you cancel
+// a waiting commit, it takes effect without having been replicated.
 import { closePools, createTable, transaction, type Work } from './pg.js';
 
-/** Creates the table, or copy the statement into a migration. Delete a row only when its key can never come again. */
+/**
+ * Creates the table. You can copy the statement into a migration instead.
+ * Delete a row only when its key can never be submitted again.
+ */
 export async function setup(): Promise<void> {
   await createTable(
     'CREATE TABLE IF NOT EXISTS done (key text PRIMARY KEY, done_at timestamptz NOT NULL DEFAULT now())',
@@ -19,19 +35,23 @@ export async function setup(): Promise<void> {
 }
 
 /**
- * Commits the key and everything that `work` writes with `client` together, or none of it. Returns false if the key was
- * there. While another call with this key runs, it waits. If that one fails, or its machine is silent for 10 s, it runs.
- * All keys share one table, so say what the work is, such as `refund:42`.
- * A call to another service is not rolled back. Send the key along as its idempotency key.
- * @param limitMs The longest wait for another call, and the longest time for `work`, which is then rolled back.
- *   A statement that is running is not cancelled: it has the same limit, and keeps its rows locked until it ends
+ * Commits the key atomically with everything that `work` writes through `client`. Returns false, without running
+ * `work`, if the key already exists.
+ *
+ * If another call with the same key is running, this one waits. It takes over if the other call fails, or if that
+ * call's machine is unresponsive for 10 s.
+ *
+ * Calls to other services are not rolled back, so pass the key to them as their idempotency key.
+ * @param key All keys share one table, so include the kind of work, such as `refund:42`
+ * @param limitMs Timeout for waiting on another call, and also for `work`, which is then rolled back. A running
+ * statement is not cancelled: it has its own timeout of the same length, and keeps its rows locked until it finishes
  */
 export async function once(key: string, work: Work<unknown>, limitMs = 30_000): Promise<boolean> {
   if (typeof key !== 'string' || key === '') throw new TypeError('the key must be a non-empty string');
   const deadline = performance.now() + limitMs;
   for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, 500)) {
     const hasRun = await transaction(async (client) => {
-      // The INSERT alone is safe, but duplicates would wait in it, and take the connections of all other jobs.
+      // The INSERT alone would be safe, but duplicates would block on it and exhaust the connection pool.
       const turn = await client.query('SELECT WHERE pg_try_advisory_xact_lock(hashtextextended($1, 0))', [key]);
       if (turn.rowCount === 0) return null;
       const { rowCount } = await client.query('INSERT INTO done (key) VALUES ($1) ON CONFLICT DO NOTHING', [key]);
@@ -44,5 +64,5 @@ export async function once(key: string, work: Work<unknown>, limitMs = 30_000): 
   }
 }
 
-/** Closes the connections for good. Call it after the last job has ended. */
+/** Closes the connections permanently. Call it after the last job has finished. */
 export const close = closePools;

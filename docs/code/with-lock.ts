@@ -1,14 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { store } from './single.js';
 
-/** The mean time in ms between two attempts. A shorter one lets waiting clients send more commands. */
+/** Mean delay between two attempts to acquire. With a shorter delay, waiting clients send more commands. */
 const retryMs = 20;
-/** The same after an error. It is longer, so that a server in trouble can recover. */
+/** Mean delay after an error. It is longer, so that a struggling server can recover. */
 const backoffMs = 500;
-/** The share of the TTL that a client relies on, because the clock of a server can run faster. */
+/** Fraction of the TTL that the client relies on. The rest allows for a server clock that runs fast. */
 const trusted = 0.98;
 
-/** The job has not run. If the last attempt failed with an error, that error is the `cause`. */
+/** The lock was not acquired in time, so the job did not run. `cause` is the last attempt's error, if any. */
 export class LockTimeout extends Error {
   override name = 'LockTimeout';
 }
@@ -16,7 +16,7 @@ export class LockTimeout extends Error {
 /** `signal` is aborted if the lock is lost, or after `maxHoldMs`. A job must then stop. */
 export type Lease = NonNullable<Awaited<ReturnType<typeof store.take>>> & { signal: AbortSignal };
 
-/** Never rejects. Waits for one attempt, and makes three more in the background. If all fail, the lease expires. */
+/** Releases the lock, and never rejects. Retries three times in the background, then leaves the lease to expire. */
 async function release(name: string, owner: string, retries = 3): Promise<void> {
   try {
     await store.release(name, owner);
@@ -31,34 +31,36 @@ async function acquire(name: string, ttlMs: number, waitMs: number) {
   for (;;) {
     // Each attempt has its own owner, so that a late release cannot remove the lock of a later attempt.
     const owner = randomUUID();
-    // The lease counts from before the request, because its answer can be late.
+    // Count the lease from before the request, because the reply can be delayed.
     const askedAt = performance.now();
     let cause: unknown;
     try {
       const grant = await store.take(name, owner, ttlMs);
       if (grant !== null && performance.now() - askedAt < ttlMs / 2) return { grant, owner, askedAt };
-      if (grant !== null) throw new Error(`the answer took more than half of the TTL of ${ttlMs} ms`);
+      if (grant !== null) throw new Error(`the reply took more than half of the TTL of ${ttlMs} ms`);
     } catch (error) {
       cause = error;
-      // The request can have taken the lock all the same.
+      // The request may have acquired the lock despite the error.
       await release(name, owner);
       if (store.isPermanent(error)) throw error;
     }
     const leftMs = deadline - performance.now();
-    const why = cause === undefined ? 'it is taken' : (cause as Error).message;
-    if (leftMs <= 0) throw new LockTimeout(`no lock ${name} within ${waitMs} ms: ${why}`, { cause });
+    const why = cause === undefined ? 'it is already held' : (cause as Error).message;
+    if (leftMs <= 0) throw new LockTimeout(`could not acquire ${name} within ${waitMs} ms: ${why}`, { cause });
     const pauseMs = (cause === undefined ? retryMs : backoffMs) * (0.5 + Math.random());
     await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, leftMs)));
   }
 }
 
 /**
- * Runs `job` under the lock, and renews the lease meanwhile. The lock is not reentrant, and waiters have no order.
- * Settles as the job does, also if the lock was lost: call `signal.throwIfAborted()` before each step that needs it.
- * A process that stands still for two thirds of the TTL after that check can still work beside the next holder.
- * @param ttlMs After a crash, nobody gets the lock for up to this time
- * @param waitMs The last attempt starts at this time. With 0, there is one attempt
- * @param maxHoldMs After this time, `signal` is aborted and the renewal stops, so that a hung job loses the lock
+ * Runs `job` under the lock, and renews the lease while it runs. The lock is neither reentrant nor fair.
+ *
+ * Returns the job's result or error, even if the lock was lost, so call `signal.throwIfAborted()` before each step that
+ * needs the lock. A process that stalls for two thirds of the TTL after that check can still overlap with the next
+ * holder.
+ * @param ttlMs Lease duration. After a crash, nobody can acquire the lock for up to this long
+ * @param waitMs How long to keep retrying. The last attempt starts at this time, and 0 means a single attempt
+ * @param maxHoldMs After this long, `signal` is aborted and renewals stop, so that a hung job loses the lock
  */
 export async function withLock<T>(
   name: string,
@@ -68,7 +70,7 @@ export async function withLock<T>(
   maxHoldMs = 3_600_000,
 ): Promise<T> {
   if (typeof name !== 'string' || name === '') throw new TypeError('the name of a lock must be a non-empty string');
-  // A timer of Node cannot wait longer than 2 ** 31 - 1 ms.
+  // Node's timers cannot wait longer than 2 ** 31 - 1 ms.
   if (!(ttlMs >= 1 && ttlMs <= 2 ** 31 - 1)) throw new RangeError(`ttlMs must be from 1 ms to 24 days, not ${ttlMs}`);
   if (!(waitMs >= 0)) throw new RangeError(`waitMs must be 0 or more, not ${waitMs}`);
   if (!(maxHoldMs > 0)) throw new RangeError(`maxHoldMs must be more than 0, not ${maxHoldMs}`);
@@ -82,7 +84,7 @@ export async function withLock<T>(
   let endsAt = Infinity;
   const expire = () =>
     lose(endsAt < holdUntil ? 'it was not renewed in time' : `the job took more than ${maxHoldMs} ms`);
-  // After a pause, the job goes on before any timer fires. So each look at the signal reads the clock.
+  // After a stall, the job resumes before any timer fires, so every read of the signal checks the clock.
   for (const key of ['aborted', 'reason', 'throwIfAborted'])
     Object.defineProperty(lost.signal, key, {
       get(): unknown {
@@ -118,5 +120,5 @@ export async function withLock<T>(
   }
 }
 
-/** Closes the connections for good. Call it after the last job has ended, because a running job loses its lock. */
+/** Closes the connections permanently. Call it after the last job has finished, or that job loses its lock. */
 export const close = async () => store.close();

@@ -1,4 +1,4 @@
-# An image with lockbench and a Redis server. In a clone:
+# An image with lockbench and a Redis server. From a clone of the repository:
 #
 #   docker build -f docs/deploy/Dockerfile -t lockbench .
 #   docker run --rm lockbench --strategy redlock --nodes 5

@@ -66,7 +66,7 @@ spec:
           resources: { requests: { cpu: 250m, memory: 256Mi } }
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
 ---
-# The run is an init container. So its log ends with the report, and the pod is ready when the results are.
+# The benchmark runs in an init container, so its log ends with the report, and the pod becomes ready once it is done.
 apiVersion: batch/v1
 kind: Job
 metadata:

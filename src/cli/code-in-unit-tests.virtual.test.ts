@@ -76,7 +76,7 @@ describe.each(['ioredis', 'redis'])('the lock on %s', (client) => {
     onTestFinished(async () => {
       await admin.call('CLIENT', 'UNPAUSE');
     });
-    await expect(lock.withLock(randomUUID(), ttlMs, done, 0)).rejects.toThrow('no answer within');
+    await expect(lock.withLock(randomUUID(), ttlMs, done, 0)).rejects.toThrow('no reply within');
   });
 });
 
@@ -90,7 +90,7 @@ it('the lock is taken and released on ioredis-mock', async () => {
   const lock = await load('ioredis', (text) => text.replace("{ Redis } from 'ioredis'", "Redis from 'ioredis-mock'"));
   await lock.withLock('mocked', ttlMs, async () => {
     expect(await admin.exists('lock:mocked')).toBe(0);
-    await expect(lock.withLock('mocked', ttlMs, done, 0)).rejects.toThrow('it is taken');
+    await expect(lock.withLock('mocked', ttlMs, done, 0)).rejects.toThrow('it is already held');
   });
   expect(await lock.withLock('mocked', ttlMs, done, 0)).toBe('done');
 });

@@ -214,7 +214,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
   it('an attempt on a locked row or table takes no lock later', async ({ expect }) => {
     const { app, sql } = await newDatabase('postgres-lease');
     for (const [lock, cause] of [
-      ['SELECT FROM leases FOR UPDATE', 'it is taken'],
+      ['SELECT FROM leases FOR UPDATE', 'it is already held'],
       ['LOCK TABLE leases', 'lock timeout'],
     ] as const) {
       await sql.query(`BEGIN; ${lock}`);

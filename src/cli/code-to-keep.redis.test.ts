@@ -282,7 +282,7 @@ describe('the written Redis locks', () => {
       const name = randomUUID();
       const granted = Promise.any(proxies.map((proxy) => proxy.nextReply()));
       for (const proxy of proxies) proxy.freeze();
-      expect((await errorOf(lock.withLock(name, longMs, done, 0))).message).toContain('no answer within');
+      expect((await errorOf(lock.withLock(name, longMs, done, 0))).message).toContain('no reply within');
       for (const proxy of proxies) proxy.thaw();
       await granted;
       expect(await use(lock, name)).toBe('done');
@@ -297,7 +297,7 @@ describe('the written Redis locks', () => {
       proxies[2].freeze();
       const attempt = () => errorOf(lock.withLock(name, longMs, done, 0));
       await attempt();
-      expect((await attempt()).message).toMatch(/1 yes, 1 no; no answer yet from 127/);
+      expect((await attempt()).message).toMatch(/1 yes, 1 no; no reply yet from 127/);
     });
 
     it('serves rivals while one server is frozen', async ({ expect }) => {
