@@ -1,6 +1,6 @@
 /**
  * Entry point of the npm package. It exports the functions that benchmark and test locks, and their types.
- * Each name is a promise, and `index.test.ts` pins them.
+ * Every name here is public API, and `index.test.ts` pins the list.
  */
 export {
   acquireWithRetry,

@@ -77,6 +77,7 @@ export async function openCatalogue(given: RawOptions | readonly string[] = {}):
 type CurrentArguments = readonly [seed: number, external?: Addresses];
 type EarlierArguments = readonly [redis: readonly Endpoint[], seed: number, addresses?: Addresses];
 
+/** Validates the options and fills in the defaults. Pass the returned plan to `runBenchmark`. */
 export function resolvePlan(raw: RawOptions, catalogue: CurrentCatalogue, ...rest: CurrentArguments): Plan;
 export function resolvePlan(raw: RawOptions, catalogue: CurrentCatalogue, ...rest: EarlierArguments): EarlierPlan;
 export function resolvePlan(

@@ -3,9 +3,9 @@ import type { CostName } from './costs.js';
 import type { GateAnswer } from './gate-answer.js';
 
 export interface CountChange {
-  /** `roundTripsPerGrant` is the sum of the other two counts of round trips. */
+  /** `roundTripsPerGrant` is the sum of the acquire and release round trips. */
   readonly name: 'acquireRoundTrips' | 'releaseRoundTrips' | 'roundTripsPerGrant' | 'commandsPerGrant';
-  /** `--accept` with this cost accepts the change. */
+  /** The name to pass to `--accept` to allow this change. */
   readonly cost: CostName;
   readonly baseline: number | null;
   readonly candidate: number | null;
@@ -20,12 +20,12 @@ export interface OptionChange {
 }
 
 export interface StoredBaseline {
-  /** The answer for all compared locks. Missing in `further`, and in older results. */
+  /** The verdict for all compared locks. Missing in `further`, and in older results. */
   readonly answer?: GateAnswer;
   /** With two stored runs: the baselines of the second and later locks, and the locks that only one run has. */
   readonly further?: readonly StoredBaseline[];
   readonly unmatched?: readonly string[];
-  /** The load of the stored run, if the candidate had another. */
+  /** The load of the stored run, if it differs from the candidate's. */
   readonly otherLoad?: string;
   /** The options that differ between the runs. Missing in older results. */
   readonly optionChanges?: readonly OptionChange[];
@@ -35,8 +35,8 @@ export interface StoredBaseline {
   readonly strategy: string;
   readonly startedAt: string;
   readonly projectCommit: string | null;
-  /** The costs of a free lock. Only these are judged. */
+  /** The costs of an uncontended acquire and release. Only these affect the verdict. */
   readonly counts: readonly CountChange[];
-  /** The figures of the stored run that depend on its machine. */
+  /** The machine-dependent metrics of the stored run. */
   readonly times: Readonly<Record<'freeLockUs' | 'meanWaitUs' | 'throughputHz', number | null>>;
 }

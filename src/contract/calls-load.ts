@@ -1,10 +1,10 @@
-/** The result of a load test of an app's calls. See docs/load-test.md. */
+/** The result of running an application test under load. See docs/load-test.md. */
 import type { LatencySummary } from './latency.js';
 import type { Requests, SeriesPoint } from './requests.js';
 
 /**
- * The average time of a call in microseconds, by what it did. Each moment counts for the first part that applies. A
- * part is null if lockbench could not see it.
+ * Breakdown of a call's mean duration, in microseconds. Time that fits several parts is attributed to the first one. A
+ * part is null if lockbench could not observe it.
  */
 export interface CallParts {
   readonly lockWait: number | null;
@@ -16,7 +16,7 @@ export interface CallParts {
 
 export interface CallFigures {
   readonly name: string;
-  /** The time from the start of a call to its end. Includes calls that threw, or had not ended. */
+  /** Duration of a call. Includes calls that threw or did not finish. */
   readonly timeUs: LatencySummary;
   readonly partsUs: CallParts;
   /** The call's share of the mix, by its weight. Results of older versions lack this field and the next four. */
@@ -27,13 +27,13 @@ export interface CallFigures {
   /** Calls per second that have succeeded. */
   readonly throughputHz?: number;
   readonly series?: readonly SeriesPoint[];
-  /** Number of calls that threw, or answered a status of 500 or more. */
+  /** Number of calls that threw, or returned a status of 500 or higher. */
   readonly errors: number;
   /** The message of the first error. Null if there was none. */
   readonly firstError: string | null;
-  /** Number of calls that had not ended some seconds after the run. */
+  /** Number of calls that were still running a few seconds after the run. */
   readonly unfinished: number;
-  /** Number of calls that asked for a lock, and ended without it. */
+  /** Number of calls that requested a lock, and finished without acquiring it. */
   readonly refused: number;
 }
 
@@ -44,7 +44,7 @@ export interface LockFigures {
   readonly holdUs: LatencySummary;
   /** The shortest TTL. Null if the lock has none. */
   readonly ttlMs: number | null;
-  /** Number of calls whose lease ended while they held the lock, and the longest time that one of them held it. */
+  /** Number of calls whose lease expired while they held the lock. `longestOverrunUs` is their longest hold time. */
   readonly overruns: number;
   readonly longestOverrunUs: number | null;
   readonly renewals: number;
@@ -55,18 +55,18 @@ export interface LockFigures {
 export interface KeyFigures {
   readonly key: string;
   readonly server: LockFigures['server'];
-  /** The names of the calls that asked for this key. Missing in results of older versions. */
+  /** The names of the calls that requested this key. Missing in results of older versions. */
   readonly calls?: readonly string[];
-  /** The share of all calls that asked for this key, and its share of all time spent waiting for locks. */
+  /** Fraction of all calls that requested this key. `waitRatio` is the key's fraction of the total lock wait. */
   readonly askedRatio: number;
   readonly waitRatio: number;
-  /** The share of the run in which it was held. */
+  /** Fraction of the run during which the key was held. */
   readonly busyRatio: number;
-  /** Calls per second that the key can carry. Null if it had several holders at once, or none. */
+  /** Calls per second that the key can sustain. Null if it had concurrent holders, or was never held. */
   readonly mostHz: number | null;
 }
 
-/** The connections to PostgreSQL, as the server has listed them several times per second. Both counts are averages. */
+/** PostgreSQL connections, sampled from the server several times per second. Both counts are means. */
 export interface SessionFigures {
   /** Connections that run a statement, or have an open transaction. */
   readonly inUse: number;
@@ -84,6 +84,6 @@ export interface CallsLoad {
   readonly pool: { readonly library: string; readonly size: number | null } | null;
   /** Missing if the app does not use PostgreSQL. */
   readonly sessions?: SessionFigures;
-  /** What could not be recognised, in sentences without a full stop. */
+  /** What lockbench could not recognise and therefore skipped, as sentences without a full stop. */
   readonly leftOut: readonly string[];
 }

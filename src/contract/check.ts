@@ -11,28 +11,28 @@ import type { Harm } from './workload.js';
 export const rowFlags = {
   /** The request for the lock was sent during the measurement, not during the warm-up. */
   measured: 1,
-  /** The request for the lock got no answer. It is unknown whether the lock was granted. */
+  /** The acquire got no reply, so it is unknown whether it succeeded. */
   unknown: 2,
-  /** The lock was granted too late, because its lease had already expired. */
+  /** The acquire returned a lease that had already expired. */
   lateGrant: 4,
-  /** When the holder released the lock, the lock no longer existed or belonged to another contender. */
+  /** When the holder released the lock, the lock no longer existed or belonged to another client. */
   releaseLost: 8,
   releaseUnknown: 16,
   /** The holder never released the lock, because the run ended or the holder's process was killed. */
   open: 32,
   extended: 64,
-  /** The holder lost the lock before it had finished its work. Only recorded in runs that extend leases. */
+  /** The holder lost the lock before it had finished its work. Only recorded in runs that renew leases. */
   lost: 128,
   /** The holder was notified through `Grant.onLost` that it had lost the lock. */
   lossTold: 256,
   /**
    * The storage server did not confirm the end of the holder's work before the lease expired. This record therefore
-   * cannot prove that two clients held the lock at once. Only set in runs on several machines.
+   * cannot prove that two clients held the lock concurrently. Only set in runs on several machines.
    */
   leftLate: 512,
   /**
-   * The lease had ended on the holder's own clock when the release was answered. In runs on several machines, the times
-   * of the record cannot show this, because they lack the travel time of the messages to the storage server.
+   * By the holder's own clock, the lease had expired when the release returned. In runs on several machines, the
+   * recorded times cannot show this, because they exclude the network delay to the storage server.
    */
   releasedLate: 1024,
 } as const;
@@ -51,16 +51,14 @@ export interface GrantRows {
   readonly flags: Uint16Array;
 }
 
-/**
- * All locks that were granted in a run. They are read in blocks, because all of them together may not fit into memory.
- */
+/** All acquires of a run. They are read in blocks, because they may not fit into memory together. */
 export interface GrantHistory {
   readonly count: number;
   /** Number of different locks. Each lock is identified by a number from 0 to `keys - 1`. */
   readonly keys: number;
   /**
-   * Returns all granted locks, the earliest first. Each block overwrites the arrays of the previous block, so copy the
-   * data that you need later.
+   * Returns all acquires, the earliest first. Each block overwrites the arrays of the previous block, so copy the data
+   * that you need later.
    */
   blocks(): Iterable<GrantRows>;
   /**
@@ -96,8 +94,8 @@ export interface CellConflict {
   readonly insideContender: number;
   readonly enteringContender: number;
   /**
-   * True if the lease of the first holder was still valid when the second contender got the lock. This is an error of
-   * the lock.
+   * True if the first holder's lease was still valid when the second client acquired the lock, which violates mutual
+   * exclusion.
    */
   readonly insideValid: boolean;
 }
@@ -139,12 +137,12 @@ export type ResourceHistory =
 export interface TraceStep {
   readonly atNs: number;
   readonly worker: number;
-  /** Index of the server that received the command or sent the answer. Null if no server was involved. */
+  /** Index of the server that received the command or sent the reply. Null if no server was involved. */
   readonly node: number | null;
   readonly key: string;
   readonly token: string;
   readonly what: string;
-  /** Answer of the server, such as "OK", "nil" or "TIMEOUT". Null if this record does not describe an answer. */
+  /** The server's reply, such as "OK", "nil" or "TIMEOUT". Null if this record is not a reply. */
   readonly answer: string | null;
 }
 
@@ -152,8 +150,8 @@ export interface History {
   readonly rows: GrantHistory;
   readonly counters: Readonly<Counters>;
   /**
-   * Cases in which two clients held the same lock at once. Worker threads detect them through shared memory. Null if
-   * the workers are separate processes.
+   * Cases in which two clients held the same lock concurrently. Worker threads detect them through shared memory. Null
+   * if the workers are separate processes.
    */
   readonly cell: {
     readonly doubleGrants: number;
@@ -176,12 +174,12 @@ export interface History {
   readonly silentServers: number;
   /** Periods in which a cluster had no working leader, or Sentinel no primary. Sorted by time. Default: none */
   readonly leaderless?: readonly { readonly fromNs: number; readonly toNs: number }[];
-  /** Periods in which a worker or a server got less than 15 % of the CPU time that it asked for. Default: none */
+  /** Periods in which a worker or a server got less than 15 % of the CPU time that it requested. Default: none */
   readonly starved?: readonly { readonly fromNs: number; readonly toNs: number }[];
   readonly unreachable: readonly string[];
   /** Events outside of lockbench that can break any lock, such as "primary was restarted". */
   readonly disturbances: readonly string[];
-  /** Events that can make a correct lock look broken, such as "primary did not answer for 2.5 s". */
+  /** Events that can make a correct lock look broken, such as "primary was unresponsive for 2.5 s". */
   readonly doubts: readonly string[];
   readonly standstillMs: number;
   /**
@@ -206,12 +204,12 @@ export interface CheckContext {
   /** The damage that a broken lock causes, such as "unit oversold". Null if nothing can be damaged. */
   readonly harm: Harm | null;
   readonly nodeNames: readonly string[];
-  /** Names of the servers that are too far away for a timeout of the lock. They count as down. Default: none */
+  /** Servers whose round trip exceeds one of the lock's timeouts, so that they count as down. Default: none */
   readonly tooFar?: readonly string[];
   /** True for etcd, ZooKeeper and Sentinel, whose elections are in `History.leaderless`. Default: false */
   readonly hasElections?: boolean;
   readonly contenderNames: (contender: number) => string;
-  /** Returns the index of the worker (thread or process) that runs this contender. Returns null in simulations. */
+  /** Returns the index of the worker (thread or process) that runs this client. Returns null in simulations. */
   readonly workerOf: (contender: number) => number | null;
 }
 
@@ -238,8 +236,8 @@ export interface CheckResult extends Verdict {
 /** Checks the data of one run. An implementation must not store all rows, because they may not fit into memory. */
 export interface RunChecker {
   /**
-   * Receives the next block of records, one row for each granted lock, in time order. Omit this method if the check
-   * does not need the rows.
+   * Receives the next block of records, one row per acquire, in time order. Omit this method if the check does not need
+   * the rows.
    */
   rows?(block: GrantRows): void;
   /** Called after the last row. Returns the result, or null if the check does not apply to this run. */

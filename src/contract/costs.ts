@@ -84,10 +84,10 @@ export interface Costs {
   readonly whyMissing: string | null;
   /** Why `cost.longWaitHandoff` or `cost.splitVote` was tried, but has no value. */
   readonly skipped?: Readonly<Partial<Record<CostName, string>>>;
-  /** True if the costs were counted at a real server, and not in virtual time. Default: false */
+  /** True if the costs were counted on a real server with the wall clock, not the simulated clock. Default: false */
   readonly isAtRealServer?: boolean;
   readonly commands: readonly JobCommand[];
-  /** The typical delay between two attempts to get a busy lock. Null if waiting clients do not retry. */
+  /** The typical retry delay on a held lock. Null if waiting clients do not retry. */
   readonly retry: { readonly ms: number; readonly origin: Origin | null } | null;
   readonly leaks: readonly Leak[];
 }

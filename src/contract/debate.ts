@@ -7,13 +7,13 @@ export interface DebateChoice extends PaymentChoice {
   readonly lock: DebateLock;
 }
 
-/** The explanation that the web page shows when the animation of a story has ended. */
+/** The explanation that the page shows after the animation of a trace. */
 export interface DebateVerdict {
   readonly title: string;
   readonly reason: string;
-  /** Link to the published text that describes this story. Null if there is none. */
+  /** Link to the published text that describes this scenario. Null if there is none. */
   readonly source: { readonly name: string; readonly url: string } | null;
-  /** The lockbench command that reproduces this story on real servers. */
+  /** The lockbench command that reproduces this scenario on real servers. */
   readonly command: string;
 }
 
@@ -21,7 +21,7 @@ export interface DebateStory extends PaymentStory {
   readonly verdict: DebateVerdict;
 }
 
-/** The simulated stories for all choices on the web page. `choiceKey` returns the key for a choice. */
+/** The simulated traces for all choices on the page. `choiceKey` returns the key for a choice. */
 export type DebateStories = Readonly<Record<string, DebateStory>>;
 
 export function choiceKey({ lock, worker, server, checksTokens }: DebateChoice): string {

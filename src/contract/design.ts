@@ -32,7 +32,7 @@ export interface Topology {
   readonly nodes: number;
   /** Number of all replicas. In a Redis Cluster, this is the sum for all primaries. */
   readonly replicas: number;
-  /** Time in ms after which the servers replace a silent primary or leader. Default: see `Backend.failureTimers` */
+  /** Time in ms until the servers replace an unresponsive primary or leader. Default: see `Backend.failureTimers` */
   readonly timerMs?: number;
 }
 
@@ -50,13 +50,11 @@ export interface ServerLease {
 }
 
 export interface Claims {
-  /**
-   * Two contenders never hold the same lock at the same time, unless more servers fail than the lock design tolerates.
-   */
+  /** Two clients never hold the same lock at the same time, unless more servers fail than the lock design tolerates. */
   readonly exclusion: boolean;
   /** If the holder of a lock crashes, the lock becomes free again automatically. */
   readonly expires: boolean;
-  /** A release never deletes the lock of another contender. */
+  /** A release never deletes the lock of another client. */
   readonly ownerRelease: boolean;
   /** Number of servers that may be unreachable while the lock still works. */
   readonly toleratesDown: number;
@@ -64,18 +62,18 @@ export interface Claims {
   readonly toleratesLoss: number;
   /** Maximum time in ms during which no lock can be acquired after a server failure. Default: 0 */
   readonly recoversMs?: number;
-  /** Every granted lock has a fencing token, which is larger than all earlier tokens. Default: false */
+  /** Every acquire returns a fencing token that is higher than all earlier ones. Default: false */
   readonly fences?: boolean;
   /**
    * When the lease ends. Default: after the TTL
    * - session: when the holder's session on the server ends
-   * - renewed: the lock design extends the lease automatically until the holder releases the lock or crashes
+   * - renewed: the lock design renews the lease automatically until the holder releases the lock or crashes
    */
   readonly lease?: 'session' | 'renewed';
   /** True if the servers keep locks only in memory, so that a restart loses all locks. Default: false */
   readonly volatile?: boolean;
   /**
-   * Waiting contenders get the lock in the order of their requests. Contenders that crashed or gave up are skipped.
+   * Waiting clients acquire the lock in the order of their requests. Clients that crashed or gave up are skipped.
    * Default: false
    */
   readonly fifo?: boolean;

@@ -4,10 +4,10 @@ export const exitCodes = {
   usage: 2,
   /** The machine lacks something, such as a Redis server or write access to the results folder. */
   environment: 3,
-  /** A measured value is outside of the limit that the user has set, or a lock became slower than before. */
+  /** A threshold failed, or a comparison found a regression. */
   threshold: 4,
   violation: 5,
-  /** The measurement is not valid, for example because a worker process crashed. */
+  /** The measurement is invalid, for example because a worker process crashed. */
   invalid: 6,
   interrupted: 130,
   terminated: 143,

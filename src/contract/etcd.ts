@@ -20,7 +20,7 @@ export interface EtcdKey {
 
 export interface EtcdHeader {
   readonly revision: bigint;
-  /** Number of leader elections so far. Two answers with the same term come from the same leader. */
+  /** The Raft term. Two replies with the same term come from the same leader. */
   readonly term: bigint;
 }
 
@@ -34,7 +34,7 @@ export interface EtcdCluster {
    * than requested.
    */
   grant(lease: bigint, ttlSeconds: number, timeoutMs: number): Promise<EtcdAnswer<{ readonly ttlSeconds: number }>>;
-  /** Extends the lease. The answer contains the new TTL, or 0 if the lease does not exist. */
+  /** Renews the lease. The reply contains the new TTL, or 0 if the lease does not exist. */
   keepAlive(lease: bigint, timeoutMs: number): Promise<EtcdAnswer<EtcdHeader & { readonly ttlSeconds: number }>>;
   revoke(lease: bigint, timeoutMs: number): Promise<EtcdAnswer<{ readonly existed: boolean }>>;
   /**

@@ -22,14 +22,14 @@ export interface OverlapEvidence {
   readonly entering: string;
   readonly inside: string;
   /**
-   * Remaining time in ms of the first holder's lease when the second contender got the lock. Negative if the lease had
-   * already ended. Null if the lock never expires.
+   * Remaining time in ms of the first holder's lease when the second client acquired the lock. Negative if the lease
+   * had already expired. Null if the lock never expires.
    */
   readonly leaseLeftMs?: number | null;
   readonly moreEntered: number;
   /**
-   * The contender that released another holder's lock by mistake, or null if there was none. It did so `lateMs` after
-   * its own lease had ended.
+   * The client that released another holder's lock, or null if there was none. It did so `lateMs` after its own lease
+   * had expired.
    */
   readonly wrongReleaser: { readonly contender: string; readonly lateMs: number } | null;
   readonly diagram: Diagram | null;
@@ -37,9 +37,9 @@ export interface OverlapEvidence {
 
 /**
  * A problem with one lease.
- * - granted-late: the lease had already ended when the lock was granted.
- * - vanished: the lock was gone, or belonged to another contender, although the lease was still valid.
- * - loss-not-told: the holder lost the lock, but the lock design did not inform the holder.
+ * - granted-late: the lease had already expired when the acquire returned.
+ * - vanished: the lock was gone, or belonged to another client, although the lease was still valid.
+ * - loss-not-told: the holder lost the lock, but was not notified.
  */
 export interface LeaseEvidence {
   readonly kind: 'lease';
@@ -49,17 +49,17 @@ export interface LeaseEvidence {
   readonly atMs: number;
   /** Remaining time of the lease in ms. Null if the lock never expires. */
   readonly leaseLeftMs: number | null;
-  /** How long the contender had waited for the lock, in ms. Set only for `granted-late`. */
+  /** How long the client had waited for the lock, in ms. Set only for `granted-late`. */
   readonly waitedMs?: number;
 }
 
-/** A period in which a lock was free, but no waiting contender got the lock. */
+/** A period in which nobody held the lock, but no waiting client acquired it. */
 export interface StallEvidence {
   readonly kind: 'stall';
   readonly key: number;
   readonly fromMs: number;
   readonly untilMs: number;
-  /** Names of the servers that were stopped or disconnected while the contenders waited. */
+  /** Names of the servers that were stopped or disconnected while the clients waited. */
   readonly serversDown: readonly string[];
   readonly toleratesDown: number;
   readonly leaseMs: number | null;
@@ -68,7 +68,7 @@ export interface StallEvidence {
 export interface ResourceOperation {
   readonly contender: string;
   readonly grant: number;
-  /** Time of the operation in ms. For the problem `token-fell`, this is the time at which the lock was granted. */
+  /** Time of the operation in ms. For the problem `token-fell`, this is the time at which the lock was acquired. */
   readonly atMs: number;
   readonly item: number;
   /** The value that was read or written. Null if the operation was refused, because its fencing token was too old. */
@@ -168,7 +168,7 @@ export interface LockFindingEvidence {
   readonly finding: LockFinding;
 }
 
-/** The correctness test of a user's lock was incomplete. `parts` lists the steps that gave no clear result. */
+/** The correctness test of a user's lock was incomplete. `parts` lists the inconclusive parts. */
 export interface UntestedEvidence {
   readonly kind: 'untested';
   readonly parts: readonly LockTestPart[];
@@ -191,7 +191,9 @@ export interface Diagram {
     readonly validUntilMs: number | null;
   }[];
   readonly leftOut: number;
-  /** How often other contenders got the lock. The diagram does not show them. Null if there were too many to count. */
+  /**
+   * How often other clients acquired the lock. The diagram does not show them. Null if there were too many to count.
+   */
   readonly otherGrants: number | null;
 }
 
@@ -199,7 +201,7 @@ export interface Diagram {
 export interface Moment {
   readonly atMs: number;
   readonly event: 'enter' | 'lease-end' | 'leave' | 'step' | 'fault' | 'healed';
-  /** Index of the contender in `Diagram.contenders`. Null if the event is a fault. */
+  /** Index of the client in `Diagram.contenders`. Null if the event is a fault. */
   readonly contender: number | null;
   /** Description of the event, such as "SET" or "writes 58". Empty if the event needs no description. */
   readonly text: string;

@@ -8,10 +8,10 @@ import type { Claims, ServerLease, BackendName, Persistence, Topology, TopologyK
 
 /**
  * Events that can trigger a fault.
- * - acquire-sent: a contender has sent a request for a lock, but has not read the answer yet.
- * - granted: a contender has just got the lock.
+ * - acquire-sent: a client has sent a request for a lock, but has not read the reply yet.
+ * - granted: a client has just acquired the lock.
  * - checked: the lock holder has checked its lease and is about to write data.
- * - extend-sent: the lock holder has sent a request to extend its lease, but has not read the answer yet.
+ * - extend-sent: the lock holder has sent a request to renew its lease, but has not read the reply yet.
  */
 export const faultEvents = ['acquire-sent', 'granted', 'checked', 'extend-sent'] as const;
 export type FaultEvent = (typeof faultEvents)[number];
@@ -121,12 +121,12 @@ export interface FaultServer {
   callSeparately(limitMs: number, name: string, ...args: readonly (string | number)[]): Promise<Reply>;
   isAlive(): Promise<boolean>;
   /**
-   * Returns whether the server stores a lock. Rejects if the server does not answer.
+   * Returns whether the server stores a lock. Rejects if the server does not reply.
    * @param name Name of the lock, including the key prefix of the run.
    * @param token Token of the expected holder, or null for any holder.
    */
   storesLock(name: string, token: string | null): Promise<boolean>;
-  /** Pauses the server process with the signal SIGSTOP. Call `thaw` to continue the process. */
+  /** Suspends the server process with SIGSTOP. Call `thaw` to resume it. */
   freeze(): Promise<void>;
   thaw(): Promise<void>;
   kill(): Promise<void>;
@@ -136,11 +136,11 @@ export interface FaultServer {
    */
   start(data: RestartData): Promise<{ readonly lostBytes: number }>;
   /**
-   * Sets the server's clock `stepMs` ahead of the real time. The clock then runs at `rate` times the normal speed. Only
+   * Sets the server's clock `stepMs` ahead of the true time. The clock then runs at `rate` times the normal speed. Only
    * possible if the fault sets `FaultNeeds.clockShim`.
    */
   setClock(clock: { readonly stepMs: number; readonly rate: number }): void;
-  /** Returns how many ms the server's clock is ahead of the real time. Negative if the clock is behind. */
+  /** Returns how many ms the server's clock is ahead of the true time. Negative if the clock is behind. */
   clockAheadMs(): Promise<number>;
   /**
    * Makes each fsync of the server take `ms` longer. Returns how many fsync calls were delayed so far. Only possible if
@@ -150,12 +150,12 @@ export interface FaultServer {
 }
 
 export type ContenderAction =
-  /** Pauses the contender for `ms` by blocking the event loop of its worker, like a long garbage collection. */
+  /** Stalls the client for `ms` by blocking its worker's event loop, like a long GC pause. */
   | { readonly kind: 'stand-still'; readonly ms: number }
   | { readonly kind: 'crash' }
   /**
    * Makes the holder keep the lock for `share * min(remaining lease, mostMs)`. `share` can be above 1 if the lease is
-   * extended. Only possible at the event `granted`.
+   * renewed. Only possible at the event `granted`.
    */
   | { readonly kind: 'keep-inside'; readonly share: number; readonly mostMs: number };
 
@@ -167,22 +167,22 @@ export interface AffectedContender {
   readonly key: string;
   readonly token: string | null;
   readonly validUntilMs: number | null;
-  /** Time at which the fault affected the contender, in ms on the clock of `FaultLab.nowMs`. */
+  /** Time at which the fault affected the client, in ms on the clock of `FaultLab.nowMs`. */
   readonly atMs: number;
   /** Ends the action `keep-inside` early, so that the client can release its lock. */
   letGo(): void;
   /**
-   * Resolves when the contender has released the lock or failed to get it. `stoodStillMs` is the time for which the
-   * contender was paused. `outcome` is a word such as "released" or "busy". It is "answered" if a pause at
-   * `acquire-sent` began only after the contender had read its answer.
+   * Resolves when the client has released the lock or failed to acquire it. `stoodStillMs` is how long the client
+   * stalled. `outcome` is a word such as "released" or "busy". It is "answered" if a stall at `acquire-sent` began only
+   * after the client had read the reply.
    */
   readonly over: Promise<{ readonly stoodStillMs: number; readonly outcome: string }>;
 }
 
 export interface FaultContenders {
   /**
-   * Waits until `event` occurs for the nth time, and applies `action` to the contender that caused it.
-   * @returns The affected contender, or null on timeout.
+   * Waits until `event` occurs for the nth time, and applies `action` to the client that caused it.
+   * @returns The affected client, or null on timeout.
    */
   affectAt(
     event: FaultEvent,
@@ -193,7 +193,7 @@ export interface FaultContenders {
   stepWallClock(byMs: number): Promise<number>;
   /**
    * Makes the clocks and timers of all clients run at `rate` times the normal speed. Returns how many ms they are ahead
-   * of the real time. Only possible if the fault sets `FaultNeeds.clientClock`.
+   * of the true time. Only possible if the fault sets `FaultNeeds.clientClock`.
    */
   setClockRate(rate: number): Promise<number>;
 }
@@ -237,7 +237,7 @@ export interface FaultLab {
   links(servers: readonly FaultServer[], whose?: 'others'): readonly FaultLink[];
   /** Connects all workers to the server `to` instead of the old primary. Default: closes old connections */
   movePrimary(to: FaultServer, oldConnections?: 'keep'): Promise<void>;
-  /** Makes `replica` copy the data of `leader`. `replicationLink` cannot disturb this connection. */
+  /** Makes `replica` replicate from `leader`. `replicationLink` cannot disturb this connection. */
   follow(replica: FaultServer, leader: FaultServer): Promise<void>;
   replicationLink(replica: FaultServer): FaultLink;
   /**
@@ -248,7 +248,7 @@ export interface FaultLab {
   readonly contenders: FaultContenders;
   /** Returns the number of lock requests so far (`begun`), and how many of them are still pending (`underWay`). */
   attempts(): { readonly begun: number; readonly underWay: number };
-  /** Returns whether the measurement is over. `sleep` then resolves at once. */
+  /** Returns whether the measurement is over. `sleep` then resolves immediately. */
   hasEnded(): boolean;
   nowMs(): number;
   sleep(ms: number): Promise<void>;
@@ -263,7 +263,7 @@ export interface InjectedFault {
   readonly lost?: readonly FaultServer[];
   /** Servers that lost their data while no lock was held. New fencing tokens can then be smaller than old ones. */
   readonly emptied?: readonly FaultServer[];
-  /** The time at which the servers ran again, if the fault restarts them at once. */
+  /** Time at which the servers were up again, if the fault restarts them immediately. */
   readonly restartedMs?: number;
   /** Set if the fault restarts or replaces servers while lockbench forces a client to keep its lock. */
   readonly takeover?: {
@@ -276,7 +276,7 @@ export interface InjectedFault {
   readonly steps?: readonly (Omit<FaultStep, 'server'> & { readonly server?: FaultServer })[];
   /** Start of the fault in ms, on the clock of `FaultLab.nowMs`. Read the clock before changing anything. */
   readonly atMs: number;
-  /** The lock holder that the fault paused. The pause matters only if another contender gets the lock meanwhile. */
+  /** The holder that the fault stalled. The stall matters only if another client acquires the lock meanwhile. */
   readonly pausedHolder?: AffectedContender;
   /** Resolves when the fault ends by itself. Default: the fault lasts for the planned duration. */
   readonly lasts?: Promise<void>;
@@ -300,11 +300,11 @@ export type LockTrait =
 
 /**
  * The effect of a fault on a lock.
- * - held: the lock was never held twice, and clients could get it again before the fault ended
- * - no lock: no client could get the lock until the fault ended
- * - late write: the lock was never held twice, but a client wrote data after its lease had ended
- * - refused: the storage refused such a write, because its fencing token was too old
- * - BROKEN: two clients held the lock at the same time, or a client got it after its lease had ended
+ * - held: there were never two holders, and clients could acquire the lock again before the fault ended
+ * - no lock: no client could acquire the lock until the fault ended
+ * - late write: there were never two holders, but a client wrote data after its lease had expired
+ * - refused: the storage rejected a late write, because its fencing token was stale
+ * - BROKEN: two clients held the lock at the same time, or an acquire returned an expired lease
  */
 export type FaultOutcome = 'held' | 'no lock' | 'late write' | 'refused' | 'BROKEN';
 
@@ -337,7 +337,7 @@ export interface Fault<O = Options> {
   readonly hits: 'contender' | 'network' | 'servers' | 'replication';
   /**
    * Servers that the fault affects if the user does not choose any. "1" means one server. Empty for faults that affect
-   * contenders.
+   * clients.
    */
   readonly defaultTarget: string;
   /** Whether a network fault affects the connections of one worker or of all workers by default. */
@@ -381,7 +381,7 @@ export interface FaultRecord {
   readonly servers: readonly string[];
   /** The number of the zone, if the target was one. */
   readonly zone?: number;
-  /** Names of the workers or contenders that the fault affected, such as "worker 0" or "w0.3". */
+  /** Names of the workers or clients that the fault affected, such as "worker 0" or "w0.3". */
   readonly clients: readonly string[];
   readonly intendedMs: number;
   readonly event: FaultEvent | null;
@@ -403,17 +403,17 @@ export interface FaultRecord {
   readonly lost: readonly string[];
   /** Servers that lost their data while no lock was held. New fencing tokens can then be smaller than old ones. */
   readonly emptied: readonly string[];
-  /** The time at which the servers ran again, if the fault restarts them at once. Missing in older results. */
+  /** Time at which the servers were up again, if the fault restarts them immediately. Missing in older results. */
   readonly restartedMs?: number;
   /** The client that had to keep its lock longer because of the fault. Null if there was none. */
   readonly keptInside: { readonly name: string; readonly fromMs: number; readonly untilMs: number } | null;
   /**
-   * The longest time without a grant after the fault began, even if no client asked. `untilMs` is null if
-   * it lasted until the end of the measurement.
+   * The longest period without a successful acquire after the fault began, even if no client requested the lock.
+   * `untilMs` is null if it lasted until the end of the measurement.
    */
   readonly longestGap: { readonly ms: number; readonly untilMs: number | null } | null;
   /**
-   * Time in ms from the end of the fault until locks were granted again. Null if there was no outage, or if the outage
+   * Time in ms from the end of the fault until acquires succeeded again. Null if there was no outage, or if the outage
    * never ended.
    */
   readonly firstGrantMs: number | null;
@@ -424,11 +424,14 @@ export interface FaultRecord {
    * never dropped or never recovered.
    */
   readonly recoveredMs: number | null;
-  /** The longest time in ms without a grant before the fault. Missing in older results. */
+  /** The longest period in ms without a successful acquire before the fault. Missing in older results. */
   readonly gapBeforeMs?: number;
   /** The median wait of the requests, by their planned start. Null with too few requests. Missing in older results. */
   readonly medianUs?: Readonly<Record<'before' | 'during' | 'after', number | null>>;
-  /** The share of the finished requests that did not get the lock. Null if none has finished. Missing in older results. */
+  /**
+   * The share of the finished requests that did not acquire the lock. Null if none has finished. Missing in older
+   * results.
+   */
   readonly failedShare?: Readonly<Record<'before' | 'during' | 'after', number | null>>;
   /** The share of all requests that have not finished. Null without requests. Missing in older results. */
   readonly openShare?: Readonly<Record<'before' | 'during' | 'after', number | null>>;
@@ -440,6 +443,6 @@ export interface FaultStep {
   readonly what: string;
   /** Name of the server that this step of the fault affected. Null unless the step affected exactly one server. */
   readonly server: string | null;
-  /** True if `server` became the new primary. From then on, it answers at the address of the old primary. */
+  /** True if `server` became the new primary. From then on, it is reachable at the old primary's address. */
   readonly isPromoted?: true;
 }

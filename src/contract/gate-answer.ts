@@ -1,9 +1,9 @@
-/** The answer of a comparison with main or with a stored run. The exit code also depends on `--accept` and thresholds. */
+/** The verdict of a comparison with main or a stored run. The exit code also depends on `--accept` and thresholds. */
 export interface GateAnswer {
   readonly verdict: 'worse' | 'no worse' | 'not compared';
   readonly compared: readonly string[];
-  /** The parts that should have been compared, but have no result. */
+  /** The parts that should have been compared, but were inconclusive. */
   readonly notDecided: readonly string[];
-  /** The parts that the options, the kind of lock or an earlier failure leave out. */
+  /** The parts that were skipped because of the options, the kind of lock or an earlier failure. */
   readonly leftOut: readonly string[];
 }

@@ -111,15 +111,15 @@ export const growthKinds: Readonly<Record<GrowthName, GrowthKind>> = kinds;
 export const growthNames = Object.keys(kinds) as readonly GrowthName[];
 
 /**
- * The part of the lock that causes a growth.
+ * What the lock does that makes a cost scale badly.
  * - sends: it sends `command`
- * - awaits: it waits for the answer to `command`
+ * - awaits: it waits for the reply to `command`
  * - blocks: its `command` blocks a connection on which other commands wait
- * - sleeps: after `command`, it sends nothing while the lock is free
- * - leaves: its `command` leaves `keys` behind
+ * - sleeps: after `command`, it sends nothing although nobody holds the lock
+ * - leaves: its `command` leaks `keys`
  * - fills: its `command` adds entries to the collection in `keys`
  * - loads: it sends a new script with `command`
- * - allocates: it allocates memory that stays. The line is the first one of a function
+ * - allocates: it retains memory. `origin` is the first line of the allocating function
  */
 export interface GrowthCause {
   readonly how: 'sends' | 'awaits' | 'blocks' | 'sleeps' | 'leaves' | 'fills' | 'loads' | 'allocates';
@@ -132,19 +132,19 @@ export interface GrowthFigure {
   readonly name: GrowthName;
   readonly small: number;
   readonly large: number;
-  /** True if the count was stopped at a limit, so that the real figure is higher. */
+  /** True if counting stopped at a limit, so the value is a lower bound. */
   readonly isAtLeast?: true;
-  /** The number of lock names up to which a growing heap was followed. `large` is then its rise for 2,000 names at the end. */
+  /** Number of lock names over which a growing heap was tracked. `large` is then its final increase per 2,000 names. */
   readonly followedUpTo?: number;
   readonly grows: boolean;
-  /** Missing unless the figure grows and the cause is known. */
+  /** Missing unless the value grows and the cause is known. */
   readonly cause?: GrowthCause;
 }
 
 export interface Growth {
-  /** A condition that cannot happen to the lock has no figure. For example, a single server is never one of several. */
+  /** Omits conditions that do not apply to the lock, such as one slow server for a single-server lock. */
   readonly figures: readonly GrowthFigure[];
-  /** The reason for each figure that could not be counted. */
+  /** The reason for each metric that could not be measured. */
   readonly missing: Readonly<Partial<Record<GrowthName, string>>>;
 }
 

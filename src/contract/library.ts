@@ -34,8 +34,8 @@ export interface LibraryServers {
   connect(options: LibraryClientOptions): Promise<readonly unknown[]>;
   failedCommands(): readonly number[];
   /**
-   * Counts the answers NOSCRIPT of a Redis Cluster. A Cluster client can send SCRIPT LOAD to another primary than the
-   * script's key, so that loading it again need not help.
+   * Counts the NOSCRIPT replies from a Redis Cluster. A Cluster client can send SCRIPT LOAD to a primary that does not
+   * own the script's key, so reloading the script may not help.
    */
   misplacedScripts?(): number;
   answered(): Promise<void>;

@@ -24,7 +24,7 @@ export interface LockSettings {
   readonly ttlMs: number;
   /** Mean delay in ms before a client retries a busy lock. Each delay is random, from 50 % to 150 % of this value. */
   readonly retryMs: number;
-  /** Time in ms after which a job gives up. In virtual time, it only counts as late. Default: 5 s */
+  /** Time in ms after which a job gives up. On the simulated clock, the job only counts as late. Default: 5 s */
   readonly waitMs?: number;
 }
 
@@ -32,7 +32,7 @@ export interface LockSettings {
 export interface LoadTrial extends LockSettings {
   readonly load: Load;
   readonly jobs: number;
-  /** Mean pause in ms between two jobs of one client. If set, `load.rateHz` is ignored. */
+  /** Mean think time in ms between two jobs of one client. If set, `load.rateHz` is ignored. */
   readonly thinkMs?: number;
   /** If true, one holder never releases its lock, as after a crash. Default: false */
   readonly hasCrash?: boolean;

@@ -1,5 +1,5 @@
 /**
- * The interface for testing your own lock. Write a file whose default export is a `LockModule` function, and run
+ * The adapter for testing your own lock. Write a file whose default export is a `LockModule` function, and run
  * `lockbench --strategy ./our-lock.mjs`. lockbench calls the function once in each worker (thread or process).
  */
 export type LockModule = (servers: LockServers) => ModuleLock | Promise<ModuleLock>;
@@ -15,7 +15,7 @@ export interface LockServers {
 
 export type ModuleLock = JobLock | HandleLock;
 
-/** Use this interface if your lock has a single function, which gets the lock, runs a job and releases the lock. */
+/** Use this interface if your lock has a single function, which acquires the lock, runs a job and releases the lock. */
 export interface JobLock {
   withLock(key: string, ttlMs: number, job: () => Promise<void>): Promise<unknown>;
   close?(): unknown;
@@ -29,7 +29,7 @@ export interface HandleLock {
    */
   acquire(key: string, ttlMs: number, waitMs: number): Promise<unknown>;
   release(lock: unknown): Promise<unknown>;
-  /** Extends the lease. Resolves with true, or with false if the lock is lost. */
+  /** Renews the lease. Resolves with true, or with false if the lock is lost. */
   extend?(lock: unknown, ttlMs: number): Promise<unknown>;
   close?(): unknown;
 }

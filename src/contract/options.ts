@@ -43,5 +43,5 @@ export interface VariedOption {
   readonly values: readonly string[];
 }
 
-/** One combination of the options that have several values, such as `{ contenders: '16', ttl: '2s' }`. */
+/** One combination of values in a parameter sweep, such as `{ contenders: '16', ttl: '2s' }`. */
 export type Settings = Readonly<Record<string, string>>;

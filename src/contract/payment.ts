@@ -2,17 +2,17 @@
 import type { Scene } from './scene.js';
 
 /**
- * The moment at which the first worker (A) is paused.
+ * The moment at which the first worker (A) stalls.
  * - before-charge: immediately before it charges the customer
- * - before-answer: while the servers reply to its request for the lock
+ * - before-answer: while the servers reply to its acquire
  */
 export type WorkerTrouble = 'none' | 'before-charge' | 'before-answer';
 
 /**
  * The server failure that happens while the first worker (A) holds the lock.
  * - clock: the server's clock jumps ahead
- * - restart: the server restarts at once, without its data
- * - away: the server restarts without its data, but only after all leases have ended
+ * - restart: the server restarts immediately, without its data
+ * - away: the server restarts without its data, but only after all leases have expired
  * - replica: a replica that has not received the lock yet takes over
  */
 export type ServerTrouble = 'none' | 'clock' | 'restart' | 'away' | 'replica';

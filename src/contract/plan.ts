@@ -29,16 +29,16 @@ export type ResourcePath = 'none' | 'memory' | 'server';
  */
 export type Fencing = 'off' | 'writes' | 'reads+writes' | 'unique';
 /**
- * How contenders choose one of several locks.
+ * How clients choose one of several locks.
  * - hot: 90 % of the requests are for the first lock, the others for a random lock
  * - uniform: every request is for a random lock
  * - zipf: a few locks are requested much more often than the others (Zipf distribution)
- * - own: each contender has a lock of its own, so nobody has to wait
+ * - own: each client has a lock of its own, so nobody has to wait
  */
 export type KeyChoice = 'hot' | 'uniform' | 'zipf' | 'own';
 
 /**
- * How long contenders wait before they request a busy lock again.
+ * How long clients wait before they request a busy lock again.
  * - full-jitter: a random delay, whose upper limit doubles after each attempt, from `minMs` to `maxMs`
  * - uniform: a random delay from `minMs` to `maxMs`
  * - fixed: always `minMs`
@@ -47,16 +47,16 @@ export interface RetryPlan {
   readonly kind: 'full-jitter' | 'uniform' | 'fixed';
   readonly minMs: number;
   readonly maxMs: number;
-  /** Maximum number of retries. Null if contenders retry until the time limit `waitMs`. */
+  /** Maximum number of retries. Null if clients retry until the time limit `waitMs`. */
   readonly limit: number | null;
 }
 
-/** Lengths of jobs: each pair has a share of the jobs from 0 to 1, and the time in ms that these jobs take at most. */
+/** Distribution of hold times. Each pair is a quantile from 0 to 1, and the hold time in ms at that quantile. */
 export type HoldSpread = readonly (readonly [share: number, ms: number])[];
 
 /** How long clients hold the lock. */
 export interface Hold {
-  /** With `holdSpread`, the average. */
+  /** Hold time in ms. With `holdSpread`, this is the mean. */
   readonly holdMs: number;
   /** Missing if all jobs have the same length. */
   readonly holdSpread?: HoldSpread;
@@ -91,7 +91,7 @@ export interface StrategyPlan {
   readonly sql?: string;
   /** Names of the known problems that the user allows with `--accept`. Missing if there are none. */
   readonly accepted?: readonly string[];
-  /** The environment variables for each server, if the file has the calls of an app. Missing for a lock. */
+  /** The environment variables for each server, if the file is an application test. Missing for a lock. */
   readonly calls?: Readonly<Record<'redis' | 'postgres', readonly string[]>>;
   /** What the workers need to make these calls. Only set during a run, and never stored. */
   readonly callsRun?: CallsRun;
@@ -112,9 +112,9 @@ export interface StrategyPlan {
   readonly redisKeys: RedisKeys;
   /** Prefix and suffix of the lock's Redis key. See `StrategyEnv.leaseKey`. Only set during a run, and never stored. */
   readonly leaseKey?: StrategyEnv['leaseKey'];
-  /** Hand-over time of a user's lock in ms: the time until the next waiting client gets it. Only set during a run. */
+  /** Handoff time of a user's lock in ms, until the next waiting client acquires it. Only set during a run. */
   readonly handOverMs?: number;
-  /** True if a user's lock stays taken after its release. Only set during a run. */
+  /** True if a user's lock stays held after its release. Only set during a run. */
   readonly isKeptAfterJob?: boolean;
   /** Only set during a run with the fault `failover`. */
   readonly failover?: FailoverRun;
@@ -124,7 +124,7 @@ export interface StrategyPlan {
  * One phase of a benchmark. All locks run through the same phases.
  * - free: each client has a lock of its own, so there is no contention
  * - hot: all clients compete for the same lock
- * - late: some holders release their lock only after the lease has ended
+ * - late: some holders release their lock only after the lease has expired
  * - chosen: the load that the user's options describe
  */
 export interface Measurement {
@@ -155,10 +155,7 @@ export interface Measurement {
 
 export interface Plan extends Hold {
   readonly schemaVersion: typeof planSchemaVersion;
-  /**
-   * Start value for all random choices, an unsigned 32-bit integer. Runs with the same seed make the same random
-   * choices.
-   */
+  /** Seed for all random choices, an unsigned 32-bit integer. Runs with the same seed make the same choices. */
   readonly seed: number;
   readonly strategies: readonly StrategyPlan[];
   readonly repeat: number;
@@ -186,15 +183,17 @@ export interface Plan extends Hold {
 
   readonly load: string;
   /**
-   * Number of new operations per second, for all workers together. Null if each contender starts its next operation
-   * when its previous operation has finished.
+   * Number of new operations per second, for all workers together. Null if each client starts its next operation when
+   * its previous operation has finished.
    */
   readonly rateHz: number | null;
   /** The final request rate, if the rate rises from `rateHz` during the run. Missing if the rate is constant. */
   readonly rampToHz?: number;
   /** Total measured time in ms for each lock design. */
   readonly durationMs: number;
-  /** If set, `durationMs` is an upper limit: a run ends when the recovery from its failover is decided. */
+  /**
+   * If set, `durationMs` is an upper limit: the run ends once it is clear whether the lock recovers from the failover.
+   */
   readonly endsWhenDecided?: true;
   readonly measurements: readonly Measurement[];
   /**
@@ -203,23 +202,23 @@ export interface Plan extends Hold {
    */
   readonly generations: number;
   readonly warmupMs: number;
-  /** If set, new workers first use free locks until their speed is steady, but for at most this time in ms. */
+  /** If set, new workers warm up with uncontended acquires until their speed is steady, for at most this many ms. */
   readonly steadyLimitMs?: number;
-  /** The measurement ends after this number of granted locks. Null if it ends after `durationMs`. */
+  /** The measurement ends after this many successful acquires. Null if it ends after `durationMs`. */
   readonly operations: number | null;
 
   readonly ttlMs: number;
   readonly thinkMs: number;
   readonly waitMs: number;
-  /** Interval in ms at which holders extend their lease. Null if leases are not extended. */
+  /** Interval in ms at which holders renew their lease. Null if leases are not renewed. */
   readonly extendEveryMs: number | null;
   /**
-   * Makes every nth holder release its lock after the lease has ended. For example, 4 means every fourth holder. Null
+   * Makes every nth holder release its lock after the lease has expired. For example, 4 means every fourth holder. Null
    * if all holders release their locks in time.
    */
   readonly lateEvery: number | null;
   /**
-   * Maximum number of times that a holder extends its lease. If the lock design has a limit of its own, that limit
+   * Maximum number of times that a holder renews its lease. If the lock design has a limit of its own, that limit
    * applies instead.
    */
   readonly maxExtensions: number;

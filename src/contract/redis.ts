@@ -8,7 +8,7 @@ export type Reply = string | number | null | readonly Reply[];
 
 /**
  * The reason why a command failed.
- * - TIMEOUT, DOWN, RESET: Redis did not answer
+ * - TIMEOUT, DOWN, RESET: Redis did not reply
  * - ERR: Redis returned an error that is not in this list
  * - all other codes: Redis returned the error with this code
  */
@@ -29,8 +29,8 @@ export type FailureCode =
 export interface Failure {
   readonly code: FailureCode;
   /**
-   * `maybe-executed` means that Redis may have executed the command. For example, a lock may have been taken although
-   * the request for the lock failed.
+   * `maybe-executed` means that Redis may have executed the command. For example, the lock's key may have been set
+   * although the acquire failed.
    */
   readonly fate: 'not-executed' | 'maybe-executed';
   readonly message: string;
@@ -39,7 +39,7 @@ export interface Failure {
 }
 
 /**
- * Receives the answer to a command. Called exactly once, and never before `send` has returned. `tag` is the value that
+ * Receives the reply to a command. Called exactly once, and never before `send` has returned. `tag` is the value that
  * was passed to `send`.
  */
 export type OnReply = (tag: number, failure: Failure | null, reply: Reply) => void;

@@ -1,4 +1,4 @@
-/** What has become of the requests of a run. A request is one wish for a lock with all its retries, or one call of an app. */
+/** The outcomes of a run's requests. A request is one acquire including its retries, or one application call. */
 
 /** Counts the requests whose planned start was in the measurement. The four outcomes add up to `asked`. */
 export interface Requests {
@@ -6,26 +6,31 @@ export interface Requests {
   readonly succeeded: number;
   /** The lock stayed busy until the request stopped waiting. */
   readonly gaveUp: number;
-  /** The request ended with an error, or the servers did not answer in time. */
+  /** The request ended with an error, or the servers did not reply in time. */
   readonly failed: number;
-  /** The request had not ended, or not even begun, some seconds after the run. */
+  /** The request was still pending, or had not been sent, a few seconds after the run. */
   readonly open: number;
   /** The part of `succeeded` that ended more than 2 s after the measurement. Missing if 0. */
   readonly overdue?: number;
 }
 
-/** The requests that a closed loop would have sent in outages, at its earlier pace. */
+/** The requests that a closed loop would have sent during outages, had it kept its earlier rate. */
 export interface UnsentRequests {
   readonly count: number;
   /** Number of these requests that would have failed, as the real ones did. */
   readonly failed: number;
   /** Number of these requests that would still have waited at the end. */
   readonly open: number;
-  /** Number of real failures beyond the earlier pace. A client that fails at once asks more often than before. */
+  /**
+   * Number of real failures in excess of the earlier rate. A client that fails fast sends more requests than before.
+   */
   readonly surplus: number;
 }
 
-/** A time in which requests waited or failed, none succeeded, and no live holder explains it. */
+/**
+ * A period in which clients request the lock and nobody acquires it. Waiting behind a healthy holder is contention, and
+ * does not count.
+ */
 export interface MeasuredOutage {
   readonly round: number;
   /** Time in ms since the start of the round. */
@@ -35,10 +40,10 @@ export interface MeasuredOutage {
   readonly hasEnded: boolean;
 }
 
-/** The clients whose commands failed or got no answer, while other clients got locks. */
+/** The clients whose commands failed or got no reply, while other clients kept acquiring locks. */
 export interface CutOffClients {
   readonly clients: number;
-  /** The longest such time of one worker. */
+  /** The longest time in ms for which one worker was cut off. */
   readonly ms: number;
 }
 

@@ -31,8 +31,8 @@ export const resultSchemaVersion = 2;
 
 /**
  * Names of the measured latencies.
- * - acquire: duration of the successful attempt to get the lock
- * - release, extend: duration of one call that releases the lock or extends its lease
+ * - acquire: duration of the successful attempt to acquire the lock
+ * - release, extend: duration of one call that releases the lock or renews its lease
  * - service: time from the first attempt to the result, including all retries
  * - response: time from the planned start of a request to its result
  * - sendDelay: time from the planned start of a request to its actual start
@@ -41,7 +41,7 @@ export const resultSchemaVersion = 2;
 export const latencyNames = ['acquire', 'release', 'extend', 'service', 'response', 'sendDelay', 'wait'] as const;
 export type LatencyName = (typeof latencyNames)[number];
 
-/** A period in which no client got a lock. Times are in ms since the start of the measurement. */
+/** A period in which no client acquired a lock. Times are in ms since the start of the measurement. */
 export interface Outage {
   readonly fromMs: number;
   readonly untilMs: number;
@@ -70,13 +70,13 @@ export interface NodeFailure {
   readonly node: number;
   readonly code: FailureCode;
   readonly count: number;
-  /** Error message of the server. Missing if the server did not answer. */
+  /** Error message of the server. Missing if the server did not reply. */
   readonly message?: string;
 }
 
 export interface Resources {
   readonly limitedBy: Bottleneck;
-  /** CPU time in microseconds that the workers used for each granted lock. */
+  /** CPU time of the workers per successful acquire, in microseconds. */
   readonly generatorUsPerCycle: number | null;
   readonly serverUsPerCycle: number | null;
   readonly machineBusyRatio: number | null;
@@ -105,27 +105,32 @@ export interface RepeatResult {
 
 export interface FreeKey {
   /**
-   * Round trips to get a free lock: how often one client waits for a server. Requests that are under way at the same
-   * time count once. Null if they were not counted. Missing in older results.
+   * Round trips per uncontended acquire, that is, how often the client waits for a server. Concurrent requests count
+   * once. Null if they were not counted. Missing in older results.
    */
   readonly acquireWaits?: number | null;
   /** Round trips to release the lock, counted like `acquireWaits`. */
   readonly releaseWaits?: number | null;
-  /** Writes to each server to get a free lock. Prefer `acquireWaits`. Null if not counted. Missing in older results. */
+  /**
+   * Writes to each server per uncontended acquire. Prefer `acquireWaits`. Null if not counted. Missing in older
+   * results.
+   */
   readonly acquireRoundTrips?: number | null;
-  /** CPU time in microseconds to get and release one lock. Null if it was not measured. Missing in older results. */
+  /** CPU time in microseconds per acquire and release. Null if it was not measured. Missing in older results. */
   readonly clientCpuUs?: number | null;
   readonly busiestServerCpuUs?: number | null;
   /** True if the clients and the servers have shared the cores of one machine. Missing in older results. */
   readonly isLocal?: boolean;
-  /** Granted locks per second. Null if the measurement ended before the first lock was granted. */
+  /** Successful acquires per second. Null if the measurement ended before the first one. */
   readonly throughputHz: number | null;
   readonly acquireUs: LatencySummary;
   readonly releaseUs: LatencySummary;
   readonly grants: number;
   /** Also counts the requests that the end of a window has cancelled. */
   readonly failed: number;
-  /** Share of the finished requests that did not get the lock. Null if none has finished. Missing in older results. */
+  /**
+   * Share of the finished requests that did not acquire the lock. Null if none has finished. Missing in older results.
+   */
   readonly failedShare?: number | null;
   readonly commandsPerGrant: number | null;
   readonly roundTripsPerGrant: number | null;
@@ -135,8 +140,8 @@ export interface FreeKey {
     readonly acquireP50Us: number | null;
   }[];
   /**
-   * Time in ms for which lockbench itself was paused during the measurement. Such a pause lowers the measured
-   * throughput. Missing if there was no pause.
+   * Time in ms for which lockbench itself stalled during the measurement, which lowers the measured throughput. Missing
+   * if there was no stall.
    */
   readonly standstillMs?: number;
 }
@@ -149,9 +154,9 @@ export interface Zones {
   readonly servers: readonly (readonly string[])[];
   /** The timeouts in ms that lockbench has raised to fit the distances, by option. */
   readonly raisedMs: Readonly<Record<string, number>>;
-  /** Measured after the round in `series`, while a fault without an end still lasts. Missing without faults. */
+  /** Measured after the round in `series`, while any permanent fault is still active. Missing without faults. */
   readonly afterFault?: {
-    /** Median time to get a free lock. Null if there were too few grants. */
+    /** Median latency of an uncontended acquire, in microseconds. Null if there were too few samples. */
     readonly freeLockUs: number | null;
     /** The name of the primary or leader. Null if there is none. */
     readonly leader: string | null;
@@ -166,7 +171,7 @@ export interface MachineResult {
   readonly throughputHz: number;
   readonly acquireUs: LatencySummary;
   readonly waitUs: LatencySummary;
-  /** Shortest round trip to each server, measured before the run. Null if the server did not answer. */
+  /** Shortest round trip to each server, measured before the run. Null if the server did not reply. */
   readonly roundTripsUs: readonly (number | null)[];
   /** Maximum error in ms of the clock synchronisation between this machine and the other machines. */
   readonly clockErrorMs: number;
@@ -218,39 +223,44 @@ export interface RunResult extends Hold {
   readonly fencing: Fencing;
   readonly latencyMs: readonly number[];
   readonly zones?: Zones;
-  /** Time in ms after which the servers replace a silent primary or leader. Missing if they never do, or if it is unknown. */
+  /**
+   * Time in ms until the servers replace an unresponsive primary or leader. Missing if they never do, or if unknown.
+   */
   readonly timerMs?: number;
   readonly ttlMs: number;
   readonly thinkMs: number;
   readonly waitMs: number;
-  /** Number of granted locks after which the measurement ended. Null if the measurement ended after a fixed time. */
+  /** Number of successful acquires after which the measurement ended. Null if it ended after a fixed time. */
   readonly operations: number | null;
   /** Total measured time in ms. */
   readonly durationMs: number;
 
-  /** The automatic warm-up: its longest time, and how often the speed still rose at its end. Missing if there was none. */
+  /**
+   * The automatic warm-ups: the longest duration, their number, and how many ended before the speed was steady. Missing
+   * if there were none.
+   */
   readonly warmup?: { readonly longestMs: number; readonly count: number; readonly unsteady: number };
   /** Missing in results of older versions. */
   readonly requests?: Requests;
-  /** These requests count in `waitUs` and in the metric `failed`, but in no count. Missing if there were none. */
+  /** Included in `waitUs` and in the metric `failed`, but not in the request counts. Missing if there were none. */
   readonly unsent?: UnsentRequests;
   /** Number of warm-up requests that waited through a whole round. They count only in `waitUs.max`. Missing if 0. */
   readonly starvedRequests?: number;
   readonly cutOff?: CutOffClients;
-  /** Number of jobs that had to stop because their lease ended. Missing if there were none. */
+  /** Number of jobs that had to stop because their lease expired. Missing if there were none. */
   readonly cutShortJobs?: number;
   /** The outages of all rounds. Missing in results of older versions. */
   readonly outages?: readonly MeasuredOutage[];
-  /** The highest rate that a ramp has carried. Null if it has not found the limit. Missing without a ramp. */
+  /** The highest rate sustained during a ramp. Null if the ramp did not find the limit. Missing without a ramp. */
   readonly capacityHz?: number | null;
   readonly attempts: number;
   readonly tries: number;
   readonly grants: number;
-  /** Number of locks that were granted during the measurement. The throughput is calculated from this number. */
+  /** Number of successful acquires during the measurement. The throughput is calculated from this number. */
   readonly grantsInWindow: number;
   /**
-   * Number of failed attempts to get the lock, by reason. If the lock threw errors, the reasons for those failures are
-   * not known. Counts of 0 are then replaced with null, here and in the field `unknown`.
+   * Number of failed attempts to acquire the lock, by reason. If the lock threw errors, the reasons for those failures
+   * are not known. Counts of 0 are then replaced with null, here and in the field `unknown`.
    */
   readonly refused: Readonly<Record<'busy' | 'tooLate' | 'unreachable', number | null>>;
   readonly cancelled: number;
@@ -261,20 +271,20 @@ export interface RunResult extends Hold {
   readonly claims: Claims;
   readonly unreachable: readonly string[];
 
-  /** Granted locks per second. Null if the measurement did not run, or ended before the first lock was granted. */
+  /** Successful acquires per second. Null if the measurement did not run, or ended before the first one. */
   readonly throughputHz: number | null;
-  /** How often per second the lock was passed from one contender to another. Null if `throughputHz` is null. */
+  /** Handoffs per second from one client to another. Null if `throughputHz` is null. */
   readonly handoffHz: number | null;
   /** Null if the commands were not counted, for example because the lock has its own connections. */
   readonly commandsPerGrant: number | null;
   readonly roundTripsPerGrant: number | null;
   readonly fairness: {
     readonly jain: number | null;
-    /** Number of clients that never got the lock while others did. Null if no client got it. */
+    /** Number of clients that never acquired the lock while others did. Null if no client acquired it. */
     readonly starved: number | null;
     /**
-     * Number of locks that each client got. A client has one entry per measurement interval. Missing in results of
-     * older versions.
+     * Number of successful acquires per client, with one entry for each client and measurement interval. Missing in
+     * older results.
      */
     readonly grantsOf?: readonly number[];
     /**
@@ -284,10 +294,13 @@ export interface RunResult extends Hold {
      */
     readonly waitUsOf?: readonly (number | null)[];
   };
-  /** Time from the planned start of a lock request to its result. Includes requests that did not get the lock. */
+  /** Time from the planned start of a lock request to its result. Includes requests that did not acquire the lock. */
   readonly waitUs: LatencySummary;
   readonly latencyUs: Readonly<Record<Exclude<LatencyName, 'wait'>, LatencySummary>>;
-  /** Missing for application tests, on several machines, in older results, and if records are missing. */
+  /**
+   * Where the mean wait went. Missing for application tests, on several machines, in older results, and if records are
+   * missing.
+   */
   readonly waitBreakdown?: WaitBreakdown;
   /** Missing in older results. */
   readonly serverLoad?: ServerLoad;
@@ -351,23 +364,24 @@ export interface RunResult extends Hold {
   /** Throughput and latency without contention. Null if they were not measured. */
   readonly freeKey: FreeKey | null;
   /**
-   * Median time to get a free lock under a light load, in microseconds. Unlike `freeKey`, it has no wait behind other
-   * clients. Null if it was not measured. Missing in results of older versions.
+   * Median latency of an uncontended acquire under light load, in microseconds. Unlike `freeKey`, it includes no
+   * queueing behind other clients. Null if it was not measured. Missing in older results.
    */
   readonly freeLockUs?: number | null;
-  /**
-   * Result of the test in which some holders release their lock after the lease has expired. Null if it was not run.
-   */
+  /** Result of the late-release phase, in which some holders release after their lease has expired. Null if skipped. */
   readonly lateHolders: {
     readonly grants: number;
     /** Number of violations in this phase. Missing if 0, and in older results. */
     readonly violations?: number;
     /** TTL of the locks in this test, in ms. Missing in results of older versions. */
     readonly ttlMs?: number;
-    /** The error that stopped all clients from getting the lock. Missing if a client got it. */
+    /** The error that kept all clients from acquiring the lock. Missing if any acquire succeeded. */
     readonly error?: string;
   } | null;
-  /** Where the time of an app's calls went. Each call that ends without an error counts as a grant. Missing for a lock. */
+  /**
+   * Time breakdown of an application test. Each call that returns without an error counts in `grants`. Missing for a
+   * lock.
+   */
   readonly calls?: CallsLoad;
   /** Results for each client machine. Missing if all clients ran on one machine. */
   readonly machines?: readonly MachineResult[];
@@ -380,7 +394,7 @@ export interface RunResult extends Hold {
 
 /**
  * Compares the speed of the fastest lock with that of another lock. Speed is the throughput, except in the measurement
- * `free`, which compares the latency of acquiring a free lock. The two locks take turns, so that noise affects both.
+ * `free`, which compares uncontended acquire latency. The runs are interleaved, so that noise affects both locks.
  */
 export interface Comparison {
   readonly measurement: Measurement['name'];
@@ -445,7 +459,7 @@ export interface StoredHistograms {
   readonly startMs: number;
   readonly durationMs: number;
   readonly histograms: Readonly<Record<LatencyName, EncodedHistogram>>;
-  /** The times to get a lock without contention. Only in the first entry of a lock, and only if they were measured. */
+  /** Uncontended acquire latencies. Only in the first entry of a lock, and only if they were measured. */
   readonly freeKey?: EncodedHistogram;
 }
 

@@ -57,7 +57,7 @@ export interface StrategyEnv {
    * Prefix and suffix of the Redis key of a user's lock. The key is prefix + lock name + suffix. lockbench reads the
    * expiry of this key to find out when the lease ends.
    * - null: the lock has no such key
-   * - missing: the lock does not extend its own lease
+   * - missing: the lock does not renew its own lease
    */
   readonly leaseKey?: readonly [before: string, after: string] | null;
   /** True if a user's lock has no TTL and is released when the holder's connection closes. Missing otherwise. */
@@ -110,15 +110,15 @@ export interface AcquireRequest {
   readonly cancel: Cancel;
 }
 
-/** Acquires and releases locks. All contenders of a worker share one session. */
+/** Acquires and releases locks. All clients of a worker share one session. */
 export interface LockSession {
   acquire(key: string, request: AcquireRequest): Promise<AcquireOutcome>;
   /**
-   * Releases the lock. Returns 'lost' if the contender no longer held the lock, and 'unknown' if no answer came. Can be
+   * Releases the lock. Returns 'lost' if the client no longer held the lock, and 'unknown' if no reply came. Can be
    * called more than once.
    */
   release(grant: Grant): Promise<ReleaseOutcome>;
-  /** Extends the lease. If the lease has already ended, returns 'lost' and calls the listeners of `Grant.onLost`. */
+  /** Renews the lease. If the lease has already expired, returns 'lost' and calls the listeners of `Grant.onLost`. */
   extend?(grant: Grant, ttlMs: number): Promise<ExtendOutcome>;
   /**
    * Resolves when all commands are finished, including releases in the background. Callers need a timeout, because this
@@ -126,8 +126,8 @@ export interface LockSession {
    */
   quiesce(): Promise<void>;
   /**
-   * Sends a signal to the separate processes that run the lock's code. When a fault pauses or kills a client, it must
-   * also pause or kill these processes. Missing if the lock's code runs inside the worker.
+   * Sends a signal to the separate processes that run the lock's code. When a fault stalls or kills a client, it must
+   * also stall or kill these processes. Missing if the lock's code runs inside the worker.
    */
   signalProcesses?(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void;
   /**
@@ -166,7 +166,7 @@ export type AcquireOutcome =
       readonly tries: number;
       readonly roundMs: number | null;
       readonly decidedMs: number;
-      /** True if the server has a queue for waiting contenders. `roundMs` then includes the time in this queue. */
+      /** True if the server has a queue for waiting clients. `roundMs` then includes the time in this queue. */
       readonly queued?: boolean;
     }
   | { readonly kind: 'refused'; readonly why: RefusedWhy; readonly tries: number }
@@ -174,10 +174,10 @@ export type AcquireOutcome =
   | { readonly kind: 'unknown'; readonly failure: Failure; readonly tries: number };
 
 /**
- * Why the lock was not granted.
- * - busy: another contender holds it.
- * - too-late: the lease had ended before enough servers answered.
- * - unreachable: too few servers answered.
+ * Why the acquire was refused.
+ * - busy: another client holds the lock.
+ * - too-late: the lease had expired before enough servers replied.
+ * - unreachable: too few servers replied.
  */
 export type RefusedWhy = 'busy' | 'too-late' | 'unreachable';
 
@@ -185,8 +185,7 @@ export type ReleaseOutcome =
   { readonly kind: 'released' | 'lost' } | { readonly kind: 'unknown'; readonly failure: Failure };
 
 /**
- * The result of a lease extension. `refused` means that the lock design does not allow extensions. The lease then stays
- * as it was.
+ * The result of a renewal. `refused` means that the lock design does not allow renewals, and the lease is unchanged.
  */
 export type ExtendOutcome =
   { readonly kind: 'extended'; readonly validUntilMs: number } | { readonly kind: 'lost' | 'unknown' | 'refused' };

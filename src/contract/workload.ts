@@ -4,11 +4,11 @@
 
 export interface Guard {
   /**
-   * Returns false if the lease has ended, so that the holder must stop working. With `--holder naive`, always returns
+   * Returns false if the lease has expired, so that the holder must stop working. With `--holder naive`, always returns
    * true.
    */
   mayProceed(): boolean;
-  /** Waits for `ms` while the contender holds the lock. Returns earlier if the lease ends. */
+  /** Waits for `ms` while the client holds the lock. Returns earlier if the lease ends. */
   pause(ms: number): Promise<void>;
 }
 
@@ -54,7 +54,7 @@ export interface Workload {
   section(resource: Resource, guard: Guard, visit: SectionContext): Promise<number>;
 }
 
-/** Decides when the contenders of a worker start their operations. Times are in ms on the monotonic clock. */
+/** Decides when the clients of a worker start their operations. Times are in ms on the monotonic clock. */
 export interface Arrivals {
   /**
    * Returns the planned start of the next operation.
@@ -62,7 +62,7 @@ export interface Arrivals {
    */
   nextMs(freeMs: number): number;
   /**
-   * Returns the planned start times of operations that could not start, because all contenders were busy. Includes only
+   * Returns the planned start times of operations that could not start, because all clients were busy. Includes only
    * times before `untilMs`.
    */
   missed(untilMs: number): readonly number[];
