@@ -62,7 +62,8 @@ export function wrongServerError(
   if (protocol !== backend || env.length === 0) return null;
   return new LockbenchError(
     'OTHER_SERVER',
-    `${label} connects to the ${backends[backend].product} at ${address}, although lockbench has put another address into ${env.join(' and ')}. Nothing was sent to ${address}`,
+    `${label} connects to the ${backends[backend].product} at ${address}, although lockbench set ` +
+      `${env.join(' and ')} to a different address. Nothing was sent to ${address}`,
     [
       'The usual causes:',
       `- the app loads a .env file with override: true, which replaces ${env[0]}`,
@@ -76,7 +77,8 @@ export function wrongServerError(
 export function notAllowedError({ label }: OwnLock, servers: readonly OtherServer[]): LockbenchError {
   return new LockbenchError(
     'OTHER_SERVER',
-    `${label} connects to ${servers.map(({ address }) => address).join(' and ')}, which lockbench has not named. Nothing was sent there`,
+    `${label} connects to ${servers.map(({ address }) => address).join(' and ')}, which lockbench did not provide ` +
+      'for this test. Nothing was sent there',
     `${adviceFor(servers)}. ${allowAdvice}`,
   );
 }
@@ -85,7 +87,10 @@ export function notAllowedError({ label }: OwnLock, servers: readonly OtherServe
 export function announcement({ label, env = [] }: OwnLock, servers: readonly OtherServer[]): string {
   const addresses = servers.map(({ address }) => address);
   const advice = env.length === 0 ? `. ${adviceFor(servers)}` : '';
-  return `${label} connects to ${addresses.join(' and ')}, which lockbench has not named. The test puts load on ${addresses.length === 1 ? 'this server' : 'these servers'}${advice}`;
+  return (
+    `${label} connects to ${addresses.join(' and ')}, which lockbench did not provide for this test. The test puts ` +
+    `load on ${addresses.length === 1 ? 'this server' : 'these servers'}${advice}`
+  );
 }
 
 export interface GuardSetup {
@@ -109,7 +114,8 @@ function requireDatabase(
     const text = Buffer.from(chunk).toString('latin1');
     if (new RegExp(`\nselect\r\n\\$\\d+\r\n${database}\r`, 'i').test(text)) socket.write = write;
     else if (/\*\d+\r\n\$\d+\r\n([hmp]?set(nx|ex)?|eval(sha)?|fcall|incr|[lr]push|[sz]add)\r/i.test(text)) {
-      const hint = 'Let the lock use its whole address, or remove the number from --redis.';
+      const hint =
+        'Make the lock connect with the full URL, including the database number, or remove the number from --redis.';
       refuse(
         new LockbenchError(
           'OTHER_SERVER',

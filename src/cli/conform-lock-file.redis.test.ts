@@ -94,9 +94,9 @@ describe('bench conform with a lock file', () => {
   it('finds no mistake in a correct lock, and names its limits', async () => {
     const { code, out, err } = await conform(correct, '--case', 'never-has-two-holders,refuses-a-held-lock');
     expect(code, out + err).toBe(0);
-    expect(out).toMatch(/^mine: no mistake was found in 2 tests\.\n[^]*mine: tried /);
+    expect(out).toMatch(/^mine: no bugs found in 2 tests\.\n[^]*mine: tried /);
     expect(out).toContain('mine: a job that takes longer than the TTL');
-    expect(out).toContain('1 not possible (1 of them');
+    expect(out).toContain('1 skipped (1 of them');
     expect(err).toMatch(/running 3 test cases \(about /);
   });
 
@@ -113,7 +113,7 @@ describe('bench conform with a lock file', () => {
     const args = ['conform', '--strategy', 'single', '--client', 'ioredis', '--case', 'real-jobs'];
     const { code, out } = await bench(args).ended;
     expect(code).toBe(0);
-    expect(out).toContain('this test is only for lock files: real-jobs');
+    expect(out).toContain('this test is only for adapters: real-jobs');
   });
 
   it.each([['waits by itself, extends its lease, and stays for a moment after the job', keptAfterJob]])(
@@ -122,7 +122,7 @@ describe('bench conform with a lock file', () => {
       vi.stubEnv('BENCH_STORIES', undefined);
       const { code, out, err } = await conform(source);
       expect(code, out + err).toBe(0);
-      expect(out).toMatch(/^mine: no mistake was found in 8 tests\.\n/);
+      expect(out).toMatch(/^mine: no bugs found in 8 tests\.\n/);
     },
   );
 
@@ -130,7 +130,7 @@ describe('bench conform with a lock file', () => {
     vi.stubEnv('BENCH_STORIES', undefined);
     const { code, out, err } = await conform(onSeveralServers(2), '--nodes', '3');
     expect(code, out + err).toBe(0);
-    expect(out).toMatch(/^mine: no mistake was found in 10 tests\.\n/);
+    expect(out).toMatch(/^mine: no bugs found in 10 tests\.\n/);
   });
 
   it.each([

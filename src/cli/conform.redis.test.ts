@@ -26,7 +26,7 @@ describe('bench conform', () => {
     const { code, out } = await bench(args).ended;
     expect(code).toBe(0);
     expect(out).toMatch(
-      /does\s+not\s+promise\s+this\s+behaviour\s+\(ownerRelease\),\s+and\s+fails\s+the\s+test:\s+acquire\(\)\s+granted\s+the\s+lock/,
+      /does\s+not\s+promise\s+this\s+behaviour\s+\(ownerRelease\),\s+and\s+fails\s+the\s+test:\s+acquire\(\)\s+succeeded/,
     );
   });
 

@@ -56,7 +56,7 @@ export default {
       default: 50,
       minMs: 1,
       maxMs: 60_000,
-      help: 'how long a server is silent before it answers BUSY (Redis setting busy-reply-threshold)',
+      help: 'how long a server is unresponsive before it replies with BUSY (Redis setting busy-reply-threshold)',
     },
   },
   backends: ['redis'],
@@ -95,7 +95,9 @@ export default {
       hit: hitServers,
       lasts: lab.sleep(atMs + durationMs - lab.nowMs()),
       probe: () =>
-        Promise.resolve(busy.every(Boolean) ? null : 'the servers answered commands although the script was running'),
+        Promise.resolve(
+          busy.every(Boolean) ? null : 'the servers kept replying to commands while the script was running',
+        ),
     };
   },
 } satisfies Fault<BusyScriptOptions>;

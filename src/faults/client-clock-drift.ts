@@ -37,9 +37,11 @@ export default {
       {
         locks: ['etcd', 'zookeeper'],
         outcome: 'held',
-        why: 'The servers look for expired leases only a few times per second, so a short lease lasts longer than this slow clock shows.',
+        why:
+          'The servers check for expired leases only a few times per second. For a short lease, that delay ' +
+          'outweighs the clock drift.',
       },
-      { outcome: 'BROKEN', why: 'On the servers, the leases end earlier than the holders expect.' },
+      { outcome: 'BROKEN', why: 'Leases expire on the servers earlier than their holders expect.' },
     ],
   },
   needs: { clientClock: true },
@@ -55,7 +57,9 @@ export default {
       await holdersGone;
     });
     return {
-      what: `the clocks of all clients ran at ${rate} times the normal speed. Each client kept its lock until the end of the lease, so that a difference could show`,
+      what:
+        `the clocks of all clients ran at ${rate} times the normal speed. To expose the drift, each client held its ` +
+        'lock until the end of its lease',
       atMs,
       async probe() {
         if (rate === 1) return 'the clocks did not change, because rate=1 is the normal speed';
@@ -63,7 +67,7 @@ export default {
         const aheadMs = (await contenders.setClockRate(rate)) - startAheadMs;
         return aheadMs / plannedMs > minShare
           ? null
-          : `the clocks should differ from the true time by ${Math.round(plannedMs)} ms, but they differ by ${Math.round(aheadMs)} ms`;
+          : `the clocks should have drifted by ${Math.round(plannedMs)} ms, but drifted by ${Math.round(aheadMs)} ms`;
       },
     };
   },

@@ -25,7 +25,7 @@ export default {
       default: 0,
       minMs: 0,
       maxMs: 86_400_000,
-      help: 'how far to set the clock back, such as 5s; 0 means twice the lease time (--ttl)',
+      help: 'how far to set the clock back, such as 5s; 0 means twice the --ttl',
     },
   },
   scorecard: { predictions: [{ outcome: 'held', why: 'These locks measure their leases with a monotonic clock.' }] },

@@ -48,7 +48,7 @@ export default {
   scorecard: {
     predictions: [
       { locks: ['never-expires'], outcome: 'held', why: 'The lock has no lease, so the clock does not matter.' },
-      { outcome: 'BROKEN', why: 'The leases end 10 % earlier on the servers than the holders assume.' },
+      { outcome: 'BROKEN', why: 'Leases expire on the servers 10 % earlier than their holders expect.' },
     ],
   },
   needs: { ownServers: true, clockShim: true },
@@ -65,7 +65,9 @@ export default {
       await holdersGone;
     });
     return {
-      what: `the clock of ${names(targets)} ran at ${rate} times the normal speed. Each client kept its lock until the end of the lease, so that a difference could show`,
+      what:
+        `the clock of ${names(targets)} ran at ${rate} times the normal speed. To expose the drift, each client ` +
+        'held its lock until the end of its lease',
       atMs,
       async probe() {
         if (rate === 1) return 'the clocks did not change, because rate=1 is the normal speed';
@@ -73,7 +75,7 @@ export default {
         const ahead = await Promise.all(targets.map((server) => measureAheadMs(lab, server)));
         if (ahead.every((ms) => ms / plannedMs > minShare)) return null;
         const measured = ahead.map((ms) => Math.round(ms)).join(', ');
-        return `the clocks should differ from the true time by ${Math.round(plannedMs)} ms, but they differ by ${measured} ms`;
+        return `the clocks should have drifted by ${Math.round(plannedMs)} ms, but drifted by ${measured} ms`;
       },
     };
   },

@@ -21,7 +21,7 @@ function toTrueTime(servers: readonly FaultServer[]): Promise<void> {
 
 export default {
   name: 'clock-jump',
-  help: 'sets the wall clock forward on servers where a client holds a lock, so that its lease ends too early',
+  help: 'moves the wall clock forward on servers that store a held lock, so that the lease expires early',
   hits: 'servers',
   defaultTarget: '1',
   breaksClocks: true,
@@ -31,7 +31,7 @@ export default {
       default: 0,
       minMs: 0,
       maxMs: 86_400_000,
-      help: 'how far to move the clock, such as 5s; 0 means twice the lease time (--ttl)',
+      help: 'how far to move the clock, such as 5s; 0 means twice the --ttl',
     },
     back: { kind: 'boolean', default: false, help: 'true: set the clock back instead of forward' },
   },
@@ -39,7 +39,7 @@ export default {
   scorecard: {
     predictions: [
       { locks: ['never-expires'], outcome: 'held', why: 'The lock has no lease, so the clock does not matter.' },
-      ...losesLock('The lease ends on this server, although the holder still works.'),
+      ...losesLock('The lease expires on this server while the holder is still working.'),
     ],
   },
   needs: { ownServers: true, clockShim: true },

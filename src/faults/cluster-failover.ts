@@ -9,7 +9,7 @@ interface ClusterFailoverOptions {
 
 export default {
   name: 'cluster-failover',
-  help: 'kills a primary of a Redis Cluster, so that a replica without the newest lock becomes the new primary',
+  help: 'kills a Redis Cluster primary, so that a replica that lacks the newest lock is promoted',
   hits: 'servers',
   defaultTarget: '1',
   options: {
@@ -20,7 +20,7 @@ export default {
       help: 'when to kill the primary. lagging: before a replica stores the newest lock; kill: at any time',
     },
   },
-  scorecard: { predictions: losesLock('The new primary does not know the lock.') },
+  scorecard: { predictions: losesLock('The lock was never replicated to the new primary.') },
   needs: { ownServers: true },
   needsLongLease: ({ how }) => how === 'lagging',
   refuses: ({ topology }) =>

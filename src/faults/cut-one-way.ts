@@ -23,7 +23,7 @@ const refusals: Partial<Readonly<Record<Topology['kind'], string>>> = {
   single: 'this lock uses only one server. Use a strategy such as failover',
   quorum: 'the servers of this lock do not communicate with each other. To cut off clients, use the fault cut',
   cluster:
-    'lockbench cannot interrupt the network between the servers of a cluster. Use the fault freeze or kill, such as freeze:leader',
+    'lockbench cannot cause a one-way partition inside a cluster. Use the fault freeze or kill, such as freeze:leader',
 };
 
 type Cut = Partial<LinkState>;
@@ -50,7 +50,7 @@ async function cutWithSentinels(lab: FaultLab, cut: Cut, what: string): Promise<
   const losesData = cut.replies === 'hold';
   const { atMs, holder } = losesData ? await cutOffReplicas(lab, cut) : await cutConfirmations(lab, cut);
   const held =
-    holder === null ? 'during the fault, no client got a lock' : `during the fault, ${describeHolder(holder)}`;
+    holder === null ? 'during the fault, no client acquired a lock' : `during the fault, ${describeHolder(holder)}`;
   const promotion = await promotionAfter();
   if (promotion === null)
     return {
@@ -78,13 +78,13 @@ async function cutReplicas(lab: FaultLab, cut: Cut, what: string): Promise<Injec
   return {
     what,
     atMs,
-    probe: async () => ((await countTouchedChunks(links)) > 0 ? null : 'no data was sent in the interrupted direction'),
+    probe: async () => ((await countTouchedChunks(links)) > 0 ? null : 'no data was sent in the blocked direction'),
   };
 }
 
 export default {
   name: 'cut-one-way',
-  help: 'interrupts the network between the primary and its replicas (and sentinels) in one direction',
+  help: 'causes a one-way network partition between the primary and its replicas (and sentinels)',
   hits: 'replication',
   defaultTarget: 'primary',
   options: {
@@ -92,7 +92,9 @@ export default {
       kind: 'choice',
       default: 'primary',
       choices: ['primary', 'replicas'],
-      help: 'primary: the replicas get no data from the primary; replicas: the primary gets no confirmations from the replicas',
+      help:
+        'primary: the replicas receive no data from the primary; replicas: the primary receives no acknowledgements ' +
+        'from the replicas',
     },
   },
   scorecard: {
@@ -100,9 +102,9 @@ export default {
       {
         locks: ['sentinel'],
         outcome: 'BROKEN',
-        why: 'The sentinels replace a primary that still works, and the new primary does not know the lock.',
+        why: 'The sentinels replace a primary that is still serving clients, and the new primary does not have the lock.',
       },
-      { outcome: 'held', why: 'The primary still grants and keeps the locks.' },
+      { outcome: 'held', why: 'The primary stays in place and keeps its locks.' },
     ],
   },
   needs: { ownServers: true, relay: true, replicationRelay: true },

@@ -15,9 +15,9 @@ export default {
       {
         locks: ['never-expires'],
         outcome: 'no lock',
-        why: 'A server grants the lock, but the client gets no answer, and the key never expires.',
+        why: 'The server sets the key, but the client never sees the reply, and the key never expires.',
       },
-      { outcome: 'held', why: 'If a client does not get the answer of the server, its lock expires later.' },
+      { outcome: 'held', why: 'If the reply to an acquire is lost, the orphaned lock expires later.' },
     ],
   },
   needs: { relay: true },

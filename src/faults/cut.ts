@@ -34,7 +34,7 @@ export default {
   strike: (lab) =>
     changeLinks(lab, { requests: 'hold', replies: 'hold' }, (clients, servers) =>
       lab.zone === undefined
-        ? `the network between ${clients} and ${servers} was interrupted`
+        ? `a network partition separated ${clients} from ${servers}`
         : `zone ${lab.zone} (${servers}) was cut off from the clients and from the other zones`,
     ),
 } satisfies Fault;

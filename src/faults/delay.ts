@@ -19,13 +19,13 @@ export default {
       default: 0,
       minMs: 0,
       maxMs: 60_000,
-      help: 'maximum of a random delay that is also added to each round trip',
+      help: 'maximum random delay that is added to each round trip on top of that',
     },
   },
   scorecard: {
     lasts: '3s',
     options: { ttl: '1s' },
-    predictions: [{ outcome: 'held', why: 'If an answer comes too late, the client does not use the lock.' }],
+    predictions: [{ outcome: 'held', why: 'If the reply arrives too late, the client does not use the lock.' }],
   },
   needs: { relay: true },
   strike: (lab, { by, jitter }) =>

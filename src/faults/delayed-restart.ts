@@ -14,7 +14,7 @@ const waitAtEndMs = 5000;
 
 export default {
   name: 'delayed-restart',
-  help: 'kills servers where a client holds a lock, and restarts them without data after all leases have ended',
+  help: 'kills servers that store a held lock, and restarts them empty after all leases have expired',
   hits: 'servers',
   defaultTarget: '1',
   options: {},
@@ -26,7 +26,7 @@ export default {
         outcome: 'BROKEN',
         why: 'The server restarts without data while the client still holds the lock, because this lock never expires.',
       },
-      { outcome: 'held', why: 'The server restarts only after all leases have ended.' },
+      { outcome: 'held', why: 'The server restarts only after all leases have expired.' },
     ],
   },
   needs: { ownServers: true },

@@ -27,7 +27,7 @@ async function restoreMemory(server: FaultServer): Promise<void> {
 
 export default {
   name: 'evict',
-  help: 'makes servers run out of memory, so that they delete a lock that a client holds (maxmemory-policy volatile-ttl)',
+  help: 'makes servers run out of memory, so that they evict a held lock (maxmemory-policy volatile-ttl)',
   hits: 'servers',
   defaultTarget: '1',
   instant: true,
@@ -38,9 +38,9 @@ export default {
       {
         locks: ['never-expires'],
         outcome: 'held',
-        why: 'Redis deletes only keys with an expiry, and this lock has none.',
+        why: 'With this policy, Redis evicts only keys that have a TTL, and this lock has none.',
       },
-      ...losesLock('Redis deletes the key of a lock while a client holds it.'),
+      ...losesLock("Redis evicts the lock's key while a client holds it."),
     ],
   },
   needs: { ownServers: true },
@@ -66,7 +66,7 @@ export default {
       atMs,
       hit: hitServers,
       lost: evicted ? hitServers : [],
-      probe: () => (evicted ? probe() : Promise.resolve('the servers did not delete any key')),
+      probe: () => (evicted ? probe() : Promise.resolve('the servers did not evict any key')),
     };
   },
 } satisfies Fault;

@@ -22,7 +22,7 @@ async function expire(server: FaultServer, { path, session }: LockNode): Promise
 
 export default {
   name: 'expire-session',
-  help: 'ends the ZooKeeper session of a client that holds the lock, so that ZooKeeper deletes the lock',
+  help: "expires the holder's ZooKeeper session, so that ZooKeeper deletes the lock",
   hits: 'servers',
   defaultTarget: '1',
   instant: true,

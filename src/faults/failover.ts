@@ -14,12 +14,12 @@ async function crash(lab: FaultLab, servers: readonly FaultServer[]): Promise<st
 async function silence(lab: FaultLab, servers: readonly FaultServer[]): Promise<string> {
   lab.onHeal(() => Promise.all(servers.map((server) => server.thaw())));
   await Promise.all(servers.map((server) => server.freeze()));
-  return `lockbench paused ${names(servers)} (SIGSTOP)`;
+  return `lockbench suspended ${names(servers)} (SIGSTOP)`;
 }
 
 export default {
   name: 'failover',
-  help: 'takes the most important server away, and shows whether the lock recovers',
+  help: 'takes down one server (the primary or leader, if there is one), and shows whether the lock recovers',
   hits: 'servers',
   defaultTarget: 'primary',
   takesZones: true,
@@ -28,13 +28,15 @@ export default {
       kind: 'choice',
       default: 'all',
       choices: ['all', ...failoverKinds, 'kill', 'command'],
-      help: 'crash (or kill): the primary dies; silent: it stops answering; planned (or command): it becomes a replica; all: one run for each',
+      help:
+        'crash (or kill): the primary crashes; silent: it becomes unresponsive; planned (or command): it is demoted ' +
+        'to a replica; all: one run for each',
     },
     connections: {
       kind: 'choice',
       default: 'open',
       choices: ['open', 'closed'],
-      help: 'the state in which a hosted address leaves its old connections when it moves',
+      help: 'what happens to existing connections when a managed endpoint moves to the new primary',
     },
   },
   scorecard: {

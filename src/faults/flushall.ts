@@ -4,13 +4,13 @@ import { losesLock } from './shared/predictions.js';
 
 export default {
   name: 'flushall',
-  help: 'deletes all data on servers where a client holds a lock (FLUSHALL)',
+  help: 'deletes all data on servers that store a held lock (FLUSHALL)',
   hits: 'servers',
   defaultTarget: '1',
   instant: true,
   options: {},
   backends: ['redis'],
-  scorecard: { predictions: losesLock('The server has no keys any more, so it grants the lock again.') },
+  scorecard: { predictions: losesLock('The server has lost the key, so a second client can acquire the lock.') },
   needs: { ownServers: true },
   async strike(lab) {
     const { hitServers, when, markHit, probe } = await waitForHeldLock(lab);

@@ -6,7 +6,7 @@ import { stopsServer } from './shared/predictions.js';
 
 export default {
   name: 'freeze',
-  help: 'pauses servers (SIGSTOP), and lets them continue when the fault ends (SIGCONT)',
+  help: 'suspends servers (SIGSTOP), and resumes them when the fault ends (SIGCONT)',
   hits: 'servers',
   defaultTarget: '1',
   takesZones: true,
@@ -21,7 +21,7 @@ export default {
     await Promise.all(servers.map((server) => server.freeze()));
     held?.markHit();
     return {
-      what: `lockbench paused ${names(servers)} (SIGSTOP)${held === null ? '' : ` ${held.when}`}`,
+      what: `lockbench suspended ${names(servers)} (SIGSTOP)${held === null ? '' : ` ${held.when}`}`,
       atMs,
       hit: servers,
       probe: () => held?.probe() ?? Promise.resolve(null),

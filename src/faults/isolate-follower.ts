@@ -52,7 +52,7 @@ async function findHolder(lab: FaultLab, leader: FaultServer): Promise<Holder> {
 
 export default {
   name: 'isolate-follower',
-  help: 'disconnects one ZooKeeper server and a client that holds a lock from all other servers',
+  help: 'partitions one ZooKeeper follower and the holder from all other servers',
   hits: 'replication',
   defaultTarget: 'follower',
   clients: 'one',

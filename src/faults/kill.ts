@@ -6,7 +6,7 @@ import { killUntilFaultEnds } from './shared/restart-servers.js';
 
 export default {
   name: 'kill',
-  help: 'kills servers, and restarts them when the fault ends, with the data that they have saved to files',
+  help: 'kills servers, and restarts them with their persisted data when the fault ends',
   hits: 'servers',
   defaultTarget: '1',
   takesZones: true,

@@ -14,9 +14,9 @@ const pollMs = 5;
 /** Report text for each possible result of the paused client's acquire call. */
 const resultTexts: Readonly<Record<string, string>> = {
   granted: 'the client then used the lock',
-  'too-late': 'the client did not use the lock, because its lease had already ended',
-  busy: 'the client did not get the lock, because another client held it',
-  unreachable: 'the client did not get the lock, because too few servers had answered',
+  'too-late': 'the client did not use the lock, because its lease had already expired',
+  busy: 'the client did not acquire the lock, because another client held it',
+  unreachable: 'the client did not acquire the lock, because too few servers had replied',
 };
 /**
  * Maximum number of tries. A pause tests the lock only if the servers grant the lock to the paused client. If another
@@ -47,7 +47,7 @@ async function isGranted(lab: FaultLab, caught: AffectedContender): Promise<bool
 
 export default {
   name: 'pause-acquire',
-  help: 'pauses a client after it has asked for the lock, so that it reads the answer too late',
+  help: 'stalls a client after it has requested the lock, so that it reads the reply too late',
   hits: 'contender',
   defaultTarget: '',
   events: ['acquire-sent'],
@@ -59,11 +59,11 @@ export default {
       {
         locks: ['never-expires', 'postgres'],
         outcome: 'no lock',
-        why: 'The paused client has the lock, and this lock never expires.',
+        why: 'The stalled client holds the lock, and this lock never expires.',
       },
       {
         outcome: 'held',
-        why: 'After the pause, the client checks the clock again, and does not use an expired lock.',
+        why: 'After the stall, the client checks the clock again, and does not use an expired lock.',
       },
     ],
   },
@@ -79,18 +79,18 @@ export default {
       const strike = describePause(
         caught,
         ms,
-        `after its client ${caught.name} had asked for the lock on key ${caught.key}`,
+        `after its client ${caught.name} had requested the lock on key ${caught.key}`,
       );
       const granted = await isGranted(lab, caught);
       const { outcome } = await caught.over;
       const result =
         outcome === 'answered'
-          ? 'the client had read the answer before the pause'
-          : `after the pause, ${resultTexts[outcome] ?? `the client got the result "${outcome}"`}`;
+          ? 'the client had read the reply before the stall'
+          : `after the stall, ${resultTexts[outcome] ?? `the acquire returned "${outcome}"`}`;
       if (granted && outcome !== 'answered')
-        return { ...strike, what: `${strike.what}; the servers granted the lock during the pause; ${result}` };
+        return { ...strike, what: `${strike.what}; the acquire succeeded on the servers during the stall; ${result}` };
       const what = `${strike.what}; ${result}`;
-      const why = `lockbench paused clients ${tries} times, but the servers granted the lock to none of them during its pause`;
+      const why = `lockbench stalled clients ${tries} times, but no acquire succeeded on the servers during a stall`;
       if (over || tries === maxTries) return { ...strike, what, probe: () => Promise.resolve(why) };
     }
   },

@@ -8,7 +8,7 @@ import { pauseHolder } from './shared/pause.js';
 
 export default {
   name: 'pause-before-write',
-  help: 'pauses a client that holds the lock, after it has checked its lease and before it writes data',
+  help: 'stalls the holder between checking its lease and writing data, like a GC pause',
   hits: 'contender',
   defaultTarget: '',
   events: ['checked'],
@@ -19,21 +19,21 @@ export default {
       {
         locks: ['fences'],
         outcome: 'refused',
-        why: 'The storage refuses the write, because its fencing token is too old.',
+        why: 'The storage rejects the write, because its fencing token is stale.',
       },
       {
         locks: ['never-expires', 'postgres'],
         outcome: 'no lock',
-        why: 'The lock has no lease. Nobody else gets it until the client continues.',
+        why: 'The lock has no lease, so nobody else can acquire it until the holder resumes.',
       },
       {
         locks: ['unsafe-release'],
         outcome: 'BROKEN',
-        why: 'After the pause, the client deletes the lock of the next holder.',
+        why: "After the stall, the client deletes the next holder's lock.",
       },
       {
         outcome: 'late write',
-        why: 'The client checked its lease only before the pause. Only the storage could refuse the write.',
+        why: 'The client checked its lease only before the stall. Only the storage could have rejected the write.',
       },
     ],
   },

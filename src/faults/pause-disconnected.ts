@@ -12,7 +12,7 @@ const momentOf = ({ name, key }: AffectedContender): string =>
 
 export default {
   name: 'pause-disconnected',
-  help: 'pauses a client that holds the lock before it writes data, and ends its connection to PostgreSQL',
+  help: 'stalls the holder before it writes data, and terminates its PostgreSQL connection',
   hits: 'contender',
   defaultTarget: '',
   events: ['checked'],
@@ -24,14 +24,14 @@ export default {
       {
         locks: ['fences'],
         outcome: 'refused',
-        why: 'The storage refuses the write, because its fencing token is too old.',
+        why: 'The storage rejects the write, because its fencing token is stale.',
       },
       {
         locks: ['postgres'],
         outcome: 'BROKEN',
-        why: 'The server ends the session of the paused client, and grants the lock to another client.',
+        why: "The server terminates the stalled client's session, and another client acquires the lock.",
       },
-      { outcome: 'late write', why: 'The lease ends during the pause, and nothing refuses the write.' },
+      { outcome: 'late write', why: 'The lease expires during the stall, and nothing rejects the write.' },
     ],
   },
   needs: { resource: true, ownSessions: true },

@@ -8,7 +8,7 @@ import { pauseHolder } from './shared/pause.js';
 
 export default {
   name: 'pause-holder',
-  help: 'pauses the client that has the lock, until its lease has ended. pause-holder+3s pauses it for 3 seconds',
+  help: 'stalls the holder until its lease has expired. pause-holder+3s stalls it for 3 seconds',
   hits: 'contender',
   defaultTarget: '',
   events: ['granted'],
@@ -19,14 +19,14 @@ export default {
       {
         locks: ['never-expires', 'postgres'],
         outcome: 'no lock',
-        why: 'The lock has no lease. Nobody else gets it until the client continues.',
+        why: 'The lock has no lease, so nobody else can acquire it until the holder resumes.',
       },
       {
         locks: ['unsafe-release'],
         outcome: 'BROKEN',
-        why: 'After the pause, the client deletes the lock of the next holder.',
+        why: "After the stall, the client deletes the next holder's lock.",
       },
-      { outcome: 'held', why: 'After the pause, the client finds that its lease has ended, and stops.' },
+      { outcome: 'held', why: 'After the stall, the client sees that its lease has expired, and stops.' },
     ],
   },
   needs: {},

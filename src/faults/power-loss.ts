@@ -8,7 +8,7 @@ import { restartServers } from './shared/restart-servers.js';
 
 export default {
   name: 'power-loss',
-  help: 'simulates a power failure of servers where a client holds a lock. They lose all data that is not yet on disk',
+  help: 'simulates a power failure on servers that store a held lock. They lose all data that is not yet synced to disk',
   hits: 'servers',
   defaultTarget: '1',
   instant: true,
@@ -16,9 +16,7 @@ export default {
   backends: ['redis'],
   scorecard: {
     options: { persistence: 'everysec' },
-    predictions: losesLock(
-      'Redis writes its data to disk only once per second, so a power failure can delete the newest lock.',
-    ),
+    predictions: losesLock('Redis syncs to disk only once per second, so a power failure can lose the newest lock.'),
   },
   needs: { ownServers: true, fsyncShim: true },
   refuses: ({ persistence }) =>

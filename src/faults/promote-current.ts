@@ -7,7 +7,7 @@ export default {
   hits: 'replication',
   defaultTarget: 'primary',
   options: {},
-  scorecard: { predictions: [{ outcome: 'held', why: 'The new primary knows the lock.' }] },
+  scorecard: { predictions: [{ outcome: 'held', why: 'The lock was replicated to the new primary.' }] },
   backends: ['redis'],
   needs: { ownServers: true, relay: true, replicationRelay: true },
   refuses: refusePromotion,

@@ -9,11 +9,11 @@ import { anyReplica, cutOff, describeCutOff, refusePromotion, promote } from './
 
 export default {
   name: 'promote-lagging',
-  help: 'kills the primary, and promotes a replica without the newest lock',
+  help: 'kills the primary, and promotes a replica that lacks the newest lock',
   hits: 'replication',
   defaultTarget: 'primary',
   options: {},
-  scorecard: { predictions: [noticesFailover, ...losesLock('The new primary does not know the lock.')] },
+  scorecard: { predictions: [noticesFailover, ...losesLock('The lock was never replicated to the new primary.')] },
   needs: { ownServers: true, relay: true, replicationRelay: true },
   refuses: refusePromotion,
   async strike(lab) {
@@ -36,7 +36,7 @@ export default {
         Promise.resolve(
           holder !== null || grantsOnPrimary > 1
             ? null
-            : 'no client got a lock while the replica had no connection to the primary',
+            : 'no client acquired a lock while the replica had no connection to the primary',
         ),
     };
   },

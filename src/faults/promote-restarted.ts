@@ -11,7 +11,7 @@ import { anyReplica, promote, refusePromotion, waitForReplicatedLock } from './s
 
 export default {
   name: 'promote-restarted',
-  help: 'restarts the replicas after they have confirmed a lock, then kills the primary and promotes a replica',
+  help: 'restarts the replicas after they have acknowledged a lock, then kills the primary and promotes a replica',
   hits: 'replication',
   defaultTarget: 'primary',
   options: {},
@@ -51,7 +51,7 @@ export default {
       lost: isLost && !isOver ? [chosen] : [],
       takeover: { holder, downMs: killedMs, backMs: lab.nowMs() },
       probe: () =>
-        Promise.resolve(isOver ? 'the lease of the client ended before the promotion. Use a longer --ttl' : null),
+        Promise.resolve(isOver ? "the holder's lease expired before the promotion. Use a longer --ttl" : null),
     };
   },
 } satisfies Fault;

@@ -10,7 +10,7 @@ import { refusePromotion } from './shared/promotion.js';
 
 export default {
   name: 'promote-synchronous',
-  help: 'like promote-lagging, but each commit of PostgreSQL waits for the replicas',
+  help: 'like promote-lagging, but PostgreSQL uses synchronous replication',
   hits: 'replication',
   defaultTarget: 'primary',
   options: {},
@@ -18,7 +18,7 @@ export default {
   scorecard: {
     predictions: [
       noticesFailover,
-      { outcome: 'held', why: 'A client gets a lease only after the replica has stored it.' },
+      { outcome: 'held', why: 'An acquire succeeds only after the replica has stored the lease.' },
     ],
   },
   needs: { ownServers: true, relay: true, replicationRelay: true },

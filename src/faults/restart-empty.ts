@@ -7,13 +7,13 @@ import { restartServers } from './shared/restart-servers.js';
 
 export default {
   name: 'restart-empty',
-  help: 'kills servers where a client holds a lock, and restarts them immediately without data',
+  help: 'kills servers that store a held lock, and immediately restarts them empty',
   hits: 'servers',
   defaultTarget: '1',
   instant: true,
   options: {},
   backends: ['redis'],
-  scorecard: { predictions: losesLock('The server has forgotten the lock, and grants it again.') },
+  scorecard: { predictions: losesLock('The server has lost the key, so a second client can acquire the lock.') },
   needs: { ownServers: true },
   strike: (lab) => restartServers(lab, 'empty', 'without data'),
 } satisfies Fault;

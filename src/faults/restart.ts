@@ -3,7 +3,7 @@ import { restartServers } from './shared/restart-servers.js';
 
 export default {
   name: 'restart',
-  help: 'kills servers where a client holds a lock, and restarts them immediately with their data',
+  help: 'kills servers that store a held lock, and immediately restarts them with their data',
   hits: 'servers',
   defaultTarget: '1',
   instant: true,

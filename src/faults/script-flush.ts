@@ -9,7 +9,9 @@ export default {
   instant: true,
   options: {},
   backends: ['redis'],
-  scorecard: { predictions: [{ outcome: 'held', why: 'Clients send a script again if the server does not know it.' }] },
+  scorecard: {
+    predictions: [{ outcome: 'held', why: "Clients resend a script that is missing from the server's cache." }],
+  },
   needs: { ownServers: true },
   async strike({ targets, nowMs }) {
     const atMs = nowMs();
@@ -21,7 +23,7 @@ export default {
         Promise.resolve(
           answers.every((answer) => answer === 'OK')
             ? null
-            : `SCRIPT FLUSH failed; the servers answered: ${answers.join(', ')}`,
+            : `SCRIPT FLUSH failed; the servers replied: ${answers.join(', ')}`,
         ),
     };
   },

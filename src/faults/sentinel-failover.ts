@@ -63,7 +63,7 @@ async function killLagging(lab: FaultLab): Promise<Failure> {
   const whyNoEffect =
     holder !== null || grantsOnPrimary > 1
       ? null
-      : 'no client got a lock while the replicas had no connection to the primary';
+      : 'no client acquired a lock while the replicas had no connection to the primary';
   return { atMs, what: 'lockbench killed the primary', holder, held, whyNoEffect };
 }
 
@@ -92,12 +92,15 @@ function whyTooLate({ holder, atMs }: Failure, promotedMs: number): string | nul
   const { validUntilMs = null } = holder ?? {};
   if (validUntilMs === null || promotedMs < validUntilMs) return null;
   const ttlSeconds = Math.max(8, Math.ceil((promotedMs - atMs) / 1000) + 3);
-  return `the lease of the client ended ${Math.round(promotedMs - validUntilMs)} ms before the end of the failover, so this failover could not break the lock. Use a longer --ttl, such as --ttl ${ttlSeconds}s`;
+  return (
+    `the holder's lease expired ${Math.round(promotedMs - validUntilMs)} ms before the failover completed, so this ` +
+    `failover could not break the lock. Use a longer --ttl, such as --ttl ${ttlSeconds}s`
+  );
 }
 
 export default {
   name: 'sentinel-failover',
-  help: 'kills the primary, so that Redis Sentinel promotes a replica without the newest lock',
+  help: 'kills the primary, so that Redis Sentinel promotes a replica that lacks the newest lock',
   hits: 'replication',
   defaultTarget: 'primary',
   options: {
@@ -112,7 +115,7 @@ export default {
     // The lock must be free when the fault disconnects the replicas. The long think time ensures this, even on a busy
     // machine.
     options: { contenders: 1, think: '80ms' },
-    predictions: losesLock('The new primary does not know the lock.'),
+    predictions: losesLock('The lock was never replicated to the new primary.'),
   },
   needs: { ownServers: true, relay: true, replicationRelay: true },
   defaults: failoverDefaults,

@@ -19,7 +19,7 @@ function setDelay(servers: readonly FaultServer[], ms: number): number {
 
 export default {
   name: 'slow-fsync',
-  help: 'slows down the disks of servers, so that they confirm each lock late',
+  help: "slows down the servers' disks, which delays the reply to each acquire",
   hits: 'servers',
   defaultTarget: 'all',
   options: {
@@ -27,7 +27,7 @@ export default {
   },
   backends: ['redis', 'zookeeper'],
   scorecard: {
-    predictions: [{ outcome: 'held', why: 'If an answer comes too late, the client does not use the lock.' }],
+    predictions: [{ outcome: 'held', why: 'If the reply arrives too late, the client does not use the lock.' }],
   },
   needs: { ownServers: true, fsyncShim: true },
   defaults: { persistence: 'always' },

@@ -103,13 +103,15 @@ async function splitPostgres(lab: FaultLab, { minReplicas }: SplitBrainOptions):
     atMs,
     steps: [{ atMs, what, server: primary }, ...stepsOf(promotion)],
     lost: [primary],
-    probe: () => Promise.resolve(holder === null ? 'no client got a lock after the promotion' : null),
+    probe: () => Promise.resolve(holder === null ? 'no client acquired a lock after the promotion' : null),
   };
 }
 
 export default {
   name: 'split-brain',
-  help: 'disconnects one worker and the primary, or a minority with the leader, from all other servers and workers. A replica then becomes a second primary',
+  help:
+    'partitions one worker and the primary (or a minority with the leader) from all other servers and workers. A ' +
+    'replica then becomes a second primary',
   hits: 'replication',
   defaultTarget: 'primary',
   clients: 'one',
@@ -132,8 +134,12 @@ export default {
   scorecard: {
     options: { duration: '11s' },
     predictions: [
-      { locks: ['quorum', 'cluster'], outcome: 'held', why: 'Only one side has a majority of the servers.' },
-      { outcome: 'BROKEN', why: 'Two servers are primary at the same time, and both grant the lock.' },
+      {
+        locks: ['quorum', 'cluster'],
+        outcome: 'held',
+        why: 'Only one side of the partition has a majority of the servers.',
+      },
+      { outcome: 'BROKEN', why: 'There are two primaries at the same time, and clients can acquire the lock on both.' },
     ],
   },
   needs: { ownServers: true, relay: true, replicationRelay: true, peerRelay: true },
@@ -165,8 +171,8 @@ export default {
     const holder = await keepHolderInside(lab);
     const held =
       holder === null
-        ? 'after that, no client got a lock'
-        : `after that, client ${holder.name} got the lock on key ${holder.key}`;
+        ? 'after that, no client acquired a lock'
+        : `after that, client ${holder.name} acquired the lock on key ${holder.key}`;
     return {
       what: `${what}; ${describePromotion(promotion, atMs)}; ${held}`,
       atMs,
@@ -175,7 +181,7 @@ export default {
       async probe() {
         const after = await Promise.all(sides.map(countLockCommands));
         const silent = sides.find((_, i) => after[i]! <= before[i]!);
-        return silent === undefined ? null : `no client asked ${names([silent])} for a lock after the promotion`;
+        return silent === undefined ? null : `no client requested a lock from ${names([silent])} after the promotion`;
       },
     };
   },

@@ -9,7 +9,7 @@ import { endSessionOf } from './shared/postgres-session.js';
 
 export default {
   name: 'terminate-backend',
-  help: 'ends the PostgreSQL session of a client that holds the lock (pg_terminate_backend), which releases the lock',
+  help: "terminates the holder's PostgreSQL session (pg_terminate_backend), which releases the lock",
   hits: 'servers',
   defaultTarget: 'primary',
   instant: true,
@@ -21,7 +21,7 @@ export default {
   needs: {},
   refuses: ({ claims }) =>
     claims.needsNoSession === true
-      ? 'terminate-backend ends the session that a lock belongs to, but this lock belongs to no session. Use reset'
+      ? 'terminate-backend needs a lock that is tied to a session, and this lock is not. Use the fault reset'
       : null,
   async strike(lab) {
     const holder = await keepHolderInside(lab);

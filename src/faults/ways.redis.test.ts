@@ -26,5 +26,5 @@ it('does not say that a lock waits for its replicas if it is only never free', {
   const alwaysTaken = { hold: '270ms', think: '0', retry: 'uniform:1ms-2ms', ttl: '12s', duration: '8s' };
   const { runs } = await runPlan({ strategy: 'failover-sentinel', fault: 'sentinel-failover@100ms', ...alwaysTaken });
   const [{ what, whyNoEffect }] = runs[0].faults;
-  expect(whyNoEffect ?? what).toMatch(/the lock was never free|the run ended|^client \S+ got the lock/);
+  expect(whyNoEffect ?? what).toMatch(/the lock was always held|the run ended|^client \S+ acquired the lock/);
 });

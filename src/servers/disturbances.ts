@@ -64,7 +64,7 @@ class ServerObserver {
     const silence =
       this.#silentMs < minSilenceMs
         ? []
-        : [`${this.member.name} did not answer for ${(this.#silentMs / 1000).toFixed(1)} s`];
+        : [`${this.member.name} was unresponsive for ${(this.#silentMs / 1000).toFixed(1)} s`];
     const { changes, doubts, failovers } = this.#found;
     return { changes: [...changes], doubts: [...silence, ...doubts], failovers: [...failovers] };
   }

@@ -30,7 +30,7 @@ describe('dockerEngine', () => {
     const path = join(folder, 'good.sock');
     const server = await listen(path, 200);
     vi.stubEnv('DOCKER_HOST', `unix://${path}`);
-    expect(await dockerEngine()).toEqual({ available: true, reason: `answers at ${path}` });
+    expect(await dockerEngine()).toEqual({ available: true, reason: `responds at ${path}` });
     server.close();
   });
 
@@ -40,7 +40,7 @@ describe('dockerEngine', () => {
     vi.stubEnv('DOCKER_HOST', `unix://${path}`);
     expect(await dockerEngine()).toEqual({
       available: false,
-      reason: `the Docker engine at ${path} answers with the HTTP status 500 instead of 200`,
+      reason: `the Docker engine at ${path} returned HTTP status 500 instead of 200`,
     });
     server.close();
   });
@@ -51,7 +51,7 @@ describe('dockerEngine', () => {
     vi.stubEnv('DOCKER_HOST', `unix://${path}`);
     const begin = nowMs();
     const { available, reason } = await dockerEngine();
-    expect([available, reason]).toEqual([false, expect.stringMatching(/no answer within 800 ms/)]);
+    expect([available, reason]).toEqual([false, expect.stringMatching(/no reply within 800 ms/)]);
     expect(nowMs() - begin).toBeLessThan(1_000);
     server.close();
   });

@@ -13,7 +13,7 @@ export interface DockerEngine {
 
 const answerLimitMs = 800;
 
-const noAnswer = `no answer within ${answerLimitMs} ms`;
+const noAnswer = `no reply within ${answerLimitMs} ms`;
 
 /**
  * Checks whether Docker answers at the address in the variable DOCKER_HOST. If DOCKER_HOST is not set, tries the usual
@@ -62,8 +62,8 @@ function ping(options: RequestOptions, place: string): Promise<DockerEngine> {
       resolve({
         available: ok,
         reason: ok
-          ? `answers at ${place}`
-          : `the Docker engine at ${place} answers with the HTTP status ${response.statusCode} instead of 200`,
+          ? `responds at ${place}`
+          : `the Docker engine at ${place} returned HTTP status ${response.statusCode} instead of 200`,
       });
     });
     probe.on('timeout', () => probe.destroy(new Error(noAnswer)));

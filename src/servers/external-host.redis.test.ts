@@ -154,7 +154,7 @@ describe('external servers are refused', () => {
   test('if they accept connections but do not answer', async () => {
     masters[1]!.kill('SIGSTOP');
     const using = use(quorum, endpoints());
-    await expect(using).rejects.toMatchObject({ message: expect.stringMatching(/does not answer within \d+ ms/) });
+    await expect(using).rejects.toMatchObject({ message: expect.stringMatching(/did not reply within \d+ ms/) });
     masters[1]!.kill('SIGCONT');
   });
 

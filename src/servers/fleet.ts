@@ -159,7 +159,7 @@ export class Fleet {
     if (leads === undefined) return null;
     const answers = this.members.map(async (member, i) => {
       if (await leads(await this.admin(member))) return i;
-      throw new Error(`${member.name} does not lead`);
+      throw new Error(`${member.name} is not the leader`);
     });
     // Takes the first positive answer. Waiting for all answers could hang on a frozen server.
     return Promise.any(answers).catch(() => null);

@@ -215,10 +215,7 @@ export async function clockAheadMs(requestTime: () => Promise<Reply>): Promise<n
   const halfwayMs = wallClock().getTime() - (nowMs() - sentAtMs) / 2;
   const [seconds, microseconds] = Array.isArray(reply) ? reply.map(Number) : [];
   if (seconds === undefined || microseconds === undefined) {
-    throw new LockbenchError(
-      'UNREACHABLE',
-      `the answer of the server to the command TIME is not a time: ${JSON.stringify(reply)}`,
-    );
+    throw new LockbenchError('UNREACHABLE', `the server's reply to TIME is not a timestamp: ${JSON.stringify(reply)}`);
   }
   return seconds * 1000 + microseconds / 1000 - halfwayMs;
 }

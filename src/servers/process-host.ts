@@ -119,7 +119,7 @@ class ServerPool {
   readonly #guardian: Guardian = openGuardian(this.folder, () => {
     for (const fleet of this.#fleets)
       fleet.reportIncident(
-        'the cleanup process of lockbench has ended. If lockbench is killed now, the servers that it started keep running',
+        "lockbench's cleanup process has exited. If lockbench is killed now, the servers that it started keep running",
       );
   });
   readonly #running = new Set<ServerProcess>();

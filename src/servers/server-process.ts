@@ -306,7 +306,7 @@ function failure(
       ? `${program.path} cannot be executed: ${spawnError.message}`
       : exit === null
         ? `${program.path} was not ready after ${program.startLimitMs / 1000} s`
-        : `${program.path} ended immediately (${exit.signal ?? `exit code ${exit.code}`})`;
+        : `${program.path} exited immediately (${exit.signal ?? `exit code ${exit.code}`})`;
   return new LockbenchError(
     'SERVER_FAILED',
     `cannot start ${options.name}: ${how}${log === '' ? '' : `\n${log}`}`,

@@ -77,7 +77,7 @@ export async function openEtcdAdmin(endpoint: NodeEndpoint, timeoutMs: number): 
     new LockbenchError(
       'UNREACHABLE',
       text,
-      'Check that etcd is running at this address. Use its port for clients, which is usually 2379.',
+      'Check that etcd is running at this address. Use its client port, which is usually 2379.',
     );
   const requestError = ({ code, message }: Failure): LockbenchError =>
     code === 'NOPERM' || code === 'OOM'
@@ -101,7 +101,7 @@ export async function openEtcdAdmin(endpoint: NodeEndpoint, timeoutMs: number): 
   if (how !== 'up') {
     close();
     throw unreachable(
-      how === 'refused' ? `${place} refuses the connection` : `${place} does not answer within ${timeoutMs} ms`,
+      how === 'refused' ? `${place} refuses the connection` : `${place} did not reply within ${timeoutMs} ms`,
     );
   }
   const ask = async (path: string, message: Buffer): Promise<Message> => {

@@ -144,7 +144,7 @@ class EtcdProgram {
   async #rejoin(): Promise<readonly string[]> {
     const own = this.node.peerUrl;
     const untilMs = nowMs() + rejoinLimitMs;
-    let reason = 'no other node answers';
+    let reason = 'no other node responds';
     while (nowMs() < untilMs) {
       for (const other of this.nodes.filter((one) => one !== this.node)) {
         const endpoint = { host, port: other.port, tls: false };

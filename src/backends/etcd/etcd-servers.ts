@@ -20,7 +20,7 @@ export const etcdServers: BackendServers = {
   adminCommands: etcdAdminCommands(`${synced} (assumed)`),
   findProcesses(persistence) {
     const binary = findEtcd();
-    if (binary === null) return { missing: 'there is no etcd on PATH or in the cache folder of lockbench' };
+    if (binary === null) return { missing: "there is no etcd on PATH or in lockbench's cache folder" };
     // etcd cannot run without writing to disk, so `--persistence none` only turns off fsync.
     const withoutFsync = persistence === 'none' && canSkipFsync(etcdVersion(binary));
     return {

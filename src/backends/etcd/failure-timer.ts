@@ -7,5 +7,5 @@ export const failureTimer: FailureTimer = {
   // The documentation of etcd recommends ten round trips.
   inZonesMs: (farthestMs) => 10 * farthestMs,
   productMs: 1000,
-  words: 'etcd gives up on a silent leader after at least',
+  words: 'etcd replaces an unresponsive leader after at least',
 };

@@ -168,7 +168,7 @@ class Call implements Expiring {
     // The error code REFUSED_STREAM guarantees that the server has not processed the request (RFC 9113, section 8.7).
     const refused = this.stream.rstCode === constants.NGHTTP2_REFUSED_STREAM;
     this.#answer({
-      failure: refused ? downFailure('refused') : resetFailure('etcd ended the request without an answer'),
+      failure: refused ? downFailure('refused') : resetFailure('etcd ended the request without a reply'),
     });
   }
 

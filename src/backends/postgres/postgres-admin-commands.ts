@@ -120,7 +120,10 @@ async function openPostgresAdmin(endpoint: NodeEndpoint, timeoutMs: number): Pro
     async call(name, ...values) {
       const { failure, rows } = await session.query(name, values, timeoutMs);
       if (failure?.code === 'NOPERM' || failure?.code === 'READONLY')
-        throw new LockbenchError('NO_PERMISSION', `PostgreSQL refuses a statement of lockbench: ${failure.message}`);
+        throw new LockbenchError(
+          'NO_PERMISSION',
+          `PostgreSQL rejected a statement that lockbench sent: ${failure.message}`,
+        );
       if (failure !== null) throw new Error(failure.message);
       const replies = rows.map((row) => row.map((value) => (typeof value === 'string' ? value : toReply(value))));
       if (name.includes('pg_terminate_backend')) endedSessions += replies.filter(([ended]) => ended === 1).length;

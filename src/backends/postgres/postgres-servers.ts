@@ -21,7 +21,7 @@ export const postgresServers: BackendServers = {
     if (binaries === null)
       return {
         missing:
-          'the programs postgres and initdb are not on PATH, in the usual folders or in the cache folder of lockbench',
+          "the programs postgres and initdb are not on PATH, in the usual folders or in lockbench's cache folder",
       };
     return {
       adminCommands: { ...adminCommands, clientIds },

@@ -71,7 +71,7 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
       expect(contentOf('target', ...options)).toBe(contentOf('app', ...options));
       await ask(`INSERT INTO job_locks VALUES ('a', 'b', now()); INSERT INTO "My App"."Job;s" DEFAULT VALUES`);
       const inUse = contentOf('target');
-      expect(await run(dumps.get(form)!)).toContainEqual(expect.stringContaining('exists already'));
+      expect(await run(dumps.get(form)!)).toContainEqual(expect.stringContaining('existing objects'));
       expect(contentOf('target')).toBe(inUse);
     });
 
@@ -109,7 +109,7 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
     ];
     expect(await run(lines.join('\n'))).toEqual([
       '2: skipped "SET later_timeout = 0", because unrecognized configuration parameter "later_timeout"',
-      '3: skipped "CREATE SCHEMA public" and 1 more (up to line 4), because lockbench does not change what exists already',
+      '3: skipped "CREATE SCHEMA public" and 1 more (up to line 4), because lockbench does not change existing objects',
       expect.stringMatching(/^5: skipped "CREATE EXTENSION later"/),
       expect.stringMatching(/^7: skipped "GRANT LATER/),
       expect.stringMatching(/^8: skipped .* statistics/),

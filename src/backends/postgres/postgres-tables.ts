@@ -154,7 +154,7 @@ interface CopyConnection {
 
 function send(client: Client, text: string, data = ''): Promise<void> {
   return new Promise((resolve, reject) => {
-    const stop = after(statementLimitMs, () => reject(new Error(`no answer within ${statementLimitMs / 1000} s`)));
+    const stop = after(statementLimitMs, () => reject(new Error(`no reply within ${statementLimitMs / 1000} s`)));
     const query = new Query(text, (error?: Error | null) => {
       stop();
       if (error == null) resolve();

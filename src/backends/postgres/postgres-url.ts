@@ -29,7 +29,7 @@ export function readPostgresUrl(text: string, env: Readonly<Record<string, strin
   const parts = [url.pathname.replace(/^\//, ''), url.username, url.password];
   if (!parts.every(isDecodable))
     return {
-      problem: 'the address contains a % that is not part of a code such as %40. For the character %, write %25',
+      problem: 'the address contains a % that is not valid URL encoding. For a literal %, write %25',
     };
   const [database, ownName, ownPassword] = parts.map((part) => (part === '' ? undefined : decodeURIComponent(part)));
   const username = ownName ?? ownVariable('PGUSER', env);

@@ -33,7 +33,7 @@ it('finds the statements and their lines in any order', () => {
 
 it('loses no text that has no end', () => {
   expect(statementsIn("SELECT 1;\nSELECT $$;'").map(({ text }) => text)).toEqual(['SELECT 1', "SELECT $$;'"]);
-  expect(() => statementsIn('SELECT 1;\n/* SELECT 2;')).toThrow('the comment in line 2 has no end');
+  expect(() => statementsIn('SELECT 1;\n/* SELECT 2;')).toThrow('the comment in line 2 is not terminated');
 });
 
 it.each(['\n', '\r\n'])('finds the end of COPY data with mixed line ends, if the last one is %j', (end) => {

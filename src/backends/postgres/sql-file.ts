@@ -75,7 +75,7 @@ export function statementsIn(sql: string): readonly Statement[] {
     const dataEnd = indexOrEnd(sql, /\n\\\.[ \t]*(\r|\n|$)/g, lineEnd);
     const data = sql.slice(lineEnd + 1, dataEnd + 1);
     if (/\r\\\.(\r|\n|$)/.test(sql.slice(until, dataEnd + 1)))
-      throw new Error(`the data of the COPY in line ${line} have other line ends (CR) than the first line`);
+      throw new Error(`the COPY data in line ${line} has different line endings (CR) than the first line`);
     // PostgreSQL wants one kind of line end. Only in CSV can a CRLF be part of a value.
     statements.push({ text, line, data: /\bcsv\b/i.test(text) ? data : data.replaceAll('\r\n', '\n') });
     scanner.lastIndex = dataEnd + '\n\\.'.length;
@@ -112,5 +112,5 @@ function endOfComment(sql: string, start: number): number {
     depth += mark === '/*' ? 1 : -1;
     if (depth === 0) return start + index + mark.length;
   }
-  throw new Error(`the comment in line ${sql.slice(0, start).split('\n').length} has no end`);
+  throw new Error(`the comment in line ${sql.slice(0, start).split('\n').length} is not terminated`);
 }

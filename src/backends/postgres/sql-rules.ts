@@ -74,6 +74,6 @@ export class SqlRules {
   }
 }
 
-const existing = 'lockbench does not change what exists already';
+const existing = 'lockbench does not change existing objects';
 const [syntaxError, unknownObject, existingSchema] = ['42601', '42704', '42P06'];
 const row: DumpStatement = { name: '', parts: [], creates: 'no', role: null, isCleaning: false, isOptional: false };

@@ -42,7 +42,7 @@ describe('an admin connection', () => {
     await expect(admin.call('PING')).rejects.toThrow(/timed out/);
     await expect(openAdmin(server.endpoint, limitMs)).rejects.toMatchObject({
       code: 'UNREACHABLE',
-      message: expect.stringMatching(/does not answer within 300 ms/),
+      message: expect.stringMatching(/did not reply within 300 ms/),
     });
     server.kill('SIGCONT');
     admin.close();

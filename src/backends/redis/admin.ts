@@ -8,7 +8,7 @@ import { isForbidden, unlessForbidden, type Admin } from '../../servers/admin-co
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { connectPipelined } from './client/pipelined-connection.js';
 import { passwordHint, accessError } from './server-errors.js';
-import type { RawConnection, RawConnectionEvents } from './client/raw-connection.js';
+import type { CloseCause, RawConnection, RawConnectionEvents } from './client/raw-connection.js';
 
 export interface RedisAdmin extends Admin {
   /**
@@ -20,6 +20,18 @@ export interface RedisAdmin extends Admin {
 
 /** An error reply from Redis, as opposed to a connection error or a timeout. */
 class ErrorReply extends Error {}
+
+type ConnectionProblem = CloseCause | 'timeout';
+
+/** A lost connection or a timeout. `problem` is missing if the message comes from the socket. */
+class ConnectionError extends Error {
+  constructor(
+    message: string,
+    readonly problem?: ConnectionProblem,
+  ) {
+    super(message);
+  }
+}
 
 /** Returns true for an error reply from Redis, and false for a connection error or a timeout. */
 export function isRefusal(error: unknown): error is Error {
@@ -66,7 +78,7 @@ export async function openAdmin(endpoint: NodeEndpoint, timeoutMs: number): Prom
         throw new LockbenchError(
           'BAD_ARGUMENT',
           `${endpoint.host}:${endpoint.port} refuses the database ${endpoint.database}: ${cause.message}`,
-          'Use another number in --redis, or none.',
+          'Use another database number in --redis, or omit it.',
         );
       });
   } catch (error) {
@@ -82,11 +94,11 @@ type Settle<T> = (resolve: (value: T) => void, refuse: (message: string) => void
 class AdminConnection implements RedisAdmin {
   readonly opened: Promise<void>;
   readonly #connection: RawConnection;
-  readonly #waiting = new Set<(reason: string) => void>();
+  readonly #waiting = new Set<(reason: ConnectionError) => void>();
   readonly #listeners = new Set<() => void>();
   #onMessage = (_payload: string): void => {};
   /** The reason why the connection has ended. Null while the connection is open. */
-  #endReason: string | null = null;
+  #endReason: ConnectionError | null = null;
 
   constructor(
     private readonly endpoint: NodeEndpoint,
@@ -96,8 +108,8 @@ class AdminConnection implements RedisAdmin {
     this.opened = this.#withTimeout((resolve) => (opened = resolve));
     const events: RawConnectionEvents = {
       opened: () => opened(),
-      closed: (reason) => {
-        if (this.#endWith(reason)) for (const listener of this.#listeners) listener();
+      closed: (reason, cause) => {
+        if (this.#endWith(new ConnectionError(reason, cause))) for (const listener of this.#listeners) listener();
       },
       message: (_, payload) => this.#onMessage(payload),
     };
@@ -123,7 +135,7 @@ class AdminConnection implements RedisAdmin {
   }
 
   close(): void {
-    this.#endWith('closed');
+    this.#endWith(new ConnectionError('closed', 'closed'));
     this.#connection.destroy();
   }
 
@@ -133,11 +145,11 @@ class AdminConnection implements RedisAdmin {
         stopTimer();
         this.#waiting.delete(reject);
       };
-      const reject = (reason: string): void => {
+      const reject = (reason: ConnectionError): void => {
         end();
-        rejectWith(new Error(reason));
+        rejectWith(reason);
       };
-      const stopTimer = after(this.timeoutMs, () => reject('timed out'));
+      const stopTimer = after(this.timeoutMs, () => reject(new ConnectionError('timed out', 'timeout')));
       if (this.#endReason !== null) return reject(this.#endReason);
       this.#waiting.add(reject);
       settle(
@@ -153,7 +165,7 @@ class AdminConnection implements RedisAdmin {
     });
   }
 
-  #endWith(reason: string): boolean {
+  #endWith(reason: ConnectionError): boolean {
     if (this.#endReason !== null) return false;
     this.#endReason = reason;
     for (const reject of this.#waiting) reject(reason);
@@ -166,58 +178,60 @@ export function addressText(endpoint: Endpoint): string {
   return `${endpoint.tls ? 'rediss' : 'redis'}://${host}:${endpoint.port}`;
 }
 
-const noAnswer = 'the server does not answer';
-const closedConnection = 'the server closed the connection';
+type Explanation = readonly [reason: string, hint: string];
 
-/** Maps connection errors to a reason and a hint for the user. The first matching pattern wins. */
-const reasons: readonly (readonly [pattern: RegExp, reason: string, hint: string])[] = [
-  [/NOAUTH/, 'the server asks for a password', passwordHint],
-  [/WRONGPASS|invalid password/, 'the server refuses this user name or password', passwordHint],
+const problems: Readonly<Record<ConnectionProblem, Explanation>> = {
+  protocol: ['this is not a Redis server, because it uses another protocol', 'Correct the host and port in --redis.'],
+  timeout: ['the server did not reply', 'Check that the server is running and that no firewall blocks the connection.'],
+  closed: [
+    'the server closed the connection',
+    'The server may expect TLS. In this case, use rediss:// instead of redis://.',
+  ],
+};
+
+/** Explains the error messages of Redis and Node. The first matching pattern wins. */
+const reasons: readonly (readonly [RegExp, Explanation])[] = [
+  [/NOAUTH/, ['the server asks for a password', passwordHint]],
+  [/WRONGPASS|invalid password/, ['the server refuses this user name or password', passwordHint]],
   [
     /AUTH.*without any password/s,
-    'the server uses no password, but you have set one',
-    'Unset LOCKBENCH_REDIS_PASSWORD, or remove --redis-auth-file.',
+    [
+      'the server uses no password, but you have set one',
+      'Unset LOCKBENCH_REDIS_PASSWORD, or remove --redis-auth-file.',
+    ],
   ],
   [
     /ECONNREFUSED/,
-    'no server is listening at this address',
-    'Start the server, or correct the host and port in --redis.',
+    ['no server is listening at this address', 'Start the server, or correct the host and port in --redis.'],
   ],
-  [
-    /not understood/,
-    'this is not a Redis server, because it uses another protocol',
-    'Correct the host and port in --redis.',
-  ],
-  [/ENOTFOUND|EAI_AGAIN/, 'there is no host with this name', 'Correct the host name in --redis.'],
-  [/timed out|ETIMEDOUT/i, noAnswer, 'Check that the server is running and that no firewall blocks the connection.'],
+  [/ENOTFOUND|EAI_AGAIN/, ['there is no host with this name', 'Correct the host name in --redis.']],
+  [/timed out|ETIMEDOUT/i, problems.timeout],
   [
     /self.signed|unable to (verify|get)|certificate|altname/i,
-    'this machine does not trust the TLS certificate of the server',
-    'Set NODE_EXTRA_CA_CERTS to the file with the CA certificate of the server, such as /path/to/ca.pem.',
+    [
+      'this machine does not trust the TLS certificate of the server',
+      'Set NODE_EXTRA_CA_CERTS to the file with the CA certificate of the server, such as /path/to/ca.pem.',
+    ],
   ],
   [
     /wrong version number|EPROTO|packet length/i,
-    'the server does not use TLS on this port',
-    'Use redis:// instead of rediss://.',
+    ['the server does not use TLS on this port', 'Use redis:// instead of rediss://.'],
   ],
-  [
-    /closed|ECONNRESET|EPIPE/i,
-    closedConnection,
-    'The server may expect TLS. In this case, use rediss:// instead of redis://.',
-  ],
+  [/closed|ECONNRESET|EPIPE/i, problems.closed],
 ];
 
 function unreachable(endpoint: NodeEndpoint, timeoutMs: number, error: unknown): LockbenchError {
   const { message } = error as Error;
-  const match = reasons.find(([pattern]) => pattern.test(message));
+  const problem = error instanceof ConnectionError ? error.problem : undefined;
+  const match = problem === undefined ? reasons.find(([pattern]) => pattern.test(message))?.[1] : problems[problem];
   const secret = endpoint.password;
   const text = secret === undefined || secret === '' ? message : message.replaceAll(secret, '***');
-  const limit = match?.[1] === noAnswer ? ` within ${timeoutMs} ms` : '';
-  const reason = match === undefined ? text : `${match[1]}${limit} (${text})`;
+  const limit = match === problems.timeout ? ` within ${timeoutMs} ms` : '';
+  const reason = match === undefined ? text : `${match[0]}${limit} (${text})`;
   // A timeout or a closed connection during the TLS handshake often means that the server does not use TLS.
   const hint =
-    endpoint.tls && (match?.[1] === noAnswer || match?.[1] === closedConnection)
+    endpoint.tls && (match === problems.timeout || match === problems.closed)
       ? 'The server may not use TLS on this port. In this case, use redis:// instead of rediss://.'
-      : (match?.[2] ?? '');
+      : (match?.[1] ?? '');
   return new LockbenchError('UNREACHABLE', `cannot connect to ${addressText(endpoint)}: ${reason}`, hint);
 }

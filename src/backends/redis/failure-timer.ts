@@ -6,7 +6,7 @@ export const hostedTimer: FailureTimer = {
   option: 'downAfter',
   defaultMs: 3000,
   productMs: null,
-  words: 'the hosted address moves to a replica after',
+  words: 'the managed endpoint moves to a replica after',
 };
 
 /** The setting `cluster-node-timeout`. The election of a replica adds 0.5 to 1 s. */
@@ -16,7 +16,7 @@ export const clusterTimer: FailureTimer = {
   // A shorter timeout could also replace servers that are only busy.
   defaultMs: 500,
   productMs: 15_000,
-  words: 'Redis Cluster gives up on a primary after a node timeout of',
+  words: 'Redis Cluster marks a primary as failed after a node timeout of',
 };
 
 export const sentinelTimer: FailureTimer = {
@@ -26,5 +26,5 @@ export const sentinelTimer: FailureTimer = {
   // A sentinel can need a second to connect to a new primary. With a shorter timer, it starts another failover.
   inZonesMs: (farthestMs) => 1200 + 5 * farthestMs,
   productMs: 30_000,
-  words: 'Sentinel gives up on a primary after',
+  words: 'Sentinel marks a primary as down after',
 };

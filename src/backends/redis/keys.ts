@@ -64,7 +64,7 @@ async function* batches(pattern: string, admin: Pick<Admin, 'call'>): AsyncGener
     if (nowMs() > limit) {
       throw new LockbenchError(
         'UNREACHABLE',
-        `the server contains so many keys that lockbench could not search them within ${scanLimitMs / 1000} s`,
+        `the server contains so many keys that lockbench could not scan them within ${scanLimitMs / 1000} s`,
         'Use a test server with fewer keys. A benchmark would also slow down the other users of this server.',
       );
     }

@@ -147,7 +147,7 @@ describe('a Redis Cluster with one shard', { timeout: 60_000 }, () => {
     async () => {
       const cluster = ['--cluster-enabled', 'yes', '--cluster-announce-ip', '127.0.0.1'];
       const endpoint = await start(['ROLE'], ...cluster, '--cluster-config-file', 'one-shard.conf');
-      await expect(use(single, [endpoint])).rejects.toThrow('a Redis Cluster that does not work: CLUSTERDOWN');
+      await expect(use(single, [endpoint])).rejects.toThrow('a Redis Cluster that is down: CLUSTERDOWN');
       await call(endpoint, 'CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
       while (!String(await call(endpoint, 'CLUSTER', 'INFO')).includes('cluster_state:ok')) await delay(20);
 

@@ -81,7 +81,7 @@ async function verifyOnlyShard(fleet: Fleet, member: Member, keyPrefix: string):
   if (down !== undefined)
     throw new LockbenchError(
       'WRONG_ROLE',
-      `${nameOf(member)} belongs to a Redis Cluster that does not work: ${down}`,
+      `${nameOf(member)} belongs to a Redis Cluster that is down: ${down}`,
       'Each of the 16384 hash slots needs a running primary. The Redis command CLUSTER INFO shows how many have one.',
     );
 }
@@ -126,7 +126,7 @@ async function verifyReplicas(fleet: Fleet, settings: Settings): Promise<void> {
       if (ids[i] !== ids[0]) throw notReplica('their replication IDs (master_replid) differ');
       continue;
     }
-    await withTestKey(fleet, primary, settings, `that ${nameOf(member)} copies the primary`, async (isOn) => {
+    await withTestKey(fleet, primary, settings, `that ${nameOf(member)} replicates the primary`, async (isOn) => {
       const untilMs = nowMs() + copyLimitMs;
       while (!(await isOn(member))) {
         if (nowMs() > untilMs) throw notReplica(`a new key did not arrive there within ${copyLimitMs / 1000} s`);

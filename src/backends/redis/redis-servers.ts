@@ -45,7 +45,7 @@ export const redisServers: BackendServers = {
   findProcesses(persistence) {
     const binary = findRedis();
     if (binary === null)
-      return { missing: 'there is no redis-server or valkey-server on PATH or in the cache folder of lockbench' };
+      return { missing: "there is no redis-server or valkey-server on PATH or in lockbench's cache folder" };
     return {
       adminCommands: { ...adminCommands, ...clientListing },
       async programs(roles, runFolder, peers) {
@@ -110,7 +110,7 @@ async function awaitReplicas(fleet: Fleet, areNew: boolean): Promise<void> {
   if (confirmed >= replicas) return;
   throw new LockbenchError(
     'SERVER_FAILED',
-    `after ${readyLimitMs / 1000} s, only ${confirmed} of ${replicas} replicas had copied the data of the primary`,
+    `after ${readyLimitMs / 1000} s, only ${confirmed} of ${replicas} replicas had synced with the primary`,
     'Look for errors in the logs of the replicas. The primary may refuse their connections, or its data may ' +
       'be too large to copy in this time.',
   );

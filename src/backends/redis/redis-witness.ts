@@ -104,5 +104,5 @@ function changeBetween(before: State, now: State, isIntact: boolean): DetectedCh
 }
 
 function describeEviction(server: string): string {
-  return `${server} deleted keys because its memory was full`;
+  return `${server} evicted keys because its memory was full`;
 }

@@ -6,5 +6,5 @@ export const failureTimer: FailureTimer = {
   defaultMs: 1000,
   inZonesMs: (farthestMs) => 10 * farthestMs,
   productMs: 10_000,
-  words: 'ZooKeeper gives up on a killed leader at once, and on a silent one after',
+  words: 'ZooKeeper detects a crashed leader immediately, and an unresponsive one after',
 };

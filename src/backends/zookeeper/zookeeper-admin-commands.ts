@@ -53,7 +53,7 @@ export function zookeeperAdminCommands(durability: string): AdminCommands {
           // own session times out.
           return {
             describe: (server) =>
-              `a test entry of lockbench disappeared from ${server}, so locks may also have disappeared`,
+              `lockbench's marker node disappeared from ${server}, so locks may also have disappeared`,
             kind: 'doubts',
           };
         },

@@ -32,7 +32,7 @@ export async function openZookeeperAdmin(endpoint: NodeEndpoint, limitMs: number
     /** Sends a ZooKeeper "four-letter word" command, such as `ruok`. A forbidden command returns an error text. */
     WORD: async (word) => {
       const answer = await sendAdminCommand(String(word), endpoint, limitMs);
-      if (answer === '') throw unreachable(endpoint, 'the server closed the connection without an answer');
+      if (answer === '') throw unreachable(endpoint, 'the server closed the connection without a reply');
       return answer;
     },
     CHILDREN: async (path) => {

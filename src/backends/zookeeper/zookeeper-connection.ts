@@ -192,7 +192,7 @@ export class ZookeeperConnection {
     if (xid === watchXid) return this.events.changed(readWatchedPath(frame));
     const request = this.#unanswered.shift();
     if (request?.xid !== xid)
-      throw new Error(`ZooKeeper answered in the wrong order: request ${xid} before request ${request?.xid ?? 'none'}`);
+      throw new Error(`ZooKeeper replied in the wrong order: request ${xid} before request ${request?.xid ?? 'none'}`);
     const failure = error === 0 ? null : failureOf(error);
     if (failure?.refusal !== 'expired' && failure?.refusal !== 'other') {
       this.events.heard(Buffer.from(zxid));

@@ -14,14 +14,14 @@ export function sendAdminCommand(word: string, { host, port }: Endpoint, limitMs
     const socket = connect({ host, port, noDelay: true });
     let text = '';
     const stopTimer = after(limitMs, () =>
-      socket.destroy(new Error(`the server did not answer the command ${word} within ${limitMs} ms`)),
+      socket.destroy(new Error(`the server did not reply to the command ${word} within ${limitMs} ms`)),
     );
     socket.setEncoding('utf8');
     socket.on('connect', () => socket.write(word));
     socket.on('data', (chunk: string) => {
       text += chunk;
       if (text.length > maxAnswerBytes)
-        socket.destroy(new Error(`the answer to the command ${word} is too long, so this is probably not ZooKeeper`));
+        socket.destroy(new Error(`the reply to the command ${word} is too long, so this is probably not ZooKeeper`));
     });
     socket.on('error', (error) => {
       stopTimer();
@@ -38,7 +38,7 @@ export function unreachable({ host, port }: Pick<Endpoint, 'host' | 'port'>, rea
   return new LockbenchError(
     'UNREACHABLE',
     `cannot connect to ZooKeeper at ${host}:${port}: ${reason}`,
-    'Check that ZooKeeper is running at this address. Use its port for clients, which is usually 2181.',
+    'Check that ZooKeeper is running at this address. Use its client port, which is usually 2181.',
   );
 }
 

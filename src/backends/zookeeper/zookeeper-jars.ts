@@ -40,11 +40,11 @@ export function findZookeeper(): ZookeeperJars | Missing {
   if (jars === null)
     return {
       missing:
-        'BENCH_ZOOKEEPER is not set, and there is no zookeeper.jar in /usr/share/java or in the cache folder of lockbench',
+        "BENCH_ZOOKEEPER is not set, and there is no zookeeper.jar in /usr/share/java or in lockbench's cache folder",
     };
   if (java === null)
     return {
-      missing: 'ZooKeeper needs Java, but there is none in JAVA_HOME, on PATH or in the cache folder of lockbench',
+      missing: "ZooKeeper needs Java, but there is none in JAVA_HOME, on PATH or in lockbench's cache folder",
     };
   return { java, ...jars };
 }

@@ -75,7 +75,7 @@ export class ZkSession implements ZookeeperSession {
     this.#pulse = new SessionHeartbeat(settings.timeoutMs, {
       lapsed: () => this.#emit('lapsed'),
       heartbeatDue: () => this.#connection?.sendHeartbeat(),
-      silent: (forMs) => this.#connection?.end(`ZooKeeper did not answer for ${Math.round(forMs)} ms`),
+      silent: (forMs) => this.#connection?.end(`ZooKeeper did not reply for ${Math.round(forMs)} ms`),
     });
     this.#current = settings.first % settings.endpoints.length;
     this.#connect();

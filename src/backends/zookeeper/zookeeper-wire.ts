@@ -111,7 +111,7 @@ export function failureOf(error: number): ZookeeperFailure {
   return {
     ...(prohibitions[error] ?? {
       code: 'ERR',
-      message: `ZooKeeper answered with the error code ${error} (${refusal})`,
+      message: `ZooKeeper replied with the error code ${error} (${refusal})`,
     }),
     fate: ambiguousCodes.has(error) ? 'maybe-executed' : 'not-executed',
     refusal,

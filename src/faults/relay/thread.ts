@@ -49,7 +49,7 @@ export class RelayThread {
   /** Do not use this constructor directly. Call `openRelayThread`, which also waits until the thread is ready. */
   constructor(onReady: () => void, onLost: (error: LockbenchError) => void) {
     const lost = (reason: string, cause?: unknown): void => {
-      this.#end ??= new LockbenchError('WORKER_LOST', `the relay thread ${reason}`, '', { cause });
+      this.#end ??= new LockbenchError('WORKER_LOST', `the proxy thread ${reason}`, '', { cause });
       for (const { reject } of this.#pending.values()) reject(this.#end);
       this.#pending.clear();
       onLost(this.#end);
@@ -59,7 +59,7 @@ export class RelayThread {
       else this.#settle(message);
     });
     this.#worker.on('error', (error: Error) => lost(`failed: ${error.name}: ${error.message}`, error));
-    this.#worker.on('exit', (code) => lost(`ended with code ${code}`));
+    this.#worker.on('exit', (code) => lost(`exited with code ${code}`));
   }
 
   /**
@@ -94,7 +94,7 @@ export class RelayThread {
   }
 
   async close(): Promise<void> {
-    this.#end ??= new LockbenchError('WORKER_LOST', 'the relay thread has already ended');
+    this.#end ??= new LockbenchError('WORKER_LOST', 'the proxy thread has already exited');
     await this.#worker.terminate();
   }
 

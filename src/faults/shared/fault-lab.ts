@@ -264,7 +264,7 @@ function requireLink(link: FaultLink | null): FaultLink {
   if (link !== null) return link;
   throw new LockbenchError(
     'INTERNAL',
-    'a fault tried to change a connection that has no relay',
+    'a fault tried to change a connection that has no proxy',
     'Set needs.relay or needs.replicationRelay in the code of the fault.',
   );
 }

@@ -46,7 +46,7 @@ export function sharedSessionsError(
   return new LockbenchError(
     'BAD_PLAN',
     `the fault ${fault.name} ends the PostgreSQL sessions of one client, but behind the connection pooler ${pooler.host}:${pooler.port} other clients use the same sessions`,
-    'Connect to PostgreSQL directly, or use session pooling. Or use the fault pause-before-write, which only pauses the client.',
+    'Connect to PostgreSQL directly, or use session pooling. Or use the fault pause-before-write, which only stalls the client.',
   );
 }
 

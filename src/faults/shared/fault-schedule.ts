@@ -232,5 +232,5 @@ function namesOf(servers: readonly FaultServer[]): readonly string[] {
 }
 
 function failedBecause(why: string): string {
-  return `lockbench could not cause the fault, because ${why}`;
+  return `lockbench could not inject the fault, because ${why}`;
 }

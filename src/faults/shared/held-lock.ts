@@ -105,10 +105,10 @@ export function keepHoldersInside({ contenders }: FaultLab, mostMs: number): () 
 }
 
 const missedEvents: Readonly<Record<FaultEvent, string>> = {
-  'acquire-sent': 'no client asked for the lock',
-  granted: 'no client got the lock',
+  'acquire-sent': 'no client requested the lock',
+  granted: 'no client acquired the lock',
   checked: 'no client checked its lease before a write',
-  'extend-sent': 'no client asked for a longer lease',
+  'extend-sent': 'no client tried to renew its lease',
 };
 
 /** Creates the error for a fault whose trigger event did not happen `nth` times within the time limit. */
@@ -177,8 +177,7 @@ function whyNoProof(
   hitServers: readonly FaultServer[],
 ): string | null {
   if (topology.kind !== 'quorum' && topology.kind !== 'redis-cluster') return null;
-  if (knowing.length === 0)
-    return 'lockbench did not find the lock on any server, so it could not choose a server that stores the lock';
+  if (knowing.length === 0) return 'lockbench did not find the lock on any server, so it could not choose a target';
   const without = hitServers.filter((server) => !knowing.includes(server));
   if (without.length > 0) return `${names(without)} never stored the lock, so the fault could not delete it there`;
   if (hitServers.length <= claims.toleratesLoss) return null;
@@ -219,6 +218,6 @@ export function targetLock(
       await Promise.all(hitServers.map(kill));
       if (!noticesKill) markHit();
     },
-    probe: () => Promise.resolve(wasHeld ? why : 'the client no longer had the lock when the fault hit the servers'),
+    probe: () => Promise.resolve(wasHeld ? why : 'the client no longer held the lock when the fault hit the servers'),
   };
 }

@@ -29,5 +29,5 @@ export function whyTooLateToAsk(
   ];
   const tooShort = limits.filter(({ endMs }) => endMs <= backMs + neededMs).map(({ option }) => option);
   if (tooShort.length === 0) return null;
-  return `other clients had too little time to reconnect and ask for it. Use a longer ${tooShort.join(' and ')}`;
+  return `other clients had too little time to reconnect and request it. Use a longer ${tooShort.join(' and ')}`;
 }

@@ -39,14 +39,14 @@ export async function pauseHolder(
 export function describePause(caught: AffectedContender, ms: number, moment: string): InjectedFault {
   const lasts = caught.over.then(() => {});
   return {
-    what: `lockbench paused worker ${caught.worker} for ${Math.round(ms)} ms ${moment}`,
+    what: `lockbench stalled worker ${caught.worker} for ${Math.round(ms)} ms ${moment}`,
     atMs: caught.atMs,
     lasts,
     async probe() {
       const { stoodStillMs } = await caught.over;
       return stoodStillMs >= ms
         ? null
-        : `the pause lasted only ${Math.round(stoodStillMs)} ms instead of ${Math.round(ms)} ms`;
+        : `the stall lasted only ${Math.round(stoodStillMs)} ms instead of ${Math.round(ms)} ms`;
     },
   };
 }

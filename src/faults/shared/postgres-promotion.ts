@@ -56,8 +56,8 @@ export async function promoteCutOffReplica(lab: FaultLab): Promise<InjectedFault
   const during = `while ${chosen.name} had no connection to the primary`;
   const before =
     holder === null
-      ? `no client got a lock ${during}${hasCommitWaited ? ', because commits waited for the replica' : ''}`
-      : `client ${holder.name} got the lock on key ${holder.key} ${during}`;
+      ? `no client acquired a lock ${during}${hasCommitWaited ? ', because commits waited for the replica' : ''}`
+      : `client ${holder.name} acquired the lock on key ${holder.key} ${during}`;
   return {
     what: `${before}; then lockbench killed the primary and promoted ${chosen.name}`,
     atMs,

@@ -65,10 +65,10 @@ export async function cutOff(lab: FaultLab, replica: FaultServer): Promise<CutOf
  */
 export function describeCutOff({ holder, grantsOnPrimary }: CutOff, replicas: string): string {
   const during = `while ${replicas} had no connection to the primary`;
-  if (holder !== null) return `client ${holder.name} got the lock on key ${holder.key} ${during}`;
+  if (holder !== null) return `client ${holder.name} acquired the lock on key ${holder.key} ${during}`;
   return grantsOnPrimary > 1
-    ? `no client got a lock ${during}, although the primary stored ${grantsOnPrimary} new locks`
-    : `no client got a lock ${during}`;
+    ? `no client acquired a lock ${during}, although the primary stored ${grantsOnPrimary} new locks`
+    : `no client acquired a lock ${during}`;
 }
 
 /** Starts to count the locks that the primary grants. The returned function stops the count and returns the result. */

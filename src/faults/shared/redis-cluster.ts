@@ -43,7 +43,9 @@ export async function failOverInCluster(lab: FaultLab, held: HeldLockTarget): Pr
   const { server: promoted, promotedMs, value } = promotion;
   const lateMs = promotedMs - (holder.validUntilMs ?? Infinity);
   const ttlSeconds = Math.max(5, Math.ceil((promotedMs - atMs) / 1000) + 3);
-  const tooLate = `the lease had ended ${Math.round(lateMs)} ms before a replica took over, so the failover could not break the lock. Use a longer --ttl, such as --ttl ${ttlSeconds}s`;
+  const tooLate =
+    `the lease had expired ${Math.round(lateMs)} ms before a replica took over, so the failover could not break the ` +
+    `lock. Use a longer --ttl, such as --ttl ${ttlSeconds}s`;
   const isLost = lateMs < 0 && value !== lock;
   const result = lateMs >= 0 ? '' : `; ${promoted.name} ${isLost ? 'did not store' : 'stored'} the lock`;
   return {
@@ -101,7 +103,7 @@ export async function waitForUnreplicatedLock(lab: FaultLab): Promise<HeldLockTa
     const reconnectedMs = lab.nowMs() + reconnectLimitMs;
     while ((await countReplicas(primary!)) < replicas && lab.nowMs() < reconnectedMs) await delay(pollMs);
   }
-  throw new Error('no client got a lock that only the primary stored');
+  throw new Error('no client acquired a lock that only the primary stored');
 }
 
 /**

@@ -52,7 +52,7 @@ export async function cutOffReplicas(
     if (lab.nowMs() > untilMs && holder === null) {
       if (!hasMissed) return { atMs, holder, grantsOnPrimary: maxTried };
       throw new Error(
-        'the lock was never free when the replicas lost their connection. Use longer pauses, such as --think 100ms',
+        'the lock was always held when the replicas were disconnected. Use a longer think time, such as --think 100ms',
       );
     }
     const name = holder === null ? null : lab.keyPrefix + holder.key;
@@ -104,12 +104,12 @@ export async function watchPromotion(lab: FaultLab): Promise<() => Promise<Promo
 /** Returns text such as "the sentinels promoted replica 1 after 889 ms, and announced it to clients after 1850 ms". */
 export function describePromotion({ server, writableMs, toldMs, isHosted }: Promotion, sinceMs: number): string {
   const after = (atMs: number): string => `after ${Math.round(atMs - sinceMs)} ms`;
-  if (isHosted) return `the address moved to ${server.name} ${after(toldMs)}`;
+  if (isHosted) return `the managed endpoint moved to ${server.name} ${after(toldMs)}`;
   return `the sentinels promoted ${server.name} ${after(writableMs)}, and announced it to clients ${after(toldMs)}`;
 }
 
 export function stepsOf({ server, writableMs, toldMs, isHosted }: Promotion): NonNullable<InjectedFault['steps']> {
-  if (isHosted) return [{ atMs: toldMs, what: `the address moved to ${server.name}` }];
+  if (isHosted) return [{ atMs: toldMs, what: `the managed endpoint moved to ${server.name}` }];
   return [
     { atMs: writableMs, what: `the sentinels promoted ${server.name}` },
     { atMs: toldMs, what: `the sentinels told clients that ${server.name} is the new primary` },

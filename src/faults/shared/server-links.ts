@@ -93,7 +93,7 @@ export function direct(endpoints: readonly NodeEndpoint[]): ServerLinks {
     addressForPeers: (server) => endpoints[server],
     movePrimary: () =>
       Promise.reject(
-        new Error('lockbench cannot connect clients to another server, because their connections have no relay'),
+        new Error('lockbench cannot redirect clients to another server, because their connections have no proxy'),
       ),
     close: () => Promise.resolve(),
   };

@@ -51,7 +51,8 @@ async function waitForServer(
   return null;
 }
 
-const noPlannedSwitch = (): Promise<never> => Promise.reject(new Error('these servers have no planned switch'));
+const noPlannedSwitch = (): Promise<never> =>
+  Promise.reject(new Error('these servers do not support a planned failover'));
 
 /** A cluster elects a new leader. Independent servers replace nothing. */
 function majoritySwitch(lab: FaultLab): PrimarySwitch {

@@ -7,7 +7,7 @@ import { judged, recordsMissing, undecided } from './shared/verdict.js';
 
 export default {
   name: 'accounting',
-  help: 'lockbench recorded one result for each attempt to get a lock, and one release for each grant',
+  help: 'lockbench recorded one result for each request, and one release for each successful acquire',
   open(history) {
     const { counters: c } = history;
     let count = 0;

@@ -10,7 +10,7 @@ import { because, judged, undecided } from './shared/verdict.js';
 
 export default {
   name: 'availability',
-  help: 'clients can get the lock while servers are down, as long as the lock is designed for this',
+  help: 'clients can acquire the lock while servers are down, up to the number that the lock claims to tolerate',
   open(history, context) {
     const { toleratesDown } = context.claims;
     const outages = serversDown(history, context);

@@ -20,7 +20,7 @@ interface Late {
 
 export default {
   name: 'contiguity',
-  help: 'when the next holder begins to use the protected data, the previous holder no longer uses it',
+  help: 'the previous holder has stopped using the protected data before the next holder starts',
   open(history, context) {
     // Skips the check if the lock's only purpose is to avoid duplicate work. Two holders then damage no data.
     if (history.resource?.kind !== 'server' || context.harm?.costOnly === true) return null;

@@ -11,7 +11,7 @@ const busyMachineMs = 1000;
 
 export default {
   name,
-  help: 'if clients wait for a free lock, one of them soon gets it',
+  help: 'if clients are waiting and nobody holds the lock, one of them soon acquires it',
   open(history, context) {
     // The fault `failover` has a verdict of its own about recovery, which only a threshold turns into a failure.
     if (history.faults.some(isFailover)) return null;

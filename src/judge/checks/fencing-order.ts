@@ -44,7 +44,7 @@ interface Problem {
 
 export default {
   name: 'fencing-order',
-  help: 'each new holder gets a larger fencing token, and writes with an old token are rejected',
+  help: 'each new holder receives a higher fencing token, and writes with a stale token are rejected',
   open(history, context) {
     if (context.claims.fences !== true || history.resource?.kind !== 'server') return null;
     const { rows } = history.resource;

@@ -9,7 +9,7 @@ const maxEvidence = 5;
 
 export default {
   name: 'granted-in-time',
-  help: 'no client gets a lock whose lease has already ended',
+  help: 'no acquire returns a lease that has already expired',
   open(history, context) {
     const { exclusion } = context.claims;
     const hasWrongClocks = history.faults.some(({ breaksClocks }) => breaksClocks);

@@ -20,7 +20,7 @@ const maxEvidence = 4;
 
 export default {
   name,
-  help: 'no update of the protected data is lost or made twice',
+  help: 'no update of the protected data is lost or applied twice',
   open(history, context) {
     const { resource } = history;
     if (resource === null || context.harm?.costOnly === true) return null;

@@ -18,7 +18,7 @@ import { diagramSourceOf } from './shared/diagram-source.js';
 
 export default {
   name: 'overstay',
-  help: 'a client stops its work before another client gets its lock',
+  help: 'a client stops working before another client acquires its lock',
   open(history, context) {
     let wereAllStarved = true;
     const sweep = new OverlapSweep(history.rows.keys, (atNs, kind) => {

@@ -10,7 +10,7 @@ const withoutProof = rowFlags.unknown | rowFlags.releaseUnknown | rowFlags.open 
 
 export default {
   name: 'validity-honoured',
-  help: 'no lock disappears from the servers before its lease ends',
+  help: 'no lock disappears from the servers before its lease expires',
   open(history, context) {
     const { exclusion, toleratesLoss } = context.claims;
     let vanished = 0;

@@ -124,10 +124,10 @@ class CheckedClient implements Client {
 
   async extend(grant: Grant, ttlMs: number): Promise<ExtendOutcome> {
     const { session } = this;
-    if (session.extend === undefined) throw new NotApplicable('this strategy cannot extend a lease');
+    if (session.extend === undefined) throw new NotApplicable('this strategy cannot renew a lease');
     const outcome = await this.#call('extend', 2 * this.boundMs, () => session.extend!(grant, ttlMs));
     checkExtend(outcome);
-    if (outcome.kind === 'refused') throw new NotApplicable('this strategy cannot extend a lease');
+    if (outcome.kind === 'refused') throw new NotApplicable('this strategy cannot renew a lease');
     return outcome;
   }
 
@@ -182,9 +182,9 @@ const longNameLength = 100;
 
 function notAcquiredMessage(key: string, waitMs: number, tookMs: number, outcome: AcquireOutcome): string {
   const nameLength = key.length < longNameLength ? '' : `. The lock name has ${key.length} characters`;
-  if (waitMs === 0) return `the lock was free, but acquire() returned ${shown(outcome)}${nameLength}`;
+  if (waitMs === 0) return `nobody held the lock, but acquire() returned ${shown(outcome)}${nameLength}`;
   const result = `acquire() returned ${shown(outcome)} after ${tookMs.toFixed(0)} ms`;
-  return `the client did not get the lock: ${result} (maximum waiting time: ${waitMs} ms)${nameLength}`;
+  return `the client did not acquire the lock: ${result} (wait timeout: ${waitMs} ms)${nameLength}`;
 }
 
 /** Calls the lock and returns the result. Throws a Violation if the call fails or takes longer than `limitMs`. */

@@ -132,7 +132,7 @@ const impossible = new Map<string, readonly [code: string, failing: string, evid
     [
       `design('grants-all', async (key, r, env) => granted(key, env, r.ttlMs))`,
       'refuses-a-held-lock',
-      /granted the lock/,
+      /acquire\(\) succeeded/,
     ],
   ],
   [

@@ -10,15 +10,9 @@ import { ServerHosts } from '../../backends/open-servers.js';
 import { firstCase, missingClaims, type Contestant, type ConformCase } from './types.js';
 import { hostsSettings, type ServerChoice } from './case-servers.js';
 import { limits } from './limits.js';
-import {
-  conformSchemaVersion,
-  needsCompleteStrategy,
-  type CaseResult,
-  type ConformDocument,
-  type ContestantResult,
-} from './results.js';
+import { conformSchemaVersion, type CaseResult, type ConformDocument, type ContestantResult } from './results.js';
 import { lockFileCases, caseResult, realJobs, runLockFile, type Described, type LockFileSetup } from './lock-file.js';
-import { failedInBackground, notTested, wasTooBusy } from './run-case.js';
+import { notTested, wasTooBusy } from './run-case.js';
 
 export interface ConformPlan {
   readonly contestants: readonly Contestant[];
@@ -111,12 +105,13 @@ function casesForOthers(plan: ConformPlan, contestant: Contestant): readonly Con
 }
 
 function onlyForLockFiles(one: Described): CaseResult {
-  const evidence = 'this test is only for lock files';
+  const evidence = 'this test is only for adapters';
   return caseResult(one, { verdict: 'not-applicable', fails: false, evidence }, 0);
 }
 
 function notForLockFiles(one: Described): CaseResult {
-  return caseResult(one, { verdict: 'not-applicable', fails: false, evidence: needsCompleteStrategy }, 0);
+  const evidence = 'this test checks the return values of a full strategy, which an adapter does not provide';
+  return caseResult(one, { verdict: 'not-applicable', fails: false, evidence, reason: 'needs-full-strategy' }, 0);
 }
 
 /** Returns whether the lock comes from a user's simple lock file, rather than from a full `LockStrategy`. */
@@ -191,7 +186,7 @@ async function runInProcess(
       });
       if (signal.aborted) return [];
       // The error may come from a leftover timer of an earlier test case. Retry this test case in a new process.
-      if (i > 0 && failedInBackground(result)) return cases.slice(i);
+      if (i > 0 && result.reason === 'background-error') return cases.slice(i);
       onResult(result);
       const others = cases.slice(i + 1);
       if (one.name === firstCase && result.verdict === 'fail') {

@@ -39,7 +39,8 @@ const source = 'written for lockbench';
 
 export const realJobs: Described = {
   name: realJobsName,
-  behaviour: 'The lock holds during long jobs, failing jobs and jobs after a wait, with each fault at each step.',
+  behaviour:
+    'The lock stays correct with long jobs, failing jobs and jobs that had to wait, with each fault at each injection point.',
   source,
 };
 
@@ -47,7 +48,7 @@ export const lockFileCases: readonly LockFileCase[] = (
   [
     {
       name: 'never-has-two-holders',
-      behaviour: 'Clients can ask for a lock at the same moment, but two of them never work at the same time.',
+      behaviour: 'If clients request a lock concurrently, their jobs never overlap.',
       needs: ['same-moment'],
     },
     {
@@ -58,38 +59,38 @@ export const lockFileCases: readonly LockFileCase[] = (
     {
       name: 'works-after-script-flush',
       behaviour:
-        'Clients can still get and release a lock after all Lua scripts were deleted from Redis (SCRIPT FLUSH).',
+        'Clients can still acquire and release a lock after all Lua scripts were deleted from Redis (SCRIPT FLUSH).',
       needs: ['script-flush', 'restart'],
     },
     {
       name: 'keeps-waiting-while-a-server-restarts',
-      behaviour: 'A waiting client gets the lock after a server has crashed and restarted.',
+      behaviour: 'A waiting client acquires the lock after a server has crashed and restarted.',
       needs: ['restart'],
     },
     {
       name: 'does-not-grant-without-enough-answers',
-      behaviour: 'If the servers stop answering, a client that asks for a lock does not get it.',
+      behaviour: 'If the servers are unresponsive, no client acquires the lock.',
       needs: ['silent-connection'],
     },
     {
       name: 'expires-if-client-dies-while-acquiring',
-      behaviour: 'If a client dies while it is getting a lock, the lock expires.',
+      behaviour: 'If a client crashes during an acquire, the lock expires.',
       needs: ['crash-holder'],
     },
     {
       name: 'does-not-depend-on-client-clocks',
-      behaviour: 'A client whose clock is wrong does not get a lock that another client holds.',
+      behaviour: 'A client whose clock is wrong does not acquire a lock that another client holds.',
       needs: ['fast-clock'],
     },
     {
       name: 'works-with-some-servers-down',
-      behaviour: 'A client can get a lock while some servers are down, as long as a majority is up.',
+      behaviour: 'A client can acquire a lock while some servers are down, as long as a majority is up.',
       needs: ['minority-down-for-good'],
       needsQuorum: true,
     },
     {
       name: 'grants-only-with-a-quorum',
-      behaviour: 'A client does not get a lock that another client holds on a majority of the servers.',
+      behaviour: 'A client does not acquire a lock that another client holds on a majority of the servers.',
       needs: ['partition'],
       needsQuorum: true,
     },
@@ -123,15 +124,15 @@ function verdictOf(
   if (findings.some(({ isMistake }) => isMistake))
     return [
       'not-applicable',
-      `this test has no result of its own, because the first test (${realJobsName}) found a mistake`,
+      `this test has no result of its own, because the first test (${realJobsName}) found a bug`,
     ];
   if (needsQuorum === true && (topology.kind !== 'quorum' || topology.nodes < 3))
     return ['not-applicable', 'this test needs a lock on at least 3 independent servers (--nodes 3)'];
   if (needs.includes('script-flush') && backend !== 'redis') return ['not-applicable', 'this test is only for Redis'];
   if (needs.includes('fast-clock') && file!.startsWith('exec:'))
-    return ['not-applicable', 'lockbench cannot change the clock of a program'];
+    return ['not-applicable', 'lockbench cannot change the clock of an external program'];
   const isPlayed = needs.some((name) => coverage?.played[name] !== undefined) && !untested.includes('faults');
-  return isPlayed ? ['pass', ''] : ['undecided', 'the search did not play this'];
+  return isPlayed ? ['pass', ''] : ['undecided', 'the simulation did not run this test case'];
 }
 
 export function caseResult(one: Described, found: AttemptResult, tookMs: number): CaseResult {

@@ -15,9 +15,6 @@ export type CaseVerdict = 'pass' | 'fail' | 'not-claimed' | 'not-applicable' | '
 /** Name of the main test of a user's lock file. `lockbench --strategy FILE` runs the same test. */
 export const realJobsName = 'real-jobs';
 
-export const needsCompleteStrategy =
-  'this test needs the exact results of a complete strategy, but a lock file is tested with real jobs';
-
 export interface CaseResult {
   readonly case: string;
   readonly behaviour: string;
@@ -27,6 +24,13 @@ export interface CaseResult {
   readonly fails: boolean;
   /** Why the test case did not pass. If it passed, the limitations of the lock, one per line. May be empty. */
   readonly evidence: string;
+  /**
+   * Identifies the reasons that affect the run or its report. Missing for all others.
+   * - background-error: the lock threw an uncaught error, for example in a timer
+   * - machine-busy: the test is inconclusive, because it was starved of CPU
+   * - needs-full-strategy: the test cannot run on an adapter
+   */
+  readonly reason?: 'background-error' | 'machine-busy' | 'needs-full-strategy';
   /** Guarantees that the test case checks, but that the lock does not claim to give. */
   readonly missingClaims: readonly (keyof Claims)[];
   readonly durationMs: number;

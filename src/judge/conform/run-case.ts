@@ -20,20 +20,11 @@ const repeats = 2;
 /** Time in ms to wait after each test case. During this time, the lock may still throw errors in its timers. */
 const strayMs = 2;
 
-const backgroundError = 'the lock threw an error in the background, for example in a timer: ';
-
-/** Returns whether the test case failed because of an uncaught error, for example in a timer of the lock. */
-export function failedInBackground({ evidence }: CaseResult): boolean {
-  return evidence.startsWith(backgroundError);
+export function wasTooBusy({ reason }: CaseResult): boolean {
+  return reason === 'machine-busy';
 }
 
-const tooBusy = 'the machine was too busy for this test. Run it again with less load. Last attempt: ';
-
-export function wasTooBusy({ evidence }: CaseResult): boolean {
-  return evidence.startsWith(tooBusy);
-}
-
-export type AttemptResult = Pick<CaseResult, 'fails' | 'evidence'> & {
+export type AttemptResult = Pick<CaseResult, 'fails' | 'evidence' | 'reason'> & {
   readonly verdict: Exclude<CaseVerdict, 'not-claimed'>;
 };
 
@@ -86,7 +77,8 @@ async function decideCase(one: ConformCase, environment: Surroundings): Promise<
     else if (stalledMs < stallMs) return found;
     if (run <= repeats && !isTimedOut) continue;
     if (starvedRuns <= run / 2) return found;
-    return { verdict: 'undecided', fails: false, evidence: `${tooBusy}${found.evidence}` };
+    const evidence = `the machine was too busy for this test. Run it again with less load. Last attempt: ${found.evidence}`;
+    return { verdict: 'undecided', fails: false, evidence, reason: 'machine-busy' };
   }
 }
 
@@ -98,9 +90,9 @@ function whyNotApplicable({ masters = 0, control, replicas, ttl }: Needs, enviro
   if (control === true && !environment.control)
     return 'this test must stop servers, and that works only with --servers process';
   if (ttl === true && environment.claims.lease === 'session')
-    return 'this test needs a lease that ends after its TTL, but this strategy keeps a lock until its holder disconnects';
+    return 'this test needs a lease that expires after its TTL, but this strategy keeps a lock until its holder disconnects';
   if (ttl === true && environment.claims.lease === 'renewed')
-    return 'this test needs a lease that expires, but this strategy extends its leases automatically';
+    return 'this test needs a lease that expires, but this strategy renews its leases automatically';
   if (replicas === true && environment.replicas === 0)
     return 'this test needs replicas, but the servers of this lock have none';
   return null;
@@ -130,7 +122,8 @@ async function attemptCase(
     found = {
       verdict: 'fail',
       fails: true,
-      evidence: `${backgroundError}${hideSecrets(strayErrors[0]!)}`,
+      reason: 'background-error',
+      evidence: `the lock threw an error in the background, for example in a timer: ${hideSecrets(strayErrors[0]!)}`,
     };
   }
   return { found, stalledMs, dependsOnTime: world.dependsOnTime() };

@@ -21,7 +21,7 @@ export function delayUntil(atMs: number): Promise<void> {
   const leftMs = atMs - nowMs();
   ensure(
     leftMs <= limits.eventuallyMs,
-    `the client asked for a short lease, but the lease is still valid ${forHowLong(leftMs)}`,
+    `the client requested a short lease, but the lease is still valid ${forHowLong(leftMs)}`,
   );
   return new Promise((resolve) => void after(Math.max(0, leftMs), resolve));
 }
@@ -39,7 +39,7 @@ export async function ensureBusy(client: Client, key: string, situation = ''): P
   const more = situation === '' ? '' : `. ${situation}`;
   for (let i = 1; ; i += 1) {
     const outcome = await client.acquire(key);
-    ensure(outcome.kind !== 'granted', `acquire() granted the lock, although it was still held${more}`);
+    ensure(outcome.kind !== 'granted', `acquire() succeeded, although the lock was still held${more}`);
     if (outcome.kind === 'refused' && outcome.why === 'busy') return;
     ensure(
       i < tries,

@@ -56,5 +56,5 @@ function plain(key: string, value: unknown): unknown {
 
 /** Returns a duration for a message, such as "for 250 ms" or "without end". */
 export function forHowLong(ms: number, decimals = 0): string {
-  return ms === Infinity ? 'without end' : `for ${ms.toFixed(decimals)} ms`;
+  return ms === Infinity ? 'indefinitely' : `for ${ms.toFixed(decimals)} ms`;
 }

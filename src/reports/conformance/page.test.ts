@@ -13,7 +13,7 @@ describe('the page of conformance', () => {
     expect(first.name).toBe('redlock@quorum=all on ioredis, 5 masters');
     expect(second.name).toBe('redlock@quorum=all on node-redis, 5 masters');
     expect([first.durationMs, second.durationMs]).toEqual([7500, 1500]);
-    expect(first.summary).toBe('1 pass, 1 fail, 1 not promised, 1 not possible, 1 not tested because of an error');
+    expect(first.summary).toBe('1 passed, 1 failed, 1 not promised, 1 skipped, 1 not tested because of an error');
     expect(outcomesOf(first)).toEqual({
       kept: 'passed',
       broken: 'failure',
@@ -42,7 +42,7 @@ describe('the page of conformance', () => {
     expect(text).toMatch(
       /^redlock@quorum=all on ioredis, 5 masters failed 1 test: broken\. In this test,\s+two\s+<were> "inside"/,
     );
-    expect(text).toContain('1 pass, 1 fail, 1 not promised, 1 not possible, 1 not tested');
+    expect(text).toContain('1 passed, 1 failed, 1 not promised, 1 skipped, 1 not tested');
     expect(text).toMatch(/FAIL +broken\n +It behaves\.\n +two <were> "inside"/);
     expect(text).toMatch(/does not promise this behaviour \(ownerRelease\),\s+and\s+fails the test: gone/);
     expect(text).toContain('it uses no server: not-here');

@@ -2,7 +2,6 @@ import { withFullStop } from '../../base/command-line.js';
 import { claimNamesWithEarlierNames } from '../../base/earlier-names.js';
 import { sentinelCount, type Topology } from '../../contract/index.js';
 import {
-  needsCompleteStrategy,
   realJobsName,
   type CaseResult,
   type CaseVerdict,
@@ -32,10 +31,10 @@ interface Mark {
 const marks: Readonly<Record<CaseVerdict, Mark>> = {
   pass: { text: 'pass', outcome: 'passed' },
   fail: { text: 'FAIL', level: 'violation', outcome: 'failure' },
-  undecided: { text: 'not decided', level: 'warning', outcome: 'skipped' },
+  undecided: { text: 'inconclusive', level: 'warning', outcome: 'skipped' },
   error: { text: 'not tested', level: 'warning', outcome: 'error' },
   'not-claimed': { text: 'not promised', level: 'note', outcome: 'skipped' },
-  'not-applicable': { text: 'not possible', outcome: 'skipped' },
+  'not-applicable': { text: 'skipped', outcome: 'skipped' },
 };
 
 /** With more locks than this, a table with one column for each lock would be too wide to read. */
@@ -99,7 +98,7 @@ export function conformancePage(document: ConformDocument): Page {
 
 /** Returns a table with one row for each behaviour and one column for each lock. */
 function matrix(results: readonly ContestantResult[]): Matrix {
-  const shown = results.flatMap(({ cases }) => cases.filter(({ evidence }) => evidence !== needsCompleteStrategy));
+  const shown = results.flatMap(({ cases }) => cases.filter(({ reason }) => reason !== 'needs-full-strategy'));
   const names = [...new Set(shown.map((one) => one.case))];
   return {
     kind: 'matrix',
@@ -118,8 +117,10 @@ function matrix(results: readonly ContestantResult[]): Matrix {
 
 /** Returns a remark that says how many tests are hidden. Tests are hidden if they cannot run on a user's lock file. */
 function leftOutText({ cases }: ContestantResult): string {
-  const count = cases.filter(({ evidence }) => evidence === needsCompleteStrategy).length;
-  return count === 0 ? '' : ` (${count} of them are not listed, because they need a complete strategy)`;
+  const count = cases.filter(({ reason }) => reason === 'needs-full-strategy').length;
+  return count === 0
+    ? ''
+    : ` (${count} of them are not listed, because they need a full strategy instead of an adapter)`;
 }
 
 /** Returns a table with one row for each lock. */
@@ -139,7 +140,7 @@ function overview(results: readonly ContestantResult[]): Table {
       column('passed', 'pass'),
       column('failed', 'fail'),
       column('not promised', 'not-claimed'),
-      column('not possible', 'not-applicable'),
+      column('skipped', 'not-applicable'),
       ...(results.some((result) => count(result, 'error') > 0) ? [column('not tested', 'error')] : []),
     ],
     remarks: [],
@@ -180,9 +181,9 @@ function lockFileAnswer(result: ContestantResult): string[] {
     failures.length > 0
       ? failures
       : [
-          `no mistake was found in ${count(result, 'pass')} ${plural(count(result, 'pass'), 'test')}`,
+          `no bugs found in ${count(result, 'pass')} ${plural(count(result, 'pass'), 'test')}`,
           ...limits,
-          ...(undecided.length === 0 ? [] : [`not decided: ${inWords(undecided.map((one) => one.case))}`]),
+          ...(undecided.length === 0 ? [] : [`inconclusive: ${inWords(undecided.map((one) => one.case))}`]),
         ];
   return texts.map((text) => withFullStop(`${result.strategy}: ${text}`));
 }
@@ -229,18 +230,18 @@ function count({ cases }: ContestantResult, verdict: CaseVerdict): number {
 }
 
 /**
- * Returns the number of tests for each result, such as "12 pass, 1 fail, ...".
- * @param remark Text to append to the number of tests that are not possible
+ * Returns the number of tests for each result, such as "12 passed, 1 failed, ...".
+ * @param remark Text to append to the number of tests that are skipped
  */
 function countsText(result: ContestantResult, remark = ''): string {
   const errors = count(result, 'error');
   const undecided = count(result, 'undecided');
   return [
-    `${count(result, 'pass')} pass`,
-    `${count(result, 'fail')} fail`,
+    `${count(result, 'pass')} passed`,
+    `${count(result, 'fail')} failed`,
     `${count(result, 'not-claimed')} not promised`,
-    `${count(result, 'not-applicable')} not possible${remark}`,
-    ...(undecided > 0 ? [`${undecided} not decided`] : []),
+    `${count(result, 'not-applicable')} skipped${remark}`,
+    ...(undecided > 0 ? [`${undecided} inconclusive`] : []),
     ...(errors > 0 ? [`${errors} not tested because of an error`] : []),
   ].join(', ');
 }

@@ -62,9 +62,9 @@ export function debatePage(stories: DebateStories, versions: string): string {
           <h1>Charge the customer twice</h1>
           <p>
             Two workers have the same job: collect a bill of $20. So that only one of them does it, they use a lock.
-            Five servers remember who has it, and forget it after one second, because a dead worker could not give it
-            back. This lock is called Redlock. Salvatore Sanfilippo designed it. Martin Kleppmann wrote in 2016 that it
-            is not safe, and Sanfilippo replied that it is.
+            Five servers store the lock, and it expires after one second, because a crashed worker could not release it.
+            This lock is called Redlock. Salvatore Sanfilippo designed it. Martin Kleppmann wrote in 2016 that it is not
+            safe, and Sanfilippo replied that it is.
           </p>
         </header>
         <nav id="rounds" aria-label="Rounds"></nav>
@@ -77,8 +77,8 @@ export function debatePage(stories: DebateStories, versions: string): string {
         <div class="card" id="end"></div>
         <footer>
           <p>
-            Nothing here is drawn by hand. lockbench recorded each story with real Redis servers and unmodified locks,
-            in virtual time (${versions}).
+            Nothing here is drawn by hand. lockbench recorded each trace with real Redis servers and unmodified locks,
+            on a simulated clock (${versions}).
           </p>
         </footer>
         <noscript><p>This page needs JavaScript. It loads nothing from the network.</p></noscript>

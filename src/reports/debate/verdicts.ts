@@ -25,9 +25,9 @@ export function verdictOf(choice: DebateChoice, story: PaymentStory): DebateVerd
   const isPaidTwice = paid > billDollars;
   if (isPaidTwice && checksTokens)
     return {
-      title: 'The numbers began again',
+      title: 'The fencing tokens started over',
       reason:
-        'The only server has also forgotten the last number, and counts from 1 again. Numbers must come from a place that never forgets them.',
+        'The only server also lost its token counter, and counts from 1 again. Fencing tokens must come from a store that never loses them.',
       source: {
         name: 'Kleppmann: Making the lock safe with fencing',
         url: `${kleppmann}#making-the-lock-safe-with-fencing`,
@@ -38,7 +38,7 @@ export function verdictOf(choice: DebateChoice, story: PaymentStory): DebateVerd
     return {
       title: 'Kleppmann was right',
       reason:
-        'A lock must expire, or a dead worker would keep it for ever. But a worker that stands still does not notice this, and no lock can stop it.',
+        'A lock must expire, or a crashed worker would hold it forever. But a stalled worker does not notice the expiry, and no lock can stop it.',
       source: {
         name: 'Kleppmann: Protecting a resource with a lock',
         url: `${kleppmann}#protecting-a-resource-with-a-lock`,
@@ -49,7 +49,7 @@ export function verdictOf(choice: DebateChoice, story: PaymentStory): DebateVerd
     return {
       title: 'Sanfilippo had warned of this',
       reason:
-        'A replica always knows a little less than its primary, so both workers got the lock. This is why he designed Redlock, with independent servers.',
+        'Replication is asynchronous, so the promoted replica did not have the lock yet, and both workers acquired it. This is why he designed Redlock, with independent servers.',
       source: {
         name: 'Sanfilippo: Why failover-based implementations are not enough',
         url: `${redisDocs}#why-failover-based-implementations-are-not-enough`,
@@ -61,8 +61,8 @@ export function verdictOf(choice: DebateChoice, story: PaymentStory): DebateVerd
       title: 'Kleppmann was right',
       reason:
         server === 'clock'
-          ? 'The lock depends on the clocks of its servers. One wrong clock was enough, and both workers had the lock.'
-          : 'One server that forgot the lock was enough, and both workers had it.',
+          ? 'The lock depends on the clocks of its servers. One wrong clock was enough, and both workers held the lock.'
+          : 'One server that lost the lock was enough, and both workers held it.',
       source: {
         name: 'Kleppmann: Breaking Redlock with bad timings',
         url: `${kleppmann}#breaking-redlock-with-bad-timings`,
@@ -73,7 +73,7 @@ export function verdictOf(choice: DebateChoice, story: PaymentStory): DebateVerd
     return {
       title: 'Kleppmann’s advice works',
       reason:
-        'Each lock has a higher number than the one before, and the bank records and checks that number on every read and write. So worker A can come as late as it likes.',
+        'Each acquire returns a higher number than the one before, called a fencing token. The bank records and checks that number on every read and write, so it rejects worker A’s stale charge.',
       source: {
         name: 'Kleppmann: Making the lock safe with fencing',
         url: `${kleppmann}#making-the-lock-safe-with-fencing`,
@@ -84,14 +84,14 @@ export function verdictOf(choice: DebateChoice, story: PaymentStory): DebateVerd
     return {
       title: 'Sanfilippo was right',
       reason:
-        'The lock looks at the clock before it asks the servers, and again after their answers. If they come too late, it refuses them.',
+        'The lock reads the clock before it contacts the servers, and again after their replies. If the replies arrive too late, the acquire fails.',
       source: { name: 'Sanfilippo: Is Redlock safe?', url: `${sanfilippo}#:~:text=Note%20steps%201%20and%203` },
       command: `simulate ${lock} --fault pause-acquire`,
     };
   if (server === 'away')
     return {
       title: 'Sanfilippo was right',
-      reason: 'A server that stays away until every lock has expired cannot give a lock to a second worker.',
+      reason: 'A server that stays down until every lock has expired cannot give a lock to a second worker.',
       source: {
         name: 'Sanfilippo: Performance, crash recovery and fsync',
         url: `${redisDocs}#performance-crash-recovery-and-fsync`,
@@ -99,7 +99,7 @@ export function verdictOf(choice: DebateChoice, story: PaymentStory): DebateVerd
       command: simulate,
     };
   return {
-    title: 'The lock has done its work',
+    title: 'The lock did its job',
     reason: 'Worker B had to wait, and then learned that the customer had already paid.',
     source: null,
     command: `simulate ${lock}`,

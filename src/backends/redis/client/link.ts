@@ -122,7 +122,7 @@ export class PersistentConnection {
   #openProbe(): PersistentConnection {
     const up = (): void => {
       this.#closeProbe();
-      this.#reconnectIf(() => this.lane.hasOverdueReply, 'the connection is silent, and a new one works');
+      this.#reconnectIf(() => this.lane.hasOverdueReply, 'the connection is unresponsive, but a new one works');
     };
     return new PersistentConnection({ ...this.settings, reconnect: false }, { up, failed: () => this.#closeProbe() });
   }

@@ -22,7 +22,7 @@ import type { ReplyHandler, RawConnection } from './raw-connection.js';
  */
 export const maxInFlight = 16_384;
 
-const tooManyInFlight = downFailure(`the server has not answered ${maxInFlight} earlier commands on this connection`);
+const tooManyInFlight = downFailure(`the server has not replied to ${maxInFlight} earlier commands on this connection`);
 
 export class LockConnection implements RedisConnection, ReplyHandler {
   #connection: RawConnection | null = null;

@@ -9,7 +9,7 @@ import type { Command, Reply } from '../../../contract/index.js';
 import { serverNameOption, type NodeEndpoint } from '../../../servers/endpoint.js';
 import { pipelinedOptions } from './client-options.js';
 import { frameOf, ReplyReader } from './resp.js';
-import type { ReplyHandler, RawConnection, RawConnectionEvents } from './raw-connection.js';
+import type { CloseCause, ReplyHandler, RawConnection, RawConnectionEvents } from './raw-connection.js';
 
 export function connectPipelined(
   endpoint: NodeEndpoint,
@@ -40,7 +40,7 @@ class PipelinedConnection implements RawConnection {
    */
   #subscribed = false;
   #isClosed = false;
-  #lastError = 'the server closed the connection';
+  #lastError: string | null = null;
 
   constructor(
     endpoint: NodeEndpoint,
@@ -50,7 +50,7 @@ class PipelinedConnection implements RawConnection {
     this.#reader = new ReplyReader({
       reply: (reply) => this.#reply(reply),
       refuse: (message) => this.#replyHandlers.shift()?.refuse(message),
-      malformed: (reason) => this.#close(reason),
+      malformed: (reason) => this.#close(reason, 'protocol'),
     });
     const onData = (piece: Buffer): void => this.#reader.read(piece);
     this.#socket = open(endpoint, onData, () => events.opened());
@@ -58,8 +58,9 @@ class PipelinedConnection implements RawConnection {
       // Falls back to the error code. Node leaves the message empty if all IP addresses of a host have failed.
       this.#lastError = error.message || (error.code ?? error.name);
     });
-    this.#socket.on('end', () => this.#close('the server closed the connection'));
-    this.#socket.on('close', () => this.#close(this.#lastError));
+    const onEnd = (): void => this.#close('the server closed the connection', 'closed');
+    this.#socket.on('end', onEnd);
+    this.#socket.on('close', () => (this.#lastError === null ? onEnd() : this.#close(this.#lastError)));
   }
 
   push(command: Command, handler: ReplyHandler): boolean {
@@ -103,15 +104,15 @@ class PipelinedConnection implements RawConnection {
     if (this.#subscribed && isMessage(reply)) return this.events.message(reply[1], reply[2]);
     const handler = this.#replyHandlers.shift();
     if (handler === undefined)
-      this.#close('not understood: the server sent a reply, although no command was waiting for one');
+      this.#close('not understood: the server sent a reply, although no command was waiting for one', 'protocol');
     else handler.reply(reply);
   }
 
-  #close(reason: string): void {
+  #close(reason: string, cause?: CloseCause): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#socket.destroy();
-    this.events.closed(reason);
+    this.events.closed(reason, cause);
   }
 }
 

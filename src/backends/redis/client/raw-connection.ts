@@ -29,10 +29,13 @@ export interface RawConnection {
   destroy(): void;
 }
 
+/** Why a connection ended without a socket error. */
+export type CloseCause = 'closed' | 'protocol';
+
 /** Callbacks for the events of a connection. They are never called synchronously while the connection is created. */
 export interface RawConnectionEvents {
   opened(): void;
-  closed(reason: string): void;
+  closed(reason: string, cause?: CloseCause): void;
   message(channel: string, payload: string): void;
 }
 

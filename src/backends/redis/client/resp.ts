@@ -140,7 +140,7 @@ export class ReplyReader {
       value = value * 10 + digit;
     }
     if (at === this.#end) return undefined;
-    if (at === first) return this.#fail('the reply contains an empty text instead of a number');
+    if (at === first) return this.#fail('the reply contains an empty string instead of a number');
     this.#at = at;
     if (!this.#lineEnd()) return undefined;
     return negative ? -value : value;

@@ -70,7 +70,7 @@ it.each<[Partial<Step>, ...string[]]>([
     { leave: 300, validUntil: 400, releaseMs: 220 },
     '100 enter',
     '300 leave',
-    '500 step releases the lock after its lease has ended',
+    '500 step releases the lock after its lease has expired',
   ],
 ])('shows a holder with %j', (more, ...lines) => expect(linesOf(drawn([{ ...holder, ...more }]))).toEqual(lines));
 
@@ -177,7 +177,7 @@ describe('the diagram of an overlap', () => {
       '10 enter',
       '60 leave',
       '100 enter',
-      '260 step releases the lock after its lease has ended',
+      '260 step releases the lock after its lease has expired',
       '800 enter',
     ]);
   });

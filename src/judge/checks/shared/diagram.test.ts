@@ -250,8 +250,8 @@ describe('the moments of a diagram', () => {
   const diagramWith = (of: History) => diagramOf(diagramSourceOf(of), contextOf(2), scene);
 
   it.each<[Partial<Step>, ...string[]]>([
-    [{ releaseMs: 500 }, '2400 leave', '2900 step releases the lock after its lease has ended'],
-    [{ releaseMs: 615 }, '2400 leave', '3000 step releases the lock after its lease has ended'],
+    [{ releaseMs: 500 }, '2400 leave', '2900 step releases the lock after its lease has expired'],
+    [{ releaseMs: 615 }, '2400 leave', '3000 step releases the lock after its lease has expired'],
     [{ releaseMs: 625 }, '2400 leave'],
     [{ releaseMs: 100 }, '2400 leave'],
     [{ leave: 2490, releaseMs: 20 }, '2490 leave'],

@@ -171,7 +171,7 @@ function holderMoments(story: DiagramSource, scene: DiagramSpan): DiagramMoment[
       ...(isReleasedLate
         ? moment(Math.min(endNs, scene.toNs - 1), 'step').map((moment) => ({
             ...moment,
-            text: 'releases the lock after its lease has ended',
+            text: 'releases the lock after its lease has expired',
           }))
         : []),
     ];

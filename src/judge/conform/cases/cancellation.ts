@@ -14,7 +14,7 @@ export default {
     {
       name: 'stops-waiting-when-cancelled',
       behaviour:
-        'If a client cancels its wait for a lock, the wait ends at once, and the client does not get the lock later.',
+        'If a client cancels its wait for a lock, the wait ends immediately, and the client does not acquire the lock later.',
       source: 'based on tests of the libraries DistributedLock (TestCancellation) and redis-semaphore (AbortSignal)',
       claims: ['exclusion', 'honoursWaitTime'],
       async run(world) {
@@ -34,7 +34,7 @@ export default {
         );
         ensure(
           tookMs <= promptMs,
-          `acquire() was cancelled, but ended too late: ${tookMs.toFixed(0)} ms after that (limit: ${promptMs} ms)`,
+          `acquire() returned too late: ${tookMs.toFixed(0)} ms after it was cancelled (limit: ${promptMs} ms)`,
         );
         await release(one, grant);
         await delay(30);
@@ -43,7 +43,7 @@ export default {
     },
     {
       name: 'sends-nothing-if-already-cancelled',
-      behaviour: 'If acquire() is cancelled before it starts, it sends no commands to the servers and gets no lock.',
+      behaviour: 'If acquire() is cancelled before it starts, it sends no commands and acquires nothing.',
       source: 'based on tests of the library DistributedLock (TestCancellation)',
       claims: [],
       async run(world) {
@@ -65,7 +65,7 @@ export default {
     {
       name: 'cancelled-waits-leave-no-keys',
       behaviour:
-        'After many clients have cancelled their wait for a lock, no keys are left, and the next client gets the lock at once.',
+        'After many clients have cancelled their wait for a lock, no keys are left, and the next client acquires the lock immediately.',
       source: 'based on tests of the libraries rueidislock (Cleanup, MissingPeers) and Curator (interrupted clients)',
       claims: ['exclusion', 'honoursWaitTime'],
       async run(world) {
@@ -97,13 +97,14 @@ export default {
         const tookMs = nowMs() - startMs;
         ensure(
           tookMs <= promptMs,
-          `a client needed too long to get and release a free lock: ${tookMs.toFixed(0)} ms (limit: ${promptMs} ms)`,
+          `an uncontended acquire and release took too long: ${tookMs.toFixed(0)} ms (limit: ${promptMs} ms)`,
         );
       },
     },
     {
       name: 'late-cancel-leaves-no-key',
-      behaviour: 'If a client cancels acquire() just before the server answers, no unused key is left on the servers.',
+      behaviour:
+        'If a client cancels acquire() just before the server replies, no orphaned key is left on the servers.',
       source: 'written for lockbench',
       claims: [],
       needs: { masters: 1 },
@@ -121,7 +122,7 @@ export default {
           ensure(fine, `acquire() was cancelled, but returned ${shown(outcome)} instead of "granted" or "cancelled"`);
           if (outcome.kind === 'granted') await release(one, outcome.grant);
         }
-        await ensureNothingLeft(world, [one], 'acquire() was cancelled just before the server answered');
+        await ensureNothingLeft(world, [one], 'acquire() was cancelled just before the server replied');
       },
     },
   ],

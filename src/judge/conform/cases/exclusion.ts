@@ -28,11 +28,12 @@ function openMany(world: CaseContext, count: number): Promise<readonly Client[]>
 
 export default {
   name: 'exclusion',
-  help: 'a client gets a free lock, but not a lock that another client holds',
+  help: 'a client can acquire a lock only if no other client holds it',
   cases: [
     {
       name: 'grants-a-free-lock',
-      behaviour: 'A client gets a free lock at once, with a unique token and a valid lease, and can release it.',
+      behaviour:
+        'An uncontended acquire succeeds immediately, with a unique token and a valid lease, and the lock can be released.',
       source: 'based on tests of the library DistributedLock (BasicTest)',
       claims: [],
       async run(world) {
@@ -40,19 +41,16 @@ export default {
         const tokens = new Set<string>();
         for (let i = 0; i < 5; i += 1) {
           const grant = await client.hold(world.freshKey());
-          ensure(grant.validUntilMs > nowMs(), 'the client got the lock, but the lease had already ended');
+          ensure(grant.validUntilMs > nowMs(), 'the client acquired the lock, but the lease had already expired');
           tokens.add(grant.token);
           await release(client, grant);
         }
-        ensure(
-          tokens.size === 5,
-          'a client got five locks, and two of them have the same token. Each token must be unique',
-        );
+        ensure(tokens.size === 5, 'two of five acquires returned the same token. Each token must be unique');
       },
     },
     {
       name: 'refuses-a-held-lock',
-      behaviour: 'While one client holds a lock, other clients cannot get it.',
+      behaviour: 'While one client holds a lock, other clients cannot acquire it.',
       source: 'based on tests of the library DistributedLock (BasicTest)',
       claims: ['exclusion'],
       async run(world) {
@@ -65,14 +63,14 @@ export default {
     },
     {
       name: 'refuses-a-holder-that-asks-again',
-      behaviour: 'A client cannot get a lock that it already holds (the lock is not re-entrant).',
+      behaviour: 'A client cannot acquire a lock that it already holds (the lock is not re-entrant).',
       source: 'based on tests of the library DistributedLock (BasicTest)',
       claims: ['exclusion'],
       async run(world) {
         const one = await world.open();
         const key = world.freshKey();
         const grant = await one.hold(key);
-        await ensureBusy(one, key, 'The same client had asked for the lock twice');
+        await ensureBusy(one, key, 'The same client had requested the lock twice');
         await release(one, grant);
       },
     },
@@ -93,7 +91,7 @@ export default {
     {
       name: 'grants-again-after-release',
       behaviour:
-        'After a client has released a lock, another client can get it, and later the first client can get it again.',
+        'After a client has released a lock, another client can acquire it, and later the first client can acquire it again.',
       source: 'based on tests of the library DistributedLock (BasicTest)',
       claims: [],
       async run(world) {
@@ -106,7 +104,7 @@ export default {
     },
     {
       name: 'grants-at-most-one-simultaneous-request',
-      behaviour: 'If up to ten clients ask for a lock at the same time, at most one of them gets it.',
+      behaviour: 'If up to ten clients request a lock at the same time, at most one of them acquires it.',
       source: 'based on tests of the library pottery (test_contention)',
       claims: ['exclusion'],
       async run(world) {
@@ -115,14 +113,13 @@ export default {
           const key = world.freshKey();
           const outcomes = await Promise.all(Array.from({ length: k }, (_, i) => clients[i % 2].acquire(key)));
           const winners = outcomes.filter(isGranted).length;
-          ensure(winners <= 1, `${k} clients asked for the lock at the same time, and ${winners} of them got it`);
+          ensure(winners <= 1, `${k} clients requested the lock at the same time, and ${winners} of them acquired it`);
         }
       },
     },
     {
       name: 'refuses-other-clients-without-an-error',
-      behaviour:
-        'If several clients ask for a lock at the same time, the clients that do not get it are refused without an error.',
+      behaviour: 'If several clients request a lock concurrently, those that lose are refused without an error.',
       source: 'based on tests of the library etcd (testMutexTryLock)',
       claims: ['exclusion'],
       async run(world) {
@@ -133,12 +130,13 @@ export default {
         const isQuorum = world.masters.length > 1;
         ensure(
           isQuorum ? winners <= 1 : winners === 1,
-          `6 clients asked for the lock at the same time. ${isQuorum ? 'At most' : 'Exactly'} one of them must get it, but ${winners} got it`,
+          `6 clients requested the lock concurrently. ${isQuorum ? 'At most' : 'Exactly'} one of them must ` +
+            `acquire it, but ${winners} did`,
         );
         const unexpected = outcomes.find(({ kind }) => kind !== 'granted' && kind !== 'refused');
         ensure(
           unexpected === undefined,
-          `a client did not get the lock, and acquire() returned ${shown(unexpected)} instead of "refused"`,
+          `an unsuccessful acquire() returned ${shown(unexpected)} instead of "refused"`,
         );
       },
     },

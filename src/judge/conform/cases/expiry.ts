@@ -11,11 +11,12 @@ const waitMs = 2_000;
 
 export default {
   name: 'expiry',
-  help: 'a lease ends after its TTL, even if the holder does not release the lock',
+  help: 'a lease expires after its TTL, even if the holder does not release the lock',
   cases: [
     {
       name: 'expires-after-its-ttl',
-      behaviour: 'If a holder never releases its lock, another client can get the lock after the TTL, but not earlier.',
+      behaviour:
+        'If a holder never releases its lock, another client can acquire the lock after the TTL, but not earlier.',
       source: 'based on tests of the libraries node-redlock (wait for auto-release) and redis-py',
       claims: ['exclusion', 'expires'],
       needs: { ttl: true },
@@ -28,17 +29,17 @@ export default {
         const lateMs = nowMs() - abandoned.validUntilMs;
         ensure(
           lateMs >= 0,
-          `another client got the lock ${(-lateMs).toFixed(1)} ms before the lease of the holder ended`,
+          `another client acquired the lock ${(-lateMs).toFixed(1)} ms before the holder's lease expired`,
         );
         ensure(
           lateMs <= slackMs,
-          `the next client got the lock too late: ${lateMs.toFixed(0)} ms after the lease had ended (limit: ${slackMs} ms)`,
+          `the next client acquired the lock too late: ${lateMs.toFixed(0)} ms after the lease had expired (limit: ${slackMs} ms)`,
         );
       },
     },
     {
       name: 'sets-requested-ttl-on-every-server',
-      behaviour: 'On every server, the key of the lock has the TTL that the client asked for.',
+      behaviour: "On every server, the lock's key has the requested TTL.",
       source: 'based on tests of the libraries node-redlock, redis-semaphore and redlock-universal',
       claims: ['expires'],
       needs: { masters: 1, ttl: true },
@@ -53,12 +54,12 @@ export default {
           const ttls = await world.ttlsOf(key);
           const passedMs = nowMs() - startMs;
           for (const left of ttls) {
-            ensure(left !== -2, 'a server does not have the key of the lock');
-            ensure(left !== -1, 'the key of the lock has no TTL, so it never expires');
+            ensure(left !== -2, "a server does not have the lock's key");
+            ensure(left !== -1, "the lock's key has no TTL, so it never expires");
             const right = left <= ttlMs && left >= leastMs - passedMs;
             ensure(
               right,
-              `the key has a wrong TTL on a server: ${left} ms. The client had asked for ${ttlMs} ms, ${passedMs.toFixed(0)} ms earlier`,
+              `the key has a wrong TTL on a server: ${left} ms. The client had requested ${ttlMs} ms, ${passedMs.toFixed(0)} ms earlier`,
             );
           }
           await one.release(grant);
@@ -69,7 +70,7 @@ export default {
     {
       name: 'lease-ends-before-key-expires',
       behaviour:
-        'A holder does not use its lock after the key has expired on the servers, even if the servers answer slowly.',
+        'A holder does not use its lock after the key has expired on the servers, even if the servers reply slowly.',
       source:
         'based on the Redis documentation about distributed locks, section "The Redlock Algorithm", steps 1 and 3',
       claims: ['exclusion', 'expires'],
@@ -93,7 +94,7 @@ export default {
     {
       name: 'becomes-free-after-holder-disconnects',
       behaviour:
-        'If a client disconnects without releasing its lock, another client can get the lock when the TTL ends, or earlier.',
+        'If a client disconnects without releasing its lock, another client can acquire the lock when the TTL expires, or earlier.',
       source: 'based on tests of the library DistributedLock (TestLockAbandonment)',
       claims: ['exclusion', 'expires'],
       async run(world) {
@@ -107,14 +108,14 @@ export default {
         const tookMs = nowMs() - startMs;
         ensure(
           tookMs <= ttlMs + slackMs,
-          `the next client got the lock too late: ${tookMs.toFixed(0)} ms after the holder had disconnected. The TTL was ${ttlMs} ms`,
+          `the next client acquired the lock too late: ${tookMs.toFixed(0)} ms after the holder had disconnected. ` +
+            `The TTL was ${ttlMs} ms`,
         );
       },
     },
     {
       name: 'expires-even-if-holder-is-killed',
-      behaviour:
-        'If the process of a holder is killed, another client can get the lock after the TTL, but not earlier.',
+      behaviour: "If a holder's process is killed, another client can acquire the lock after the TTL, but not earlier.",
       source: 'based on tests of the library DistributedLock (TestCrossProcessAbandonmentWithKill)',
       claims: ['exclusion', 'expires'],
       needs: { ttl: true },
@@ -128,22 +129,22 @@ export default {
         const lateMs = nowMs() - validUntilMs;
         ensure(
           lateMs >= 0,
-          `another client got the lock ${(-lateMs).toFixed(1)} ms before the lease of the holder ended`,
+          `another client acquired the lock ${(-lateMs).toFixed(1)} ms before the holder's lease expired`,
         );
         ensure(
           lateMs <= slackMs,
-          `the next client got the lock too late: ${lateMs.toFixed(0)} ms after the lease had ended (limit: ${slackMs} ms)`,
+          `the next client acquired the lock too late: ${lateMs.toFixed(0)} ms after the lease had expired (limit: ${slackMs} ms)`,
         );
         ensure(
           next.validUntilMs > nowMs(),
-          'when acquire() returned the lock to the next client, its new lease had already ended',
+          'when acquire() returned the lock to the next client, its new lease had already expired',
         );
       },
     },
     {
       name: 'lease-ends-even-if-servers-hang',
       behaviour:
-        'If all servers stop answering, the lease of a holder still ends after its TTL, and the holder cannot extend it.',
+        "If all servers become unresponsive, the holder's lease still expires after its TTL, and cannot be renewed.",
       source: 'written for lockbench',
       claims: ['expires'],
       needs: { masters: 1, control: true, ttl: true },
@@ -156,20 +157,20 @@ export default {
         const untilMs = grant.validUntilMs;
         ensure(
           untilMs <= nowMs() + ttlMs,
-          `the client asked for a TTL of ${ttlMs} ms, but the lease lasts ${forHowLong(untilMs - startMs)}`,
+          `the client requested a TTL of ${ttlMs} ms, but the lease lasts ${forHowLong(untilMs - startMs)}`,
         );
         for (const server of world.masters) await server.freeze();
         await delayUntil(untilMs);
         const overMs = grant.validUntilMs - nowMs();
-        ensure(overMs <= 0, `no server answered, but the lease became ${overMs.toFixed(0)} ms longer`);
+        ensure(overMs <= 0, `no server replied, but the lease became ${overMs.toFixed(0)} ms longer`);
         const { kind } = await one.extend(grant, limits.leaseMs);
-        ensure(kind !== 'extended', 'no server answered and the lease had ended, but extend() returned "extended"');
-        ensure(grant.validUntilMs <= nowMs(), 'no server answered, but an expired lease became valid again');
+        ensure(kind !== 'extended', 'no server replied and the lease had expired, but extend() returned "extended"');
+        ensure(grant.validUntilMs <= nowMs(), 'no server replied, but an expired lease became valid again');
       },
     },
     {
       name: 'stays-held-until-lease-ends',
-      behaviour: 'While the lease of a holder is valid, no other client gets the lock.',
+      behaviour: "While a holder's lease is valid, no other client acquires the lock.",
       source: 'based on the Redis documentation about distributed locks, section "Safety Arguments"',
       claims: ['exclusion', 'expires'],
       async run(world) {
@@ -178,7 +179,7 @@ export default {
         const ttlMs = world.ttl(250);
         const grant = await one.hold(key, { ttlMs });
         const untilMs = Math.min(grant.validUntilMs, nowMs() + ttlMs);
-        while (untilMs - nowMs() > 40) await ensureBusy(other, key, 'The lease of the holder had not ended yet');
+        while (untilMs - nowMs() > 40) await ensureBusy(other, key, "The holder's lease had not expired yet");
       },
     },
   ],

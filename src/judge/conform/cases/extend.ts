@@ -9,11 +9,11 @@ const waitMs = 1_500;
 
 export default {
   name: 'extend',
-  help: 'a holder can extend its lease, and is notified if it loses the lock',
+  help: 'a holder can renew its lease, and is notified if it loses the lock',
   cases: [
     {
       name: 'extends-the-ttl-on-every-server',
-      behaviour: 'If a holder extends its lease, the key of the lock expires later on every server.',
+      behaviour: "Renewing a lease extends the key's TTL on every server.",
       source: 'based on tests of the library redsync (TestMutexExtend)',
       claims: ['expires'],
       needs: { masters: 1 },
@@ -25,10 +25,7 @@ export default {
         const ttlMs = world.ttl(20_000);
         const result = await one.extend(grant, ttlMs);
         ensure(result.kind === 'extended', `extend() returned ${shown(result)} instead of "extended"`);
-        ensure(
-          grant.validUntilMs > beforeMs,
-          'extend() returned "extended", but the lease of the holder is not longer',
-        );
+        ensure(grant.validUntilMs > beforeMs, 'extend() returned "extended", but the holder\'s lease is not longer');
         ensure(
           grant.validUntilMs === result.validUntilMs,
           'the grant and the result of extend() must have the same value of "validUntilMs", but the values differ',
@@ -46,7 +43,7 @@ export default {
     {
       name: 'stays-held-while-lease-is-extended',
       behaviour:
-        'A holder keeps its lock as long as it extends the lease regularly. When it stops, another client can get the lock.',
+        'A holder keeps its lock as long as it renews the lease. When it stops, another client can acquire the lock.',
       source: 'based on tests of the libraries DistributedLock (TestCanExtendLock) and redis-semaphore (stopRefresh)',
       claims: ['exclusion', 'expires'],
       async run(world) {
@@ -58,7 +55,9 @@ export default {
         for (let i = 0; i < 4; i += 1) {
           await delay(ttlMs / 3);
           if (nowMs() >= grant.validUntilMs)
-            throw new Error('the machine is too slow for this test: the lease ended before the client could extend it');
+            throw new Error(
+              'the machine is too slow for this test: the lease expired before the client could renew it',
+            );
           const result = await one.extend(grant, ttlMs);
           ensure(result.kind === 'extended', `extend() returned ${shown(result)} instead of "extended"`);
           ensure(
@@ -66,18 +65,18 @@ export default {
             'the grant and the result of extend() must have the same value of "validUntilMs", but the values differ',
           );
         }
-        ensure(grant.validUntilMs > firstMs, 'the lease was extended four times, but did not become longer');
-        await ensureBusy(other, key, 'The holder had extended its lease');
+        ensure(grant.validUntilMs > firstMs, 'the lease was renewed four times, but its expiry did not move');
+        await ensureBusy(other, key, 'The holder had renewed its lease');
         await other.hold(key, { waitMs: ttlMs + waitMs });
         ensure(
           nowMs() >= grant.validUntilMs,
-          'another client got the lock before the extended lease of the holder ended',
+          "another client acquired the lock before the holder's renewed lease expired",
         );
       },
     },
     {
       name: 'extend-after-expiry-returns-lost',
-      behaviour: 'If a lease has expired, the holder cannot extend it, and is notified that it has lost the lock.',
+      behaviour: 'A holder cannot renew an expired lease, and is notified that it has lost the lock.',
       source: 'based on tests of the libraries redsync, node-redlock and redis-py',
       claims: ['exclusion', 'expires'],
       needs: { masters: 1, ttl: true },
@@ -100,7 +99,7 @@ export default {
     },
     {
       name: 'previous-holder-cannot-extend-the-lease',
-      behaviour: 'A client whose lease has expired cannot extend the lease of the next holder.',
+      behaviour: "A client whose lease has expired cannot renew the next holder's lease.",
       source: 'based on tests of the libraries redsync and redis-semaphore (refresh)',
       claims: ['exclusion', 'expires'],
       needs: { masters: 1, ttl: true },
@@ -128,7 +127,7 @@ export default {
     {
       name: 'reports-a-lost-lock',
       behaviour:
-        'If the key of a lock is deleted on the servers, the holder gets exactly one notification that it has lost the lock.',
+        "If a lock's key is deleted on the servers, the holder gets exactly one notification that it has lost the lock.",
       source: 'based on tests of the libraries DistributedLock (HandleLost) and redis-semaphore (onLockLost)',
       claims: ['exclusion', 'expires'],
       needs: { masters: 1 },
@@ -143,7 +142,7 @@ export default {
         await one.quiesce();
         await world.remove(key);
         const { kind } = await one.extend(grant, limits.leaseMs);
-        ensure(kind === 'lost', `the key of the lock was deleted, but extend() returned "${kind}" instead of "lost"`);
+        ensure(kind === 'lost', `the lock's key was deleted, but extend() returned "${kind}" instead of "lost"`);
         await one.extend(grant, limits.leaseMs);
         ensure(
           notices === 1,
@@ -157,7 +156,7 @@ export default {
         grant.onLost(() => (afterwards += 1));
         ensure(
           afterwards === 1,
-          'a listener was added with onLost() after the lock had been lost, but was not called at once',
+          'a listener was added with onLost() after the lock had been lost, but was not called immediately',
         );
       },
     },
@@ -179,7 +178,7 @@ export default {
     {
       name: 'can-release-while-extending',
       behaviour:
-        'A holder can release its lock while it extends the lease. No key is left, and the holder is not notified of a loss.',
+        'A holder can release its lock during a renewal. No key is left, and the holder is not notified of a loss.',
       source: 'based on tests of the library redis-semaphore (refresh while releasing)',
       claims: ['exclusion', 'expires'],
       needs: { masters: 1 },
@@ -199,7 +198,7 @@ export default {
             `the holder released its lock, but release() returned "${kind}" instead of "released"`,
           );
         }
-        await ensureNothingLeft(world, [one], 'the holder released the lock while it extended the lease');
+        await ensureNothingLeft(world, [one], 'the holder released the lock during a renewal');
       },
     },
   ],

@@ -7,7 +7,7 @@ import { ensure } from '../verify.js';
 function ensureNotLate(outcome: AcquireOutcome): void {
   if (!isGranted(outcome)) return;
   const lateMs = nowMs() - outcome.grant.validUntilMs;
-  ensure(lateMs < 0, `the client got the lock ${lateMs.toFixed(0)} ms after the lease had ended`);
+  ensure(lateMs < 0, `the client acquired the lock ${lateMs.toFixed(0)} ms after the lease had expired`);
 }
 
 /**
@@ -29,11 +29,11 @@ async function openWithRelays(world: CaseContext, answerWaitMs: number) {
 
 export default {
   name: 'late-answers',
-  help: 'servers that answer late, and answers that get lost',
+  help: 'late and lost replies',
   cases: [
     {
       name: 'does-not-grant-after-long-hang',
-      behaviour: 'If the servers hang for longer than the TTL before they answer, the client does not get the lock.',
+      behaviour: 'If the servers hang for longer than the TTL before they reply, the client does not acquire the lock.',
       source: 'based on tests of the library DistributedLock (AcquireFailsIfItTakesTooLong)',
       claims: ['exclusion', 'expires'],
       needs: { masters: 1, control: true, ttl: true },
@@ -43,12 +43,12 @@ export default {
         const trying = one.acquire(world.freshKey(), { ttlMs: shortTtlMs });
         await delay(2 * shortTtlMs);
         for (const server of world.masters) server.thaw();
-        ensure((await trying).kind !== 'granted', 'the client got the lock, but the lease had already ended');
+        ensure((await trying).kind !== 'granted', 'the client acquired the lock, but the lease had already expired');
       },
     },
     {
       name: 'does-not-grant-after-late-answers',
-      behaviour: 'If the answers of the servers arrive after the TTL has ended, the client does not get the lock.',
+      behaviour: 'If the replies arrive after the TTL has passed, the client does not acquire the lock.',
       source: 'based on the Redis documentation about distributed locks, section "The Redlock Algorithm", step 3',
       claims: ['exclusion', 'expires'],
       needs: { masters: 1, ttl: true },
@@ -56,13 +56,12 @@ export default {
         const { relays, client } = await openWithRelays(world, longTimeoutMs);
         for (const relay of relays) relay.set({ replyDelayMs: 150 });
         const outcome = await client.acquire(world.freshKey(), { ttlMs: shortTtlMs });
-        ensure(!isGranted(outcome), 'the client got the lock, but the lease had already ended');
+        ensure(!isGranted(outcome), 'the client acquired the lock, but the lease had already expired');
       },
     },
     {
       name: 'late-answer-leaves-no-key',
-      behaviour:
-        'If the servers answer after a client has given up, the key of the lock is still deleted on every server.',
+      behaviour: "If the servers reply after a client has given up, the lock's key is still deleted on every server.",
       source: 'based on tests of the library DistributedLock (FailedAcquireReleases)',
       claims: ['ownerRelease'],
       needs: { masters: 1, control: true },
@@ -75,13 +74,12 @@ export default {
         await first;
         await releaseAll(clients[0], outcomes.slice(0, 1));
         await releaseAll(clients[1], outcomes.slice(1));
-        await ensureNothingLeft(world, clients, 'the servers answered only after the client had given up');
+        await ensureNothingLeft(world, clients, 'the servers replied only after the client had given up');
       },
     },
     {
       name: 'lost-answer-leaves-no-key',
-      behaviour:
-        'If a server stores the key of a lock but its answer gets lost, the client still deletes this key later.',
+      behaviour: "If a server sets the lock's key but its reply is lost, the client still deletes the key later.",
       source: 'based on the Redis documentation about distributed locks, section "The Redlock Algorithm", step 5',
       claims: ['ownerRelease'],
       needs: { masters: 1 },
@@ -96,13 +94,13 @@ export default {
         lossy.cut();
         await releaseAll(client, [outcome]);
         await client.connected();
-        await ensureNothingLeft(world, [client], 'a server stored the key of the lock, but its answer got lost');
+        await ensureNothingLeft(world, [client], "a server set the lock's key, but its reply was lost");
       },
     },
     {
       name: 'deletes-keys-stored-after-failed-acquire',
       behaviour:
-        'If a server stores the key of a lock after acquire() has already failed, the client deletes this key later.',
+        "If a server stores a lock's key after acquire() has already failed, the client deletes this key later.",
       source: 'based on tests of the library DistributedLock (FailedAcquireReleases)',
       claims: ['ownerRelease'],
       needs: { masters: 3, control: true },
@@ -114,21 +112,18 @@ export default {
         const late = world.masters[world.masters.length - 1];
         await late.freeze();
         const outcome = await one.acquire(key, { ttlMs: longTtlMs });
-        ensure(outcome.kind !== 'granted', 'the client got the lock without a quorum of the servers');
+        ensure(outcome.kind !== 'granted', 'the client acquired the lock without a quorum of the servers');
         await delay(100);
         late.thaw();
         for (const server of occupied) await server.call('FLUSHALL');
-        await ensureNothingLeft(
-          world,
-          [one],
-          'acquire() failed, and one server stored the key of the lock only after that',
-        );
+        await ensureNothingLeft(world, [one], "acquire() failed, and one server stored the lock's key only after that");
       },
     },
     {
       name: 'answer-at-timeout-leaves-no-key',
       behaviour:
-        'If the servers answer exactly at the timeout, the client either gets a valid lock, or no lock and leaves no key on the servers.',
+        'If the replies arrive exactly at the timeout, the client either acquires a valid lock, or fails and ' +
+        'leaves no key on the servers.',
       source: 'written for lockbench',
       claims: ['ownerRelease'],
       needs: { masters: 1 },
@@ -142,13 +137,13 @@ export default {
           await releaseAll(client, [outcome]);
         }
         for (const relay of relays) relay.set({ replyDelayMs: 0 });
-        await ensureNothingLeft(world, [client], 'the answers of the servers arrived exactly at the timeout');
+        await ensureNothingLeft(world, [client], 'the replies arrived exactly at the timeout');
       },
     },
     {
       name: 'broken-connection-leaves-no-key',
       behaviour:
-        'If a connection breaks while a client gets or releases a lock, the lock is free again after the client has reconnected.',
+        'If a connection breaks during an acquire or release, the lock is available again after the client has reconnected.',
       source: 'based on tests of the library Curator (NodeDeletedCleanlyWithFaults, NoOrphanedNodes)',
       claims: ['ownerRelease'],
       needs: { masters: 1 },
@@ -171,13 +166,13 @@ export default {
         }
         for (const relay of relays) relay.set({ requestDelayMs: 0, replyDelayMs: 0 });
         await client.connected();
-        await ensureNothingLeft(world, [client], 'connections broke while the client got and released locks');
+        await ensureNothingLeft(world, [client], 'connections broke during acquires and releases');
       },
     },
     {
       name: 'grants-even-if-answers-are-slow',
       behaviour:
-        'If the servers answer slowly, but before the lease ends, the client gets the lock and can release it.',
+        'If the servers reply slowly, but before the lease expires, the client acquires the lock and can release it.',
       source: 'written for lockbench',
       claims: [],
       needs: { masters: 1 },

@@ -30,7 +30,10 @@ const similarNames: readonly (readonly [string, string])[] = [
 
 function fenceOf({ claims }: CaseContext, { fence }: Grant): bigint {
   if (fence !== undefined) return fence;
-  ensure(claims.fences !== true, 'this strategy promises fencing tokens, but the client got a lock without a token');
+  ensure(
+    claims.fences !== true,
+    'this strategy promises fencing tokens, but the client acquired a lock without a token',
+  );
   throw new NotApplicable('this strategy has no fencing tokens');
 }
 
@@ -80,7 +83,7 @@ export default {
     {
       name: 'works-after-script-flush',
       behaviour:
-        'Clients can still get and release a lock after all Lua scripts were deleted from Redis (SCRIPT FLUSH).',
+        'Clients can still acquire and release a lock after all Lua scripts were deleted from Redis (SCRIPT FLUSH).',
       source: 'based on tests of the libraries simple-redis-mutex and redis-semaphore (eval fallback)',
       claims: [],
       needs: { masters: 1 },
@@ -96,7 +99,7 @@ export default {
     },
     {
       name: 'extends-after-script-flush',
-      behaviour: 'A holder can still extend its lease after all Lua scripts were deleted from Redis (SCRIPT FLUSH).',
+      behaviour: 'A holder can still renew its lease after all Lua scripts were deleted from Redis (SCRIPT FLUSH).',
       source: 'based on tests of the libraries simple-redis-mutex and redis-semaphore (eval fallback)',
       claims: ['expires'],
       needs: { masters: 1 },
@@ -114,7 +117,7 @@ export default {
     },
     {
       name: 'fencing-tokens-always-increase',
-      behaviour: 'Each time a client gets the lock, its fencing token is higher than that of the previous holder.',
+      behaviour: 'Each time a client acquires the lock, its fencing token is higher than that of the previous holder.',
       source: 'based on the article "How to do distributed locking" by Martin Kleppmann',
       claims: ['fences'],
       async run(world) {
@@ -127,7 +130,7 @@ export default {
           const fence = fenceOf(world, grant);
           ensure(
             last === null || fence > last,
-            `the fencing token did not grow: the previous holder had ${last}, and the next holder got ${fence}`,
+            `the fencing token did not increase: the previous holder had ${last}, and the next holder received ${fence}`,
           );
           last = fence;
           await release(client, grant);
@@ -151,7 +154,7 @@ export default {
         const fence = fenceOf(world, grant);
         ensure(
           fence > before,
-          `the fencing token did not grow: the previous holder had ${before}, and the next holder got ${fence}`,
+          `the fencing token did not increase: the previous holder had ${before}, and the next holder received ${fence}`,
         );
         await release(other, grant);
       },
@@ -168,7 +171,7 @@ export default {
         const intervals = (await Promise.all([other.contend(contention), contend(one, contention)])).flat();
         ensure(
           intervals.length === 2 * cycles,
-          `the clients must get the lock ${2 * cycles} times in total, but got it only ${intervals.length} times`,
+          `the clients must acquire the lock ${2 * cycles} times in total, but acquired it only ${intervals.length} times`,
         );
         ensureApart(intervals);
       },

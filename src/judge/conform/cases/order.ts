@@ -26,7 +26,7 @@ async function ensureOrder(key: string, holder: Client, clients: readonly (Clien
   const text = order.map((i) => i + 1).join(', ');
   ensure(
     order.every((pending, i) => pending === i),
-    `clients 1 to ${clients.length} asked for the lock one after another, but got it in this order: ${text}`,
+    `clients 1 to ${clients.length} requested the lock one after another, but acquired it in this order: ${text}`,
   );
 }
 
@@ -49,12 +49,11 @@ async function holdLock(world: CaseContext, key: string): Promise<() => Promise<
 
 export default {
   name: 'order',
-  help: 'waiting clients get the lock in the order in which they asked for it',
+  help: 'waiting clients acquire the lock in request order (FIFO)',
   cases: [
     {
       name: 'grants-in-order-of-requests',
-      behaviour:
-        'Waiting clients get the lock in the order in which they asked for it, even if they run in different processes.',
+      behaviour: 'Waiting clients acquire the lock in request order, even if they run in different processes.',
       source: 'based on tests of the library Redisson (FairLock)',
       claims: ['exclusion', 'fifo'],
       async run(world) {
@@ -65,7 +64,7 @@ export default {
     },
     {
       name: 'keeps-order-with-some-servers-down',
-      behaviour: 'Waiting clients get the lock in the order in which they asked for it, even if some servers are down.',
+      behaviour: 'Waiting clients acquire the lock in request order, even if some servers are down.',
       source: 'based on the Redis documentation about distributed locks, section "Safety and Liveness Guarantees"',
       claims: ['exclusion', 'fifo', 'toleratesDown'],
       needs: { masters: 2, control: true },
@@ -78,7 +77,8 @@ export default {
     },
     {
       name: 'grants-to-waiters-before-new-clients',
-      behaviour: 'When a lock is released, a waiting client gets it before new clients and before the previous holder.',
+      behaviour:
+        'When a lock is released, a waiting client acquires it before new clients and before the previous holder.',
       source: 'based on a known problem of the library live-mutex (its retries go to the front of the queue)',
       claims: ['exclusion', 'fifo'],
       async run(world) {
@@ -92,20 +92,19 @@ export default {
           const again = contend(one, { key, cycles: 1, startMs: nowMs() });
           ensure(
             (await newcomer).kind !== 'granted',
-            'a new client got the lock, although another client was already waiting for it',
+            'a new client acquired the lock, although another client was already waiting for it',
           );
           const [[waiter], [last]] = await Promise.all([pending, again, releasing]);
           ensure(
             waiter.enterMs < last.enterMs,
-            'the previous holder got the lock again, although another client was already waiting for it',
+            'the previous holder acquired the lock again, although another client was already waiting for it',
           );
         }
       },
     },
     {
       name: 'grants-in-order-after-expiry',
-      behaviour:
-        'If a lock is never released, waiting clients get it after its TTL, in the order in which they asked for it.',
+      behaviour: 'If a lock is never released, waiting clients acquire it after its TTL, in request order.',
       source: 'based on the Redis documentation about distributed locks, section "Safety and Liveness Guarantees"',
       claims: ['exclusion', 'fifo', 'expires'],
       needs: { ttl: true },
@@ -115,18 +114,16 @@ export default {
         const { validUntilMs } = await one.hold(key, { ttlMs: world.ttl(300) });
         const [first, second] = [(await useOnce(other, key)).pending, (await useOnce(third, key)).pending];
         const [[earlier], [later]] = await Promise.all([first, second]);
-        ensure(
-          earlier.enterMs < later.enterMs,
-          'two clients waited for the lock, and the client that had asked later got it first',
-        );
+        ensure(earlier.enterMs < later.enterMs, 'two clients waited for the lock, and the later one acquired it first');
         const lateMs = earlier.enterMs - validUntilMs;
         ensure(
           lateMs >= 0,
-          `a waiting client got the lock ${(-lateMs).toFixed(1)} ms before the lease of the holder ended`,
+          `a waiting client acquired the lock ${(-lateMs).toFixed(1)} ms before the holder's lease expired`,
         );
         ensure(
           lateMs <= promptMs,
-          `the first waiting client got the lock too late: ${lateMs.toFixed(0)} ms after the lease had ended (limit: ${promptMs} ms)`,
+          `the first waiting client acquired the lock too late: ${lateMs.toFixed(0)} ms after the lease had ` +
+            `expired (limit: ${promptMs} ms)`,
         );
       },
     },
@@ -144,7 +141,7 @@ export default {
         const tookMs = await timeToHandOver(releaseLock, waiter, key);
         ensure(
           tookMs <= promptMs,
-          `the next waiting client got the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${promptMs} ms)`,
+          `the next waiting client acquired the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${promptMs} ms)`,
         );
       },
     },
@@ -166,14 +163,14 @@ export default {
         const tookMs = await timeToHandOver(releaseLock, waiter, key);
         ensure(
           tookMs <= promptMs,
-          `the next waiting client got the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${promptMs} ms)`,
+          `the next waiting client acquired the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${promptMs} ms)`,
         );
       },
     },
     {
       name: 'grants-to-next-if-holder-hangs',
       behaviour:
-        'If a client hangs when it gets the lock, the next client in the queue gets the lock after the TTL ends.',
+        'If a client hangs when it acquires the lock, the next client in the queue acquires the lock after the TTL expires.',
       source: 'based on the Redis documentation about distributed locks, section "Safety and Liveness Guarantees"',
       claims: ['exclusion', 'fifo', 'expires'],
       needs: { ttl: true },
@@ -188,14 +185,14 @@ export default {
         const mostMs = ttlMs + promptMs;
         ensure(
           tookMs <= mostMs,
-          `the next waiting client got the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${mostMs} ms)`,
+          `the next waiting client acquired the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${mostMs} ms)`,
         );
       },
     },
     {
       name: 'skips-waiters-that-gave-up',
       behaviour:
-        'If waiting clients give up, they leave the queue, and the next client gets the lock as soon as it is released.',
+        'If waiting clients give up, they leave the queue, and the next client acquires the lock as soon as it is released.',
       source:
         'based on tests of the library rueidislock (Cleanup) and on a known problem of the library live-mutex (it leaves a request in the queue)',
       claims: ['exclusion', 'fifo'],
@@ -215,7 +212,7 @@ export default {
         const tookMs = nowMs() - releasedMs;
         ensure(
           tookMs <= promptMs,
-          `the next waiting client got the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${promptMs} ms)`,
+          `the next waiting client acquired the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${promptMs} ms)`,
         );
         await release(waiter, next);
         await ensureNothingLeft(world, [one, other, waiter], 'two waiting clients gave up, and the lock was released');

@@ -84,7 +84,7 @@ async function splitVote(world: CaseContext, count: number): Promise<void> {
   const tookMs = nowMs() - startMs;
   ensure(
     tookMs <= splitLimitMs,
-    `${count} clients needed too long until each of them had got the lock: ${tookMs.toFixed(0)} ms (limit: ${splitLimitMs} ms)`,
+    `it took too long for all ${count} clients to acquire the lock: ${tookMs.toFixed(0)} ms (limit: ${splitLimitMs} ms)`,
   );
   await ensureNothingLeft(
     world,
@@ -99,7 +99,7 @@ async function acquireOnce(client: Client, key: string): Promise<Interval> {
   const tookMs = nowMs() - startMs;
   ensure(
     isGranted(outcome),
-    `one of several clients never got the lock, because each client had locked other servers: acquire() returned ${shown(outcome)} after ${tookMs.toFixed(0)} ms`,
+    `a client never acquired the lock after a split vote: acquire() returned ${shown(outcome)} after ${tookMs.toFixed(0)} ms`,
   );
   const enterMs = nowMs();
   const interval = { enterMs, leaveMs: nowMs(), validUntilMs: outcome.grant.validUntilMs };
@@ -126,12 +126,12 @@ async function ensureNotExtended(world: CaseContext, occupied: readonly Controll
 
 export default {
   name: 'quorum',
-  help: 'a client gets the lock only if it can lock a quorum of the servers',
+  help: 'a client acquires the lock only if it can lock a quorum of the servers',
   cases: [
     {
       name: 'grants-only-with-a-quorum',
       behaviour:
-        'If the lock is free on a quorum of the servers, a client gets it. Otherwise, it does not get it, and no keys change.',
+        'An acquire succeeds if the lock is free on a quorum of the servers. Otherwise it fails, and no keys change.',
       source: 'based on tests of the libraries redsync (TestMutexQuorum) and node-redlock (multi-instance tests)',
       claims: ['exclusion'],
       needs: { masters: 1 },
@@ -143,7 +143,7 @@ export default {
     {
       name: 'refuses-if-half-the-servers-refuse',
       behaviour:
-        'If exactly half of the servers refuse the lock, the client does not get it, and acquire() fails at once.',
+        'If exactly half of the servers refuse the lock, the client does not acquire it, and acquire() fails immediately.',
       source:
         'based on tests of the library DistributedLock (HalfFaulting) and on a known problem of the library redlock 5.0.0-beta.2 (it hangs)',
       claims: ['exclusion'],
@@ -171,7 +171,7 @@ export default {
     {
       name: 'recovers-when-nobody-gets-a-quorum',
       behaviour:
-        'If clients lock different servers at the same time, none gets a quorum. They try again, and each gets the lock later.',
+        'After a split vote, in which no client reaches a quorum, the clients retry and each eventually acquires the lock.',
       source: 'based on the Redis documentation about distributed locks, section "Retry on Failure"',
       claims: ['exclusion'],
       needs: { masters: 2 },
@@ -180,7 +180,7 @@ export default {
     {
       name: 'grants-while-others-hold-a-minority',
       behaviour:
-        'A client gets the lock even if another client has its key on a minority of the servers. That key does not change.',
+        'A client acquires the lock even if another client has its key on a minority of the servers. That key does not change.',
       source: 'based on tests of the library node-redlock (multi-instance tests)',
       claims: ['exclusion', 'toleratesDown'],
       needs: { masters: 2 },
@@ -200,7 +200,7 @@ export default {
     },
     {
       name: 'extends-only-with-a-quorum',
-      behaviour: 'A holder cannot extend its lease if another client has the lock on a quorum of the servers.',
+      behaviour: 'A holder cannot renew its lease if another client has the lock on a quorum of the servers.',
       source: 'based on the Redis documentation about distributed locks, section "Extending the lock"',
       claims: ['exclusion', 'expires'],
       needs: { masters: 2 },
@@ -213,7 +213,7 @@ export default {
     },
     {
       name: 'failed-acquire-leaves-no-key',
-      behaviour: 'If a client does not get the lock, it leaves no key on any server, even after several tries.',
+      behaviour: 'If a client does not acquire the lock, it leaves no key on any server, even after several tries.',
       source:
         'based on tests of the libraries node-redlock (multi-instance tests) and DistributedLock (FailedAcquireReleases)',
       claims: ['exclusion'],
@@ -229,7 +229,7 @@ export default {
           `acquire() returned ${shown(outcome)} instead of "refused". In this test, ${patternText(occupied, world.masters.length)}`,
         );
         for (const server of occupied) await server.call('FLUSHALL');
-        await ensureNothingLeft(world, [client], 'a client did not get the lock');
+        await ensureNothingLeft(world, [client], 'a client did not acquire the lock');
       },
     },
   ],

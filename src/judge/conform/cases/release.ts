@@ -44,7 +44,7 @@ export default {
     },
     {
       name: 'second-release-does-not-affect-others',
-      behaviour: 'If a client releases a lock twice, the second release() does not free the lock of the next holder.',
+      behaviour: "If a client releases a lock twice, the second release() does not free the next holder's lock.",
       source: 'based on tests of the library DistributedLock (DisposeIdempotent)',
       claims: ['exclusion', 'ownerRelease'],
       async run(world) {
@@ -58,7 +58,7 @@ export default {
           one,
           third,
           key,
-          'The previous holder had released the lock twice, and the second release deleted the lock of the next holder',
+          "The previous holder had released the lock twice, and the second release deleted the next holder's lock",
         );
         await release(other, next);
       },
@@ -66,7 +66,7 @@ export default {
     {
       name: 'previous-holder-cannot-release-the-lock',
       behaviour:
-        'A client whose lease has expired cannot release the lock of the next holder. Its release() returns "lost".',
+        'A client whose lease has expired cannot release the next holder\'s lock. Its release() returns "lost".',
       source:
         'based on the Redis documentation about distributed locks, section "Correct Implementation with a Single Instance"',
       claims: ['exclusion', 'expires', 'ownerRelease'],
@@ -88,7 +88,8 @@ export default {
     {
       name: 'release-after-expiry-grants-nothing',
       behaviour:
-        'If a client calls release() after its lease has expired, the next holder keeps the lock, and waiting clients do not get it.',
+        'If a client calls release() after its lease has expired, the next holder keeps the lock, and waiting ' +
+        'clients do not acquire it.',
       source: 'written for lockbench',
       claims: ['exclusion', 'expires', 'ownerRelease'],
       needs: { ttl: true },
@@ -100,8 +101,8 @@ export default {
         const waiting = third.acquire(key, { waitMs: 200 });
         await one.release(stale);
         const outcome = await waiting;
-        ensure(outcome.kind !== 'granted', 'a waiting client got the lock while another client held it');
-        ensure(nowMs() < next.validUntilMs, 'the lease of the next holder ended too early');
+        ensure(outcome.kind !== 'granted', 'a waiting client acquired the lock while another client held it');
+        ensure(nowMs() < next.validUntilMs, "the next holder's lease expired too early");
         await release(other, next);
       },
     },
@@ -131,7 +132,7 @@ export default {
       async run(world) {
         if (world.hasOwnTokens)
           throw new NotApplicable(
-            'this lock keeps its tokens itself, so a client cannot use the token of another lock',
+            'this lock manages its tokens internally, so a client cannot use the token of another lock',
           );
         const [one, other] = [await world.open(), await world.open()];
         const key = world.freshKey();
@@ -189,7 +190,7 @@ export default {
     },
     {
       name: 'release-without-answer-returns-unknown',
-      behaviour: 'If no server answers, release() stops after its timeout and returns "unknown".',
+      behaviour: 'If no server replies, release() times out and returns "unknown".',
       source: 'based on tests of the library DistributedLock (release while most servers are down)',
       claims: [],
       needs: { masters: 1, control: true },
@@ -206,13 +207,13 @@ export default {
         for (const server of world.masters) server.thaw();
         ensure(
           result.kind === 'unknown',
-          `no server answered, but release() returned ${shown(result)} instead of "unknown"`,
+          `no server replied, but release() returned ${shown(result)} instead of "unknown"`,
         );
         ensure(
           tookMs <= one.boundMs,
-          `no server answered, and release() took too long: ${tookMs.toFixed(0)} ms (limit: ${one.boundMs.toFixed(0)} ms)`,
+          `no server replied, and release() took too long: ${tookMs.toFixed(0)} ms (limit: ${one.boundMs.toFixed(0)} ms)`,
         );
-        ensure(grant.validUntilMs === untilMs, 'no server answered, but release() changed the end of the lease');
+        ensure(grant.validUntilMs === untilMs, 'no server replied, but release() changed the end of the lease');
       },
     },
   ],

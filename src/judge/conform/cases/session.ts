@@ -16,11 +16,11 @@ function ensureSession({ claims }: CaseContext): void {
 
 export default {
   name: 'session',
-  help: 'locks that become free when their holder disconnects',
+  help: 'locks that are released when their holder disconnects',
   cases: [
     {
       name: 'becomes-free-when-holder-is-killed',
-      behaviour: 'If the process of a holder is killed, another client can get the lock soon after that.',
+      behaviour: "If a holder's process is killed, another client can acquire the lock soon after that.",
       source: 'based on tests of the library DistributedLock.Postgres (TestCrossProcessAbandonmentWithKill)',
       claims: ['exclusion', 'expires'],
       needs: { masters: 1 },

@@ -20,12 +20,12 @@ async function untilElected(world: CaseContext, client: Client): Promise<void> {
 
 export default {
   name: 'silence',
-  help: 'servers that do not answer, are down, or have lost their data',
+  help: 'servers that are unresponsive, are down, or have lost their data',
   cases: [
     {
       name: 'works-if-one-server-hangs',
       behaviour:
-        'If one server does not answer, a client can still get and release a lock in time, and no key is left on any server.',
+        'If one server is unresponsive, a client can still acquire and release a lock in time, and no key is left on any server.',
       source: 'written for lockbench',
       claims: ['toleratesDown'],
       needs: { masters: 2, control: true },
@@ -35,21 +35,21 @@ export default {
         await silent.freeze();
         await untilElected(world, one);
         const key = world.freshKey();
-        const grant = await ensureWithin(one, 'acquire()', 'one server did not answer', () => one.hold(key));
-        await ensureWithin(one, 'release()', 'one server did not answer', () => release(one, grant));
+        const grant = await ensureWithin(one, 'acquire()', 'one server was unresponsive', () => one.hold(key));
+        await ensureWithin(one, 'release()', 'one server was unresponsive', () => release(one, grant));
         silent.thaw();
-        await ensureNothingLeft(world, [one], 'a server did not answer for a short time, and the lock was released');
+        await ensureNothingLeft(world, [one], 'a server was briefly unresponsive, and the lock was released');
         const { pending, dropped } = one.backlog();
         ensure(
           pending === 0 && dropped === 0,
-          `all servers answer again, but the client has not released all locks (unfinished: ${pending}, given up: ${dropped})`,
+          `all servers are responding again, but the client has not released all locks (pending: ${pending}, abandoned: ${dropped})`,
         );
       },
     },
     {
       name: 'does-not-grant-without-enough-answers',
       behaviour:
-        'If too many servers do not answer, a client does not get the lock. acquire() must not answer "busy" then, because no other client holds the lock.',
+        'If too many servers are unresponsive, acquire() fails. It must not return "busy", because no other client holds the lock.',
       source: 'based on tests of the library DistributedLock (MajorityHanging)',
       claims: [],
       needs: { masters: 1, control: true },
@@ -57,13 +57,13 @@ export default {
         const one = await world.open({ answerWaitMs: 100 });
         const silent = world.masters.slice(0, world.claims.toleratesDown + 1);
         await freezeAll(silent);
-        const outcome = await ensureWithin(one, 'acquire()', 'too many servers did not answer', () =>
+        const outcome = await ensureWithin(one, 'acquire()', 'too many servers were unresponsive', () =>
           one.acquire(world.freshKey()),
         );
         for (const server of silent) server.thaw();
         ensure(
           outcome.kind !== 'granted',
-          `a client got the lock, although ${silent.length} of ${world.masters.length} servers did not answer`,
+          `a client acquired the lock, although ${silent.length} of ${world.masters.length} servers did not reply`,
         );
         ensure(
           outcome.kind !== 'refused' || outcome.why !== 'busy',
@@ -74,7 +74,7 @@ export default {
     {
       name: 'does-not-grant-without-enough-servers',
       behaviour:
-        'If too many servers are down, a client does not get the lock. acquire() must not answer "busy" then, because no other client holds the lock.',
+        'If too many servers are down, acquire() fails. It must not return "busy", because no other client holds the lock.',
       source: 'based on tests of the library DistributedLock (MajorityFaulting, HalfFaulting)',
       claims: [],
       needs: { masters: 1, control: true },
@@ -88,7 +88,7 @@ export default {
         );
         ensure(
           outcome.kind !== 'granted',
-          `a client got the lock, although ${dead.length} of ${world.masters.length} servers were down`,
+          `a client acquired the lock, although ${dead.length} of ${world.masters.length} servers were down`,
         );
         ensure(
           outcome.kind !== 'refused' || outcome.why !== 'busy',
@@ -98,7 +98,7 @@ export default {
     },
     {
       name: 'works-with-some-servers-down',
-      behaviour: 'A client can get and release a lock while some servers are down, as long as a quorum is up.',
+      behaviour: 'A client can acquire and release a lock while some servers are down, as long as a quorum is up.',
       source: 'based on the Redis documentation about distributed locks, section "Safety and Liveness Guarantees"',
       claims: ['toleratesDown'],
       needs: { masters: 2, control: true },
@@ -141,7 +141,7 @@ export default {
     {
       name: 'does-not-extend-without-enough-servers',
       behaviour:
-        'If too many servers go down, a holder cannot extend its lease. After its release(), no key is left on the servers.',
+        'If too many servers go down, a holder cannot renew its lease. After its release(), no key is left on the servers.',
       source: 'based on tests of the library redis-semaphore (Node shutdown)',
       claims: ['ownerRelease'],
       needs: { masters: 1, control: true },
@@ -168,7 +168,7 @@ export default {
     },
     {
       name: 'does-not-grant-without-enough-replicas',
-      behaviour: 'If too few replicas confirm a lock, the client does not get it, and its key is deleted.',
+      behaviour: 'If too few replicas confirm a lock, the client does not acquire it, and its key is deleted.',
       source:
         'based on the Redis documentation about distributed locks, section "Why Failover-based Implementations Are Not Enough"',
       claims: ['exclusion'],
@@ -185,7 +185,11 @@ export default {
           outcome.kind === 'refused' || outcome.kind === 'unknown',
           `a replica did not confirm the lock, but acquire() returned ${shown(outcome)}`,
         );
-        await ensureNothingLeft(world, [one], 'the client did not get the lock, because a replica did not confirm it');
+        await ensureNothingLeft(
+          world,
+          [one],
+          'the client did not acquire the lock, because a replica did not confirm it',
+        );
       },
     },
   ],

@@ -27,12 +27,12 @@ async function holdLock(one: Client, key: string): Promise<() => Promise<void>> 
 
 export default {
   name: 'waiting',
-  help: 'a client waits for a held lock until it gets the lock or its waiting time is over',
+  help: 'a client waits for a held lock until it acquires the lock or times out',
   cases: [
     {
       name: 'grants-to-waiter-soon-after-release',
       behaviour:
-        'When a holder releases its lock, a waiting client gets it soon. It does not have to wait until the lease ends.',
+        'When a holder releases its lock, a waiting client acquires it soon. It does not have to wait until the lease expires.',
       source: 'based on tests of the libraries simple-redis-mutex and DistributedLock (TestParallelism)',
       claims: ['exclusion'],
       async run(world) {
@@ -47,7 +47,7 @@ export default {
         const tookMs = nowMs() - releasedMs;
         ensure(
           tookMs <= promptMs,
-          `the waiting client got the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${promptMs} ms)`,
+          `the waiting client acquired the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${promptMs} ms)`,
         );
         await release(other, grant);
         await ensureNothingLeft(world, [one, other], 'both clients released the lock');
@@ -55,8 +55,7 @@ export default {
     },
     {
       name: 'gives-up-when-waiting-time-ends',
-      behaviour:
-        'If a lock stays held, a waiting client gives up when its waiting time is over, not earlier and not much later.',
+      behaviour: 'If a lock stays held, a waiting client gives up at its wait timeout, not earlier and not much later.',
       source: 'based on tests of the libraries DistributedLock (TestTimeouts) and redis-py (blocking_timeout)',
       claims: ['exclusion', 'honoursWaitTime'],
       async run(world) {
@@ -75,8 +74,7 @@ export default {
     },
     {
       name: 'retry-delay-never-extends-the-wait',
-      behaviour:
-        'A waiting client gives up when its waiting time is over, even if the delay before its next try is longer.',
+      behaviour: 'A waiting client gives up at its wait timeout, even if its retry delay is longer.',
       source: 'based on tests of the library redis-py (test_high_sleep_small_blocking_timeout)',
       claims: ['exclusion', 'honoursWaitTime'],
       async run(world) {
@@ -95,7 +93,7 @@ export default {
     },
     {
       name: 'tries-only-once-without-waiting-time',
-      behaviour: 'If the waiting time is 0, a client asks for a held lock only once and gives up at once.',
+      behaviour: 'With a wait timeout of 0, a client makes one attempt on a held lock and gives up immediately.',
       source: 'based on tests of the library DistributedLock (TestTimeouts)',
       claims: ['exclusion'],
       async run(world) {
@@ -105,16 +103,13 @@ export default {
         const startMs = nowMs();
         const tries = ensureRefused(await other.acquire(key, { waitMs: 0 }));
         const tookMs = nowMs() - startMs;
-        ensure(
-          tries === 1,
-          `the waiting time was 0, so the client must ask for the lock only once, but it asked ${tries} times`,
-        );
-        ensure(tookMs <= promptMs, `the waiting time was 0, but the client gave up only after ${tookMs.toFixed(0)} ms`);
+        ensure(tries === 1, `the wait timeout was 0, so the client must make one attempt, but it made ${tries}`);
+        ensure(tookMs <= promptMs, `the wait timeout was 0, but the client gave up only after ${tookMs.toFixed(0)} ms`);
       },
     },
     {
       name: 'respects-the-retry-limit',
-      behaviour: 'A client retries as often as its retry limit allows, unless its waiting time is over before that.',
+      behaviour: 'A client retries up to its retry limit, unless it times out first.',
       source:
         'based on tests of the libraries redis-semaphore (acquireAttemptsLimit) and redlock-universal (retryAttempts)',
       claims: ['exclusion', 'honoursWaitTime'],
@@ -129,13 +124,10 @@ export default {
           // Some locks wait for a notification from the server instead of retrying. They make fewer attempts, but still
           // wait until the timeout.
           const waited = nowMs() - startMs >= retriesMs;
-          ensure(
-            tries <= limit + 1,
-            `the client tried too often to get the lock. Number of tries: ${tries}. Allowed: ${limit + 1}`,
-          );
+          ensure(tries <= limit + 1, `the client made too many attempts: ${tries} (allowed: ${limit + 1})`);
           ensure(
             tries === limit + 1 || (waited && limit > 0),
-            `the client gave up too early. Number of tries: ${tries}. Allowed: ${limit + 1}`,
+            `the client gave up too early, after ${tries} of ${limit + 1} allowed attempts`,
           );
         }
       },
@@ -169,7 +161,7 @@ export default {
     },
     {
       name: 'keeps-waiting-while-a-server-restarts',
-      behaviour: 'A waiting client gets the lock even if a server crashes and restarts during the wait.',
+      behaviour: 'A waiting client acquires the lock even if a server crashes and restarts during the wait.',
       source: 'based on tests of the library Curator (testWaitingProcessKilledServer)',
       claims: ['exclusion', 'expires'],
       needs: { masters: 1, control: true },
