@@ -16,6 +16,8 @@ import type { GivenOptions } from './read-options.js';
 import { callJudge, settingsOf } from './resolve-strategies.js';
 import { argumentsOf, type DescribeAnswer, type DescribeRequest } from './strategy-file.js';
 import { serverUrl } from '../backends/registry.js';
+import { ThrownOnImport } from '../user-code/lock-file.js';
+import { hideSecrets } from '../base/passwords.js';
 
 /** After the user's file tries to connect to a server, its import must finish within this time. */
 const connectWaitMs = 1000;
@@ -63,4 +65,11 @@ async function describe({ path, file, texts, given }: DescribeRequest): Promise<
   return JSON.parse(JSON.stringify({ kind: 'described', facts, judged: judgements })) as DescribeAnswer;
 }
 
-answerRequests(describe);
+/** Sends an error from the user's code as data, because its class would be lost on the way to the parent process. */
+function describeFailure(error: unknown): DescribeAnswer {
+  if (!(error instanceof ThrownOnImport)) throw error;
+  const { code, message, hint } = error;
+  return { kind: 'described', thrownOnImport: { code, message: hideSecrets(message), hint } };
+}
+
+answerRequests((request: DescribeRequest) => describe(request).catch(describeFailure));

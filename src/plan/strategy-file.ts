@@ -2,12 +2,18 @@
  * Gets the description of a lock from the user's own file. A child process imports the file, because the import may
  * crash or never finish.
  */
-import { LockbenchError, type Judgement, type LockStrategy, type Options, type Topology } from '../contract/index.js';
+import {
+  LockbenchError,
+  type ErrorData,
+  type Judgement,
+  type LockStrategy,
+  type Options,
+  type Topology,
+} from '../contract/index.js';
 import { backendOfVariables } from '../backends/registry.js';
 import { RequestChild } from '../user-code/child-process.js';
 import { loadLimitMs, whileLoading } from '../user-code/load-limit.js';
-import { thrownHint } from '../user-code/import-file.js';
-import { slowLoadHint } from '../user-code/lock-file.js';
+import { slowLoadHint, ThrownOnImport } from '../user-code/lock-file.js';
 import type { GivenOptions } from './read-options.js';
 import type { StrategyText } from './strategy-text.js';
 import { compiledFolder } from '../user-code/compiled-folder.js';
@@ -24,7 +30,9 @@ export interface DescribeRequest {
   readonly given: GivenOptions;
 }
 
-export interface DescribeAnswer {
+export type DescribeAnswer = Description | { readonly kind: 'described'; readonly thrownOnImport: ErrorData };
+
+interface Description {
   readonly kind: 'described';
   readonly facts: Omit<StrategyDescription, 'judge'>;
   /** Cached results of the lock's `judge()` function. The field `of` is the cache key: the arguments as JSON. */
@@ -40,7 +48,7 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
     new LockbenchError(
       'BAD_PLUGIN',
       `the strategy ${path} cannot be loaded: ${reason}`,
-      `The file must not end or block the process when it is imported, or when its function judge() is called. ${slowLoadHint}`,
+      `The file must not exit or block the process when it is imported, or when its function judge() is called. ${slowLoadHint}`,
     );
   const { tsconfigWithMetadata } = await import('../user-code/project-compiler.js');
   if (tsconfigWithMetadata(order.file) !== null) compiledFolder();
@@ -51,10 +59,15 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
     quiet: true,
   });
   try {
-    const { facts, judged } = await whileLoading(
+    const answer = await whileLoading(
       path,
       child.ask({ kind: 'describe', ...order }, loadLimitMs() + startLimitMs, 'described'),
     );
+    if ('thrownOnImport' in answer) {
+      const { code, message, hint } = answer.thrownOnImport;
+      throw new ThrownOnImport(code, message, hint);
+    }
+    const { facts, judged } = answer;
     return {
       ...facts,
       judge(options, topology) {
@@ -68,7 +81,7 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
     };
   } catch (error) {
     // Other errors have their own hint. A file that hangs would hang again.
-    const hasRun = error instanceof LockbenchError && (error.hint === thrownHint || /exit code/.test(error.message));
+    const hasRun = error instanceof LockbenchError && (child.hasExited || error instanceof ThrownOnImport);
     if (!hasRun) throw error;
     const { file, given } = order;
     const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;

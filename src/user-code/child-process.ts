@@ -159,6 +159,11 @@ export class Child<Sent, Received extends Message> {
     return this.#process.pid!;
   }
 
+  /** True if the process ended with an exit code. False while it runs, or if a signal killed it. */
+  get hasExited(): boolean {
+    return this.#process.exitCode !== null;
+  }
+
   send(message: Sent): void {
     if (this.#process.connected) this.#process.send(message as Serializable, () => {});
   }
@@ -185,8 +190,7 @@ export class RequestChild<Request extends Message, Answer extends Message> exten
   constructor(name: string, module: URL, { lostError, ...options }: RequestChildOptions = {}) {
     super(module, (answer) => this.#onAnswer(answer), options);
     this.#lostError =
-      lostError ??
-      ((reason) => new LockbenchError('WORKER_LOST', `a process of lockbench (${name}) failed: ${reason}`));
+      lostError ?? ((reason) => new LockbenchError('WORKER_LOST', `a lockbench process (${name}) failed: ${reason}`));
     void this.ended.then((reason) => this.#lose(reason));
   }
 
@@ -229,7 +233,7 @@ export class RequestChild<Request extends Message, Answer extends Message> exten
       const message = await answer;
       if (message.kind === kind) return message as Extract<Answer, { readonly kind: K }>;
       if (message.kind === 'failed') throw fromErrorData((message as Extract<Report, { kind: 'failed' }>).error);
-      throw this.#lostError(`the process sent an unexpected answer: ${message.kind}`);
+      throw this.#lostError(`the process sent an unexpected reply: ${message.kind}`);
     } finally {
       stopTimer();
     }

@@ -10,3 +10,6 @@ export function compiledFolder(): string {
   }
   return process.env[compiledVariable];
 }
+
+/** Marks a failed `tsc` run. Unlike an error class, a code survives the transfer from Node's module hooks thread. */
+export const compileErrorCode = 'ERR_TSC_FAILED';

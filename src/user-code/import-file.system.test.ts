@@ -16,7 +16,7 @@ const project = {
   'upper.MJS': 'export default () => 7;',
   'main.mjs': `import { importFile, explainImportError } from '${new URL('./import-file.js', import.meta.url).href}';
     const file = process.argv[2];
-    const explain = async (error) => Object.values(await explainImportError(file, error)).join(' ');
+    const explain = (error) => explainImportError(file, error).then(({ reason, hint }) => reason + ' ' + hint);
     console.log(String(await importFile(file, false).then((module) => module.default(), explain)));`,
 };
 
@@ -60,7 +60,7 @@ describe.each([process.execPath, other].filter(Boolean))('%s', (node) => {
   });
 
   it.each([
-    ['our.MJS', '', 'only in lower case. Rename the file from .MJS to .mjs'],
+    ['our.MJS', '', 'only lowercase file extensions. Rename the file from .MJS to .mjs'],
     ['our.Ts', '', 'from .Ts to .ts'],
     ['our.mjs', "import './upper.MJS';", 'from .MJS to .mjs'],
     ['our.txt', '', 'only JavaScript and TypeScript'],

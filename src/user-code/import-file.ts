@@ -186,11 +186,13 @@ export function standInPackages(): readonly string[] {
   return [...new Set(packages)].map((name) => `${name} ${installedPackage(name)?.version ?? ''}`.trim());
 }
 
-export const thrownHint = 'The file, or a module that it imports, threw this error while it was loaded.';
+const thrownHint = 'The file, or a module that it imports, threw this error while loading.';
 
 export interface Explained {
   readonly reason: string;
   readonly hint: string;
+  /** True if the file's code ran and threw, and the cause is unknown. Default: false */
+  readonly hasThrown?: boolean;
 }
 
 /** Returns the way out if the project needs decorator metadata, which tsx and Node cannot write. Otherwise returns null. */
@@ -198,7 +200,7 @@ async function metadataHint(file: string): Promise<string | null> {
   const { compilerOf, tsconfigWithMetadata } = await import('./project-compiler.js');
   const tsconfig = tsconfigWithMetadata(file);
   if (tsconfig === null || compilerOf(tsconfig) !== null) return null;
-  return 'tsconfig.json asks for decorator metadata, which only the compiler of TypeScript writes. Install it: npm install --save-dev typescript';
+  return 'tsconfig.json enables decorator metadata, which only the TypeScript compiler emits. Install it: npm install --save-dev typescript';
 }
 
 /** Returns a hint for a file whose extension or TypeScript syntax Node has refused with this message. */
@@ -208,7 +210,7 @@ async function fileTypeHint(file: string, message: string): Promise<string> {
     return 'Node can import only JavaScript and TypeScript, with an extension such as .mjs, .js or .ts.';
   const lowerCase = extension.toLowerCase();
   if (extension !== lowerCase)
-    return `Node knows file extensions only in lower case. Rename the file from ${extension} to ${lowerCase}.`;
+    return `Node recognises only lowercase file extensions. Rename the file from ${extension} to ${lowerCase}.`;
   return (
     (await metadataHint(file)) ??
     `Node ${process.version.slice(1)} cannot load this TypeScript file. Install tsx: npm install --save-dev tsx. Or compile the file to JavaScript.`
@@ -238,13 +240,11 @@ export async function explainImportError(file: string, error: unknown): Promise<
   const [, head] = error instanceof SyntaxError ? (/^.*\/([^/\n]+:\d+)\n/.exec(error.stack ?? '') ?? []) : [];
   const other = head !== undefined && !head.startsWith(basename(file)) ? head : isElsewhere ? place : null;
   const where = other ?? (line === null ? null : `line ${line}`);
-  return {
-    reason: `${error instanceof ExitCall ? '' : `${name}: `}${text}${where === null ? '' : ` (${where})`}`,
-    hint:
-      isSyntaxError || name === 'TransformError' || /MODULE|IMPORT|PACKAGE|REQUIRE/.test(String(code))
-        ? 'The file must be a JavaScript module that Node can import.'
-        : ((hasLoader ? await metadataHint(file) : null) ?? thrownHint),
-  };
+  const reason = `${error instanceof ExitCall ? '' : `${name}: `}${text}${where === null ? '' : ` (${where})`}`;
+  if (isSyntaxError || name === 'TransformError' || /MODULE|IMPORT|PACKAGE|REQUIRE/.test(String(code)))
+    return { reason, hint: 'The file must be a JavaScript module that Node can import.' };
+  const hint = hasLoader ? await metadataHint(file) : null;
+  return { reason, hint: hint ?? thrownHint, hasThrown: hint === null };
 }
 
 /** Returns the line of the file where the error was thrown. Null if the error does not come from the file. */

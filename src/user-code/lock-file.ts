@@ -24,6 +24,9 @@ class SlowLoad extends Error {}
 
 export const slowLoadHint = 'If your app needs more time, set --load-timeout.';
 
+/** The user's code threw while it was imported, for example because an environment variable is missing. */
+export class ThrownOnImport extends LockbenchError {}
+
 function withinMs<T>(limitMs: number, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const stop = after(limitMs, () => reject(new SlowLoad(`loading the file took longer than ${limitMs / 1000} s`)));
@@ -46,9 +49,15 @@ export async function importPlugin(kind: string, file: string, isNew = false): P
   try {
     module = await withoutLoopWatch(() => withinMs(loadLimitMs(), importFile(file, isNew)));
   } catch (cause) {
-    const { reason, hint } =
-      cause instanceof SlowLoad ? { reason: cause.message, hint: slowLoadHint } : await explainImportError(file, cause);
-    throw new LockbenchError('BAD_PLUGIN', `the ${kind} ${file} cannot be loaded: ${reason}`, hint, { cause });
+    const {
+      reason,
+      hint,
+      hasThrown = false,
+    } = cause instanceof SlowLoad
+      ? { reason: cause.message, hint: slowLoadHint }
+      : await explainImportError(file, cause);
+    const LoadError = hasThrown ? ThrownOnImport : LockbenchError;
+    throw new LoadError('BAD_PLUGIN', `the ${kind} ${file} cannot be loaded: ${reason}`, hint, { cause });
   }
   return pluginIn(module, kind, file);
 }

@@ -9,6 +9,7 @@ import { createRequire } from 'node:module';
 import { dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { createPathsMatcher, getTsconfig, type TsConfigResult } from 'get-tsconfig';
+import { compileErrorCode } from './compiled-folder.js';
 
 export interface Project {
   readonly tsconfig: TsConfigResult;
@@ -112,8 +113,10 @@ export function compiledText(project: Project, file: string): string {
   const messages = readFileSync(messagesIn(out), 'utf8').split('\n');
   // The compiler also writes output for a file with a syntax error. The codes of these errors are below 1200.
   const wrong = messages.filter((line) => line.startsWith(`${relative('', file)}(`) && / TS1[01]\d\d:/.test(line));
-  if (wrong.length > 0 || !existsSync(outputOf(out, file)))
-    throw new Error(`tsc cannot compile it: ${(wrong.length > 0 ? wrong : messages).slice(0, 5).join('\n')}`);
+  if (wrong.length > 0 || !existsSync(outputOf(out, file))) {
+    const details = (wrong.length > 0 ? wrong : messages).slice(0, 5).join('\n');
+    throw Object.assign(new Error(`tsc cannot compile it: ${details}`), { code: compileErrorCode });
+  }
   const map = JSON.parse(readFileSync(`${outputOf(out, file)}.map`, 'utf8')) as object;
   const inline = Buffer.from(JSON.stringify({ ...map, sourceRoot: '', sources: [pathToFileURL(file).href] }));
   const code = readFileSync(outputOf(out, file), 'utf8');

@@ -2,6 +2,7 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { compileErrorCode } from './compiled-folder.js';
 import { tsconfigInRevision } from './revision-folder.js';
 
 /** Registers a loader, and returns a function that removes it. */
@@ -48,8 +49,9 @@ export function isLoaderError(error: unknown): boolean {
   const { code = '', name, message = '' } = Object(error) as Partial<NodeJS.ErrnoException>;
   return (
     /MODULE|IMPORT|PACKAGE|REQUIRE|FILE_EXTENSION|TYPESCRIPT|TYPE_STRIPPING/.test(code) ||
+    code === compileErrorCode ||
     name === 'TransformError' ||
     (name === 'SyntaxError' && !message.includes('JSON')) ||
-    /^(tsc cannot compile|Transform failed)| in ES module scope/.test(message)
+    /^Transform failed| in ES module scope/.test(message)
   );
 }
