@@ -20,12 +20,12 @@ try {
     await import(setup.href);
   } else
     fail(
-      'the installed package was not built, because npm ran no scripts',
-      `Install it again with --ignore-scripts=false, or in another way: ${fileURLToPath(new URL('../docs/install.md', import.meta.url))}`,
+      'the installed package was not built, because npm install scripts were disabled',
+      `Reinstall it with --ignore-scripts=false, or see ${fileURLToPath(new URL('../docs/install.md', import.meta.url))}`,
     );
 } catch (error) {
   if (error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
-  fail(error.message, 'A package is missing. Install lockbench again, or run "npm ci" in a clone of lockbench.');
+  fail(error.message, 'A package is missing. Reinstall lockbench, or run "npm ci" in a clone of lockbench.');
 }
 
 /** @type {(reason: string, hint: string) => void} */

@@ -133,7 +133,7 @@ export class EtcdSession implements LockSession {
 
 export default {
   name: 'etcd',
-  help: 'lock on an etcd cluster: clients get the lock in the order in which they asked, with a fencing token',
+  help: 'FIFO lock on an etcd cluster, with fencing tokens',
   backend: 'etcd',
   topology: 'cluster',
   options: {
@@ -143,14 +143,14 @@ export default {
       minMs: 1,
       maxMs: 60_000,
       roundTrips: 8,
-      help: 'timeout of each request to etcd. While etcd elects a new leader, it does not answer',
+      help: 'timeout of each request to etcd, which is unresponsive during a leader election',
     },
     maxExtensions: {
       kind: 'integer',
       default: 10,
       min: 0,
       max: 1_000_000,
-      help: 'how many times a client may extend the same lease',
+      help: 'maximum number of renewals per lease',
     },
   },
   judge: (_, { nodes }) => ({

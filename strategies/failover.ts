@@ -90,7 +90,7 @@ export const failoverOptions = {
     default: '0',
     choices: ['all'],
     integers: { min: 0, max: 16 },
-    help: 'number of replicas that must confirm the lock before the client gets it',
+    help: 'number of replicas that must acknowledge the lock (WAIT) before an acquire succeeds',
   },
   waitTimeout: {
     kind: 'duration',
@@ -98,7 +98,7 @@ export const failoverOptions = {
     minMs: 1,
     maxMs: 60_000,
     roundTrips: 4,
-    help: 'how long to wait for the replicas to confirm the lock',
+    help: 'how long to wait for the replicas to acknowledge the lock',
   },
 } as const;
 
@@ -134,7 +134,7 @@ export async function openFailover(
 
 export default {
   name: 'failover',
-  help: 'one Redis primary with replicas. Set waitReplicas if replicas must confirm each lock',
+  help: 'one Redis primary with replicas. Set waitReplicas if replicas must acknowledge each lock',
   backend: 'redis',
   topology: 'replicated',
   options: failoverOptions,

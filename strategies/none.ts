@@ -4,7 +4,7 @@ import { Lease } from './shared/lease.js';
 
 export default {
   name: 'none',
-  help: 'no lock at all: shows how much time lockbench itself needs, and that its checks detect a missing lock',
+  help: "no lock, as a control run: shows lockbench's own overhead, and that its checks detect violations",
   backend: 'redis',
   topology: 'none',
   options: {},

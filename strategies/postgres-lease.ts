@@ -186,7 +186,7 @@ export default {
       default: 10,
       min: 0,
       max: 1_000_000,
-      help: 'how many times a client may extend the same lease',
+      help: 'maximum number of renewals per lease',
     },
   },
   judge: () => ({

@@ -171,7 +171,7 @@ function failedTry(failure: SqlFailure): Exclude<Try, { kind: 'granted' }> {
 
 export default {
   name: 'postgres',
-  help: 'advisory lock on one PostgreSQL server: it has no TTL, but ends when the connection of its holder closes',
+  help: "advisory lock on one PostgreSQL server: it has no TTL, and is released when the holder's connection closes",
   backend: 'postgres',
   topology: 'single',
   topologies: ['replicated'],
@@ -188,7 +188,7 @@ export default {
       kind: 'choice',
       default: 'queue',
       choices: ['queue', 'poll'],
-      help: 'how clients wait for the lock. "queue": in a queue on the server; "poll": they try again and again',
+      help: 'how clients wait for the lock. "queue": in a queue on the server; "poll": by retrying',
     },
   },
   judge: () => ({

@@ -70,7 +70,7 @@ const { quorum, nodeTimeout, driftFactor, maxExtensions } = redlock.options;
 
 export default {
   name: 'redlock-fair',
-  help: 'Redlock with a queue on each master: after a release, the client that has waited longest gets the lock',
+  help: 'Redlock with a FIFO queue on each master: a release hands the lock to the longest-waiting client',
   backend: 'redis',
   topology: 'quorum',
   options: { quorum, nodeTimeout, driftFactor, maxExtensions },

@@ -37,7 +37,7 @@ function judge(options: RedlockOptions, topology: Topology): Judgement {
 
 export default {
   name: 'redlock-fenced',
-  help: 'like the strategy redlock, but each client that gets the lock also gets a fencing token',
+  help: 'like redlock, but each acquire also returns a fencing token',
   backend: 'redis',
   topology: 'quorum',
   options: redlock.options,

@@ -190,7 +190,7 @@ function judge(options: RedlockOptions, topology: Topology): Judgement {
 
 export default {
   name: 'redlock',
-  help: 'Redlock on several independent Redis masters: a client has the lock if a quorum of them granted it',
+  help: 'Redlock on several independent Redis masters: a client holds the lock once it has acquired it on a quorum',
   backend: 'redis',
   topology: 'quorum',
   options: {
@@ -199,13 +199,13 @@ export default {
       default: 'majority',
       choices: ['majority', 'all'],
       integers: { min: 1, max: 99 },
-      help: 'number of servers that must grant the lock. If it is less than a majority, two clients can hold the lock at the same time',
+      help: 'number of servers on which an acquire must succeed. If it is less than a majority, two clients can hold the lock at the same time',
     },
     fanout: {
       kind: 'choice',
       default: 'parallel',
       choices: ['parallel', 'sequential'],
-      help: 'whether to ask all servers at the same time (parallel) or one after another (sequential)',
+      help: 'whether to contact all servers concurrently (parallel) or one at a time (sequential)',
     },
     nodeTimeout: {
       kind: 'duration',
@@ -220,14 +220,14 @@ export default {
       default: 0.01,
       min: 0,
       max: 0.5,
-      help: 'share of the lease that is not used, because the clocks of the servers may run too fast. 0.01 means 1 %',
+      help: 'fraction of the TTL reserved as a margin for clock drift. 0.01 means 1 %',
     },
     maxExtensions: {
       kind: 'integer',
       default: 10,
       min: 0,
       max: 1_000_000,
-      help: 'how many times a client may extend the same lease',
+      help: 'maximum number of renewals per lease',
     },
     ...releaseOptions,
   },

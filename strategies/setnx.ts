@@ -5,7 +5,7 @@ import { standardCommands, singleOptions, SingleSession, type SingleOptions } fr
 
 export default {
   name: 'setnx',
-  help: 'one Redis server, with a common mistake: the lock has no expiry, so it stays locked if its holder crashes',
+  help: 'one Redis server, with a common bug: the lock has no expiry, so it stays locked if its holder crashes',
   backend: 'redis',
   topology: 'single',
   options: { timeout: singleOptions.timeout },

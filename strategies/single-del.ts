@@ -8,7 +8,7 @@ import { standardCommands, singleOptions, SingleSession, type SingleOptions } fr
 
 export default {
   name: 'single-del',
-  help: 'one Redis server, with a common mistake: a release with DEL can delete the lock of another client',
+  help: "one Redis server, with a common bug: releasing with a plain DEL can delete another client's lock",
   backend: 'redis',
   topology: 'single',
   options: singleOptions,

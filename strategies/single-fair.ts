@@ -55,7 +55,7 @@ class FairSession extends SingleSession {
 
 export default {
   name: 'single-fair',
-  help: 'one Redis server with a queue: after a release, the client that has waited longest gets the lock',
+  help: 'one Redis server with a FIFO queue: a release hands the lock to the longest-waiting client',
   backend: 'redis',
   topology: 'single',
   options: singleOptions,

@@ -12,7 +12,7 @@ import { checkSeveralKeys } from './shared/hash-slots.js';
 
 export default {
   name: 'single-fenced',
-  help: 'like the strategy single, but each client that gets the lock also gets a fencing token',
+  help: 'like single, but each acquire also returns a fencing token',
   backend: 'redis',
   topology: 'single',
   options: singleOptions,

@@ -74,7 +74,7 @@ class NotifySession extends SingleSession {
 
 export default {
   name: 'single-notify',
-  help: 'like the strategy single, but waiting clients get a message (pub/sub) when the lock is released',
+  help: 'like single, but waiters are notified through pub/sub when the lock is released',
   backend: 'redis',
   topology: 'single',
   options: singleOptions,

@@ -50,7 +50,7 @@ export const singleOptions = {
     default: 10,
     min: 0,
     max: 1_000_000,
-    help: 'how many times a client may extend the same lease',
+    help: 'maximum number of renewals per lease',
   },
 } as const;
 
@@ -172,7 +172,7 @@ export function standardCommands(node: RedisNode, timeoutMs: number, owner: Owne
 
 export default {
   name: 'single',
-  help: 'one Redis server: a client takes the lock with SET NX PX, and only the holder can release it',
+  help: 'one Redis server: a client acquires the lock with SET NX PX, and only the holder can release it',
   backend: 'redis',
   topology: 'single',
   options: { ...singleOptions, ...releaseOptions },

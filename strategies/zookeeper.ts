@@ -319,7 +319,7 @@ function judge(_: ZookeeperOptions, { nodes }: Topology): ReturnType<LockStrateg
 
 export default {
   name: 'zookeeper',
-  help: 'lock on a ZooKeeper cluster: clients get the lock in the order in which they asked, with a fencing token',
+  help: 'FIFO lock on a ZooKeeper cluster, with fencing tokens',
   backend: 'zookeeper',
   topology: 'cluster',
   options: {

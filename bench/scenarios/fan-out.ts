@@ -3,7 +3,7 @@ import type { Scenario } from '../../src/cli/make-plan.js';
 
 export default {
   name: 'fan-out',
-  help: 'redlock with parallel requests, with sequential requests, and with a quorum of all nodes; without contention',
+  help: 'uncontended redlock with parallel fan-out, sequential fan-out, and a quorum of all nodes',
   options: {
     strategy: 'redlock,redlock@fanout=sequential,redlock@quorum=all',
     keys: '1000',

@@ -6,7 +6,7 @@ import type { Scenario } from '../../src/cli/make-plan.js';
 
 export default {
   name: 'lagging-replica',
-  help: 'a replica that has not stored the newest lock becomes the primary. Compares a lock with and without WAIT',
+  help: 'a lagging replica is promoted before it receives the lock. Compares a lock with and without WAIT',
   options: {
     strategy: 'failover,failover@waitReplicas=all',
     fault: 'promote-lagging@2s',

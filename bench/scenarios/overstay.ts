@@ -6,6 +6,6 @@ import type { Scenario } from '../../src/cli/make-plan.js';
 
 export default {
   name: 'overstay',
-  help: 'holders work longer than their lease, so a release by a plain DEL deletes the lock of the next holder',
+  help: "jobs outlast their lease, so releasing with a plain DEL deletes the next holder's lock",
   options: { strategy: 'single-del,single', holder: 'naive', ttl: '200ms', hold: '300ms', keys: '1', duration: '5s' },
 } satisfies Scenario;

@@ -55,7 +55,7 @@ export async function importPackage<T>(name: string): Promise<T> {
     throw new LockbenchError(
       'NO_LIBRARY',
       `the npm package ${name} cannot be loaded: ${cause instanceof Error ? cause.message : String(cause)}`,
-      `Install it again: ${installCommand(name)}`,
+      `Reinstall it: ${installCommand(name)}`,
       { cause },
     );
   }

@@ -14,7 +14,7 @@ it.each([
   [new LockbenchError('WORKER_LOST', 'worker 1 failed: the process was killed by SIGABRT'), 'ulimit -u'],
   [new Error('Worker initialization failure: EAGAIN'), 'ulimit -u'],
   [systemError('ENOMEM', 'not enough memory'), 'Close other programs'],
-  [new LockbenchError('INTERNAL', 'Error: connect EADDRNOTAVAIL 127.0.0.1:7'), 'keep their ports'],
+  [new LockbenchError('INTERNAL', 'Error: connect EADDRNOTAVAIL 127.0.0.1:7'), 'TIME_WAIT'],
   [systemError('ENOSPC', 'no space left on device, write'), 'Delete some files'],
   [systemError('EACCES', 'permission denied', '/results'), 'Change the permissions'],
 ])('explains "%s"', (error, hint) => {

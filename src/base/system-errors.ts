@@ -10,7 +10,7 @@ import { LockbenchError, errorCodes, exitCodes } from '../contract/index.js';
 const shortages: readonly { readonly sign: RegExp; readonly what: string; readonly hint: string }[] = [
   {
     sign: /\bEMFILE\b|too many open files$/im,
-    what: 'lockbench needs more open files and connections than one process may have',
+    what: 'lockbench reached the per-process limit on open files and connections',
     hint: 'Raise the limit, for example with ulimit -n 65536, or use fewer --nodes, --workers or --contenders.',
   },
   {
@@ -31,14 +31,14 @@ const shortages: readonly { readonly sign: RegExp; readonly what: string; readon
   },
   {
     // Node.js aborts without a message if it runs out of threads or memory.
-    sign: /killed by SIGABRT/,
+    sign: /\bSIGABRT\b/,
     what: 'a process ended, probably because this machine allows no more threads or has no memory left',
     hint: 'Raise the limit with ulimit -u (for a container: --pids-limit and --memory), or use fewer --nodes or --workers.',
   },
   {
     sign: /\bEADDRNOTAVAIL 127\.0\.0\.1\b/,
-    what: 'this machine has no free port for another connection',
-    hint: 'Wait a minute, because closed connections keep their ports for some time. Or use fewer --nodes or --workers.',
+    what: 'this machine has run out of ephemeral ports',
+    hint: 'Wait a minute for closed connections to leave TIME_WAIT, or use fewer --nodes or --workers.',
   },
   {
     sign: /\b(ENOSPC|EDQUOT)\b|no space left on device/i,

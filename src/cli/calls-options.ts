@@ -39,8 +39,8 @@ function checked<Name extends string>(option: string, name: string, known: reado
   const [near] = nearest(name, known);
   throw new LockbenchError(
     'BAD_ARGUMENT',
-    `${option}: a test of calls has no ${JSON.stringify(name)}`,
-    `${near === undefined ? '' : `Did you mean ${near}? `}Possible are ${known.join(', ')}.`,
+    `${option}: ${JSON.stringify(name)} is not a valid value for an application test`,
+    `${near === undefined ? '' : `Did you mean ${near}? `}Valid values: ${known.join(', ')}.`,
   );
 }
 
@@ -48,7 +48,7 @@ function checked<Name extends string>(option: string, name: string, known: reado
 function sizeSuffix(name: string, size: string | null): string {
   const kind = Object.entries(callCostKinds).find(([cost]) => cost === name)?.[1];
   if (size === null) return '';
-  const limit = kind === undefined ? { expected: 'no size' } : parseLimit(size, kind.unit);
+  const limit = kind === undefined ? { expected: 'no limit value' } : parseLimit(size, kind.unit);
   if ('value' in limit) return `=${size}`;
   throw new LockbenchError(
     'BAD_ARGUMENT',
@@ -79,13 +79,13 @@ export function planCalls(path: string, options: RawOptions, costs: readonly str
   if (other !== undefined)
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `--${other} is only for locks, but ${path} has calls`,
-      `Leave out --${other}.`,
+      `--${other} applies only to locks, but ${path} is an application test`,
+      `Remove --${other}.`,
     );
   const sql = options['sql'] === undefined ? null : String(options['sql']);
   const missing = [path, ...(sql === null ? [] : [sql])].find((one) => !existsSync(one));
   if (missing !== undefined)
-    throw new LockbenchError('BAD_ARGUMENT', `there is no file ${missing}`, `Paths start at ${process.cwd()}.`);
+    throw new LockbenchError('BAD_ARGUMENT', `there is no file ${missing}`, `Paths are relative to ${process.cwd()}.`);
   const variables = variablesOf(wordsOf(options['env']), parsedOption(options, 'backend'), sql !== null);
   const story = options['story'] === undefined ? undefined : parseCallStory(String(options['story']));
   const [stories, forMs] = [parsedOption(options, 'stories'), parsedOption(options, 'for')] as (number | null)[];

@@ -33,8 +33,8 @@ export async function checkCommand(args: Args): Promise<number> {
   if (plan.strategies[0]!.calls !== undefined)
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `${folder} is a load test of calls, which records no locks to check`,
-      `To see it again: ${commandLine(`report ${shellQuoted(folder)}`)}`,
+      `${folder} is an application load test, so it has no lock history to check`,
+      `To print its report: ${commandLine(`report ${shellQuoted(folder)}`)}`,
     );
   const result = readResult(folder);
   const rounds = readRounds(folder);
@@ -78,12 +78,12 @@ function judgeRound(
     nextMs = nowMs() + progressEveryMs;
     progress.phase(`${round.strategy}, round ${round.round}: ${textOf(rows.toLocaleString('en'))}`);
   };
-  const history = read(reportRows((rows) => `read ${rows} grants`));
+  const history = read(reportRows((rows) => `read ${rows} acquires`));
   const all = history.rows.count.toLocaleString('en');
   return judgeHistory(
     checks,
     history,
     context,
-    reportRows((rows) => `checked ${rows} of ${all} grants`),
+    reportRows((rows) => `checked ${rows} of ${all} acquires`),
   );
 }

@@ -50,7 +50,7 @@ describe('bench ci', () => {
     expect(code, err).toBe(5);
     expect(out).toMatch(/^run: met$[^]*^run: not met$[^]*^run 3 of 3$[^]*^conform: passes$/m);
     expect(out).toMatch(
-      /bench ci\n {2}ok +run: met\n {2}not met +run: not met \(exit code 4\)\n {2}VIOLATED +run 3 of 3 \(exit code 5\)\n {2}ok +conform: passes\n$/,
+      /bench ci\n {2}ok +run: met\n {2}FAILED +run: not met \(exit code 4\)\n {2}VIOLATED +run 3 of 3 \(exit code 5\)\n {2}ok +conform: passes\n$/,
     );
     expect(readFileSync(join(room, 'out', 'met.xml'), 'utf8')).not.toContain('<failure');
     expect(readFileSync(join(room, 'out', 'not-met.xml'), 'utf8').match(/<failure/g)).toHaveLength(1);

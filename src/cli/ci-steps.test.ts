@@ -57,7 +57,7 @@ it('goes on after a step that could not run, and lists all steps at the end', as
     '',
     'run 2 of 2',
     '',
-    'bench ci',
+    'lockbench ci',
     '  could not run       run: first (exit code 3)',
     '  could not run       run 2 of 2 (exit code 3)',
     '',
@@ -69,9 +69,9 @@ it('starts no further step after Ctrl-C, and does not report the error of the in
   const { exitCode, printed, errors } = await ci({ run: [step, step] }, {}, true);
   expect(exitCode).toBe(130);
   expect(printed).toBe(
-    'run 1 of 2\n\nbench ci\n  interrupted         run 1 of 2 (exit code 130)\n  not run             run 2 of 2\n',
+    'run 1 of 2\n\nlockbench ci\n  interrupted         run 1 of 2 (exit code 130)\n  not run             run 2 of 2\n',
   );
-  expect(errors).toMatch(/^interrupted: the run ends now/);
+  expect(errors).toMatch(/^interrupted: stopping the run/);
   expect(errors).not.toContain('cannot write');
 });
 
@@ -111,7 +111,7 @@ it('shows an example if the file is missing', async () => {
   await expect(ci({}, { config: missing })).rejects.toMatchObject({
     code: 'BAD_PLAN',
     message: `the configuration file ${missing} cannot be read: the file does not exist`,
-    hint: 'Create the file bench.config.json, or choose another file with --config. Example of the content: { "run": { "strategy": "redlock", "threshold": ["violations==0"] } }',
+    hint: 'Create the file bench.config.json, or choose another file with --config. Example: { "run": { "strategy": "redlock", "threshold": ["violations==0"] } }',
     cause: { code: 'ENOENT' },
   });
 });

@@ -10,13 +10,13 @@ afterAll(removeTempFolders);
 
 it.each([
   [[0, 0, 0], 0, ['ok a', 'ok b', 'ok c']],
-  [[4, 0, 0], 4, ['not met a (exit code 4)', 'ok b', 'ok c']],
-  [[0, 6, 4], 6, ['ok a', 'not valid b (exit code 6)', 'not met c (exit code 4)']],
-  [[3, 5, 6], 5, ['could not run a (exit code 3)', 'VIOLATED b (exit code 5)', 'not valid c (exit code 6)']],
+  [[4, 0, 0], 4, ['FAILED a (exit code 4)', 'ok b', 'ok c']],
+  [[0, 6, 4], 6, ['ok a', 'invalid run b (exit code 6)', 'FAILED c (exit code 4)']],
+  [[3, 5, 6], 5, ['could not run a (exit code 3)', 'VIOLATED b (exit code 5)', 'invalid run c (exit code 6)']],
   [
     [1, 2, 143],
     143,
-    ['lockbench failed a (exit code 1)', 'wrong options b (exit code 2)', 'interrupted c (exit code 143)'],
+    ['internal error a (exit code 1)', 'usage error b (exit code 2)', 'interrupted c (exit code 143)'],
   ],
   [[5, 130], 130, ['VIOLATED a (exit code 5)', 'interrupted b (exit code 130)', 'not run c']],
 ])('steps with the exit codes %j end with %i', (codes, expected, lines) => {
@@ -53,7 +53,7 @@ it.each<[RegExp, object[], object]>([
   ],
   [/ci\.json: run 2 of 2: --keys: got "many"/, [{}, { keys: 'many' }], {}],
   [/nowhere\.json cannot be read.*\nCreate .*--config/, [{}], { config: 'nowhere.json' }],
-  [/does not support --threshold.*\nSet this option/, [{}], { threshold: 'violations==0' }],
+  [/does not support --threshold.*\nSet it on the steps/, [{}], { threshold: 'violations==0' }],
   [/does not support --case/, [{}], { think: '5ms', case: 'x' }],
 ])('refuses before the first step: %s', async (text, run, args) => {
   const config = join(makeTempFolder(), 'ci.json');

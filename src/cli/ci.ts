@@ -37,12 +37,12 @@ const prepares: Readonly<Record<ConfigSection, PrepareCommand>> = {
 
 const resultWords: Readonly<Record<number, string>> = {
   [exitCodes.ok]: 'ok',
-  [exitCodes.harness]: 'lockbench failed',
-  [exitCodes.usage]: 'wrong options',
+  [exitCodes.harness]: 'internal error',
+  [exitCodes.usage]: 'usage error',
   [exitCodes.environment]: 'could not run',
-  [exitCodes.threshold]: 'not met',
+  [exitCodes.threshold]: 'FAILED',
   [exitCodes.violation]: 'VIOLATED',
-  [exitCodes.invalid]: 'not valid',
+  [exitCodes.invalid]: 'invalid run',
   [exitCodes.interrupted]: 'interrupted',
   [exitCodes.terminated]: 'interrupted',
 };
@@ -98,7 +98,7 @@ function read(file: string): string {
     throw new LockbenchError(
       'BAD_PLAN',
       `the configuration file ${file} cannot be read: ${whyUnreadable(cause)}`,
-      `Create the file ${configFile}, or choose another file with --config. Example of the content: { "run": { "strategy": "redlock", ` +
+      `Create the file ${configFile}, or choose another file with --config. Example: { "run": { "strategy": "redlock", ` +
         '"threshold": ["violations==0"] } }',
       { cause },
     );
@@ -139,7 +139,7 @@ export function withOverrides(steps: readonly ConfigStep[], args: Args): readonl
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `lockbench ci does not support --${name} on the command line`,
-      'Set this option for the steps in the configuration file, or run the command of a step without lockbench ci.',
+      "Set it on the steps in the configuration file, or run the step's command directly.",
     );
   }
   return steps.map((step) => ({
@@ -196,7 +196,7 @@ export function concludeSteps(
     const word = code === undefined ? 'not run' : resultWords[code];
     return `  ${word.padEnd(18)}  ${printable(title)}${code === undefined || code === exitCodes.ok ? '' : ` (exit code ${code})`}`;
   });
-  return { text: `\nbench ci\n${lines.join('\n')}\n`, exitCode: mostSeriousExitCode(codes) };
+  return { text: `\nlockbench ci\n${lines.join('\n')}\n`, exitCode: mostSeriousExitCode(codes) };
 }
 
 function commandOf({ section, options }: ConfigStep): string {

@@ -135,17 +135,17 @@ function lockOf(args: Args): StrategyText {
   };
   const texts = [args._[1], args['candidate']].flatMap((text) => (text === undefined ? [] : String(text)));
   const [lock, ...more] = parseStrategies(texts);
-  if (args['against'] === undefined) refuse('the git revision is missing. Name it with --against');
+  if (args['against'] === undefined) refuse('no git revision to compare with. Pass one with --against');
   if (args['baseline'] !== undefined)
-    refuse('--against and --baseline both name the old version. Use only one of them');
+    refuse('--against and --baseline both specify the old version. Use only one of them');
   if (lock === undefined || more.length > 0) return refuse('--against needs exactly one lock');
   if (lock.settings.some(([key]) => key === 'git'))
-    refuse('--against compares with your work tree, so the lock cannot have git=');
+    refuse('--against compares a revision with your working tree, so the lock cannot also set git=');
   if (isPath(lock.name)) return lock;
   const text = strategyText(lock);
   return refuse(
-    `--against is for your own lock, but ${lock.name} is no path of a file`,
-    `For a file, write ./${lock.name}.mjs. For a design of lockbench: ${commandLine(`compare --baseline ${lock.name}@git=main --candidate ${text}`)}`,
+    `--against needs the path of your adapter, but ${lock.name} is not a file path`,
+    `For a file, write ./${lock.name}.mjs. For a built-in lock: ${commandLine(`compare --baseline ${lock.name}@git=main --candidate ${text}`)}`,
   );
 }
 
@@ -157,7 +157,7 @@ function thresholdsOf(threshold: Args[string], candidate: StrategyPlan): readonl
     problems.refuse(
       '--threshold',
       text,
-      `a comparison has only these metrics: ${[...costNames, ...growthNames].join(', ')}`,
+      `compare supports only these metrics: ${[...costNames, ...growthNames].join(', ')}`,
     );
   problems.throwIfAny();
   return thresholds;

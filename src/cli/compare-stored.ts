@@ -60,10 +60,10 @@ function textOf(file: string, option = 'baseline'): string {
 
 export function readStoredRun(path: string, option: string): { result: Result; planFile: string | null } {
   const file = isFolder(path) ? join(path, summaryFile) : path;
-  const hint = `Name the folder of a benchmark run, its ${summaryFile}, or the output of --json.`;
+  const hint = `Pass the folder of a benchmark run, its ${summaryFile}, or the output of --json.`;
   const stored = parseJson(textOf(file, option), file, hint) as Partial<Result> | null;
   if (stored?.runs?.[0]?.waitUs === undefined || stored.environment === undefined)
-    refuse(`--${option}: ${file} is not the result of a benchmark that has measured a lock`, hint);
+    refuse(`--${option}: ${file} is not the result of a lock benchmark`, hint);
   const planFile = join(dirname(file), 'plan.json');
   return {
     result: currentResult(stored as Result, dirname(file)),
@@ -89,7 +89,7 @@ function chooseRun({ runs }: Result, text: string, name: string): RunResult {
 function loadOf(run: RunResult): RawOptions {
   const { workers, keys, keyChoice, load, freeKey, operations, durationMs } = run;
   if (run.faults.length > 0)
-    refuse('the JSON of a run does not have the settings of its faults', 'Name the folder of the run.');
+    refuse("a run's JSON report does not include its fault settings", "Pass the run's results folder instead.");
   const isDefault = freeKey != null && keys === 1 && run.zones === undefined;
   return {
     workers: workers / (run.machines?.length ?? 1),
@@ -144,7 +144,7 @@ export async function prepareStored(args: Args): Promise<PreparedCommand> {
   const texts = typeof args['candidate'] === 'string' ? parseStrategies([args['candidate']]) : [];
   if (texts.length !== 1) refuse('a comparison with a stored run needs one lock as --candidate');
   const unused = ['budget', 'build'].find((option) => args[option] !== undefined);
-  if (unused !== undefined) refuse(`--${unused} has no effect, because the stored run sets the load and its length`);
+  if (unused !== undefined) refuse(`--${unused} has no effect, because the stored run sets the load and duration`);
   const { result, planFile } = readStoredRun(path, 'baseline');
   const [candidate, { name }] = [String(args['candidate']), texts[0]];
   const run = chooseRun(result, candidate, name);

@@ -38,8 +38,8 @@ async function prepare(
   if (misplaced !== undefined || (kind === 'calibrate' && args['against'] !== undefined))
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `lockbench ${kind} does not support --${misplaced ?? 'against'} in this form`,
-      `It belongs to the comparison with a git revision: ${commandLine('compare ./our-lock.mjs --against main')}`,
+      `lockbench ${kind} does not support --${misplaced ?? 'against'} with these arguments`,
+      `It applies only when comparing with a git revision: ${commandLine('compare ./our-lock.mjs --against main')}`,
     );
   const reports = await chooseReports(args, false);
   const revisions = new Revisions();
@@ -97,23 +97,23 @@ function headerOf(kind: CompareDocument['kind'], plan: ComparePlan): string[] {
   const { baseline, candidate, contenders, keys } = plan;
   const what =
     kind === 'calibrate'
-      ? `compares ${baseline.label} with itself`
-      : `compares ${candidate.label} (candidate) with ${baseline.label} (baseline)`;
+      ? `comparing ${baseline.label} with itself`
+      : `comparing ${candidate.label} (candidate) with ${baseline.label} (baseline)`;
   const clients = `${contenders} ${contenders === 1 ? 'client' : 'clients'}`;
-  const locks = keys === null ? 'one lock for each client' : `${keys} ${keys === 1 ? 'lock' : 'locks'} for all clients`;
+  const locks = keys === null ? 'one key each' : `${keys} shared ${keys === 1 ? 'key' : 'keys'}`;
   const work =
     plan.holdMs === 0 && plan.thinkMs === 0
-      ? 'Clients release each lock immediately, and do not pause'
-      : `Each client holds a lock for ${holdText(plan)} and then pauses for ${formatSettingMs(plan.thinkMs)}`;
+      ? 'no hold or think time'
+      : `hold ${holdText(plan)}, think ${formatSettingMs(plan.thinkMs)}`;
   const repetitions =
     kind === 'calibrate' ? `the lock ${2 * design.slices} times` : `both locks ${design.slices} times`;
   return [
     `seed ${plan.seed}: ${what}`,
-    `${clients}, ${locks}, --ttl ${formatSettingMs(plan.ttlMs)}. ${work}`,
-    `the measurement takes about ${wholeSeconds(designMs(design))}. lockbench starts new workers ${design.generations} times. Each time, the workers measure ${repetitions} for ${formatSettingMs(design.sliceMs)}`,
+    `${clients}, ${locks}, ${work}, TTL ${formatSettingMs(plan.ttlMs)}`,
+    `this takes about ${wholeSeconds(designMs(design))}: ${design.generations} rounds with fresh workers, each measuring ${repetitions} for ${formatSettingMs(design.sliceMs)}`,
     ...(kind === 'compare'
       ? [
-          `if the candidate seems to be slower, a second measurement of about ${wholeSeconds(designMs(confirmingDesign(design)))} checks this`,
+          `if the candidate looks slower, a confirmation run adds about ${wholeSeconds(designMs(confirmingDesign(design)))}`,
         ]
       : []),
   ];

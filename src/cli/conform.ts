@@ -109,7 +109,7 @@ async function chosenContestants(given: RawOptions): Promise<readonly Contestant
     if (plan.topology.kind === 'redis-cluster')
       throw new LockbenchError(
         'BAD_ARGUMENT',
-        'lockbench conform cannot test a lock on a Redis Cluster, because it disturbs the connections to the servers',
+        'lockbench conform cannot test a lock on a Redis Cluster, because it cannot inject network faults into cluster connections',
         'Test the same lock on one server, without topology=redis-cluster.',
       );
     const design =
@@ -134,7 +134,7 @@ async function expandNames(texts: readonly string[]): Promise<readonly string[]>
     throw new LockbenchError(
       'NO_LIBRARY',
       'there is nothing to test with --strategy peers, because no lock library is installed',
-      'They come with lockbench. Install it again, with npm install --include=optional.',
+      'They are optional dependencies of lockbench. Install them with npm install --include=optional.',
     );
   return texts.flatMap((text) => (text === 'all' ? [...ours, ...peers] : text === 'peers' ? peers : [text]));
 }
@@ -152,7 +152,7 @@ function progressOf(progress: Pick<Progress, 'phase'>): Pick<ConformPlan, 'onSta
     onResult() {
       done += 1;
       if (done % Math.ceil(total / progressMessages) === 0 || done === total)
-        progress.phase(`${done} of ${total} test cases are finished`);
+        progress.phase(`${done} of ${total} test cases finished`);
     },
   };
 }

@@ -171,7 +171,11 @@ function lockEntries(locks: readonly LockStrategy[]): string[] {
     }
     return [`### ${name}`, `${help.charAt(0).toUpperCase()}${help.slice(1)}.`, defaults.join(', '), own.join('\n')];
   });
-  return ['Each lock lists which of these options it has, with its defaults:', [...shared].join('\n'), ...entries];
+  return [
+    'Several locks share the following options. Each lock below lists the ones it supports, with their defaults.',
+    [...shared].join('\n'),
+    ...entries,
+  ];
 }
 
 function strategiesPage(strategies: readonly LockStrategy[]): string {
@@ -183,7 +187,7 @@ function strategiesPage(strategies: readonly LockStrategy[]): string {
   return [
     '# Locks',
     'Options follow the name: `--strategy redlock@quorum=all,nodeTimeout=20ms`. Several strategies are separated by commas. Every strategy also takes ' +
-      '`client=`, `nodes=`, `replicas=`, `topology=`, `fencing=`, `retries=` and `retry=`, which are options of the whole run otherwise.',
+      '`client=`, `nodes=`, `replicas=`, `topology=`, `fencing=`, `retries=` and `retry=`, which override the run-wide options of the same name.',
     '## Designs',
     ...lockEntries(ours),
     '## Published libraries',

@@ -56,7 +56,7 @@ export async function doctorCommand(args: Args): Promise<number> {
       mark: 'few    ',
       detail: `${availableParallelism()}`,
       remedy:
-        'with fewer than 4 cores, programs wait for each other, and the measured latencies are too high.\n' +
+        'with fewer than 4 cores, clients and servers compete for CPU, which inflates latencies.\n' +
         'You can still compare locks with each other',
     },
     shims(),
@@ -67,7 +67,7 @@ export async function doctorCommand(args: Args): Promise<number> {
         machineTimes() !== null && threadTimes() !== null
           ? 'lockbench can measure CPU time, and how long threads wait for a core'
           : 'lockbench cannot measure CPU time on this system',
-      remedy: 'reports cannot show whether the lock, the servers or this machine limits the speed',
+      remedy: 'reports cannot show whether the lock, the servers or this machine is the bottleneck',
     },
   ];
   const lines = findings.map(
@@ -118,9 +118,9 @@ function shims(): Finding {
     what: 'clocks and disks',
     ok: missing.length === 0,
     mark: 'limited',
-    detail: missing.length === 0 ? 'lockbench can simulate wrong clocks and power failures' : missing[0],
+    detail: missing.length === 0 ? 'lockbench can inject clock faults and power failures' : missing[0],
     remedy:
-      'in real time, the faults clock-jump, clock-drift, power-loss and slow-fsync need Linux and a C compiler.\nThe command simulate plays the first three without',
+      'in timed runs, the faults clock-jump, clock-drift, power-loss and slow-fsync need Linux and a C compiler.\nlockbench simulate needs neither for the first three',
   };
 }
 

@@ -15,50 +15,59 @@ interface CommandHelp {
 export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   run: {
     words: '(no command)',
-    help: 'measure how fast locks are, and check that two clients never hold the same lock at the same time',
+    help: 'benchmark locks, and check that they preserve mutual exclusion',
     examples: [
-      ['--strategy redlock --nodes 5', 'measure Redlock on five local Redis servers'],
-      ['--strategy single,redlock,redlock@quorum=all', 'compare three locks'],
+      ['--strategy redlock --nodes 5', 'benchmark Redlock on five local Redis servers'],
+      [
+        '--strategy single,redlock,redlock@fanout=sequential',
+        'compare a single-server lock, Redlock with parallel requests, and Redlock contacting one server at a time',
+      ],
       [
         '--strategy failover --fault promote-lagging@1s',
-        'stop the Redis primary after 1 second, and check whether the lock is still safe',
+        'fail over to a lagging replica after 1 second, and check for two holders',
       ],
-      ['--strategy ./payments.calls.mjs --rate 200', 'load-test the calls of your app, and show where their time goes'],
-      ['--contenders 1,16,64 --ttl 200ms,2s', 'measure all combinations of these values'],
+      [
+        '--strategy ./payments.calls.mjs --rate 200',
+        'load-test your application, and show where each call spends its time',
+      ],
+      ['--contenders 1,16,64 --ttl 200ms,2s', 'run a parameter sweep over all combinations of these values'],
     ],
   },
   scorecard: {
     words: 'scorecard [FILE]',
-    help: 'test several locks with several faults, and recommend a lock',
+    help: 'test several locks against the same faults, and recommend one',
     examples: [
       ['scorecard', 'test the most common locks'],
       [
         'scorecard --clients 50 --hold 20ms --rate 300 --keys 20 --latency 1ms',
         'also find out which lock sustains your load, and with which settings',
       ],
-      ['scorecard ./our-lock.mjs', 'take your own lock through each event, beside a known one'],
-      ['scorecard --explain redlock:clock-jump', 'show what happens to Redlock when the clock of a server jumps'],
+      ['scorecard ./our-lock.mjs', 'test your own lock against each fault, alongside a built-in lock'],
+      ['scorecard --explain redlock:clock-jump', "show what happens to Redlock when a server's clock jumps"],
     ],
   },
   simulate: {
     words: 'simulate LOCK',
-    help: 'look for a story in which a lock or the calls of an app break',
+    help: 'inject faults to find bugs in a lock, or race conditions in an application',
     examples: [
-      ['simulate ./our-lock.mjs', 'try every fault at every step of the lock in this file'],
-      ['simulate ./payments.calls.mjs', 'run the calls of your app at once, in every order of their requests'],
-      ['simulate ./our-lock.mjs --for 10m', 'search for ten minutes, on all cores'],
+      ['simulate ./our-lock.mjs', 'inject every fault at every injection point of your lock'],
+      [
+        'simulate ./payments.calls.mjs',
+        "run your application's calls concurrently, with their requests interleaved in different orders",
+      ],
+      ['simulate ./our-lock.mjs --for 10m', 'run test cases for ten minutes, on all cores'],
       ['simulate ./our-lock.mjs --pairs all', 'also try all pairs of faults, which can take an hour'],
-      ['simulate redlock --fault clock-jump', 'let the clock of a server jump in each story'],
+      ['simulate redlock --fault clock-jump', 'inject a server clock jump into each test case'],
     ],
   },
   compare: {
     words: 'compare [FILE]',
-    help: 'find out whether a new version of a lock is slower or less safe',
+    help: 'check a new version of a lock for performance regressions and new bugs',
     examples: [
       ['compare ./our-lock.mjs --against main', 'compare your own lock with its version on the git branch main'],
       [
         'compare --baseline redlock@git=main --candidate redlock',
-        'compare redlock in your current code with redlock on the git branch main',
+        'compare redlock in your working tree with redlock on the git branch main',
       ],
       [
         'compare --baseline single --candidate ./my-lock.js --budget 20s',
@@ -69,15 +78,15 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   calibrate: {
     words: 'calibrate',
-    help: 'find the smallest difference in speed that this machine can measure',
+    help: 'find the smallest performance difference that this machine can detect',
     examples: [
-      ['calibrate', 'run this once on each machine, before you use the command compare'],
+      ['calibrate', 'run this once per machine, before using compare'],
       ['calibrate --strategy single --budget 5m', 'measure for 5 minutes, to detect smaller differences'],
     ],
   },
   conform: {
     words: 'conform',
-    help: 'test one by one whether a lock does what it promises',
+    help: 'run conformance tests against the guarantees that a lock claims',
     examples: [
       ['conform --strategy ./my-lock.js', 'test your own lock'],
       ['conform --strategy peers', 'test all lock libraries that are installed'],
@@ -85,15 +94,15 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   ci: {
     words: 'ci',
-    help: 'run all tests of a configuration file, and fail if a lock became slower or less safe',
+    help: 'run the steps in a configuration file, and fail if any of them fails',
     examples: [
-      ['ci', `run all tests of the file ${configFile}`],
+      ['ci', `run the steps in ${configFile}`],
       ['ci --config locks.json', 'use another configuration file'],
     ],
   },
   worker: {
     words: 'worker',
-    help: 'let this machine run clients for a benchmark that starts on another machine',
+    help: 'generate load for a benchmark that is started on another machine',
     examples: [
       ['worker --join redis://coordinator:6379', 'wait for work. Run this on each machine'],
       [
@@ -104,7 +113,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   check: {
     words: 'check RUN',
-    help: 'check again whether the locks of an earlier run worked correctly',
+    help: 'rerun the correctness checks on a stored run',
     examples: [
       ['check results/20260101T120000Z-redlock-42', 'check the run in this folder'],
       ['check results/20260101T120000Z-redlock-42 --format json', 'print the result as JSON'],
@@ -112,41 +121,41 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   report: {
     words: 'report RUN...',
-    help: 'print the report of an earlier run or comparison, or of several runs',
+    help: 'print the report of one or more stored runs, or of a comparison',
     examples: [
       ['report results/20260101T120000Z-redlock-42 --verbose', 'print the full report instead of the summary'],
       [
         'report results/20260101T120000Z-redlock-42 --format markdown',
         'print Markdown, for example for a pull request',
       ],
-      ['report results/RUN-1 results/RUN-2 --report html=both.html', 'write a web page that shows both runs'],
+      ['report results/RUN-1 results/RUN-2 --report html=both.html', 'write one HTML report for both runs'],
     ],
   },
   list: {
     words: 'list [KIND]',
-    help: 'list all strategies (locks), workloads, loads, faults, checks, metrics, reporters or scenarios',
+    help: 'list strategies (locks), workloads, loads, faults, checks, metrics, reporters or scenarios',
     examples: [
       ['list strategies', 'list all locks with their options'],
-      ['list faults', 'list all faults that lockbench can cause'],
+      ['list faults', 'list all faults that lockbench can inject'],
     ],
   },
   init: {
     words: 'init FILE',
-    help: 'write an example file to test your own lock, or a complete lock for your app',
+    help: 'create an example adapter or application test, or generate a lock for your app',
     examples: [
-      ['init our-lock.mjs', 'create the file our-lock.mjs with an example lock'],
-      ['init our-lock.mjs --backend postgres', 'the same for a lock in a PostgreSQL table'],
-      ['init payments.calls.mjs --calls', 'an example for testing the calls of your app'],
-      ['init lock.ts --like single', 'write a complete lock for your app, with renewal and a test'],
-      ['--strategy ./our-lock.mjs', 'test the lock that is programmed in this file'],
+      ['init our-lock.mjs', 'create an example adapter: the file that connects your lock to lockbench'],
+      ['init our-lock.mjs --backend postgres', 'create an example adapter for a lock in a PostgreSQL table'],
+      ['init payments.calls.mjs --calls', 'create an example application test'],
+      ['init lock.ts --like single', 'generate a complete lock for your app, with lease renewal and tests'],
+      ['--strategy ./our-lock.mjs', 'benchmark and test the lock behind this adapter'],
     ],
   },
   debate: {
     words: 'debate [FILE]',
-    help: 'write a web page on which you can play the debate about Redlock',
+    help: 'write an interactive HTML page that replays the Redlock debate',
     examples: [
-      ['debate', 'write redlock-debate.html, and open it in a browser'],
-      ['debate docs/', 'write this file into the folder docs'],
+      ['debate', 'write redlock-debate.html, which you can open in a browser'],
+      ['debate docs/', 'write the page to the docs folder'],
     ],
   },
   doctor: {
@@ -154,7 +163,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
     help: 'show which servers and tools are installed, and how to install the missing ones',
     examples: [
       ['doctor', 'check this machine'],
-      ['doctor --install', 'install missing servers. This does not need root rights'],
+      ['doctor --install', 'install missing servers, without root'],
     ],
   },
 };
@@ -164,12 +173,15 @@ const mostUsed: Readonly<Partial<Record<Command, readonly string[]>>> = {
   run: [
     'strategy',
     'nodes',
+    'redis',
+    'client',
     'clients',
     'env',
     'rate',
     'hold',
     'keys',
     'ttl',
+    'retry',
     'duration',
     'fault',
     'threshold',
@@ -181,9 +193,19 @@ const mostUsed: Readonly<Partial<Record<Command, readonly string[]>>> = {
 };
 
 const footer = (): readonly string[] => [
-  `To complete the commands and options with the tab key: ${commandLine('completion >> ~/.bashrc')}`,
+  `To enable tab completion: ${commandLine('completion >> ~/.bashrc')}`,
   'Write durations with a unit, such as 500us, 20ms, 10s or 2m. A number without a unit is in milliseconds.',
-  'Exit codes: 0: success. 1: error in lockbench. 2: wrong arguments. 3: something is missing on this machine, such as a server. 4: a threshold was not met, or a lock became slower. 5: a lock failed, or a client continued to work after its lease had ended. 6: the results are not valid. 130: interrupted.',
+];
+
+const exitCodeHelp: readonly Entry[] = [
+  { words: '0', help: 'success' },
+  { words: '1', help: 'internal error in lockbench' },
+  { words: '2', help: 'usage error' },
+  { words: '3', help: 'environment problem, such as a missing or unreachable server' },
+  { words: '4', help: 'a threshold failed, or a regression was found' },
+  { words: '5', help: 'a bug or safety violation was found, or a client kept working after its lease expired' },
+  { words: '6', help: 'the run is invalid or inconclusive' },
+  { words: '130', help: 'interrupted' },
 ];
 
 function usageOf(command: Command, columns: number): readonly string[] {
@@ -222,7 +244,8 @@ export function helpText(columns: number, command: Command = 'run'): string {
       ...examples.flatMap(([words, text]) => [`  ${commandLine(words)}`, ...wrap(text, columns, '      ')]),
     ],
     ...groups.map(([title, fields]) => [`${title}:`, ...list(fields.map(entryOf), columns)]),
-    ['This program:', ...list(Object.entries(infoOptions).map(questionOf), columns)],
+    ['Help and version:', ...list(Object.entries(infoOptions).map(questionOf), columns)],
+    ['Exit codes:', ...list(exitCodeHelp, columns)],
     footer().flatMap((text) => wrap(text, columns)),
   ];
   return joined(sections);

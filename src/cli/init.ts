@@ -38,7 +38,7 @@ function settingsOf(args: Args, design: Design | null): CodeSettings {
   if (given !== undefined && (design === null || design === 'unique-key'))
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `--${given} is a setting of the lock that --like writes`,
+      `--${given} applies only to a lock generated with --like`,
       'Add --like single, --like redlock or --like postgres-lease.',
     );
   const retryMs = args['retry'] === undefined ? undefined : parseDurationMs(String(args['retry']));
@@ -46,7 +46,7 @@ function settingsOf(args: Args, design: Design | null): CodeSettings {
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `--retry: got ${JSON.stringify(String(args['retry']))}, expected the average delay, such as 20ms`,
-      'The code adds the jitter.',
+      'The generated lock adds jitter itself.',
     );
   return { retryMs, waitMs: (parsedOption(args, 'wait') as number | null) ?? undefined };
 }
@@ -96,7 +96,7 @@ function writeCalls(file: string): string {
     code.replace(`./${callsExample}`, () => printable(pathOf(file))),
   );
   const command = commandLine(`simulate ${shellQuoted(pathOf(file))} --env DATABASE_URL,REDIS_URL`);
-  return `Wrote ${printable(file)}, an example with a mistake. Try it, and then import your own code in it:\n\n  ${command}\n`;
+  return `Wrote ${printable(file)}, an example application test with a deliberate bug. Run it, then edit it to import your own code:\n\n  ${command}\n`;
 }
 
 function writeCode(file: string, design: Design, settings: CodeSettings): string {
@@ -127,7 +127,7 @@ function writeCode(file: string, design: Design, settings: CodeSettings): string
   ];
   const note =
     options !== null
-      ? `\nThe test starts its own server for faults. To run its other cases too, set ${options.env.replace(',', ' and ')} as for your app.\n`
+      ? `\nThe fault tests start their own server. To run the other tests too, set ${options.env.replace(',', ' and ')} as for your app.\n`
       : '';
   return `Wrote ${printable(file)}, which uses ${packages[0]}, and ${printable(testFile)}. Try them:\n\n${commands.map((line) => `  ${line}\n`).join('')}${note}`;
 }
@@ -141,8 +141,13 @@ export function packagesAbove(folder: string): Readonly<Record<string, unknown>>
     return { ...dependencies, ...devDependencies };
   } catch (cause) {
     const reason = `${path} cannot be read: ${(cause as Error).message}`;
-    throw new LockbenchError('BAD_ARGUMENT', reason, 'Repair the file. It says which client your project has.', {
-      cause,
-    });
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      reason,
+      'Fix the file. lockbench reads it to detect which client library your project uses.',
+      {
+        cause,
+      },
+    );
   }
 }

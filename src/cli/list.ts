@@ -109,7 +109,7 @@ function optionLines(options: OptionSpec<Options>): string[] {
 }
 
 function faultFacts({ hits, defaultTarget, clients, events, instant, backends, needs, defaults = {} }: Fault): string {
-  const target = `(default target: ${defaultTarget}${clients === undefined ? '' : `/${clients}, which means the connections of ${clients === 'all' ? 'all clients' : 'one worker'} to it`})`;
+  const target = `(default target: ${defaultTarget}${clients === undefined ? '' : `/${clients}, meaning the connections from ${clients === 'all' ? 'all clients' : 'one worker'} to it`})`;
   const needed = [
     ...(needs.ownServers === true ? ['servers that lockbench starts'] : []),
     ...(needs.clockShim === true ? ['a C compiler or libfaketime'] : []),
@@ -130,7 +130,7 @@ function faultFacts({ hits, defaultTarget, clients, events, instant, backends, n
     ...(events === undefined ? [] : [`can start at ${events.map((event) => `@${event}`).join(' or ')}`]),
     instant === true ? 'has no duration' : 'can have a duration, such as +500ms',
     ...(backends === undefined ? [] : [`works only with ${backends.join(', ')}`]),
-    ...(needs.relay === true ? ['lockbench sends the network traffic through a proxy'] : []),
+    ...(needs.relay === true ? ['routes traffic through a proxy'] : []),
     ...(needed.length > 0 ? [`needs ${needed.join(', ')}`] : []),
     ...(settings.length > 0 ? [`uses ${settings.join(' and ')} by default`] : []),
   ].join('; ');

@@ -84,7 +84,7 @@ function refuseUnusedVariables({ strategies }: Plan, given: RawOptions[string]):
   if (given === undefined || strategies.some(({ env, calls }) => (env ?? calls) !== undefined)) return;
   throw new LockbenchError(
     'BAD_ARGUMENT',
-    `--env ${String(given)} has no effect, because this run has no lock module from your own file`,
+    `--env ${String(given)} has no effect, because --strategy does not include an adapter`,
     `Example: ${commandLine('--strategy ./our-lock.mjs --env REDIS_URL')}`,
   );
 }

@@ -67,7 +67,7 @@ describe('a lock that connects to another Redis, although --env is set', () => {
       expect([code, received], err).toEqual([2, 0]);
       expect(err).toContain(`connects to the Redis at ${address}`);
       expect(err).toContain('override: true');
-      expect(err).not.toContain('real time');
+      expect(err).not.toMatch(/real time|wall.clock/);
     },
   );
 
@@ -105,7 +105,7 @@ describe('a lock that connects to another kind of server', () => {
     let screen = '';
     terminal.stdout.on('data', (data: Buffer) => (screen += data.toString()));
     const ended = new Promise((resolve) => terminal.on('close', resolve));
-    await expect.poll(() => screen, { timeout: 60_000 }).toContain('Go on? [y/N]');
+    await expect.poll(() => screen, { timeout: 60_000 }).toContain('Continue? [y/N]');
     expect(received).toBe(0);
     terminal.stdin.write(`${answer}\n`);
     expect([await ended, received > 0], screen).toEqual(answer === 'y' ? [0, true] : [2, false]);

@@ -37,11 +37,11 @@ export async function permissionFor(
     if (speaks !== null && speaks !== backend)
       throw new LockbenchError(
         'BAD_ARGUMENT',
-        `${label} is a client of ${backends[speaks].product}, but would get the address of ${backends[backend].product}`,
+        `${label} uses a client for ${backends[speaks].product}, but the selected backend is ${backends[backend].product}`,
         `Use --backend ${speaks}.`,
       );
     if (env !== undefined && backend !== 'redis')
-      progress.note(`${label}: runs on ${backends[backend].product}. To choose another kind of server, set --backend`);
+      progress.note(`${label}: runs on ${backends[backend].product}. To choose another backend, set --backend`);
   }
   for (const { lock, servers } of isAllowed ? [] : looks)
     for (const error of servers.map((server) => wrongServerError(lock, server))) if (error !== null) throw error;
@@ -67,7 +67,7 @@ export async function permissionFor(
 function agrees(text: string): Promise<boolean> {
   // `terminal: false` lets Ctrl-C raise SIGINT as usual, instead of being handled by readline.
   const lines = createInterface({ input: process.stdin, terminal: false });
-  process.stderr.write(`\r\u001b[J${printable(text)}.\nGo on? [y/N] `);
+  process.stderr.write(`\r\u001b[J${printable(text)}.\nContinue? [y/N] `);
   return new Promise<boolean>((resolve) => {
     lines.once('line', (line) => resolve(/^\s*y(es)?\s*$/i.test(line)));
     lines.once('close', () => resolve(false));

@@ -108,7 +108,7 @@ function refuseEmpty(args: Args, words: readonly string[]): void {
   throw new LockbenchError(
     'BAD_ARGUMENT',
     names.map((name) => `${name} has an empty value`).join('\n'),
-    'If the value is a variable of your script, the variable may not be set. Set the value, or remove the option.',
+    'If the value comes from a shell variable, check that it is set. Otherwise, pass a value or remove the option.',
   );
 }
 
@@ -147,6 +147,6 @@ function refuseMisplaced(args: Args, command: Command): void {
     example === undefined
       ? (fileHint(args[first]) ??
           `Use one of these commands: ${commands.join(', ')}. To see the options of a command, run it with --help.`)
-      : `Write its value directly after the command. Example: ${commandLine(`${command} ${example}`)}`,
+      : `Pass the value directly after the command. Example: ${commandLine(`${command} ${example}`)}`,
   );
 }

@@ -240,7 +240,7 @@ function curve(ratesHz: readonly number[], width: number): string {
 }
 
 function violationsText({ violations, hasCalls }: Tick): string {
-  if (hasCalls === true) return 'for whole calls';
+  if (hasCalls === true) return 'measured per call';
   if (violations === null) return 'not checked yet';
   return `${formatCount(violations)} ${violations === 1 ? 'violation' : 'violations'}`;
 }

@@ -105,7 +105,7 @@ describe('bench shows', { timeout: 90_000 }, () => {
     const load = ['--ttl', '200ms', '--hold', '5s', '--keys', '1', '--format', 'json'];
     const { code, out, err } = await run('--strategy', 'single', ...load, ...short);
     expect(code, err).toBe(0);
-    expect(err).toContain('holds a lock for 5s or until the end of its lease');
+    expect(err).toContain('hold 5s or until the lease expires');
     const advice = /^single: jobs outlast their lease of 200ms.*--auto-extend/;
     expect((JSON.parse(out) as Result).warnings).toContainEqual(expect.stringMatching(advice));
   });

@@ -46,7 +46,7 @@ it.each([
   [['--contenders', '1,many'], '--contenders: got "many", expected a whole number'],
   [['--ttl', '1s', '--ttl', '2s'], '--ttl is set 2 times'],
   [['--ttl', '1s,2s', '--format', 'hgrm'], 'needs recorded latencies'],
-  [['--rate', 'max', '--threshold', 'throughput>5'], 'is also low if the rate is low'],
+  [['--rate', 'max', '--threshold', 'throughput>5'], 'is low at low rates too'],
   [
     ['--rate', 'max', '--ttl', '1s,2s', '--threshold', 'violations==0'],
     'cannot be combined with several values for --ttl',

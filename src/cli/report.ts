@@ -27,14 +27,14 @@ export async function reportCommand(args: Args): Promise<number> {
   const runs = given.filter((folder) => existsSync(join(folder, 'summary.json')) || !existsSync(folder));
   const folders = runs.length > 1 ? runs : given;
   for (const folder of given.filter((one) => !folders.includes(one)))
-    noteOnStderr(`${folder} is left out, because it is no benchmark run`);
+    noteOnStderr(`skipped ${folder}: not a benchmark run`);
   const reports = await chooseReports(args, true);
   const page = folders.length === 1 ? pageOf(folders[0]) : severalRunsPage(folders.map(storedRun));
   return publish(reports, page, exitCodes.ok, noteOnStderr);
 }
 
 function storedRun(folder: string): StoredRun {
-  const kind = isComparison(folder) ? 'comparison' : isStudy(folder) ? 'study' : null;
+  const kind = isComparison(folder) ? 'comparison' : isStudy(folder) ? 'parameter sweep' : null;
   if (kind === null) return { result: readResult(folder), histograms: () => readHistograms(folder) };
   throw new LockbenchError(
     'BAD_ARGUMENT',

@@ -55,7 +55,11 @@ export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load
       'Use uniform, zipf or hot.',
     );
   if (think !== undefined && shape !== 'bursts')
-    throw new LockbenchError('BAD_ARGUMENT', '--think is the time from one burst to the next', 'Add --load bursts.');
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      'in a scorecard, --think only sets the interval between bursts',
+      'Add --load bursts.',
+    );
   return {
     clients: Number(clients),
     holdMs: plan.holdMs,

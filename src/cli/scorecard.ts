@@ -98,8 +98,8 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
       if (finished !== null)
         progress.note(
           card.partial
-            ? `the finished tests are kept in ${finished}. To continue, run the same command again`
-            : `the results are kept in ${finished}. To measure everything again, delete this file`,
+            ? `completed tests are saved in ${finished}. To resume, run the same command again`
+            : `the results are saved in ${finished}. To measure everything again, delete this file`,
         );
       const { cpu, cores, node } = environment([], {});
       const exitCode = card.partial
@@ -132,8 +132,8 @@ function refuseOthers(given: RawOptions, file: string | undefined): void {
     'BAD_ARGUMENT',
     `lockbench scorecard does not support ${others.map((name) => `--${name}`).join(' and ')}`,
     others.every((name) => serverOptions.includes(name))
-      ? 'Settings of a lock follow its name, such as --strategy redlock@nodes=3.'
-      : `Each column has a fixed set-up. A benchmark takes yours: ${benchmarkWith(given, file)}`,
+      ? "Put lock options after the lock's name, such as --strategy redlock@nodes=3."
+      : `Each scorecard column has a fixed setup. To test your own setup, run a benchmark: ${benchmarkWith(given, file)}`,
   );
 }
 
@@ -218,7 +218,7 @@ function prepareExplanation(
   if (test === undefined)
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `the fault ${names.join(' or ')} is not possible with ${strategy}`,
+      `the fault ${names.join(' or ')} does not apply to ${strategy}`,
       `To see which servers each fault needs: ${commandLine('list faults')}`,
     );
   const { explain: _, ...others } = args;

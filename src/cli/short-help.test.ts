@@ -8,6 +8,10 @@ it('-h fits a screen with all commands, the examples and the most used options',
     'Examples:',
     '  --nodes',
     '  --clients',
+    '  --redis ',
+    '  --retry ',
+    '  --client ',
+    'redlock@fanout=sequential',
     '--help',
   ];
   expect(wanted.filter((words) => !text.includes(words))).toEqual([]);

@@ -114,7 +114,7 @@ export function listenForInterruption(progress: Pick<Progress, 'note'>): Interru
     }
     atMs = nowMs();
     progress.note(
-      `${signal === 'SIGTERM' ? 'terminated' : 'interrupted'}: the run ends now, and the results so far are kept. To stop without waiting, press Ctrl-C again`,
+      `${signal === 'SIGTERM' ? 'terminated' : 'interrupted'}: stopping the run and saving partial results. To quit immediately, press Ctrl-C again`,
     );
     controller.abort();
   };

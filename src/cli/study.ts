@@ -52,14 +52,14 @@ async function prepareRateSearch(args: Args, options: readonly VariedOption[]): 
   if (growing !== undefined)
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `cannot use --threshold ${growing.text} with --rate max, because ${growing.metric} is also low if the rate is low. The search would take this for a rate that is too high`,
+      `cannot use --threshold ${growing.text} with --rate max, because ${growing.metric} is low at low rates too, which would be misread as overload`,
       "Example: --rate max --threshold 'wait.p99<10ms'",
     );
   const { id, seed, unfinished } = identify(args, [planned.plan], 'rate max');
   const plan = { ...planned.plan, seed };
   return prepare(args, [planned], unfinished, {
     study: rateSearch(id, plan, planned.contendersAt),
-    description: `searches for the highest rate that ${thresholds.length === 0 ? 'is sustained' : `meets ${thresholds.map(({ text }) => text).join(' and ')}`}`,
+    description: `searching for the highest rate that ${thresholds.length === 0 ? 'is sustained' : `meets ${thresholds.map(({ text }) => text).join(' and ')}`}`,
     plan: { id, seed, search: 'rate', firstRun: plan },
   });
 }
@@ -104,7 +104,7 @@ async function prepare(
       const note = (text: string): void => progress.note(text);
       progress.header([`seed ${study.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`, description]);
       warnings.forEach(note);
-      if (unfinished !== null) note(`continuing the interrupted study in ${unfinished.folder}`);
+      if (unfinished !== null) note(`resuming the interrupted parameter sweep in ${unfinished.folder}`);
       const result = await withMachines(args, planned[0], progress, interruption, (machines) =>
         runStudy(study, unfinished, {
           out: textOption(args, 'out'),
@@ -118,8 +118,7 @@ async function prepare(
         }),
       );
       progress.end();
-      if (result.partial)
-        note(`the finished runs are kept in ${result.folder}. To continue, run the same command again`);
+      if (result.partial) note(`completed runs are saved in ${result.folder}. To resume, run the same command again`);
       return saveAndPublish(reports, studyPage(result), result.exitCode, note);
     },
   };

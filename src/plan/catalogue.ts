@@ -81,8 +81,8 @@ async function loadCatalogue(
   for (const path of takesCalls ? [] : callsFiles)
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `${path} has the calls of an app, but this command needs a lock`,
-      `Test calls with ${commandLine(`simulate ${shellQuoted(path)}`)}, or measure them with ${commandLine(`--strategy ${shellQuoted(path)}`)}`,
+      `${path} is an application test, but this command needs a lock`,
+      `Run it with ${commandLine(`simulate ${shellQuoted(path)}`)}, or load-test it with ${commandLine(`--strategy ${shellQuoted(path)}`)}`,
     );
   const texts = paths.filter(({ name }) => !callsFiles.has(name));
   for (const key of new Set(texts.map(fileKey))) {

@@ -10,9 +10,9 @@ import type { Option, TextField } from './options.js';
 type Schema = Readonly<Record<string, unknown>>;
 
 const titles: Readonly<Record<ConfigSection, string>> = {
-  run: 'runs bench: measures how fast locks are, and checks that they work correctly',
-  conform: 'runs lockbench conform: tests one by one whether a lock does what it promises',
-  compare: 'runs lockbench compare: finds out whether a new lock (candidate) is slower than the current one (baseline)',
+  run: 'runs a benchmark: measures lock performance and checks correctness',
+  conform: 'runs lockbench conform: tests the guarantees that a lock claims',
+  compare: 'runs lockbench compare: checks a new lock (candidate) for regressions against the current one (baseline)',
 };
 
 export function configSchema(): Schema {

@@ -63,7 +63,7 @@ describe('a configuration', () => {
   it.each([
     ['{', /my.json is not valid JSON/],
     ['[]', /my.json must contain a JSON object/],
-    ['{}', /does not say what to run/],
+    ['{}', /defines no steps/],
     [`{"run":${'['.repeat(10_000)}${']'.repeat(10_000)}}`, /nested more than 100 levels deep/],
   ])('%s is refused', (text, message) => {
     expect(() => parseConfig(text, 'my.json')).toThrow(message);

@@ -39,9 +39,7 @@ export function parseConfig(text: string, file: string): readonly ConfigStep[] {
     else steps.push(...stepsOf(key, value, problems));
   }
   if (problems.length === 0 && steps.length === 0)
-    problems.push(
-      `the file does not say what to run. Add at least one of these sections: ${configSections.join(', ')}`,
-    );
+    problems.push(`the file defines no steps. Add at least one of these sections: ${configSections.join(', ')}`);
   if (problems.length === 0) return steps;
   throw new LockbenchError(
     'BAD_PLAN',

@@ -13,46 +13,43 @@ function durationText(plan: Plan): string {
 
 export function describePlan(plan: Plan): string[] {
   const duration = durationText(plan);
-  const length = plan.operations === null ? duration : `${plan.operations} acquired locks`;
-  const retries = [...new Set(plan.strategies.map((strategy) => formatRetry(strategy.retry)))].join(', ');
+  const length = plan.operations === null ? duration : `${plan.operations} acquires`;
   const hasCalls = plan.strategies[0]!.calls !== undefined;
-  const rate = `${plan.rateHz}${plan.rampToHz === undefined ? '' : `, rising to ${plan.rampToHz}`}`;
-  const pace = plan.load === 'rate' ? '' : ` (--load ${plan.load})`;
-  const ofCalls = `${clientsText(plan)
-    .replace(/locks\b/, 'ids')
-    .replace(/(one|the same) lock/, 'one id')}. ${
-    plan.rateHz === null
-      ? `Each client pauses for ${formatSettingMs(plan.thinkMs)} between two calls`
-      : `Together, they start ${rate} calls per second${pace}`
-  }`;
-  const hasFree = plan.measurements.some(({ name }) => name === 'free');
-  const ofLocks = [
-    ...(hasFree ? ['first uncontended: each client has its own key, and releases it at once'] : []),
-    `${hasFree ? 'then ' : ''}${clientsText(plan)}. ` +
-      (plan.rateHz === null
-        ? `Each client holds a lock for ${holdText(plan)} and then pauses for ${formatSettingMs(plan.thinkMs)}`
-        : `Together, they ask for ${rate} locks per second${pace} and hold each lock for ${holdText(plan)}`),
-    `options: --ttl ${formatSettingMs(plan.ttlMs)}, --wait ${formatSettingMs(plan.waitMs)}, --retry ${retries}, --workload ${plan.workload}${plan.holder === 'naive' ? ', --holder naive (clients do not check their lease)' : ''}`,
-  ];
   return [
     `seed ${plan.seed}: ${plan.strategies.map((strategy) => strategy.label).join(', ')}`,
-    ...(hasCalls ? [ofCalls] : ofLocks),
-    `${plan.steadyLimitMs === undefined ? `${formatSettingMs(plan.warmupMs)} warm-up` : 'a warm-up until the speed is steady'}, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
+    ...(hasCalls ? [`${clientsText(plan, 'id')}, ${paceText(plan, 'calls')}`] : lockLines(plan)),
+    `${plan.steadyLimitMs === undefined ? `${formatSettingMs(plan.warmupMs)} warm-up` : 'warm-up until performance is steady'}, then measuring ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
     ...lateLines(plan),
     ...(plan.extendEveryMs === null
       ? []
-      : [`holders extend their lease every ${formatSettingMs(plan.extendEveryMs)}, at most ${extensionLimits(plan)}`]),
+      : [`holders renew their lease every ${formatSettingMs(plan.extendEveryMs)}, at most ${extensionLimits(plan)}`]),
     ...(plan.faults.length > 0 ? [`faults: ${plan.faults.map(({ text }) => text).join(', ')}`] : []),
     ...(plan.thresholds.length > 0
       ? [
-          `thresholds: ${plan.thresholds.map(({ text }) => text).join(', ')}${hotText(plan)}${plan.abortOnFail ? '. The run ends early if it is certain that a threshold will not be met' : ''}`,
+          `thresholds: ${plan.thresholds.map(({ text }) => text).join(', ')}${hotText(plan)}${plan.abortOnFail ? '. The run stops early once a threshold is certain to fail' : ''}`,
         ]
       : []),
     ...(plan.zonesMs ? [`round trip to each zone: ${plan.zonesMs.map((ms) => formatSettingMs(ms)).join(', ')}`] : []),
     ...(plan.latencyMs.length > 0
-      ? [`additional latency of each server: ${plan.latencyMs.map((ms) => formatSettingMs(ms)).join(', ')}`]
+      ? [`added latency per server: ${plan.latencyMs.map((ms) => formatSettingMs(ms)).join(', ')}`]
       : []),
   ];
+}
+
+function lockLines(plan: Plan): string[] {
+  const retries = [...new Set(plan.strategies.map((strategy) => formatRetry(strategy.retry)))].join(', ');
+  const holder = plan.holder === 'naive' ? ', --holder naive (clients do not check their lease)' : '';
+  const options = `options: --ttl ${formatSettingMs(plan.ttlMs)}, --wait ${formatSettingMs(plan.waitMs)}, --retry ${retries}, --workload ${plan.workload}${holder}`;
+  const load = `${clientsText(plan, 'key')}, hold ${holdText(plan)}, ${paceText(plan, 'requests')}`;
+  if (!plan.measurements.some(({ name }) => name === 'free')) return [load, options];
+  return ['uncontended phase: one key per client, no hold or think time', `contended phase: ${load}`, options];
+}
+
+/** Describes the think time of a closed loop, or the arrival rate of an open loop. */
+function paceText({ rateHz, rampToHz, thinkMs, load }: Plan, unit: 'requests' | 'calls'): string {
+  if (rateHz === null) return `think ${formatSettingMs(thinkMs)}`;
+  const rate = rampToHz === undefined ? rateHz : `ramping from ${rateHz} to ${rampToHz}`;
+  return `${rate} ${unit} per second in total${load === 'rate' ? '' : ` (--load ${load})`}`;
 }
 
 /** Describes the test in which clients release the lock too late, including its TTL. Empty if the test does not run. */
@@ -63,7 +60,7 @@ function lateLines({ measurements, strategies }: Plan): string[] {
     leastTtlMs > ttlMs ? [`${label}: ${formatSettingMs(leastTtlMs)}`] : [],
   );
   return [
-    `in the last part, some clients release the lock too late. Its TTL is ${formatSettingMs(ttlMs)}${longer.length === 0 ? '' : ` (${longer.join(', ')})`}`,
+    `late-release phase: tests releasing after the lease has expired, with TTL ${formatSettingMs(ttlMs)}${longer.length === 0 ? '' : ` (${longer.join(', ')})`}`,
   ];
 }
 
@@ -72,21 +69,20 @@ function hotText({ measurements, thresholds }: Plan): string {
   const hot = measurements.find(({ name }) => name === 'hot');
   return hot === undefined || thresholds.some(({ metric }) => metric.startsWith('uncontended.'))
     ? ''
-    : `. For them, all clients want the same lock for ${formatSettingMs(Math.round(hot.windowMs * hot.windows * hot.generations))}`;
+    : `. Evaluated on the contended phase, which lasts ${formatSettingMs(Math.round(hot.windowMs * hot.windows * hot.generations))}`;
 }
 
 /**
- * Returns text such as `8 clients in 4 threads use 20 locks (--key-choice uniform)`. Omits the number of locks if the
+ * Returns text such as `8 clients in 4 threads, 20 keys (--key-choice uniform)`. Omits the number of keys if the
  * run has several measurements, because that number varies between them.
  */
-function clientsText({ workers, machines = 1, contenders, isolate, measurements, keys, keyChoice }: Plan): string {
+function clientsText(plan: Plan, unit: 'key' | 'id'): string {
+  const { workers, machines = 1, contenders, isolate, measurements, keys, keyChoice } = plan;
   const clients = workers * contenders;
   const [one, many] = isolate === 'process' ? ['process', 'processes'] : ['thread', 'threads'];
   const text = `${clients} ${clients === 1 ? 'client' : 'clients'} in ${workers} ${workers === 1 ? one : many}${machines === 1 ? '' : ` on ${machines} machines`}${workers === 1 ? '' : ` (--contenders ${contenders} in each)`}`;
   if (measurements.some(({ name }) => name === 'hot')) return text;
-  const sameLock = clients === 1 ? 'one lock' : 'the same lock';
-  const locks = keys === 1 ? sameLock : `${keys} locks (--key-choice ${keyChoice})`;
-  return `${text} ${clients === 1 ? 'uses' : 'use'} ${locks}`;
+  return keys === 1 ? `${text}, 1 ${unit}` : `${text}, ${keys} ${unit}s (--key-choice ${keyChoice})`;
 }
 
 /**

@@ -184,7 +184,7 @@ describe('a stored plan', () => {
     [JSON.stringify({ schemaVersion: 99 }), 'schema version 99'],
     [JSON.stringify({ schemaVersion: 1, strategies: [] }), 'contains no strategies'],
     [JSON.stringify({ schemaVersion: 1, strategies: null }), 'contains no strategies'],
-    [JSON.stringify({ schemaVersion: 2, strategies: [{ name: 'single', retry: {} }] }), 'not valid'],
+    [JSON.stringify({ schemaVersion: 2, strategies: [{ name: 'single', retry: {} }] }), 'invalid options'],
   ])('refuses %s', (text, words) => expect(() => read(text)).toThrow(words));
 
   it.each<[object, string]>([

@@ -49,21 +49,21 @@ export function variablesOf(
     if (!/^[A-Za-z_]\w*$/.test(name))
       throw new LockbenchError(
         'BAD_ARGUMENT',
-        `--env takes names of variables, but got ${JSON.stringify(name.replace(/=.*/, '=…'))}`,
+        `--env takes variable names, but got ${JSON.stringify(name.replace(/=.*/, '=…'))}`,
         'lockbench sets their values. Example: --env DATABASE_URL,REDIS_URL',
       );
     if (last !== 'redis' && last !== 'postgres')
       throw new LockbenchError(
         'BAD_ARGUMENT',
-        `--env: the name ${name} does not say whether it is for Redis or PostgreSQL`,
-        'Calls can use these two servers. Add --backend redis or --backend postgres for such names.',
+        `--env: cannot tell whether ${name} is for Redis or PostgreSQL`,
+        'Add --backend redis or --backend postgres. Application tests support only these two backends.',
       );
     variables[last]!.push(name);
   }
   if (hasSql && variables['postgres']!.length === 0)
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      '--sql needs PostgreSQL, but --env names no variable for it',
+      '--sql needs PostgreSQL, but --env lists no PostgreSQL variable',
       'Add one, such as --env DATABASE_URL.',
     );
   return variables as Record<'redis' | 'postgres', string[]>;
@@ -72,8 +72,8 @@ export function variablesOf(
 export function ownServersError(): LockbenchError {
   return new LockbenchError(
     'BAD_ARGUMENT',
-    'a test of calls empties and fills its databases, so it runs only on servers that lockbench has started',
-    'Leave out --redis and --postgres. --env names the variables that get the addresses of these servers.',
+    'an application test wipes and reseeds its databases, so it runs only on servers that lockbench starts',
+    "Remove --redis and --postgres. lockbench passes its own servers' addresses in the variables listed in --env.",
   );
 }
 
@@ -87,7 +87,7 @@ export function callsDefaults({ rate }: GivenOptions, { callsFiles }: Catalogue)
 
 export function callsStrategy(file: string, { env = [], backend, sql }: GivenOptions): StrategyPlan {
   if (!existsSync(file))
-    throw new LockbenchError('BAD_ARGUMENT', `there is no file ${file}`, `Paths start at ${process.cwd()}.`);
+    throw new LockbenchError('BAD_ARGUMENT', `there is no file ${file}`, `Paths are relative to ${process.cwd()}.`);
   const calls = variablesOf(env, backend, sql !== undefined);
   const isOnPostgres = calls.redis.length === 0 || (backend === 'postgres' && calls.postgres.length > 0);
   return {
@@ -127,14 +127,19 @@ export function checkCalls(
   const app = strategies.find(({ calls }) => calls !== undefined);
   if (app === undefined) return;
   if (Object.keys(external).length > 0 || given.servers === 'external') throw ownServersError();
-  if (strategies.length > 1) problems.refuse('--strategy', app.label, 'a file of calls runs alone');
+  if (strategies.length > 1)
+    problems.refuse('--strategy', app.label, 'an application test cannot be combined with other strategies');
   const isSet = (name: keyof GivenOptions): boolean => ![undefined, defaultValues[name]].includes(given[name]);
   for (const name of [...onlyForLocks.filter(isSet), ...((given.hold ?? 0) > 0 ? ['hold' as const] : [])])
-    problems.refuse(`--${name}`, String(raw[name]), `this option is only for locks, but ${app.label} has calls`);
+    problems.refuse(
+      `--${name}`,
+      String(raw[name]),
+      `this option applies only to locks, but ${app.label} is an application test`,
+    );
   for (const { plan } of faults.filter(({ fault }) => !faultsOfLoad.includes(fault.name)))
     problems.refuse(
       '--fault',
       plan.text,
-      `a load test of calls has only the faults ${faultsOfLoad.join(', ')}. To stop a call at each step, use ${commandLine(`simulate ${shellQuoted(app.file!)}`)}`,
+      `an application load test supports only the faults ${faultsOfLoad.join(', ')}. To interrupt a call at each injection point, use ${commandLine(`simulate ${shellQuoted(app.file!)}`)}`,
     );
 }

@@ -56,22 +56,22 @@ export function checkFailover(
   if (failover === undefined) return;
   const { text, target, durationMs, options } = failover.plan;
   const refuse = (reason: string): void => problems.refuse('--fault', text, reason);
-  if (durationMs !== null) refuse('a failover is never undone. Remove the part after the plus sign');
+  if (durationMs !== null) refuse('a failover is permanent. Remove the +DURATION');
   if (target !== 'primary' && target !== 'zone-1')
-    refuse(`a failover hits the primary, or zone-1 with it. Remove :${target}`);
+    refuse(`a failover can target only the primary or its zone, zone-1. Remove :${target}`);
   if (options['connections'] === 'closed' && !strategies.some(({ topology }) => topology.kind === 'replicated'))
-    refuse('only a hosted address closes connections. Use --topology replicated, or remove connections=closed');
+    refuse('only a managed endpoint closes connections. Use --topology replicated, or remove connections=closed');
   for (const strategy of strategies) {
     const { topology, label, env, calls } = strategy;
     if (topology.kind === 'none') continue;
     if (topology.kind !== 'single' || (env ?? calls) === undefined) {
       if (failoverKindsOf(options['how']).join() === 'planned' && !hasPlannedSwitch(strategy))
-        refuse(`lockbench has no planned switch for ${label}. Use how=crash or how=silent`);
+        refuse(`lockbench does not support a planned switchover for ${label}. Use how=crash or how=silent`);
       continue;
     }
     const command = workingCommand(strategy, given, text);
     refuse(
-      `${label} has no replica that could take over. That needs the topology replicated (one address, as hosted services have)${strategy.backend === 'redis' ? ', sentinel or redis-cluster' : ''}: ${command}`,
+      `${label} has no replica to promote. A failover needs the topology replicated (a managed endpoint)${strategy.backend === 'redis' ? ', sentinel or redis-cluster' : ''}: ${command}`,
     );
   }
 }

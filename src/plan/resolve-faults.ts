@@ -43,7 +43,7 @@ export function resolveFaults(
     }
     if (Object.hasOwn(faultKinds, parsed.name) && !known.some(({ name }) => name === parsed.name)) {
       const command = commandLine(`simulate LOCK --fault ${parsed.name}`);
-      problems.refuse('--fault', text, `only the search for mistakes has this fault. Use ${command}`);
+      problems.refuse('--fault', text, `this fault is available only in a simulation. Use ${command}`);
       return [];
     }
     const fault = problems.find('--fault', parsed.name, 'fault', known);
@@ -65,7 +65,7 @@ function planOf(
   if (parsed.event !== null && fault.events?.includes(parsed.event) === false)
     problems.refuse('--fault', text, `${fault.name} can start only at @${fault.events.join(' or @')}`);
   if (parsed.durationMs !== null && fault.instant === true)
-    problems.refuse('--fault', text, `${fault.name} has no duration. Remove the part after the plus sign`);
+    problems.refuse('--fault', text, `${fault.name} has no duration. Remove the +DURATION`);
   const options: Record<string, OptionValue> = Object.fromEntries(
     Object.entries(fault.options).map(([key, field]) => [key, field.default]),
   );
@@ -123,7 +123,7 @@ function checkFault(
   if (fault.needs.resource === true && resource !== 'server')
     problems.refuse('--fault', text, `${fault.name} needs a workload that writes data. Add --workload counter`);
   if (zoneNumberIn(target) !== null && fault.takesZones !== true)
-    problems.refuse('--fault', text, `${fault.name} cannot hit a whole zone. Use kill, freeze or cut`);
+    problems.refuse('--fault', text, `${fault.name} cannot target a whole zone. Use kill, freeze or cut`);
   if (startMs >= durationMs)
     problems.refuse(
       '--fault',
@@ -157,7 +157,7 @@ function checkTargets(
     const reason = isWrongBackend
       ? `${fault.name} works only with ${fault.backends!.join(', ')}`
       : needsRelay && topology.kind === 'redis-cluster'
-        ? `${fault.name} disturbs connections, but ${clusterConnects}. Use cluster-failover, kill or freeze`
+        ? `${fault.name} is a network fault, but ${clusterConnects}. Use cluster-failover, kill or freeze`
         : (fault.refuses?.({ backend, topology, persistence: persistenceOf(backend, persistence), claims }) ?? null);
     if (reason !== null) {
       problems.refuse('--fault', plan.text, reason, label);
@@ -198,7 +198,7 @@ export function parseFault(text: string): FaultText | { readonly expected: strin
   const when = start === undefined ? { startMs: null, event: null, nth: 1 } : parseStart(start);
   if (when === null)
     return {
-      expected: `a time such as @2s, or one of the events @${faultEvents.join(', @')} (@granted#5 is the fifth grant)`,
+      expected: `a time such as @2s, or one of the events @${faultEvents.join(', @')} (@granted#5 is the fifth acquire)`,
     };
   const durationMs = duration === undefined ? null : parseDurationMs(duration);
   if (duration !== undefined && !(durationMs! > 0)) return { expected: 'a duration such as +500ms' };

@@ -53,13 +53,13 @@ function withClients(given: GivenOptions, problems: Problems): GivenOptions {
     problems.refuse(
       '--clients',
       String(clients),
-      '--contenders is also set, which counts the clients of each worker. Use only one of these two options',
+      '--contenders is also set, which gives the number of clients per worker. Use only one of these two options',
     );
   else if (clients % all !== 0)
     problems.refuse(
       '--clients',
       String(clients),
-      `each of the ${all} workers needs the same number of clients. Use --clients ${all * contenders}, or other --workers`,
+      `each of the ${all} workers needs the same number of clients. Use --clients ${all * contenders}, or change --workers`,
     );
   return { ...given, workers, contenders };
 }
@@ -73,7 +73,7 @@ export function resolveLoad(
   const load = given.load ?? (rateHz === null ? defaultValues.load : 'rate');
   const shape = problems.find('--load', load, 'load shape', catalogue.shapes);
   if (shape?.open === true && rateHz === null)
-    problems.refuse('--load', load, 'the number of lock requests per second is missing. Add it, such as --rate 500');
+    problems.refuse('--load', load, 'this load model needs a request rate. Add one, such as --rate 500');
   if (shape?.open === false && rateHz !== null)
     problems.refuse(
       '--rate',

@@ -25,7 +25,7 @@ export function resolveResource(
     ...(workload.oneItem ? [] : [`--workload ${workload.name} uses more than one data item`]),
     ...(isolate === 'process' ? ['workers that run as processes do not share memory'] : []),
     ...(hasFaults ? ['a run with faults must record the order of all operations'] : []),
-    ...(fenced.length === 0 ? [] : ['only a server can refuse operations']),
+    ...(fenced.length === 0 ? [] : ['fencing is enforced by the resource server']),
   ];
   if (path === 'memory' && needsServer.length > 0)
     problems.refuse('--resource', path, `${needsServer[0]}. Use --resource server`);

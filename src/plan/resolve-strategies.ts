@@ -147,7 +147,7 @@ function checkUse(given: GivenOptions, plans: readonly StrategyPlan[], problems:
     problems.refuse(
       '--sql',
       given.sql,
-      `this option is only for your own lock on PostgreSQL${modules.length === 0 ? '' : '. Name the variable from which your lock reads the address, such as --env DATABASE_URL, or set --backend postgres'}`,
+      `this option is only for your own lock on PostgreSQL${modules.length === 0 ? '' : '. Pass the variable that your lock reads the address from, such as --env DATABASE_URL, or set --backend postgres'}`,
     );
   if (given.client !== undefined && usesNoClient)
     problems.refuse('--client', given.client, 'none of the strategies uses a Redis client');
@@ -169,7 +169,7 @@ function checkDatabase(plans: readonly StrategyPlan[], problems: Problems): void
       problems.refuse(
         '--env',
         env.join(),
-        'none of these variables can pass on the database of --redis. Add one such as REDIS_DB, or remove the number',
+        'none of these variables can carry the database number in --redis. Add one such as REDIS_DB, or remove the number',
       );
   }
 }

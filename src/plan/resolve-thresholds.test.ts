@@ -122,14 +122,17 @@ describe('a threshold for a file of calls', () => {
 
   it.each(['outage', 'overruns', 'hold.max'])('can limit %s only for the whole app', (metric) => {
     expect(read(`shop:${metric}<1`, app).problems).toEqual([]);
-    expect(read(`pay:${metric}<1`, app).problems).toEqual([expect.stringContaining('one call has only the metrics')]);
+    expect(read(`pay:${metric}<1`, app).problems).toEqual([
+      expect.stringContaining('a per-call threshold supports only the metrics'),
+    ]);
   });
 });
 
 describe('a threshold on a cost of calls', () => {
   const costs = { 'cost.hold': { unit: 'us' }, 'cost.rows': { unit: 'count' } } as const;
   const readCosts = (...texts: string[]) => withProblems((problems) => resolveCostThresholds(texts, costs, problems));
-  const knownCosts = 'a cost of calls, such as pay:cost.hold<10ms. The costs are cost.hold, cost.rows';
+  const knownCosts =
+    'a cost metric of an application test, such as pay:cost.hold<10ms. Available metrics: cost.hold, cost.rows';
 
   it('applies to the named call, or to all calls', () => {
     expect(readCosts('pay:cost.hold<10ms', 'cost.rows==3')).toStrictEqual({

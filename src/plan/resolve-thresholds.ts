@@ -44,7 +44,7 @@ export function resolveCostThresholds(
       problems.add(
         option,
         text,
-        `a cost of calls, such as pay:cost.hold<10ms. The costs are ${Object.keys(costs).join(', ')}`,
+        `a cost metric of an application test, such as pay:cost.hold<10ms. Available metrics: ${Object.keys(costs).join(', ')}`,
       );
       return [];
     }
@@ -73,7 +73,7 @@ function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems):
     problems.refuse(
       option,
       text,
-      `a threshold names its latency and its unit. Did you mean 'wait.p${digits.replace('.', '')}${condition!.replace(/\d$/, '$&ms')}'?`,
+      `a percentile threshold needs a metric name and a unit. Did you mean 'wait.p${digits.replace('.', '')}${condition!.replace(/\d$/, '$&ms')}'?`,
     );
     return null;
   }
@@ -112,7 +112,7 @@ function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems):
     problems.refuse(
       option,
       text,
-      'one call has only the metrics response, wait, throughput, attempts, grants, errors and failed',
+      'a per-call threshold supports only the metrics response, wait, throughput, attempts, grants, errors and failed',
     );
   // The name is checked when the app has loaded.
   return {
@@ -142,7 +142,7 @@ function checkContestants(text: string, label: string | null, { strategies }: Me
     problems.refuse(
       option,
       text,
-      `a threshold applies to the strategy ${labels[0]} only if it begins with this name. Use --threshold '${labels[0]}:${text}'`,
+      `a threshold for the strategy ${labels[0]} must be prefixed with its name. Use --threshold '${labels[0]}:${text}'`,
     );
   }
 }
@@ -180,7 +180,7 @@ export function refuseMissingLoad({ thresholds, measurements }: Plan): void {
   if (threshold === undefined || measurements.some(({ name }) => name === 'free')) return;
   throw new LockbenchError(
     'BAD_PLAN',
-    `cannot use ${option} ${threshold.text}, because this run has no uncontended load`,
-    `Only a lock without --keys, --key-choice, --rate, --operations, --trials and --fault gets one. To judge your load, use ${threshold.metric.replace('uncontended.', '')}.`,
+    `cannot use ${option} ${threshold.text}, because this run has no uncontended phase`,
+    `That phase runs only in a lock benchmark without --keys, --key-choice, --rate, --operations, --trials and --fault. For a threshold on your own load, use ${threshold.metric.replace('uncontended.', '')}.`,
   );
 }

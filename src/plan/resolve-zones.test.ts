@@ -58,7 +58,7 @@ describe('--latency', () => {
   it('is refused if any lock uses a Redis Cluster', () => {
     expect(read('', [redisCluster]).problems).toEqual([]);
     expect(read('1ms', [single, redisCluster]).problems).toEqual([
-      expect.stringMatching(/^cannot use --latency 1ms, .* Redis Cluster connect to its servers directly/),
+      expect.stringMatching(/^cannot use --latency 1ms, .* Redis Cluster clients connect to the nodes directly/),
     ]);
   });
 });
@@ -77,7 +77,7 @@ describe('--zones', () => {
   });
 
   it.each(['1', '1,2,3,4,5,6,7,8,9,10'])('refuses the number of zones in %s', (zones) => {
-    expect(read({ zones }).problems).toEqual([`--zones: got "${zones}", expected 2 to 9 round trips, ${example}`]);
+    expect(read({ zones }).problems).toEqual([`--zones: got "${zones}", expected 2 to 9 round-trip times, ${example}`]);
   });
 
   it('assumes nine zones after a wrong value, so that a fault in a zone is no second error', () => {
@@ -118,8 +118,8 @@ describe('the check of --zones against other options', () => {
     ['--machines is also set', { machines: 2 }, single, {}],
     ['between containers', { servers: 'container' }, single, {}],
     ['between your own servers', {}, single, ownRedis],
-    ['clients of a Redis Cluster', {}, redisCluster, {}],
-    ['a file of calls', {}, app, {}],
+    ['Redis Cluster clients', {}, redisCluster, {}],
+    ['an application test', {}, app, {}],
   ])('says "%s", but only with zones', (reason, given, lock, external) => {
     expect(check(given, [etcd, lock], external)).toEqual([]);
     expect(check({ ...given, zones }, [etcd, lock], external)).toEqual([
@@ -132,7 +132,7 @@ describe('the check of --zones against other options', () => {
   it("refuses a timer for the user's own servers, unless zones may have set it", () => {
     const timed = withTimer(sentinel, 900);
     expect(check({}, [timed], ownRedis)).toEqual([
-      'cannot use --strategy mine, because lockbench does not change the timers of the servers in --redis',
+      'cannot use --strategy mine, because lockbench does not change the timeouts of the servers in --redis',
     ]);
     expect(check({}, [withTimer(etcd, 900)], ownRedis)).toEqual([]);
     expect(check({ zones }, [timed], ownRedis)).toEqual([expect.stringContaining('cannot use --zones')]);
@@ -153,7 +153,7 @@ describe('the timer of a failover', () => {
     ['a chosen timer that is too short', withTimer(etcd, 300), 80, 2800],
     ['a chosen timer without zones', withTimer(etcd, 300), 0, 1200],
     ['a chosen timer of a hosted address', withTimer(hosted, 5000), 10, 20_200],
-  ])('stays, and allows an outage of 4 timers and 20 round trips, with %s', (_, lock, farthestMs, recoversMs) => {
+  ])('stays, and allows an outage of 4 timers and 20 round-trip times, with %s', (_, lock, farthestMs, recoversMs) => {
     expect(withFittingTimer(lock, farthestMs)).toEqual({ ...lock, claims: { ...claims, recoversMs } });
   });
 

@@ -17,7 +17,7 @@ const tripsPerTtl = 20;
 
 /** Part of an error message: why lockbench cannot inject network faults or latency into a Redis Cluster. */
 export const clusterConnects =
-  'clients of a Redis Cluster connect to its servers directly, so lockbench cannot disturb these connections';
+  'Redis Cluster clients connect to the nodes directly, bypassing the proxy that injects network faults';
 
 /** Returns null after it has reported a wrong value. */
 function readRoundTrips(
@@ -61,7 +61,7 @@ export function readZones({ zones: text }: GivenOptions, problems: Problems): Pi
   const example = 'one for each zone, such as 1ms,1ms,1ms or 2ms,35ms,80ms';
   const zonesMs = readRoundTrips(['--zones', text], maxZoneMs, example, problems);
   if (zonesMs !== null && (zonesMs.length < 2 || zonesMs.length > mostZones))
-    problems.add('--zones', text, `2 to ${mostZones} round trips, ${example}`);
+    problems.add('--zones', text, `2 to ${mostZones} round-trip times, ${example}`);
   // Wrong zones still count as zones, so that a fault in a zone is not reported too.
   return { zonesMs: zonesMs ?? Array<number>(mostZones).fill(0) };
 }
@@ -83,7 +83,7 @@ export function checkZones(
 ): void {
   for (const { label, backend, topology } of strategies)
     if (topology.timerMs !== undefined && external[backend] !== undefined && zones === undefined)
-      problems.refuse('--strategy', label, `lockbench does not change the timers of the servers in --${backend}`);
+      problems.refuse('--strategy', label, `lockbench does not change the timeouts of the servers in --${backend}`);
   if (zones === undefined) return;
   const reasons = [
     latency && '--latency is also set, which delays only the clients. Use only one of these two options',
@@ -92,7 +92,7 @@ export function checkZones(
       'lockbench cannot delay the connections between your own servers. To delay only the clients, use --latency',
     servers === 'container' && 'lockbench cannot delay the connections between containers. Use --servers process',
     strategies.some(({ topology }) => topology.kind === 'redis-cluster') && clusterConnects,
-    strategies.some(({ calls }) => calls) && 'a file of calls has only one server of each kind. Use --latency',
+    strategies.some(({ calls }) => calls) && 'an application test has only one server per backend. Use --latency',
   ];
   for (const reason of reasons) if (reason) problems.refuse('--zones', zones, reason);
 }

@@ -176,10 +176,10 @@ function checkMachines(
   const refuse = (reason: string): void => problems.refuse('--machines', String(machines), reason);
   if (isolate === 'thread') refuse('--isolate thread is also set, but workers on other machines are processes');
   if (faults.length > 0 || latency !== undefined)
-    refuse('--fault and --latency change connections of this machine only');
+    refuse("--fault and --latency affect only this machine's connections");
   if (strategies.some(({ topology, backend }) => topology.kind !== 'none' && external[backend] === undefined))
     refuse(
-      'other machines cannot reach servers that lockbench starts here. Name your own servers, such as --redis host:6379',
+      'other machines cannot reach servers that lockbench starts here. Pass your own servers, such as --redis host:6379',
     );
 }
 
@@ -215,7 +215,7 @@ function resolveServers({ servers, persistence }: GivenOptions, external: Addres
   if (kind === 'external' && persistence !== undefined)
     problems.refuse('--persistence', persistence, 'lockbench does not change the settings of external servers');
   if (kind !== 'external' && isRedisExternal)
-    problems.refuse('--servers', kind, '--redis names external servers. Remove one of these two options');
+    problems.refuse('--servers', kind, '--redis specifies external servers. Remove one of these two options');
   return kind;
 }
 
@@ -271,7 +271,7 @@ function resolveExtensions(given: GivenOptions, problems: Problems): number | nu
     problems.refuse(
       '--max-extensions',
       String(most),
-      'leases are not extended in this run. Add --auto-extend or --extend-every',
+      'leases are not renewed in this run. Add --auto-extend or --extend-every',
     );
   if (!isAuto) return null;
   const ttlMs = given.ttl ?? defaultValues.ttl;
@@ -279,7 +279,7 @@ function resolveExtensions(given: GivenOptions, problems: Problems): number | nu
     problems.add(
       '--ttl',
       formatSettingMs(ttlMs),
-      `more than ${minExtendIntervalMs}ms, because --auto-extend waits at least ${minExtendIntervalMs}ms before it extends a lease`,
+      `more than ${minExtendIntervalMs}ms, because --auto-extend waits at least ${minExtendIntervalMs}ms before it renews a lease`,
     );
   return extendIntervalFor(ttlMs);
 }
@@ -295,7 +295,7 @@ function checkLimits(options: RunValues, strategies: readonly StrategyPlan[], pr
     problems.refuse(
       '--contenders',
       String(contenders),
-      `a run can have at most ${maxContenders.toLocaleString('en')} clients in all workers together`,
+      `a run can have at most ${maxContenders.toLocaleString('en')} clients in total`,
     );
 }
 

@@ -22,7 +22,7 @@ import { resolveThresholds } from './resolve-thresholds.js';
 import type { Catalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 
-const hint = 'Use a file plan.json that lockbench has written, and do not change it.';
+const hint = 'Use an unmodified plan.json written by lockbench.';
 
 export function parseStoredPlan(text: string): Plan {
   const plan = parseJson(text, 'the plan', hint) as StoredPlan | null;
@@ -70,11 +70,7 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
     thresholds = thresholdsOf(stored);
   } catch (error) {
     if (error instanceof LockbenchError && error.code !== 'BAD_ARGUMENT') throw error;
-    throw new LockbenchError(
-      'BAD_PLAN',
-      `the plan contains options that are not valid:\n${(error as Error).message}`,
-      hint,
-    );
+    throw new LockbenchError('BAD_PLAN', `the plan contains invalid options:\n${(error as Error).message}`, hint);
   }
   // The stored options no longer show which of them the user has typed.
   const pick = ({ label, raisedMs }: StrategyPlan) => ({ label, ...(raisedMs && { raisedMs }) });

@@ -55,7 +55,7 @@ function parseText(text: string): readonly StrategyText[] {
       throw new LockbenchError(
         'BAD_ARGUMENT',
         `--strategy: one strategy in the list ${JSON.stringify(text)} is empty`,
-        'Remove the comma. If the list contains a variable of your script, the variable may have no value.',
+        'Remove the extra comma. If the list contains a shell variable, check that it is set.',
       );
     const last = found.at(-1);
     const at = settingsAt(piece);

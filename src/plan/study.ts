@@ -48,7 +48,7 @@ export function combinationsOf(options: readonly VariedOption[]): readonly Setti
   if (count > maxRuns)
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `these options have ${count.toLocaleString('en')} combinations, but a study can have at most ${maxRuns.toLocaleString('en')} runs`,
+      `these options have ${count.toLocaleString('en')} combinations, but a parameter sweep can have at most ${maxRuns.toLocaleString('en')} runs`,
       'Use fewer values.',
     );
   return options.reduce<readonly Settings[]>(

@@ -33,6 +33,6 @@ it('depends on how often clients ask for locks and extend leases', () => {
 
 it('is part of the plan and its description', () => {
   const one = plan('acquire.p99<50ms');
-  expect(describePlan(one).join('\n')).toContain('all clients want the same lock for 20s');
+  expect(describePlan(one).join('\n')).toContain('contended phase, which lasts 20s');
   expect(restorePlan(parseStoredPlan(JSON.stringify(one)), catalogue)).toEqual(one);
 });

@@ -14,6 +14,6 @@ export function listedOptions({ options, backend, topology, topologies = [] }: L
   const defaults = others.map((other) => `${formatSettingMs(other.defaultMs)} on ${other.topology}`);
   const exceptions =
     others.length === 0 ? '' : `. The default is for --topology ${timer.topology}; it is ${defaults.join(' and ')}`;
-  const help = `time that ${actor} waits for a silent primary or leader${exceptions}`;
+  const help = `how long ${actor} waits for an unresponsive primary or leader${exceptions}`;
   return { ...options, [timer.option]: { ...timerField, default: timer.defaultMs, help } };
 }

@@ -21,7 +21,7 @@ const hasOwnValue = (label: string, option: string): boolean =>
 const rules: readonly Rule[] = [
   {
     options: ['think'],
-    reason: '--rate decides when requests begin. Only --load bursts uses both options',
+    reason: '--rate schedules the requests. Only --load bursts uses both options',
     applies: ({ load }) => load === 'rate' || load === 'random',
   },
   {
@@ -57,7 +57,7 @@ const rules: readonly Rule[] = [
   },
   {
     options: ['ttl'],
-    reason: 'no lock of this run expires',
+    reason: 'none of the locks in this run has a TTL',
     // Faults and extensions take their times from the TTL.
     applies: ({ strategies, faults, extendEveryMs }) =>
       faults.length === 0 &&
@@ -71,7 +71,7 @@ const rules: readonly Rule[] = [
   },
   {
     options: ['image'],
-    reason: 'this run starts no Redis in a container',
+    reason: 'this run does not start Redis in a container',
     applies: (plan) =>
       plan.servers === 'process' ||
       (plan.strategies[0].calls === undefined && !startedBackends(plan).includes('redis')),

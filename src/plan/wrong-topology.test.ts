@@ -38,11 +38,13 @@ it.each([
 
 it('refuses connections=closed without a hosted address', () => {
   const raw = { strategy: 'failover-sentinel', fault: 'failover,connections=closed' };
-  expect(() => plan(raw)).toThrow('only a hosted address');
+  expect(() => plan(raw)).toThrow('only a managed endpoint');
 });
 
 it('gives each design the failovers that it has', () => {
   const runs = runsOfPlan(plan({ strategy: 'setnx,failover,etcd', fault: 'failover' }));
   expect(runs.map(({ failover }) => failover?.how).join(' ')).toBe('crash silent crash silent planned crash silent');
-  expect(() => plan({ strategy: 'redlock', fault: 'failover,how=planned' })).toThrow('no planned switch');
+  expect(() => plan({ strategy: 'redlock', fault: 'failover,how=planned' })).toThrow(
+    'does not support a planned switchover',
+  );
 });

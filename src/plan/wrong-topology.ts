@@ -19,7 +19,7 @@ export function whyNoTopology(kind: TopologyKind): string {
 }
 
 export function whyNoTimer(text: StrategyText, { topologies }: StrategyDescription, { env }: GivenOptions): string {
-  const reason = 'these servers never replace a primary or leader by themselves';
+  const reason = 'these servers do not fail over automatically';
   if (topologies?.includes('replicated') !== true) return reason;
   const settings = text.settings.filter(([key]) => !['topology', 'nodes', 'replicas'].includes(key));
   const kind = env?.some(isSentinelVariable) === true ? 'sentinel' : 'replicated';

@@ -38,7 +38,7 @@ it('a longer timer makes the run and the allowed outage longer', () => {
 });
 
 it.each([
-  [{ zones: '2ms' }, '2 to 9 round trips'],
+  [{ zones: '2ms' }, '2 to 9 round-trip times'],
   [{ zones: '2ms,1s' }, 'up to 400ms'],
   [{ zones: 'eu,us' }, 'one for each zone'],
   [{ latency: '1ms' }, 'delays only the clients'],
@@ -47,7 +47,7 @@ it.each([
   [{ fault: 'kill:zone-4' }, 'from zone-1 to zone-3'],
   [{ fault: 'delay:zone-1' }, 'Use kill, freeze or cut'],
   [{ fault: 'kill:zone-1', zones: undefined }, 'such as --zones'],
-  [{ strategy: 'single@downAfter=1s' }, 'never replace a primary'],
+  [{ strategy: 'single@downAfter=1s' }, 'do not fail over automatically'],
   [{ strategy: 'etcd@electionTimeout=1h' }, 'electionTimeout'],
 ])('refuses %j', (raw, text) => expect(() => plan(raw)).toThrow(text));
 

@@ -37,7 +37,9 @@ export function parseHold(text: string): Required<Hold> | string | null {
   if (!isWhole || spread.length < 2 || !spread.every(([share, ms]) => share <= 1 && ms <= longestAllowedMs))
     return 'at least two percentiles, such as p50=30ms,p99=800ms, or a range, such as 10ms..50ms';
   if (spread.some(([share, ms], at) => at > 0 && (share === spread[at - 1]![0] || ms < spread[at - 1]![1])))
-    return from === undefined ? 'each percentile once, and no shorter time for a higher one' : 'the shorter time first';
+    return from === undefined
+      ? 'each percentile only once, with times that do not decrease as the percentile rises'
+      : 'the shorter time first';
   const samples = Array.from({ length: 10_000 }, (_, at) => lengthAt(spread, (at + 0.5) / 10_000));
   const meanMs = samples.reduce((sum, ms) => sum + ms, 0) / samples.length;
   return { holdMs: Number(meanMs.toPrecision(3)), holdSpread: spread };

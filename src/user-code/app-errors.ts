@@ -68,13 +68,13 @@ export function withOutput(error: unknown, output: string): unknown {
   const lines = hideSecrets(readable(output)).split('\n');
   const more = lines.filter((line) => !error.message.includes(line.trim())).map((line) => `\n  ${line}`);
   if (more.length === 0) return error;
-  return new LockbenchError(error.code, `${error.message}\nThe last output of the app:${more.join('')}`, error.hint);
+  return new LockbenchError(error.code, `${error.message}\nLast output from the app:${more.join('')}`, error.hint);
 }
 
 export function setupError(label: string, thrown: Thrown): LockbenchError {
   return new LockbenchError(
     'BAD_PLUGIN',
-    `${label}: setup has thrown${thrownText(thrown)}`,
+    `${label}: setup threw${thrownText(thrown)}`,
     'setup runs once, on empty servers. --sql FILE creates the tables before it.',
   );
 }

@@ -64,7 +64,8 @@ function problemOf({
     const misspelt = Object.keys(others).find(
       (one) => one.toLowerCase().replace(/[_-]|[sd]$/g, '') === name.replace(/s$/, ''),
     );
-    if (value === undefined && misspelt !== undefined) return `lockbench does not use ${misspelt}. Name it ${name}`;
+    if (value === undefined && misspelt !== undefined)
+      return `lockbench does not recognise ${misspelt}. Rename it to ${name}`;
   }
   if (typeof calls !== 'object' || calls === null || Array.isArray(calls) || Object.keys(calls).length === 0)
     return 'calls must be an object with a function for each call: export default { calls: { pay: ({ id }) => pay(id) } }';

@@ -13,8 +13,7 @@ const limitSeconds = 8;
  */
 const neededTraces = 3;
 const hookName = 'lockbench.endlessLoop';
-const hint =
-  'A loop must wait for something, such as an answer of Redis or a timer. Otherwise, nothing else in the process runs.';
+const hint = 'A loop must await something, such as a Redis reply or a timer. Otherwise, it blocks the event loop.';
 
 /**
  * Two counters that are shared with the watchdog thread.
@@ -52,7 +51,7 @@ export function watchEndlessLoops(file: string, fail: (error: LockbenchError) =>
     fail(
       new LockbenchError(
         'BAD_PLUGIN',
-        `${where}: the lock runs an endless loop (${limitSeconds} s without a pause)`,
+        `${where}: the lock is stuck in an infinite loop (${limitSeconds} s without yielding)`,
         hint,
       ),
     );

@@ -2,7 +2,7 @@
 import type { LockFinding } from '../contract/index.js';
 
 function variableAdvice(example: string): string {
-  return `If your app reads the address from an environment variable, name this variable with --env, such as --env ${example}`;
+  return `If your app reads the address from an environment variable, pass its name to --env, such as --env ${example}`;
 }
 
 export const envAdvice = variableAdvice('REDIS_URL');
@@ -18,7 +18,7 @@ export function serverUseText({ name, servers = [], server }: LockFinding): stri
   if (name === 'unused-servers')
     return `this lock does not use all servers that it was given. It never connected to ${servers.join(', ')}`;
   if (name !== 'other-servers') return null;
-  return `${otherServersText(servers)}. What happens when a server fails is therefore not decided. ${server === 'PostgreSQL' ? variableAdvice('DATABASE_URL') : envAdvice}`;
+  return `${otherServersText(servers)}. Tests of server failures are therefore inconclusive. ${server === 'PostgreSQL' ? variableAdvice('DATABASE_URL') : envAdvice}`;
 }
 
 /**
@@ -26,10 +26,10 @@ export function serverUseText({ name, servers = [], server }: LockFinding): stri
  * @param what The reason, such as "starts threads".
  */
 export function unseenText(what: string): string {
-  return `lockbench cannot see all connections of this lock, because it ${what}. It must use only the servers that lockbench names`;
+  return `lockbench cannot see all connections of this lock, because it ${what}. It must use only the servers that lockbench provides`;
 }
 
 export function otherServersText(servers: readonly string[]): string {
   const where = servers.length === 0 ? 'does not connect to' : `connects to ${servers.join(', ')}, and not to`;
-  return `this lock ${where} the servers that lockbench has given to it`;
+  return `this lock ${where} the servers that lockbench provided`;
 }

@@ -15,7 +15,7 @@ const profile = {
   kind: 'choice',
   default: 'tuned',
   choices: ['tuned', 'pipelined', 'default'],
-  help: 'settings of the library and its Redis client. "tuned" uses the settings of lockbench, "pipelined" also sends commands in batches, "default" changes no settings',
+  help: 'settings for the library and its Redis client. "tuned" applies lockbench\'s settings, "pipelined" also pipelines commands, "default" keeps the library\'s defaults',
 } as const;
 
 /**

@@ -10,7 +10,7 @@ interface Library {
 
 export default {
   name: 'redis-semaphore-redlock',
-  help: 'npm package redis-semaphore 5.8.0 (RedlockMutex): asks all masters at once and waits for all answers',
+  help: 'npm package redis-semaphore 5.8.0 (RedlockMutex): contacts all masters in parallel, waits for every reply',
   backend: 'redis',
   topology: 'quorum',
   library: 'redis-semaphore',

@@ -10,7 +10,7 @@ interface Library {
 
 export default {
   name: 'redis-semaphore',
-  help: 'npm package redis-semaphore 5.8.0 (Mutex): one Redis server. With profile=default, it extends leases by itself',
+  help: 'npm package redis-semaphore 5.8.0 (Mutex): one Redis server. profile=default renews leases automatically',
   backend: 'redis',
   topology: 'single',
   topologies: ['replicated', 'sentinel', 'redis-cluster'],

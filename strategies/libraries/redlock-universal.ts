@@ -141,7 +141,7 @@ async function open(servers: LibraryServers, env: StrategyEnv, options: PeerOpti
 
 export default {
   name: 'redlock-universal',
-  help: 'npm package redlock-universal 0.8.5 (createRedlock): asks all masters at once and waits for all answers',
+  help: 'npm package redlock-universal 0.8.5 (createRedlock): contacts all masters in parallel, waits for every reply',
   backend: 'redis',
   topology: 'quorum',
   topologies: ['replicated', 'sentinel', 'redis-cluster'],

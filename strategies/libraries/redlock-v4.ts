@@ -132,7 +132,7 @@ async function open(servers: LibraryServers, env: StrategyEnv, options: PeerOpti
 
 export default {
   name: 'redlock-v4',
-  help: 'npm package redlock 4.2.0: asks all masters at once and waits for all answers',
+  help: 'npm package redlock 4.2.0: contacts all masters in parallel, waits for every reply',
   backend: 'redis',
   topology: 'quorum',
   topologies: ['replicated', 'sentinel', 'redis-cluster'],

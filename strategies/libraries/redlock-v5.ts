@@ -14,7 +14,7 @@ import {
 
 export default {
   name: 'redlock-v5',
-  help: 'npm package redlock 5.0.0-beta.2: asks all masters at once and waits until a quorum has answered',
+  help: 'npm package redlock 5.0.0-beta.2: contacts all masters in parallel, waits for a quorum of replies',
   backend: 'redis',
   topology: 'quorum',
   topologies: ['replicated', 'sentinel', 'redis-cluster'],

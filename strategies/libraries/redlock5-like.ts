@@ -63,7 +63,7 @@ export const redlock5Options = {
     kind: 'choice',
     default: 'acquire',
     choices: ['acquire', 'using'],
-    help: 'function of the library that gets the lock. "using" also extends the lease until the job ends',
+    help: 'library function used to acquire the lock. "using" also renews the lease until the job ends',
   },
 } as const;
 

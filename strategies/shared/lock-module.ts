@@ -69,7 +69,7 @@ export function strategyOf(name: string, module: LockModule, backend: BackendNam
   };
   return {
     name,
-    help: 'a lock from your own file',
+    help: 'your own lock, loaded from an adapter',
     backend: 'redis',
     library: 'ioredis',
     clients: ['ioredis'],

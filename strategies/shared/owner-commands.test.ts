@@ -74,7 +74,7 @@ describe('with a test key', () => {
     await expect(choose('native', [bothForbid, bothForbid, bothForbid], env)).rejects.toMatchObject({
       code: 'NO_PERMISSION',
       message: 'release=native needs the command DELEX, but the server refuses it: NOPERM no permissions',
-      hint: 'Use release=auto, which then takes a Lua script. Or add +delex to the ACL of the Redis user.',
+      hint: 'Use release=auto, which falls back to a Lua script. Or add +delex to the ACL of the Redis user.',
     });
   });
 
@@ -85,7 +85,7 @@ describe('with a test key', () => {
     await expect(choose('native', rounds, env)).rejects.toMatchObject({
       code: 'BAD_PLAN',
       message: 'release=native needs a server with the command DELEX (Redis 8.4) or DELIFEQ (Valkey 9.0)',
-      hint: 'Use release=auto, which takes a Lua script if the server has no such command.',
+      hint: 'Use release=auto, which falls back to a Lua script if the server has no such command.',
     });
   });
 });

@@ -22,7 +22,7 @@ export const releaseOptions = {
     kind: 'choice',
     default: 'auto',
     choices: ['auto', 'native', 'script'],
-    help: 'how to release and extend the lock: with a Lua script, with commands of new servers (native), or native if the server can (auto)',
+    help: 'how to release and renew the lock: with a Lua script, with the conditional commands of newer servers (native), or native where supported (auto)',
   },
 } as const;
 
@@ -82,12 +82,12 @@ export async function ownerCommands(
     throw new LockbenchError(
       'NO_PERMISSION',
       `release=native needs the command ${forbidden.name}, but the server refuses it: ${forbidden.message}`,
-      `Use release=auto, which then takes a Lua script. Or add +${forbidden.name.toLowerCase()} to the ACL of the Redis user.`,
+      `Use release=auto, which falls back to a Lua script. Or add +${forbidden.name.toLowerCase()} to the ACL of the Redis user.`,
     );
   throw new LockbenchError(
     'BAD_PLAN',
     'release=native needs a server with the command DELEX (Redis 8.4) or DELIFEQ (Valkey 9.0)',
-    'Use release=auto, which takes a Lua script if the server has no such command.',
+    'Use release=auto, which falls back to a Lua script if the server has no such command.',
   );
 }
 

@@ -1,26 +1,26 @@
 name: lockbench
-description: Holds distributed locks to what a configuration file says, and shows what was found on the page of the job
+description: Benchmarks and tests distributed locks, and shows the results in the job summary
 inputs:
   command:
-    description: ci, or another command of bench with its options
+    description: the lockbench command to run, with its options
     default: ci
   config:
-    description: the configuration file of `bench ci`
+    description: the configuration file for `lockbench ci`
     default: bench.config.json
   args:
-    description: options beside those of the file, such as --redis localhost:6379, in one or several lines
+    description: extra command-line options, such as --redis localhost:6379, on one or more lines
     default: ''
   artifact:
-    description: the artifact that keeps results and reports; empty for none
+    description: name of the artifact for results and reports; leave empty to skip the upload
     default: lockbench
   artifact-path:
-    description: what the artifact holds
+    description: paths to include in the artifact
     default: |
       results
       out
 outputs:
   exit-code:
-    description: 0 ok, 4 a threshold crossed or a regression, 5 a property violated, 6 the run is not valid
+    description: 0 success, 4 failed threshold or regression, 5 bug or safety violation, 6 invalid or inconclusive run
     value: ${{ steps.bench.outputs.exit-code }}
 runs:
   using: composite

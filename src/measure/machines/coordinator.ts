@@ -85,7 +85,7 @@ export class Coordinator {
       throw new LockbenchError(
         'UNREACHABLE',
         `the coordinating Redis server ${addressText(endpoint)} cannot be used: ${(reason ?? (error as Error)).message}`,
-        'Start a Redis server that all machines can reach, and name it with --join. If it needs a password, set LOCKBENCH_JOIN_PASSWORD.',
+        'Start a Redis server that all machines can reach, and pass its address to --join. If it needs a password, set LOCKBENCH_JOIN_PASSWORD.',
       );
     }
     const [sender, receiver, listener] = connections;
@@ -158,7 +158,7 @@ export class Coordinator {
       if (!isSameAddress && (ownId === null || (await runIdOf(endpoint)) !== ownId)) continue;
       throw new LockbenchError(
         'BAD_ARGUMENT',
-        `--join ${addressText(this.endpoint)} is the server ${addressText(endpoint)}, which this run tests. The messages between the machines would slow down its locks`,
+        `--join ${addressText(this.endpoint)} is the server ${addressText(endpoint)}, which is under test. Coordination traffic would distort the results`,
         'Use another Redis server for --join. A small one is enough.',
       );
     }

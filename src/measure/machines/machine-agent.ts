@@ -68,7 +68,7 @@ export async function serveRuns(options: AgentOptions, once: boolean): Promise<v
       if ((await serveFrom(coordinator, options)) && once) return;
     } catch (error) {
       const { message } = error as Error;
-      if (message !== lastError) note(`${message}. Trying again until it works`);
+      if (message !== lastError) note(`${message}. Retrying until it succeeds`);
       lastError = message;
       await delay(retryMs);
     } finally {
@@ -91,7 +91,7 @@ async function serveFrom(coordinator: Coordinator, options: AgentOptions): Promi
     const joined: Joined = { machine, name: hostname(), version: own, clock: await coordinator.readClock() };
     await coordinator.send(joinedList(run), JSON.stringify(joined));
     if (version !== own) {
-      note(`a run was refused, because it has version ${version} of lockbench, but this machine has version ${own}`);
+      note(`rejected a run from lockbench ${version}, because this machine has version ${own}`);
       continue;
     }
     note('a run has started');
@@ -123,13 +123,15 @@ class RunOnMachine {
   async work(): Promise<string> {
     const { coordinator, run, joined, options } = this;
     const stopReporting = every(aliveEveryMs, () => void this.#reportAlive().catch(() => {}));
-    void coordinator.lost.then(() => (this.#ending ??= 'the coordinating Redis server is lost, so the run has ended'));
+    void coordinator.lost.then(
+      () => (this.#ending ??= 'the run has ended: lost the connection to the coordinating Redis server'),
+    );
     try {
       while (this.#ending === null && !options.signal.aborted) {
         const bytes = await coordinator.receive(machineList(run, joined.machine));
         if (bytes !== null) this.#handle(unpack<ToMachine>(bytes));
       }
-      if (this.#ending === null) await this.#send({ kind: 'left', reason: 'lockbench worker was stopped there' });
+      if (this.#ending === null) await this.#send({ kind: 'left', reason: 'its lockbench worker process was stopped' });
     } catch (error) {
       this.#ending ??= `the run has ended: ${(error as Error).message}`;
     } finally {
@@ -142,7 +144,8 @@ class RunOnMachine {
 
   async #reportAlive(): Promise<void> {
     await this.#send({ kind: 'alive' });
-    if (!(await this.coordinator.isAnnounced(this.run))) this.#ending ??= 'the program that started the run is gone';
+    if (!(await this.coordinator.isAnnounced(this.run)))
+      this.#ending ??= 'lost contact with the process that started the run';
   }
 
   #handle(message: ToMachine): void {
@@ -213,7 +216,7 @@ class RunOnMachine {
     if (own !== undefined) return { ...strategy, file: own };
     throw new LockbenchError(
       'BAD_PLUGIN',
-      `the machine ${this.joined.name} refuses to run ${basename(file)}, because only its own command line can allow a file or command`,
+      `the machine ${this.joined.name} refuses to run ${basename(file)}, because a worker runs only the files and commands listed in its own --strategy`,
       `Start the worker there with: ${commandLine(`worker --join ... --strategy ${shellQuoted(basename(file))}`)}`,
     );
   }

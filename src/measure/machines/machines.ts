@@ -83,7 +83,9 @@ export class Machines implements ProcessPlaces {
       return { id: machine, name: uniqueName, clock: itsClock, roundTripsUs: {}, heardMs: nowMs(), lost: null };
     });
     this.#stopChecking = every(checkEveryMs, () => this.#check());
-    void coordinator.lost.then((reason) => this.#loseAll(`the coordinating Redis server is lost: ${reason}`));
+    void coordinator.lost.then((reason) =>
+      this.#loseAll(`lost the connection to the coordinating Redis server: ${reason}`),
+    );
     void this.#receive();
   }
 
@@ -166,7 +168,7 @@ export class Machines implements ProcessPlaces {
         const bytes = await this.coordinator.receive(runList(this.run));
         if (bytes !== null) this.#handle(unpack<FromMachine>(bytes));
       } catch (error) {
-        return this.#loseAll(`the messages of the machines cannot be read: ${(error as Error).message}`);
+        return this.#loseAll(`cannot read messages from the worker machines: ${(error as Error).message}`);
       }
     }
   }
@@ -268,7 +270,7 @@ async function connectPatiently(
       return await Coordinator.connect(endpoint);
     } catch (error) {
       if (signal.aborted || nowMs() > untilMs) throw error;
-      if (isFirst) observer.phase(`${(error as Error).message}. Trying again for ${connectLimitMs / 1000} s`);
+      if (isFirst) observer.phase(`${(error as Error).message}. Retrying for ${connectLimitMs / 1000} s`);
       await delay(retryMs);
     }
   }
@@ -288,7 +290,7 @@ async function waitForServers(
     for (let isFirst = true; (await connectUs(server)) === null; isFirst = false) {
       if (signal.aborted || nowMs() > untilMs) return;
       if (isFirst)
-        observer.phase(`${addressOf(server)} accepts no connection. Trying again for ${connectLimitMs / 1000} s`);
+        observer.phase(`${addressOf(server)} is not accepting connections. Retrying for ${connectLimitMs / 1000} s`);
       await delay(retryMs);
     }
 }

@@ -60,13 +60,13 @@ interface MetricColumn {
 }
 
 export const latencyHelp: Readonly<Record<LatencyName, string>> = {
-  acquire: 'time of the successful attempt alone. It leaves out all waiting for a busy lock',
+  acquire: 'duration of the successful attempt only, excluding any wait for a busy lock',
   release: 'time to release a lock',
-  extend: 'time to extend a lease',
-  service: 'time from the first request until the client got the lock or gave up',
-  response: 'like service, but with --rate, it begins at the planned time of the first request',
-  sendDelay: 'with --rate, how much later than planned the first request was sent',
-  wait: 'whole time from the planned start until the lock or a failure. Unfinished requests count too',
+  extend: 'time to renew a lease',
+  service: 'time from the first attempt until the client acquired the lock or gave up',
+  response: "like service, but with --rate it is measured from the request's scheduled start",
+  sendDelay: 'with --rate: how far behind schedule the first attempt was sent',
+  wait: 'time from the scheduled start until the acquire succeeded or failed. Includes unfinished requests',
 };
 
 export const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max', 'count'] as const;
@@ -99,7 +99,7 @@ function unlessCalls(metric: Metric): Metric {
 const allMetrics: readonly Metric[] = [
   {
     name: 'throughput',
-    help: 'locks per second',
+    help: 'successful acquires per second',
     unit: 'hz',
     field: 'throughputHz',
     ofRounds: medianRate(({ grantsInWindow }) => grantsInWindow),
@@ -108,7 +108,7 @@ const allMetrics: readonly Metric[] = [
   },
   {
     name: 'handoffs',
-    help: 'how often per second the lock went from one client to another',
+    help: 'handoffs per second: how often the lock passed from one client to another',
     unit: 'hz',
     field: 'handoffHz',
     column: { title: 'handoffs', rank: 6 },
@@ -121,36 +121,36 @@ const allMetrics: readonly Metric[] = [
   ),
   {
     name: 'violations',
-    help: 'highest number of violations that one check found, such as two clients with the same lock',
+    help: 'highest number of violations found by any one check, such as two holders of the same lock',
     unit: 'count',
     ofRound: (round) => round.violations,
     of: violations,
   },
   {
     name: 'jain',
-    help: "fairness from 0 to 1 (Jain's index). 1: all clients got the lock equally often",
+    help: "fairness from 0 to 1 (Jain's index). 1: all clients acquired the lock equally often",
     unit: 'ratio',
     column: { title: 'fairness (Jain)', head: ['fair-', 'ness'], rank: 3 },
     of: (run) => run.fairness.jain ?? nobodyGotIt,
   },
   {
     name: 'starved',
-    help: 'clients that never got the lock',
+    help: 'clients that never acquired the lock',
     unit: 'count',
     of: ({ fairness: { jain, starved } }) => (jain === null ? null : starved) ?? nobodyGotIt,
   },
-  counter('attempts', 'how often a client asked for a lock, not counting retries'),
-  counter('grants', 'how often a client got a lock'),
-  counter('unknown', 'how often it is unknown whether the client got the lock, because no answer came'),
+  counter('attempts', 'number of lock requests, not counting retries'),
+  counter('grants', 'number of successful acquires'),
+  counter('unknown', 'acquires whose outcome is unknown, because no reply arrived'),
   {
     name: 'errors',
-    help: 'errors that the lock threw, not counting those after which the client tried again',
+    help: 'errors that the lock threw, not counting those that were retried',
     unit: 'count',
     field: null,
     of: (run) => Object.values(run.errors).reduce((total, count) => total + count, 0),
   },
-  perGrant('commands', 'commands to the servers each time a client gets a lock'),
-  perGrant('roundTrips', 'round trips to the servers each time a client gets a lock'),
+  perGrant('commands', 'server commands per successful acquire'),
+  perGrant('roundTrips', 'round trips per successful acquire'),
   {
     name: 'trialsViolated',
     help: 'trials in which the lock broke (see --trials)',
@@ -158,25 +158,25 @@ const allMetrics: readonly Metric[] = [
     of: trialsViolated,
   },
   refused('busy', 'because the lock was busy until the client gave up'),
-  refused('tooLate', 'because the servers answered too late'),
-  refused('unreachable', 'because too few servers answered'),
+  refused('tooLate', 'because the servers replied too late'),
+  refused('unreachable', 'because too few servers replied'),
   {
     name: 'failed',
-    help: 'share of the finished requests that did not get the lock',
+    help: 'share of completed requests that failed to acquire the lock',
     unit: 'ratio',
     field: 'failedShare',
     of: (run) => failedShare(run) ?? 'no request has finished',
   },
   {
     name: 'outage',
-    help: 'longest time in which requests waited or failed, none succeeded, and no live holder explains it',
+    help: 'longest period in which clients requested the lock and nobody acquired it. Waiting behind a healthy holder does not count',
     unit: 'us',
     field: 'outageUs',
     of: (run) => Math.round(1000 * (longestOutage(run)?.ms ?? 0)),
   },
   {
     name: 'overruns',
-    help: 'for a file of calls: how often a call held a lock for longer than its TTL',
+    help: 'application tests: how often a call held a lock for longer than its TTL',
     unit: 'count',
     field: null,
     of: ({ calls }) =>
@@ -317,7 +317,7 @@ function refused(why: keyof RunResult['refused'], help: string): Metric {
 function holdMetric(statistic: (typeof statistics)[number]): Metric {
   return {
     name: `hold.${statistic}`,
-    help: 'for a file of calls: how long a lock is held. The kind of lock with the highest value counts',
+    help: 'application tests: how long a lock is held, for the key pattern with the highest value',
     unit: 'us',
     field: null,
     of({ calls }) {
@@ -335,13 +335,13 @@ function holdMetric(statistic: (typeof statistics)[number]): Metric {
 
 function costMetric(name: CostName): Metric {
   const { title, unit } = costKinds[name];
-  const help = `for a lock file, in virtual time: ${title}`;
+  const help = `adapters, on the simulated clock: ${title}`;
   return { name, help, unit, field: null, of: ({ lockTest }) => costOrReason(name, lockTest?.costs) };
 }
 
 function growthMetric(name: GrowthName): Metric {
   const { title, condition, unit } = growthKinds[name];
-  const help = `for a lock file, in virtual time: ${title} ${condition}`;
+  const help = `adapters, on the simulated clock: ${title} ${condition}`;
   return { name, help, unit, field: null, of: ({ lockTest }) => countedOrReason(name, lockTest ?? {}) };
 }
 

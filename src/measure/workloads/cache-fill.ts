@@ -9,7 +9,7 @@ const generationMs = 50;
 
 export default {
   name: 'cache-fill',
-  help: 'computes outdated cache entries again; if two clients do this at the same time, it only wastes time',
+  help: 'recomputes stale cache entries; a duplicate computation only wastes time',
   invariant: 'no cache entry is computed by two clients',
   harm: { one: 'entry computed twice', many: 'entries computed twice', costOnly: true },
   oneItem: false,

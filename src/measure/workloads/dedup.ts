@@ -6,7 +6,7 @@ import type { Workload } from '../../contract/index.js';
 
 export default {
   name: 'dedup',
-  help: 'handles messages of a queue; the queue sends each message again until it is marked as handled',
+  help: 'consumes a queue that redelivers each message until it is marked as handled',
   invariant: 'no message is handled twice',
   harm: { one: 'message handled twice', many: 'messages handled twice', costOnly: false },
   oneItem: true,

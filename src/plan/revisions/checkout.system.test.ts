@@ -107,8 +107,8 @@ describe('the copy of a revision', () => {
     );
   });
 
-  it('needs a repository', async () => {
-    await expect(checkOut(makeTempFolder(), 'main', quiet)).rejects.toThrow('needs a repository');
+  it('requires a git repository', async () => {
+    await expect(checkOut(makeTempFolder(), 'main', quiet)).rejects.toThrow('requires a git repository');
   });
 });
 
@@ -176,7 +176,7 @@ describe('the commit that a change is built on', () => {
     const clone = origin.cloneInto(makeTempFolder(), 'refs/pull/1/merge');
     clone.git('fetch', '--depth=1', 'origin', 'main', `${merged}:refs/heads/parent`);
     rmSync(origin.folder, { recursive: true });
-    await expect(baseIn(clone)).rejects.toThrow('is not known, because this clone is shallow');
+    await expect(baseIn(clone)).rejects.toThrow('because this clone is shallow');
     expect(await baseIn(clone, 'parent')).toBe(merged);
   });
 
@@ -214,7 +214,9 @@ describe('the files of a revision', () => {
     expect(checksums(clone.folder)).toEqual(before);
     rmSync(library.folder, { recursive: true });
     await expect(fileIn(await checkOut(clone.folder, 'main', quiet), file)).rejects.toMatchObject({
-      hint: expect.stringMatching(/lacks the submodule lib, because its commit \w+ could not be fetched/) as string,
+      hint: expect.stringMatching(
+        /is missing the submodule lib, because its commit \w+ could not be fetched/,
+      ) as string,
     });
   });
 

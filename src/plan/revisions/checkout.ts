@@ -92,12 +92,12 @@ async function copy(folder: string, name: string, options: CheckoutOptions): Pro
   const ofLock = relative(root, realPath(folder));
   const installation = installationFor(trees, ofLock, projects);
   if (installation !== null) {
-    onPhase(`installing the packages of ${name}, because they may differ from yours`);
-    const failure = `the packages of ${name} could not be installed`;
+    onPhase(`installing the dependencies of ${name}, because they may differ from yours`);
+    const failure = `the dependencies of ${name} could not be installed`;
     await run(installation.command, join(trees.tree, installation.folder), trees, failure);
   }
   const isWritten = build !== undefined || runsCommand === true;
-  if (isWritten && installation === null) onPhase(`copying your packages for ${name}`);
+  if (isWritten && installation === null) onPhase(`copying your dependencies for ${name}`);
   await addPackages(trees, projects, installation, isWritten ? 'copy' : 'link');
   if (installation !== null) await applyPatches(trees.tree, projects, installation);
   // The user's .env files are local settings that apply to every revision. Some password managers make them pipes.
@@ -184,11 +184,12 @@ export async function fileIn(checkout: Checkout, file: string): Promise<string |
       return isInside(tree, real) || !isInside(root, real) ? real : placeInCopy(checkout, real);
     }
     const gap = repository.gaps.find((one) => isInside(one.path, path));
-    if (gap !== undefined) throw new LockbenchError('UNREACHABLE', `the copy of ${name} lacks ${path}`, gap.advice);
+    if (gap !== undefined)
+      throw new LockbenchError('UNREACHABLE', `the checkout of ${name} does not contain ${path}`, gap.advice);
     if (await isIgnored(root, path))
       throw new LockbenchError(
         'BAD_ARGUMENT',
-        `${path} is in no git revision, because git ignores it`,
+        `${path} is not in any git revision, because git ignores it`,
         buildAdvice(name),
       );
   }
@@ -202,5 +203,7 @@ export function errorInCopy({ name, tree, repository }: Checkout, error: Lockben
   const message = error.message.replaceAll(enter, '').replaceAll(`${tree}/`, '').split('\nDid you mean')[0]!;
   const isMissing = /cannot find|not found|no such file|could not open/i.test(message);
   const hints = [...repository.gaps.map(({ advice }) => advice), isMissing ? buildAdvice(name) : error.hint];
-  return new LockbenchError(error.code, `in the copy of ${name}, ${message}`, hints.join(' ').trim(), { cause: error });
+  return new LockbenchError(error.code, `in the checkout of ${name}, ${message}`, hints.join(' ').trim(), {
+    cause: error,
+  });
 }

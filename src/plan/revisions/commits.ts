@@ -93,7 +93,7 @@ export async function baseOf(repository: TempRepository, { name, commit }: Revis
     if (ends.length === 0 || round === depths.length)
       return bases.find((one) => one === parents[0]) ?? bases[0] ?? commit;
     if (round === 0) {
-      repository.onPhase(`fetching history from ${remote}, to find the commit that your change is built on`);
+      repository.onPhase(`fetching history from ${remote} to find the merge base`);
       // Fetches the branch too, because it can be outdated on a CI machine that reuses its clone.
       const newest = await repository.fetch(remote, [branch], depths[0]!).catch(() => null);
       if (newest !== null) tips.push(newest.commit);
@@ -101,8 +101,8 @@ export async function baseOf(repository: TempRepository, { name, commit }: Revis
     await repository.fetch(remote, ends, depths[round]!).catch((cause: unknown) => {
       throw new LockbenchError(
         'UNREACHABLE',
-        `the commit of ${name} that your change is built on is not known, because this clone is shallow and its history could not be fetched: ${reasonOf(cause)}`,
-        `Clone with the whole history (actions/checkout: fetch-depth: 0), or name the commit, such as --against ${commit.slice(0, 8)}.`,
+        `cannot find the merge base with ${name}, because this clone is shallow and its history could not be fetched: ${reasonOf(cause)}`,
+        `Clone with the full history (actions/checkout: fetch-depth: 0), or pass the commit, such as --against ${commit.slice(0, 8)}.`,
         { cause },
       );
     });

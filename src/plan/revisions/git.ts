@@ -50,7 +50,9 @@ export async function repositoryOf(path: string): Promise<string> {
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      isMissing ? 'a git revision needs the program git' : `a git revision needs a repository: ${reasonOf(cause)}`,
+      isMissing
+        ? 'comparing with a revision requires git'
+        : `comparing with a revision requires a git repository: ${reasonOf(cause)}`,
       isMissing ? 'Install git.' : 'Run the command in a clone of your app. In GitHub Actions, use actions/checkout.',
       { cause },
     );

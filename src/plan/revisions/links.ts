@@ -121,7 +121,7 @@ export async function copyWithoutLinksOut(
         await copyFile(source, placeInCopy(trees, source));
       }
   } catch (cause) {
-    const message = `your packages could not be copied: ${(cause as Error).message}`;
+    const message = `your dependencies could not be copied: ${(cause as Error).message}`;
     const hint = 'Check that you can read them, and that the folder in TMPDIR has room for them.';
     throw new LockbenchError('NOT_WRITABLE', message, hint, { cause });
   }

@@ -67,7 +67,7 @@ export async function applyPatches(tree: string, projects: readonly string[], in
       const folder = relative(tree, realpathSync(join(tree, project, name)));
       const words = ['apply', '--ignore-whitespace', `-p${name.split('/').length}`, `--directory=${folder}`, patch];
       await git(tree, words).catch((cause: unknown) => {
-        const message = `${relative(tree, patch)} could not be applied in the copy of the revision: ${reasonOf(cause)}`;
+        const message = `${relative(tree, patch)} could not be applied in the checkout of the revision: ${reasonOf(cause)}`;
         throw new LockbenchError('SERVER_FAILED', message, 'Check the patch in a clone of that revision.', { cause });
       });
     }

@@ -145,7 +145,7 @@ export class TempRepository {
   async #checkOutSubmodule(path: string, commit: string): Promise<readonly string[]> {
     const trees = { root: join(this.trees.root, path), tree: join(this.trees.tree, path) };
     const lacks = (why: string): never[] => {
-      this.gaps.push({ path, advice: `The copy lacks the submodule ${path}, because ${why}.` });
+      this.gaps.push({ path, advice: `The checkout is missing the submodule ${path}, because ${why}.` });
       return [];
     };
     if (!existsSync(join(trees.root, '.git')))

@@ -92,7 +92,7 @@ export function startBackups(startedMs = realNowMs() + 1): BackupRun {
 export function finishBackups(run: BackupRun, isSeen = true): void {
   openRuns.delete(run);
   const lines = run.folders.flatMap((folder) => closeBackupFolder(folder, isSeen));
-  tell('your code has changed files that are older than this run:', lines, isSeen);
+  tell('your code changed files that existed before this run:', lines, isSeen);
   if (openRuns.size > 0) return;
   process.off('exit', finishOpenRuns);
   for (const signal of signals) process.off(signal, finishOnSignal);

@@ -41,7 +41,7 @@ function run(app: string, { processes = 1, afterwards = '', state = join(top, 's
 
 function copyOf(name: string, said: string): string {
   expect(said).toContain(`  ${name} was `);
-  return join(/The old files are in (.*)/.exec(said)?.[1] ?? said, name);
+  return join(/The backups are in (.*)/.exec(said)?.[1] ?? said, name);
 }
 
 it('keeps what was removed, with its mode and time, and puts nothing back', () => {

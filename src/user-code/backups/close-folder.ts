@@ -98,7 +98,7 @@ function keepAll(backups: readonly StoredBackup[], folder: string): string[] {
     return [];
   }
   return backups.flatMap((backup, at) => {
-    const where = keep(backup, folder) || backup.kind === 'folder' ? '' : `. The old file is ${backup.content}`;
+    const where = keep(backup, folder) || backup.kind === 'folder' ? '' : `. The backup is ${backup.content}`;
     return changes[at] === null ? [] : `${shortPath(backup.firstPath)} was ${changes[at]}${where}`;
   });
 }
@@ -140,7 +140,7 @@ function listChanges(folder: string): string[] {
   const backups = backupsIn(folder);
   const changes = keepAll(backups, folder);
   const lines = [...changes, ...describeMoves(join(folder, journalName))];
-  if (changes.length > 0) lines.push(`Nothing was put back. The old files are in ${treeOf(folder, backups)}`);
+  if (changes.length > 0) lines.push(`Nothing was restored. The backups are in ${treeOf(folder, backups)}`);
   if (changes.length > 0 || lines.length > mostLines) succeeds(() => fs.writeFileSync(list, `${lines.join('\n')}\n`));
   return lines;
 }
@@ -165,6 +165,6 @@ export function closeBackupFolder(path: string, isSeen = true): string[] {
     if (fs.readdirSync(folder).length === 0) fs.rmdirSync(folder);
     return shortened(lines, join(folder, listName));
   } catch (error) {
-    return [`The old files are in ${folder}. They could not all be listed: ${(error as Error).message}`];
+    return [`The backups are in ${folder}. They could not all be listed: ${(error as Error).message}`];
   }
 }

@@ -43,11 +43,11 @@ export interface BackgroundRules {
   onStop(what: string): void;
 }
 
-export const stoppedText = (what: string): string => `work in the background (it was about to ${what})`;
+export const stoppedText = (what: string): string => `background work (it was about to ${what})`;
 
 /** Time in ms for which work that nobody awaits can still belong to its origin. */
 const graceMs = 1000;
-const reason = 'lockbench does not let work in the background';
+const reason = 'lockbench does not let background work';
 /** The timers of these packages keep connections and pools alive. */
 const clients =
   /^(io(redis|valkey)|redis|@redis\/.*|pg|pg-pool|postgres|tarn|knex|sequelize(-pool)?|generic-pool|@prisma\/.*|undici|tsx)$/;

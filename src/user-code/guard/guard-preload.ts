@@ -29,8 +29,8 @@ new OwnNetwork({
       refuse(
         new LockbenchError(
           'OTHER_SERVER',
-          `a thread of the app connects to ${address}, and lockbench cannot control threads. Nothing was sent there`,
-          'Let the calls send their requests from the main thread.',
+          `a thread of the app tried to connect to ${address}, and lockbench cannot control threads. Nothing was sent there`,
+          'Send the requests from the main thread.',
         ),
       );
     return isOfProgram;
@@ -38,6 +38,9 @@ new OwnNetwork({
   // Tools look for updates and send telemetry, but also work offline.
   ...(isOfProgram && {
     onWebRequest: (address: string) =>
-      announce(settings.folder, `${program} got no connection to ${address}, which lockbench has not started`),
+      announce(
+        settings.folder,
+        `${program} was blocked from connecting to ${address}, which lockbench has not started`,
+      ),
   }),
 });

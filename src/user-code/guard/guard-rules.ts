@@ -31,10 +31,10 @@ export function variableHint(addresses: readonly GivenAddress[], settings: Guard
   const names = [...new Set(addresses.flatMap(({ variables }) => variables))];
   const overridden = names.find((name) => settings.variables?.includes(name));
   if (overridden !== undefined)
-    return `lockbench has set ${overridden}, but something has changed it. Load files such as .env so that the environment wins.`;
+    return `lockbench set ${overridden}, but something overwrote it. Load files such as .env without overriding existing environment variables.`;
   if (names.length === 0)
-    return `Give it the address from a variable of --env, as in psql "$DATABASE_URL". See ${documentPath('calls.md')}.`;
-  return `Add ${names.join()} to --env, directly after another variable of the same server. If the test does not need the address, set the variable to an empty text.`;
+    return `Give it the address from a variable listed in --env, as in psql "$DATABASE_URL". See ${documentPath('calls.md')}.`;
+  return `Add ${names.join()} to --env, directly after another variable for the same server. If the test does not need the address, set the variable to an empty string.`;
 }
 
 /** Returns the error if a program is given another database. Otherwise, names the programs that may still find one. */
@@ -53,7 +53,7 @@ export function judgePrograms(programs: readonly Inspected[], settings: GuardSet
   for (const { program } of programs.filter(({ isComplete }) => !isComplete))
     announce(
       settings.folder,
-      `lockbench cannot see the connections of ${program}, which the app now runs. It must use only the addresses of --env`,
+      `lockbench cannot monitor the connections of ${program}, which the app is running. It must use only the addresses in the --env variables`,
     );
   return null;
 }

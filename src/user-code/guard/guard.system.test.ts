@@ -54,6 +54,6 @@ it.each([
 
 it('a program goes on without its telemetry, and an unknown program is named', async () => {
   const code = "fetch('http://127.0.0.1:PORT').catch(() => cp.execSync('yes | head -1'))";
-  const notes = [expect.stringContaining('no connection'), expect.stringContaining('of yes')];
+  const notes = [expect.stringContaining('blocked from connecting'), expect.stringContaining('of yes')];
   expect(await run(code, false)).toEqual({ connections: 0, refusal: null, notes });
 });

@@ -202,7 +202,7 @@ export function inspectProgram(words: readonly string[], context: ProgramContext
     if (runner === 'node' || (shell.test(runner) && (first.includes('/') || smallText(path).includes('exec node '))))
       return inspectProgram([...interpreter, path, ...args], context, depth + 1);
   }
-  return [inspectUnknown(name.replace(computed, '') || 'a command that the shell computes', args, context)];
+  return [inspectUnknown(name.replace(computed, '') || 'a dynamically built shell command', args, context)];
 }
 
 /** Returns the addresses in the arguments of a script, which can pass them on to any of its programs. */

@@ -53,8 +53,8 @@ function otherServer(address: string, settings: GuardSettings, subject = 'the ap
     given.length > 0
       ? variableHint(given, settings)
       : variable === undefined
-        ? `Replace this request by an effect, such as effect('charge the card', { ok: true }), or by a mock. If it is the database of your app, name its variable with --env. See ${documentPath('calls.md')}.`
-        : `Name the environment variable from which your app reads this address, such as --env ${variable}.`,
+        ? `Replace this request with an effect, such as effect('charge the card', { ok: true }), or with a mock. If this is your app's database, pass its environment variable to --env. See ${documentPath('calls.md')}.`
+        : `Pass the environment variable that your app reads this address from, such as --env ${variable}.`,
   );
 }
 
@@ -83,7 +83,7 @@ export class OwnNetwork {
     });
     for (const name of ['send', 'connect'])
       around(dgram.Socket.prototype, name, () =>
-        rules.refuse(otherServer('a server for UDP', this.#settings, rules.subject)),
+        rules.refuse(otherServer('a UDP server', this.#settings, rules.subject)),
       );
     const starts: StartRules = {
       settings: () => this.#settings,

@@ -3,7 +3,7 @@ import type { LoadShape } from '../../../contract/index.js';
 
 export default {
   name: 'bursts',
-  help: 'like rate, but all requests of an interval begin at once, as with cron; --think sets the interval',
+  help: "like rate, but each interval's requests arrive together, as with cron; --think sets the interval",
   open: true,
   arrivals: burstArrivals,
 } satisfies LoadShape;

@@ -6,7 +6,7 @@ import type { LoadShape } from '../../../contract/index.js';
 
 export default {
   name: 'closed',
-  help: 'each client releases the lock, pauses, and asks for it again; --think sets the average pause',
+  help: 'closed loop: each client acquires, releases, then idles; --think sets the mean think time',
   open: false,
   arrivals: ({ thinkMs, random }) => ({
     nextMs: (freeMs) => freeMs + thinkMs * (0.5 + random()),

@@ -3,7 +3,7 @@ import type { LoadShape } from '../../../contract/index.js';
 
 export default {
   name: 'random',
-  help: 'like rate, but requests begin at random moments, as those of many independent users do',
+  help: 'like rate, but with random arrivals, as from many independent users',
   open: true,
   arrivals: randomArrivals,
 } satisfies LoadShape;

@@ -7,7 +7,7 @@ import type { LoadShape } from '../../../contract/index.js';
 
 export default {
   name: 'rate',
-  help: 'clients ask for locks at a constant or growing rate (--rate); latency is measured from the planned start',
+  help: 'open loop: requests arrive at a constant or ramping --rate; latency is measured from the scheduled start',
   open: true,
   arrivals: evenArrivals,
 } satisfies LoadShape;

@@ -99,9 +99,9 @@ class ResourceClient {
       const pending = this.#pending.shift();
       if (pending?.id === frameId(frames, at)) pending.resolve(readAnswer(frames, at));
       else {
-        pending?.reject(lost('an unexpected answer arrived'));
+        pending?.reject(lost('received an unexpected reply'));
         this.socket.destroy();
-        return this.#fail('an unexpected answer arrived');
+        return this.#fail('received an unexpected reply');
       }
     }
   }
@@ -118,7 +118,7 @@ function lost(reason: string): LockbenchError {
   return new LockbenchError(
     'WORKER_LOST',
     `a worker lost its connection to the lockbench process that stores the test data: ${reason}`,
-    'Some results are missing, so this run is not valid. Run the test again.',
+    'Some results are missing, so this run is invalid. Run the test again.',
   );
 }
 
