@@ -86,6 +86,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/servers',
     'src/backends',
     'src/judge/findings/words.ts',
+    'src/judge/findings/explanation.ts',
     'src/judge/virtual-time',
     'src/judge/real-time/postgres-conversation.ts',
   ],

@@ -15,7 +15,7 @@ export interface SimulateOptions {
   /** Path of a file with the SQL statements that create the tables of the lock. Default: none */
   readonly sql?: string;
   /**
-   * If true, tests the lock with real processes and the real clock instead of a simulated clock. Takes up to a minute.
+   * If true, tests the lock with real processes and the wall clock instead of a simulated clock. Takes up to a minute.
    * Custom locks for servers other than Redis always use this mode. Default: false
    */
   readonly realTime?: boolean;
@@ -29,19 +29,19 @@ export interface SimulateOptions {
   /** Names of the faults to inject, such as `clock-jump`. Default: the faults that every lock should survive */
   readonly fault?: string | readonly string[];
   /**
-   * Exact number of stories to run. By default, lockbench injects every fault at every possible moment. It then
-   * adds some stories with two faults and some random stories.
+   * Exact number of test cases to run. By default, lockbench injects every fault at every possible moment. It then
+   * adds some test cases with two faults and some random test cases.
    */
   readonly stories?: number;
-  /** Number of stories that inject two faults. Default: 100 */
+  /** Number of test cases that inject two faults. Default: 100 */
   readonly pairs?: number | 'all';
   /**
-   * Replays stories from an earlier result:
-   * - `Story.text` replays one story.
-   * - `Story.number` replays all stories of one failure category.
+   * Replays test cases from an earlier result:
+   * - `Story.text` replays one test case.
+   * - `Story.number` replays all test cases of one failure category.
    */
   readonly story?: string | number;
-  /** Random seed that selects the fault pairs and the random stories. Default: 0 */
+  /** Random seed that selects the fault pairs and the random test cases. Default: 0 */
   readonly seed?: number;
   /** Names of known problems that should not fail the test, such as `fails-open`. Default: none */
   readonly accept?: string | readonly string[];

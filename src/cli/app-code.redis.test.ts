@@ -49,7 +49,7 @@ describe('the code of an app', () => {
 
   eachCase(
     [
-      long(['a semaphore', lock('loading/semaphore-of-three'), 'no semaphores or shared locks']),
+      long(['a semaphore', lock('loading/semaphore-of-three'), 'not semaphores or shared locks']),
       long(['the leader of a process', lock('loading/leader-of-a-process'), 'only two callers in one process']),
       long([
         'a truthy result for a busy lock',

@@ -61,11 +61,11 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     const words = /simulate .*/.exec(written.out)![0].split(' ');
     const { code, out, err } = await bench(words, { room }).ended;
     expect(code, out + err).toBe(5);
-    const [, shown] = /```text\n(pay is broken[^]*?)```/.exec(readFileSync(pathOf('docs/calls.md'), 'utf8'))!;
+    const [, shown] = /```text\n(FAIL[^]*?)```/.exec(readFileSync(pathOf('docs/calls.md'), 'utf8'))!;
     for (const line of shown!.split('\n')) expect(flat(out)).toContain(flat(line));
     const [, story] = /--story (\S+)/.exec(out)!;
     const again = await bench([...words, '--story', story!, '--accept', 'race:pay'], { room }).ended;
-    expect([again.code, flat(again.out)]).toEqual([0, expect.stringContaining('Accepted about pay: two calls')]);
+    expect([again.code, flat(again.out)]).toEqual([0, expect.stringContaining('accepted [race] in pay')]);
   });
 
   it('get their tables from --sql, and are judged although each of them throws', { tags: ['long'] }, async () => {
@@ -76,18 +76,15 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     );
     writeFileSync(join(room, 'app.mjs'), failedLogin);
     const { code, out, err } = await bench(['simulate', './app.mjs', '--sql', 'schema.sql'], { room }).ended;
-    expect([code, flat(out)], err).toEqual([
-      5,
-      expect.stringMatching(/failures 1\. One after the other, .*failures 2/),
-    ]);
+    expect([code, flat(out)], err).toEqual([5, expect.stringMatching(/failures = 1 .*Expected .*failures = 2/)]);
   });
 
   it.for([
-    ["throw new Error('forbidden')", 0, /Not tested: a call of other that succeeds\. .*"forbidden"/],
+    ["throw new Error('forbidden')", 0, /Not tested a successful call of other\. .*"forbidden"/],
     [
       "await db.query('select m from counts')",
       6,
-      /not decided, because other always throws "column "m" does not exist"/,
+      /^INCONCLUSIVE .* Reason: other always throws "column "m" does not exist"/,
     ],
   ] as const)('name a call that always fails in %s', { tags: ['long'] }, async ([call, exitCode, sentence]) => {
     const app = lockOnPool.replace('calls: {', `calls: { async other() { ${call} },`);
@@ -100,7 +97,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
       .replace('add()', 'add({ effect })')
       .replace("counts');\n", "counts');\nawait effect('mail'); await new Promise((go) => setTimeout(go, 50));\n");
     const { text } = await search(app, '--story add:1,add:1,crash-holder@A.3');
-    expect(text).toMatch(/dies at app\.mjs:8, .* with n 1, although they cause "mail" twice/);
+    expect(text).toMatch(/with n = 1, although they cause "mail" twice .* crashes at app\.mjs:8/);
   });
 
   it('keep their own lines while they wait in a full pool', { tags: ['long'] }, async () => {
@@ -115,7 +112,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     const story = 'pay:1,pay:1,pause-holder@A.3';
     const outcome = /stands still for 30.0s at app.mjs:18.* "charge the card" twice/;
     const { code, out, err } = await run(repaired, '--story', story);
-    expect([code, flat(out)], err).toEqual([0, expect.stringMatching(/no mistake.*Note about pay: .* twice/)]);
+    expect([code, flat(out)], err).toEqual([0, expect.stringMatching(/^PASS .*warning \S+ in pay: .* twice/)]);
     const room = makeTempFolder();
     writeFileSync(join(room, 'app.mjs'), example);
     writeFileSync(join(room, 'bench.config.json'), JSON.stringify({ conform: { strategy: './app.mjs' } }));
@@ -128,13 +125,18 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
 describe('calls on Redis', () => {
   eachCase(
     [
-      ['changes nothing', appWith("await redis.get('a')"), 6, /not decided, because no call changes a row or a key/],
-      ['hangs', appWith('await new Promise(() => {})'), 6, /not decided, because work never ends/],
+      [
+        'changes nothing',
+        appWith("await redis.get('a')"),
+        6,
+        /^INCONCLUSIVE .* Reason: no call changes a row or a key/,
+      ],
+      ['hangs', appWith('await new Promise(() => {})'), 6, /^INCONCLUSIVE .* Reason: work never ends/],
       [
         'counts in memory',
         appWith('await effect(`mail ${++count}`)', 'let count = 0;'),
         6,
-        /ends in two ways .* memory/,
+        /not deterministic.* memory/,
       ],
       ['fills a queue', appWith("await redis.lpush('jobs', id)"), 0, /not tested: the work that work leaves in jobs/],
       [
@@ -182,8 +184,14 @@ describe('calls on Redis', () => {
         5,
         /the key n with "3".*\[half-done]/,
       ],
-      ['a window that has ended', locked(window), 'pause-holder@A.3', 0, /no mistake/],
-      ['a lock that stays until its TTL ends', locked("await redis.incr('n')"), 'cut-replies@A.0', 0, /no mistake/],
+      ['a window that has ended', locked(window), 'pause-holder@A.3', 0, /^PASS \S+ no bugs found/],
+      [
+        'a lock that stays until its TTL ends',
+        locked("await redis.incr('n')"),
+        'cut-replies@A.0',
+        0,
+        /^PASS \S+ no bugs found/,
+      ],
     ] as const,
     'judge %s after a fault',
     async (_, call, fault, exitCode, sentence) => {
@@ -223,7 +231,7 @@ describe('calls on Redis', () => {
     server.close();
     expect([code, later.code, connections]).toEqual([2, 0, 0]);
     expect(flat(later.out)).toMatch(
-      `not tested: the timer at app.mjs:3 and work in the background that got no connection to ${address}`,
+      `Skipped: the timer at app.mjs:3 and background work that got no connection to ${address}`,
     );
     expect(flat(err)).toMatch(`connects to ${address}`);
     expect(flat(err)).toMatch('by an effect');

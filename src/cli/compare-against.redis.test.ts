@@ -161,7 +161,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
   const atStart = (app: App): void => app.replace('const free', "redis.del('the-lock').catch(() => {});\n$&");
   eachCase(
     [
-      long(['a DEL at start', atStart, 5, /has a new mistake: .* a new process sent del the-lock → 1 \(lock\.mjs:8\)/]),
+      long(['a DEL at start', atStart, 5, /has a new mistake: .* A new process sent DEL the-lock → 1 \(lock\.mjs:8\)/]),
       long([
         'a comment',
         (app: App) => app.replace('const free', '// The lines move down.\n$&'),

@@ -95,7 +95,7 @@ describe('bench conform with a lock file', () => {
     const { code, out, err } = await conform(correct, '--case', 'never-has-two-holders,refuses-a-held-lock');
     expect(code, out + err).toBe(0);
     expect(out).toMatch(/^mine: no bugs found in 2 tests\.\n[^]*mine: tried /);
-    expect(out).toContain('mine: a job that takes longer than the TTL');
+    expect(out).toContain('mine: the lease is never renewed');
     expect(out).toContain('1 skipped (1 of them');
     expect(err).toMatch(/running 3 test cases \(about /);
   });
@@ -137,7 +137,7 @@ describe('bench conform with a lock file', () => {
     [
       'expires by the clock of the client',
       lockFile(`(await redis.eval("${takeByClock}", 1, key, Date.now(), token, ttlMs)) === 1`),
-      /^mine: two clients worked at the same time, .* the clock of \w is \S+ (fast|slow) \[client-clocks\]/,
+      /^mine: two clients held the lock at the same time\. .* \w's clock is \S+ (fast|slow) \[client-clocks\]/,
     ],
   ])('fails if the lock %s', async (_, source, mistake) => {
     const { code, out, err } = await conform(source);

@@ -47,12 +47,12 @@ it("says that the search runs on the user's servers if it cannot start its own",
   const { controls, sentinels } = await start({ kind: 'sentinel', nodes: 1, replicas: 2, timerMs: 30_000 });
   const words = ['--strategy', lock, '--topology=sentinel'];
   const running = load([...controls, ...sentinels], words, { BENCH_REDIS_SERVER: '/no/redis-server' });
-  await Promise.race([running.says('looking for mistakes on your servers'), running.ended]);
+  await Promise.race([running.says('testing for bugs on your servers'), running.ended]);
   running.kill('SIGINT');
   const { code, err } = await running.ended;
   expect([code, err]).toEqual([
     130,
-    expect.stringMatching(/cause no failover yet\. Ours cannot be used: .*\/no\/redis-server/),
+    expect.stringMatching(/do not start a failover yet\. Local servers cannot be used: .*\/no\/redis-server/),
   ]);
 });
 

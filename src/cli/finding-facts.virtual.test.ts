@@ -26,14 +26,14 @@ eachCase(
       'its own extension, and not the command of another client',
       ['=== 1', '!== null'],
       'p1@0+3000:extends-early,p1@500+2000:lock2:extends-early,p2@rival,pause-holder@p1.2+1180',
-      /which was not true: eval … 1 the-lock .*? → 0 \(lock\.mjs:9\)/,
+      /wrongly told .* another TTL: EVAL … 1 the-lock .*? → 0 \(lock\.mjs:9\)/,
     ],
     ['a token that all clients have', ['crypto.randomUUID()', "'worker'"], 'p1@0+1250,p2@rival', /same token: worker/],
     [
       'two keys for one lock',
       ['[name,', '[name + Math.floor(Date.now() / ttlMs),'],
       'p1@700+600,p2@1100+100',
-      /because they used different keys for one lock: the-lock\d+ and the-lock\d+/,
+      /Cause They used different keys for one lock: the-lock\d+ and the-lock\d+/,
     ],
     [
       'two keys that a script has taken, with its refusals apart from its grant',
@@ -42,7 +42,7 @@ eachCase(
         `[name + Math.floor(Date.now() / ttlMs),$1redis.eval("return redis.call('set', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX') and 1 or 0", 1, key, token, ttlMs)`,
       ],
       'p1@1500+900,p2@1600+100',
-      /because they used different keys .* → 0 \(\d+ times\).* → 1 \(line 7\) \S+ s B begins its job \d/,
+      /Cause They used different keys .* → 0 \(\d+ times\).* → 1 line 7 \S+s B starts its job \d/,
     ],
     [
       'a key for each call',
@@ -54,7 +54,7 @@ eachCase(
       'the answers in a transaction',
       [/redis(\.set\(.*?\))/, 'redis.multi()$1.exec()'],
       'p1@0+400,p2@100+200',
-      /exec → \[nil]/,
+      /EXEC → \[nil]/,
     ],
   ] as const,
   'a finding names %s, and no cure',
@@ -65,7 +65,8 @@ eachCase(
     const { code, out, err } = await bench(words, { room }).ended;
     const text = out.replace(/\s+/g, ' ');
     expect([code, text], err).toEqual([5, expect.stringMatching(sentence)]);
-    expect(text).not.toMatch(/these stories pass|Another mistake/);
+    expect(out).toMatch(/^FAIL {2}lock: 1 bug\b/);
+    expect(out).not.toMatch(/^ {2}Fix /m);
   },
 );
 
@@ -74,12 +75,12 @@ eachCase(
     long([
       'a read before and after the write',
       "!(await redis.get(key)) && (await redis.set(key, token, 'PX', ttlMs)) && (await redis.get(key)) === token",
-      /This needs no fault \[overwrites-lock]/,
+      /\[overwrites-lock].* Trigger No fault was injected\. Trace/,
     ]),
     [
       'callers that share an attempt',
       "(await (redis[key] ??= redis.set(key, token, 'PX', ttlMs, 'NX').finally(() => delete redis[key])))",
-      /This needs no fault, only two callers in one process/,
+      /Trigger Two callers in one process\. No fault was injected/,
     ],
   ] as const,
   'a finding about %s names no fault that only makes two clients meet',
@@ -90,7 +91,7 @@ eachCase(
     const env = { ...process.env, BENCH_STORIES: undefined };
     const { code, out, err } = await bench(['simulate', './lock.mjs', '--env', 'REDIS_URL'], { room, env }).ended;
     expect([code, out.replace(/\s+/g, ' ')], err).toEqual([5, expect.stringMatching(sentence)]);
-    expect(out).not.toContain('Another mistake');
+    expect(out).toMatch(/^FAIL {2}lock: 1 bug\b/);
   },
 );
 

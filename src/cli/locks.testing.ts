@@ -6,9 +6,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { LockFinding, LockFindingName } from '../contract/index.js';
 import type { RawOptions } from '../plan/options.js';
-import { eventText, lockFindingText } from '../reports/shared/lock-findings.js';
+import { lockFindingText } from '../reports/shared/lock-findings.js';
 import { simulate } from '../judge/virtual-time/simulate.js';
 import { planSimulation } from './simulate-options.js';
+import { eventText } from '../reports/shared/trace.js';
 
 export interface LockFile {
   /** Folder and file name without the extension, such as `broken/fails-open`. */

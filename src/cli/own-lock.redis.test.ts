@@ -96,13 +96,13 @@ describe('a lock module', () => {
 
   eachCase(
     [
-      ['seconds instead of milliseconds', "'PX'", "'EX'", 'stays far longer than the TTL', '[wrong-unit]'],
-      long(['no expiry', ", 'PX', ttlMs", '', 'stays far longer than the TTL', 'left the key without an expiry']),
+      ['seconds instead of milliseconds', "'PX'", "'EX'", 'stays held far longer than its TTL', '[wrong-unit]'],
+      long(['no expiry', ", 'PX', ttlMs", '', 'stays held far longer than its TTL', 'left the key without an expiry']),
       long([
         'a lock although it is busy',
         "=== 'OK'",
         "!== ''",
-        'two clients worked at the same time',
+        'two clients held the lock at the same time',
         '[not-refused]',
       ]),
     ],

@@ -41,7 +41,7 @@ describe('bench scorecard', () => {
     const ended = await bench(['scorecard', './del-lock.mjs', '--strategy', 'single', '--quiet'], { room }).ended;
     expect(ended.code, ended.err).toBe(5);
     expect(ended.out.replace(/\s+/g, ' ')).toMatch(
-      /^\.\/del-lock\.mjs: two clients worked at the same time, because A sent del .*\[late-release\]/,
+      /^\.\/del-lock\.mjs: two clients held the lock at the same time\. Client A sent DEL .*\[late-release\]/,
     );
     expect(ended.out).toMatch(/a cheap job +single/);
   });
@@ -142,7 +142,7 @@ describe('bench scorecard', () => {
     [
       long(['setnx:clock-jump', 0, 'lockbench set the clock of']),
       long(['simple-redis-mutex:pause-acquire', 5, '[granted-late]']),
-      long(['single-fair:pause-acquire', 0, 'no mistake']),
+      long(['single-fair:pause-acquire', 0, 'no bugs found']),
     ] as const,
     '%s gets its result for the right reason',
     async (cell, exitCode, text) => {

@@ -35,5 +35,5 @@ it('only the chosen fault is played', async () => {
 });
 
 it('a fault that cannot hit the lock does not pass, and says what it needs', async () => {
-  await expect(simulateLock(plain, { fault: 'partition' })).rejects.toThrow(/not decided.*--nodes 3/);
+  await expect(simulateLock(plain, { fault: 'partition' })).rejects.toThrow(/^INCONCLUSIVE.*--nodes 3/s);
 });

@@ -56,8 +56,8 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
   else if (onlyVirtual.length > 0)
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `stories in real time do not support ${onlyVirtual.join(' and ')}`,
-      'They play your own lock, with each fault at the first step of each kind. --stories plays more.',
+      `wall-clock tests do not support ${onlyVirtual.join(' and ')}`,
+      'They test your own lock, with each fault at the first injection point of each kind. Use --stories to run more test cases.',
     );
   const troubles = text === null || told !== null ? asked : troublesOfNumber(Number(text), asked);
   return {

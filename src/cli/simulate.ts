@@ -1,5 +1,5 @@
 /** `lockbench simulate`: searches for bugs in a lock, or in the calls of an app, with simulated test runs. */
-import { LockbenchError, exitCodes, type Simulation } from '../contract/index.js';
+import { LockbenchError, type Simulation } from '../contract/index.js';
 import { isCallsFile } from '../user-code/calls-file.js';
 import { commandLine } from '../base/command-line.js';
 import { nowMs } from '../base/clock.js';
@@ -8,13 +8,14 @@ import { withEnvHint } from '../judge/own-lock/env-hint.js';
 import { realTimePhase } from '../judge/own-lock/lock-test.js';
 import { simulationPage } from '../reports/simulation/page.js';
 import { scorecardCommand, planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
-import { chooseReports, publish } from './write-reports.js';
+import { chooseReports, saveAndPublish } from './write-reports.js';
 import type { Args } from './args.js';
 import { planCalls } from './calls-options.js';
 import type { Progress } from './progress.js';
 import type { Interruption, PrepareCommand, PreparedCommand } from './step.js';
 import { callsPage } from '../reports/simulation/calls-page.js';
 import { codeHint } from '../reports/shared/lock-findings.js';
+import { simulationExitCode } from '../reports/simulation/common.js';
 
 export const prepareSimulation: PrepareCommand = async (args) => {
   const [, lock] = args._;
@@ -22,7 +23,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
     throw new LockbenchError(
       'BAD_ARGUMENT',
       'the lock is missing',
-      `Add a file with your lock, or the name of a lock: ${commandLine('simulate ./our-lock.mjs')}`,
+      `Pass your adapter, or the name of a built-in lock: ${commandLine('simulate ./our-lock.mjs')}`,
     );
   const reports = await chooseReports(args, false);
   if (isCallsFile(lock)) return prepareCalls(lock, args, reports);
@@ -36,10 +37,10 @@ export const prepareSimulation: PrepareCommand = async (args) => {
       const { strategy, story, forMs } = plan;
       const what =
         story !== undefined
-          ? 'playing one story'
+          ? 'replaying one test case'
           : plan.isRealTime
             ? realTimePhase
-            : 'looking for mistakes in virtual time';
+            : 'injecting faults on a simulated clock';
       progress.phase(`${strategy.label}: ${what}${forMs === undefined ? '' : ` for ${formatSettingMs(forMs)}`}`);
       const simulation = await runSimulation({
         ...plan,
@@ -57,9 +58,9 @@ export const prepareSimulation: PrepareCommand = async (args) => {
         exitCode,
         simulateCommand(lock, args),
         wayOut,
-        scorecardCommand(strategy),
+        plan.asked == null ? scorecardCommand(strategy) : null,
       );
-      return publish(reports, page, exitCode, (text) => progress.note(text));
+      return saveAndPublish(reports, page, exitCode, (text) => progress.note(text));
     },
   };
 };
@@ -78,7 +79,7 @@ export function prepareCalls(
       const { simulateCalls } = await import('../judge/calls/simulate-calls.js');
       const onNote = (text: string): void => progress.note(text);
       progress.phase(
-        `${plan.label}: ${plan.story === undefined ? 'trying the orders of the calls' : 'playing one story'}`,
+        `${plan.label}: ${plan.story === undefined ? 'testing interleavings of the calls' : 'replaying one test case'}`,
       );
       const simulation = await simulateCalls({
         ...plan,
@@ -88,18 +89,13 @@ export function prepareCalls(
       });
       progress.end();
       const exitCode = exitCodeOf(simulation, interruption);
-      return publish(reports, callsPage(simulation, exitCode, simulateCommand(file, args)), exitCode, onNote);
+      return saveAndPublish(reports, callsPage(simulation, exitCode, simulateCommand(file, args)), exitCode, onNote);
     },
   };
 }
 
-export function exitCodeOf({ findings, isDecided }: Simulation, interruption: Interruption): number {
-  if (interruption.signal.aborted) return interruption.exitCode();
-  return findings.some(({ isMistake }) => isMistake)
-    ? exitCodes.violation
-    : isDecided
-      ? exitCodes.ok
-      : exitCodes.invalid;
+export function exitCodeOf(simulation: Simulation, interruption: Interruption): number {
+  return interruption.signal.aborted ? interruption.exitCode() : simulationExitCode(simulation);
 }
 
 const progressEveryMs = 5_000;
@@ -111,6 +107,6 @@ export function showStories(progress: Progress): (played: number, leftMs: number
     if (played < 2 || nowMs() < shownMs + progressEveryMs) return;
     shownMs = nowMs();
     const left = leftMs === Infinity ? '' : `, ${Math.max(0, Math.round(leftMs / 1000))} s left`;
-    progress.phase(`${formatCount(played)} stories${left}`);
+    progress.phase(`${formatCount(played)} test cases${left}`);
   };
 }

@@ -54,7 +54,7 @@ async function expectFinding(
   const mistakes = findings.filter(({ isMistake }) => isMistake).map(({ name }) => name);
   expect([code, mistakes], err).toEqual(expected === null ? [0, []] : [5, [expected]]);
   // A story that passes in real time proves no condition.
-  expect(out).not.toContain('no fault, only');
+  for (const { explanation } of findings) expect(explanation?.trigger ?? '').not.toContain('. No fault was injected');
   if (story === slowRead && expected !== null)
     expect(findings[0].text).toMatch(/Both read before either wrote: SELECT .*\.mjs:\d+\), then UPDATE .*\.mjs:\d+\)/);
 }

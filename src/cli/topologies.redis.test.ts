@@ -40,7 +40,7 @@ it('names MOVED if a lock takes the primaries of a Cluster for independent serve
   const client = `((all) => ({ set: (...words) => Promise.all(all.map((one) => one.set(...words))) }))(
     urls.slice(0, 3).map((url) => new Redis(url)))`;
   const { code, err } = await benchWith(client, '--topology redis-cluster');
-  expect([code, err]).toEqual([2, expect.stringContaining('The servers answered MOVED')]);
+  expect([code, err]).toEqual([2, expect.stringContaining('The servers replied MOVED')]);
 });
 
 it.each(['replicated', 'sentinel', 'redis-cluster'])('a Redlock library gets one client on %s', async (kind) => {

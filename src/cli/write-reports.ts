@@ -16,11 +16,15 @@ import type { Args } from './args.js';
 import { isStoredResult, whyKept } from './kept-files.js';
 import { formatNamed, formatOfFile, reportHint, splitReport } from './report-files.js';
 import { terminalStyle, print, write } from './terminal.js';
+import { readSource } from '../reports/shared/code-frame.js';
+import { statusLine } from '../reports/shared/status.js';
 
 export interface Reports {
   readonly printed: Reporter;
   readonly files: readonly ReportFile[];
   readonly brief: boolean;
+  /** True if the run has just tested the files on disk, so the terminal may show code frames. Default: false */
+  readonly isLive?: boolean;
 }
 
 interface ReportFile {
@@ -90,19 +94,24 @@ function isFolder(path: string): boolean {
  * Writes all reports. Returns `exitCode`, or an error code if the command succeeded but a report could not be written.
  */
 export async function publish(
-  { printed, files, brief }: Reports,
+  { printed, files, brief, isLive }: Reports,
   page: Page,
   exitCode: number,
   onNote: (text: string) => void,
 ): Promise<number> {
   const areWritten = files.map((file) => writeReport(file, page, onNote)).every((isWritten) => isWritten);
   await reportToGithub(page, printed.name === 'github', onNote);
-  const text = printed.render(page, { ...terminalStyle(process.stdout, process.env), brief });
+  const text = printed.render(page, {
+    ...terminalStyle(process.stdout, process.env),
+    brief,
+    ...(isLive && { readSource }),
+  });
   // The format `github` consists of commands for GitHub Actions, which must not be escaped.
   await (printed.name === 'github' ? write(text) : print(text));
-  const [conclusion] = page.answer;
+  const conclusion = page.answer.slice(0, 1);
+  if (page.status !== undefined) conclusion.unshift(statusLine(page.status));
   // Standard output often goes to a file or a program. The log of a failed job must still show the reason.
-  if (exitCode !== exitCodes.ok && conclusion !== undefined && !formatsForPeople.has(printed.name)) onNote(conclusion);
+  if (exitCode !== exitCodes.ok && !formatsForPeople.has(printed.name)) for (const line of conclusion) onNote(line);
   return areWritten || exitCode !== exitCodes.ok ? exitCode : exitCodes.environment;
 }
 
@@ -146,11 +155,12 @@ async function reportToGithub(page: Page, isAnnotated: boolean, onNote: (text: s
  * `exitCode`, or an error code if the command succeeded but a report could not be written.
  */
 export async function saveAndPublish(
-  reports: Reports,
+  chosen: Reports,
   page: Page,
   exitCode: number,
   onNote: (text: string) => void,
 ): Promise<number> {
+  const reports = { ...chosen, isLive: true };
   const { folder } = page;
   if (folder === null) return publish(reports, page, exitCode, onNote);
   const files = { markdown: join(folder, 'report.md'), html: join(folder, 'report.html') };

@@ -6,7 +6,7 @@ export type Effect = <Reply = undefined>(name: string, reply?: Reply) => Promise
 export interface CallContext<Given = unknown> {
   /** The order, account or other thing that the call is about. It is one of the `ids` of `setup`. */
   readonly id: number;
-  /** A number from 0 that differs between calls that run at once. */
+  /** A number from 0 that differs between calls that run concurrently. */
   readonly caller: number;
   /** A copy of the result of `setup`. */
   readonly given: Given;
@@ -21,60 +21,63 @@ export interface CallPlan {
 export interface CallsOutcome<Given = unknown> {
   /** The names of all effects, in the order in which they happened. */
   readonly effects: readonly string[];
-  /** The answer of each call, by `caller`. A call that has thrown has the answer `{ error: message }`. */
+  /** The result of each call, by `caller`. A call that has thrown has the result `{ error: message }`. */
   readonly answers: readonly unknown[];
   /** The calls that have run, by `caller`. */
   readonly calls: readonly CallPlan[];
   readonly given: Given;
 }
 
-/** The default export of a file of calls. */
+/** The default export of an application test. */
 export interface Calls<Given = unknown> {
   /** Creates the rows and keys that the calls need. It runs once, after `--sql`. */
   setup?(context: { readonly ids: readonly number[] }): Given | Promise<Given>;
   readonly calls: Readonly<Record<string, (context: CallContext<Given>) => unknown>>;
-  /** Handlers that the search does not find by itself. Each does one round of its work, after a call and in each process. */
+  /**
+   * Handlers that the simulation does not find by itself. Each does one round of its work, after a call and in each
+   * process.
+   */
   readonly jobs?: Readonly<Record<string, () => unknown>>;
   /** How often a load test makes each call, such as `{ read: 9, pay: 1 }`. Default for each call: 1 */
   readonly weights?: Readonly<Record<string, number>>;
   /** Throws if the outcome is wrong. */
   check?(context: CallsOutcome<Given>): unknown;
-  /** Tables, columns, keys, effects and fields of answers that are not compared, such as `orders.attempts`. */
+  /** Tables, columns, keys, effects and fields of results that are not compared, such as `orders.attempts`. */
   readonly ignore?: readonly string[];
 }
 
-/** What a search over the calls of an app has tried. */
+/** What an application test has covered. */
 export interface CallsCoverage {
   /** The calls that hold one connection of a pool while they ask it for another. Missing if there are none. */
   readonly secondConnections?: readonly { readonly name: string; readonly place: string | null }[];
   readonly names: readonly string[];
   /** Counts the pairs of calls. The same pair counts again in the other order, with two ids, and in one process. */
   readonly pairs: readonly [played: number, all: number];
-  /** Counts the orders with up to two switches: how many were played, and how many the search knows. */
+  /** Counts the interleavings with up to two context switches: how many were run, and how many the simulation knows. */
   readonly orders: readonly [played: number, known: number];
-  /** Number of calls in the largest crowd. 0 if no crowd was played. */
+  /** Number of calls in the largest burst. 0 if no burst was run. */
   readonly crowd: number;
-  /** Number of requests that the app has sent in all stories. */
+  /** Number of requests that the app has sent in all test cases. */
   readonly requests: number;
   /** Columns, keys and fields that differ from run to run or are ignored, and keys that change no later call. */
   readonly notCompared: readonly string[];
-  /** The differences that a rule has excused, also those that are asked as questions. Default: none */
+  /** The differences that a rule allows, also those that are asked as questions. Default: none */
   readonly excused?: readonly Excuse[];
-  /** Work that the search has seen, but not tested, such as that of a background worker. */
+  /** Work that the simulation has seen, but not tested, such as that of a background worker. */
   readonly notTested: readonly string[];
-  /** The handlers whose jobs have run in stories. Default: none */
+  /** The handlers whose jobs have run in test cases. Default: none */
   readonly jobs?: readonly string[];
-  /** The calls that have thrown or answered a status of 500 in every story, with their error. Default: none */
+  /** The calls that have thrown or returned a status of 500 in every test case, with their error. Default: none */
   readonly alwaysThrowing?: readonly { readonly name: string; readonly error: string }[];
   /** The pairs of calls that use the same table or key, but that a limit has left without an order. Default: none */
   readonly pairsLeftOut?: readonly (readonly string[])[];
-  /** The parts that the search has not finished, for example because its time was up. Default: none */
+  /** The parts that the simulation has not finished, for example because its time was up. Default: none */
   readonly unfinished?: readonly ('crowds' | 'faults')[];
-  /** The reason why the search has no verdict. Missing if it has one. */
+  /** The reason why the simulation has no verdict. Missing if it has one. */
   readonly whyUndecided?: string;
 }
 
-/** How an app takes and releases one kind of lock on Redis. A command is its name, or the SHA-1 of its script. */
+/** How an app acquires and releases one kind of lock on Redis. A command is its name, or the SHA-1 of its script. */
 export interface RedisLockKind {
   /** The names of the keys, such as `order:*`. */
   readonly pattern: string;
@@ -102,7 +105,7 @@ export interface CallsRun {
   readonly folder: string;
 }
 
-/** A difference between calls at once and calls one after the other that is not blamed. docs/calls-rules.md has the rules. */
+/** A difference between concurrent and sequential calls that is not a bug. docs/calls-rules.md has the rules. */
 export interface Excuse {
   readonly rule:
     | 'refusal'
@@ -115,4 +118,6 @@ export interface Excuse {
     | 'unread-key'
     | 'other-answer';
   readonly what: string;
+  /** The entries for `ignore` that name this difference. Missing if it has none, and in older results. */
+  readonly ignore?: readonly string[];
 }

@@ -49,7 +49,7 @@ export const mistakeRules = {
 } as const;
 export type MistakeName = keyof typeof mistakeRules;
 
-/** Names of minor problems. They do not count as bugs, because the lock stays safe and becomes available again. */
+/** Names of warnings. They do not count as bugs, because the lock stays safe and becomes available again. */
 export const noteNames = [
   'crashes',
   'stuck',
@@ -77,33 +77,33 @@ export const noteNames = [
   'unused-servers',
 ] as const;
 
-/** The rules that a story can break, the gravest first. Each has the sentence with which its finding begins. */
+/** The rules that a test case can violate, the most serious first, each with the summary of its finding. */
 export const ruleTexts = {
-  overlap: 'two clients worked at the same time',
-  'foreign-write': 'a client changed the lock of another client, whose lease was valid',
-  'late-write': 'a client wrote its result after the next client had got the lock. No lock can prevent this',
-  'granted-late': 'a client got the lock, although its lease had already ended',
-  'renewal-stops': 'a running job lost its lock, although the lock renews its lease',
+  overlap: 'two clients held the lock at the same time',
+  'foreign-write': "a client modified another client's lock while its lease was valid",
+  'late-write': 'a client wrote its result after the next client had acquired the lock. No lock can prevent this',
+  'granted-late': 'an acquire succeeded although its lease had already expired',
+  'renewal-stops': 'a running job lost its lock despite automatic renewal',
   'fence-not-growing': 'a fencing token was not larger than an earlier one',
-  'never-expires': 'the lock of a client that does not release it stays far longer than the TTL',
-  'renewal-goes-on': 'the lock is extended for ever, although nobody works',
-  'never-returns': 'a call never returns, although the server answers',
-  'locked-out': 'a client does not get the lock any more, although nobody works',
+  'never-expires': 'an unreleased lock stays held far longer than its TTL',
+  'renewal-goes-on': 'the lock keeps being renewed although no job is running',
+  'never-returns': 'a call never returns although the server is responsive',
+  'locked-out': 'a client can no longer acquire the lock although no job is running',
   'works-after-disconnect':
-    'the lock ends with its connection. After a connection had broken, its job went on beside the next holder',
-  'no-signal': 'a renewal was refused, but the job got no signal and went on',
-  crashes: 'an error that nobody handles ends the program',
-  stuck: 'a call never ends if its connection dies, because it has no timeout',
-  'never-reconnects': 'after a connection has broken, its process never gets the lock again',
-  'kept-after-job': 'the lock stays after its job',
-  'blocks-itself': 'keys of refused attempts block the lock until they expire',
-  'lost-wake-up': 'a waiting client slept through the release of the lock',
-  'slow-recovery': 'after a fault, a client was refused although nobody had the lock',
-  'unusual-name': 'nobody gets a lock whose name is long and has blanks, quotes and line breaks',
+    'a dropped connection released the lock, but its job kept running alongside the next holder',
+  'no-signal': 'a renewal failed, but the job was not aborted',
+  crashes: 'the lock crashes its process',
+  stuck: 'a call hangs if its connection dies, because it has no timeout',
+  'never-reconnects': 'after a dropped connection, the process never acquires the lock again',
+  'kept-after-job': 'the lock stays held after its job',
+  'blocks-itself': 'keys left by failed acquires block the lock until they expire',
+  'lost-wake-up': 'a waiting client missed the release of the lock',
+  'slow-recovery': 'after a fault, an acquire failed although nobody held the lock',
+  'unusual-name': 'a long lock name with spaces, quotes and line breaks cannot be acquired',
 } as const;
 export type LockRule = keyof typeof ruleTexts;
 
-/** Names of mistakes in the calls of an app. docs/calls.md explains them. */
+/** Names of bugs in the calls of an app. docs/calls.md explains them. */
 const callMistakes = ['race', 'deadlock', 'pool-exhausted', 'check-fails', 'half-done'] as const;
 export const callFindingNames = [...callMistakes, 'leftovers', 'retried-deadlock', 'throws', 'crashes'] as const;
 export type CallFindingName = (typeof callFindingNames)[number];

@@ -1,4 +1,4 @@
-/** Results of the correctness test, which searches for bugs in a lock by injecting faults into short stories. */
+/** Results of the correctness test, which searches for bugs in a lock by injecting faults into short test cases. */
 import type { CallsCoverage } from './calls.js';
 import type { Costs, Leak } from './costs.js';
 import type { LockFindingName, LockRule } from './finding-names.js';
@@ -10,7 +10,7 @@ export type { LockFindingName, LockRule };
 /** The parts of the correctness test. `LockTest.untested` lists the parts that were inconclusive. */
 export type LockTestPart = 'long-jobs' | 'late-release' | 'dead-client' | 'failed-jobs' | 'waiting' | 'faults';
 
-/** A change of one command with which all plots, and all stories that had failed, pass. */
+/** A change of one command with which all base cases, and all test cases that had failed, pass. */
 export interface LockCure {
   /**
    * - owner-check: the command takes effect only if its own call holds the lock
@@ -19,16 +19,32 @@ export interface LockCure {
   readonly kind: 'owner-check' | 'expiry';
   /** The line of the command, such as "lock.mjs:11". */
   readonly place: string;
-  /** Number of stories that were played with the change. */
+  /** Number of test cases that were run with the change. */
   readonly stories: number;
-  /** False if the stories pass only together with the cure of another finding. */
+  /** False if the test cases pass only together with the fix of another finding. */
   readonly isAlone: boolean;
+}
+
+/** The parts of a finding that reports print as labelled lines. No part ends with a full stop. */
+export interface FindingExplanation {
+  /** What went wrong, in one line. */
+  readonly summary: string;
+  /** What the calls of an application test do when they run sequentially, or without the fault. */
+  readonly expected?: string;
+  /** Missing unless the recorded events prove a cause. */
+  readonly cause?: string;
+  /** Recorded facts that may help to find the cause. */
+  readonly observed?: string;
+  /** The fault or condition under which it happened. */
+  readonly trigger?: string;
+  /** A limit of the test that affects how to read the finding. */
+  readonly note?: string;
 }
 
 export interface LockFinding {
   readonly name: LockFindingName;
   /**
-   * True if the problem counts as a bug. False for minor problems, and for bugs that the user allows with `--accept`.
+   * True if the problem counts as a bug. False for warnings, and for bugs that the user allows with `--accept`.
    */
   readonly isMistake: boolean;
   /** True if the user has named this finding with `--accept`. Missing otherwise. */
@@ -39,22 +55,24 @@ export interface LockFinding {
   readonly kind?: string;
   /** The finding in words, made from the recorded events. Missing if `rule` is missing. */
   readonly text?: string;
-  /** The names of the calls in the story. Missing for a lock. */
+  /** The content of `text`, in parts. Missing if `text` is missing, and in results of older versions. */
+  readonly explanation?: FindingExplanation;
+  /** The names of the calls in the test case. Missing for a lock. */
   readonly calls?: readonly string[];
   /** The value of `--accept` for only these calls and ids, such as `race:pay@one-id`. Missing for a lock. */
   readonly accept?: string;
-  /** The entries for `ignore` in a file of calls that take the difference out of the comparison. */
+  /** The entries for `ignore` in an application test that take the difference out of the comparison. */
   readonly ignore?: readonly string[];
   /** True if the repeat of a failed call reports success, although its work was never done. */
   readonly isWorkLost?: true;
-  /** The timer or cron job that takes part in the story. */
+  /** The timer or cron job that takes part in the test case. */
   readonly job?: string;
   /** All effects, tables, columns and keys that a race gets wrong, or else "answers". */
   readonly harms?: readonly string[];
-  /** True if only the user can know whether the difference is a mistake. `excuse` then names the rule. */
+  /** True if only the user can know whether the difference is a bug. `excuse` then names the rule. */
   readonly isQuestion?: true;
   readonly excuse?: string;
-  /** Missing if no cure was proven. */
+  /** Missing if no fix was proven. */
   readonly cure?: LockCure;
   /** A measured duration in ms, such as how long the lock stayed blocked. Missing if the problem has no duration. */
   readonly ms?: number;
@@ -72,7 +90,7 @@ export interface LockFinding {
    */
   readonly answer?: string;
   /**
-   * Set if two clients held the lock at once although no fault was injected.
+   * Set if two clients held the lock at the same time although no fault was injected.
    * - one-process: both clients ran in the same process
    * - no-fault: the clients ran in different processes
    */
@@ -83,7 +101,7 @@ export interface LockFinding {
   readonly server?: string;
   /** Addresses of the affected servers. Only set if `name` is `other-servers` or `unused-servers`. */
   readonly servers?: readonly string[];
-  /** The story that reproduces the problem. Missing if normal use of the lock already shows the problem. */
+  /** The test case that reproduces the problem. Missing if normal use of the lock already shows the problem. */
   readonly story?: Pick<Story, 'number' | 'trouble' | 'mistake' | 'cause'> & Partial<Story>;
   /** Arguments for `lockbench simulate` that select this lock and its servers. Only set together with `story`. */
   readonly lockWords?: readonly string[];
@@ -91,43 +109,45 @@ export interface LockFinding {
   readonly reason?: string;
 }
 
-/** Describes which stories and faults the correctness test has run. */
+/** Describes which test cases and faults the correctness test has run. */
 export interface Coverage {
   readonly time: 'virtual' | 'real';
   /** Number of points at which a fault can be injected. Each command and each start of a job is one such point. */
   readonly steps: number;
   /** Number of fault types that apply to the lock. */
   readonly faults: number;
-  /** Counts the stories with one fault: how many were run, and how many exist. */
+  /** Counts the test cases with one fault: how many were run, and how many exist. */
   readonly singles: readonly [played: number, all: number];
-  /** Counts the stories with two faults: how many were run, and how many exist. */
+  /** Counts the test cases with two faults: how many were run, and how many exist. */
   readonly pairs: readonly [played: number, all: number];
   readonly randomStories: number;
-  /** Maps the name of a plot or a fault type to its number of test runs. */
+  /** Maps the name of a base case or a fault type to its number of test runs. */
   readonly played: Readonly<Record<string, number>>;
-  /** Names of the plots, fault types and server topologies that were not tested. */
+  /** Names of the base cases, fault types and server topologies that were not tested. */
   readonly leftOut: readonly string[];
   /** Number of inconclusive test runs: they took too long, or their result could not be reproduced. */
   readonly undecided: number;
-  /** True if no job was long enough to see a renewal, because the lease is too long for real time. */
+  /** True if no job was long enough to see a renewal, because the lease is too long for the wall clock. */
   readonly isRenewalUnseen?: true;
 }
 
 export interface LockTest {
   /** TTL of the tested locks in ms. */
   readonly ttlMs: number;
-  /** The problems that were found. Bugs come first, followed by minor problems. */
+  /** The problems that were found. Bugs come first, followed by warnings. */
   readonly findings: readonly LockFinding[];
   /** Parts of the test that were inconclusive, for example because the lock crashed its processes. */
   readonly untested: readonly LockTestPart[];
-  /** The stories and faults that were tested. Missing in results of older versions. */
+  /** The test cases and faults that were tested. Missing in results of older versions. */
   readonly coverage?: Coverage;
-  /** Overhead of the lock, such as round trips. Missing if it was not requested, or if the test ran in real time. */
+  /**
+   * Overhead of the lock, such as round trips. Missing if it was not requested, or if the test ran on the wall clock.
+   */
   readonly costs?: Costs;
   /** How the costs grow. Missing if it was not counted. */
   readonly growth?: Growth;
   /**
-   * Hand-over time in ms. It starts when a holder finishes its work, and ends when a waiting client gets the lock.
+   * Handoff time in ms. It starts when a holder finishes its work, and ends when a waiting client acquires the lock.
    * Missing in results of older versions.
    */
   readonly handOverMs?: number;
@@ -151,14 +171,14 @@ export interface Simulation {
   readonly schemaVersion: 1;
   /** Name of the lock. */
   readonly strategy: string;
-  /** Number of stories that were run. */
+  /** Number of test cases that were run. */
   readonly stories: number;
   /**
-   * The story that shows the first bug. Falls back to a story with a minor problem (see `minorMistakes`).
-   * Null if no story shows a problem.
+   * The test case that shows the first bug. Falls back to a test case with a warning (see `minorMistakes`).
+   * Null if no test case shows a problem.
    */
   readonly found: Story | null;
-  /** The problems that were found, each listed once. Bugs come first, followed by minor problems. */
+  /** The problems that were found, each listed once. Bugs come first, followed by warnings. */
   readonly findings: readonly LockFinding[];
   readonly coverage: Coverage;
   /** What was tried with the calls of an app. Missing for a lock. */
@@ -176,9 +196,9 @@ export interface Simulation {
   readonly staysAfterFailedJob?: boolean;
   /** Total number of writes that the storage rejected, because their fencing tokens were too old. */
   readonly refusedWrites?: number;
-  /** An example story in which the storage rejects a write with an old fencing token. Missing if there is none. */
+  /** An example test case in which the storage rejects a write with an old fencing token. Missing if there is none. */
   readonly refusal?: Story;
-  /** The story of `--story`. */
+  /** The test case of `--story`. */
   readonly played?: Story;
   /** Versions of Node.js, the Redis client and the server. A replay with other versions may give another result. */
   readonly versions: Readonly<Record<string, string>>;

@@ -1,4 +1,4 @@
-/** Data for the animated timeline of one story. It shows lock holders, server state and injected faults. */
+/** Data for the animated timeline of one test case. It shows lock holders, server state and injected faults. */
 
 export interface SceneLane {
   readonly name: string;
@@ -6,7 +6,7 @@ export interface SceneLane {
 }
 
 /**
- * A bar in the timeline chart of a story. `lane` is the row of the chart, as an index in `Scene.lanes`. The
+ * A bar in the timeline chart of a test case. `lane` is the row of the chart, as an index in `Scene.lanes`. The
  * kinds of bars are:
  * - asks: a client is requesting the lock
  * - holds: a client holds the lock

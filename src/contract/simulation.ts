@@ -1,6 +1,6 @@
 /**
- * Result types of `lockbench simulate`, which tests a lock in many short test runs with injected faults. One such
- * run is called a story.
+ * Result types of `lockbench simulate`, which tests a lock in many short test cases with injected faults. The type
+ * `Story` describes one test case and its trace.
  */
 import type { Scene } from './scene.js';
 
@@ -36,7 +36,7 @@ export const troubles = [
  * Categories of failures that break most locks. They are injected only if the user requests them with `--fault`.
  * - pause-acquire: a client reads the server's reply only after its lease has ended
  * - pause-before-write: a client writes its result only after its lease has ended
- * - restart-empty, delayed-restart: a server restarts without its data, at once or after all leases have ended
+ * - restart-empty, delayed-restart: a server restarts without its data, immediately or after all leases have ended
  * - all-restart-late: like delayed-restart, but all servers restart
  * - power-loss: a server restarts without the changes of the last 0.5 s
  * - flushall: the server loses its data
@@ -64,23 +64,23 @@ export const severeTroubles = [
 export type Trouble = (typeof troubles | typeof severeTroubles)[number] | 'server-errors' | 'partition';
 
 /**
- * The kind of bug that a story has revealed in a lock.
- * - overlap: two clients worked at the same time, although no lease had ended
- * - granted-late: a client got a lock whose lease had already ended
- * - late-write: a client wrote its result after the next client had got the lock
+ * The kind of bug that a test case has revealed in a lock.
+ * - overlap: two clients held the lock at the same time, although no lease had ended
+ * - granted-late: a client acquired a lock whose lease had already ended
+ * - late-write: a client wrote its result after the next client had acquired the lock
  * - fence-not-growing: a fencing token was not greater than the one before
  * - renewal-stops: a lock that extends its lease stopped doing so while the job was running
  * - renewal-too-rare: the lock extends its lease, but only a long time after the lease has ended
  * - renewal-goes-on: the lock is still extended after all jobs have ended or failed
  * - crashes: an error that nobody handles ended a process, for example because a connection broke
  * - stuck: a client never returned from a call of the lock, after a connection broke
- * - never-granted: a client waited for ever, although the lock was free and no connection broke
- * - never-returns: a call went on for ever after its job, although the server answered
+ * - never-granted: a client waited forever, although the lock was free and no connection broke
+ * - never-returns: a call went on forever after its job, although the server replied
  * - locked-out: all later calls of a process were refused, although the lock was free
- * - blocks-itself: failed attempts left their keys on so many servers that nobody got the lock until they expired
+ * - blocks-itself: failed attempts left their keys on so many servers that nobody acquired the lock until they expired
  * - wrong-unit: the lock uses the TTL as seconds
- * - lost-script: nobody gets the lock any more after a server has forgotten its scripts
- * - never-expires: the lock stays for ever, although nobody holds it
+ * - lost-script: nobody acquires the lock any more after a server has forgotten its scripts
+ * - never-expires: the lock stays forever, although nobody holds it
  */
 export type StoryMistake =
   | 'overlap'
@@ -101,7 +101,7 @@ export type StoryMistake =
   | 'never-expires';
 
 /**
- * The reason why two clients worked at the same time.
+ * The reason why two clients held the lock at the same time.
  * - not-refused: the second client began its job, although the servers still stored the first client's lock
  * - released-early: the first client released the lock while its job was running
  */
@@ -111,12 +111,12 @@ export interface StoryEvent {
   /**
    * The kind of event.
    * - trouble: an injected failure
-   * - client: something happens to a client, such as getting the lock
+   * - client: something happens to a client, such as acquiring the lock
    * - command: a client sends a command
    * - refusal: the storage rejects a write, because its fencing token is too old
    */
   readonly kind: 'trouble' | 'client' | 'command' | 'refusal';
-  /** Time in ms since the start of the story. */
+  /** Time in ms since the start of the test case. */
   readonly atMs: number;
   /** Describes the event in one sentence. */
   readonly text: string;
@@ -131,29 +131,31 @@ export interface StoryEvent {
 export interface Story {
   /** Number of the failure category. Pass this number as the option `story` to rerun all tests of the category. */
   readonly number: number;
-  /** The story, encoded as a string without spaces. Pass it as the option `story` to replay the story. */
+  /** The test case, encoded as a string without spaces. Pass it as the option `story` to replay the test case. */
   readonly text: string;
   readonly trouble: Trouble;
   readonly mistake: StoryMistake | null;
-  /** The reason why two clients held the lock at once. Missing for reasons that `OverlapCause` does not list. */
+  /**
+   * The reason why two clients held the lock at the same time. Missing for reasons that `OverlapCause` does not list.
+   */
   readonly cause?: OverlapCause;
   /**
    * Number of writes that the storage rejected, because their fencing tokens were too old. Missing if there were none.
    */
   readonly refusedWrites?: number;
   readonly events: readonly StoryEvent[];
-  /** The heads of the columns in a story about calls, such as "A: pay". Missing for a lock. */
+  /** The heads of the columns in an application test, such as "A: pay". Missing for a lock. */
   readonly lanes?: readonly string[];
-  /** Number of steps that a story about calls does not show. Missing for a lock. */
+  /** Number of steps that an application test does not show. Missing for a lock. */
   readonly stepsLeftOut?: number;
   /** Data for the animated timeline in HTML reports. Missing if the events were not recorded. */
   readonly drawing?: Omit<Scene, 'steps'>;
 }
 
-/** Minor problems. They do not count as bugs, because the lock stays safe and becomes available again. */
+/** Warnings. They do not count as bugs, because the lock stays safe and becomes available again. */
 const minorMistakes: ReadonlySet<StoryMistake | null> = new Set(['crashes', 'stuck', 'blocks-itself'] as const);
 
-/** Returns whether the story revealed a bug in the lock. Minor problems (`minorMistakes`) do not count. */
+/** Returns whether the test case revealed a bug in the lock. Warnings (`minorMistakes`) do not count. */
 export function isBreak(story: Pick<Story, 'mistake'> | null): boolean {
   return story !== null && story.mistake !== null && !minorMistakes.has(story.mistake);
 }

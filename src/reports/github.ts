@@ -10,7 +10,7 @@ import { groupBy } from './shared/text.js';
 
 export default {
   name: 'github',
-  help: 'messages for the page of a GitHub Actions job: failures, invalid results and main figures',
+  help: 'messages for the page of a GitHub Actions job: failures, invalid results and main metrics',
   render({ suites, partial }) {
     const found = (level: 'error' | 'warning', outcome: TestCase['outcome']): string[] =>
       suites.flatMap((suite) =>

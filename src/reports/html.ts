@@ -18,19 +18,20 @@ import { everyFigure, filterOf, isLong, matrixOf, mostColumns, tableOf } from '.
 import { firstScreenOf } from './shared/first-screen.js';
 import { failoverChart } from './html/failover-chart.js';
 import { stackedBars } from './html/stacked-bars.js';
+import { diagnosticCard, labelledList, traceMarkup } from './html/diagnostic.js';
 
 export default {
   name: 'html',
-  help: 'a web page with charts',
+  help: 'an HTML report with charts',
   render(page) {
     const { title, intro, blocks, environment, startedAt, repeat, folder, partial, outcome, suites, csvTable } = page;
     const labels = suites.map(({ name }) => name);
     const [
       [headline = page.notes === undefined ? title : 'Throughput, waits and violations', ...reasons] = [],
       ...more
-    ] = firstScreenOf(page).top.map((line) => line.split(/(?<=\.) (?=[A-Z])/));
+    ] = firstScreenOf(page).top.map((line) => (page.status ? [line] : line.split(/(?<=\.) (?=[A-Z])/)));
     const details = [reasons, ...more].filter((sentences) => sentences.length > 0);
-    const hasStories = blocks.some((block) => block.kind === 'facts' && block.scene !== undefined);
+    const hasStories = blocks.some(hasScene);
     const scripts = [script, ...(hasStories ? [browserScript('stories')] : [])];
     const { text } = html`<!doctype html>
       <html lang="en">
@@ -46,7 +47,7 @@ export default {
             <p class="top">
               ${[startedAt === null ? '' : `${startedAt.slice(0, 16).replace('T', ' ')} UTC`, environment].filter((part) => part !== '').join(' · ')}
             </p>
-            <h1 class="${outcome === 'failed' ? 'failed' : ''}">${prose(headline)}</h1>
+            <h1 class="${outcome === 'failed' ? 'failed' : ''}">${statusMarkup(page) ?? prose(headline)}</h1>
             ${details.map((sentences) => html`<p class="lead">${prose(sentences.join(' '))}</p>`)}
             ${partial === null ? nothing : html`<p><b class="pill warning">not complete</b> ${partial}</p>`}
           </header>
@@ -73,7 +74,7 @@ export default {
               ? nothing
               : html`<footer>
                   <p>All records of this run are in <code>${folder}</code>.</p>
-                  ${csvTable.rows.length > mostColumns ? html`<p>To get all figures as CSV: <code>${commandLine(`report ${shellQuoted(folder)} --format csv`)}</code></p>` : nothing}
+                  ${csvTable.rows.length > mostColumns ? html`<p>To get all metrics as CSV: <code>${commandLine(`report ${shellQuoted(folder)} --format csv`)}</code></p>` : nothing}
                 </footer>`
           }
         </main>
@@ -83,7 +84,18 @@ export default {
   },
 } satisfies Reporter;
 
+function statusMarkup({ status, outcome }: Page): Part | undefined {
+  const look = { passed: 'good', failed: 'violation', 'not valid': 'warning', undecided: 'warning' }[outcome];
+  return status && html`<b class="pill ${look}">${status.verdict}</b> ${prose(status.text)}`;
+}
+
+function hasScene(block: Block): boolean {
+  const trace = block.kind === 'diagnostic' ? block.trace : block;
+  return trace?.kind === 'trace' && trace.scene !== undefined;
+}
+
 function isFolded(block: Block): boolean {
+  if (block.kind === 'trace') return block.isDetail === true;
   if (block.kind === 'facts') return block.isDetail !== false;
   return block.kind === 'table' && block.isDetail === true && block.isUnfolded !== true;
 }
@@ -113,12 +125,19 @@ function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
   const partsOf = (blocks: readonly Block[]): Part[] => blocks.map((block) => blockOf(block, labels));
   const explainsOutcome = ({ level }: Finding): boolean =>
     level === 'protected' || (page.outcome === 'failed' && (page.notes === undefined || level === 'violation'));
-  const isUrgent = (block: Block): boolean => block.kind === 'findings' && block.findings.some(explainsOutcome);
+  const isUrgent = (block: Block): boolean =>
+    block.kind === 'diagnostic'
+      ? block.level === 'violation'
+      : block.kind === 'findings' && block.findings.some(explainsOutcome);
   const open = page.blocks.filter((block) => !isFolded(block) && block.kind !== 'timeline');
-  const first = open.filter((block, at) => (at === 0 && !isLong(block)) || (block.kind === 'table' && block.isLeading));
+  const first = open.filter(
+    (block, at) =>
+      page.status !== undefined || (at === 0 && !isLong(block)) || ('isLeading' in block && block.isLeading),
+  );
   const later = open.filter((block) => !first.includes(block));
   const urgent = later.filter(isUrgent);
-  const figures = page.notes === undefined ? [] : later.filter(({ kind }) => kind !== 'findings');
+  const figures =
+    page.notes === undefined ? [] : later.filter(({ kind }) => kind !== 'findings' && kind !== 'diagnostic');
   const others = later.filter((block) => !urgent.includes(block) && !figures.includes(block));
   const [chart = nothing, ...charts] = orderedCharts(page, labels);
   const main = [chart, ...breakdownSections(page)];
@@ -183,7 +202,7 @@ function failoverSection({ failovers }: Page): Part {
 }
 
 function zoneSections(map: ZoneMap, labels: readonly string[]): readonly Part[] {
-  const hint = 'Locks per second, each design on its own scale. In a red area, no client got a lock.';
+  const hint = 'Locks per second, each design on its own scale. In a red area, no client acquired a lock.';
   return [
     map.designs.some(({ course }) => course?.series.length)
       ? section(`Around ${map.faultTitle}`, aroundFaultChart(map, labels), hint)
@@ -201,8 +220,8 @@ function overTimeSection(one: Timeline['contestants'][number], labels: readonly 
     one.faults.length === 0 ? '' : 'The yellow area shows how long the fault lasted.',
     (one.outages ?? []).length === 0
       ? ''
-      : `In a red area, ${one.hasCalls === true ? 'no call succeeded' : 'no client got a lock'}.`,
-    one.isJoined === true ? 'All rounds stand in a row, without the times between them.' : '',
+      : `In a red area, ${one.hasCalls === true ? 'no call succeeded' : 'no client acquired a lock'}.`,
+    one.isJoined === true ? 'The rounds are shown back to back, without the gaps between them.' : '',
   ];
   return section(
     `${one.label} over time`,
@@ -244,7 +263,7 @@ function chartsOf(
     [
       [hasCalls === true ? 'How long calls take' : 'How long clients wait for the lock', 'wait'],
       stored.some(({ freeKey }) => freeKey !== undefined)
-        ? (['How long it takes to get a free lock', 'freeKey'] as const)
+        ? (['How long an uncontended acquire takes', 'freeKey'] as const)
         : (['How long the successful attempt takes', 'acquire'] as const),
     ] as const
   ).flatMap(([title, latency]) => {
@@ -252,11 +271,12 @@ function chartsOf(
     return drawn === null ? [] : [section(title, drawn.chart, drawn.hint)];
   });
   if (shares.length === 0) return latencies;
-  const shareHint = 'Each bar is one client in one round. Equal bars mean that all clients got the lock equally often.';
+  const shareHint =
+    'Each bar is one client in one round. Equal bars mean that all clients acquired the lock equally often.';
   const waitHint = shares.some(({ waitUsOf }) => waitUsOf.length > 0)
     ? ' On the right are the same clients, and how long they waited for a lock on average.'
     : '';
-  return [...latencies, section('How many locks each client gets', sharesChart(shares, labels), shareHint + waitHint)];
+  return [...latencies, section('Acquires per client', sharesChart(shares, labels), shareHint + waitHint)];
 }
 
 function legendOf(legend: NonNullable<Table['legend']>): Part {
@@ -268,43 +288,38 @@ function legendOf(legend: NonNullable<Table['legend']>): Part {
   return html`<dl class="legend" aria-label="Legend">${items}</dl>`;
 }
 
+function tableSection(table: Table, labels: readonly string[]): Part {
+  const legend = table.legend === undefined ? nothing : legendOf(table.legend);
+  if (isFolded(table)) {
+    const { title = 'All metrics' } = table;
+    return folded(title, [
+      html`<div class="card" tabindex="0" role="group" aria-label="${title}">${tableOf(table, labels)}</div>`,
+      legend,
+    ]);
+  }
+  return html`${table.title === undefined ? nothing : html`<h2>${prose(table.title)}</h2>`}
+    <div class="card ${isLong(table) ? 'long' : ''}" tabindex="0" role="group" aria-label="${table.title ?? 'Results'}">
+      ${isLong(table) ? filterOf('Filter the results') : nothing} ${tableOf(table, labels)}
+    </div>
+    ${legend} ${table.remarks.map((remark) => html`<p class="hint">${remark}</p>`)}`;
+}
+
 function blockOf(block: Block, labels: readonly string[]): Part {
   switch (block.kind) {
     case 'table':
-      return isFolded(block)
-        ? html`<details>
-            <summary><h2>All figures</h2></summary>
-            <div class="card" tabindex="0" role="group" aria-label="All figures">${tableOf(block, labels)}</div>
-          </details>`
-        : html`<div class="card ${isLong(block) ? 'long' : ''}" tabindex="0" role="group" aria-label="Results">
-              ${isLong(block) ? filterOf('Filter the results') : nothing} ${tableOf(block, labels)}
-            </div>
-            ${block.legend === undefined ? nothing : legendOf(block.legend)}
-            ${block.remarks.map((remark) => html`<p class="hint">${remark}</p>`)}`;
+      return tableSection(block, labels);
     case 'matrix':
       return section('Verdicts', matrixOf(block));
     case 'timeline':
       return html`${block.contestants.map((one) => overTimeSection(one, labels))}`;
-    case 'lanes': {
-      const rows = block.lines.map(({ lane, text, place, isTrouble }) => {
-        const cell = html`<td class="${isTrouble ? 'trouble' : 'step'}">${text} <small>${place}</small></td>`;
-        return html`<tr>
-          ${block.heads.map((_, at) => (at === lane ? cell : html`<td></td>`))}
-        </tr>`;
-      });
-      const heads = block.heads.map((head) => html`<th scope="col">${head}</th>`);
-      const table = html`<table class="lanes">
-        <thead>
-          <tr>
-            ${heads}
-          </tr>
-        </thead>
-        <tbody>
-          ${rows}
-        </tbody>
-      </table>`;
-      return section(block.title, table);
-    }
+    case 'lanes':
+    case 'trace':
+      return section(block.title, traceMarkup(block));
+    case 'diagnostic':
+      return diagnosticCard(block);
+    case 'lines':
+      if (block.title === undefined) return html`<div class="card">${labelledList(block.lines)}</div>`;
+      return section(block.title, labelledList(block.lines));
     case 'facts': {
       const facts = html`<ul>
         ${block.facts.map(
@@ -312,11 +327,6 @@ function blockOf(block: Block, labels: readonly string[]): Part {
             html`<li>${of.length === 0 ? nothing : html`<b>${of.join(', ')}</b> `}${prose(text)}</li>`,
         )}
       </ul>`;
-      if (block.scene !== undefined)
-        return section(
-          block.title,
-          html`<div class="player" data-scene="${JSON.stringify(block.scene)}">${facts}</div>`,
-        );
       return block.isDetail === false
         ? section(block.title, facts)
         : html`<details>
@@ -350,7 +360,7 @@ function findingsOf(findings: readonly Finding[]): Part {
 }
 
 function findingOf({ level, labels, text, evidence }: Finding, isOpen: boolean): Part {
-  const title = { violation: 'broken', protected: 'protected', warning: 'warning', note: 'note' }[level];
+  const title = { violation: 'violation', protected: 'protected', warning: 'warning', note: 'note' }[level];
   const line = html`<b class="pill ${level}">${title}</b
     >${labels.length === 0 ? nothing : html`<b>${labels.join(', ')}</b>: `}${prose(text)}`;
   if (evidence.length === 0) return html`<li>${line}</li>`;

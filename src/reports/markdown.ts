@@ -11,7 +11,8 @@ import {
   type Reporter,
   type Table,
 } from './shared/page.js';
-import { laneLines } from './shared/lanes.js';
+import { type Diagnostic, type LabelledLine } from './shared/diagnostic-blocks.js';
+import { traceLines } from './shared/diagnostic-text.js';
 import { drawTimeline } from './shared/timeline.js';
 import { firstScreenOf } from './shared/first-screen.js';
 
@@ -53,9 +54,12 @@ export default {
 function changedRowLines(block: Block): readonly string[] {
   if (block.kind !== 'table') return [];
   const hasChanged = (_: unknown, at: number): boolean => block.rows[at].hasChanged === true;
-  const rows = block.rows.filter(hasChanged);
+  const rows = block.rows.filter(hasChanged).map((row) => {
+    const headingResult = block.rows.find(({ heading }) => heading === row.heading)?.headingResult;
+    return { ...row, ...(headingResult && { headingResult }) };
+  });
   const columns = block.columns.map((column) => ({ ...column, cells: column.cells.filter(hasChanged) }));
-  return rows.length === 0 ? [] : tableLines({ ...block, rows, columns, remarks: [] });
+  return rows.length === 0 ? [] : tableLines({ ...block, rows, columns, remarks: [], legend: [] });
 }
 
 function blockLines(block: Block): readonly string[] {
@@ -69,28 +73,72 @@ function blockLines(block: Block): readonly string[] {
     case 'facts':
       return [`### ${block.title}`, '', ...block.facts.map((fact) => `- ${factText(fact)}`)];
     case 'lanes':
-      return [`### ${block.title}`, '', ...codeBlock(laneLines(block, timelineWidth))];
+    case 'trace':
+      return [...titleLines(block.title), ...codeBlock(traceLines(block, timelineWidth))];
+    case 'diagnostic':
+      return diagnosticLines(block);
+    case 'lines':
+      return [...titleLines(block.title), ...labelledList(block.lines)];
     case 'findings':
       return [`### ${block.title}`, '', ...block.findings.flatMap(findingLines)];
   }
 }
 
-function tableLines({ label, rows, columns, remarks }: Table): readonly string[] {
+function titleLines(title: string | undefined): readonly string[] {
+  return title === undefined ? [] : [`### ${escaped(title)}`, ''];
+}
+
+function labelledItem({ label, text, code: copied }: LabelledLine): string {
+  const parts = [label && `**${escaped(label)}:**`, text && escaped(text), copied && code(copied)];
+  return `- ${parts.filter(Boolean).join(' ')}`;
+}
+
+/** Repeats each label, because list items are not aligned in columns. */
+function labelledList(lines: readonly LabelledLine[]): readonly string[] {
+  return lines.flatMap((one, at) => {
+    if (one.heading === undefined) return labelledItem(one);
+    const heading = one.heading === lines[at - 1]?.heading ? [] : [`- ${escaped(one.heading)}`];
+    return [...heading, `  ${labelledItem(one)}`];
+  });
+}
+
+function diagnosticLines({ label, name, summary, place, explanation, trace, actions }: Diagnostic): readonly string[] {
+  const parts = [
+    place === undefined ? [] : [code(place)],
+    labelledList(explanation),
+    trace === undefined ? [] : [escaped(trace.title), '', ...codeBlock(traceLines(trace, timelineWidth))],
+    labelledList(actions),
+  ];
+  return [
+    `### ${escaped(`${label} ${name}: ${summary}`)}`,
+    ...parts.flatMap((part) => (part.length === 0 ? [] : ['', ...part])),
+  ];
+}
+
+function tableLines({ title, label, rows, columns, remarks, legend = [] }: Table): readonly string[] {
   const hasRemarks = rows.some(({ remark }) => remark !== undefined);
   const titles = [label, ...columns.map(fullTitleOf), ...(hasRemarks ? ['remark'] : [])];
-  const headingLines = (heading?: string): string[] =>
-    heading === undefined ? [] : [line(titles.map((_, at) => (at === 0 ? `**${escaped(heading)}**` : '')))];
+  const headingLines = (row: number): string[] => {
+    const heading = headingAt(rows, row);
+    if (heading === undefined) return [];
+    const result = rows[row].headingResult;
+    const text = result === undefined ? heading : `${heading}: ${result.text}`;
+    return [line(titles.map((_, at) => (at === 0 ? `**${escaped(text)}**` : '')))];
+  };
   return [
+    ...titleLines(title),
     line(titles.map(escaped)),
-    line(titles.map((_, at) => (at === 0 ? ':--' : '--:'))),
+    line(titles.map((_, at) => (at === 0 || columns[at - 1]?.isLeftAligned ? ':--' : '--:'))),
     ...rows.flatMap((row, at) => [
-      ...headingLines(headingAt(rows, at)),
+      ...headingLines(at),
       line([
         codeInTable(row.label),
         ...columns.map(({ cells }) => escaped(cells[at].text)),
         ...(hasRemarks ? [escaped(row.remark ?? '')] : []),
       ]),
     ]),
+    ...(legend.length === 0 ? [] : ['']),
+    ...legend.map(({ cell, meaning }) => labelledItem({ label: cell.text, text: meaning })),
     ...remarks.flatMap((remark) => ['', escaped(remark)]),
   ];
 }

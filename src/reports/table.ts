@@ -13,10 +13,11 @@ import {
   type Note,
   type Page,
   type Reporter,
+  type ReportStyle,
   type Table,
 } from './shared/page.js';
 import { groupBy, plural, wrap } from './shared/text.js';
-import { laneLines } from './shared/lanes.js';
+import { diagnosticLines, indented, labelledLines, traceLines } from './shared/diagnostic-text.js';
 import { drawTimeline } from './shared/timeline.js';
 import { firstScreenOf } from './shared/first-screen.js';
 
@@ -57,16 +58,20 @@ export default {
     const { repeat, folder, htmlFile } = page;
     const { top, tables, notes, rest } = firstScreenOf(page);
     // Colours only the first sentence. Later sentences may contain good news, which should not be red.
-    const answer = top.map((text, at) =>
-      wrap(text, width).map((line) => (at === 0 ? paint(answerInks[page.outcome], line) : line)),
-    );
-    if (style.brief) return briefly(page, answer, columns, width, paint);
+    const answer = top.map((text, at) => {
+      if (at > 0) return wrap(text, width);
+      // A status stays on one line, so that `head` and `grep` show it with all its caveats.
+      const lines = page.status === undefined ? wrap(text, width) : [text];
+      return lines.map((line) => paint(answerInks[page.outcome], line));
+    });
+    const draw = (block: Block): readonly string[] => blockLines(block, width, { ...style, columns });
+    if (style.brief) return briefly(page, answer, draw, width, paint);
     return joined([
       answer.flat(),
-      ...tables.map((block) => blockLines(block, columns, width, paint)),
+      ...tables.map(draw),
       noteLines(notes, width),
       page.intro.flatMap((text) => wrap(text, width, '', 2)),
-      ...rest.map((block) => blockLines(block, columns, width, paint)),
+      ...rest.map(draw),
       [
         ...(repeat === null || page.outcome !== 'failed' ? [] : [repeat.text, `  ${repeat.command}`]),
         ...serversLine(page),
@@ -78,13 +83,14 @@ export default {
 } satisfies Reporter;
 
 /** Picks the fields of a report that the terminal output shows. */
-function shownIn({ answer, notes, intro, blocks, repeat, folder, servers, htmlFile }: Page): Partial<Page> {
+function shownIn({ status, answer, notes, intro, blocks, repeat, folder, servers, htmlFile }: Page): Partial<Page> {
   return {
     answer,
     intro,
     blocks,
     repeat,
     folder,
+    ...(status === undefined ? {} : { status }),
     ...(notes === undefined ? {} : { notes }),
     ...(servers === undefined ? {} : { servers }),
     ...(htmlFile === undefined ? {} : { htmlFile }),
@@ -112,26 +118,33 @@ function closingLines(page: Page, notes: number): readonly string[] {
   return htmlFile === undefined ? lines : [...lines, `Report: ${htmlFile}`];
 }
 
+/** Names the diagnostics that the short report omits, so that the counts in its first line add up. */
+function hiddenDiagnostics({ blocks }: Page, width: number): readonly string[] {
+  const names = blocks.flatMap((block) =>
+    block.kind === 'diagnostic' && block.isDetail ? `${block.label} ${block.name}` : [],
+  );
+  return names.length === 0 ? [] : wrap(`Add --verbose to see: ${[...new Set(names)].join(', ')}`, width, '', 2);
+}
+
 function briefly(
   page: Page,
   answer: readonly (readonly string[])[],
-  columns: number,
+  draw: (block: Block) => readonly string[],
   width: number,
   paint: Paint,
 ): string {
   const { tables, notes, rest } = firstScreenOf(page);
   const printed = notes.filter(({ shown }) => shown === 'always');
-  const blocks = rest.filter(({ isDetail }) => isDetail !== true);
+  const blocks = [...tables, ...rest].filter(({ isDetail }) => isDetail !== true);
   const findings = blocks.flatMap((block) => (block.kind === 'findings' ? block.findings : []));
   const parts = [
     answer.flat(),
-    ...[...tables, ...blocks.filter(({ kind }) => kind !== 'findings')].map((block) =>
-      blockLines(block, columns, width, paint),
-    ),
+    ...blocks.filter(({ kind }) => kind !== 'findings').map(draw),
     [...noteLines(printed, width), ...findings.flatMap((finding) => briefLines(finding, width, paint))],
+    hiddenDiagnostics(page, width),
     closingLines(page, notes.length - printed.length),
   ];
-  const hasScrolledAway = page.notes !== undefined && joined(parts).split('\n').length > screenLines;
+  const hasScrolledAway = (page.notes ?? page.status) !== undefined && joined(parts).split('\n').length > screenLines;
   return joined([...parts, ...(hasScrolledAway ? answer.slice(0, 1) : [])]);
 }
 
@@ -148,10 +161,11 @@ function briefLines({ level, labels, text, isInAnswer }: Finding, width: number,
   return [paint(inks[level] ?? 'dim', title) + first.slice(title.length), ...others];
 }
 
-function blockLines(block: Block, columns: number, width: number, paint: Paint): readonly string[] {
+function blockLines(block: Block, width: number, style: ReportStyle): readonly string[] {
+  const paint = painter(style.colour);
   switch (block.kind) {
     case 'table':
-      return tableLines(block, columns, paint);
+      return tableLines(block, style.columns, paint);
     case 'matrix':
       return matrixLines(block, width, paint);
     case 'timeline':
@@ -162,10 +176,20 @@ function blockLines(block: Block, columns: number, width: number, paint: Paint):
     case 'facts':
       return [paint('bold', block.title), ...factLines(block.facts, width)];
     case 'lanes':
-      return [paint('bold', block.title), ...laneLines(block, width - 2).map((line) => `  ${line}`)];
+    case 'trace':
+      return [paint('bold', block.title), ...indented(traceLines(block, width - 2))];
+    case 'diagnostic':
+      return diagnosticLines(block, width, style);
+    case 'lines':
+      if (block.title === undefined) return labelledLines(block.lines, width);
+      return [...titleLines(block.title, width, paint), ...indented(labelledLines(block.lines, width - 2))];
     case 'findings':
       return [paint('bold', block.title), ...block.findings.flatMap((one) => findingLines(one, width, paint))];
   }
+}
+
+function titleLines(title: string | undefined, width: number, paint: Paint): readonly string[] {
+  return title === undefined ? [] : wrap(title, width).map((line) => paint('bold', line));
 }
 
 function tableLines(table: Table, width: number, paint: Paint): readonly string[] {
@@ -176,7 +200,13 @@ function tableLines(table: Table, width: number, paint: Paint): readonly string[
       ? [`The terminal is too narrow to show these columns: ${namesOf(leftOut)}. Use --format markdown to see them.`]
       : []),
   ];
-  return [...lines, ...remarks.flatMap((remark) => wrap(remark, width)).map((line) => paint('dim', line))];
+  const legend = (table.legend ?? []).map(({ cell, meaning }) => ({ label: cell.text, text: meaning }));
+  return [
+    ...titleLines(table.title, width, paint),
+    ...lines,
+    ...(legend.length === 0 ? [] : ['', ...labelledLines(legend, Math.min(width, mostTextColumns))]),
+    ...remarks.flatMap((remark) => wrap(remark, width)).map((line) => paint('dim', line)),
+  ];
 }
 
 function namesOf(columns: readonly Column[]): string {

@@ -114,16 +114,20 @@ export class CallFindings {
       isMistake: this.isMistake(found),
       ...(this.isAccepted(found) ? { isAccepted: true as const } : isQuestion && { isQuestion }),
     };
-    if (suspicion.rule !== undefined) this.excuse({ rule: suspicion.rule, what: suspicion.ignore!.join(', ') });
+    if (suspicion.rule !== undefined)
+      this.excuse({ rule: suspicion.rule, what: suspicion.ignore!.join(', '), ignore: suspicion.ignore! });
     this.#entries = [
       ...this.#entries.filter((known) => known.finding.isAccepted || !this.#covers(found, known)),
       { story, suspicion, finding },
     ];
   }
 
-  excuse({ rule, what }: Excuse): void {
+  excuse({ rule, what, ignore }: Excuse): void {
     const own = this.excused.filter((one) => one.rule === rule);
-    const text = own.length < mostExcusesOfRule ? hideSecrets(what) : 'further ones';
-    if (own.every((one) => one.what !== text)) this.excused.push({ rule, what: text });
+    const excuse =
+      own.length < mostExcusesOfRule
+        ? { rule, what: hideSecrets(what), ...(ignore && { ignore: ignore.map((entry) => hideSecrets(entry)) }) }
+        : { rule, what: 'further ones' };
+    if (own.every((one) => one.what !== excuse.what)) this.excused.push(excuse);
   }
 }

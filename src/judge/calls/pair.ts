@@ -32,7 +32,7 @@ export const aheadFor = ({ ms }: Run): number => ms && Math.min(ms, 60_000) + 10
 /** @param followsMemory True if the value was seen to depend on the earlier calls of its process. */
 export const twoWays = (what: string, where: string, followsMemory = false): Undecided =>
   new Undecided(
-    `${what} ends in two ways from the same rows and keys, which shows in ${where}. ${followsMemory ? 'The app keeps something in memory. Turn that off for the test, or' : 'The cause is not known. If the difference is harmless,'} name it in ignore`,
+    `${what} is not deterministic: two runs from the same rows and keys differ in ${where}. ${followsMemory ? 'The app keeps something in memory. Turn that off for the test, or' : 'The cause is not known. If the difference is harmless,'} name it in ignore`,
   );
 
 /** Plays and judges a story twice more. Returns null unless both replays give a suspicion with the same name. */
@@ -45,7 +45,7 @@ export async function replayed(
   if ((await judge(await play({})))?.name !== name) return null;
   const run = await play({ isTraced: true });
   const suspicion = await judge(run);
-  if (run.isCutShort) throw new Undecided('work in the background was stopped in the middle of a story');
+  if (run.isCutShort) throw new Undecided('background work was stopped in the middle of a test case');
   return suspicion?.name === name ? { story, run, suspicion } : null;
 }
 
@@ -152,7 +152,7 @@ export class Pair {
       this.#checked.add(run);
       const play = (more: PlayOptions): Promise<Run> => this.player.play(this.story, { ...options, ...more });
       const unstable = this.noise.learn(run, await play({ aheadMs: aheadFor(story) }));
-      if (unstable !== null) throw twoWays('one order of the calls', unstable);
+      if (unstable !== null) throw twoWays('one interleaving of the calls', unstable);
       if (options.order!.length < 2) continue;
       if (run.answers.some((one) => one?.draws !== 0))
         this.noise.learn(run, await play({ seed: 3 }), drawsAsUsual ? onlyTexts : undefined);
@@ -190,9 +190,9 @@ export class Pair {
     if (left === null) return null;
     const confirmed = await replayed(story, left, play, judge);
     const isGrave = isCareful && isCallMistake(left.name);
-    if (confirmed === null && isGrave) throw new Undecided('a story that had failed passed when it was played again');
+    if (confirmed === null && isGrave) throw new Undecided('a failing test case passed when it was replayed');
     if (confirmed?.run.hasBackground === true && left.name === 'race' && !(await this.inOrder([0, 1])).hasBackground)
-      throw new Undecided('work in the background of the app wrote during a story');
+      throw new Undecided('background work in the app wrote data during a test case');
     return confirmed;
   }
 }

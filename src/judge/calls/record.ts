@@ -164,7 +164,7 @@ export const failureOf = ({ error, value }: Answer): string | null => error ?? s
 export const hangText = ({ hanging, crash, ms }: Pick<Run, 'hanging' | 'crash' | 'ms'>): string =>
   crash === null
     ? `${hanging} ${ms < 60_000 ? 'never ends' : `has not ended after ${Math.round(ms / 60_000)} minutes`}`
-    : `${hanging} does not end after an error that nobody handles ("${crash}")`;
+    : `${hanging} does not end after an unhandled error ("${crash}")`;
 
 /** Returns whether a write has changed something, or a request has got its lock. */
 export const hasTakenEffect = ({ result }: Step): boolean => result?.hasChanged ?? result?.isEmpty === false;

@@ -72,5 +72,5 @@ it.each([
   const story = parseCallStory(`${name}:1,locked:1`);
   const run = await player.play(story, { isTraced: true });
   const { text } = findingOf({ story, run, suspicion: { name: 'race', atOnce: 'go wrong', focus: [] } }, '');
-  expect(text!.includes('lock expires after 5.00s, while A still works'), text).toBe(isTold);
+  expect(text!.includes('While A is still running, lock expires after 5.00s'), text).toBe(isTold);
 });

@@ -137,8 +137,8 @@ export class CallSearch {
       notCompared: [
         ...new Set([
           ...this.#noise.notCompared,
-          ...this.findings.excused.flatMap(({ rule, what }) =>
-            rule === 'unread-key' ? what.replace(/^(the key )?/, 'the key ') : [],
+          ...this.findings.excused.flatMap(({ rule, ignore }) =>
+            rule === 'unread-key' && ignore ? `the key ${ignore.join(', ')}` : [],
           ),
         ]),
       ],
@@ -219,7 +219,9 @@ export class CallSearch {
     }
     if (story.tick !== undefined) {
       if ((this.player.stage.jobs.handlers[story.tick]?.kind ?? 'queue') === 'queue')
-        throw new Undecided('the app has no such timer or cron job. It may have changed since the story was written');
+        throw new Undecided(
+          'the app has no such timer or cron job. It may have changed since the test case was recorded',
+        );
       const { early, ...usual } = this.#pairOf(story).story;
       const { confirmed } = await tryTick(this.player, this.#noise, usual);
       if (story.switches.length === 0 && early === undefined) await this.#report(confirmed);
@@ -233,7 +235,9 @@ export class CallSearch {
     const run = this.#hasMistake ? null : await this.#play(pair, wanted, story.fault?.kind ?? 'orders');
     this.#noteThrowing(names);
     if (run !== null && (run.switchedAt.length < story.switches.length || (story.fault !== null && run.fault === null)))
-      throw new Undecided('the calls never reach a step of this story. They may have changed since it was written');
+      throw new Undecided(
+        'the calls never reach a step of this test case. They may have changed since it was recorded',
+      );
   }
 
   async search(): Promise<void> {
@@ -245,8 +249,8 @@ export class CallSearch {
       if (!(error instanceof TimeUp)) throw error;
 
       const ended = (before: string): void => void this.undecided.push(`--for ended before ${before}. Allow more time`);
-      if (this.#alone.size < names.length || this.stories === 0) ended('any calls had run at once');
-      else if (this.#pairsLeftOut.length > 0) ended('each pair of calls had run at once');
+      if (this.#alone.size < names.length || this.stories === 0) ended('any calls had run concurrently');
+      else if (this.#pairsLeftOut.length > 0) ended('each pair of calls had run concurrently');
       else if (options.faults.some((kind) => this.played[kind] === undefined)) ended('each fault was tried');
     });
     player.stage.endMs = Infinity;
@@ -265,9 +269,9 @@ export class CallSearch {
       return false;
     }
     const rejected = runs.map(whySqlFails).find((one) => one !== null);
-    const why = `no call succeeds. ${rejected ?? `${first}. If this is the right answer, let the call return something else`}`;
+    const why = `no call succeeds. ${rejected ?? `${first}. If this is the correct result, make the call return something else`}`;
     if (isIdle || rejected !== undefined) throw new Undecided(why);
-    this.options.onNote?.(`no call succeeds: ${first}. Only a few orders are tried`);
+    this.options.onNote?.(`no call succeeds: ${first}. Only a few interleavings are tested`);
     this.undecided.push(why);
     return true;
   }

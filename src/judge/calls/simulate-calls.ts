@@ -60,7 +60,7 @@ export async function searchWith(player: Player, request: CallsRequest): Promise
   const search = new CallSearch(player, request);
   await (story === undefined ? search.search() : search.replay(story)).catch((error: unknown) => {
     if (!(error instanceof Undecided) && !signal.aborted) throw error;
-    search.undecided.unshift(error instanceof Undecided ? error.message : 'the search was interrupted');
+    search.undecided.unshift(error instanceof Undecided ? error.message : 'the simulation was interrupted');
   });
   return search;
 }
@@ -88,7 +88,7 @@ function resultOf({ label, faults }: CallsRequest, search: CallSearch, { version
   const withFault = injected.reduce((sum, kind) => sum + played[kind]!, 0);
   const missed = faults.find((kind) => !injected.includes(kind));
   const whyUndecided =
-    undecided[0] ?? (missed === undefined ? undefined : `no step of the calls can have the fault ${missed}`);
+    undecided[0] ?? (missed === undefined ? undefined : `the calls have no injection point for the fault ${missed}`);
   const isBroken = findings[0]?.isMistake === true;
   return {
     schemaVersion: 1,

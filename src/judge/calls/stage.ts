@@ -352,7 +352,7 @@ export class Stage {
     const known = new Set<Held>();
     for (let [passes, hasMoved] = [0, true]; hasMoved; passes += 1) {
       if (passes > mostPasses / 10 && task !== undefined && !this.answers.has(task)) return;
-      if (passes > mostPasses) throw new Undecided('work in the background of the app never rests');
+      if (passes > mostPasses) throw new Undecided('background work in the app never becomes idle');
       hasMoved = false;
       for (const gate of this.servers.gates.values()) await gate.settle();
       const orderOf = ({ sent }: Line): number => sent?.held.order ?? 0;

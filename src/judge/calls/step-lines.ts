@@ -42,7 +42,7 @@ function replyText({ access, result }: Step, columns: readonly string[] = []): s
   const [first, second] = row
     .filter(([name, value]) => columns.includes(name) || (row.length === 1 && !isTime(value)))
     .map(([name, value]) => `${name}: ${value || '""'}`);
-  if (first === undefined || /^\d+ rows$/.test(result!.text)) return result?.text ?? '';
+  if (first === undefined || result?.hasSeveralRows) return result?.text ?? '';
   return second === undefined || first.length + second.length > longestReply ? first : `${first}, ${second}`;
 }
 
@@ -136,7 +136,7 @@ export function stepLines(found: Confirmed, callers: readonly number[]): Line[] 
     const line = { at, caller, job, text: textOf(step), kind: 'command', place: placeOf(step), weight } as const;
     if (answeredAt === undefined || answeredAt > (until ?? Infinity)) return [line];
     const reply = replyText(step, columns.get(tableOf(step)));
-    const end = result?.error == null ? `goes on${reply && ` → ${reply}`}` : result.text;
+    const end = result?.error == null ? `resumes${reply && ` → ${reply}`}` : result.text;
     return [line, { at: answeredAt - 0.5, caller, job, text: end, kind: 'client', weight }];
   });
 }

@@ -23,9 +23,9 @@ it('a story about calls survives its text, whatever the calls are named', () => 
 
 it.each([
   ['pay:1', 'needs two calls'],
-  ['pay:1,pay:3', '"pay:3" is no call'],
+  ['pay:1,pay:3', '"pay:3" is not a call'],
   ['pay:1x401', 'at most 400'],
-  ['pay:1,pay:1,ship:1', 'two calls, or one crowd'],
+  ['pay:1,pay:1,ship:1', 'two calls, or one burst'],
   ['pay:1,pay:1,together,switch@A.1', 'has no switch'],
   ['pay:1,pay:1,retry', 'has one switch'],
 ])('the story %s is refused', (text, why) => expect(() => parseCallStory(text)).toThrow(why));

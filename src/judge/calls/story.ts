@@ -84,7 +84,7 @@ export function parseCallStory(text: string): CallStory {
     new LockbenchError(
       'BAD_ARGUMENT',
       `--story: ${why}`,
-      'Copy the story from a report. Example: --story pay:1,refund:1,switch@A.2',
+      'Copy the test case from a report. Example: --story pay:1,refund:1,switch@A.2',
     );
   let story: CallStory = { calls: [], isOneProcess: false, switches: [], fault: null };
   for (const part of text
@@ -94,7 +94,7 @@ export function parseCallStory(text: string): CallStory {
     const [, name, id, count = '1'] = /^((?:[\w.-]|%[0-9a-f]{2})+):([12])(?:x(\d+))?$/i.exec(part) ?? [];
     const [, kind, letter, step] = /^([a-z-]+)@([AB])\.(\d+)$/.exec(part) ?? [];
     const fault = letter === 'A' ? callFaults.find((one) => one === kind) : undefined;
-    if (Number(count) > largestCrowd) throw wrong(`a crowd has at most ${largestCrowd} calls`);
+    if (Number(count) > largestCrowd) throw wrong(`a burst has at most ${largestCrowd} calls`);
     if (name !== undefined) {
       const call = {
         name: unescape(name),
@@ -111,16 +111,16 @@ export function parseCallStory(text: string): CallStory {
     else if (kind === 'switch')
       story = { ...story, switches: [...story.switches, { caller: Number(letter === 'B'), step: Number(step) }] };
     else if (fault !== undefined) story = { ...story, fault: { kind: fault, step: Number(step) } };
-    else throw wrong(`${JSON.stringify(part)} is no call, no switch and no fault`);
+    else throw wrong(`${JSON.stringify(part)} is not a call, a switch or a fault`);
   }
-  if (story.calls.length < 2) throw wrong('a story needs two calls');
+  if (story.calls.length < 2) throw wrong('a test case needs two calls');
   if (story.isTogether && (story.switches.length > 0 || story.fault !== null))
-    throw wrong('a story with "together" has no switch and no fault');
+    throw wrong('a test case with "together" has no switch and no fault');
   if (story.hasRetry && (story.switches.length !== 1 || story.fault !== null))
-    throw wrong('a story with "retry" has one switch and no fault');
-  if (story.early !== undefined && story.tick === undefined) throw wrong('a story with "before" needs a tick');
+    throw wrong('a test case with "retry" has one switch and no fault');
+  if (story.early !== undefined && story.tick === undefined) throw wrong('a test case with "before" needs a tick');
   if (!isCrowd(story)) return story;
   if (new Set(story.calls).size > 1 || story.switches.length > 0 || story.fault !== null)
-    throw wrong('a story has two calls, or one crowd such as pay:1x25');
+    throw wrong('a test case has two calls, or one burst such as pay:1x25');
   return { ...story, isOneProcess: true };
 }

@@ -1,4 +1,4 @@
-/** Turns a confirmed problem into a finding: one sentence, and a short table of steps with a column for each call. */
+/** Turns a confirmed problem into a finding: its explanation, and a short table of steps with a column for each call. */
 import { basename, relative } from 'node:path';
 import { hideSecrets } from '../../base/passwords.js';
 import { formatMs } from '../../base/units.js';
@@ -7,10 +7,11 @@ import type { LockFinding, StoryEvent, Trouble } from '../../contract/index.js';
 import { shortTokens } from '../findings/words.js';
 import { shortText } from './gates/gate.js';
 import type { Confirmed } from './pair.js';
-import { hasTakenEffect, type Run, type Step } from './record.js';
+import { type Step } from './record.js';
 import { writeAfterRefusal } from './retry.js';
-import { placeFinder, stepLines, stepText, type Line } from './step-lines.js';
+import { placeFinder, stepLines, type Line } from './step-lines.js';
 import { isCrowd, letterOf, narrowName, type CallFault } from './story.js';
+import { explain, faultText } from './explain.js';
 
 /** Limits the table of steps to 15 lines, including its header. */
 const mostLines = 14;
@@ -29,17 +30,10 @@ function answerLines({ run, suspicion }: Confirmed): Line[] {
       (answer.error === null && suspicion.harm !== 'answers' && suspicion.outcome !== 'lost')
     )
       return [];
-    const text = answer.error === null ? `answers ${JSON.stringify(answer.value)}` : `throws ${answer.error}`;
+    const text = answer.error === null ? `returns ${JSON.stringify(answer.value)}` : `throws ${answer.error}`;
     const at = run.steps.findLastIndex((step) => step.caller === caller && step.job === undefined) + 0.6;
     return { at, caller, text: shortText(Buffer.from(text).toString('latin1'), 48), kind: 'client', weight: Infinity };
   });
-}
-
-/** Returns the fault in words, such as "A stands still for 30s". */
-function faultText(kind: CallFault, { fault }: Run): string {
-  if (kind === 'pause-holder') return `A stands still for ${formatMs(fault!.forMs)}`;
-  if (kind === 'error') return 'a request of A fails';
-  return kind === 'crash-holder' ? 'the process of A dies' : 'the connection of A breaks before the answer';
 }
 
 /**
@@ -64,87 +58,6 @@ function placeOf({ run, suspicion: { holder, until }, alone }: Confirmed): Place
   return find(fault === null ? steps[at - 1] : (steps.slice(at).find(own) ?? steps.findLast(own)));
 }
 
-/** Says when B arrives, and names the lease that has ended by then, if B uses it. */
-function arrivalText({ steps, expired, calls, jobs }: Run, arrivesMs: number): string {
-  const lease = expired.find(
-    ({ source, endMs }) =>
-      endMs <= arrivesMs && steps.some(({ caller, access }) => caller === 1 && access.reads.includes(source)),
-  );
-  const { job } = steps.findLast(({ caller, atMs }) => caller === 0 && atMs < arrivesMs) ?? {};
-  const own = steps.filter((step) => step.caller === 0 && step.job === job);
-  const after = (ms: number): string => formatMs(ms - (job === undefined ? 0 : own[0]!.atMs));
-  const works = `${jobs.find(({ unit }) => unit === job)?.name ?? calls[0]!.name} works for ${after(own.at(-1)?.atMs ?? arrivesMs)}`;
-  return lease === undefined
-    ? `${works}. If B arrives after ${after(arrivesMs)}, `
-    : `${works}, but ${lease.name} expires after ${after(lease.endMs)}. If B arrives after that, `;
-}
-
-/** Names a lease that has run out while its holder was still at work, if the other lane has used it after that. */
-function expiryTexts({ steps, expired }: Run): readonly string[] {
-  return expired
-    .flatMap(({ name, source, endMs }) => {
-      const take = steps.findLast(
-        (one) => one.atMs < endMs && one.access.changes.includes(source) && hasTakenEffect(one),
-      );
-      const later = steps.filter(({ atMs }) => atMs >= endMs);
-      const isOverrun =
-        later.some(({ caller, job }) => caller === take?.caller && job === take.job) &&
-        later.some(({ caller, access }) => caller !== take!.caller && access.reads.includes(source));
-      return isOverrun
-        ? `${name} expires after ${formatMs(endMs - take!.atMs)}, while ${take!.job ?? letterOf(take!.caller)} still works`
-        : [];
-    })
-    .slice(0, 1);
-}
-
-function sentenceOf(found: Confirmed, place: Place | undefined): string {
-  const { story, run, suspicion, isInTurn } = found;
-  const { calls, isOneProcess, fault } = story;
-  const at = place === undefined ? '' : ` at ${placeText(place)}`;
-  const how = [
-    ...(calls[0]!.id === calls[1]!.id ? [] : ['for different ids']),
-    ...(isOneProcess ? ['in one process'] : []),
-  ];
-  const who =
-    suspicion.subject ??
-    [
-      isCrowd(story) ? calls.length : 'two',
-      'calls',
-      ...(run.jobs.length === 0
-        ? []
-        : [
-            story.tick === undefined
-              ? 'and their jobs'
-              : `and a tick${story.early === undefined ? ' in each process' : ''}`,
-          ]),
-      ...(fault === null && story.arrivesMs === undefined ? [isInTurn ? 'in a row' : 'at once'] : []),
-      ...how,
-    ].join(' ');
-  const condition =
-    fault !== null
-      ? `if ${faultText(fault.kind, run)}${at}${fault.kind === 'error' ? ' and the sender tries again' : fault.kind === 'pause-holder' ? ' and its lease runs out' : ''}, `
-      : story.arrivesMs === undefined
-        ? ''
-        : arrivalText(run, story.arrivesMs);
-  const write = run.retriedAt === null ? undefined : writeAfterRefusal(run.steps);
-  return [
-    `${condition}${who} ${suspicion.atOnce}`,
-    ...(suspicion.inTurn === undefined
-      ? []
-      : [`${fault === null ? 'One after the other' : 'Without the fault'}, they ${suspicion.inTurn}`]),
-    ...(suspicion.until === undefined && run.expired.every(({ endMs }) => endMs > (story.arrivesMs ?? 0))
-      ? expiryTexts(run)
-      : []),
-    ...(suspicion.outcome === 'unavoidable'
-      ? ['Any app can fail between an outside effect and its record, so this is told only once']
-      : []),
-    ...(suspicion.holder === undefined ? [] : [`A call that has a connection asks for a second one${at}`]),
-    ...(write === undefined
-      ? []
-      : [`B is refused at first, but still sends ${stepText(write)}${at}, and is called again`]),
-  ].join('. ');
-}
-
 export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'isMistake'> {
   const { story, run, suspicion } = found;
   const { holder, until = run.steps.length } = suspicion;
@@ -158,7 +71,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     ...(story.fault === null ? [] : [{ ...fixed, at: run.fault!.at - 0.1, text: faultText(story.fault.kind, run) }]),
     ...(run.retriedAt === null
       ? []
-      : [{ ...fixed, caller: 1, place: undefined, at: run.retriedAt - 0.1, text: 'ends, and is called again' }]),
+      : [{ ...fixed, caller: 1, place: undefined, at: run.retriedAt - 0.1, text: 'ends, and is retried' }]),
     ...(story.arrivesMs === undefined
       ? []
       : [
@@ -217,7 +130,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     ...(suspicion.outcome === 'lost' && { isWorkLost: true }),
     ...(suspicion.ignore !== undefined && { ignore: suspicion.ignore }),
     ...(suspicion.rule !== undefined && { isQuestion: true, excuse: suspicion.rule }),
-    text: hideSecrets(sentenceOf(found, place)),
+    ...explain(found, place),
     ...(place !== undefined && { place: placeText(place), file: relative('', place.file) }),
     story: {
       number: 0,

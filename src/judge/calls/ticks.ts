@@ -56,7 +56,7 @@ function repeatSuspicion(once: Run, twice: Run, story: CallStory, player: Player
   // Timers of two processes share no tick.
   const isMistake = facts.kind === 'cron' && lock !== undefined && lagMs <= Math.min(longestLagMs, facts.everyMs / 4);
   const end = isMistake
-    ? `, although it takes a lock (${lock.access.verb} ${lock.access.target}). A process that is a moment later gets that lock too`
+    ? `, although it acquires a lock (${lock.access.verb} ${lock.access.target}). A process that ticks a moment later acquires that lock too`
     : '';
   return {
     name: isMistake ? 'race' : 'leftovers',
@@ -102,7 +102,7 @@ export async function tryTick(
     throw new Undecided('it sleeps, and returns no promise');
   if (isIdle()) return { steps, confirmed: null };
   const unstable = noise.learn(once, await play(['A.tick']));
-  if (unstable !== null) throw new Undecided(`it ends in two ways, which shows in ${unstable}`);
+  if (unstable !== null) throw new Undecided(`it is not deterministic: two runs differ in ${unstable}`);
   noise.learn(once, await play(['B.tick']), onlyTexts);
   const twice = (options: PlayOptions): Promise<Run> => play(['A.tick', 'B.tick'], options);
   const judge = (run: Run): Promise<Suspicion | null> =>

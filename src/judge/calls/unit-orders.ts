@@ -57,7 +57,7 @@ export async function* unitOrders(
     const seen = new Set<string>();
     for (const [count, units] of open.entries()) {
       if (count >= mostOrders)
-        throw new Undecided(`a story fits none of ${mostOrders} orders of its jobs, and there are more`);
+        throw new Undecided(`a test case matches none of ${mostOrders} orders of its jobs, and there are more`);
       const run = await play({ units, skipped, ...(recordsStates && { recordsStates }) });
       yield run;
       const chosen = run.choices.map(([first]) => first!);

@@ -65,7 +65,7 @@ export class Untested {
       ...(servers.fallbacks.keepsNewTables
         ? servers.postgres!.snapshot.newTables.map(({ name }) => `the creation of ${name}`)
         : []),
-      ...[...keptAway].map((one) => `work in the background that got no connection to ${one}`),
+      ...[...keptAway].map((one) => `background work that got no connection to ${one}`),
     ];
     return [...new Set(all)];
   }
@@ -109,7 +109,7 @@ export class Untested {
       const names = untested.flatMap(({ access, server }) =>
         server === 'Redis' ? access.reads : access.target.split(' ', 1),
       );
-      for (const used of names.filter((one) => written.has(one))) this.#seen.add(`work in the background on ${used}`);
+      for (const used of names.filter((one) => written.has(one))) this.#seen.add(`background work on ${used}`);
     }
   }
 }

@@ -59,7 +59,7 @@ export async function warmUp(player: Player, noise: Noise, name: string): Promis
 
 /** Says how the only call of a run has failed, such as `throws "no such user" (users.js:12)`. */
 export function failureText({ answers: [answer] }: Run): string {
-  if (answer!.thrown === undefined) return `answers ${JSON.stringify(answer!.value).slice(0, 200)}`;
+  if (answer!.thrown === undefined) return `returns ${JSON.stringify(answer!.value).slice(0, 200)}`;
   const { text, place } = answer!.thrown;
   return `throws "${text.replace(/\s+/g, ' ')}"${place === null ? '' : ` (${place})`}`;
 }

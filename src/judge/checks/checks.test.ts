@@ -40,7 +40,9 @@ describe('mutual exclusion', () => {
     expect(verdict.evidence).toMatchObject([
       { kind: 'overlap', key: 0, atMs: 50, entering: 'c2', inside: 'c1', leaseLeftMs: 30, moreEntered: 0 },
     ]);
-    expect(shown(verdict).some((line) => line.includes('+0.050000 s') && line.includes('c2 gets the lock'))).toBe(true);
+    expect(shown(verdict).some((line) => line.includes('+0.050000 s') && line.includes('c2 acquires the lock'))).toBe(
+      true,
+    );
   });
 
   it('finds a short grant inside a long one, even if another grant came in between', () => {

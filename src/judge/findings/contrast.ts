@@ -30,10 +30,10 @@ export function nearStories(story: StoryPlan): readonly NearStory[] {
     return [
       {
         story: { ...story, clients: clients.map(({ end: _end, ...client }) => client) },
-        without: 'If the job ends as usual',
+        without: 'If the job ends normally',
       },
     ];
-  const without = clients.length + rivals.length > 2 ? 'With one client less' : 'Without the other client';
+  const without = clients.length + rivals.length > 2 ? 'With one client fewer' : 'Without the other client';
   return [
     ...rivals.map((_, at) => ({ ...story, rivals: rivals.toSpliced(at, 1) })),
     ...(clients.length > 1 ? clients : []).map((_, at) => ({ ...story, clients: clients.toSpliced(at, 1) })),
@@ -57,7 +57,7 @@ function refusedMajority({ facts, calls, jobs, writes }: History, fromMs: number
     const { size } = new Set(takes.map(({ server }) => server));
     const request = takes.at(0)?.request;
     if (request && size > facts.servers / 2 && size < facts.servers)
-      return `The acquire fails although it has a majority: ${sentText(request)} took the key on ${size} of ${facts.servers} servers`;
+      return `The acquire fails although it has a majority: ${sentText(request)} set the key on ${size} of ${facts.servers} servers`;
   }
   return undefined;
 }

@@ -10,14 +10,7 @@ import { commonToken, differentKeys, usesUnwatchedKey } from './identity.js';
 import { effects, faultText, placeText, senderOf, sentText, shortTokens, whoIn } from './words.js';
 import type { Condition } from './condition.js';
 import { bothReadText, ranTwiceText } from './request-order.js';
-
-type Sentence = string | false | undefined;
-
-const joined = (sentences: readonly Sentence[]): string =>
-  sentences
-    .filter((one) => typeof one === 'string')
-    .map((one, at) => (at === 0 ? one : one[0]!.toUpperCase() + one.slice(1)))
-    .join('. ');
+import { explained, type Explained, type Sentence } from './explanation.js';
 
 /** The results of replays with similar stories. */
 export interface Replayed {
@@ -28,8 +21,8 @@ export interface Replayed {
 
 const conditionTexts: Readonly<Record<Condition, string>> = {
   'failed-job': 'a job that fails',
-  'long-job': 'a job that takes longer than the TTL',
-  'one-process': 'two callers in one process (to test a leader election, see docs/own-lock.md#recipes)',
+  'long-job': 'a job that runs longer than the TTL',
+  'one-process': 'two callers in one process',
 };
 
 export function describe(
@@ -37,20 +30,28 @@ export function describe(
   history: History,
   violation: Violation,
   { contrast, condition }: Replayed,
-): string {
-  const { rule, job, ms, error, cause } = violation;
-  const thrown = rule === 'crashes' ? error?.text : undefined;
-  const opening =
+): Explained {
+  const { rule, job, ms } = violation;
+  const [summary, ...facts] =
     rule === 'kept-after-job'
-      ? keptText(history, job!, ms!)
-      : thrown?.startsWith('the lock ')
-        ? false
-        : ruleTexts[rule];
-  const [first, ...rest] = factsOf(history, violation);
-  const isCause = rule === 'overlap' && cause !== undefined && cause.kind !== 'released-beside';
-  const start: readonly Sentence[] = isCause ? [`${opening}, because ${first}`] : [opening, first];
-  const order = [bothReadText(history, violation), ranTwiceText(history, violation)];
-  return joined([...start, ...rest, ...order, contrast, conditionOf(plan, history, violation, condition)]);
+      ? keptFacts(history, job!, ms!)
+      : ([ruleTexts[rule], ...factsOf(history, violation)] as const);
+  const causes = provesCause(violation) ? 1 : 0;
+  const faults = faultsBefore(plan, history, violation);
+  const withoutFault =
+    rule === 'kept-after-job' ? [] : [condition && conditionTexts[condition], 'No fault was injected'];
+  return explained(summary, {
+    cause: facts.slice(0, causes),
+    observed: [...facts.slice(causes), bothReadText(history, violation), ranTwiceText(history, violation), contrast],
+    trigger: faults.length > 0 ? faults : withoutFault,
+    note: [faults.length === 0 && scopeNote(history, violation, condition)],
+  });
+}
+
+/** Returns true if the first of the violation's facts is its cause, and not only something that happened before it. */
+function provesCause({ rule, cause, ms }: Violation): boolean {
+  if (rule === 'overlap' || rule === 'foreign-write') return cause !== undefined && cause.kind !== 'released-beside';
+  return rule === 'crashes' || (rule === 'never-expires' && ms === Infinity);
 }
 
 /** Returns true if the facts name no command as the cause. A comparison with a passing story may then find one. */
@@ -61,7 +62,7 @@ export function needsContrast({ rule, cause, request, job, ms }: Violation): boo
 }
 
 function sent(history: History, request: Request): string {
-  return `${senderOf(history, request)} sent ${sentText(request)}`;
+  return `${request.sender.client === null ? '' : 'client '}${senderOf(history, request)} sent ${sentText(request)}`;
 }
 
 function factsOf(history: History, violation: Violation): readonly Sentence[] {
@@ -87,26 +88,26 @@ function factsOf(history: History, violation: Violation): readonly Sentence[] {
         history.jobs.every((one) => sourcesOf(one).some((other) => other.signature === signature)),
       );
       return [
-        `${client} got the token ${job!.fence}, ${formatMs(job!.enteredMs - earlier.enteredMs)} after ${other} had got ${earlier.fence}`,
-        sourcesOf(job!).length === 0 ? 'No answer of the server contains this token' : source && sent(history, source),
+        `${client} received token ${job!.fence}, ${formatMs(job!.enteredMs - earlier.enteredMs)} after ${other} had received ${earlier.fence}`,
+        sourcesOf(job!).length === 0 ? 'No server reply contains this token' : source && sent(history, source),
       ];
     }
     case 'never-expires':
       if (history.agings.some(({ row }) => row?.isOld) && job === undefined && ms !== Infinity)
-        return [`${client} was refused also after lockbench had made the row four years old`, last];
-      if (ms === Infinity) return [request && `${sent(history, request)}, and this left the key without an expiry`];
+        return [`${client} still could not acquire after lockbench had aged the row by four years`, last];
+      if (ms === Infinity) return [request && `${sent(history, request)}, which left the key without an expiry`];
       return [
         `${request === undefined ? 'The lease was' : `${sent(history, request)}, and the key then expired only after`} ${time}, although the TTL is ${formatMs(history.ttlMs)}`,
       ];
     case 'renewal-goes-on':
       return [
-        `${time} after the last job, ${request ? `${sent(history, request)}, and this extended it` : 'it was still extended'}`,
+        `${time} after the last job, ${request ? `${sent(history, request)}, which renewed it` : 'it was still being renewed'}`,
       ];
     case 'never-returns':
       return [
         request === undefined
-          ? `The call of ${client} was still open ${time} after its job`
-          : `${time} after the job of ${client}, ${sent(history, request)}, as it had done before`,
+          ? `${client}'s call was still pending ${time} after its job`
+          : `${time} after ${client}'s job, ${sent(history, request)}, as it had done before`,
       ];
     case 'locked-out':
       return [
@@ -115,10 +116,10 @@ function factsOf(history: History, violation: Violation): readonly Sentence[] {
         leftKeys(history),
       ];
     case 'crashes':
-      return [`${error!.text}${error!.place === null ? '' : ` (${placeText(error!.place)})`}`];
+      return [`The process ended with: ${error!.text}${error!.place === null ? '' : ` (${placeText(error!.place)})`}`];
     case 'slow-recovery':
     case 'lost-wake-up':
-      return [`${client} got the lock only ${time} after it was free`, last];
+      return [`${client} did not acquire the lock until ${time} after it became available`, last];
     case 'no-signal':
     case 'blocks-itself':
       return [request && sent(history, request)];
@@ -133,8 +134,7 @@ function exclusionFacts(history: History, violation: Violation): readonly Senten
     history.jobs.findLast((one) => one.call.client === client && one.enteredMs <= violation.atMs),
   );
   const isDoubtful = job?.doubtful != null && holders.some((one) => one?.doubtful !== job.doubtful);
-  const answer =
-    isDoubtful && `The function acquire returned ${job.doubtful}, and every truthy result counts as the lock`;
+  const answer = isDoubtful && `The acquire function returned ${job.doubtful}, and any truthy result counts as success`;
   const [later, earlier] = holders;
   const keys = later && earlier && differentKeys(history, earlier, later);
   const different = keys && `they used different keys for one lock: ${keys.map(shortTokens).join(' and ')}`;
@@ -144,7 +144,7 @@ function exclusionFacts(history: History, violation: Violation): readonly Senten
   const same = token !== undefined && `Both had the same token: ${shortTokens(token)}`;
   if (cause !== undefined) return [causeText(history, cause, request, ms ?? 0), same, answer];
   return [
-    ms !== undefined && `The call of ${clients[1]} returned after ${formatMs(ms)}, while its job still ran`,
+    ms !== undefined && `${clients[1]}'s call returned after ${formatMs(ms)}, while its job was still running`,
     different,
     answer,
   ];
@@ -158,28 +158,28 @@ function causeText(history: History, cause: Cause, request: Request | undefined,
     case 'changed':
       return changeText(history, cause, request!, ms);
     case 'not-taken': {
-      const began = `${client} began its job${ms > ttlMs / 2 ? ` after ${formatMs(ms)}` : ''}`;
+      const began = `Client ${client} started its job${ms > ttlMs / 2 ? ` after ${formatMs(ms)}` : ''}`;
       if (cause.servers > 0) return `${began} with the lock on only ${cause.servers} of ${facts.servers} servers`;
       if (request === undefined)
-        return `${began}, although no command of it had reached ${facts.serverName ?? 'Redis'}`;
+        return `${began}, although none of its commands had reached ${facts.serverName ?? 'Redis'}`;
       const key = facts.keys[cause.job.call.lock];
       if (key != null && usesUnwatchedKey(history, cause.job)) return `${began} without the key ${key}${from}`;
       const token =
-        cause.sharedToken === null ? '' : `. The key had the same token already: ${shortTokens(cause.sharedToken)}`;
-      return `${began}, although its last command had not taken the lock${from}${token}`;
+        cause.sharedToken === null ? '' : `. The key already held the same token: ${shortTokens(cause.sharedToken)}`;
+      return `${began}, although its last command had not acquired the lock${from}${token}`;
     }
     case 'expired':
-      return `the key of ${client} lived for only ${formatMs(ms)}, although the TTL is ${formatMs(ttlMs)}${from}`;
+      return `${client}'s key expired after only ${formatMs(ms)}, although the TTL is ${formatMs(ttlMs)}${from}`;
     case 'not-extended':
-      return `extend told ${client} that it had kept the lock and had it for another TTL, which was not true${from}`;
+      return `The extend function wrongly told ${client} that it had kept the lock and held it for another TTL${from}`;
     case 'server-lost':
-      return `a server lost the lock of ${client} before its lease had ended`;
+      return `a server lost ${client}'s lock before its lease had expired`;
     case 'released-beside':
       return `While ${client} held the lock, ${request === undefined ? 'an earlier job ended' : `${sent(history, request)} after its own job`}`;
     case 'shared-session':
-      return `${client} took the advisory lock again in the PostgreSQL session that had it already${from}`;
+      return `${client} acquired the advisory lock in a PostgreSQL session that already held it${from}`;
     case 'no-transaction':
-      return `the lock of ${client} lasts until the end of its transaction, and no transaction was open during its job${from}`;
+      return `${client}'s lock lasts until the end of its transaction, and no transaction was open during its job${from}`;
   }
 }
 
@@ -196,9 +196,9 @@ function changeText(
   if (senderOf(history, request) === client) {
     const when =
       state.atMs < job.enteredMs
-        ? 'before its job began'
-        : `${formatMs(state.atMs - job.enteredMs)} after its job had begun`;
-    return `${sent(history, request)} ${when}, and this ${verb} its own lock${shortened}`;
+        ? 'before its job started'
+        : `${formatMs(state.atMs - job.enteredMs)} after its job had started`;
+    return `${sent(history, request)} ${when}, which ${verb} its own lock${shortened}`;
   }
   const own = history.jobs.findLast(
     ({ call, enteredMs }) => call.client === request.sender.client && enteredMs < state.atMs,
@@ -206,9 +206,9 @@ function changeText(
   const isLate =
     own !== undefined && leaseOf(history, own).lasts.some((last) => last !== null && last.endMs < state.atMs);
   const when =
-    firstSendOf(history, request) !== request ? ' a second time' : isLate ? ' after its own lease had ended' : '';
+    firstSendOf(history, request) !== request ? ' a second time' : isLate ? ' after its lease had expired' : '';
   const isShared = state.change === 'overwritten' && state.takenBy === null;
-  return `${sent(history, request)}${when}, and this ${isShared ? `wrote to the key while ${client} had the lock` : `${verb} the lock of ${client}${shortened}`}`;
+  return `${sent(history, request)}${when}, which ${isShared ? `wrote to the key while ${client} held the lock` : `${verb} ${client}'s lock${shortened}`}`;
 }
 
 function renewalFacts(history: History, job: Job, { request, ms }: Violation): readonly Sentence[] {
@@ -216,12 +216,12 @@ function renewalFacts(history: History, job: Job, { request, ms }: Violation): r
   const waitedMs = enteredMs - call.calledMs;
   const waited = waitedMs > history.ttlMs / 4 && `${call.client} had waited for ${formatMs(waitedMs)}`;
   if (job.isAborted && history.impairments.length === 0)
-    return [waited, `The lock aborted the signal of ${call.client} after ${formatMs(leftMs - enteredMs)}`];
+    return [waited, `The lock aborted ${call.client}'s job after ${formatMs(leftMs - enteredMs)}`];
   if (ms !== undefined)
-    return [`The renewal comes every ${formatMs(ms)}, but the lease lasts ${formatMs(history.facts.leaseMs)}`];
+    return [`The lock renews every ${formatMs(ms)}, but the lease lasts ${formatMs(history.facts.leaseMs)}`];
   if (request === undefined) return [waited];
   return [
-    `${sent(history, request)}, ${hasFailed(request) ? 'and no later renewal came in time' : 'and this did not extend the key'}`,
+    `${sent(history, request)}, ${hasFailed(request) ? 'and no later renewal came in time' : 'which did not renew the lease'}`,
   ];
 }
 
@@ -247,61 +247,63 @@ function leftKeys({ leftKeys: keys }: History): Sentence {
 }
 
 /** Describes a lock that stays taken for `ms` after its job, and the commands that the job's process sent meanwhile. */
-export function keptText(history: History, job: Job, ms: number): string {
+export function keptText(history: History, job: Job, ms: number): Explained {
+  const [summary, ...observed] = keptFacts(history, job, ms);
+  return explained(summary, { observed });
+}
+
+function keptFacts(history: History, job: Job, ms: number): readonly [summary: string, ...facts: Sentence[]] {
   const { call, leftMs, hasFailed: isFailure } = job;
   const [key] = history.facts.keys;
   const all = requestsOf(history, call.process, leftMs, leftMs + ms);
   const request = all.findLast(
     ({ sender, atMs }) => (sender.client ?? call.client) === call.client && atMs <= call.returnedMs,
   );
-  const opening = `after a job ${isFailure ? 'has failed' : 'has ended'}, its lock stays for ${formatMs(ms)}`;
+  const opening = `after a job ${isFailure ? 'fails' : 'ends'}, its lock stays held for ${formatMs(ms)}`;
   if (request === undefined) {
     const beside = all.filter(({ sender }) => sender.client !== null && sender.client !== call.client);
-    return joined([
+    return [
       opening,
       history.requests.length > 0 &&
         `Its client sends no command ${call.returnedMs > leftMs + ms / 2 ? 'in this time' : 'before the call returns'}`,
       beside.length > 1 && `Another client of the same process sends ${sentText(beside[0]!)} ${beside.length} times`,
-    ]);
+    ];
   }
   const words = request.commands.flat();
   const other = words.find((word) => word.includes(lockNames[0]) && !word.includes(' '));
   const take = requestsOf(history, call.process, call.calledMs, job.enteredMs).findLast((one) =>
     one.commands.flat().includes(key!),
   );
-  return joined([
+  return [
     opening,
     `After the job, its client sends ${sentText(request)}`,
     key != null &&
       other !== undefined &&
       !words.includes(key) &&
       take !== undefined &&
-      `This command has the key ${other}, but the lock has the key ${key}: ${sentText(take)}`,
-  ]);
+      `This command uses the key ${other}, but the lock was acquired with the key ${key}: ${sentText(take)}`,
+  ];
 }
 
-function conditionOf(
-  { clients }: StoryPlan,
-  history: History,
-  violation: Violation,
-  condition: Condition | undefined,
-): Sentence {
-  const { rule, atMs, cause, request } = violation;
-  if (/^(stuck|never-reconnects|works-after-disconnect)$/.test(rule)) return false;
+function faultsBefore({ clients }: StoryPlan, history: History, { atMs }: Violation): readonly string[] {
   const faults = history.faults.filter((fault) => fault.atMs <= atMs).map((fault) => faultText(history, fault));
   const deaths = history.deaths
     .filter(
       ({ process, atMs: diedMs, error }) =>
         error === null && diedMs <= atMs && clients.some((one) => one.process === process && one.end === 'dies'),
     )
-    .map(({ process }) => `the process of ${whoIn(history, process)} dies`);
-  if (faults.length + deaths.length > 0) return `The fault in this story: ${[...faults, ...deaths].join('; ')}`;
-  if (rule === 'kept-after-job') return false;
-  if (condition !== undefined) return `This needs no fault, only ${conditionTexts[condition]}`;
-  if (rule !== 'overlap' || bothReadText(history, violation) !== undefined) return 'This needs no fault';
+    .map(({ process }) => `${whoIn(history, process)}'s process crashes`);
+  return [...faults, ...deaths];
+}
+
+/** Points out that two holders may be intended, because the code may not be a mutex. */
+function scopeNote(history: History, violation: Violation, condition: Condition | undefined): Sentence {
+  const { rule, cause, request } = violation;
+  if (condition === 'one-process') return 'To test a leader election, see docs/own-lock.md#recipes';
+  if (condition !== undefined || rule !== 'overlap' || bothReadText(history, violation) !== undefined) return false;
   const usesOtherKey =
     cause?.kind === 'not-taken' && request?.commands.flat().includes(history.facts.keys[0]!) === false;
   const mayBeIntended =
     cause === undefined || usesOtherKey || (cause.kind === 'changed' && cause.state.takenBy === null);
-  return `This needs no fault${mayBeIntended ? ' (lockbench tests locks with one holder, and no semaphores or shared locks)' : ''}`;
+  return mayBeIntended && 'Only exclusive locks can be tested, not semaphores or shared locks';
 }

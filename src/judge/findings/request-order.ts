@@ -74,5 +74,5 @@ export function ranTwiceText(history: History, { atMs, request, cause }: Violati
   const repeat = history.requests.find((one) => texts.has(one.commands.join()) && isRepeat(one));
   // The sentence about a changed lock says "a second time" itself.
   if (repeat === undefined || (repeat === request && cause?.kind === 'changed')) return undefined;
-  return `A command ran twice: after a lost answer, ${senderOf(history, repeat)} again sent ${sentText(repeat)}`;
+  return `A command ran twice: after a lost reply, ${senderOf(history, repeat)} resent ${sentText(repeat)}`;
 }

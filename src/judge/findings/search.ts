@@ -192,8 +192,8 @@ export class Search {
     if (!this.runner.canPlay({ ...plan, clients: [] }))
       throw new LockbenchError(
         'BAD_ARGUMENT',
-        `--story: a fault of this story cannot be played with this lock in ${this.runner.time} time`,
-        'See "In real time" in docs/simulate.md.',
+        `--story: this test case has a fault that cannot be injected into this lock on the ${this.runner.time === 'real' ? 'wall' : 'simulated'} clock`,
+        'See docs/simulate.md for the faults that each clock supports.',
       );
     const { story, isUndecided } = await this.#findings.tellOne(plan);
     await this.#findings.proveCures(this.#allPlots.map((plot) => plot.story));

@@ -10,7 +10,7 @@ import type { Verdict } from '../stories/judge.js';
 import { leaseOf } from '../stories/lease.js';
 import type { Violation } from '../stories/violation.js';
 import { usesUnwatchedKey } from './identity.js';
-import { effects, faultText, namesIn, requestText, senderOf, whoIn } from './words.js';
+import { effects, faultText, namesIn, displayText, senderOf, whoIn } from './words.js';
 
 const mostEvents = 16;
 
@@ -41,7 +41,7 @@ export function eventsOf(
     ...otherEvents(history),
     ...(history.isVirtual ? expiryEvents(history) : []),
     ...refusals.map(([late, newer]): Told => {
-      const text = `The storage refuses the write of ${late.call.client}, because token ${late.fence} is older than token ${newer.fence}`;
+      const text = `the storage rejects ${late.call.client}'s write, because token ${late.fence} is older than token ${newer.fence}`;
       return { kind: 'refusal', atMs: late.leftMs, text, isKey: true };
     }),
   ];
@@ -89,7 +89,7 @@ function sharedProcesses(history: History, untilMs: number): readonly Told[] {
     .map((names) => ({
       kind: 'client',
       atMs: history.startMs,
-      text: `${names.slice(0, -1).join(', ')} and ${names.at(-1)} are in the same process`,
+      text: `${names.slice(0, -1).join(', ')} and ${names.at(-1)} share a process`,
     }));
 }
 
@@ -102,7 +102,7 @@ function faultEvents(history: History): readonly Told[] {
 
 function expiryEvents(history: History): readonly Told[] {
   return takenSpans(history, 0).flatMap(({ untilMs, endedBy }) =>
-    endedBy === null ? { kind: 'client', atMs: untilMs, text: 'The key of the lock expires' } : [],
+    endedBy === null ? { kind: 'client', atMs: untilMs, text: 'the key expires' } : [],
   );
 }
 
@@ -110,17 +110,17 @@ function otherEvents(history: History): readonly Told[] {
   const { deaths, calls } = history;
   return [
     ...deaths.map(({ process, atMs, error }): Told => {
-      const how = error === null ? 'dies' : `ends, because nobody handles an error: ${error.text}`;
+      const how = error === null ? 'crashes' : `crashes: ${error.text}`;
       return {
         kind: 'trouble',
         atMs: atMs + 1e-6,
-        text: `the process of ${whoIn(history, process)} ${how}`,
+        text: `${whoIn(history, process)}'s process ${how}`,
         place: error?.place ?? null,
         isKey: true,
       };
     }),
     ...history.agings.flatMap(({ atMs, row }): Told[] => {
-      const text = `lockbench makes the row of the lock in the table ${row?.table} four years old`;
+      const text = `lockbench ages the lock's row in the table ${row?.table} by four years`;
       return row === null ? [] : [{ kind: 'trouble', atMs, text, isKey: true }];
     }),
     ...calls.flatMap(({ client, error, returnedMs }): Told[] => {
@@ -143,7 +143,7 @@ function requestEvents(
   const isSeveral = history.facts.servers > 1;
   if (isSeveral && !isCause) return [];
   const who = senderOf(history, request);
-  const text = `${who} ${request.fate === 'hold-command' ? 'has sent' : 'sends'} ${requestText(request)}${isSeveral ? ` on server ${server + 1}` : ''}`;
+  const text = `${who} ${request.fate === 'hold-command' ? 'has sent' : 'sends'} ${displayText(request)}${isSeveral ? ` on server ${server + 1}` : ''}`;
   const isUsual =
     (change === undefined && !hasFailed(request)) ||
     change?.change === 'extended' ||
@@ -161,7 +161,7 @@ function requestEvents(
   };
   const cause = violation?.cause;
   if (cause?.kind !== 'changed' || cause.state.request !== request) return [sent];
-  const effect = `This ${effects[cause.state.change][0]} the lock of ${cause.job.call.client}`;
+  const effect = `this ${effects[cause.state.change][0]} ${cause.job.call.client}'s lock`;
   return [sent, { kind: 'client', atMs: sent.atMs, text: effect, isKey: true }];
 }
 
@@ -192,26 +192,26 @@ function jobEvents(history: History, job: Job, violation: Violation | null): rea
       atMs: enteredMs,
       isKey,
       text: hasKey
-        ? `${client} gets ${lock}${fence === null ? '' : ` with token ${fence}`}${places}`
-        : `${client} begins its job${usesUnwatchedKey(history, job) ? '' : ' without having taken the lock'}`,
+        ? `${client} acquires ${lock}${fence === null ? '' : ` with token ${fence}`}${places}`
+        : `${client} starts its job${usesUnwatchedKey(history, job) ? '' : ' without having acquired the lock'}`,
     },
     ...job.extensions.map(({ returnedMs }): Told => ({
       kind: 'client',
       atMs: returnedMs,
-      text: `extend tells ${client} that it still has the lock`,
+      text: `extend tells ${client} that it still holds the lock`,
       sameAs: `extend ${client}`,
     })),
-    job.isAborted && { kind: 'client', atMs: leftMs, text: `The lock aborts the signal of ${client}`, isKey },
+    job.isAborted && { kind: 'client', atMs: leftMs, text: `the lock aborts ${client}'s job`, isKey },
     isLate && {
       kind: 'client',
       atMs: next.enteredMs + 1e-6,
-      text: `${client} still works, although its lease has ended`,
+      text: `${client} is still working, although its lease has expired`,
     },
     !hasDied &&
       !job.isAborted && {
         kind: job.hasFailed ? 'trouble' : 'client',
         atMs: leftMs,
-        text: `${client} has finished its job${job.hasFailed ? ' with an error' : ''}`,
+        text: `${client} finishes its job${job.hasFailed ? ' with an error' : ''}`,
       },
   ];
   return events.filter((one) => one !== false);
@@ -221,43 +221,43 @@ function conclusionOf({ rule, clients: [first = 'Nobody', second], ms = 0, job }
   const time = formatMs(ms);
   switch (rule) {
     case 'overlap':
-      return `${first === second ? `Two jobs of ${first}` : `${second} and ${first}`} work at the same time`;
+      return `${first === second ? `two jobs of ${first}` : `${second} and ${first}`} both hold the lock`;
     case 'foreign-write':
-      return `${first} still works, and its lease is valid`;
+      return `${first} is still working, and its lease is valid`;
     case 'granted-late':
-      return `The lease of ${first} has already ended`;
+      return `${first}'s lease has already expired`;
     case 'late-write':
-      return `${first} writes its result, although its lease has ended`;
+      return `${first} writes its result, although its lease has expired`;
     case 'renewal-stops':
       return job?.isAborted === true
         ? `${first} cannot finish its job, although nothing has failed`
-        : `${first} still works, but its lease was not extended`;
+        : `${first} is still working, but its lease was not renewed`;
     case 'fence-not-growing':
-      return `The token of ${first} is not larger than that of ${second === first ? 'its earlier job' : second}`;
+      return `${first}'s token is not larger than that of ${second === first ? 'its earlier job' : second}`;
     case 'never-expires':
       return ms === Infinity
-        ? 'Nobody has the lock, but it stays taken for ever'
-        : `The lock stays taken for at least ${time}`;
+        ? 'no job is running, but the lock never expires'
+        : `the lock stays held for at least ${time}`;
     case 'never-returns':
-      return `The call of ${first} has not returned for ${time}`;
+      return `${first}'s call has not returned for ${time}`;
     case 'renewal-goes-on':
-      return `Nobody has worked for ${time}, but the lock is extended again and again`;
+      return `no job has run for ${time}, but the lock is still being renewed`;
     case 'works-after-disconnect':
-      return `${second} still works, although its lock has ended with its connection`;
+      return `${second} is still working, although it lost the lock with its connection`;
     case 'no-signal':
-      return `${first} still works, although ${second} has taken its lock`;
+      return `${first} is still working, although ${second} has acquired its lock`;
     case 'crashes':
-      return 'In production, the program would have to be started again';
+      return 'in production, the process would need a restart';
     case 'blocks-itself':
-      return 'Nobody works, but the keys of refused attempts block the lock';
+      return 'no job is running, but keys left by failed acquires block the lock';
     case 'kept-after-job':
-      return `The lock of ${first} stays for ${time} after its job`;
+      return `${first}'s lock stays held for ${time} after its job`;
     case 'slow-recovery':
     case 'lost-wake-up':
-      return `The lock has been free for ${time}`;
+      return `the lock has been available for ${time}`;
     case 'stuck':
-      return `${first} has waited for ${time}, and no timeout ends this`;
+      return `${first} has waited for ${time} without timing out`;
     default:
-      return `${first} has not got the lock for ${time}, although nobody works`;
+      return `${first} has been unable to acquire for ${time}, although no job is running`;
   }
 }

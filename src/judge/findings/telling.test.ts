@@ -30,9 +30,9 @@ describe('a finding', () => {
       refused('$-1'),
       'lock.mjs:3',
       undefined,
-      /B began its job.* its last command had not taken the lock/,
+      /B started its job.* its last command had not acquired the lock/,
     ],
-    ['fails-open', refused('-BUSY'), 'lock.mjs:3', undefined, /B began its job.*BUSY/],
+    ['fails-open', refused('-BUSY'), 'lock.mjs:3', undefined, /B started its job.*BUSY/],
     [
       'released-early',
       new Written().holds('A', 10, 900).deletes('A', 500).holds('B', 600, 700),
@@ -60,11 +60,11 @@ describe('a long job as the condition of a mistake', () => {
   ])('is judged by replays of a lock that fails %s', async (_, fails, isNamed) => {
     const play = (story: StoryPlan) => Promise.resolve(fails(story) ? lateRelease().history : passing);
     const { findings } = await tellingOf(plan, lateRelease().history, { strict: {}, lockFile: null, play });
-    expect(findings[0].finding.text?.endsWith(', only a job that takes longer than the TTL')).toBe(isNamed);
+    expect(findings[0].finding.explanation?.trigger?.includes('longer than the TTL')).toBe(isNamed);
   });
 
   it('is not named without a replay', async () => {
-    expect((await told(lateRelease()))[0].finding.text).toMatch(/This needs no fault$/);
+    expect((await told(lateRelease()))[0].finding.explanation?.trigger).toBe('No fault was injected');
   });
 });
 
@@ -88,7 +88,7 @@ it.each([
   const written = new Written().sends('C', 1, 'DECR holders', ':0').sends('C', 5, 'DECR holders', ':-1');
   written.history.requests[0].fate = fate;
   const [{ finding }] = await told(written.holds('A', 10, 500).holds('B', 20, 200));
-  expect(/A command ran twice: .* C again sent DECR holders → -1 \(lock.mjs:1\)/.test(finding.text ?? '')).toBe(isTold);
+  expect(/A command ran twice: .* C resent DECR holders → -1 \(lock.mjs:1\)/.test(finding.text ?? '')).toBe(isTold);
 });
 
 it('an owner check disables the DEL of a former holder, and not that of the holder', async () => {

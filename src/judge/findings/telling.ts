@@ -1,6 +1,5 @@
 /** Turns the record of a test run into findings with their stories. */
 import { relative } from 'node:path';
-import { hideSecrets } from '../../base/passwords.js';
 import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
 import type { LockFinding, LockFindingName, Story, Trouble } from '../../contract/index.js';
 import { faultKinds } from '../stories/faults.js';
@@ -84,7 +83,7 @@ export async function tellingOf(plan: StoryPlan, history: History, setup: Tellin
       isMistake: isMistakeName(name),
       rule,
       kind: suspect.kind,
-      text: hideSecrets(describe(plan, history, violation, await replay(plan, history, violation, setup))),
+      ...describe(plan, history, violation, await replay(plan, history, violation, setup)),
       ...(ms === undefined || ms === Infinity ? {} : { ms: Math.round(ms) }),
       ...(request === undefined ? {} : { command: requestText(request) }),
       ...(place === null ? {} : { place: placeText(place), file: relative('', place.file) }),

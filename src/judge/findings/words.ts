@@ -23,6 +23,15 @@ export function requestText({ commands, answers, fate }: Request): string {
   );
 }
 
+/** Like `requestText`, but with Redis command names in capitals, so that they stand out in a sentence. */
+export function displayText(request: Request): string {
+  const commands = request.commands.map(([name = '', ...rest]) => [
+    /^\w+$/.test(name) ? name.toUpperCase() : name,
+    ...rest,
+  ]);
+  return requestText({ ...request, commands });
+}
+
 function shortened(text: string, length: number): string {
   return text.length > length ? `${text.slice(0, length)}…` : text;
 }
@@ -40,7 +49,7 @@ function commandText(words: readonly string[]): string {
 
 function answerText(answer: string): string {
   const [first = '', second = ''] = Buffer.from(answer, 'latin1').toString().split('\r\n');
-  if (first === '') return 'no answer';
+  if (first === '') return 'no reply';
   if (first === '$-1' || first === '*-1' || first === '_') return 'nil';
   // Shows a short list of one-line answers, such as those of EXEC, because they say whether the lock was taken.
   if (/^\*[1-3]\r\n(([:+].*|_|\$-1)\r\n)+$/.test(answer))
@@ -54,10 +63,10 @@ export function shortTokens(text: string): string {
   return text.replaceAll(/\b(?=\d*[a-f-])([\da-f]{4})[\da-f-]{16,}([\da-f-]{4})/g, '$1…$2');
 }
 
-/** Formats a request with its source line, for example as "del the-lock → 1 (lock.mjs:11)". */
+/** Formats a request with its source line, for example as "DEL the-lock → 1 (lock.mjs:11)". */
 export function sentText(request: Request): string {
   const { place } = request.sender;
-  return `${requestText(request)}${place === null ? '' : ` (${placeText(place)})`}`;
+  return `${displayText(request)}${place === null ? '' : ` (${placeText(place)})`}`;
 }
 
 /** Returns the clients of a process that have asked for the lock by `untilMs`. */
@@ -79,7 +88,7 @@ export function senderOf(history: History, { process, sender, atMs }: Request): 
   const isOutside = history.isVirtual && sender.place !== null;
   const [first, ...others] = namesIn(history, process, atMs);
   const client = sender.client ?? (open.length === 1 && others.length === 0 && !isOutside ? open[0].client : null);
-  return client ?? (first === undefined ? 'a new process' : `the process of ${first}`);
+  return client ?? (first === undefined ? 'a new process' : `${first}'s process`);
 }
 
 export function faultText(history: History, { kind, process, server, forMs }: History['faults'][number]): string {
@@ -90,7 +99,7 @@ export function faultText(history: History, { kind, process, server, forMs }: Hi
 
 /** The verb for each kind of change to a lock, in the present tense and in the past tense. */
 export const effects = {
-  taken: ['takes', 'took'],
+  taken: ['acquires', 'acquired'],
   deleted: ['deletes', 'deleted'],
   overwritten: ['overwrites', 'overwrote'],
   extended: ['extends', 'extended'],

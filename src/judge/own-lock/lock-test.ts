@@ -31,8 +31,8 @@ export function lockTestMs(strategy: StrategyPlan): number {
 
 /** Returns why the lock cannot run in simulated time. Null if no reason is known in advance. */
 function whyRealTime({ file, backend }: StrategyPlan): string | null {
-  if (backend !== 'redis') return `${backends[backend].product} cannot run in virtual time`;
-  return file!.startsWith('exec:') ? 'a program cannot run in virtual time' : null;
+  if (backend !== 'redis') return `${backends[backend].product} cannot run on a simulated clock`;
+  return file!.startsWith('exec:') ? 'a program cannot run on a simulated clock' : null;
 }
 
 /** Maximum number of stories in real time, so that the search takes about a minute. */
@@ -58,10 +58,10 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
   const [other] = (await lookAtLock(strategy)).servers;
   let reason = whyRealTime(strategy);
   // Do not simulate a lock that also connects to outside servers. Those connections could reach a simulated server.
-  if (other !== undefined) reason ??= `a lock that connects to ${other.address} cannot run in virtual time`;
+  if (other !== undefined) reason ??= `a lock that connects to ${other.address} cannot run on a simulated clock`;
   if (reason === null)
     try {
-      onPhase?.('looking for mistakes in virtual time');
+      onPhase?.('injecting faults on a simulated clock');
       const { test } = await simulate({
         strategy,
         signal,
@@ -77,7 +77,7 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
       // Only the first sentence of the message fits into the note.
       [reason] = error.message.split(/\.(?: (?=[A-Z])|$)/);
     }
-  onPhase?.(strategy.failover === undefined ? realTimePhase : 'looking for mistakes in real time');
+  onPhase?.(strategy.failover === undefined ? realTimePhase : 'injecting faults on the wall clock');
   const search = other === undefined && mayBeInDrill(request) ? testOnOwnServers : testInRealTime;
   const { test } = await search(request, { isCompared, ...(stories === null ? {} : { stories }) });
   signal.throwIfAborted();
@@ -105,7 +105,9 @@ async function testOnOwnServers(request: LockTestRequest, options: RealOptions):
   } catch (error) {
     if (!allowsFallback(error, signal)) throw error;
     const [why] = error.message.split('\n');
-    request.onPhase?.(`looking for mistakes on your servers, so cause no failover yet. Ours cannot be used: ${why}`);
+    request.onPhase?.(
+      `testing for bugs on your servers, so do not start a failover yet. Local servers cannot be used: ${why}`,
+    );
     return testInRealTime(request, options);
   }
 }
@@ -118,7 +120,7 @@ function storiesPerTest(): number | null {
   throw new LockbenchError(
     'BAD_ARGUMENT',
     `BENCH_STORIES: got ${JSON.stringify(text)}, expected a whole number of at least ${allTroubles.length}`,
-    'Remove this environment variable to try each fault at each step.',
+    'Remove this environment variable to inject each fault at every injection point.',
   );
 }
 
@@ -135,7 +137,7 @@ type RealOptions = Partial<
   Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'kinds' | 'asked' | 'onProgress' | 'isCompared'>
 >;
 
-export const realTimePhase = `looking for mistakes in real time (about ${usualMs.real / 1000} s)`;
+export const realTimePhase = `injecting faults on the wall clock (about ${usualMs.real / 1000} s)`;
 
 export async function testInRealTime(
   request: RealSetup,
@@ -184,7 +186,7 @@ export async function testInRealTime(
 function withMovedHint(error: unknown): unknown {
   if (!(error instanceof LockbenchError) || error.code !== 'BAD_PLUGIN') return error;
   const hint =
-    'The servers answered MOVED, because only one primary of a Redis Cluster stores a key. ' +
+    'The servers replied MOVED, because only one primary of a Redis Cluster stores a key. ' +
     'Use one client for the whole cluster, such as new Redis.Cluster(urls). For independent servers, use --topology quorum.';
   return new LockbenchError(error.code, error.message, hint, { cause: error });
 }
@@ -198,7 +200,7 @@ function withAdvice(error: unknown, { backend }: StrategyPlan, others: readonly 
   return backend === 'postgres' && /(relation|function|schema) .* does not exist/.test(error.message)
     ? changed(
         error.message,
-        'Create the tables of your app with --sql FILE, or export a function setup from your lock file.',
+        'Create the tables of your app with --sql FILE, or export a setup function from your adapter.',
       )
     : error;
 }

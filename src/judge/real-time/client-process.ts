@@ -99,7 +99,7 @@ export class ClientProcess {
     throw new LockbenchError(
       'BAD_PLUGIN',
       `${where}: ${opened.text}`,
-      `The file ${documentPath('own-lock.md')} describes what a lock file must export.`,
+      `The file ${documentPath('own-lock.md')} describes what an adapter must export.`,
     );
   }
 

@@ -34,7 +34,7 @@ export interface Prober {
   readonly isVirtual: boolean;
   probe(story: StoryPlan, facts: LockFacts): Promise<Probe>;
   /** Describes a lock that stays taken for `ms` after its job has ended. */
-  keptText(history: History, job: Job, ms: number): string;
+  keptText(history: History, job: Job, ms: number): Pick<LockFinding, 'text' | 'explanation'>;
 }
 
 export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingSuffixes' | 'handOverMs'>> {
@@ -129,8 +129,8 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
   });
   let facts = factsFor(lease);
   const noteKept = (name: LockFinding['name'], history: History, ms: number): void => {
-    const text = prober.keptText({ ...history, facts }, history.jobs[0]!, ms);
-    notes.push({ name, isMistake: false, rule: 'kept-after-job', ms: Math.round(ms), text });
+    const texts = prober.keptText({ ...history, facts }, history.jobs[0]!, ms);
+    notes.push({ name, isMistake: false, rule: 'kept-after-job', ms: Math.round(ms), ...texts });
   };
   if (facts.keptMs > 0 && facts.keptMs < Infinity) {
     const isUntouched = Math.abs(facts.keptMs + probeJobMs - firstMs) < 30 && !(await renewsKeptLock(prober, facts));
@@ -184,16 +184,14 @@ export async function knowsExtend(prober: Prober, { facts }: Learned): Promise<b
 function refuseUnusable({ calls, jobs, deaths, facts, requests, handshakeError }: History): void {
   const reply = jobs.length === 0 ? lastErrorReply(requests, handshakeError) : null;
   const refuse = (what: string, guess: string): never => {
-    const hint = reply === null ? guess : `The lock was never acquired. The server's last error reply was: ${reply}`;
-    const error = deaths[0]?.error ?? calls.findLast((call) => call.error !== null)?.error;
-    const place = error?.place == null ? '' : `${error.place.file}:${error.place.line}: `;
-    throw new LockbenchError(
-      'BAD_PLUGIN',
-      error == null
-        ? what
-        : `${place}${calls.length === 0 || error.text.startsWith('the lock ') ? '' : 'the lock threw an error: '}${error.text}`,
-      error?.text.startsWith('the lock ') === true ? 'A lock must not end the process without a fault.' : hint,
-    );
+    const crash = deaths[0]?.error;
+    const advice = crash == null || calls.length === 0 ? guess : 'A lock must not end the process without a fault.';
+    const hint = reply === null ? advice : `The lock was never acquired. The server's last error reply was: ${reply}`;
+    const error = crash ?? calls.findLast((call) => call.error !== null)?.error;
+    if (error == null) throw new LockbenchError('BAD_PLUGIN', what, hint);
+    const place = error.place === null ? '' : `${error.place.file}:${error.place.line}: `;
+    const event = crash == null ? 'the lock threw an error: ' : 'the process crashed: ';
+    throw new LockbenchError('BAD_PLUGIN', `${place}${calls.length === 0 ? '' : event}${error.text}`, hint);
   };
   const [acquire, release] = facts.runsJobs ? ['withLock', 'withLock'] : ['acquire', 'release'];
   const servers = 'If the lock needs more servers, add --nodes or --topology.';
@@ -203,17 +201,17 @@ function refuseUnusable({ calls, jobs, deaths, facts, requests, handshakeError }
   }
   if (calls.length === 0 || calls[0]!.returnedMs === Infinity)
     refuse(
-      `${calls.length === 0 ? 'the function of the file' : acquire} did not return, although the lock was free`,
-      `Check that the lock connects to the servers that lockbench names. ${servers}`,
+      `${calls.length === 0 ? "the adapter's function" : acquire} did not return, although nobody held the lock`,
+      `Check that the lock connects to the servers that lockbench provides. ${servers}`,
     );
   if (facts.runsJobs)
     refuse(
-      'withLock returned without calling its third argument, although the lock was free',
+      'withLock returned without calling its third argument, although nobody held the lock',
       `lockbench calls withLock(name, ttlMs, job), which must run the job. If yours has other parameters, wrap it in such a function. ${servers}`,
     );
   refuse(
-    'acquire returned nothing, although the lock was free',
-    `If the client gets the lock, acquire must return it. ${servers}`,
+    'acquire returned nothing, although nobody held the lock',
+    `On success, acquire must return the lock. ${servers}`,
   );
 }
 

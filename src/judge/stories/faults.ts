@@ -149,13 +149,13 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     needsOnlyProcess: true,
     at: both,
     begin: (hit) => (hit.die(), 'die'),
-    text: (who) => `the process of ${who} dies`,
+    text: (who) => `${who}'s process crashes`,
   },
   error: {
     trouble: 'server-errors',
     at: ['command'],
     begin: (hit) => (hit.impair('server'), 'refuse'),
-    text: (who, server) => `${server} answers one command of ${who} with an error`,
+    text: (who, server) => `${server} replies to one of ${who}'s commands with an error`,
   },
   'short-pause': {
     trouble: 'none',
@@ -164,7 +164,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     lasts: () => brieflyMs,
     rival: 'always',
     begin: pause,
-    text: (who, _, time) => `the process of ${who} stands still for ${time}`,
+    text: (who, _, time) => `${who}'s process stalls for ${time}`,
   },
   'pause-holder': {
     trouble: 'paused',
@@ -173,21 +173,21 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     at: both,
     lasts: pastLease,
     begin: pause,
-    text: (who, _, time) => `the process of ${who} stands still for ${time}`,
+    text: (who, _, time) => `${who}'s process stalls for ${time}`,
   },
   'late-command': {
     trouble: 'slow-answers',
     at: ['command'],
     lasts: ({ beforeMs }) => beforeMs + lateMs,
     begin: (hit) => (hit.impair('slow'), 'hold-command'),
-    text: (who, server, time) => `a command of ${who} takes ${time} to reach ${server}`,
+    text: (who, server, time) => `a command from ${who} takes ${time} to reach ${server}`,
   },
   'cut-replies': {
     trouble: 'lost-answer',
     followsCommand: true,
     at: ['command'],
     begin: (hit) => (hit.breaks(), 'lose-answer'),
-    text: (who, server) => `the connection from ${who} to ${server} breaks before the answer arrives`,
+    text: (who, server) => `${who}'s connection to ${server} drops before the reply arrives`,
   },
   'script-flush': {
     trouble: 'restart',
@@ -199,7 +199,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
       for (const server of hit.everyServer) hit.stage.forgetScripts(server);
     },
     text: (_, server, __, { facts }) =>
-      `${facts.servers > 1 ? 'each server' : server} forgets its scripts, as after a restart`,
+      `${facts.servers > 1 ? 'each server' : server} loses its script cache, as after a restart`,
   },
   'silent-connection': {
     trouble: 'silent-connection',
@@ -207,14 +207,13 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     at: ['command'],
     lasts: () => silenceMs,
     begin: (hit) => (hit.breaks('silence'), 'go-silent'),
-    text: (who, server, time) =>
-      `the connection from ${who} to ${server} stops working for ${time}, but nobody is told`,
+    text: (who, server, time) => `${who}'s connection to ${server} hangs for ${time} without an error`,
   },
   'lost-command': {
     trouble: 'lost-command',
     at: ['command'],
     begin: (hit) => (hit.breaks(), 'lose-command'),
-    text: (who, server) => `the connection from ${who} to ${server} breaks before a command arrives`,
+    text: (who, server) => `${who}'s connection to ${server} drops before a command arrives`,
   },
   'late-answer': {
     trouble: 'slow-answers',
@@ -222,7 +221,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     at: ['command'],
     lasts: pastLease,
     begin: (hit) => (hit.impair('slow'), 'hold-answer'),
-    text: (who, server, time) => `an answer of ${server} takes ${time} to reach ${who}`,
+    text: (who, server, time) => `a reply from ${server} takes ${time} to reach ${who}`,
   },
   restart: {
     trouble: 'restart',
@@ -244,7 +243,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     lasts: (_, facts) => longMs(facts),
     isForGood: true,
     begin: (hit) => hit.cut([hit.process], hit.everyServer),
-    text: (who, _, __, { facts }) => `from now on, ${who} cannot reach ${facts.serverName ?? 'Redis'}`,
+    text: (who, _, __, { facts }) => `${who} is permanently cut off from ${facts.serverName ?? 'Redis'}`,
   },
   'errors-for-good': {
     trouble: 'server-errors',
@@ -252,7 +251,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     lasts: (_, { leaseMs }) => Math.max(3 * leaseMs, 35_000),
     isForGood: true,
     begin: (hit) => hit.refuseAll(),
-    text: (who, _, __, { facts }) => `from now on, ${facts.serverName ?? 'Redis'} answers ${who} only with errors`,
+    text: (who, _, __, { facts }) => `${facts.serverName ?? 'Redis'} starts rejecting all of ${who}'s commands`,
   },
   'fast-clock': {
     trouble: 'different-clocks',
@@ -260,7 +259,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     at: ['load'],
     lasts: clockErrorMs,
     begin: ({ stage, process, forMs }) => stage.setClock(process, forMs),
-    text: (who, _, time) => `the clock of ${who} is ${time} fast`,
+    text: (who, _, time) => `${who}'s clock is ${time} fast`,
   },
   'slow-clock': {
     trouble: 'different-clocks',
@@ -268,7 +267,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
     at: ['load'],
     lasts: clockErrorMs,
     begin: ({ stage, process, forMs }) => stage.setClock(process, -forMs),
-    text: (who, _, time) => `the clock of ${who} is ${time} slow`,
+    text: (who, _, time) => `${who}'s clock is ${time} slow`,
   },
   partition: {
     trouble: 'partition',
@@ -350,7 +349,7 @@ export const severeFaults: Readonly<Record<string, FaultKind>> = {
     ...ofServers,
     trouble: 'power-loss',
     begin: (hit) => restart(hit, [hit.server], 500),
-    text: (_, server) => `${server} loses its power, and restarts without the changes of the last 0.5 s`,
+    text: (_, server) => `${server} loses power, and restarts without the changes of the last 0.5 s`,
   },
   flushall: {
     ...ofServers,
@@ -387,7 +386,7 @@ export const severeFaults: Readonly<Record<string, FaultKind>> = {
       hit.impair('slow', hit.everyProcess);
       hit.stage.servers!.freeze(hit.server, hit.forMs);
     },
-    text: (_, server, time) => `${server} is silent for ${time}`,
+    text: (_, server, time) => `${server} is unresponsive for ${time}`,
   },
   'promote-lagging': {
     trouble: 'promote-lagging',

@@ -31,7 +31,7 @@ it('reads a story that users have stored', () => {
 });
 
 it.each([
-  ['p1@0+400,pawse@p1.2', '"pawse@p1.2" is not a part of a story'],
+  ['p1@0+400,pawse@p1.2', '"pawse@p1.2" is not a valid part'],
   ['ttl=1000', 'no client'],
   ['ttl=5,p1@0+400', 'at least 1000 ms'],
 ])('refuses the story %s', (text, message) => expect(() => parseStory(text, kinds)).toThrow(message));

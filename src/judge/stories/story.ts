@@ -91,7 +91,7 @@ export function parseStory(text: string, kinds: readonly string[]): StoryPlan {
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `--story: ${why}`,
-      'Copy the whole story from the report, such as --story ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250',
+      'Copy the whole test case from the report, such as --story ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250',
     );
   };
   const story = {
@@ -113,12 +113,12 @@ export function parseStory(text: string, kinds: readonly string[]): StoryPlan {
     else if (rival !== null) story.rivals.push(Number(rival[1]));
     else if (fault !== null && kinds.includes(kind))
       story.faults.push({ kind, process: +fault[2]!, step: +fault[3]!, forMs: +(fault[4] ?? 0) });
-    else refuse(`${JSON.stringify(part)} is not a part of a story`);
+    else refuse(`${JSON.stringify(part)} is not a valid part of a test case`);
   }
-  if (story.clients.length === 0) refuse('the story has no client');
+  if (story.clients.length === 0) refuse('the test case has no client');
   if (story.clients.length + story.rivals.length > mostClients)
-    refuse(`the story has more than ${mostClients} clients`);
-  if (story.ttlMs < 1000) refuse('the TTL of a story must be at least 1000 ms');
+    refuse(`the test case has more than ${mostClients} clients`);
+  if (story.ttlMs < 1000) refuse('the TTL of a test case must be at least 1000 ms');
   return story;
 }
 

@@ -45,9 +45,9 @@ export function kindsOf(faults: readonly string[]): readonly string[] {
     const near = nearest(name, searched);
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      `the search for mistakes has no fault ${JSON.stringify(name)}`,
-      `${near.length > 0 ? `Did you mean ${near.join(' or ')}? ` : ''}Possible are ${searched.join(', ')}. ` +
-        `Plots are played without --fault. For faults of real servers, see ${commandLine('list faults')}`,
+      `simulate has no fault ${JSON.stringify(name)}`,
+      `${near.length > 0 ? `Did you mean ${near.join(' or ')}? ` : ''}Available faults: ${searched.join(', ')}. ` +
+        `Base cases run without --fault. For faults on real servers, see ${commandLine('list faults')}`,
     );
   });
 }

@@ -200,13 +200,13 @@ export class Payment {
     const bar = this.scene.begin('asks', lane);
     const isPaused = choice.worker === 'before-answer' && lane === 0 && !this.#hasPaused;
     if (isPaused) {
-      this.#tell(`${name} asks for the lock`);
+      this.#tell(`${name} requests the lock`);
       this.#pause(worker);
     }
     const held = await lock.acquire(lockNames[0], ttlMs, 0);
     bar.untilMs = time.nowMs;
     if (held) return held;
-    if (isPaused) this.#tell(`${name} reads the answers, sees that it is too late, and does not take the lock`, 'good');
+    if (isPaused) this.#tell(`${name} reads the replies, sees that it is too late, and gives up the lock`, 'good');
     else if (!this.#refused.has(worker)) this.#tell(`${name} wants the lock, too, and must wait`);
     this.#refused.add(worker);
     return null;
@@ -218,7 +218,7 @@ export class Payment {
     this.#hasPaused = true;
     process.pauseUntil(endMs);
     this.scene.begin('pause', lane, endMs);
-    this.#tell(`${name} stands still for ${pauseMs / 1000} seconds, as programs sometimes do`, 'trouble');
+    this.#tell(`${name} stalls for ${pauseMs / 1000} seconds, as programs sometimes do`, 'trouble');
   }
 
   async #useLock(worker: Worker, token: bigint | null): Promise<void> {
@@ -226,7 +226,7 @@ export class Payment {
     const { time } = this.setup;
     const count = this.#servers.length;
     const places = count === 1 ? '' : `: ${this.scene.countStoredBy(lane)} of ${count} servers agree`;
-    this.#tell(`${name} gets the lock${token === null ? '' : ` with number ${token}`}${places}`);
+    this.#tell(`${name} acquires the lock${token === null ? '' : ` with number ${token}`}${places}`);
     const endMs = time.nowMs + freeMsOf(this.#servers.map((server) => server.leftMs(this.setup.lockKey)));
     const valid = this.scene.begin('holds', lane, endMs);
     const late = this.scene.begin('late', lane);
@@ -234,7 +234,7 @@ export class Payment {
     this.#newestHolder = worker;
     const expiry = time.schedule(endMs - time.nowMs, null, () => {
       if (this.#newestHolder === worker)
-        this.#tell(`the lock of ${name} expires, as every lock does after ${ttlMs / 1000} second`, 'trouble');
+        this.#tell(`${name}'s lock expires, as every lock does after ${ttlMs / 1000} second`, 'trouble');
     });
     await this.#collect(worker, token);
     expiry.isCancelled = true;

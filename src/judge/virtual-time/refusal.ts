@@ -10,14 +10,14 @@ import { backendOfVariables } from '../../backends/registry.js';
  * @param what Describes the lock, for example "a lock that starts threads".
  */
 export function notSimulated(what: string): LockbenchError {
-  return new LockbenchError('BAD_PLAN', `${what} cannot run in virtual time`);
+  return new LockbenchError('BAD_PLAN', `${what} cannot run on a simulated clock`);
 }
 
 /** Returns the error for a lock that connects to a server which does not belong to the simulation. */
 export function otherServer(address: string): LockbenchError {
   return new LockbenchError(
     'OTHER_SERVER',
-    `a lock that connects to ${address} cannot run in virtual time, because lockbench has not named this server. Nothing was sent there`,
+    `a lock that connects to ${address} cannot run on a simulated clock, because lockbench did not provide this server. Nothing was sent there`,
     `${envAdvice}.`,
   );
 }
@@ -52,7 +52,7 @@ export function lockWords(strategy: StrategyPlan): readonly string[] {
 
 export function realTimeHint(strategy: StrategyPlan): string {
   const words = lockWords(strategy).map(shellQuoted).join(' ');
-  return `Test it in real time: ${commandLine(strategy.env === undefined ? `--strategy ${words}` : `simulate ${words} --real-time`)}`;
+  return `Test it on the wall clock: ${commandLine(strategy.env === undefined ? `--strategy ${words}` : `simulate ${words} --real-time`)}`;
 }
 
 /**

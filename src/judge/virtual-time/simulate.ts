@@ -175,7 +175,8 @@ function whyNoEffectIn(
   test: LockTest | null,
 ): string | null {
   if (findings.some(({ isMistake }) => isMistake) || stories === 0) return null;
-  if (story !== undefined) return coverage.undecided > 0 ? 'the story reached its limit before it had a result' : null;
+  if (story !== undefined)
+    return coverage.undecided > 0 ? 'the test case reached its limit before it had a result' : null;
   if (asked == null) return null;
   const kinds = Object.entries(faultKinds).filter(
     ([name, { trouble }]) => names?.includes(name) ?? asked.includes(trouble),
@@ -188,8 +189,8 @@ function whyNoEffectIn(
   if (kinds.some(([name]) => coverage.played[name] !== undefined)) return null;
   const [name, { needs, requires }] = kinds[0]!;
   if (coverage.time === 'real' && (needs === 'servers' || needs === 'replicas'))
-    return `${name} changes the server itself, which stories in real time share. A benchmark can do that: see ${commandLine('list faults')}`;
-  return requires === undefined ? 'the fault did not happen in any story' : `${name} needs ${requires}`;
+    return `${name} changes the server itself, which wall-clock test cases share. A benchmark can do that: see ${commandLine('list faults')}`;
+  return requires === undefined ? 'the fault was not injected in any test case' : `${name} needs ${requires}`;
 }
 
 export function simulationOf(
@@ -220,7 +221,7 @@ export function simulationOf(
 }
 
 /**
- * Throws if the lock cannot run in virtual time. Also throws if a failover is requested for a lock without replicas.
+ * Throws if the lock cannot run on a simulated clock. Also throws if a failover is requested for a lock without replicas.
  */
 export function checkSimulation(strategy: StrategyPlan, asked: readonly Trouble[]): void {
   const { label, backend } = strategy;
@@ -236,7 +237,7 @@ export function checkSimulation(strategy: StrategyPlan, asked: readonly Trouble[
   if (isPossible) return;
   throw new LockbenchError(
     'BAD_ARGUMENT',
-    `${label} cannot run in virtual time, which works only for locks on Redis servers without Sentinel or Cluster`,
+    `${label} cannot run on a simulated clock, which works only for locks on Redis servers without Sentinel or Cluster`,
     realTimeHint(strategy),
   );
 }

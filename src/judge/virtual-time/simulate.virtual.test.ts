@@ -295,7 +295,7 @@ export async function withLock(key, ttlMs, job) {
     });
     expect(found?.mistake, message).toBe('crashes');
     expect(isBroken).toBe(false);
-    expect(message).toMatch(/an error that nobody handles ends the program\. Error: /);
+    expect(message).toMatch(/Cause +The process ended with: Error: /);
   });
 
   eachCase(
@@ -325,8 +325,8 @@ export default async () => {
     release: ({ key }) => client.del(key),
   };
 };`);
-    expect(message).toMatch(/sends DEL the-lock → 1 {2}\(line 6\)/);
-    expect(message).toMatch(/sends SET the-lock .* OK {2}\(line 5\)/);
+    expect(message).toMatch(/sends DEL the-lock → 1 +line 6/);
+    expect(message).toMatch(/sends SET the-lock .* OK +line 5/);
   });
 
   it('blames a missing timeout on the client, and not on the lock', { tags: ['long'] }, async () => {
@@ -339,7 +339,7 @@ export default async () => {
     const careful = await play({ withLock: `if (${take}) await job().finally(() => ${free});` }, { stories: 1 });
     const careless = await play({ withLock: `if (${take}) await job().then(() => ${free});` }, { stories: 1 });
     expect([careful.staysAfterFailedJob, careless.staysAfterFailedJob]).toEqual([false, true]);
-    expect(careless.message).toContain('after a job has failed, its lock stays for 1.00s');
+    expect(careless.message).toContain('after a job fails, its lock stays held for 1.00s');
   });
 
   it('tells whether a cron job can run twice', { tags: ['long'] }, async () => {
@@ -407,7 +407,7 @@ export default async () => {
   it('tells how the storage refuses a late write', async () => {
     const { refusal } = await simulateLock('single-fenced', { fault: 'pause-before-write', stories: 33 });
     const told = refusal!.events.filter(({ kind }) => kind === 'refusal').map(({ text }) => text);
-    expect(told[0]).toMatch(/^The storage refuses the write of [ABC], because token \d+ is older than token \d+$/);
+    expect(told[0]).toMatch(/^the storage rejects [ABC]'s write, because token \d+ is older than token \d+$/);
   });
 
   it('shortens long tokens so that they still differ', { tags: ['long'] }, async () => {
@@ -431,11 +431,11 @@ export default async () => {
     const again = await play(file, { story: first.found!.text! });
     expect(again.found).toEqual(first.found);
     expect(first.message).toContain(` --env REDIS_URL --story ${first.found!.text}`);
-    expect(first.message).toMatch(/This deletes the lock of [ABC]|[ABC] gets the lock, but its key is already gone/);
+    expect(first.message).toMatch(/this deletes [ABC]'s lock/);
   });
 
-  it('refuses what cannot run in virtual time', async () => {
-    await expect(simulateLock('etcd')).rejects.toThrow('etcd cannot run in virtual time');
+  it('refuses what cannot run on a simulated clock', async () => {
+    await expect(simulateLock('etcd')).rejects.toThrow('etcd cannot run on a simulated clock');
     await expect(simulateLock('single', { fault: 'promote-lagging' })).rejects.toThrow('needs a primary with replicas');
   });
 
@@ -462,14 +462,14 @@ export default async () => {
 
   eachCase(
     [
-      ['released-early', `if (${take}) try { return job(); } finally { await ${free}; }`, 'after its job had begun'],
-      long(['not-refused', `${take}; await job();`, 'its last command had not taken the lock']),
+      ['released-early', `if (${take}) try { return job(); } finally { await ${free}; }`, 'after its job had started'],
+      long(['not-refused', `${take}; await job();`, 'its last command had not acquired the lock']),
     ] as const,
     'names the cause %s of an overlap',
     async (cause, withLock, words) => {
       const { found, message } = await play({ withLock });
       expect(found?.cause, message).toBe(cause);
-      expect(message).toContain(words);
+      expect(message.replace(/\s+/g, ' ')).toContain(words);
     },
     { tags: ['long'] },
   );
@@ -490,13 +490,13 @@ export default async () => {
     expect(mistakes(await play(file, { accept: 'fails-open' }))).not.toContain('fails-open');
     const accepted = await play({ acquire }, { accept: 'fails-open' });
     expect(accepted.isBroken, accepted.message).toBe(false);
-    expect(accepted.message).toContain('accepted: fails-open');
+    expect(accepted.message).toMatch(/accepted\s+\[fails-open]/);
     await expect(play(file, { accept: 'fail-open' })).rejects.toThrow('fails-open');
   });
 
   it('does not pass a lock whose processes crash before any fault', { tags: ['long'] }, async () => {
     const file = before("setTimeout(() => { throw new Error('late'); }, 300)");
-    await expect(play(file)).rejects.toThrow(/not decided/);
+    await expect(play(file)).rejects.toThrow(/^INCONCLUSIVE/);
   });
 
   it('finds the packages of an app whose tsconfig.json has a baseUrl', { tags: ['long'] }, async () => {

@@ -191,7 +191,7 @@ export const changes = {
   'a release by plain DEL': {
     make: (app) => app.replace(/redis\.eval.*/, 'redis.del(key);'),
     exitCode: 5,
-    says: /^our-lock has a new mistake: two clients worked at the same time, because A sent del .*lock\.mjs:18/,
+    says: /^our-lock has a new mistake: two clients held the lock at the same time\. Client A sent DEL .*lock\.mjs:18/,
   },
 } as const satisfies Record<string, Change>;
 export type ChangeName = keyof typeof changes;

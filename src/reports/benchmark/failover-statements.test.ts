@@ -149,6 +149,6 @@ it('keeps the notes about times and the search for the full report', () => {
   const changes = { ...quorum, lockTest };
   expect(textsOf('in full report', [switched({}, changes), switched({ how: 'silent' }, changes)])).toEqual([
     'Times count from the start of the failover, and are those of the worst process.',
-    'ours: not decided: clients that wait.',
+    'ours: inconclusive: clients that wait.',
   ]);
 });

@@ -111,16 +111,15 @@ describe('the story of a bug in a lock file', () => {
   const story = { ...outline, events: [{ kind: 'client', atMs: 1500, text: 'A enters', line: null }] } as const;
   const bug: LockFinding = { name: 'late-release', isMistake: true, text: 'A deleted the lock of B', story };
   const testedWith = (...findings: LockFinding[]): RunChanges => ({ lockTest: { ...cleanSearch, findings } });
-  const storiesOf = (...runs: RunResult[]) =>
-    pageOf(...runs).blocks.filter((block) => block.kind === 'facts' && block.title.startsWith('What happened'));
+  const storiesOf = (...runs: RunResult[]) => pageOf(...runs).blocks.filter((block) => block.kind === 'trace');
 
   it('lists the events', () => {
     expect(storiesOf(run('a', testedWith(bug)))).toEqual([
       {
-        kind: 'facts',
+        kind: 'trace',
         isDetail: false,
         title: 'What happened to a: late-release',
-        facts: [{ labels: [], text: '1.500 s  A enters' }],
+        events: [{ time: '1.500s', text: 'A enters', place: '' }],
       },
     ]);
   });

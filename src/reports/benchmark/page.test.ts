@@ -218,7 +218,7 @@ it.each<[RegExp, RunChanges]>([
     },
   ],
   [
-    /^a: not decided: clients that wait\./,
+    /^a: inconclusive: clients that wait\./,
     { lockTest: { ...cleanSearch, untested: ['waiting'] }, verdicts: [passed('overstay'), undecided('real-jobs', '')] },
   ],
   [

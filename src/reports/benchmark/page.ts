@@ -24,7 +24,7 @@ import { partialText, safetyAnswer, summaryOfRun } from './answer.js';
 import { callsTables } from './calls.js';
 import { growthOf } from './diagnosis.js';
 import { nounOf, createFinding, runsWithoutLock, libraryOf, throughputOf, windowMs } from './contestant.js';
-import { storyBlock } from '../simulation/page.js';
+import { storyBlock } from '../shared/trace.js';
 import { isCutOff } from '../shared/timeline.js';
 import {
   checkFacts,

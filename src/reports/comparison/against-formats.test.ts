@@ -148,7 +148,7 @@ const probe = (name: ProbeChange['name'], baseline: number, candidate: number): 
 const undecided = { ...version(), isDecided: false };
 const scripts = 'growth.names.scripts';
 const manyScripts = 'after 2,000 lock names, the server has got 2,000 scripts instead of 3';
-const untested = 'not decided: faults, because the processes of the lock crash early, or its stories have no result';
+const untested = 'inconclusive: faults, because the lock crashed early or too many test cases had no result';
 const lostBytes = version({ 'cost.bytes': undefined as never }, {}, { whyMissing: 'it uses TLS' });
 
 interface Example {

@@ -17,17 +17,10 @@ import {
   type Version,
 } from '../../measure/compare/against-document.js';
 import type { CostChange } from '../../measure/compare/cost-changes.js';
-import {
-  coverageText,
-  lockFindingText,
-  mistakeText,
-  noteTexts,
-  originText,
-  untestedText,
-} from '../shared/lock-findings.js';
+import { lockFindingText, mistakeText, noteTexts, originText, untestedText } from '../shared/lock-findings.js';
 import { outcomeOf, type Page, type Table, type TestCase } from '../shared/page.js';
 import { inWords } from '../shared/text.js';
-import { storyBlock } from '../simulation/page.js';
+import { storyBlock } from '../shared/trace.js';
 import { causeOf, changeText, costFigure } from './cost-words.js';
 import { atChangedLine } from './diff-line.js';
 import { probeCases, probeFailures, probeNotes, probeRows, probeTexts } from './probe-words.js';
@@ -48,6 +41,7 @@ import { gapSentences, whyUncounted } from './gap-words.js';
 import { lockAnswer } from '../../measure/compare/gate-answer.js';
 import { gateSentence, withGateAnswer } from '../shared/gate-words.js';
 import { testedOnText } from '../shared/tested-on.js';
+import { coverageText } from '../shared/coverage.js';
 
 /** Metrics that affect latency. If one of them gets worse, the report calls the lock "slower". */
 const slowing: readonly CostName[] = [

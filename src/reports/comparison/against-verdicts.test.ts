@@ -56,7 +56,7 @@ describe('the answer', () => {
       'names no repair after a search without a result',
       () => compared({ ...version(), mistakes: ['a'] }, { ...version({ 'cost.commands': [3] }), isDecided: false }),
       [
-        'lock: not decided: faults, because the processes of the lock crash early, or its stories have no result.',
+        'lock: inconclusive: faults, because the lock crashed early or too many test cases had no result.',
         'lock costs more than on main: each job sends 3 commands instead of 0.',
         'If you want this, add --accept cost.commands=3',
       ],
@@ -133,7 +133,7 @@ describe('the answer', () => {
     [
       'notes the lock of a dead client from two TTLs on',
       () => changed({}, { newNotes: [keptFor(2000), keptFor(2500)] }),
-      [passes, 'Note: if a client dies, its lock is free again after 2.50s.'],
+      [passes, 'Note: if a holder crashes, its lock stays held for 2.50s.'],
     ],
   ])('%s', (_, of, answer) => {
     expect(againstPage(of()).answer).toEqual(answer);
@@ -242,8 +242,8 @@ describe('the page', () => {
   });
 
   it.each([
-    [[], 'no mistake'],
-    [['late-release'], 'no other mistake'],
+    [[], 'no bugs found'],
+    [['late-release'], 'no other bugs found'],
   ])('says what the search has tried beside the mistakes %j', (mistakes, found) => {
     const coverage: Coverage = {
       time: 'virtual',
@@ -257,7 +257,7 @@ describe('the page', () => {
       undecided: 0,
     };
     expect(againstPage(changed({}, { candidate: { ...version(), mistakes, coverage } })).intro[1]).toBe(
-      `lock: tried 3 faults at each of 7 steps and all 90 pairs of faults in virtual time: ${found}.`,
+      `lock: ${found}. Tested on a simulated clock: 3 fault types at each of 7 injection points and all 90 fault pairs.`,
     );
   });
 
@@ -274,8 +274,8 @@ describe('the page', () => {
       changed({ workTree: { commit: null, hasChanges: false } }, { newMistakes }),
     ).blocks;
     expect(stories.map((block) => [block.isDetail, ...linesOf(block)])).toEqual([
-      [false, 'What happened: never-expires', '1.500 s  A dies'],
-      [true, 'What happened: late-release', '1.500 s  B pauses'],
+      [false, 'What happened: never-expires', '1.500s  A dies'],
+      [true, 'What happened: late-release', '1.500s  B pauses'],
     ]);
     expect(remarksOf(table)).toEqual(['main is a. Now is no commit.']);
   });

@@ -15,7 +15,7 @@ import {
 import { acceptTarget, counterpartOf, regressionsOf } from '../../measure/compare/calls/regressions.js';
 import { outcomeOf, type Page, type Table, type TestCase } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
-import { lanesOf } from '../simulation/calls-page.js';
+import { lanesOf } from '../shared/trace.js';
 import { revisionRemarks, thresholdCase, thresholdText } from './against-page.js';
 import { acceptSentence, changeTable, endSentence, type ChangeMark, type ChangeRow } from '../shared/changes.js';
 import { callsAnswer } from '../../measure/compare/gate-answer.js';

@@ -74,7 +74,7 @@ function bandsOf({ faults, outages = [], windowMs, hasCalls }: Contestant): read
           ],
     ),
     ...outages.map((outage): Band => {
-      const text = `no ${outage.silentServers.length > 0 ? 'answer' : hasCalls === true ? 'call' : 'lock'} for ${formatMs(outage.untilMs - outage.fromMs)}`;
+      const text = `no ${outage.silentServers.length > 0 ? 'reply' : hasCalls === true ? 'call' : 'lock'} for ${formatMs(outage.untilMs - outage.fromMs)}`;
       return { ...outage, look: 'both', text: longest.includes(outage) ? text : null };
     }),
   ];

@@ -46,6 +46,11 @@ th:first-child{text-align:left}
 thead th{color:var(--soft);font-size:14px;font-weight:500;vertical-align:bottom}
 thead .group{text-align:center}
 table tbody .heading th{white-space:normal;font-weight:400;color:var(--soft);padding-top:14px}
+.heading .result{float:right;margin-left:12px;color:var(--ink)}
+th.left,td.left{text-align:left;white-space:normal}
+h1 .pill{font-size:.8em;border-radius:8px;margin-right:4px}
+.diagnostic h2{margin:4px 0}.diagnostic>details>summary,.labelled dt{font-weight:600}
+.labelled{display:grid;grid-template-columns:minmax(5em,max-content) minmax(50%,1fr);gap:6px 14px;align-items:baseline;margin:10px 0}.labelled dd{margin:0}
 .option{white-space:nowrap}
 tr[hidden]{display:none}
 .long{max-height:75vh;padding-top:0}

@@ -34,11 +34,11 @@ export function everyFigure({ csvTable: { columns, rows } }: Page, labels: reado
     <summary><h2>Everything that was measured</h2></summary>
     <p class="hint">The names are the columns of the CSV report.</p>
     <div class="card" tabindex="0" role="group" aria-label="Everything that was measured">
-      ${filterOf('Filter the figures, for example: wait')}
+      ${filterOf('Filter the metrics, for example: wait')}
       <table class="plain">
         <thead>
           <tr>
-            <th scope="col">figure</th>
+            <th scope="col">metric</th>
             ${labels.map((label) => html`<th scope="col">${label}</th>`)}
           </tr>
         </thead>
@@ -83,11 +83,11 @@ export function tableOf({ label, rows, columns, isWide: wantsWide }: Table, labe
   const groups = neighbours(columns);
   const hasGroups = groups.some(([group]) => group !== '');
   const sections = groupBy([...rows.keys()], (at) => rows[at].heading ?? '');
-  const headingOf = (heading: string): Markup =>
+  const headingOf = (heading: string, result: Cell | undefined): Markup =>
     heading === ''
       ? nothing
       : html`<tr class="heading">
-          <th scope="rowgroup" colspan="${columns.length + 1}">${heading}</th>
+          <th scope="rowgroup" colspan="${columns.length + 1}">${heading}${groupResult(result)}</th>
         </tr>`;
   const rowOf = (at: number, section: readonly number[]): Markup => {
     const { label: name, about } = rows[at];
@@ -119,14 +119,19 @@ export function tableOf({ label, rows, columns, isWide: wantsWide }: Table, labe
     ${sections.map(
       ([heading, places]) =>
         html`<tbody>
-          ${headingOf(heading)}${places.map((at) => rowOf(at, places))}
+          ${headingOf(heading, rows[places[0]].headingResult)}${places.map((at) => rowOf(at, places))}
         </tbody>`,
     )}
   </table>`;
 }
 
+function groupResult(result: Cell | undefined): Markup {
+  return result === undefined ? nothing : html` <span class="result">${cellOf(result)}</span>`;
+}
+
 /** A title with a very long word, such as the path of a lock file, may break anywhere. */
-function headOf({ title }: Column): Markup {
+function headOf({ title, isLeftAligned }: Column): Markup {
+  if (isLeftAligned) return html`<th scope="col" class="left">${title}</th>`;
   return /\S{16}/.test(title) ? html`<th scope="col" class="name">${title}</th>` : html`<th scope="col">${title}</th>`;
 }
 
@@ -138,6 +143,7 @@ function tableCell(column: Column, row: number, section: readonly number[], colo
     return html`<td data-title="${title}">
       <button class="cell" popovertarget="${id}">${cellOf(cell)}</button>${detailOf(cell.detail, id)}
     </td>`;
+  if (column.isLeftAligned) return html`<td class="left" data-title="${title}">${cellOf(cell)}</td>`;
   if (cell.value === undefined) return html`<td data-title="${title}">${cellOf(cell)}</td>`;
   const share = cell.value / Math.max(...section.map((at) => cells[at].value ?? 0), 1e-9);
   const bar =

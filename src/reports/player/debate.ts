@@ -23,8 +23,8 @@ const levers: Readonly<Record<Lever, LeverTexts>> = {
     title: 'Worker A',
     options: {
       none: 'works normally',
-      'before-charge': 'stands still before it charges',
-      'before-answer': 'stands still while the servers answer',
+      'before-charge': 'stalls before it charges',
+      'before-answer': 'stalls while the servers reply',
     },
   },
   server: {
@@ -32,7 +32,7 @@ const levers: Readonly<Record<Lever, LeverTexts>> = {
     options: {
       none: 'works normally',
       clock: 'has a clock that jumps',
-      restart: 'fails, and comes back empty at once',
+      restart: 'fails, and comes back empty immediately',
       away: 'fails, and comes back empty a second later',
       replica: 'fails, and its replica takes over',
     },
@@ -55,7 +55,7 @@ interface Round {
 
 const rounds: readonly Round[] = [
   {
-    task: 'Can you make the customer pay twice? Every program stands still for a moment sometimes, for example to clean up its memory. Let this happen to worker A at a bad time.',
+    task: 'Can you make the customer pay twice? Every program stalls for a moment sometimes, for example during garbage collection. Let this happen to worker A at a bad time.',
     lever: 'worker',
     options: ['none', 'before-charge'],
     state: {},
@@ -67,7 +67,7 @@ const rounds: readonly Round[] = [
     state: { worker: 'before-charge' },
   },
   {
-    task: 'The bank accepts everything again. What happens if worker A stands still a little earlier, while it waits for the answers of the servers?',
+    task: 'The bank accepts everything again. What happens if worker A stalls a little earlier, while it waits for the servers to reply?',
     lever: 'worker',
     options: ['before-charge', 'before-answer'],
     state: {},

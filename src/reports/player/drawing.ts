@@ -177,7 +177,7 @@ class Drawing {
 
   /** Returns a short text inside a bar, if there is enough space. */
   #label({ kind, lane, of, fromMs, untilMs }: SceneBar): readonly Element[] {
-    const text = { holds: 'has the lock', late: 'lock expired', pause: 'stands still', asks: '', stored: '' }[kind];
+    const text = { holds: 'holds the lock', late: 'lock expired', pause: 'stalls', asks: '', stored: '' }[kind];
     // Pauses are drawn on top of this bar, so the label must fit before the next pause.
     const pauses = this.scene.bars.filter((one) => one.kind === 'pause' && one.lane === lane && kind !== 'pause');
     const endMs = Math.min(untilMs, this.nowMs, ...pauses.map((one) => (one.untilMs > fromMs ? one.fromMs : Infinity)));

@@ -33,7 +33,7 @@ export class ScenePlayer {
     this.#say.setAttribute('aria-live', 'polite');
     this.#drawing = document.createElementNS('http://www.w3.org/2000/svg', 'svg');
     this.#drawing.setAttribute('role', 'img');
-    this.#drawing.setAttribute('aria-label', 'Who had the lock, and what the servers knew, over time');
+    this.#drawing.setAttribute('aria-label', 'Who held the lock, and what the servers stored, over time');
     this.#play = createButton('', () => this.#toggle());
     const back = createButton('‹', () => this.stepBy(-1), 'Previous event');
     const on = createButton('›', () => this.stepBy(1), 'Next event');
@@ -48,9 +48,11 @@ export class ScenePlayer {
     controls.append(this.#play, back, on, this.#time);
     this.#list = create('ol');
     const all = create('details', '', 'all');
-    all.append(create('summary', 'Read the whole story'), this.#list);
+    all.append(create('summary', 'Show all events'), this.#list);
     root.replaceChildren(this.#say, this.#drawing, controls, all);
     window.addEventListener('resize', () => this.#draw());
+    // A folded trace has no width until it is opened.
+    root.closest('details')?.addEventListener('toggle', () => this.#draw());
   }
 
   get scene(): Scene | null {

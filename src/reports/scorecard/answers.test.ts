@@ -83,7 +83,7 @@ it('offers code for the servers of the first lock with a mistake', () => {
   const lockTest = { ...cleanSearch, findings: [{ name: 'late-release', isMistake: true }] } as const;
   const rows = [row('a', [], { lockTest: cleanSearch }), row('b', [], { lockTest, topology: 'quorum' })];
   expect(brokenTexts(rows)).toEqual([
-    'b: two clients worked at the same time [late-release].',
+    'b: two clients held the lock at the same time [late-release].',
     'A lock with a mistake gets no further tests, so the table leaves it out.',
     'To generate a lock for your app: npx lockbench init lock.ts --like redlock',
   ]);

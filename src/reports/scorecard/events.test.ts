@@ -218,10 +218,10 @@ describe("a user's lock", () => {
     expect(failed).toMatchObject({ outcome: 'failed', blocks: [{}, { isDetail: false }, { isDetail: false }] });
     expect(passed.notes?.flatMap(({ shown, text }) => (shown === 'always' ? text : []))).toEqual([
       expect.stringMatching(/^if job stops: The lock ends with its connection/),
-      'own: the lock ignores the TTL. It expires after 8.00s, so the stories use that lease.',
+      'own: the lock ignores the TTL. It expires after 8.00s, so the test cases use that lease.',
       'The search tried 47 stories with faults.',
     ]);
-    expect(textsOf(passed).filter((text) => text.includes('not extended'))).toHaveLength(1);
+    expect(textsOf(passed).filter((text) => text.includes('never renewed'))).toHaveLength(1);
   });
 });
 

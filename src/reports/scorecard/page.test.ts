@@ -81,7 +81,7 @@ it('says how often a lock broke, and what was predicted', () => {
 
 it('a lock with a mistake comes first, and is not recommended', () => {
   const [first, ...others] = answerFor([{ name: 'late-release', isMistake: true }]);
-  expect(first).toContain('./own.mjs: two clients worked at the same time [late-release]');
+  expect(first).toContain('./own.mjs: two clients held the lock at the same time [late-release]');
   expect(others.join('\n')).toMatch(/^A lock with a mistake .*\nTo generate a lock .* --like single\n[^]*use single/);
   expect(others.join('\n')).not.toContain('./own.mjs');
 });
@@ -152,7 +152,7 @@ it.each<[string, Parameters<typeof answerFor>]>([
 ])('a lock that %s is neither recommended nor called wrong', (_, given) => {
   const others = answerFor(...given);
   expect(others.join('\n')).toContain('use single');
-  expect(others.join('\n')).toMatch(/not decided|a call never ends/);
+  expect(others.join('\n')).toMatch(/inconclusive|a call hangs/);
 });
 
 const card = { schemaVersion: 1, startedAt: '', trials: 1, partial: false, full: false } as const;

@@ -46,7 +46,7 @@ function draw(diagram: Diagram, caption: string | null): string[] {
     ...(otherGrants === 0
       ? []
       : [
-          `  (in between, other clients got the lock ${otherGrants ?? 'more than 500'} ${otherGrants === 1 ? 'time' : 'times'})`,
+          `  (in between, other clients acquired the lock ${otherGrants ?? 'more than 500'} ${otherGrants === 1 ? 'time' : 'times'})`,
         ]),
   ];
 }
@@ -62,7 +62,7 @@ export function momentText({ contenders, holders }: Diagram, { event, contender,
   if (event === 'lease-end')
     return holder!.untilMs > atMs ? `${name}'s lease ends, but ${name} continues to work` : `${name}'s lease ends`;
   if (event === 'enter')
-    return `${name} gets the lock ${text === '' ? '' : `with ${text} `}${validUntilMs === null ? 'without expiry' : `until ${formatMoment(validUntilMs)}`}`;
+    return `${name} acquires the lock ${text === '' ? '' : `with ${text} `}${validUntilMs === null ? 'without expiry' : `until ${formatMoment(validUntilMs)}`}`;
   const isLate = validUntilMs !== null && validUntilMs < atMs;
   return isLate ? `${name} finishes ${formatExactMs(atMs - validUntilMs)} after its lease ended` : `${name} finishes`;
 }

@@ -1,5 +1,6 @@
 /** Puts a report in the order of its first screen: the answer, the tables, and then the notes. */
 import type { Block, Note, Page } from './page.js';
+import { statusLine } from './status.js';
 
 export const noted = (shown: Note['shown'], texts: readonly string[]): Note[] => texts.map((text) => ({ text, shown }));
 
@@ -13,26 +14,31 @@ export function summaryOf(statements: readonly Note[]): Summary {
 export interface FirstScreen {
   /** The text above the tables. */
   readonly top: readonly string[];
+  /** The blocks above the notes. */
   readonly tables: readonly Block[];
   readonly notes: readonly Note[];
   /** The blocks below the notes. */
   readonly rest: readonly Block[];
 }
 
+const leadingKinds: ReadonlySet<Block['kind']> = new Set(['table', 'diagnostic', 'lines']);
+
 /** Matches the first of several sentences. A full stop in double quotes ends no sentence. */
 const firstSentence = /^(?:[^"]|"[^"]*")*?\.(?= [A-Z])/;
 
-export function firstScreenOf({ answer, notes, blocks, gaps }: Page): FirstScreen {
+export function firstScreenOf({ status, answer, notes, blocks, gaps }: Page): FirstScreen {
   const lines = [...answer, ...(gaps ?? [])];
+  if (status !== undefined)
+    return { top: [statusLine(status), ...lines], tables: blocks, notes: notes ?? [], rest: [] };
   if (notes === undefined) return { top: lines, tables: [], notes: [], rest: blocks };
   const [text = '', ...others] = lines;
   const conclusion = gaps ? text : (firstSentence.exec(text)?.[0] ?? text);
   const reasons = text.slice(conclusion.length).trim();
-  const tables = blocks.filter((block) => block.kind === 'table' && block.isDetail !== true);
+  const tables = blocks.filter((block) => leadingKinds.has(block.kind) && block.isDetail !== true);
   return {
-    top: [conclusion, ...(others.length > 0 ? [reasons] : []), ...others].filter((one) => one !== ''),
+    top: [conclusion, reasons, ...others].filter((one) => one !== ''),
     tables,
-    notes: reasons === '' || others.length > 0 ? notes : [...noted('always', [reasons]), ...notes],
+    notes,
     rest: blocks.filter((block) => !tables.includes(block)),
   };
 }

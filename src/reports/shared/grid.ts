@@ -47,15 +47,38 @@ export function layOut(
     .map((line) => line.trimEnd())
     .filter((line) => line !== '')
     .map((line) => paint('bold', line));
-  rows.forEach(({ label, remark }, row) => {
+  const headingWidths = rows.map(({ heading, headingResult }) =>
+    headingResult ? stringWidth(`${heading}  ${headingResult.text}`) : 0,
+  );
+  const resultsEnd = Math.min(width, Math.max(labelWidth + totalWidth(shown), ...headingWidths));
+  rows.forEach(({ label, remark, headingResult }, row) => {
     const cells = shown.map((column, at) => cellText(column, row, gapBefore(shown, at), paint)).join('');
     const heading = headingAt(rows, row);
-    if (heading !== undefined) lines.push(...wrap(heading, width, '', 4));
+    if (heading !== undefined) lines.push(...headingLines(heading, headingResult, resultsEnd, width, paint));
     if (labels[row] > labelWidth) lines.push(...wrap(label, width, indent), ' '.repeat(labelWidth) + cells);
     else lines.push(indent + label + ' '.repeat(labelWidth - labels[row]) + cells);
     if (remark !== undefined) lines.push(paint('dim', `  ${remark}`));
   });
-  return { lines, leftOut };
+  return { lines: lines.map((line) => line.trimEnd()), leftOut };
+}
+
+/** Returns the heading of a group of rows. Its result ends at the column `end`, or goes below if it does not fit. */
+function headingLines(heading: string, result: Cell | undefined, end: number, width: number, paint: Paint): string[] {
+  if (result === undefined) return wrap(heading, width, '', 4);
+  const space = end - stringWidth(heading + result.text);
+  if (space >= gap) return [heading + ' '.repeat(space) + painted(result, paint)];
+  const below = wrap(result.text, width, '    ').map((text) => painted({ ...result, text }, paint));
+  return [...wrap(heading, width, '', 4), ...below];
+}
+
+function painted({ text, level = 'note' }: Cell, paint: Paint): string {
+  const ink = inks[level];
+  return ink === null ? text : paint(ink, text);
+}
+
+function aligned(column: Column, text: string, shown = text): string {
+  const padding = ' '.repeat(widthOf(column) - stringWidth(text));
+  return column.isLeftAligned ? shown + padding : padding + shown;
 }
 
 /** Removes columns until the table fits. The columns with the lowest rank are removed first. */
@@ -74,8 +97,8 @@ function heads(columns: readonly Column[]): [top: string, bottom: string] {
   columns.forEach((column, at) => {
     const before = ' '.repeat(gapBefore(columns, at));
     const [first, second] = headOf(column);
-    bottom += before + alignRight(second, widthOf(column));
-    if (column.group === undefined) top += before + alignRight(first, widthOf(column));
+    bottom += before + aligned(column, second);
+    if (column.group === undefined) top += before + aligned(column, first);
     else if (!isSameGroup(columns, at)) top += before + rule(column.group, groupWidth(columns, at));
   });
   return [top, bottom];
@@ -124,7 +147,6 @@ function widthOf(column: Column): number {
 }
 
 function cellText(column: Column, row: number, before: number, paint: Paint): string {
-  const { text, level = 'note' }: Cell = column.cells[row];
-  const ink = inks[level];
-  return ' '.repeat(before + widthOf(column) - stringWidth(text)) + (ink === null ? text : paint(ink, text));
+  const cell = column.cells[row];
+  return ' '.repeat(before) + aligned(column, cell.text, painted(cell, paint));
 }

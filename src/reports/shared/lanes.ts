@@ -1,5 +1,5 @@
 /** Lays out a story with one column for each call as lines of text. */
-import type { Lanes } from './page.js';
+import type { Lanes } from './diagnostic-blocks.js';
 
 const gap = 3;
 const leastIndent = 12;

@@ -10,6 +10,7 @@ function cellText({ text, level, isGood }: Cell): string {
 export function linesOf(block: Block): string[] {
   if (block.kind === 'facts')
     return [block.title, ...block.facts.map(({ labels, text }) => [...labels, text].join(' | '))];
+  if (block.kind === 'trace') return [block.title, ...block.events.map(({ time, text }) => `${time}  ${text}`)];
   if (block.kind !== 'table') throw new Error(`a block of the kind "${block.kind}" has no lines`);
   const head = [block.label, ...block.columns.map(fullTitleOf)];
   const rows = block.rows.map(({ label }, at) => [label, ...block.columns.map(({ cells }) => cellText(cells[at]))]);

@@ -1,7 +1,6 @@
-/** Formats the findings about a lock as sentences. Shows a cure only if a replay has proven it. */
+/** Formats the findings about a lock as sentences. Shows a fix only if a replay has proven it. */
 import { basename } from 'node:path';
 import type {
-  Coverage,
   Leak,
   Origin,
   LockFinding,
@@ -9,18 +8,16 @@ import type {
   LockRule,
   LockTest,
   LockTestPart,
-  StoryEvent,
 } from '../../contract/index.js';
 import { commandLine, withFullStop } from '../../base/command-line.js';
-import { documentPath } from '../../base/documents.js';
 import { isMistakeName, mistakeRules, ruleTexts } from '../../contract/finding-names.js';
 import { formatCount, formatLease, formatMs } from '../../base/units.js';
 import { serverUseText } from '../../user-code/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
-import { faultKinds } from '../../judge/stories/faults.js';
-import { inWords, plural } from './text.js';
+import { inWords } from './text.js';
 import type { BackendName, TopologyKind } from '../../contract/index.js';
 import { postgresCondition } from './advice.js';
+import { coverageText } from './coverage.js';
 
 /** Returns a line of the user's code, such as "lock.mjs:14". */
 export function originText({ file, line }: Origin): string {
@@ -36,23 +33,29 @@ export function leakText(leak: Leak): string {
   return `1,000 jobs leave ${leftText(leak)} behind${leak.origin === null ? '' : ` (${originText(leak.origin)})`}`;
 }
 
-/** Describes one bug or note about a lock, and its proven cure. The text does not contain the name of the lock. */
+/** Describes a finding in one paragraph, without its fix and without the name of the lock. */
+export function findingSentence(finding: LockFinding): string {
+  return finding.text ?? factText(finding) ?? storedText(finding);
+}
+
+/** Describes a finding and its proven fix in one paragraph. */
 export function lockFindingText(finding: LockFinding): string {
-  return [finding.text ?? factText(finding) ?? storedText(finding), ...cureTexts(finding)].join('. ');
+  const fix = fixText(finding);
+  return fix === undefined ? findingSentence(finding) : `${findingSentence(finding)}. Fix: ${fix}`;
 }
 
 /** Describes what lockbench has measured about a lock without a story. Null for all other findings. */
 function factText(finding: LockFinding): string | null {
   const time = formatLease(finding.ms ?? 0);
   const texts: Partial<Readonly<Record<LockFindingName, string>>> = {
-    'kept-after-death': `if a client dies, its lock is free again after ${time}`,
-    'long-lease': `if a client dies, its lock stays for more than ${time}, although the TTL is shorter`,
-    'no-renewal': 'a job that takes longer than the TTL loses the lock, because the lease is not extended',
-    'fixed-renewal': `the lease is extended every ${time}, whatever the TTL is, so the stories use a longer TTL`,
-    'fixed-lease': `the lock ignores the TTL. It expires after ${time}, so the stories use that lease`,
-    'longer-ttl': `with a TTL of 1s, the lock expires only after ${time}, so the stories use that time as their TTL`,
-    'session-lock': 'it takes a lock of the session, which a pooler in transaction mode breaks, such as PgBouncer',
-    'no-stories': `tested in real time, with fewer stories, because ${finding.reason}`,
+    'kept-after-death': `if a holder crashes, its lock stays held for ${time}`,
+    'long-lease': `if a holder crashes, its lock stays held for more than ${time}, although the TTL is shorter`,
+    'no-renewal': 'the lease is never renewed, so a job that runs longer than the TTL loses the lock',
+    'fixed-renewal': `the lease is renewed every ${time} regardless of the TTL, so the test cases use a longer TTL`,
+    'fixed-lease': `the lock ignores the TTL. It expires after ${time}, so the test cases use that lease`,
+    'longer-ttl': `with a TTL of 1s, the lock expires only after ${time}, so the test cases use that time as their TTL`,
+    'session-lock': 'it uses a session-level lock, which breaks behind a transaction-mode pooler such as PgBouncer',
+    'no-stories': `tested on the wall clock, with fewer test cases, because ${finding.reason}`,
   };
   return finding.leak === undefined ? (texts[finding.name] ?? serverUseText(finding)) : leakText(finding.leak);
 }
@@ -77,19 +80,15 @@ function storedText({ name, story, place, command, error, ms }: LockFinding): st
   return `${ruleTexts[storedRules[rule] ?? (rule as LockRule)]}${facts.length === 0 ? '' : ` (${facts.join(': ')})`}`;
 }
 
-function cureTexts({ cure }: LockFinding): readonly string[] {
-  if (cure === undefined) return [];
-  const together = cure.isAlone ? '' : ' and the other cure of this report';
-  return [
+/** Describes the fix that a replay has proven. Undefined if there is none. */
+export function fixText({ cure }: LockFinding): string | undefined {
+  if (cure === undefined) return undefined;
+  const change =
     cure.kind === 'owner-check'
-      ? `With an owner check at ${cure.place}${together}, these stories pass: the server must run the command only if the key holds a token of this call`
-      : `With the expiry in the command at ${cure.place}${together}, these stories pass: set it in the same step, as SET key token NX PX 10000 does`,
-  ];
-}
-
-/** Returns the sentence that links the names of findings to their page. */
-export function namesHint(findings: readonly LockFinding[]): string {
-  return `What the name in brackets means: ${documentPath('findings.md')}#${findings[0]!.name}`;
+      ? `Store a random token in the key on each acquire, and run the command at ${cure.place} only if the token matches, in one atomic step`
+      : `Set the expiry in the same command as the key at ${cure.place}, as in SET key token NX PX 10000`;
+  const changes = cure.isAlone ? 'this change' : 'all fixes in this report';
+  return `${change}. With ${changes} simulated, the failing test cases pass. Your file was not modified`;
 }
 
 /** Returns the `lockbench simulate` command that reproduces a finding. Null if there is none. */
@@ -107,7 +106,7 @@ export function replayOf({ story, lockWords }: LockFinding): string | null {
 export function mistakeText(finding: LockFinding): string {
   const replay = replayOf(finding);
   const text = `${lockFindingText(finding)}${finding.name === 'story' ? '' : ` [${finding.name}]`}`;
-  return replay === null ? text : `${text}. To see what happens: ${replay}`;
+  return replay === null ? text : `${text}. Replay: ${replay}`;
 }
 
 /** Returns the `lockbench init` command that generates a lock for these servers. Empty if there is none. */
@@ -121,83 +120,48 @@ export function codeHint(backend: BackendName, topology: TopologyKind): readonly
     : [];
 }
 
-export function eventText({ atMs, text, line, file }: StoryEvent): string {
-  return `${(atMs / 1000).toFixed(3)} s  ${text}${line === null ? '' : `  (${file === undefined ? 'line ' : `${file}:`}${line})`}`;
-}
-
 const parts: Readonly<Record<LockTestPart, string>> = {
   'long-jobs': 'jobs that take longer than the TTL',
   'late-release': 'releases after the end of the lease',
-  'dead-client': 'clients that die',
+  'dead-client': 'clients that crash',
   'failed-jobs': 'jobs that fail',
   waiting: 'clients that wait',
-  faults: 'faults, because the processes of the lock crash early, or its stories have no result',
+  faults: 'faults, because the lock crashed early or too many test cases had no result',
 };
 
 export function untestedText(untested: readonly LockTestPart[]): string {
-  return `not decided: ${inWords(untested.map((part) => parts[part]))}`;
-}
-
-const topologies: Readonly<Record<string, string>> = {
-  sentinel: 'a failover (a benchmark with --topology replicated --fault failover)',
-  'redis-cluster': 'a Redis Cluster (--topology redis-cluster)',
-};
-
-/** Describes which faults the search for bugs has tried, and which it has left out. */
-export function coverageText(coverage: Coverage, hasFinding: boolean): string {
-  const { steps, faults, singles, pairs, randomStories, undecided, time } = coverage;
-  // Only faults are shown by their names, because no option takes the name of a plot.
-  const leftOut = coverage.leftOut
-    .filter((name) => !(name in topologies))
-    .map((name) => (name in faultKinds ? name : `the plot "${name.replaceAll('-', ' ')}"`));
-  const all = `${faults} ${plural(faults, 'fault')} at each of ${formatCount(steps)} steps`;
-  const isWhole = singles[0] === singles[1];
-  const tried = [
-    isWhole ? all : `${formatCount(singles[0])} of the ${formatCount(singles[1])} stories with ${all}`,
-    ...(pairs[0] === 0
-      ? []
-      : [
-          `${pairs[0] >= pairs[1] ? 'all' : formatCount(pairs[0])} ${pairs[0] >= pairs[1] ? '' : 'of '}${formatCount(pairs[1])} pairs of faults`,
-        ]),
-    ...(randomStories === 0 ? [] : [`${formatCount(randomStories)} random stories`]),
-  ];
-  const missing = [
-    ...(pairs[0] === 0 ? ['pairs of faults'] : []),
-    ...(leftOut.length > 4 ? [...leftOut.slice(0, 3), `${leftOut.length - 3} other plots and faults`] : leftOut),
-    ...coverage.leftOut.flatMap((name) => topologies[name] ?? []),
-  ];
-  return [
-    `tried ${inWords(tried)} in ${time} time: ${hasFinding ? 'no other mistake' : 'no mistake'}`,
-    ...(coverage.isRenewalUnseen === true
-      ? ['The search never saw a renewal, because the lease is too long to wait for in real time']
-      : []),
-    ...(undecided === 0 ? [] : [`${formatCount(undecided)} ${plural(undecided, 'story', 'stories')} had no result`]),
-    ...(missing.length === 0 ? [] : [`Not tried: ${inWords(missing)}`]),
-  ].join('. ');
+  return `inconclusive: ${inWords(untested.map((part) => parts[part]))}`;
 }
 
 /**
- * Returns a line for each finding that is not a bug. A crashed client's lock is reported only if it stays for more than
- * two TTLs, because a shorter time is normal.
+ * Returns the warnings worth reporting, the serious ones first. A crashed client's lock is reported only if it stays
+ * for more than two TTLs, because a shorter time is normal.
  */
-export function noteTexts({ findings, ttlMs }: Pick<LockTest, 'findings' | 'ttlMs'>): readonly string[] {
+export function warningsOf({ findings, ttlMs }: Pick<LockTest, 'findings' | 'ttlMs'>): readonly LockFinding[] {
   const usualMs = findings.some(({ name }) => name === 'longer-ttl') ? Infinity : 2 * ttlMs;
-  return findings
-    .filter(({ name, isMistake, ms = 0 }) => !isMistake && (name !== 'kept-after-death' || ms > usualMs))
-    .flatMap((one) =>
-      one.isAccepted !== true
-        ? `${lockFindingText(one)}${one.rule === undefined ? '' : ` [${one.name}]`}`
-        : one.story?.mistake == null
-          ? []
-          : `accepted: ${one.name}`,
-    );
+  const warnings = findings.filter(
+    ({ name, isMistake, isAccepted, ms = 0 }) =>
+      !isMistake && !isAccepted && (name !== 'kept-after-death' || ms > usualMs),
+  );
+  return [...new Set([...graveNotes(findings), ...warnings])];
 }
 
-/** Returns the notes that explain an unusual TTL in the stories. Unlike other notes, they also stand beside a mistake. */
-export function ttlNotes(findings: readonly LockFinding[]): readonly string[] {
-  return findings
-    .filter(({ name }) => ['fixed-lease', 'fixed-renewal', 'longer-ttl'].includes(name))
-    .map(lockFindingText);
+/** Returns a line for each warning and each accepted bug. */
+export function noteTexts(test: Pick<LockTest, 'findings' | 'ttlMs'>): readonly string[] {
+  const warnings = warningsOf(test);
+  return test.findings.flatMap((one) => {
+    if (warnings.includes(one)) return `${lockFindingText(one)}${one.rule === undefined ? '' : ` [${one.name}]`}`;
+    return one.isAccepted && one.story?.mistake != null ? `accepted: ${one.name}` : [];
+  });
+}
+
+/** Returns true for a warning that explains an unusual TTL in the traces. It is also shown alongside a bug. */
+export function explainsTtl({ name }: LockFinding): boolean {
+  return ['fixed-lease', 'fixed-renewal', 'longer-ttl'].includes(name);
+}
+
+function ttlNotes(findings: readonly LockFinding[]): readonly string[] {
+  return findings.filter(explainsTtl).map(lockFindingText);
 }
 
 const gravestFirst: readonly LockFindingName[] = ['never-reconnects', 'works-after-disconnect', 'kept-after-failure'];

@@ -9,17 +9,20 @@ import {
   type Outage,
   type RampLimit,
   type MetricUnit,
-  type Scene,
   type SeriesPoint,
   type StoredHistograms,
 } from '../../contract/index.js';
+import type { AnyBlock, Diagnostic, LabelledLines, Lanes, Trace } from './diagnostic-blocks.js';
+import type { Status } from './status.js';
 
 export interface Page {
   readonly title: string;
   readonly outcome: 'passed' | 'failed' | 'not valid' | 'undecided';
+  /** The first line, above `answer`. A page that has one keeps its blocks in the given order. */
+  readonly status?: Status;
   /** The main result in a few sentences. Can be empty. */
   readonly answer: readonly string[];
-  /** The sentences below the tables. If set, a single text in `answer` has only its first sentence above the tables. */
+  /** The sentences below the tables. */
   readonly notes?: readonly Note[];
   /** True if Markdown folds all but the first answer and the rows that have changed. Default: false */
   readonly isForReview?: boolean;
@@ -141,15 +144,7 @@ export interface ClientShares {
   readonly waitUsOf: readonly (number | null)[];
 }
 
-export type Block = Table | Matrix | Timeline | Facts | Lanes | Findings;
-
-interface AnyBlock {
-  /**
-   * True hides this section in the short report. Default: false
-   * In the HTML report, a `Facts` section is expanded only if this field is set to false.
-   */
-  readonly isDetail?: boolean;
-}
+export type Block = Table | Matrix | Timeline | Facts | Lanes | Trace | Findings | Diagnostic | LabelledLines;
 
 /**
  * Severity of a finding in a report:
@@ -163,17 +158,19 @@ export type Level = (typeof levels)[number];
 
 export interface Table extends AnyBlock {
   readonly kind: 'table';
+  /** Printed above the table. Default: none */
+  readonly title?: string;
   readonly label: string;
   readonly rows: readonly Row[];
   readonly columns: readonly Column[];
   readonly remarks: readonly string[];
-  /** True if the web page shows it above the charts, although it is not the first block. */
+  /** True if the HTML report shows it above the charts, although it is not the first block. */
   readonly isLeading?: boolean;
-  /** True if the web page shows the table unfolded, although it is a detail. Default: false */
+  /** True if the HTML report shows the table unfolded, although it is a detail. Default: false */
   readonly isUnfolded?: boolean;
-  /** True if a web page must wrap the titles and cells, however few columns there are. Default: false */
+  /** True if the HTML report must wrap the titles and cells, however few columns there are. Default: false */
   readonly isWide?: boolean;
-  /** Explains the words of the table. Only the web page shows it. */
+  /** Explains the words in the cells, below the table. */
   readonly legend?: readonly { readonly cell: Cell; readonly meaning: string }[];
 }
 
@@ -181,10 +178,12 @@ interface Row {
   readonly label: string;
   /** Stands above this row. Neighbouring rows with the same heading share it. */
   readonly heading?: string;
+  /** The result of the whole group, printed next to the heading. Only read from the first row of a group. */
+  readonly headingResult?: Cell;
   /** True if two compared versions differ in this row. Default: false */
   readonly hasChanged?: boolean;
   readonly remark?: string;
-  /** Explains the label in a few words. Only the web page shows it. */
+  /** Explains the label in a few words. Only the HTML report shows it. */
   readonly about?: string;
 }
 
@@ -194,6 +193,8 @@ export interface Column {
   readonly group?: string;
   /** True if the HTML report draws this column as one part of a stacked bar for each row. Default: false */
   readonly isStacked?: boolean;
+  /** True for a column of text. Default: false */
+  readonly isLeftAligned?: boolean;
   /** A shorter title in two lines, for terminals. */
   readonly head?: readonly [top: string, bottom: string];
   /** If the table is too wide, the columns with the lowest rank are dropped first. Default: never dropped */
@@ -212,7 +213,7 @@ export interface Cell {
   readonly isGood?: boolean;
   /** A short explanation, which the HTML report shows below the text. */
   readonly remark?: string;
-  /** Explanation that the web page shows after a click on the cell. */
+  /** Explanation that the HTML report shows after a click on the cell. */
   readonly detail?: {
     readonly title: string;
     readonly texts: readonly string[];
@@ -258,22 +259,6 @@ export interface Facts extends AnyBlock {
   readonly kind: 'facts';
   readonly title: string;
   readonly facts: readonly Fact[];
-  /** An animation of the listed events, which the HTML report can play. */
-  readonly scene?: Scene;
-}
-
-/** A story with one column for each call. */
-export interface Lanes extends AnyBlock {
-  readonly kind: 'lanes';
-  readonly title: string;
-  readonly heads: readonly string[];
-  readonly lines: readonly {
-    readonly lane: number;
-    readonly text: string;
-    /** The line of the user's code. Empty if unknown. */
-    readonly place: string;
-    readonly isTrouble: boolean;
-  }[];
 }
 
 export interface Fact {
@@ -342,6 +327,8 @@ export interface ReportStyle {
   readonly columns: number;
   readonly colour: boolean;
   readonly brief?: boolean;
+  /** Reads a file for a code frame. Only the terminal of a new run gets it, so no shared report has source code. */
+  readonly readSource?: (file: string) => string | null;
 }
 
 /** An output format for reports, such as CSV or HTML. Each file directly in `src/reports/` exports one. */

@@ -1,6 +1,7 @@
 import { printable } from '../../base/terminal-text.js';
 import { splitAtCommand } from '../../base/command-line.js';
 import { stringWidth } from './width.js';
+import { formatCount } from '../../base/units.js';
 
 /**
  * Wraps text to `width` characters. A shell command at the end of the text gets its own line and is never wrapped.
@@ -28,10 +29,11 @@ export function wrap(text: string, width: number, first = '', hang = first.lengt
     line += empty ? word : ` ${word}`;
     empty = false;
   }
-  return [...lines, line, ...(command === null ? [] : [`${indent}  ${command}`])];
+  return [...lines, line.trimEnd(), ...(command === null ? [] : [`${indent}  ${command}`])];
 }
 
-function chunks(word: string, size: number): string[] {
+/** Cuts text into parts of at most `size` terminal columns. */
+export function chunks(word: string, size: number): string[] {
   if (stringWidth(word) <= size) return [word];
   const parts = [''];
   for (const { segment } of new Intl.Segmenter().segment(word))
@@ -48,6 +50,11 @@ export function inWords(items: readonly string[], conjunction: 'and' | 'or' = 'a
 
 export function plural(count: number, one: string, many = `${one}s`): string {
   return count === 1 ? one : many;
+}
+
+/** Returns text such as `1 bug` or `1,200 bugs`. */
+export function countOf(count: number, noun: string): string {
+  return `${formatCount(count)} ${plural(count, noun)}`;
 }
 
 export function groupBy<T>(items: readonly T[], textOf: (item: T) => string): [text: string, items: T[]][] {

@@ -1,215 +1,196 @@
-/** Builds the report about the calls of an app: the verdict, its story in columns, and what was tried. */
+/** Builds the report of an application test: the verdict, a diagnostic per finding, and the coverage. */
 import { documentPath } from '../../base/documents.js';
 import { formatCount } from '../../base/units.js';
-import type { LockFinding, Simulation, Story } from '../../contract/index.js';
+import {
+  exitCodes,
+  type CallsCoverage,
+  type Excuse,
+  type LockFinding,
+  type Simulation,
+  type Story,
+} from '../../contract/index.js';
+import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
+import { diagnosticOf, sourceOf } from '../shared/diagnostic.js';
 import { laneLines } from '../shared/lanes.js';
-import type { Lanes, Page } from '../shared/page.js';
-import { inWords, plural } from '../shared/text.js';
-import { simulationPage } from './page.js';
+import { outcomeOf, type Block, type Page, type TestCase } from '../shared/page.js';
+import { statusOf, type Status } from '../shared/status.js';
+import { countOf, inWords } from '../shared/text.js';
+import { lanesOf } from '../shared/trace.js';
+import { commonFields, messageOf, simulationExitCode, versionsText } from './common.js';
 
 const mostListed = 6;
+const unfinishedLabels = { crowds: 'remaining bursts of calls', faults: 'remaining faults' } as const;
 
 function listed(names: readonly string[]): string {
-  return inWords(
-    names.length > mostListed
-      ? [...names.slice(0, mostListed - 1), `${names.length - mostListed + 1} more (see --format json)`]
-      : names,
-  );
+  if (names.length <= mostListed) return inWords(names);
+  return inWords([...names.slice(0, mostListed - 1), `${names.length - mostListed + 1} more (see --format json)`]);
 }
 
-function counted([played, all]: readonly [number, number], one: string, many?: string): string {
-  return `${played < all ? `${formatCount(played)} of ` : ''}${formatCount(all)} ${plural(all, one, many)}`;
+function counted([run, all]: readonly [number, number], noun: string): string {
+  return `${run < all ? `${formatCount(run)} of ` : ''}${countOf(all, noun)}`;
 }
 
-function triedText({ calls, coverage: { singles, randomStories } }: Simulation): string {
-  const { names, orders, pairs, crowd, jobs = [] } = calls!;
-  const all = names.length === 1 ? `${names[0]} beside itself` : `all pairs of ${names.length} calls`;
-  const more = randomStories === 0 ? '' : ` and ${formatCount(randomStories)} with more`;
-  return inWords([
-    `${pairs[0] < pairs[1] ? `${counted(pairs, 'pair')} of calls` : all} in ${counted(orders, 'order')} with up to two switches${more}`,
+function testedTexts({ stories, coverage }: Simulation, calls: CallsCoverage): readonly string[] {
+  if (stories <= 1) return stories === 1 && calls.whyUndecided === undefined ? ['1 test case'] : [];
+  const { names, orders, pairs, crowd, jobs = [] } = calls;
+  const all = names.length === 1 ? `two concurrent calls of ${names[0]}` : `all pairs of ${names.length} calls`;
+  const more = coverage.randomStories === 0 ? '' : `, and ${formatCount(coverage.randomStories)} with more`;
+  const texts = [
+    `${pairs[0] < pairs[1] ? `${counted(pairs, 'pair')} of calls` : all}: ${counted(orders, 'interleaving')} with up to two context switches${more}`,
     ...jobs,
-    ...(crowd === 0 ? [] : [`crowds of ${crowd} calls`]),
-    ...(singles[0] === 0 ? [] : [`${counted(singles, 'story', 'stories')} with a fault`]),
-  ]);
+  ];
+  if (crowd > 0) texts.push(`bursts of ${crowd} concurrent calls`);
+  if (coverage.singles[0] > 0) texts.push(`${counted(coverage.singles, 'test case')} with an injected fault`);
+  return texts;
 }
 
-function mistakeText({ calls = [], text, name, job }: LockFinding): string {
-  return `${job === undefined ? `${inWords(calls)} ${plural(calls.length, 'is', 'are')}` : `beside ${inWords(calls)}, ${job} is`} broken: ${text} [${name}].`;
+/** Lists what a run skipped. A run that finds a bug stops early, so these gaps matter only without one. */
+function skippedTexts({
+  orders,
+  alwaysThrowing = [],
+  pairsLeftOut = [],
+  unfinished = [],
+  whyUndecided,
+}: CallsCoverage): readonly string[] {
+  const pairs = listed(pairsLeftOut.map((pair) => pair.join(' with ')));
+  const texts = pairsLeftOut.length === 0 ? [] : [`${pairs}, although they use the same data`];
+  if (whyUndecided !== undefined) return texts;
+  for (const { name, error } of alwaysThrowing)
+    texts.push(`a successful call of ${name}. It failed in every test case: "${error}"`);
+  if (orders[0] < orders[1])
+    texts.push(`${countOf(orders[1] - orders[0], 'interleaving')}. To run more, use --stories or --for`);
+  for (const part of unfinished) texts.push(`the ${unfinishedLabels[part]}, because the time of --for ran out`);
+  return texts;
 }
 
-function noteText({ calls = [], text, name, isAccepted, job }: LockFinding): string {
-  return `${isAccepted === true ? 'Accepted' : 'Note'} about ${job ?? inWords(calls)}: ${text} [${name}].`;
+function coverageLines(simulation: Simulation, calls: CallsCoverage, hasBug: boolean): readonly LabelledLine[] {
+  const { notTested, notCompared, excused = [] } = calls;
+  const lines: LabelledLine[] = [];
+  if (!hasBug) {
+    lines.push(...testedTexts(simulation, calls).map((text) => ({ label: 'Tested', text })));
+    lines.push(...skippedTexts(calls).map((text) => ({ label: 'Not tested', text })));
+  }
+  if (notTested.length > 0)
+    lines.push({
+      label: 'Not tested',
+      text: `${listed(notTested)}. To test a worker, add one iteration of it to "jobs" in the test file, which also allows it to change files:`,
+      code: `${documentPath('calls.md')}#jobs`,
+    });
+  const isAsked = ({ ignore }: Excuse): boolean =>
+    simulation.findings.some((one) => one.excuse !== undefined && one.ignore?.join() === ignore?.join());
+  const ignored = excused.filter((one) => !isAsked(one)).map(({ rule, what }) => `${what} [${rule}]`);
+  if (ignored.length > 0)
+    lines.push({ label: 'Ignored', text: `differences from a sequential run that a rule allows: ${listed(ignored)}` });
+  if (!hasBug && notCompared.length > 0)
+    lines.push({
+      label: 'Not compared',
+      text: `${listed(notCompared)} (varies between runs, is listed in "ignore", or affects no later call)`,
+    });
+  return lines;
 }
 
-const ignoreText = ({ ignore = [] }: LockFinding): string => `ignore: ${JSON.stringify(ignore)}`;
-
-function questionText(finding: LockFinding): string {
-  const { calls = [], text, excuse } = finding;
-  return `Question about ${inWords(calls)}: ${text} [${excuse}]. Is that harmless? Then add ${ignoreText(finding)} to the file. If not, it is a race.`;
+function poolWarnings({ secondConnections = [] }: CallsCoverage): readonly Diagnostic[] {
+  const text = 'If as many calls do this concurrently as the pool has connections, none gets its second one.';
+  return secondConnections.map(({ name, place }) => ({
+    kind: 'diagnostic',
+    level: 'warning',
+    label: 'warning',
+    name: `in ${name}`,
+    summary: 'it holds one pooled connection while it waits for another',
+    place: place ?? undefined,
+    explanation: [{ label: 'Note', text }],
+    actions: [],
+  }));
 }
 
-function excusedTexts({ calls, findings }: Simulation): readonly string[] {
-  const isAsked = (what: string): boolean =>
-    findings.some(({ excuse, ignore }) => excuse !== undefined && ignore?.join(', ') === what.replace(/^the \w+ /, ''));
-  const texts = (calls!.excused ?? []).flatMap(({ rule, what }) => (isAsked(what) ? [] : `${what} [${rule}]`));
-  return texts.length === 0 ? [] : [`Differs at once, and is excused: ${listed(texts)}.`];
+function skippedParts({
+  orders,
+  notTested,
+  alwaysThrowing = [],
+  pairsLeftOut = [],
+  unfinished = [],
+}: CallsCoverage): readonly string[] {
+  const parts = [...alwaysThrowing.map(({ name }) => `${name} (it always fails)`), ...notTested];
+  if (pairsLeftOut.length > 0) parts.push(`${countOf(pairsLeftOut.length, 'pair')} of calls`);
+  if (orders[0] < orders[1]) parts.push(counted([orders[1] - orders[0], orders[1]], 'interleaving'));
+  parts.push(...unfinished.map((part) => `the ${unfinishedLabels[part]}`));
+  return parts.length === 0 ? [] : [listed(parts)];
 }
 
-function poolNotes({ calls }: Simulation): readonly string[] {
-  return (calls?.secondConnections ?? []).map(
-    ({ name, place }) =>
-      `Note about ${name}: it holds one connection of a pool while it waits for another${place === null ? '' : ` (${place})`}. If as many calls do that at once as the pool has connections, none gets its second one.`,
-  );
-}
-
-const untestedLines = ({ calls }: Simulation): readonly string[] =>
-  calls!.notTested.length === 0 ? [] : [`Not tested: ${listed(calls!.notTested)}.`];
-
-function answerOf(simulation: Simulation, command: string): readonly string[] {
-  const { strategy, findings, calls, stories } = simulation;
-  const mistakes = findings.filter(({ isMistake }) => isMistake);
-  const others = findings
-    .filter(({ isMistake }) => !isMistake)
-    .map((one) => (one.isQuestion ? questionText(one) : noteText(one)));
-  const manual = `What the name in brackets means: ${documentPath('calls.md')}#findings`;
-  if (mistakes.length > 0)
+/** Names the worst thing that a passing run has seen. */
+function worstOf(findings: readonly LockFinding[]): readonly string[] {
+  const open = findings.filter(({ isAccepted }) => !isAccepted);
+  if (open.some(({ isWorkLost }) => isWorkLost))
     return [
-      ...mistakes.flatMap((one) => [
-        mistakeText(one),
-        `To play this story again: ${command} --story ${one.story!.text}`,
-        `If it is harmless, ${one.ignore === undefined ? '' : `put ${ignoreText(one)} into the file, or `}add --accept ${one.accept}`,
-      ]),
-      ...others,
-      ...untestedLines(simulation),
-      ...excusedTexts(simulation),
-      manual,
+      'After a fault, a retried call can report success for work that was never done (--fault error makes this a bug)',
     ];
-  const {
-    whyUndecided,
-    notCompared,
-    notTested,
-    orders,
-    alwaysThrowing = [],
-    pairsLeftOut = [],
-    unfinished = [],
-  } = calls!;
-  const other = findings.some(({ isAccepted }) => isAccepted) ? 'other ' : '';
-  const questions = findings.filter(({ isQuestion }) => isQuestion).length;
-  const failing = findings.some(({ isWorkLost, isAccepted }) => isWorkLost && !isAccepted)
-    ? ' without a fault, but a repeated call can report success for work that was never done (--fault error makes that a mistake)'
-    : findings.some(({ name, isAccepted }) => name === 'throws' && !isAccepted)
-      ? ', but a call or job fails only beside another one'
-      : '';
-  const missing = [...alwaysThrowing.map(({ name }) => name), ...notTested];
-  const untested = missing.length === 0 ? '' : `; not tested: ${listed(missing)}`;
-  const verdict =
-    questions > 0
-      ? `${questions} ${plural(questions, 'question')} that only you can answer${untested}.`
-      : `no ${other}mistake${failing}${untested}. This does not prove that the calls are safe.`;
-  const more = orders[0] < orders[1] ? ' --stories or --for plays more.' : '';
-  return [
-    whyUndecided !== undefined
-      ? `${strategy}: not decided, because ${whyUndecided}.${stories > 1 ? ` Tried ${triedText(simulation)}, and found no ${other}mistake.` : ''}`
-      : `${strategy}: ${stories === 1 ? 'played one story' : `tried ${triedText(simulation)}`}: ${verdict}${more}`,
-    ...poolNotes(simulation),
-    ...others,
-    ...(whyUndecided === undefined ? [] : untestedLines(simulation)),
-    ...(whyUndecided === undefined ? alwaysThrowing : []).map(
-      ({ name, error }) => `Not tested: a call of ${name} that succeeds. It failed in every story: "${error}".`,
-    ),
-    ...(pairsLeftOut.length === 0
-      ? []
-      : [`Left out, although they use the same data: ${listed(pairsLeftOut.map((pair) => pair.join(' beside ')))}.`]),
-    ...(whyUndecided !== undefined || unfinished.length === 0
-      ? []
-      : [`--for ended before all ${inWords(unfinished)} were tried.`]),
-    ...excusedTexts(simulation),
-    ...(notTested.length === 0
-      ? []
-      : [
-          `To test a worker, put one round of it under jobs in the file. It may then change files: ${documentPath('calls.md')}#jobs`,
-        ]),
-    ...(notCompared.length === 0
-      ? []
-      : [
-          `Not compared, because it differs from run to run, is ignored, or changes no later call: ${listed(notCompared)}.`,
-        ]),
-    ...(questions > 0 ? [manual] : []),
-  ];
+  return open.some(({ name }) => name === 'throws') ? ['A call or job fails only under concurrency'] : [];
 }
 
-export function lanesOf({ lanes = [], events, stepsLeftOut = 0 }: Story, title: string, isDetail: boolean): Lanes {
-  const files = new Set(events.flatMap(({ file }) => file ?? []));
-  const [only] = files.size === 1 ? files : [];
-  const remarks = [
-    ...(only === undefined ? [] : [`lines of ${only}`]),
-    ...(stepsLeftOut === 0 ? [] : [`without ${stepsLeftOut} ${plural(stepsLeftOut, 'step')}`]),
-  ];
+function callsStatus(
+  { strategy: subject, findings, stories }: Simulation,
+  calls: CallsCoverage,
+  exitCode: number,
+): Status {
+  const bugs = findings.filter(({ isMistake }) => isMistake).length;
+  const accepted = findings.filter(({ isAccepted }) => isAccepted).length;
+  const questions = findings.filter(({ isQuestion, isMistake }) => isQuestion && !isMistake).length;
+  const warnings = findings.length - bugs - accepted - questions + (bugs > 0 ? 0 : poolWarnings(calls).length);
+  const counts = { bug: bugs, 'accepted finding': accepted, 'open question': questions, warning: warnings };
+  if (exitCode !== exitCodes.ok)
+    return statusOf({ exitCode, subject, counts, result: bugs > 0 ? undefined : 'testing is incomplete' });
+  const found = `no ${accepted > 0 ? 'unaccepted ' : ''}bugs ${questions > 0 ? 'proven' : 'found'}`;
+  const result = stories === 1 ? `${found} in this test case` : found;
+  return statusOf({ exitCode, subject, result, counts, skipped: skippedParts(calls), remarks: worstOf(findings) });
+}
+
+function answerOf({ whyUndecided }: CallsCoverage, exitCode: number): readonly string[] {
+  if (exitCode === exitCodes.ok) return ['This does not prove that the calls are safe.'];
+  return exitCode === exitCodes.violation ? [] : [`Reason: ${whyUndecided ?? 'the simulation was interrupted'}`];
+}
+
+function failureOf(bug: LockFinding): Pick<TestCase, 'message' | 'evidence' | 'place'> {
+  const place = sourceOf(bug);
   return {
-    kind: 'lanes',
-    title: `${title}${remarks.length === 0 ? '' : ` (${remarks.join(', ')})`}`,
-    isDetail,
-    heads: lanes,
-    lines: events.map(({ lane = 0, text, line, file, kind }) => ({
-      lane,
-      text,
-      place: line === null ? '' : `${only === undefined ? file : ''}:${line}`,
-      isTrouble: kind === 'trouble',
-    })),
+    message: `${diagnosticOf(bug).name}: ${bug.text}`,
+    evidence: laneLines(lanesOf(bug.story as Story, '', false), 120),
+    ...(place && { place }),
   };
 }
 
-const storyLines = ({ story }: LockFinding): readonly string[] => laneLines(lanesOf(story as Story, '', false), 120);
-
 /** Returns the result as plain text, for the assertion message of a user's test. */
 export function callsText(simulation: Simulation, command: string): string {
-  const mistakes = simulation.findings.filter(({ isMistake }) => isMistake);
-  return answerOf(simulation, command)
-    .flatMap((line) => [line, ...mistakes.filter((one) => mistakeText(one) === line).flatMap(storyLines)])
-    .join('\n');
+  return messageOf(callsPage(simulation, simulationExitCode(simulation), command));
 }
 
 export function callsPage(simulation: Simulation, exitCode: number, command: string): Page {
-  const { findings, stories, versions, strategy, isDecided, calls } = simulation;
-  const mistake = findings.find(({ isMistake }) => isMistake);
-  const answer = answerOf(simulation, command);
-  const page = simulationPage({ ...simulation, findings: [] }, exitCode, command);
-  const line = Number(mistake?.place?.split(':').at(-1));
-  const test = {
-    name: 'calls',
-    group: 'check',
-    outcome: mistake !== undefined ? 'failure' : isDecided ? 'passed' : 'skipped',
-    message: mistake === undefined && isDecided ? '' : answer[0]!,
-    evidence: mistake === undefined ? [] : storyLines(mistake),
-    ...(mistake?.file !== undefined && { place: { file: mistake.file, line } }),
-  } as const;
-  const replays = findings
-    .filter(({ isMistake }) => !isMistake)
-    .map(({ name, story }) => `To play the story of ${name}: ${command} --story ${story!.text}`);
+  const { findings, stories, strategy, calls } = simulation;
+  if (calls === undefined) throw new Error(`${strategy} is not an application test`);
+  const bug = findings.find(({ isMistake }) => isMistake);
+  const question = findings.find(({ isQuestion }) => isQuestion);
+  const blocks: Block[] = findings.map((one) =>
+    diagnosticOf(one, { command, trace: one.isMistake || one === question || stories === 1 ? 'shown' : 'detail' }),
+  );
+  if (bug === undefined) blocks.push(...poolWarnings(calls));
+  const lines = coverageLines(simulation, calls, bug !== undefined);
+  if (lines.length > 0) blocks.push({ kind: 'lines', lines });
   return {
-    ...page,
-    title: 'Calls',
-    answer,
+    ...commonFields(simulation, exitCode, {
+      name: 'calls',
+      message: calls.whyUndecided ?? '',
+      ...(bug && failureOf(bug)),
+    }),
+    title: 'Application test',
+    status: callsStatus(simulation, calls, exitCode),
+    outcome: outcomeOf(exitCode, question === undefined && worstOf(findings).length === 0),
+    answer: answerOf(calls, exitCode),
     intro: [
-      `Played ${counted([stories, stories], 'story', 'stories')} with ${formatCount(calls!.requests)} requests (${Object.entries(
-        versions,
-      )
-        .map(([name, version]) => (name === 'node' ? `node ${version}` : version))
-        .join(', ')}).`,
-      ...replays,
+      `Ran ${countOf(stories, 'test case')} with ${countOf(calls.requests, 'request')} (${versionsText(simulation)}).`,
     ],
-    blocks: findings.map((one) =>
-      lanesOf(
-        one.story as Story,
-        one === mistake ? 'What happened' : `What happened: ${one.excuse ?? one.name} of ${inWords(one.calls ?? [])}`,
-        !one.isMistake && one !== findings.find(({ isQuestion }) => isQuestion) && stories > 1,
-      ),
-    ),
-    document: simulation,
-    suites: [{ ...page.suites[0]!, cases: [test] }],
+    blocks,
     csvTable: {
       columns: ['calls', 'stories', 'mistake', 'story'],
-      rows: [[strategy, stories, mistake?.name ?? null, mistake?.story?.text ?? null]],
+      rows: [[strategy, stories, bug?.name ?? null, bug?.story?.text ?? null]],
     },
   };
 }

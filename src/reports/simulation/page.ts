@@ -1,104 +1,107 @@
-/** Builds the report of `lockbench simulate`: the verdict, the test coverage, and an event log for each bug. */
-import {
-  exitCodes,
-  type LockFinding,
-  type Scene,
-  type SceneTone,
-  type Simulation,
-  type Story,
-  type StoryEvent,
-} from '../../contract/index.js';
+/** Builds the report of `lockbench simulate` for a lock: the verdict, a diagnostic per finding, and the coverage. */
+import { isMistakeName } from '../../contract/finding-names.js';
+import { exitCodes, type LockFinding, type Simulation } from '../../contract/index.js';
 import { formatCount } from '../../base/units.js';
-import {
-  coverageText,
-  eventText,
-  lockFindingText,
-  namesHint,
-  noteTexts,
-  ttlNotes,
-  untestedText,
-  graveNotes,
-} from '../shared/lock-findings.js';
+import { clockText, coverageLines } from '../shared/coverage.js';
+import type { LabelledLine } from '../shared/diagnostic-blocks.js';
+import { diagnosticOf, traceTitle } from '../shared/diagnostic.js';
+import { explainsTtl, graveNotes, lockFindingText, warningsOf } from '../shared/lock-findings.js';
 import { outcomeOf, type Block, type Page } from '../shared/page.js';
-import { plural } from '../shared/text.js';
-import { backends } from '../../backends/registry.js';
+import { statusOf, type Status } from '../shared/status.js';
+import { countOf } from '../shared/text.js';
+import { storyBlock } from '../shared/trace.js';
+import { commonFields, messageOf, simulationExitCode, versionsText } from './common.js';
+import { withFullStop } from '../../base/command-line.js';
 
 const cronNote =
-  'A short job that several servers start at the same time, such as a cron job, can run twice, because their clocks differ. To prevent this, do not release the lock after the job, but let it expire.';
+  'A short cron job that runs on several machines can run twice, because their clocks differ. To prevent that, let the lock expire instead of releasing it.';
+const usualTtlMs = 1000;
 
-function refusedNote(strategy: string, writes: number): string {
-  const count = writes === 1 ? 'a late write' : `${formatCount(writes)} late writes`;
-  return `${strategy}: the storage refused ${count}, so the data was protected. ${plural(writes, 'Its fencing token was', 'Their fencing tokens were')} too old. No lock can prevent late writes.`;
+const bugsOf = ({ findings }: Simulation): readonly LockFinding[] => findings.filter(({ isMistake }) => isMistake);
+const warningsIn = ({ findings }: Simulation): readonly LockFinding[] => warningsOf({ findings, ttlMs: usualTtlMs });
+const isReplay = ({ stories, coverage }: Simulation): boolean => stories === 1 && coverage.steps === 0;
+
+function whyInconclusive(simulation: Simulation, exitCode: number): string | undefined {
+  if (exitCode >= exitCodes.interrupted) return 'the simulation was interrupted';
+  if (simulation.isDecided || bugsOf(simulation).length > 0) return undefined;
+  if (simulation.stories === 0) return 'no test case ran';
+  return simulation.whyNoEffect ?? "the lock's processes crashed early, or too many test cases had no result";
 }
 
-/** Converts a simulated test run into an animation. If the lock broke, the last event is highlighted as the failure. */
-function sceneOf({ drawing, mistake, events }: Story): { readonly scene?: Scene } {
-  if (drawing === undefined) return {};
-  const tones: Partial<Readonly<Record<StoryEvent['kind'], SceneTone>>> = { trouble: 'trouble', refusal: 'good' };
-  const steps = events.map((event, at) => ({
-    atMs: event.atMs,
-    text: eventText(event)
-      .replace(/^\S+ s +/, '')
-      .replace('  (', ' ('),
-    tone: mistake !== null && at === events.length - 1 ? ('bad' as const) : (tones[event.kind] ?? 'plain'),
-  }));
-  return { scene: { ...drawing, steps } };
+function lockStatus(simulation: Simulation, exitCode: number): Status {
+  const { strategy: subject, findings, coverage } = simulation;
+  const serious = graveNotes(findings).length;
+  const accepted = findings.filter(({ name, isAccepted }) => isAccepted && isMistakeName(name)).length;
+  const counts = {
+    bug: bugsOf(simulation).length,
+    'accepted bug': accepted,
+    'serious warning': serious,
+    warning: warningsIn(simulation).length - serious,
+  };
+  if (exitCode !== exitCodes.ok)
+    return statusOf({ exitCode, subject, counts, result: counts.bug > 0 ? undefined : 'testing is incomplete' });
+  const [run, all] = coverage.singles;
+  const skipped = run < all ? [`${formatCount(all - run)} of ${countOf(all, 'single-fault test case')}`] : [];
+  if (coverage.isRenewalUnseen) skipped.push('renewal');
+  return statusOf({
+    exitCode,
+    subject,
+    result: `no ${accepted > 0 ? 'unaccepted ' : ''}bugs found${isReplay(simulation) ? ' in this test case' : ''}`,
+    counts,
+    skipped,
+    inconclusive: coverage.undecided > 0 ? [countOf(coverage.undecided, 'test case')] : [],
+  });
 }
 
-export function storyBlock(story: Story, title: string, isDetail: boolean): Block {
-  const facts = story.events.map((one) => ({ labels: [], text: eventText(one) }));
-  return { kind: 'facts', isDetail, title, facts, ...sceneOf(story) };
+function answerOf(simulation: Simulation, exitCode: number): readonly string[] {
+  const reason = whyInconclusive(simulation, exitCode);
+  if (reason !== undefined) return [withFullStop(`Reason: ${reason}`)];
+  return exitCode === exitCodes.ok ? ['This does not prove that the lock is safe.'] : [];
 }
 
-function mistakesOf({ findings }: Simulation): readonly LockFinding[] {
-  return findings.filter(({ isMistake }) => isMistake);
+/** Returns the warnings that the short report only names. Next to a bug, most are a distraction or its consequence. */
+function foldedWarnings(simulation: Simulation): readonly LockFinding[] {
+  return bugsOf(simulation).length === 0 ? [] : warningsIn(simulation).filter((one) => !explainsTtl(one));
 }
 
-function storyOf({ story }: LockFinding): Story {
-  return story as Story;
+function diagnostics(simulation: Simulation, command: string): readonly Block[] {
+  const { findings, coverage, stories } = simulation;
+  const bugs = bugsOf(simulation);
+  const serious = graveNotes(findings);
+  const accepted = findings.filter(({ isAccepted, story }) => isAccepted && story !== undefined);
+  const folded = [...foldedWarnings(simulation), ...(stories === 1 ? [] : accepted)];
+  return [...bugs, ...warningsIn(simulation), ...accepted].map((finding) =>
+    diagnosticOf(finding, {
+      command,
+      label: serious.includes(finding) ? 'serious warning' : undefined,
+      time: coverage.time,
+      trace: finding === bugs[0] || stories === 1 ? 'shown' : 'detail',
+      isDetail: folded.includes(finding),
+    }),
+  );
 }
 
-/**
- * Summarises a simulation in a few sentences.
- * @param command The command line that repeats the simulation
- */
-function answerOf(
-  simulation: Simulation,
-  command: string,
-  hints: readonly string[] = [],
-  isInterrupted = false,
-): readonly string[] {
-  const { strategy, stories, coverage, findings, isDecided, refusedWrites = 0 } = simulation;
-  const mistakes = mistakesOf(simulation);
-  if (stories === 0) return [`${strategy}: not decided, because no story was played.`];
-  if (simulation.whyNoEffect !== undefined) return [`${strategy}: not decided, because ${simulation.whyNoEffect}.`];
-  if (mistakes.length > 0) {
-    const told = mistakes.flatMap((one, at) => [
-      `${at > 0 ? 'Another mistake' : one.name === 'late-write' ? strategy : `${strategy} is broken`}: ${lockFindingText(one)} [${one.name}].`,
-      `To play this story again: ${command} --story ${storyOf(one).text}`,
-    ]);
-    return [...told, ...ttlNotes(findings).map((text) => `Note: ${text}.`)];
-  }
-  const grave = graveNotes(findings);
-  const isOneStory = stories === 1 && coverage.steps === 0;
-  const texts = grave.flatMap((one) => [
-    `${strategy}: ${lockFindingText(one)} [${one.name}].`,
-    ...(one.story?.text === undefined ? [] : [`To play this story again: ${command} --story ${one.story.text}`]),
-  ]);
-  if (refusedWrites > 0) texts.push(refusedNote(strategy, refusedWrites));
-  if (isInterrupted) texts.push(`${strategy}: not decided, because the search was interrupted.`);
-  else if (!isDecided) texts.push(`${strategy}: ${untestedText(['faults'])}.`);
-  else if (grave.length === 0)
-    texts.push(
-      `${strategy}: no mistake found${isOneStory ? ' in this story' : ''}. This does not prove that the lock is safe.`,
-    );
-  const notes = noteTexts({ findings: findings.filter((one) => !grave.includes(one)), ttlMs: 1000 });
-  const hasCoverage = isDecided && !isInterrupted && !isOneStory;
+/** Returns the traces that belong to no finding. */
+function otherTraces({ refusal, played, findings, coverage }: Simulation): readonly Block[] {
+  if (refusal !== undefined) return [storyBlock(refusal, 'Trace of a stale write that the storage rejected', false)];
+  if (played === undefined || findings.some(({ story }) => story !== undefined)) return [];
+  return [storyBlock(played, traceTitle(coverage.time), false)];
+}
+
+function closingLines(simulation: Simulation, hints: readonly string[]): readonly LabelledLine[] {
+  const { refusedWrites = 0 } = simulation;
+  if (bugsOf(simulation).length > 0) return hints.map((text) => ({ label: 'Hint', text }));
+  if (refusedWrites === 0) return [];
+  const text = `The storage rejected ${countOf(refusedWrites, 'stale write')} with an outdated fencing token, so the data was protected. No lock can prevent stale writes on its own.`;
+  return [{ label: 'Fenced', text }];
+}
+
+function testedLines({ coverage }: Simulation, scorecardCommand: string | null): readonly LabelledLine[] {
+  if (scorecardCommand === null) return coverageLines(coverage);
   return [
-    ...texts,
-    ...notes.map((text) => `Note: ${text}.`),
-    ...hints,
-    ...(hasCoverage ? [`The search ${coverageText(coverage, grave.length > 0)}.`] : []),
+    // The scorecard covers failovers, so they need no line of their own.
+    ...coverageLines({ ...coverage, leftOut: coverage.leftOut.filter((name) => name !== 'sentinel') }),
+    { label: 'Not tested', text: 'failovers, and restarts that lose data. To test them:', code: scorecardCommand },
   ];
 }
 
@@ -107,91 +110,48 @@ function answerOf(
  * @param command The command line that repeats the simulation
  */
 export function simulationText(simulation: Simulation, command: string): string {
-  const [first, ...rest] = answerOf(simulation, command);
-  const [mistake] = mistakesOf(simulation);
-  return [first, ...(mistake === undefined ? [] : storyOf(mistake).events.map(eventText)), ...rest].join('\n');
+  return messageOf(simulationPage(simulation, simulationExitCode(simulation), command));
 }
 
-function scorecardHint({ isDecided, stories }: Simulation, command: string | null = null): readonly string[] {
-  if (command === null || !isDecided || stories <= 1) return [];
-  return [`To try restarts and failovers too: ${command}`];
-}
-
+/** @param hints Advice to print if the lock has a bug. */
 export function simulationPage(
   simulation: Simulation,
   exitCode: number,
   command: string,
-  wayOut: readonly string[] = [],
-  scorecardCommand?: string | null,
+  hints: readonly string[] = [],
+  scorecardCommand: string | null = null,
 ): Page {
-  const { strategy, found, findings, stories, versions, coverage, isDecided, runsCronJobsTwice } = simulation;
-  const list = Object.entries(versions).map(([name, version]) => (name in backends ? version : `${name} ${version}`));
-  const mistakes = mistakesOf(simulation);
-  const told = findings.filter(({ story }) => story !== undefined);
-  const [first] = mistakes;
+  const { findings, stories, coverage, runsCronJobsTwice } = simulation;
+  const bugs = bugsOf(simulation);
+  const reason = whyInconclusive(simulation, exitCode);
+  const blocks = [...diagnostics(simulation, command), ...otherTraces(simulation)];
+  const lines = closingLines(simulation, hints);
+  if (lines.length > 0) blocks.push({ kind: 'lines', lines });
+  if (reason === undefined && !isReplay(simulation))
+    blocks.push({ kind: 'lines', lines: testedLines(simulation, scorecardCommand), isDetail: bugs.length > 0 });
   return {
+    ...commonFields(simulation, exitCode, {
+      name: 'simulation',
+      message: bugs.map(lockFindingText).join('. ') || (reason ?? ''),
+      evidence: bugs.at(0)?.story?.events?.map(({ text }) => text) ?? [],
+    }),
     title: 'Simulation',
+    status: lockStatus(simulation, exitCode),
     outcome: outcomeOf(exitCode, graveNotes(findings).length === 0),
-    answer: [
-      ...answerOf(simulation, command, scorecardHint(simulation, scorecardCommand), exitCode >= exitCodes.interrupted),
-      ...(first === undefined ? [] : [namesHint(mistakes), ...wayOut]),
-    ],
+    answer: answerOf(simulation, exitCode),
     intro: [
-      `Played in ${coverage.time} time (${list.join(', ')}).`,
-      ...(first === undefined || coverage.steps === 0 ? [] : [`${strategy}: ${coverageText(coverage, true)}.`]),
-      `Lost data and wrong clocks of servers need ${coverage.time === 'real' ? '--strategy with ' : ''}--fault.`,
+      `Ran ${countOf(stories, 'test case')} ${clockText(coverage.time)} (${versionsText(simulation)}).`,
+      `Data loss and clock faults on servers are injected only with ${coverage.time === 'real' ? '--strategy and ' : ''}--fault.`,
       ...(runsCronJobsTwice === true ? [cronNote] : []),
     ],
-    blocks: [
-      ...told.map((one) =>
-        storyBlock(
-          storyOf(one),
-          one === first ? 'What happened' : `What happened: ${one.name}`,
-          one !== first && stories > 1,
-        ),
-      ),
-      ...otherStories(simulation),
-    ],
-    repeat: null,
-    environment: '',
-    startedAt: null,
-    partial: null,
-    folder: null,
-    document: simulation,
-    suites: [
-      {
-        name: strategy,
-        summary: `${stories} stories`,
-        durationMs: 0,
-        properties: { ...versions, exitCode },
-        cases: [
-          {
-            name: 'simulation',
-            group: 'check',
-            outcome: first !== undefined ? 'failure' : isDecided ? 'passed' : 'skipped',
-            message:
-              first !== undefined
-                ? mistakes.map(lockFindingText).join('. ')
-                : isDecided
-                  ? ''
-                  : (simulation.whyNoEffect ?? untestedText(['faults'])),
-            evidence: first === undefined ? [] : storyOf(first).events.map(({ text }) => text),
-          },
-        ],
-      },
-    ],
-    csvTable: {
-      columns: ['strategy', 'stories', 'mistake', 'trouble', 'story'],
-      rows: [[strategy, stories, found?.mistake ?? null, found?.trouble ?? null, found?.number ?? null]],
-    },
-    points: [],
+    blocks,
+    csvTable: csvTableOf(simulation),
   };
 }
 
-/** Returns the stories that belong to no finding. */
-function otherStories({ refusal, played, findings }: Simulation): Page['blocks'] {
-  if (refusal !== undefined) return [storyBlock(refusal, 'How such a write was refused', false)];
-  return played && findings.every(({ story }) => story === undefined)
-    ? [storyBlock(played, 'What happened', false)]
-    : [];
+function csvTableOf({ strategy, stories, found }: Simulation): Page['csvTable'] {
+  return {
+    columns: ['strategy', 'stories', 'mistake', 'trouble', 'story'],
+    rows: [[strategy, stories, found?.mistake ?? null, found?.trouble ?? null, found?.number ?? null]],
+  };
 }

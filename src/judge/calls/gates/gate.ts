@@ -51,6 +51,8 @@ export interface Result {
   readonly error: string | null;
   /** True if the reply is negative: nil, 0, false, no row, or an error. */
   readonly isEmpty: boolean;
+  /** True if a statement returned or changed more than one row. Default: false */
+  readonly hasSeveralRows?: boolean;
   /** Whether Redis has changed its data. Missing for PostgreSQL, whose reply tells. */
   readonly hasChanged?: boolean;
   /** The reply of Redis. */

@@ -250,7 +250,13 @@ class PostgresConnection implements Connection {
     const description = bodyOf('T') ?? this.#columns.get(commands[0]?.[0] ?? '');
     const row = data === undefined || description === undefined ? noRow : this.#rowOf(description, data);
     const text = count === undefined ? '' : count === '0' ? 'no row' : `${count} row${count === '1' ? '' : 's'}`;
-    return { text, error: null, isEmpty: count === '0' || [...row.values()].join() === 'false', row };
+    return {
+      text,
+      error: null,
+      isEmpty: count === '0' || [...row.values()].join() === 'false',
+      hasSeveralRows: Number(count) > 1,
+      row,
+    };
   }
 
   #rowOf(description: string, data: string): ReadonlyMap<string, string> {
@@ -336,7 +342,7 @@ export class PostgresGate implements Gate {
   wrongProtocol(): LockbenchError {
     return new LockbenchError(
       'BAD_ARGUMENT',
-      'the app sends something else than SQL to the address of PostgreSQL',
+      'the app sends something other than SQL to the address of PostgreSQL',
       'A variable of --env gets the address of Redis if its name contains REDIS, or with --backend redis.',
     );
   }

@@ -70,7 +70,7 @@ class RedisConnection implements Connection {
     if (!this.#unsent.startsWith('*') && this.#unsent !== '')
       throw new LockbenchError(
         'BAD_ARGUMENT',
-        'the app sends something else than commands of Redis to the address of Redis',
+        'the app sends something other than Redis commands to the address of Redis',
         'A variable of --env gets the address of PostgreSQL if its name contains DATABASE, POSTGRES or PG, or with --backend postgres.',
       );
     const { commands, bytes: used } = readRequests(this.#unsent);

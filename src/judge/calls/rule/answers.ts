@@ -63,8 +63,8 @@ async function firstAnswerRace(context: Context, fitting: readonly Outcome[]): P
   return {
     name: 'race',
     harm: 'answers',
-    atOnce: a === b ? `both ${a}` : `let A ${a}, and B ${b}`,
-    inTurn: `let ${who} ${fieldText(second, path)}${seconds.length === 2 ? '' : '. The other order leaves other data'}`,
+    atOnce: a === b ? `both ${a}` : `make A ${a}, and B ${b}`,
+    inTurn: `make ${who} ${fieldText(second, path)}${seconds.length === 2 ? '' : '. The other order leaves other data'}`,
     focus: [],
     ignore: [
       ...new Set(
@@ -96,15 +96,15 @@ export async function answerSuspicions(context: Context, fitting: readonly Outco
         usual.slice(0, 2).every(({ answers }) => answers.some((one, at) => !agreeOn(one!, story.answers[at]!, path)));
       const path = paths.find((one) => isNew(one) && answer.fields.has(one)) ?? paths.find(isOfNoOrder);
       const text = fieldText(answer, path ?? paths[0] ?? '');
-      const told = { atOnce: `let ${letterOf(caller)} ${text}`, focus: [], harm: 'answers' } as const;
+      const told = { atOnce: `make ${letterOf(caller)} ${text}`, focus: [], harm: 'answers' } as const;
       const failure = failureOf(story.run.answers[caller]!);
       if (failure !== null && usual.slice(0, 2).every(({ run }) => failureOf(run.answers[caller]!) === null))
         return {
           ...told,
           name: 'throws',
           call: answer.name,
-          ...(!answer.isThrown && { atOnce: `let ${letterOf(caller)} answer ${failure}` }),
-          inTurn: 'never let it fail',
+          ...(!answer.isThrown && { atOnce: `make ${letterOf(caller)} return ${failure}` }),
+          inTurn: 'never make it fail',
         };
       // A call that only reads, and that no server has turned down, may have seen half of the other call's work.
       const isReader =
@@ -112,12 +112,12 @@ export async function answerSuspicions(context: Context, fitting: readonly Outco
       if (refused.includes(caller) && !isReader)
         evidence.excuse({ rule: 'refusal', what: `${answer.name} may ${text}` });
       else if (path === undefined)
-        evidence.excuse({ rule: 'other-answer', what: `the answer ${fieldName(answer, paths[0] ?? '')}` });
+        evidence.excuse({ rule: 'other-answer', what: `the result ${fieldName(answer, paths[0] ?? '')}` });
       else {
         const expected = isNew(path) ? right : [order.answers[caller] ?? right[0]!];
         const found = {
           ...told,
-          inTurn: `let it ${either(expected.map((one) => fieldText(one, path)))}${isNew(path) ? '' : `, if ${letterOf(Number(order === usual[1] || order === usual[3]))} comes first`}`,
+          inTurn: `make it ${either(expected.map((one) => fieldText(one, path)))}${isNew(path) ? '' : `, if ${letterOf(Number(order === usual[1] || order === usual[3]))} comes first`}`,
           ignore: [fieldName(answer, path)],
         };
         const isLost =

@@ -11,7 +11,7 @@ it('a row that mixes both orders is told with a column of each, and without its 
     { back: true },
   ].map((wallet) => new Noise([]).outcomeOf(runOf({ wallet, answers: [] })).items);
   expect(contrastOf(differenceOf(story!, orders[0]!), story!, orders)).toMatchObject({
-    atOnce: 'leave wallets (id 1) with back true and sent true',
-    inTurn: 'leave back null and sent true or back true and sent null',
+    atOnce: 'leave wallets (id 1) with back = true and sent = true',
+    inTurn: 'leave back = null and sent = true or back = true and sent = null',
   });
 });

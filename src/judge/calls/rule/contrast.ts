@@ -11,7 +11,7 @@ import {
   timeIn,
   type Difference,
 } from './difference.js';
-import { entriesOf, generalPath, subjectsOf, type Item } from './items.js';
+import { rowLink, entriesOf, generalPath, subjectsOf, type Item } from './items.js';
 import { storedValue, unknownValue } from './noise.js';
 import type { Suspicion } from './suspicion.js';
 
@@ -26,7 +26,7 @@ const units = [
 
 /** Returns the fields of the new row that a value points to, such as "price 100". */
 function linkedFields(value: string): readonly string[] {
-  const [, item] = /^a new row of .*? (\["row",.*)/s.exec(value) ?? [];
+  const [, item] = new RegExp(`^${rowLink}.*? (\\["row",.*)`, 's').exec(value) ?? [];
   return item === undefined ? [] : (JSON.parse(item) as string[][]).at(-1)!;
 }
 
@@ -35,8 +35,7 @@ function valueText(json = 'null', rivals: readonly (string | undefined)[] = []):
   const rival = rivals.find((one) => one !== undefined && one !== json && valueText(one) === valueText(json));
   if (rival === undefined || timeIn(json) !== null) return shortValue(json);
   const field = linkedFields(json).find((one) => !linkedFields(rival).includes(one));
-  if (json.startsWith('a new row of '))
-    return `${shortValue(json)}${field === undefined ? '' : ` (${shortValue(field)})`}`;
+  if (json.startsWith(rowLink)) return `${shortValue(json)}${field === undefined ? '' : ` (${shortValue(field)})`}`;
   const at = json.split('').findIndex((letter, index) => letter !== rival[index]);
   return `…${shortValue(json.slice(at - 12))}`;
 }
@@ -53,10 +52,10 @@ function shortValue(json: string): string {
         : `now + ${Number((ms / size).toFixed(size > 60_000 ? 2 : 1))} ${unit}`;
   }
   if (json === unknownValue || json === storedValue) return json === storedValue ? 'the stored value' : 'a new value';
-  return /^a new row of \S+/.exec(json)?.[0] ?? shortText(Buffer.from(json).toString('latin1'), 48);
+  return new RegExp(`^${rowLink}\\S+`).exec(json)?.[0] ?? shortText(Buffer.from(json).toString('latin1'), 48);
 }
 
-/** Returns a field of a key, such as `price: 100`. For an answer, begins with "answer" or "throw". */
+/** Returns a field of a key, such as `price: 100`. For an answer, begins with "return" or "throw". */
 export function fieldText({ kind, fields, isThrown }: Item, path: string, rivals: readonly Item[] = []): string {
   if (isThrown)
     return `throw ${
@@ -79,7 +78,7 @@ export function fieldText({ kind, fields, isThrown }: Item, path: string, rivals
               )
             : 'nothing'
         }`;
-  return kind === 'answer' ? `answer ${text}` : text;
+  return kind === 'answer' ? `return ${text}` : text;
 }
 
 export const either = (texts: readonly string[]): string => [...new Set(texts)].join(' or ');
@@ -134,7 +133,7 @@ function rowContrast(item: Item, story: readonly Item[], orders: readonly (reado
       [mine!, ...others].map(([one]) => columnValue(one, before, column));
     const textOf = (items: readonly Item[]): string =>
       shown
-        .map((column) => `${column} ${valueText(columnValue(items[0], before, column), valuesOf(column))}`)
+        .map((column) => `${column} = ${valueText(columnValue(items[0], before, column), valuesOf(column))}`)
         .join(' and ');
     return {
       atOnce: `leave ${name} (${row}) with ${textOf(mine!)}`,
@@ -151,8 +150,8 @@ function rowContrast(item: Item, story: readonly Item[], orders: readonly (reado
     };
   }
   const { extra, missing } = differenceOf(mine!, others[0]!);
-  const isLink = (path: string): boolean => extra[0]!.fields.get(path)?.startsWith('a new row of ') === true;
-  const isOwnId = (path: string): boolean => extra[0]!.fields.get(path)?.startsWith(`a new row of ${name} `) === true;
+  const isLink = (path: string): boolean => extra[0]!.fields.get(path)?.startsWith(rowLink) === true;
+  const isOwnId = (path: string): boolean => extra[0]!.fields.get(path)?.startsWith(`${rowLink}${name} `) === true;
   const orderOf = (path: string): number => Number(isLink(path)) + Number(isOwnId(path));
   const [paths = []] = missing
     .map((one) => differingPaths(extra[0]!, one).toSorted((a, b) => orderOf(a) - orderOf(b)))
@@ -160,13 +159,13 @@ function rowContrast(item: Item, story: readonly Item[], orders: readonly (reado
   const textOf = (items: readonly Item[]): string => {
     const rivals = [...extra, ...missing].map(({ fields }) => fields.get(paths[0]!));
     const values = items.slice(0, 3).map(({ fields }) => valueText(fields.get(paths[0]!), rivals));
-    return `${items.length === 1 ? 'a row' : 'rows'} with ${paths[0]} ${values.sort().join(' and ')}`;
+    return `${items.length === 1 ? 'a row' : 'rows'} with ${paths[0]} = ${values.sort().join(' and ')}`;
   };
-  const [, parent] = /^a new row of (\S+)/.exec(extra[0]?.fields.get(paths[0]!) ?? '') ?? [];
+  const [, parent] = new RegExp(`^${rowLink}(\\S+)`).exec(extra[0]?.fields.get(paths[0]!) ?? '') ?? [];
   if (parent !== undefined)
     return {
       atOnce: `add a row to ${name} whose ${paths[0]} points to a new row of ${parent}`,
-      inTurn: 'let it point to another one',
+      inTurn: 'make it point to another one',
     };
   const [here, there] = (mine!.length > 3 ? [extra, missing] : [mine!, others[0]!]).map(textOf);
   return { atOnce: `${verb} ${here} ${where}`, inTurn: `${verb} ${here === there ? 'other rows' : there}` };

@@ -48,7 +48,7 @@ export async function laterSuspicion(
   for (const order of orders) usual.push(await evidence.afterwards(order));
   const { run, later } = await evidence.afterwards(story);
   if (usual.some((one) => one.run.hanging !== null)) return null;
-  if (run.hanging !== null) return { name: 'deadlock', atOnce: `let a later ${run.hanging} wait for ever`, focus: [] };
+  if (run.hanging !== null) return { name: 'deadlock', atOnce: `make a later ${run.hanging} wait forever`, focus: [] };
   const keys = differenceOf(story.items, orders[0]!.items).extra.flatMap((one) =>
     one.kind === 'key' ? one.source : [],
   );

@@ -140,3 +140,6 @@ export function subjectsOf({ kind, source, change }: Item, paths: Iterable<strin
   if (change !== 'changed') return [kind === 'row' ? source : `the ${kind} ${source}`];
   return [...new Set([...paths].map((path) => `${source}.${generalPath(path)}`))];
 }
+
+/** Starts the value that replaces a generated id. The name of the table and the content of the row follow. */
+export const rowLink = 'a new row of ';

@@ -4,7 +4,7 @@
  */
 import type { Run } from '../record.js';
 import { isNumber, isPresentTime, isSameValue, itemText, sizeOf, timeValue, unmatched } from './difference.js';
-import { answerItem, effectItem, generalPath, itemsOf, type Item } from './items.js';
+import { rowLink, answerItem, effectItem, generalPath, itemsOf, type Item } from './items.js';
 
 /** The results of a run, without the values that differ from run to run. */
 export interface Outcome {
@@ -71,7 +71,7 @@ export class Noise {
       const [kind, source, path] = JSON.parse(key) as [Item['kind'], string, string];
       if (level < byPresence) return [];
       if (kind === 'row') return `${source}.${path}`;
-      return kind === 'answer' ? `${path || 'the value'} in the answer of ${source}` : `parts of the ${kind} ${source}`;
+      return kind === 'answer' ? `${path || 'the value'} in the result of ${source}` : `parts of the ${kind} ${source}`;
     });
     return [...new Set([...this.ignore, ...learned])];
   }
@@ -131,7 +131,7 @@ export class Noise {
     const items = itemsOf(run);
     const labels = new Map<string, Map<string, string>>();
     for (const item of items.filter(({ id }) => id !== undefined)) {
-      const label = `a new row of ${item.name} ${[this.#mask(item, run, null)].flat().map(itemText).join()}`;
+      const label = `${rowLink}${item.name} ${[this.#mask(item, run, null)].flat().map(itemText).join()}`;
       labels.set(item.id!, (labels.get(item.id!) ?? new Map<string, string>()).set(item.name, label));
     }
     const masked = (all: readonly Item[]): readonly Item[] => all.flatMap((item) => this.#mask(item, run, labels));
@@ -214,7 +214,7 @@ export class Noise {
       for (const [path, value] of item.fields) {
         const table = one.rows
           .map(({ table: { partition, name } }) => partition?.root ?? name)
-          .find((name) => value.startsWith(`a new row of ${name} `));
+          .find((name) => value.startsWith(`${rowLink}${name} `));
         if (table !== undefined)
           known.set(pathKey(item, path), (known.get(pathKey(item, path)) ?? new Set<string>()).add(table));
       }

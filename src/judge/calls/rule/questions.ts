@@ -37,8 +37,8 @@ export function leftLockQuestion({ run, items }: Outcome, whole: readonly Outcom
     const isReleased =
       last?.result?.change === 'deleted' || last?.commands.some(([verb]) => /^(del|unlink)$/i.test(verb!));
     if (!isReleased || !usual.some(isTake)) continue;
-    const time = ttlMs === undefined ? 'ever' : `${Math.ceil(ttlMs / 1000)} s`;
-    const atOnce = `leave the lock ${name} taken for ${time}, although ${run.calls[take.caller]!.name} releases it when it runs first`;
+    const time = ttlMs === undefined ? 'permanently' : `for ${Math.ceil(ttlMs / 1000)} s`;
+    const atOnce = `leave the lock ${name} held ${time}, although ${run.calls[take.caller]!.name} releases it when it runs first`;
     return { name: 'leftovers', rule: 'leftover', subject: 'two calls', atOnce, focus: [source], ignore: [source] };
   }
   return null;

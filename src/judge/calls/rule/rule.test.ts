@@ -58,7 +58,7 @@ const judges = (
 
 const pays = 'set lock, select wallets, update wallets, del lock';
 const once = { wallet: { balance: 60 }, effects: ['charge'] };
-const lostUpdate = 'race: leave wallets (id 1) with balance 60 | leave balance 20';
+const lostUpdate = 'race: leave wallets (id 1) with balance = 60 | leave balance = 20';
 
 describe.each(['left', 'retries', 'cached'])('payments that answer with the field %s', (field) => {
   const [first, second] = [{ [field]: 60 }, { [field]: 20 }];
@@ -78,7 +78,7 @@ describe.each(['left', 'retries', 'cached'])('payments that answer with the fiel
       [
         'two first answers',
         { answers: [first, first] },
-        `race: both answer ${field}: 60 | let the second one answer ${field}: 20`,
+        `race: both return ${field}: 60 | make the second one return ${field}: 20`,
       ],
       ['two second answers', { answers: [second, second] }, 'other-answer?'],
       ['a refusal', busy, 'refusal'],
@@ -89,11 +89,11 @@ describe.each(['left', 'retries', 'cached'])('payments that answer with the fiel
         'race: cause "charge" once | cause it twice',
       ],
       ['a row that no order has', { log: [{ id: 7 }] }, 'only-at-once?'],
-      ['an error', { ...busy, answers: [first, new Error('no')] }, 'throws: let B throw "no" | never let it fail'],
+      ['an error', { ...busy, answers: [first, new Error('no')] }, 'throws: make B throw "no" | never make it fail'],
       [
         'a status of 500',
         { ...busy, answers: [first, { status: 500 }] },
-        'throws: let B answer status 500 | never let it fail',
+        'throws: make B return status 500 | never make it fail',
       ],
     ],
   );
@@ -110,7 +110,7 @@ describe('calls that answer nothing', () => {
     [
       'a lost hour',
       stamped(3.6e6),
-      'race: leave wallets (id 1) with at now + 60 min | leave at now + 120 min',
+      'race: leave wallets (id 1) with at = now + 60 min | leave at = now + 120 min',
       { data: [one, stamped(7.2e6)] },
     ],
   ]);
@@ -130,7 +130,7 @@ describe('a ticket that is booked once', () => {
     [
       'two successes',
       { answers: ['ok', 'ok'], steps: [books, books] },
-      'race: both answer "ok" | let the second one throw "sold"',
+      'race: both return "ok" | make the second one throw "sold"',
     ],
   ]);
 });

@@ -87,7 +87,7 @@ function lostWork({ run, items }: Outcome, alone: Outcome, evidence: Evidence): 
     ...found,
     name: 'half-done',
     outcome: 'lost',
-    subject: 'the repeat reports success, but this work is never done: the two calls',
+    subject: 'the retry reports success for work that was never done: the two calls',
   };
 }
 
@@ -96,7 +96,7 @@ function questionsOf({ rule, isQuestion, ...gap }: Ruled): readonly Suspicion[] 
   const { inTurn, ...contrast } = contrastOf(gap, story.items, [order.items]);
   const missing = order.answers.flatMap((one, caller) => (one === null ? letterOf(caller) : []));
   if (isQuestion && story.run.fault === null) {
-    const although = `${contrast.atOnce}, although ${missing.length === 2 ? 'both are' : `${missing[0]} is`} refused`;
+    const although = `${contrast.atOnce}, although ${missing.length === 2 ? 'both are' : `${missing[0]} is`} rejected`;
     return [
       { ...contrast, name: 'leftovers', rule: rule!, ...(missing.length === 0 ? { inTurn } : { atOnce: although }) },
     ];
@@ -104,6 +104,7 @@ function questionsOf({ rule, isQuestion, ...gap }: Ruled): readonly Suspicion[] 
   evidence.excuse({
     rule: rule!,
     what: `${item.kind === 'row' ? '' : `the ${item.kind} `}${contrast.ignore.join(', ')}`,
+    ignore: contrast.ignore,
   });
   return [];
 }
@@ -187,12 +188,12 @@ export async function judgePair(run: Run, evidence: Evidence): Promise<readonly 
       ? {
           name: 'throws',
           call: failed.name,
-          atOnce: `let ${failed.name} throw "${failed.error!.slice(0, 100)}"`,
+          atOnce: `make ${failed.name} throw "${failed.error!.slice(0, 100)}"`,
           focus: [],
         }
       : null,
     isNewCrash
-      ? { name: 'crashes', atOnce: `crash the process with an error that nobody handles: ${run.crash}`, focus: [] }
+      ? { name: 'crashes', atOnce: `crash the process with an unhandled error: ${run.crash}`, focus: [] }
       : null,
   ];
   const all = found.filter((one) => one !== null);

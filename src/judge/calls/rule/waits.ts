@@ -20,7 +20,7 @@ function endText({ answers }: Run, { ms, ended, expired, waits }: Standstill): s
   if (ended === null)
     return ms > 60_000 && [...waits.values()].includes('retry')
       ? ` for more than ${Math.floor(ms / 60_000)} minutes`
-      : ' for ever';
+      : ' forever';
   const error = answers[ended]?.error ?? null;
   const end =
     expired === null ? `${isCrowd({ calls: answers }) ? 'one' : letterOf(ended)} gives up` : `${expired} expires`;
@@ -64,7 +64,7 @@ export function waitSuspicion(run: Run, context: WaitContext): Suspicion | null 
   if (run.hanging !== null && run.crash !== null)
     return {
       name: run.fault === null ? 'race' : 'crashes',
-      atOnce: `crash the process before ${run.hanging} answers, with an error that nobody handles: ${run.crash}`,
+      atOnce: `crash the process before ${run.hanging} returns, with an unhandled error: ${run.crash}`,
       focus: [],
     };
   const standstill = standstillOf(run, context);
@@ -72,7 +72,7 @@ export function waitSuspicion(run: Run, context: WaitContext): Suspicion | null 
   if (run.hanging !== null) {
     if (context.postgres?.readsClock === true && run.steps.length > 100)
       throw new Undecided(`${run.hanging} waits for the clock of PostgreSQL, which lockbench cannot advance`);
-    return { name: 'deadlock', atOnce: `let ${run.hanging} wait for ever`, focus: [] };
+    return { name: 'deadlock', atOnce: `make ${run.hanging} wait forever`, focus: [] };
   }
   const victims = run.steps.filter(({ result }) => result?.error === '40P01');
   const failed = victims.find(({ caller }) => context.isRefused(caller));
@@ -81,7 +81,7 @@ export function waitSuspicion(run: Run, context: WaitContext): Suspicion | null 
   const who = isCrowd(run) ? 'one' : letterOf(victim.caller);
   return {
     name: failed === undefined ? 'retried-deadlock' : 'deadlock',
-    atOnce: `wait for each other, until PostgreSQL ends ${who} with "deadlock detected"${failed === undefined ? '. The app tries again with success' : ''}`,
+    atOnce: `wait for each other, until PostgreSQL aborts ${who} with "deadlock detected"${failed === undefined ? '. The app retries successfully' : ''}`,
     focus: [],
     until: run.steps.indexOf(victim) + 1,
   };

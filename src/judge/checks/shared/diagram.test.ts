@@ -76,18 +76,18 @@ describe('the diagram of a double grant', () => {
     expect(draw(history(quorum, [fault({})]), contextOf(5))).toEqual([
       '                        master 1     2     3     4     5',
       '  +2.000400 s  w0.1 SET        OK    ...   OK    OK    none',
-      '  +2.001310 s  w0.1 gets the lock until +3.978000 s',
+      '  +2.001310 s  w0.1 acquires the lock until +3.978000 s',
       '  +2.004000 s  FAULT clock-jump: the clock of master 3 stepped by 3000 ms',
       '  +2.011020 s  |     w1.2 SET  nil   OK    OK    nil   OK',
-      '  +2.011800 s  |     w1.2 gets the lock until +3.989000 s',
+      '  +2.011800 s  |     w1.2 acquires the lock until +3.989000 s',
       "                     ^ two clients hold the lock. w0.1's lease ends in 1966.200 ms",
     ]);
   });
 
   it('shows only the contenders if no commands were recorded', () => {
     expect(draw(history([]), contextOf(5))).toEqual([
-      '  +2.001310 s  w0.1 gets the lock until +3.978000 s',
-      '  +2.011800 s  |     w1.2 gets the lock until +3.989000 s',
+      '  +2.001310 s  w0.1 acquires the lock until +3.978000 s',
+      '  +2.011800 s  |     w1.2 acquires the lock until +3.989000 s',
       "                     ^ two clients hold the lock. w0.1's lease ends in 1966.200 ms",
     ]);
   });
@@ -160,8 +160,8 @@ describe('a long diagram', () => {
     const all = of.sections({ key: 0, fromNs: -Infinity, toNs: Infinity });
     const diagram = overlapDiagram(of, contextOf(5), { inside: all[0], entering: all.at(-1)! });
     const lines = linesOf([{ diagram, caption: null }]);
-    expect(lines.at(-1)).toBe('  (in between, other clients got the lock 3 times)');
-    expect(lines.at(-2)).toContain('w1.2 gets the lock');
+    expect(lines.at(-1)).toBe('  (in between, other clients acquired the lock 3 times)');
+    expect(lines.at(-2)).toContain('w1.2 acquires the lock');
     expect(lines.join('\n')).toContain('w1.0 finishes');
   });
 
@@ -185,7 +185,8 @@ describe('a long diagram', () => {
     expect(lines).toHaveLength(1 + 15 + 2);
     expect(lines.at(-1)).toBe('  (30 more steps are not shown)');
     const text = lines.join('\n');
-    for (const told of ['w0.1 SET', 'w0.1 gets', 'FAULT', 'w1.2 SET', 'w1.2 gets']) expect(text).toContain(told);
+    for (const told of ['w0.1 SET', 'w0.1 acquires', 'FAULT', 'w1.2 SET', 'w1.2 acquires'])
+      expect(text).toContain(told);
     expect(text).toContain('w0.1 reads 0, token 7');
     expect(text).toContain('w0.1 writes 1, token 7');
     expect(text).toMatch(/w0\.1 tries to read, token 7 +refused/);
@@ -200,11 +201,11 @@ describe('a long diagram', () => {
     const of = historyOf(steps, { faults: [cut, fault({ startedMs: 100, healedMs: 200 })] });
     const scene = { key: 0, fromNs: ns(2000), toNs: ns(2020), contenders: [1, 5] };
     expect(drawScene(of, contextOf(1), scene)).toEqual([
-      '  +2.000000 s  w0.1 gets the lock until +2.010000 s',
+      '  +2.000000 s  w0.1 acquires the lock until +2.010000 s',
       '  +2.001000 s  FAULT cut: held',
       "  +2.010000 s  w0.1's lease ends, but w0.1 continues to work",
       '  +2.012000 s  fault cut ends',
-      '  +2.015000 s  :     w1.2 gets the lock until +3.000000 s',
+      '  +2.015000 s  :     w1.2 acquires the lock until +3.000000 s',
       '  +2.018000 s  :     w1.2 finishes',
       '  +2.020000 s  w0.1 finishes 10.000 ms after its lease ended',
     ]);
@@ -231,11 +232,11 @@ describe('the diagram of damage to the resource', () => {
     });
     const of = historyOf(steps, { resource, faults: [pause] });
     expect(drawScene(of, contextOf(1), { key: 0, fromNs: ns(2001), toNs: ns(5005), contenders: [1, 5] })).toEqual([
-      '  +2.000000 s  w0.1 gets the lock until +4.000000 s',
+      '  +2.000000 s  w0.1 acquires the lock until +4.000000 s',
       '  +2.001000 s  w0.1 reads 41',
       '  +2.002000 s  FAULT pause-before-write: w0.1 stood still',
       "  +4.000000 s  w0.1's lease ends, but w0.1 continues to work",
-      '  +4.100000 s  :     w1.2 gets the lock until +6.100000 s',
+      '  +4.100000 s  :     w1.2 acquires the lock until +6.100000 s',
       '  +4.101000 s  :     w1.2 reads 41',
       '  +4.110000 s  :     w1.2 writes 42',
       '  +4.120000 s  :     w1.2 finishes',

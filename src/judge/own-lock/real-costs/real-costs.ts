@@ -66,7 +66,9 @@ class CostCounter {
     const jobs = this.#counted.flat().toSorted((a, b) => a.commands.length - b.commands.length);
     const commands = isConfirmed ? jobs[countedJobs].commands : [];
     const leaks = this.#leaks;
-    const limit = isConfirmed ? 'that needs virtual time' : 'the requests of this lock cannot be seen at a real server';
+    const limit = isConfirmed
+      ? 'that needs the simulated clock'
+      : 'the requests of this lock cannot be seen at a real server';
     return {
       values: {
         ...(isConfirmed && {

@@ -171,7 +171,7 @@ export class CostStage {
       stage.#crash = error.message;
     }
     const isShared = setup.keepsConnection === true && stage.#hasRivals;
-    const outcome = (isShared ? sharesConnection : stage.#crash) ?? result ?? 'the jobs did not come to an end';
+    const outcome = (isShared ? sharesConnection : stage.#crash) ?? result ?? 'the jobs did not finish';
     await world.end().catch(() => {});
     setup.forget(typeof outcome !== 'string');
     return outcome;

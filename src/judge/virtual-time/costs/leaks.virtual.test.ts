@@ -45,6 +45,6 @@ eachCase(
         ({ what, perThousandJobs, origin }) => `${what} ${perThousandJobs}${origin ? ` in line ${origin.line}` : ''}`,
       ),
     ).toEqual(leaks);
-    expect(message.includes('Note: 1,000 jobs leave 2,000 listeners behind (lock.mjs:7).')).toBe(leaks.length > 0);
+    expect(message.includes('[leak]: 1,000 jobs leave 2,000 listeners behind (lock.mjs:7)')).toBe(leaks.length > 0);
   },
 );

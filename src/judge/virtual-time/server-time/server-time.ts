@@ -33,7 +33,7 @@ export interface ServerTime {
 export type Ask = (...words: readonly (string | number)[]) => string;
 
 const preloadHint =
-  'It can if lockbench may set the clock of the server, which needs Linux and a C compiler or libfaketime.';
+  'This lock requires control of the server clock, which needs Linux and a C compiler or libfaketime.';
 
 /**
  * Creates the error for a lock that needs the preloaded clock library. That library lets lockbench set the server's
@@ -41,7 +41,7 @@ const preloadHint =
  * @param what Describes the lock, for example "a lock that uses XCLAIM".
  */
 export function needsPreloadedClock(what: string): LockbenchError {
-  return new LockbenchError('BAD_PLAN', `${what} cannot run in virtual time on this machine`, preloadHint);
+  return new LockbenchError('BAD_PLAN', `${what} cannot run on a simulated clock on this machine`, preloadHint);
 }
 
 export function wantsPreloadedClock(error: unknown): boolean {
