@@ -110,7 +110,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
   it('get a note for a pause, which is a mistake with --fault, also in ci', { tags: ['long'] }, async () => {
     const repaired = example.replace(/( {2}const \{ rows \}.*\n)([^]*? {2}try \{\n)/, '$2$1');
     const story = 'pay:1,pay:1,pause-holder@A.3';
-    const outcome = /stands still for 30.0s at app.mjs:18.* "charge the card" twice/;
+    const outcome = /"charge the card" twice .* stalls for 30.0s at app.mjs:18/;
     const { code, out, err } = await run(repaired, '--story', story);
     expect([code, flat(out)], err).toEqual([0, expect.stringMatching(/^PASS .*warning \S+ in pay: .* twice/)]);
     const room = makeTempFolder();
@@ -138,7 +138,7 @@ describe('calls on Redis', () => {
         6,
         /not deterministic.* memory/,
       ],
-      ['fills a queue', appWith("await redis.lpush('jobs', id)"), 0, /not tested: the work that work leaves in jobs/],
+      ['fills a queue', appWith("await redis.lpush('jobs', id)"), 0, /Skipped: the work that work leaves in jobs/],
       [
         'fails its check',
         appWith(
@@ -147,13 +147,13 @@ describe('calls on Redis', () => {
           "check({ effects }) { if (effects.length > 1) throw new Error('two mails') }",
         ),
         5,
-        /two calls in a row fail the check: two mails \[check-fails]/,
+        /\[check-fails] in work: two sequential calls fail the check: two mails/,
       ],
       [
         'writes a key that no call reads',
         appWith("if (!(await redis.get('a'))) await redis.incr('misses'); await redis.set('a', 1);"),
         0,
-        /1 question.*\[unread-key].*ignore: \["misses"]/,
+        /1 open question.*ignore: \["misses"].*"unread-key"/,
       ],
       long(['always throws', appWith("throw new Error('no table')"), 6, /no call succeeds\. work throws "no table"/]),
     ] as const,
@@ -175,14 +175,14 @@ describe('calls on Redis', () => {
         locked("await redis.set('n', Number(await redis.get('n')) + 1)"),
         'pause-holder@A.2',
         5,
-        /the key n with "1"\. Without the fault, they leave it with "2" \[race]/,
+        /\[race].* the key n with "1" .* Without the fault, they leave it with "2"/,
       ],
       [
         'a command that is sent twice',
         "await redis.get('n'); await redis.incr('n')",
         'cut-replies@A.1',
         5,
-        /the key n with "3".*\[half-done]/,
+        /\[half-done].* the key n with "3"/,
       ],
       ['a window that has ended', locked(window), 'pause-holder@A.3', 0, /^PASS \S+ no bugs found/],
       [
@@ -211,7 +211,7 @@ describe('calls on Redis', () => {
 
   it('are refused with a check whose name is misspelt', async () => {
     const { code, err } = await run(appWith('', '', 'checks() {}'), '--env', 'REDIS_URL');
-    expect([code, flat(err)]).toEqual([2, expect.stringContaining('does not use checks. Name it check')]);
+    expect([code, flat(err)]).toEqual([2, expect.stringContaining('checks. Rename it to check')]);
   });
 
   it('are not called again by a stored story if they were not refused', async () => {
@@ -234,13 +234,13 @@ describe('calls on Redis', () => {
       `Skipped: the timer at app.mjs:3 and background work that got no connection to ${address}`,
     );
     expect(flat(err)).toMatch(`connects to ${address}`);
-    expect(flat(err)).toMatch('by an effect');
+    expect(flat(err)).toMatch('with an effect');
   });
 
   it.each([
-    ['--postgres postgres://127.0.0.1:1/app', /empties/],
+    ['--postgres postgres://127.0.0.1:1/app', /wipes/],
     ['--fault pause-holdr', /Did you mean pause-holder\?/],
-    ['--nodes 3', /--nodes is only for locks/],
+    ['--nodes 3', /--nodes applies only to locks/],
     ['--story work:1', /needs two calls/],
   ])('refuse %s', async (words, message) => {
     const { code, err } = await run(appWith(''), ...words.split(' '));

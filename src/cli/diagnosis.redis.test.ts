@@ -18,5 +18,5 @@ it('attributes an EVAL after NOSCRIPT to the client that sent the EVALSHA', asyn
   const { code, out } = await bench(['simulate', adapter('shared-handle'), '--story', 'ttl=1000,p1@0+1250,p1@rival'])
     .ended;
   expect(code).toBe(5);
-  expect(out).toMatch(/A sent eval /);
+  expect(out).toMatch(/A sent EVAL /);
 });

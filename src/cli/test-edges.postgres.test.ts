@@ -78,7 +78,7 @@ const load = (as: string): Promise<void> =>
     ['--strategy', fileOf('cleanup'), ...'--workers 1 --warmup 0 --duration 1s'.split(' ')],
     `AS=${as}`,
     0,
-    'Not tested: work in the background',
+    'Not tested: background work',
   );
 
 describe.skipIf(!runsPostgres)('the edges of the search', () => {
@@ -105,6 +105,6 @@ describe.skipIf(!runsPostgres)('the edges of the search', () => {
       setInterval(() => rm('uploads/a'), 100);
       export { default } from ${JSON.stringify(join(appsFolder, '../../docs/our-lock.mjs'))};`,
     );
-    return expectEnd([command, file, ...options], '', 0, 'not tested: work in the background (it was about to delete');
+    return expectEnd([command, file, ...options], '', 0, 'not tested: background work (it was about to delete');
   });
 });

@@ -62,11 +62,7 @@ export default { acquire: () => pool.query('SELECT 1'), release: () => {} };`;
         'such as --env DATABASE_URL.',
         withPostgres(`{ host: '127.0.0.1', port: ${port}, user: 'a' }`),
       ],
-      [
-        'has another error',
-        'threw this error while it was loaded',
-        withRedis("env.LOCKS_URL; throw new Error('other')"),
-      ],
+      ['has another error', 'threw this error while loading', withRedis("env.LOCKS_URL; throw new Error('other')")],
     ],
     'if the lock %s, the hint is: %s',
     async (_, hint, source, ...options) => {

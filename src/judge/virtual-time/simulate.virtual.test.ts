@@ -416,7 +416,7 @@ export default async () => {
       acquire: "return (await redis.set(key, `${prefix}-${(counter += 1)}`, 'PX', ttlMs, 'NX')) === 'OK' && { key };",
       release: 'redis.del(key)',
     });
-    const tokens = found!.events.flatMap(({ text }) => /sends set \S+ (\S+…\S+)/.exec(text)?.[1] ?? []);
+    const tokens = found!.events.flatMap(({ text }) => /sends SET \S+ (\S+…\S+)/.exec(text)?.[1] ?? []);
     expect(tokens.length).toBeGreaterThan(1);
     expect(new Set(tokens).size).toBe(tokens.length);
   });
