@@ -210,9 +210,9 @@ createServer(async (request, response) => {
 export default { calls: { buy: ({ id }) => fetch('http://localhost:3000/' + id) } };`;
 
 it.each([
-  ['--redis 127.0.0.1:1', /only on servers that lockbench has started/],
-  ['--postgres postgres://127.0.0.1:1/app', /only on servers that lockbench has started/],
-  ['--ttl 5s', /only for locks/],
+  ['--redis 127.0.0.1:1', /only on servers that lockbench starts/],
+  ['--postgres postgres://127.0.0.1:1/app', /only on servers that lockbench starts/],
+  ['--ttl 5s', /applies only to locks/],
   ['--fault pause-holder', /only the faults kill, /],
 ])('a load test of calls refuses %s', async (words, message) => {
   const { code, err } = await bench(['--strategy', timed, ...words.split(' ')]).ended;

@@ -110,7 +110,7 @@ function headerOf(kind: CompareDocument['kind'], plan: ComparePlan): string[] {
   return [
     `seed ${plan.seed}: ${what}`,
     `${clients}, ${locks}, ${work}, TTL ${formatSettingMs(plan.ttlMs)}`,
-    `this takes about ${wholeSeconds(designMs(design))}: ${design.generations} rounds with fresh workers, each measuring ${repetitions} for ${formatSettingMs(design.sliceMs)}`,
+    `this takes about ${wholeSeconds(designMs(design))}: ${design.generations} rounds with fresh workers, each of which times ${repetitions} for ${formatSettingMs(design.sliceMs)}`,
     ...(kind === 'compare'
       ? [
           `if the candidate looks slower, a confirmation run adds about ${wholeSeconds(designMs(confirmingDesign(design)))}`,

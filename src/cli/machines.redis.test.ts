@@ -157,7 +157,7 @@ describe('a run with several machines', () => {
 
   it('refuses a coordinating server that is under test', async () => {
     const ended = await run('--strategy single --machines 1', tested).ended;
-    expect([ended.code, ended.err]).toEqual([2, expect.stringContaining('which this run tests')]);
+    expect([ended.code, ended.err]).toEqual([2, expect.stringContaining('which is under test')]);
   });
 
   it('runs files on a machine only if its own command line allows them', async () => {

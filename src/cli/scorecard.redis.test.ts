@@ -159,7 +159,7 @@ describe('bench scorecard', () => {
 
   it.each([
     [['--explain', 'single:earthquake'], 'expected a lock and a fault'],
-    [['--explain', 'single:replica-promoted'], 'not possible with single'],
+    [['--explain', 'single:replica-promoted'], 'does not apply to single'],
     [['--ttl', '5s'], 'does not support --ttl'],
     [['--persistence', 'always'], 'npx lockbench --persistence always --strategy redlock'],
     [['--hold', '20ms'], 'also needs --rate'],

@@ -53,7 +53,9 @@ it('refuses faults of another backend', () => {
   expect(() => plan({ strategy: 'single', fault: 'terminate-backend' })).toThrow(
     'terminate-backend works only with postgres',
   );
-  expect(() => plan({ strategy: 'postgres-lease', fault: 'terminate-backend' })).toThrow('belongs to no session');
+  expect(() => plan({ strategy: 'postgres-lease', fault: 'terminate-backend' })).toThrow(
+    'needs a lock that is tied to a session',
+  );
   expect(plan({ strategy: 'single,postgres', fault: 'kill' }).faults).toHaveLength(1);
 });
 

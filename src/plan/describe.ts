@@ -11,6 +11,7 @@ function durationText(plan: Plan): string {
   return runs > 1 ? `${length} for each lock` : length;
 }
 
+/** Describes a run before it starts. Scripts wait for the later word "measuring", so these lines must not contain it. */
 export function describePlan(plan: Plan): string[] {
   const duration = durationText(plan);
   const length = plan.operations === null ? duration : `${plan.operations} acquires`;
@@ -18,7 +19,7 @@ export function describePlan(plan: Plan): string[] {
   return [
     `seed ${plan.seed}: ${plan.strategies.map((strategy) => strategy.label).join(', ')}`,
     ...(hasCalls ? [`${clientsText(plan, 'id')}, ${paceText(plan, 'calls')}`] : lockLines(plan)),
-    `${plan.steadyLimitMs === undefined ? `${formatSettingMs(plan.warmupMs)} warm-up` : 'warm-up until performance is steady'}, then measuring ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
+    `${plan.steadyLimitMs === undefined ? `${formatSettingMs(plan.warmupMs)} warm-up` : 'warm-up until performance is steady'}, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
     ...lateLines(plan),
     ...(plan.extendEveryMs === null
       ? []

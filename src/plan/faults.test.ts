@@ -109,7 +109,7 @@ describe('a plan with faults', () => {
     [{ strategy: 'single', fault: 'freeze:1/one' }, 'affects whole servers, not single connections'],
     [{ strategy: 'single', fault: 'flushall+1s' }, 'flushall has no duration'],
     [{ strategy: 'redlock', fault: 'cut-one-way' }, 'the servers of this lock do not communicate with each other'],
-    [{ strategy: 'etcd', fault: 'cut-one-way' }, 'lockbench cannot interrupt the network between the servers'],
+    [{ strategy: 'etcd', fault: 'cut-one-way' }, 'cannot cause a one-way partition inside a cluster'],
     [{ strategy: 'single', fault: 'slow-fsync', persistence: 'everysec' }, 'Use --persistence always'],
     [{ strategy: 'single', fault: 'delay,by=fast' }, 'a duration from'],
     [{ strategy: 'single', fault: 'delay,for=1s' }, 'delay has no option "for"'],

@@ -154,6 +154,10 @@ describe('a plan', () => {
   it('can be described as text', () => {
     expect(describePlan(plan({ seed: '42' })).join('\n')).toMatch(/seed 42: redlock[\s\S]*8 clients[\s\S]*ttl/);
   });
+
+  it('does not announce "measuring", because a failover drill starts at that word', () => {
+    expect(describePlan(plan({ seed: '42' })).join('\n')).not.toContain('measuring');
+  });
 });
 
 describe('a stored plan', () => {

@@ -378,7 +378,7 @@ function uncontended(
     unit,
     field: `uncontended${field}`,
     isUncontended: true,
-    of: (run) => (run.freeKey === null ? 'this run has no uncontended load' : of(run.freeKey, run)),
+    of: (run) => (run.freeKey === null ? 'this run has no uncontended phase' : of(run.freeKey, run)),
   };
 }
 

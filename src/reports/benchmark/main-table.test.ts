@@ -53,7 +53,7 @@ it('has the same figure in a cell, in the CSV and in a threshold', async () => {
 it.each([{ keys: 5 }, { rate: 100 }, { fault: 'kill' }])(
   'a run with %j refuses an uncontended threshold',
   async (options) => {
-    await expect(planOf({ ...options, threshold: 'uncontended.wait.p99<1ms' })).rejects.toThrow('no uncontended load');
+    await expect(planOf({ ...options, threshold: 'uncontended.wait.p99<1ms' })).rejects.toThrow('no uncontended phase');
   },
 );
 

@@ -100,11 +100,11 @@ describe('the timer of a failover', () => {
       { shown: 'always', text: 'A failover waits for a timer: a 250ms (default 1s), b 3s (a hosted address).' },
       {
         shown: 'in full report',
-        text: "a: etcd gives up on a silent leader after at least 250ms here (the lock's option electionTimeout; its own default is 1s).",
+        text: "a: etcd replaces an unresponsive leader after at least 250ms here (the lock's option electionTimeout; its own default is 1s).",
       },
       {
         shown: 'in full report',
-        text: "b: the hosted address moves to a replica after 3s here (the lock's option downAfter).",
+        text: "b: the managed endpoint moves to a replica after 3s here (the lock's option downAfter).",
       },
     ]);
   });

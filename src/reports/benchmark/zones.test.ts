@@ -44,7 +44,7 @@ it('tells the outages first, names their timer, and does not clear a failover', 
   ];
   expect(answerOf(result(runs))[0]).toBe('single did not recover in this run.');
   for (const part of [
-    'on a primary after 1400ms here',
+    'as down after 1400ms here',
     'default is 30s',
     'can grant a lock twice',
     '0 of 31,204',
