@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { median } from '../src/base/statistics.js';
 import { formatMs, formatPercent, formatUs } from '../src/base/units.js';
 import type { Load, Result } from '../src/contract/index.js';
-import { App, changes, firstSentence, type ChangeName } from '../src/plan/revisions/app.testing.js';
+import { App, changes, openingOf, type ChangeName } from '../src/plan/revisions/app.testing.js';
 import type { AgainstDocument } from '../src/measure/compare/against-document.js';
 import { contention } from '../src/judge/virtual-time/costs/costs.js';
 import { after, nowMs } from '../src/base/clock.js';
@@ -57,7 +57,7 @@ async function verdictRow(name: ChangeName, runs: number): Promise<{ row: string
     const document = JSON.parse(stored.out) as AgainstDocument;
     exactParts.add(JSON.stringify(document.exact));
     realTime.push(...document.realTime.map(({ verdict }) => verdict));
-    sentence = firstSentence(out);
+    sentence = openingOf(out);
     right += Number(code === exitCode && says.test(sentence));
     process.stderr.write(`${name}: exit ${String(code)}. ${sentence} ${realTime.slice(-2).join(', ')}\n`);
   }

@@ -50,7 +50,7 @@ describe('bench ci', () => {
     expect(code, err).toBe(5);
     expect(out).toMatch(/^run: met$[^]*^run: not met$[^]*^run 3 of 3$[^]*^conform: passes$/m);
     expect(out).toMatch(
-      /bench ci\n {2}ok +run: met\n {2}FAILED +run: not met \(exit code 4\)\n {2}VIOLATED +run 3 of 3 \(exit code 5\)\n {2}ok +conform: passes\n$/,
+      /\nFAIL {2}lockbench ci: .*\n {2}PASS +run: met\n {2}FAIL +run: not met \(exit 4: .*\n {2}FAIL +run 3 of 3 \(exit 5: .*\n {2}PASS +conform: passes\n$/,
     );
     expect(readFileSync(join(room, 'out', 'met.xml'), 'utf8')).not.toContain('<failure');
     expect(readFileSync(join(room, 'out', 'not-met.xml'), 'utf8').match(/<failure/g)).toHaveLength(1);
@@ -103,6 +103,6 @@ describe('bench ci', () => {
     running.kill('SIGINT');
     const { code, out } = await running.ended;
     expect(code).toBe(130);
-    expect(out).toMatch(/interrupted +run: long \(exit code 130\)\n {2}not run +run 2 of 2/);
+    expect(out).toMatch(/INCONCLUSIVE +run: long \(exit 130: interrupted\)\n {2}SKIPPED +run 2 of 2/);
   });
 });

@@ -3,27 +3,10 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { errorCodes, type LockbenchError } from '../contract/index.js';
 import { parseConfig } from '../plan/config.js';
-import { ciCommand, concludeSteps, withOverrides } from './ci.js';
+import { ciCommand, withOverrides } from './ci.js';
 import { makeTempFolder, removeTempFolders } from './testing.js';
 
 afterAll(removeTempFolders);
-
-it.each([
-  [[0, 0, 0], 0, ['ok a', 'ok b', 'ok c']],
-  [[4, 0, 0], 4, ['FAILED a (exit code 4)', 'ok b', 'ok c']],
-  [[0, 6, 4], 6, ['ok a', 'invalid run b (exit code 6)', 'FAILED c (exit code 4)']],
-  [[3, 5, 6], 5, ['could not run a (exit code 3)', 'VIOLATED b (exit code 5)', 'invalid run c (exit code 6)']],
-  [
-    [1, 2, 143],
-    143,
-    ['internal error a (exit code 1)', 'usage error b (exit code 2)', 'interrupted c (exit code 143)'],
-  ],
-  [[5, 130], 130, ['VIOLATED a (exit code 5)', 'interrupted b (exit code 130)', 'not run c']],
-])('steps with the exit codes %j end with %i', (codes, expected, lines) => {
-  const { text, exitCode } = concludeSteps([{ title: 'a' }, { title: 'b' }, { title: 'c' }], codes);
-  expect(exitCode).toBe(expected);
-  expect(text.trim().replace(/ +/g, ' ').split('\n ').slice(1)).toEqual(lines);
-});
 
 it('gives an option of the command line only to the steps that have it', () => {
   const steps = parseConfig('{ "run": { "duration": "9s" }, "conform": { "strategy": "single" } }', 'ci.json');

@@ -3,7 +3,7 @@
  * the worst result.
  */
 import { resolve } from 'node:path';
-import { LockbenchError, exitCodes, mostSeriousExitCode } from '../contract/index.js';
+import { LockbenchError, exitCodes } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { setPermission, type Permission } from '../backends/other-servers.js';
 import { hidePasswords } from '../base/passwords.js';
@@ -13,6 +13,7 @@ import { readSmallFile, whyUnreadable } from '../base/small-file.js';
 import { fieldsOf, parseConfig, type ConfigSection, type ConfigStep } from '../plan/config.js';
 import { configFile, runOptions } from '../plan/options.js';
 import type { Args } from './args.js';
+import { concludeSteps, type StepResult } from './ci-summary.js';
 import { prepareComparison } from './compare.js';
 import { prepareConformance } from './conform.js';
 import { splitReport } from './report-files.js';
@@ -35,18 +36,6 @@ const prepares: Readonly<Record<ConfigSection, PrepareCommand>> = {
   compare: prepareComparison,
 };
 
-const resultWords: Readonly<Record<number, string>> = {
-  [exitCodes.ok]: 'ok',
-  [exitCodes.harness]: 'internal error',
-  [exitCodes.usage]: 'usage error',
-  [exitCodes.environment]: 'could not run',
-  [exitCodes.threshold]: 'FAILED',
-  [exitCodes.violation]: 'VIOLATED',
-  [exitCodes.invalid]: 'invalid run',
-  [exitCodes.interrupted]: 'interrupted',
-  [exitCodes.terminated]: 'interrupted',
-};
-
 export async function ciCommand(args: Args): Promise<number> {
   const file = typeof args['config'] === 'string' ? args['config'] : configFile;
   const steps = withOverrides(parseConfig(read(file), file), args);
@@ -64,8 +53,8 @@ export async function ciCommand(args: Args): Promise<number> {
     const permissions: Permission[] = [];
     for (const [at, step] of prepared.entries())
       permissions.push(await checkOtherServers(step, { ...steps[at].options, ...args }, progress));
-    const codes = await runAll(steps, prepared, permissions, args);
-    const { text, exitCode } = concludeSteps(steps, codes);
+    const results = await runAll(steps, prepared, permissions, args);
+    const { text, exitCode } = concludeSteps(steps, results);
     await print(text);
     return exitCode;
   } finally {
@@ -156,47 +145,38 @@ async function runAll(
   prepared: readonly PreparedCommand[],
   permissions: readonly Permission[],
   args: Args,
-): Promise<number[]> {
+): Promise<StepResult[]> {
   const paint = painter(terminalStyle(process.stdout, process.env).colour);
   let progress = progressFor(args);
   const interruption = listenForInterruption({ note: (text) => progress.note(text) });
-  const codes: number[] = [];
+  const results: StepResult[] = [];
   for (const [i, step] of prepared.entries()) {
     if (interruption.signal.aborted) break;
     progress = progressFor(args);
     await print(`${i === 0 ? '' : '\n'}${paint('bold', printable(steps[i].title))}\n`);
     setPermission(permissions[i]);
-    codes.push(await runStep(step, progress, interruption));
+    results.push(await runStep(step, progress, interruption));
   }
-  return codes;
+  return results;
 }
 
 async function runStep(
   step: PreparedCommand,
   progress: ReturnType<typeof progressFor>,
   interruption: Interruption,
-): Promise<number> {
+): Promise<StepResult> {
+  let report: StepResult['report'];
   try {
-    return await step.run(progress, interruption).catch((error: unknown) => exitCodeAfter(error, interruption));
+    const exitCode = await step
+      .run(progress, interruption, (page) => (report = page))
+      .catch((error: unknown) => exitCodeAfter(error, interruption));
+    return { exitCode, report };
   } catch (error) {
     progress.end();
-    return reportError(error);
+    return { exitCode: reportError(error) };
   } finally {
     progress.end();
   }
-}
-
-/** @param codes The exit codes of the steps that have run. */
-export function concludeSteps(
-  steps: readonly Pick<ConfigStep, 'title'>[],
-  codes: readonly number[],
-): { text: string; exitCode: number } {
-  const lines = steps.map(({ title }, i) => {
-    const code = codes[i];
-    const word = code === undefined ? 'not run' : resultWords[code];
-    return `  ${word.padEnd(18)}  ${printable(title)}${code === undefined || code === exitCodes.ok ? '' : ` (exit code ${code})`}`;
-  });
-  return { text: `\nlockbench ci\n${lines.join('\n')}\n`, exitCode: mostSeriousExitCode(codes) };
 }
 
 function commandOf({ section, options }: ConfigStep): string {

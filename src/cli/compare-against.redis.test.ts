@@ -5,7 +5,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import { afterAll, describe, expect, it } from 'vitest';
 import { eachCase, long } from '../base/cases.testing.js';
 import type { Result } from '../contract/index.js';
-import { App, changes, checksums, firstSentence, type ChangeName } from '../plan/revisions/app.testing.js';
+import { App, changes, checksums, openingOf, type ChangeName } from '../plan/revisions/app.testing.js';
 import { growthKinds, type GrowthFigure } from '../contract/growth.js';
 import type { AgainstDocument } from '../measure/compare/against-document.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders, type Ended } from './testing.js';
@@ -54,8 +54,8 @@ describe('compare --against', { timeout: 360_000 }, () => {
     async (name) => {
       const { code, out, err } = await compare(appWith(name));
       expect(code, out + err).toBe(changes[name].exitCode);
-      expect(firstSentence(out)).toMatch(changes[name].says);
-      expect(out.includes('This is a trade')).toBe(name.includes('retry'));
+      expect(openingOf(out)).toMatch(changes[name].says);
+      expect(out.includes('✓ improved')).toBe(name.includes('retry'));
     },
   );
 
@@ -65,14 +65,17 @@ describe('compare --against', { timeout: 360_000 }, () => {
     const env = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary, GITHUB_WORKSPACE: app.folder };
     const { code, out, err } = await bench(command, { room: app.folder, env }).ended;
     expect(code, out + err).toBe(4);
-    expect(firstSentence(out)).toMatch(changes['a round trip in a package'].says);
-    expect(out).toContain('Packages that differ: tiny-lock 1.0.0 → 1.1.0.');
+    expect(openingOf(out)).toMatch(changes['a round trip in a package'].says);
+    expect(out).toMatch(/^Packages +tiny-lock 1\.0\.0 → 1\.1\.0$/m);
     expect(err).toContain('::error file=src/lock.mjs,line=12,');
-    expect(readFileSync(summary, 'utf8')).toMatch(/round trips for a free lock\W+1\W+2\b/);
+    expect(readFileSync(summary, 'utf8')).toMatch(/round trips per uncontended acquire\W+1\W+2\b/);
     expect(app.git('status', '--porcelain')).toBe('?? results.md\n');
     expect(readdirSync(app.folder).filter((name) => name.startsWith('lockbench-revision'))).toEqual([]);
     const again = await bench(['report', runFolders(app.folder)[0]!], { room: app.folder }).ended;
-    expect(firstSentence(again.out)).toBe(firstSentence(out));
+    expect(openingOf(again.out)).toBe(openingOf(out));
+    // Only the terminal of the run itself shows source code.
+    const reports = [out, again.out, readFileSync(summary, 'utf8')];
+    expect(reports.map((text) => /> 12 \|/.test(text))).toEqual([true, false, false]);
   });
 
   it('passes one more random number in virtual and in real time', { tags: ['long'] }, async () => {
@@ -88,7 +91,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
   it('names the whole budget if it is too short, and claims nothing about real time', { tags: ['long'] }, async () => {
     const { code, out, err } = await compare(appWith('one more random number'), '--budget', '4s');
     expect(code, out + err).toBe(0);
-    expect(firstSentence(out)).toContain('was not compared with main in full');
+    expect(openingOf(out)).toMatch(/^PASS .* Inconclusive: throughput/);
     expect(out.replace(/\s+/g, ' ')).toContain(
       '--budget 4s is too short: with these settings, a comparison takes at least 12s',
     );
@@ -98,7 +101,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     const app = appWith();
     const same = await compare(app, '--budget', '30s');
     expect(same.code, same.out + same.err).toBe(0);
-    expect(firstSentence(same.out)).toBe('our-lock is the same as on main: all files and packages are identical.');
+    expect(openingOf(same.out)).toMatch(/^PASS .* identical\. Skipped: /);
     const { out, code } = await compare(app, '--threshold', 'cost.roundTrips<1', '--format', 'json');
     const document = JSON.parse(out) as AgainstDocument;
     expectSchema(document);
@@ -144,29 +147,32 @@ describe('compare --against', { timeout: 360_000 }, () => {
     expect([second.code, exact.thresholds]).toMatchObject([4, [{ observed: 1, ok: false }]]);
   });
 
-  it('tells a new mistake from an old one, and accepts a cost', { tags: ['long'] }, async () => {
+  it('tells a new bug from an old one, and accepts a cost', { tags: ['long'] }, async () => {
     const app = appWith('a release by plain DEL');
     const isNew = await compare(app);
     expect(isNew.code, isNew.out + isNew.err).toBe(5);
-    expect(firstSentence(isNew.out)).toMatch(changes['a release by plain DEL'].says);
+    expect(openingOf(isNew.out)).toMatch(changes['a release by plain DEL'].says);
     app.git('branch', '--force', 'main');
     changes['a listener for each lock'].make(app);
     const isOld = await compare(app, '--accept', 'cost.leaks');
     expect(isOld.code, isOld.out + isOld.err).toBe(0);
-    expect(isOld.out.replace(/\s+/g, ' ')).toMatch(
-      /accepted that 1,000 jobs leave.* As on main, two clients.* uncommitted/,
-    );
+    expect(isOld.out).toMatch(/^PASS .* accepted regressions?, 1 existing bug[^]*uncommitted/);
   });
 
   const atStart = (app: App): void => app.replace('const free', "redis.del('the-lock').catch(() => {});\n$&");
   eachCase(
     [
-      long(['a DEL at start', atStart, 5, /has a new mistake: .* A new process sent DEL the-lock → 1 \(lock\.mjs:8\)/]),
+      long([
+        'a DEL at start',
+        atStart,
+        5,
+        /^FAIL .* 1 new bug, 1 existing bug.* A new process sent DEL the-lock → 1 \(lock\.mjs:8\)/,
+      ]),
       long([
         'a comment',
         (app: App) => app.replace('const free', '// The lines move down.\n$&'),
         0,
-        /is no worse than main in mistakes/,
+        /^PASS .*: no regression, 1 existing bug/,
       ]),
       long(['one more round trip', changes['one more round trip'].make, 4, /2 round trips instead of 1/]),
     ] as const,
@@ -177,7 +183,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
       change(app);
       const { code, out, err } = await compare(app);
       expect(code, out + err).toBe(exitCode);
-      expect(firstSentence(out)).toMatch(sentence);
+      expect(openingOf(out)).toMatch(sentence);
       expect(storedIn(app.folder).exact.oldMistakes.map(({ name }) => name)).toEqual(['late-release']);
     },
   );
@@ -193,7 +199,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     cpSync(join(app.folder, 'node_modules'), join(clone.folder, 'node_modules'), { recursive: true });
     const { code, out, err } = await compare(clone);
     expect(code, out + err).toBe(0);
-    expect(out).toContain(`main means ${base} here, the commit that your change is built on.`);
+    expect(out).toContain(`main is ${base} (the merge base;`);
     expectSchema(storedIn(clone.folder));
   });
 
@@ -211,7 +217,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     const unbuilt = await compare(app);
     expect(unbuilt.code, unbuilt.out + unbuilt.err).toBe(6);
     expect(unbuilt.out.replace(/\s+/g, ' ')).toMatch(
-      /^our-lock: not decided, because in the copy of main, .*'node_modules\/@shop\/lock\/dist\/lock.mjs'.* --build 'npm run build'\. /,
+      /^INCONCLUSIVE our-lock .* Reason: in the checkout of main, .*'node_modules\/@shop\/lock\/dist\/lock.mjs'.* --build 'npm run build'\. /,
     );
     expectSchema(storedIn(app.folder));
     const built = await compare(app, '--build', build);
@@ -250,16 +256,16 @@ describe('compare --against', { timeout: 360_000 }, () => {
     app.git('commit', '--message', 'No lock file');
     const { code, out, err } = await compare(app);
     expect(code, out + err).toBe(0);
-    expect(out).toContain('not compared with main, because main does not have ./our-lock.mjs yet.');
+    expect(out).toMatch(/^INCONCLUSIVE \(exit 0\) .*\nReason: main does not have \.\/our-lock\.mjs yet/);
   });
 
   it('refuses wrong arguments', { tags: ['long'] }, async () => {
     const { folder: room } = appWith();
     for (const [words, message] of [
       ['compare ./our-lock.mjs --against mian', /has no git revision mian[^]*Did you mean main\?/],
-      ['compare ./our-lock.mjs', /the git revision is missing/],
+      ['compare ./our-lock.mjs', /no git revision to compare with/],
       ['compare redlock --against main', /--baseline redlock@git=main/],
-      ['compare ./our-lock.mjs --against main --threshold errors==0', /has only these metrics: cost\./],
+      ['compare ./our-lock.mjs --against main --threshold errors==0', /supports only these metrics: cost\./],
     ] as const) {
       const { code, err } = await bench(words.split(' '), { room }).ended;
       expect([code, err], words).toEqual([2, expect.stringMatching(message)]);

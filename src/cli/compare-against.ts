@@ -88,7 +88,7 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
     plan: { ...against, realTime: against.realTime.map((one) => one.plan) },
     locks: isIdentical ? ofThresholds : [candidate, ...(against.baseline === null ? [] : [against.baseline])],
     dispose() {},
-    async run(progress, interruption) {
+    async run(progress, interruption, onReport) {
       const document = await compareAgainst(against, {
         out,
         observer: progress,
@@ -98,7 +98,9 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
         explain: (error) => errorInCopy(checkout, error),
       });
       progress.end();
-      return saveAndPublish(reports, againstPage(document), document.exitCode, (text) => progress.note(text));
+      const page = againstPage(document);
+      onReport?.(page);
+      return saveAndPublish(reports, page, document.exitCode, (text) => progress.note(text));
     },
   };
 };

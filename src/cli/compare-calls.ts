@@ -63,7 +63,7 @@ export async function prepareCallsAgainst(
     plan,
     locks: [],
     dispose() {},
-    async run(progress, interruption) {
+    async run(progress, interruption, onReport) {
       const document = await compareCalls(plan, {
         out,
         observer: progress,
@@ -73,7 +73,9 @@ export async function prepareCallsAgainst(
         onProgress: showStories(progress),
       });
       progress.end();
-      return saveAndPublish(reports, callsAgainstPage(document), document.exitCode, (text) => progress.note(text));
+      const page = callsAgainstPage(document);
+      onReport?.(page);
+      return saveAndPublish(reports, page, document.exitCode, (text) => progress.note(text));
     },
   };
 }

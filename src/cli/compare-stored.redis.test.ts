@@ -56,6 +56,6 @@ it('repeats the load of a stored run, but neither its addresses nor its code', a
 
   const renamed = { ...worse, runs: [{ ...worse.runs[0], strategy: 'redlock' }] };
   expect(historyAnswer([renamed, stored, same])).toEqual([
-    expect.stringMatching(`^redlock: at ${second}.* round trips to lock instead of 1.* before was at ${first}`),
+    expect.stringMatching(`^redlock: at ${second}.* round trips per acquire instead of 1.* was at ${first}`),
   ]);
 });

@@ -95,6 +95,10 @@ export async function prepareTwoRuns(args: Args): Promise<PreparedCommand> {
     plan,
     locks: [],
     dispose() {},
-    run: (progress) => publish(reports, runPage(result), result.exitCode, (text) => progress.note(text)),
+    run(progress, _, onReport) {
+      const page = runPage(result);
+      onReport?.(page);
+      return publish(reports, page, result.exitCode, (text) => progress.note(text));
+    },
   };
 }

@@ -13,6 +13,7 @@ import { confirmingDesign, designMs, type ComparePlan } from '../measure/compare
 import { designOf } from '../measure/compare/comparison-run.js';
 import { Revisions } from '../measure/compare/revision.js';
 import { comparisonPage } from '../reports/comparison/page.js';
+import { countOf } from '../reports/shared/text.js';
 import type { Observer } from '../base/observer.js';
 import { runOptions } from '../plan/options.js';
 import { type Args, textOption } from './args.js';
@@ -53,13 +54,15 @@ async function prepare(
       locks: comparison.benchmark.strategies,
       warnings: comparison.warnings,
       dispose: () => revisions.remove(),
-      async run(progress, interruption) {
+      async run(progress, interruption, onReport) {
         const note = (text: string): void => progress.note(text);
         progress.header(header);
         comparison.warnings.forEach(note);
         const document = await experiment(kind, args, comparison, { observer: progress, interruption });
         progress.end();
-        return saveAndPublish(reports, comparisonPage(document), document.exitCode, note);
+        const page = comparisonPage(document);
+        onReport?.(page);
+        return saveAndPublish(reports, page, document.exitCode, note);
       },
     };
   } catch (error) {
@@ -106,11 +109,11 @@ function headerOf(kind: CompareDocument['kind'], plan: ComparePlan): string[] {
       ? 'no hold or think time'
       : `hold ${holdText(plan)}, think ${formatSettingMs(plan.thinkMs)}`;
   const repetitions =
-    kind === 'calibrate' ? `the lock ${2 * design.slices} times` : `both locks ${design.slices} times`;
+    kind === 'calibrate' ? `the lock ${2 * design.slices} times` : `both locks ${countOf(design.slices, 'time')}`;
   return [
     `seed ${plan.seed}: ${what}`,
     `${clients}, ${locks}, ${work}, TTL ${formatSettingMs(plan.ttlMs)}`,
-    `this takes about ${wholeSeconds(designMs(design))}: ${design.generations} rounds with fresh workers, each of which times ${repetitions} for ${formatSettingMs(design.sliceMs)}`,
+    `this takes about ${wholeSeconds(designMs(design))}: ${design.generations} rounds with fresh workers, each of which measures ${repetitions} for ${formatSettingMs(design.sliceMs)}`,
     ...(kind === 'compare'
       ? [
           `if the candidate looks slower, a confirmation run adds about ${wholeSeconds(designMs(confirmingDesign(design)))}`,

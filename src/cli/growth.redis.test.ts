@@ -26,7 +26,7 @@ const plain: Record<string, Promise<Growth>> = {};
 
 eachCase(
   firstOfEach([
-    ['01-waits-for-all', 'own', 'slowServer.acquire', /takes 500ms .* waits for the answer of that server to SET/],
+    ['01-waits-for-all', 'own', 'slowServer.acquire', /takes 500ms .* waits for that server's reply to SET/],
     ['03-scan', 'plain', 'keys.commands', /sends 10\d commands .*03-scan.mjs:17 sends SCAN/],
     ['06-signal-keys-stay', 'plain', 'names.keys', /2,000 keys .*:19 leaves NAME:signal behind/],
     ['07-lost-wake-up', 'own', 'lateWaiter.idle', /misses the release, and waits 1\.0\ds .* BLPOP of/],

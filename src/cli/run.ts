@@ -26,7 +26,7 @@ export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['ame
     locks: plan.strategies,
     warnings,
     dispose: () => {},
-    async run(progress, interruption) {
+    async run(progress, interruption, onReport) {
       const note = (text: string): void => progress.note(text);
       const wholeMs = expectedMs(plan);
       const takes = wholeMs === null ? [] : [`this takes about ${Math.ceil(wholeMs / 1000)} s`];
@@ -51,6 +51,7 @@ export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['ame
         import('../measure/record/stored-run.js'),
       ]);
       const page = runPage(result, () => readHistograms(result.folder ?? '.'));
+      onReport?.(page);
       return saveAndPublish(reports, page, result.exitCode, note);
     },
   };

@@ -10,6 +10,7 @@ import { createProgress, type Progress } from './progress.js';
 import { print, terminalStyle } from './terminal.js';
 import { setPermission, type Permission } from '../backends/other-servers.js';
 import type { RawOptions } from '../plan/options.js';
+import type { Page } from '../reports/shared/page.js';
 import { nowMs, yieldTurn } from '../base/clock.js';
 
 export interface PreparedCommand extends LocksOfCommand {
@@ -19,8 +20,11 @@ export interface PreparedCommand extends LocksOfCommand {
   readonly firstVersion?: unknown;
   /** Warnings about the options. --dry-run prints them. In a real run, the method `run` must print them. */
   readonly warnings?: readonly string[];
-  /** Executes the command. Resolves with the exit code. */
-  run(progress: Progress, interruption: Interruption): Promise<number>;
+  /**
+   * Executes the command. Resolves with the exit code.
+   * @param onReport Gets the report, whose verdict can say more than the exit code
+   */
+  run(progress: Progress, interruption: Interruption, onReport?: (page: Page) => void): Promise<number>;
   dispose(): void;
 }
 

@@ -8,13 +8,27 @@ import { linesOf } from './shared/diagram.js';
 import type { Reporter, TestCase } from './shared/page.js';
 import { groupBy } from './shared/text.js';
 
+/** The labels for test cases whose names are fixed by JUnit, by group and name. */
+const caseLabels: ReadonlyMap<string, string> = new Map([
+  ['validity/search for mistakes', 'bug check'],
+  ['mistake/not known to be new', 'possibly new bug'],
+  ['real time/free keys', 'uncontended benchmark'],
+  ['real time/contended keys', 'contended benchmark'],
+  ['probe/jobs at once', 'keys locked in parallel'],
+]);
+
+const labelled = (one: TestCase): TestCase => ({
+  ...one,
+  name: caseLabels.get(`${one.group}/${one.name}`) ?? one.name,
+});
+
 export default {
   name: 'github',
   help: 'messages for the page of a GitHub Actions job: failures, invalid results and main metrics',
   render({ suites, partial }) {
     const found = (level: 'error' | 'warning', outcome: TestCase['outcome']): string[] =>
       suites.flatMap((suite) =>
-        onePerLine(suite.cases.filter((one) => one.outcome === outcome)).map(
+        onePerLine(suite.cases.filter((one) => one.outcome === outcome).map(labelled)).map(
           ({ name, message, evidence = [], place }) =>
             annotation(level, `${suite.name}: ${name}`, [message, ...linesOf(evidence)].join('\n'), place),
         ),

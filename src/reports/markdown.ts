@@ -26,10 +26,10 @@ export default {
     const { title, intro, environment, repeat, folder } = page;
     const { top, tables, notes, rest } = firstScreenOf(page);
     const isFolded = page.isForReview === true;
-    const shown = isFolded ? top.filter((text, at) => at === 0 || page.gaps?.includes(text)) : top;
+    // A reviewer must see why the check has failed without unfolding anything.
+    const unfolded = isFolded ? tables.filter(explainsFailure) : [];
     const details = [
-      top.filter((text) => !shown.includes(text)).map((text) => `- ${escaped(text)}`),
-      ...tables.map(blockLines),
+      ...tables.filter((block) => !unfolded.includes(block)).map(blockLines),
       notes.map(({ text }) => `- ${escaped(text)}`),
       intro.map((line) => `${escaped(line)}  `),
       ...rest.map(blockLines),
@@ -38,18 +38,25 @@ export default {
       folder === null ? [] : [`Results: ${code(folder)}`],
     ];
     const folded = [
+      ...unfolded.map(blockLines),
       ...page.blocks.map(changedRowLines),
       ['<details><summary>Details</summary>'],
       ...details,
       ['</details>'],
     ];
-    const parts = [[`## ${title}`], shown.map((text) => `**${escaped(text)}**  `), ...(isFolded ? folded : details)];
+    const isBold = (at: number): boolean => at === 0 || page.status === undefined;
+    const opening = top.map((text, at) => (isBold(at) ? `**${escaped(text)}**  ` : `${escaped(text)}  `));
+    const parts = [[`## ${title}`], opening, ...(isFolded ? folded : details)];
     return `${parts
       .filter((lines) => lines.length > 0)
       .map((lines) => lines.join('\n'))
       .join('\n\n')}\n`;
   },
 } satisfies Reporter;
+
+function explainsFailure(block: Block): boolean {
+  return block.kind === 'diagnostic' && block.level === 'violation' && block.isDetail !== true;
+}
 
 function changedRowLines(block: Block): readonly string[] {
   if (block.kind !== 'table') return [];
@@ -134,7 +141,7 @@ function tableLines({ title, label, rows, columns, remarks, legend = [] }: Table
       line([
         codeInTable(row.label),
         ...columns.map(({ cells }) => escaped(cells[at].text)),
-        ...(hasRemarks ? [escaped(row.remark ?? '')] : []),
+        ...(hasRemarks ? [escaped(row.remark?.trim() ?? '')] : []),
       ]),
     ]),
     ...(legend.length === 0 ? [] : ['']),

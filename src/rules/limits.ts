@@ -52,6 +52,15 @@ export function accepts(accepted: readonly string[], name: string, kind: CostKin
   });
 }
 
+/** Returns the lowest value that the sizes in `--accept` do not allow for a cost. 0 if it has no size. */
+export function acceptedLimit(accepted: readonly string[], name: string, kind: CostKind): number {
+  const limits = accepted.map(splitSize).flatMap((one) => {
+    const limit = one.name === name && one.size !== null ? parseLimit(one.size, kind.unit) : null;
+    return limit !== null && 'value' in limit ? limit.value + kind.by : [];
+  });
+  return Math.max(0, ...limits);
+}
+
 /** Returns the value for `--accept` that allows this figure, rounded to two digits. */
 export function acceptValue(name: string, { unit, by }: CostKind, figure: number | null): string {
   if (figure === null) return name;

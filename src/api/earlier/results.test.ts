@@ -177,7 +177,9 @@ describe.each(foldersWith('compare.json'))('the comparison %s', (folder) => {
 
   it.each(['table', 'markdown', 'html', 'csv', 'junit'])('has its verdict and figures in the format %s', (format) => {
     const text = plain(reportIn(format, page));
-    expect(text).toContain(stored.verdict);
+    const labels: Record<string, string> = { invalid: 'INCONCLUSIVE', improvement: 'faster' };
+    const isForPrograms = format === 'csv' || format === 'junit';
+    expect(text).toContain(isForPrograms ? stored.verdict : (labels[stored.verdict] ?? stored.verdict));
     for (const metric of stored.metrics)
       for (const value of [metric.baseline, metric.candidate])
         expect(text).toContain(format === 'csv' ? String(value ?? '') : figureText(metric, value));

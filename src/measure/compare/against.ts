@@ -139,7 +139,7 @@ async function exactPart(
   const { baseline, candidate, revision, accepted } = plan;
   const { observer, signal } = options;
   observer.phase(
-    `${plan.strategy}: counting costs and looking for mistakes${baseline === null ? '' : `, now and on ${revision.name}`}`,
+    `${plan.strategy}: counting costs and looking for bugs${baseline === null ? '' : `, in this change and on ${revision.name}`}`,
   );
   const [old, current] = await Promise.allSettled([
     baseline && test(baseline, plan, options),
@@ -156,7 +156,7 @@ async function exactPart(
   // Both versions are counted in the same way, even if one of them can run in virtual time.
   const counted = async (one: LockTest, strategy: StrategyPlan): Promise<LockTest> => {
     if (isVirtual) return one;
-    observer.phase(`${strategy.label}: counting costs at a real server`);
+    observer.phase(`${strategy.label}: counting costs on a real server`);
     return { ...one, costs: await countAtRealServer(strategy, plan.servers, signal) };
   };
   const before = tested && baseline && (await counted(tested, baseline));
@@ -219,7 +219,7 @@ async function realTimePart(
   limits: Pick<ExperimentOptions, 'inconclusiveFails' | 'leastChange'>,
   options: AgainstOptions,
 ): Promise<RealTimePart> {
-  options.observer.phase(`measuring ${keys} keys in real time`);
+  options.observer.phase(`timing both versions ${keys === 'free' ? 'without' : 'under'} contention`);
   try {
     const { verdict, invalid, metrics, confirmation, earlyEnd, exact, folder } = await runExperiment(plan, {
       ...options,

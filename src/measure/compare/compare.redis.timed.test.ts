@@ -81,7 +81,7 @@ describe('bench compare', () => {
     const { code, err } = await bench(compare('single', './changed.mjs', '--budget', '12s'), { room }).ended;
     expect(code, err).toBe(2);
     expect(err).toMatch(
-      /the candidate does not work: in a short first test, no client got a lock\. Failed attempts: \d+ unreachable/,
+      /the candidate does not work: in a short first test, no client acquired the lock\. Failed attempts: \d+ unreachable/,
     );
   });
 

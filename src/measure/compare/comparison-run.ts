@@ -63,7 +63,7 @@ export function designOf(
   throw new LockbenchError(
     'BAD_PLAN',
     `--budget ${given} is too short: with these settings, a comparison takes at least ${needed}`,
-    'Use a larger --budget, or a shorter --hold or --think. If clients share locks, a shorter --retry ' +
+    'Use a larger --budget, or a shorter --hold or --think. If clients share keys, a shorter --retry ' +
       'helps, too, such as full-jitter:1ms-5ms.',
   );
 }
@@ -97,7 +97,7 @@ export class ComparisonRun {
   async run(servers: ServersInUse): Promise<void> {
     const { plan, options } = this;
     const { observer, signal } = options;
-    observer.phase('testing briefly whether baseline and candidate work');
+    observer.phase('checking that both locks work');
     const canEndEarly = options.floors.isStrict === true;
     const planned = designOf(plan, 0, canEndEarly);
     const firstResults: WorkerSetResults[] = [];
@@ -140,7 +140,7 @@ export class ComparisonRun {
     design: MeasurementSchedule,
     first: readonly WorkerSetResults[],
   ): Promise<boolean> {
-    this.options.observer.phase('the candidate has collapsed. Measuring again to confirm this');
+    this.options.observer.phase('the candidate is far slower. Measuring again to confirm this');
     const again: WorkerSetResults[] = [];
     await this.#run(servers, { ...design, generations: 1 }, again, silent);
     if (!this.#hasCollapsed(again[0]?.pairs)) return false;
@@ -205,7 +205,7 @@ export class ComparisonRun {
             pairsLeft -= 1;
             const { elapsedMs } = clock.now();
             observer.tick({
-              label: `part ${generation + 1} of ${design.generations}`,
+              label: `round ${generation + 1} of ${design.generations}`,
               elapsedMs,
               totalMs: elapsedMs + (designMs(design) * pairsLeft) / (generations * windows),
               grants: pair.candidate.locks,
@@ -237,9 +237,9 @@ function refuseUngranted(firstResults: readonly WorkerSetResults[]): void {
     if (grants > 0 || (refused === 0 && codes.length === 0)) continue;
     throw new LockbenchError(
       'BAD_PLAN',
-      `the ${side} does not work: in a short first test, no client got a lock. Failed attempts: ` +
+      `the ${side} does not work: in a short first test, no client acquired the lock. Failed attempts: ` +
         `${[...(refused > 0 ? [`${refused} refused`] : []), ...codes].join(', ')}` +
-        (answer === undefined ? '' : `. The server answered: ${answer}`),
+        (answer === undefined ? '' : `. The server replied: ${answer}`),
       'To see why, measure this lock alone, with --strategy.',
     );
   }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { csvTableOf } from '../../reports/comparison/columns.js';
-import { countRows, violationSentence } from '../../reports/comparison/words.js';
+import { countRows } from '../../reports/comparison/two-locks.js';
+import { violationSentence } from '../../reports/comparison/words.js';
 import { conclude, type Conclusion } from './conclude.js';
 import { exitCodeOf } from './document.js';
 import type { WorkerSetResults } from './generation.js';
@@ -96,7 +97,7 @@ describe('conclude', () => {
     const generations = changed(generationsOf(still, 1), 'candidate', { commands: null, roundTrips: 0 });
     const document = documentOf(generations);
     expect(document.exact.candidate).toMatchObject({ commandsPerGrant: null, roundTripsPerGrant: null });
-    expect(countRows(document)[0]).toEqual(['commands for each job', '2.00', 'not counted', 'unknown']);
+    expect(countRows(document)[0]).toMatchObject({ before: '2.00', now: 'not counted', mark: 'unknown' });
     const { columns, rows } = csvTableOf(document);
     for (const name of ['candidateCommandsPerGrant', 'candidateViolations'])
       expect(rows[0][columns.indexOf(name)], name).toBeNull();
@@ -106,7 +107,7 @@ describe('conclude', () => {
     const generations = changed(generationsOf(still, 1), 'candidate', { violations: 1 });
     const disturbances = { changes: ['primary was restarted'], doubts: [] };
     const document = documentOf(generations, { plan: { ...plan, keys: 1 }, disturbances });
-    expect(violationSentence(document)).toMatch(/^not decided: .* of the candidate/);
+    expect(violationSentence(document)).toMatch(/inconclusive for the candidate$/);
   });
 
   it('gives the same result for the same measurements', () => {

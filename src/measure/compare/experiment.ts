@@ -202,7 +202,7 @@ function refuseDifferentTopologies({ baseline, candidate }: ComparePlan): void {
   throw new LockbenchError(
     'BAD_PLAN',
     `the baseline and the candidate cannot use the same external servers: the baseline needs ${a}, but the candidate needs ${b}`,
-    'Leave out --redis, so that lockbench starts the right servers for each of them. Or compare two locks that need the same servers.',
+    'Omit --redis, so that lockbench starts the right servers for each of them. Or compare two locks that need the same servers.',
   );
 }
 

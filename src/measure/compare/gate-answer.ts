@@ -11,6 +11,7 @@ import {
 } from './against-document.js';
 import type { CallsAgainstDocument } from './calls/document.js';
 
+// The names of the parts are stored in JSON, CSV and JUnit. `reports/shared/gate-words.ts` has their labels.
 type State = Exclude<keyof GateAnswer, 'verdict'>;
 type Part = readonly [name: string, state: State];
 
@@ -88,6 +89,8 @@ function lockParts(document: AgainstDocument): readonly Part[] {
 export const lockAnswer = (document: AgainstDocument): GateAnswer =>
   gateAnswer(isLockWorse(document), document.partial, lockParts(document));
 
+export const holdsOfNewCall = (name: string): string => `the holds of the new call ${name}`;
+
 function callParts(document: CallsAgainstDocument): readonly Part[] {
   const { baseline, candidate, whyUndecided, unclearMistakes, orders, notTested = [], partial } = document;
   if (document.isIdentical) return identical;
@@ -97,7 +100,7 @@ function callParts(document: CallsAgainstDocument): readonly Part[] {
     decided('mistakes', whyUndecided === null && unclearMistakes.length === 0 && !partial),
     decided('holds', added.length < candidate.length),
     ...notTested.map(open),
-    ...added.map(({ name }): Part => [`the holds of the new call ${name}`, 'leftOut']),
+    ...added.map(({ name }): Part => [holdsOfNewCall(name), 'leftOut']),
     ...(orders[0] < orders[1] ? [['some orders', 'leftOut'] as const] : []),
   ];
 }

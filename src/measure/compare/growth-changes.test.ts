@@ -101,8 +101,10 @@ it('a stored baseline judges counts, and never times', () => {
   expect(judged(night(2, 10.5)).exitCode).toBe(4);
   expect(judged(night(2, 15), ['cost.commands']).exitCode).toBe(0);
   expect(judged({ ...night(2, 15), exitCode: 5 }).exitCode).toBe(5);
-  expect(runPage(judged(night(2, 15))).answer[0]).toContain('(1111111, 2026-03-01): a free lock needs 15 commands');
-  expect(runPage(judged(night(2, 15), [], run('redlock', { freeKey: null }))).answer[0]).toContain('not compared');
+  expect(runPage(judged(night(2, 15))).status?.text).toContain('(1111111, 2026-03-01): 1 regression');
+  expect(runPage(judged(night(2, 15), [], run('redlock', { freeKey: null }))).status?.verdict).toBe(
+    'INCONCLUSIVE (exit 0)',
+  );
 });
 
 it('a report of several runs names the commit at which a count has changed', () => {
@@ -110,7 +112,7 @@ it('a report of several runs names the commit at which a count has changed', () 
     [night(3, 15), night(1, 10), night(2, 10)].map((one) => ({ result: one, histograms: () => [] })),
   );
   expect(page.answer[0]).toBe(
-    'redlock: at 3333333 (2026-03-03), a free lock needs 15 commands to lock and unlock instead of 10. The run before was at 2222222 (2026-03-02).',
+    'redlock: at 3333333 (2026-03-03), a free lock needs 15 commands per acquire + release instead of 10. The run before was at 2222222 (2026-03-02).',
   );
   expect(JSON.stringify(page.blocks)).toContain('redlock (1111111, 2026-03-01)');
   expect(page.trends![0].curves[0].points.map(({ value }) => value)).toEqual([10, 10, 15]);
@@ -124,17 +126,17 @@ const builtIn = (acquireRoundTrips: number, roundTripsPerGrant: number): Result 
 
 it.each<[string, Result, Result, string[], number, RegExp]>([
   ['more waits', waits(1, 4), waits(3, 4), [], 4, /--accept cost.roundTrips=3$/m],
-  ['more writes', waits(1, 2), waits(1, 4), [], 0, /no worse .* in round trips and commands/],
+  ['more writes', waits(1, 2), waits(1, 4), [], 0, /: no regression[.,]/],
   ['fewer waits', waits(3, 4), waits(1, 4), [], 0, /Only uncontended counts/],
-  ['an accepted size', waits(1, 4), waits(3, 4), ['cost.roundTrips=3'], 0, /you have accepted/],
-  ['too small a size', waits(1, 4), waits(3, 4), ['cost.roundTrips=2'], 4, /costs more/],
+  ['an accepted size', waits(1, 4), waits(3, 4), ['cost.roundTrips=3'], 0, /1 accepted regression/],
+  ['too small a size', waits(1, 4), waits(3, 4), ['cost.roundTrips=2'], 4, /: 1 regression/],
   ['the name that earlier versions suggested', waits(1, 2), waits(3, 4), ['cost.releaseRoundTrips'], 0, /accepted/],
-  ['an older run of a file', ofFile({}), waits(1, 4), [], 0, /Not decided: round trips/],
+  ['an older run of a file', ofFile({}), waits(1, 4), [], 0, /Inconclusive: round trips/],
   ['an older acquire', builtIn(1, 2), builtIn(2, 3), [], 4, /--accept cost.roundTrips=2$/m],
   ['an older release', builtIn(1, 2), builtIn(1, 3), [], 4, /--accept cost.releaseRoundTrips=2$/m],
-  ['an older sum', night(1, 4), builtIn(2, 3), [], 4, /3 round trips to lock and unlock instead of 2/],
+  ['an older sum', night(1, 4), builtIn(2, 3), [], 4, /--accept cost.roundTrips=3$/m],
 ])('a stored baseline judges %s', (_, old, now, accepted, exitCode, text) => {
   const judged = withBaseline(now, { path: 'old', result: old, run: old.runs[0], accepted, inconclusiveFails: false });
   expect(judged.exitCode).toBe(exitCode);
-  expect(runPage(judged).answer.join('\n')).toMatch(text);
+  expect(runPage(judged).suites[0].summary).toMatch(text);
 });

@@ -1,5 +1,6 @@
 /** Decides which costs of a lock grow in its new version, but not or much less in the old one. */
-import { growthKinds, isGrowth, type Growth, type GrowthFigure } from '../../contract/growth.js';
+import { growthKinds, type Growth, type GrowthFigure } from '../../contract/growth.js';
+import { isRise, type CostKind } from '../../contract/index.js';
 import { accepts } from '../../rules/limits.js';
 
 export interface GrowthChange {
@@ -16,18 +17,27 @@ function provenPart(baseline: GrowthFigure, candidate: GrowthFigure): number {
   return candidate.followedUpTo !== undefined && baseline.followedUpTo === undefined ? 0 : baseline.large;
 }
 
+/** Returns the value of the baseline that the candidate is compared with, and the rise from it that counts. */
+export function growthRule(baseline: GrowthFigure, candidate: GrowthFigure): { from: number; kind: CostKind } {
+  const kind = growthKinds[candidate.name];
+  const times = kind.isMeasured || baseline.grows ? leastFactor : 2;
+  return { from: provenPart(baseline, candidate), kind: { ...kind, times } };
+}
+
+function exceeds(baseline: GrowthFigure, candidate: GrowthFigure): boolean {
+  const { from, kind } = growthRule(baseline, candidate);
+  return baseline.isAtLeast !== true && isRise(kind, from, candidate.large);
+}
+
 /** Returns the growths that the baseline lacks. */
 export function newGrowths(before: Growth, now: Growth, accepted: readonly string[]): readonly GrowthChange[] {
   return now.figures.flatMap((candidate) => {
     const { name, large, grows } = candidate;
     const { costs, isMeasured } = growthKinds[name];
     const baseline = before.figures.find((one) => one.name === name) ?? null;
-    const factor = isMeasured || baseline?.grows ? leastFactor : 2;
     // A figure is missing without a reason if the baseline has no such growth, or if another one has hidden it.
     const isNew =
-      baseline === null
-        ? before.missing[name] === undefined && isMeasured !== true
-        : baseline.isAtLeast !== true && isGrowth(name, provenPart(baseline, candidate), large, factor);
+      baseline === null ? before.missing[name] === undefined && isMeasured !== true : exceeds(baseline, candidate);
     const isAccepted =
       accepts(accepted, name, growthKinds[name], candidate.isAtLeast ? null : large) ||
       costs.some((one) => accepted.includes(one));

@@ -141,14 +141,14 @@ export class App extends Repository {
 interface Change {
   make(app: App): void;
   readonly exitCode: number;
-  /** Matches the first sentence of the report. */
+  /** Matches `openingOf` the report. */
   readonly says: RegExp;
 }
 
 const token = 'const token = randomUUID();';
 const harmless = {
   exitCode: 0,
-  says: /^our-lock (is no worse than main in mistakes, counted costs|was not compared with main in full\.)/,
+  says: /^PASS our-lock against main: no regression/,
 };
 
 export const changes = {
@@ -161,42 +161,44 @@ export const changes = {
   'one more round trip': {
     make: (app) => app.replace(token, `${token}\n  await redis.exists(key);`),
     exitCode: 4,
-    says: /is slower than on main: a free lock takes 2 round trips instead of 1, because lock\.mjs:12 sends EXISTS\.$/,
+    says: /^FAIL .* 2 round trips instead of 1 .* Cause lock\.mjs:12 sends EXISTS\.$/,
   },
   'a retry after 200 ms': {
     make: (app) => app.replace('20', '200', 'src/settings.mjs'),
     exitCode: 4,
-    says: /is slower .* waits at least .* because lock\.mjs:13 asks again after [12]\d\dms instead of after [12]\dms\.$/,
+    says: /^FAIL .* p90 wait .* Cause lock\.mjs:13 retries after [12]\d\dms instead of after [12]\dms\.$/,
   },
   'a retry without a delay': {
     make: (app) => app.replace(/await sleep.*/, ''),
     exitCode: 4,
-    says: /a waiting client sends 1,000 commands per second .* because lock\.mjs:12 asks again without a pause/,
+    says: /^FAIL .* a waiter sends 1,000 commands per second .* Cause lock\.mjs:12 retries immediately/,
   },
   'a listener for each lock': {
     make: (app) => app.replace(token, `${token}\n  redis.setMaxListeners(0).on('close', () => token);`),
     exitCode: 4,
-    says: /1,000 jobs leave 1,000 listeners behind \(lock\.mjs:12 adds them\)\.$/,
+    says: /^FAIL .* 1,000 jobs leak 1,000 listeners .* Cause lock\.mjs:12 creates the listeners\.$/,
   },
   'a connection for each lock': {
     make: (app) => app.replace(token, `${token}\n  redis.duplicate().on('error', () => {});`),
     exitCode: 4,
-    says: /1,000 jobs leave 1,000 connections behind/,
+    says: /^FAIL .* 1,000 jobs leak 1,000 connections/,
   },
   'a round trip in a package': {
     make: (app) => app.install('1.1.0', tinyLock('if (await redis.exists(key)) return false;')),
     exitCode: 4,
-    says: /2 round trips instead of 1, because tiny-lock 1\.1\.0 \(before: 1\.0\.0\), called in lock\.mjs:12, sends EXISTS\.$/,
+    says: /^FAIL .* 2 round trips instead of 1 .* Cause tiny-lock 1\.1\.0 \(before: 1\.0\.0\), called in lock\.mjs:12, sends EXISTS\.$/,
   },
   'a release by plain DEL': {
     make: (app) => app.replace(/redis\.eval.*/, 'redis.del(key);'),
     exitCode: 5,
-    says: /^our-lock has a new mistake: two clients held the lock at the same time\. Client A sent DEL .*lock\.mjs:18/,
+    says: /^FAIL .* new bug \[late-release\]: .* Cause Client A sent DEL .*lock\.mjs:18/,
   },
 } as const satisfies Record<string, Change>;
 export type ChangeName = keyof typeof changes;
 
-/** Returns the first sentence of a report for the terminal. */
-export function firstSentence(report: string): string {
-  return /^.*?\.(?= [A-Z]|\s*$| {2})/s.exec(report.split('\n\n')[0]!.replaceAll('\n', ' '))?.[0] ?? report;
+/** Returns the verdict of a report and its first diagnostic, on one line and without the code frame. */
+export function openingOf(report: string): string {
+  const [top, next = ''] = report.split('\n\n');
+  const diagnostic = /^[a-z ]+ \[/.test(next) ? next.replace(/^[ >]+\d+ \|.*$/gm, '') : '';
+  return `${top.split('\n')[0]} ${diagnostic}`.replace(/\s+/g, ' ').trim();
 }

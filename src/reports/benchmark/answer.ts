@@ -27,7 +27,6 @@ import {
 import { loadAnswer, rampDetails } from './diagnosis.js';
 import { troubleAnswer } from './fault-answer.js';
 import { brokenAssumption, timeOfFailure } from './faults.js';
-import { baselineAnswer } from './history.js';
 import { mainTable } from './main-table.js';
 import { outageNotes } from './outages.js';
 import { refusalAnswer, uniqueKeyAnswer } from './refusals.js';
@@ -72,7 +71,6 @@ export function summaryOfRun(result: Result, isStudy = false): Summary {
     ...partialAnswer(result),
     ...loadAnswer(runs),
     ...runs.flatMap(ungrantedAnswer),
-    ...baselineAnswer(result),
     ...thresholdAnswer(runs),
     ...runs.flatMap(uniqueKeyAnswer),
     ...runs.flatMap(refusalAnswer),

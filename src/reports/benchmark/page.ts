@@ -39,7 +39,7 @@ import {
 import { faultFacts, faultFindings } from './faults.js';
 import { figuresOf } from './figures.js';
 import { firstVersionOf } from './first-version.js';
-import { baselineCases, baselineTable, withBaselineAnswer } from './history.js';
+import { baselineCases, withBaselineAnswer } from './baseline.js';
 import { machinesOf } from './machines.js';
 import { csvTableOf } from './columns.js';
 import { refusalFindings } from './refusals.js';
@@ -161,7 +161,7 @@ export function checkedPage(result: Result, histograms: () => readonly StoredHis
   const invalid = result.runs.flatMap(invalidityFindings);
   const findings = [...verdictFindings(result), ...invalid, ...missing, ...undecidedFindings(result)];
   return {
-    ...omit(runPage(result, histograms), 'notes'),
+    ...omit(runPage(result, histograms), 'notes', 'status'),
     answer: safetyAnswer(result),
     blocks: [checks, ...findingsBlock(findings)],
   };
@@ -217,7 +217,7 @@ function blocksOf(result: Result): readonly Block[] {
   return [
     ...(hasCalls(runs)
       ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls, runs[0]!)))
-      : [...mainTables(result), ...baselineTable(result), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }]),
+      : [...mainTables(result), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }]),
     ...(withFaults.length === 0
       ? []
       : [

@@ -1,93 +1,199 @@
-/** Builds the report of `lockbench compare --against`: the verdict, its cause, and a table of both lock versions. */
-import { commandLine } from '../../base/command-line.js';
-import { formatFigure } from '../../base/units.js';
-import { costKinds, type CostName, type LockFinding, type ThresholdResult } from '../../contract/index.js';
-import { probeKinds } from '../../contract/probes.js';
+/** Builds the report of `lockbench compare --against` for a lock: the verdict, diagnostics, and both versions. */
+import { commandLine, withFullStop } from '../../base/command-line.js';
+import { shellQuoted } from '../../base/shell-text.js';
+import type { LockFinding } from '../../contract/index.js';
 import {
-  growthRegressionsOf,
   hasNewViolation,
   isSearchUndecided,
-  lostCostsOf,
-  realTimeName,
-  regressionsOf,
-  slowerInRealTime,
   undecidedInRealTime,
   type AgainstDocument,
-  type RealTimePart,
-  type Version,
 } from '../../measure/compare/against-document.js';
-import type { CostChange } from '../../measure/compare/cost-changes.js';
-import { lockFindingText, mistakeText, noteTexts, originText, untestedText } from '../shared/lock-findings.js';
-import { outcomeOf, type Page, type Table, type TestCase } from '../shared/page.js';
-import { inWords } from '../shared/text.js';
-import { storyBlock } from '../shared/trace.js';
-import { causeOf, changeText, costFigure } from './cost-words.js';
-import { atChangedLine } from './diff-line.js';
-import { probeCases, probeFailures, probeNotes, probeRows, probeTexts } from './probe-words.js';
-import { figureText, gatedWords, mostSlowdownText } from './words.js';
-import {
-  firstGrowth,
-  growthAcceptValue,
-  growthCases,
-  growthCells,
-  growthChangeText,
-  growthNotes,
-  lostGrowthSentences,
-  mendedGrowths,
-} from './growth-words.js';
-import { acceptValue } from '../../rules/limits.js';
-import { acceptSentence, changeTable, endSentence, worstFirst, type ChangeRow } from '../shared/changes.js';
-import { gapSentences, whyUncounted } from './gap-words.js';
 import { lockAnswer } from '../../measure/compare/gate-answer.js';
-import { gateSentence, withGateAnswer } from '../shared/gate-words.js';
-import { testedOnText } from '../shared/tested-on.js';
+import { countMarked } from '../shared/changes.js';
 import { coverageText } from '../shared/coverage.js';
+import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
+import { diagnosticOf } from '../shared/diagnostic.js';
+import { gateStatus, summaryText, withGateAnswer } from '../shared/gate-words.js';
+import { graveNotes, warningsOf } from '../shared/lock-findings.js';
+import { outcomeOf, type Block, type Page } from '../shared/page.js';
+import type { Status } from '../shared/status.js';
+import { testedOnText } from '../shared/tested-on.js';
+import { inWords } from '../shared/text.js';
+import { againstCases, againstCsv, againstPoints, unfinishedSearchText } from './against-exports.js';
+import { againstTables } from './against-table.js';
+import { failingBugNoun } from './bug-group.js';
+import { costRows } from './cost-words.js';
+import { gapLines, lostReasons } from './gap-words.js';
+import { growthRows } from './growth-words.js';
+import {
+  acceptLines,
+  plainWarning,
+  regressionDiagnostics,
+  warningDiagnostics,
+  worseRemarks,
+  type MetricChange,
+} from './metric-change.js';
+import { cpuRows, probeRows } from './probe-words.js';
+import {
+  failedThresholds,
+  identicalResult,
+  labelsWithoutBaseline,
+  revisionLines,
+  thresholdText,
+} from './revision-words.js';
+import { timedRows, twoHoldersText } from './timed-words.js';
 
-/** Metrics that affect latency. If one of them gets worse, the report calls the lock "slower". */
-const slowing: readonly CostName[] = [
-  'cost.roundTrips',
-  'cost.releaseRoundTrips',
-  'cost.acquire',
-  'cost.wait',
-  'cost.handOver',
-  'cost.longWaitHandoff',
-  'cost.splitVote',
-];
-/** Regressions in these metrics are reported first, because they usually cause the other regressions. */
-const roots: readonly CostName[] = ['cost.leaks', 'cost.connections'];
-/** Metrics that the table shows only if they have changed. */
-const minor: readonly CostName[] = ['cost.acquire', 'cost.connections'];
-const shownPackages = 6;
+const usualTtlMs = 1000;
+/** These regressions are explained first, because they usually cause the others. */
+const rootCosts: readonly string[] = ['cost.leaks', 'cost.connections'];
 
-export const againstPage = (document: AgainstDocument): Page => withGateAnswer(pageOf(document), lockAnswer(document));
+/** Returns all compared metrics, in the order in which their regressions are explained. */
+function changesOf(document: AgainstDocument): readonly MetricChange[] {
+  const costs = costRows(document);
+  const roots = rootCosts.flatMap((root) => costs.filter(({ name }) => name === root));
+  const others = costs.filter((one) => !roots.includes(one));
+  return [
+    ...roots,
+    ...growthRows(document),
+    ...others.filter(({ cause }) => cause !== undefined),
+    ...others.filter(({ cause }) => cause === undefined),
+    ...probeRows(document),
+    ...cpuRows(document),
+    ...timedRows(document),
+  ];
+}
 
-function pageOf(document: AgainstDocument): Page {
-  const { strategy, revision, exact, exitCode, folder } = document;
-  const [verdict, ...details] = answerOf(document).map(endSentence);
-  const answer = [[verdict, ...candidateWarnings(document)].join(' '), ...details];
-  const { coverage } = exact.candidate;
-  const jobs = document.jobsAtOnce ? [{ ...document.jobsAtOnce, name: 'jobsAtOnce' } as const] : [];
-  return {
+function bugDiagnostics(document: AgainstDocument): readonly Diagnostic[] {
+  const { baseline, candidate, newMistakes } = document.exact;
+  const label = failingBugNoun(baseline !== null);
+  const found = newMistakes.map((one, at) =>
+    diagnosticOf(one, { label, time: candidate.coverage?.time, trace: at === 0 ? 'shown' : 'detail' }),
+  );
+  if (!hasNewViolation(document)) return found;
+  return [...found, { ...plainWarning('two holders', twoHoldersText), level: 'violation', label }];
+}
+
+/** Returns the warnings that are new. A comparison has its own metric for leaks. */
+function newWarnings({ exact }: AgainstDocument): readonly LockFinding[] {
+  const findings = exact.newNotes.filter(({ name }) => name !== 'leak' || exact.baseline === null);
+  return warningsOf({ findings, ttlMs: usualTtlMs });
+}
+
+/** Returns the probes that only the old version could finish, for example because the new one threw. */
+function failedProbes({ probes = [], partial }: AgainstDocument): readonly { name: string; why?: string }[] {
+  return partial ? [] : probes.filter(({ baseline, candidate }) => baseline !== null && candidate === null);
+}
+
+function warningsIn(document: AgainstDocument, changes: readonly MetricChange[]): readonly Diagnostic[] {
+  const findings = newWarnings(document);
+  const serious = graveNotes(findings);
+  return [
+    ...failedProbes(document).map(({ name, why }) =>
+      plainWarning(name, `only the new version could not finish this probe: ${why}`),
+    ),
+    ...findings.map((one) =>
+      diagnosticOf(one, {
+        label: serious.includes(one) ? 'serious warning' : undefined,
+        time: document.exact.candidate.coverage?.time,
+        trace: 'detail',
+      }),
+    ),
+    ...warningDiagnostics(changes),
+  ];
+}
+
+const failsAsInconclusive = (document: AgainstDocument): boolean =>
+  document.inconclusiveFails && undecidedInRealTime(document).length > 0;
+
+function statusFor(document: AgainstDocument, changes: readonly MetricChange[]): Status {
+  const { strategy, revision, exact, exitCode } = document;
+  const serious = graveNotes(newWarnings(document)).length;
+  const unfinished = failedProbes(document).map(({ name }) => name);
+  const remarks = [...worseRemarks(changes)];
+  if (unfinished.length > 0) remarks.push(`Only the new version could not finish ${inWords(unfinished)}`);
+  if (failsAsInconclusive(document)) remarks.push('--inconclusive fail makes this a failure');
+  return gateStatus(lockAnswer(document), {
+    exitCode,
+    subject: `${strategy} against ${revision.name}`,
+    result: document.isIdentical ? identicalResult : undefined,
+    counts: {
+      [failingBugNoun(exact.baseline !== null)]: bugDiagnostics(document).length,
+      regression: countMarked(changes, 'worse'),
+      'failed threshold': failedThresholds(exact.thresholds).length,
+      'accepted regression': countMarked(changes, 'accepted'),
+      'existing bug': exact.oldMistakes.length,
+      'serious warning': serious,
+      warning: warningsIn(document, changes).length - serious,
+    },
+    remarks,
+    ...(exact.baseline === null && { labels: labelsWithoutBaseline }),
+  });
+}
+
+/** Returns the sentences below the first line, for a result that no row or diagnostic explains. */
+function answerOf(document: AgainstDocument): readonly string[] {
+  const { exact, whyNoBaseline, partial } = document;
+  const reasons = [
+    ...(partial ? ['the run was interrupted'] : []),
+    ...(whyNoBaseline === null ? [] : [whyNoBaseline]),
+    ...(isSearchUndecided(document) ? [unfinishedSearchText] : []),
+    ...lostReasons(document),
+  ];
+  const texts = [...reasons.map((text) => `Reason: ${text}`), ...failedThresholds(exact.thresholds).map(thresholdText)];
+  const hint = exact.baselineFailure?.hint;
+  if (document.isIdentical) texts.push(`To test the lock itself, run: ${commandLine('simulate')}`);
+  return [...texts.map(withFullStop), ...(hint ? [hint] : [])];
+}
+
+function existingLines({ exact: { oldMistakes }, revision }: AgainstDocument): readonly LabelledLine[] {
+  if (oldMistakes.length === 0) return [];
+  const text = `Bugs that ${revision.name} also has do not fail this check.`;
+  const words = oldMistakes.find(({ lockWords }) => lockWords !== undefined)?.lockWords;
+  if (words === undefined) return [{ label: 'Existing', text }];
+  const code = commandLine(`simulate ${words.map(shellQuoted).join(' ')}`);
+  return [{ label: 'Existing', text: `${text} For details:`, code }];
+}
+
+function blocksOf(document: AgainstDocument, changes: readonly MetricChange[]): readonly Block[] {
+  const { oldMistakes, candidate } = document.exact;
+  const existing = { label: 'existing bug', time: candidate.coverage?.time, trace: 'detail', isDetail: true } as const;
+  return [
+    ...bugDiagnostics(document),
+    ...regressionDiagnostics(changes),
+    ...warningsIn(document, changes),
+    ...againstTables(document),
+    {
+      kind: 'lines',
+      lines: [...acceptLines(changes), ...existingLines(document), ...gapLines(document), ...revisionLines(document)],
+    },
+    ...oldMistakes.map((one) => diagnosticOf(one, existing)),
+  ];
+}
+
+function introOf({ strategy, exact: { candidate } }: AgainstDocument): readonly string[] {
+  const { costs, coverage, mistakes } = candidate;
+  const texts: string[] = [];
+  if (costs !== null && !costs.isAtRealServer) texts.push('On the simulated clock, a round trip takes 1 ms.');
+  if (coverage !== null) texts.push(`${strategy}: ${coverageText(coverage, mistakes.length > 0)}.`);
+  return texts;
+}
+
+export function againstPage(document: AgainstDocument): Page {
+  const { strategy, revision, exitCode, folder, testedOn } = document;
+  const changes = changesOf(document);
+  const status = statusFor(document, changes);
+  const answer = answerOf(document);
+  const gaps = testedOn && !document.isIdentical ? [testedOnText(testedOn)] : [];
+  const blocks = blocksOf(document, changes);
+  const page: Page = {
     title: 'Comparison',
     outcome: outcomeOf(exitCode, true),
+    status,
     answer,
-    ...(document.testedOn && document.isIdentical !== true && { gaps: [testedOnText(document.testedOn)] }),
+    gaps,
     isForReview: true,
-    intro: [
-      exact.candidate.costs?.isAtRealServer === true
-        ? 'Costs are counted at a real server.'
-        : 'Costs are counted in virtual time, where a round trip takes 1 ms.',
-      ...(document.probes === undefined ? [] : ['The probes ran at a real server.']),
-      ...(coverage === null ? [] : [`${strategy}: ${coverageText(coverage, exact.candidate.mistakes.length > 0)}.`]),
-    ],
-    blocks: [
-      tableOf(document),
-      ...exact.newMistakes.flatMap(({ name, story }, at) =>
-        story?.events === undefined
-          ? []
-          : storyBlock(story as Parameters<typeof storyBlock>[0], `What happened: ${name}`, at > 0),
-      ),
-    ],
+    intro: introOf(document),
+    blocks,
     repeat: null,
     environment: '',
     startedAt: document.startedAt,
@@ -97,368 +203,14 @@ function pageOf(document: AgainstDocument): Page {
     suites: [
       {
         name: `${strategy} against ${revision.name}`,
-        summary: answer.join('\n'),
+        summary: summaryText(status, [...answer, ...gaps], blocks),
         durationMs: 0,
         properties: { revision: revision.name, commit: revision.commit, exitCode },
-        cases: casesOf(document).map((one) => atChangedLine(one, document.changedLines)),
+        cases: againstCases(document),
       },
     ],
-    csvTable: {
-      columns: ['strategy', 'revision', 'cost', 'unit', 'baseline', 'candidate', 'verdict'],
-      rows: [...exact.costs, ...(document.probes ?? []), ...jobs].map(({ name, baseline, candidate, verdict }) => [
-        strategy,
-        revision.commit,
-        name,
-        { ...costKinds, ...probeKinds, jobsAtOnce: { unit: 'number' } }[name].unit,
-        baseline,
-        candidate,
-        verdict,
-      ]),
-    },
-    points: exact.costs.flatMap(({ name, candidate: value }) =>
-      value === null
-        ? []
-        : {
-            name: `${strategy}: ${name}`,
-            unit: costKinds[name].unit,
-            value,
-            extra: costKinds[name].title,
-            better: 'smaller' as const,
-          },
-    ),
+    csvTable: againstCsv(document),
+    points: againstPoints(document),
   };
-}
-
-/** Warns of each probe that only the old version could finish, for example because the new one threw. */
-function candidateWarnings({ probes = [], partial }: AgainstDocument): readonly string[] {
-  const unfinished = probes.filter(({ baseline, candidate }) => baseline !== null && candidate === null && !partial);
-  return unfinished.map(({ name, why }) =>
-    endSentence(`Warning: only the new version could not finish the probe ${name}: ${why}`),
-  );
-}
-
-function worseText(change: CostChange, document: AgainstDocument): string {
-  const cause = causeOf(change, document);
-  const why = cause === null ? '' : change.name === 'cost.leaks' ? ` (${cause.text})` : `, because ${cause.text}`;
-  return changeText(change, document) + why;
-}
-
-function answerOf(document: AgainstDocument): readonly string[] {
-  const { strategy, revision, exact, whyNoBaseline } = document;
-  const than = `than on ${revision.name}`;
-  const found = [
-    ...exact.newMistakes.map(
-      (one, at) =>
-        `${at > 0 ? 'Another new mistake' : exact.baseline === null ? `${strategy} is broken` : `${strategy} has a new mistake`}: ${mistakeText(one)}`,
-    ),
-    ...(hasNewViolation(document)
-      ? [`${strategy} is less safe ${than}: two clients held the lock at the same time in real time`]
-      : []),
-    ...(isSearchUndecided(document) ? [`${strategy}: ${untestedText(['faults'])}`] : []),
-    ...(exact.baselineFailure === undefined
-      ? []
-      : [`${strategy}: not decided, because ${whyNoBaseline}`, exact.baselineFailure.hint.replace(/\.$/, '')].filter(
-          Boolean,
-        )),
-    ...costSentences(document),
-    ...probeFailures(document),
-    ...slowerInRealTime(document).map(
-      (part) => `${strategy} is slower ${than} in real time, ${realTimeText(part)}. ${acceptSentence([realTimeName])}`,
-    ),
-    ...exact.thresholds.filter(({ ok }) => !ok).map(thresholdText),
-    ...(lostCostsOf(exact).length === 0
-      ? lostGrowthSentences(document)
-      : [
-          `${strategy}: not decided, because ${inWords(lostCostsOf(exact).map(({ name }) => name))} can no longer be counted: ${whyUncounted(exact.candidate)}`,
-        ]),
-  ];
-  const undecided = undecidedInRealTime(document).map(
-    ({ keys, why, metrics }) =>
-      `In real time, ${keys} keys were not decided, because ${why || `the measurements vary too much. ${strategy} could be ${mostSlowdownText(metrics)}`}`,
-  );
-  return [
-    ...(found.length > 0 || document.isIdentical === true ? found : [passedText(document)]),
-    ...(found.length > 0 ? probeTexts(document, 'lower').map((text) => `Note: ${text}`) : []),
-    ...probeNotes(document),
-    ...gapSentences(document),
-    ...(document.isIdentical === true
-      ? [
-          `${strategy} is the same as on ${revision.name}: all files and packages are identical`,
-          `So lockbench did not measure its speed or look for mistakes. To test the lock itself, use ${commandLine('simulate')}`,
-        ]
-      : []),
-    ...(whyNoBaseline === null || exact.baselineFailure !== undefined || found.length === 0
-      ? []
-      : [`Nothing was compared, because ${whyNoBaseline}`]),
-    ...exact.oldMistakes.map((one) => `As on ${revision.name}, ${mistakeText(one)}`),
-    ...undecided.map((text) =>
-      document.inconclusiveFails
-        ? `${text}. With --inconclusive fail, this fails the comparison`
-        : `${text}. This does not fail the comparison`,
-    ),
-    ...noteTexts({
-      findings: exact.newNotes.filter(({ name }) => name !== 'leak' || exact.baseline === null),
-      ttlMs: 1000,
-    })
-      .concat(growthNotes(document))
-      .map((text) => `Note: ${text}`),
-  ];
-}
-
-function costSentences(document: AgainstDocument): readonly string[] {
-  const { strategy, revision, exact } = document;
-  const rank = (change: CostChange): number =>
-    roots.includes(change.name) ? roots.indexOf(change.name) : causeOf(change, document) === null ? 3 : 2;
-  const worse = regressionsOf(exact).toSorted((a, b) => rank(a) - rank(b));
-  const [first] = worse;
-  const growth = firstGrowth(document);
-  if (first === undefined && growth === undefined) return [];
-  const accept = [
-    ...worse.map(({ name, candidate }) => acceptValue(name, costKinds[name], candidate)),
-    ...growthRegressionsOf(exact).map(growthAcceptValue),
-  ];
-  const gains = gainsOf(document);
-  const ofCost = first && ([howWorse(first.name), worseText(first, document)] as const);
-  const ofGrowth = growth && (['scales worse', growthChangeText(growth)] as const);
-  // A cost of one job is easier to understand, but a growth beside it often tells the real harm.
-  const isCostFirst = first !== undefined && roots.includes(first.name);
-  const [[how, text], also] = (isCostFirst ? [ofCost, ofGrowth] : [ofGrowth, ofCost]).filter(
-    (one) => one !== undefined,
-  );
-  return [
-    `${strategy} ${how} than on ${revision.name}: ${text}`,
-    ...(also === undefined ? [] : [`Also, ${also[1]}`]),
-    ...(gains.length === 0 ? [] : [`This is a trade, because ${inWords(gains)}`]),
-    acceptSentence(accept),
-  ];
-}
-
-function howWorse(name: CostName): string {
-  return slowing.includes(name) ? 'is slower' : name === 'cost.overtaking' ? 'is less fair' : 'costs more';
-}
-
-function fixedBugsOf({ exact: { baseline, candidate } }: AgainstDocument): readonly string[] {
-  return baseline?.mistakes.filter((name) => candidate.isDecided && !candidate.mistakes.includes(name)) ?? [];
-}
-
-/** Returns the repaired mistakes, and the first two costs that have fallen. The table has the others. */
-function gainsOf(document: AgainstDocument): readonly string[] {
-  const { costs } = document.exact;
-  const repaired = fixedBugsOf(document);
-  const fallen = [
-    ...costs.filter(({ verdict }) => verdict === 'better').map((one) => changeText(one, document)),
-    ...mendedGrowths(document).map(growthChangeText),
-    ...probeTexts(document, 'better'),
-  ];
-  return [...(repaired.length === 0 ? [] : [`${inWords(repaired)} was not found any more`]), ...fallen.slice(0, 2)];
-}
-
-/** Returns the first change that passes only because of `--accept`. */
-function acceptedText(document: AgainstDocument): string | null {
-  const { exact, realTime } = document;
-  const cost = exact.costs.find(({ verdict }) => verdict === 'worse');
-  if (cost !== undefined) return worseText(cost, document);
-  const growth = exact.newGrowths?.find(({ isAccepted }) => isAccepted);
-  if (growth !== undefined) return growthChangeText(growth);
-  const probed = probeTexts(document, 'worse');
-  if (probed.length > 0) return probed[0];
-  return realTime.some(({ verdict }) => verdict === 'regression') ? 'it is slower in real time' : null;
-}
-
-/** Returns the first line if no change has failed. */
-function passedText(document: AgainstDocument): string {
-  const { strategy, revision, exact, whyNoBaseline, partial } = document;
-  const answer = lockAnswer(document);
-  const losses = [...probeTexts(document, 'lower'), ...probeTexts(document, 'higher')];
-  const accepted = acceptedText(document);
-  const texts: string[] = [];
-  if (answer.verdict !== 'worse')
-    texts.push(
-      gateSentence(answer, strategy, revision.name, whyNoBaseline ?? (partial ? 'the run was interrupted' : null)),
-    );
-  if (losses.length > 0)
-    texts.push(`${strategy} is worse than on ${revision.name}: ${inWords(losses)}. This is only a note`);
-  if (accepted !== null) texts.push(`${strategy} has no new mistake. You have accepted that ${accepted}`);
-  if (exact.baseline === null) texts.push('The search found no mistake in the new version');
-  return texts.join('. ');
-}
-
-function realTimeText({ keys, metrics }: RealTimePart): string {
-  return `with ${keys} keys: ${gatedWords(metrics, 'regression')}`;
-}
-
-export function thresholdText({ text, observed, unit, why }: ThresholdResult): string {
-  return `The threshold ${text} is not met: ${observed === null ? why : `the value is ${formatFigure(observed, unit)}`}`;
-}
-
-export function thresholdCase(one: ThresholdResult): TestCase {
-  return {
-    name: one.text,
-    group: 'threshold',
-    outcome: one.ok ? 'passed' : 'failure',
-    message: one.ok ? '' : thresholdText(one),
-  };
-}
-
-const realTimeMarks = {
-  regression: 'worse',
-  improvement: 'better',
-  equivalent: 'same',
-  inconclusive: 'undecided',
-  invalid: 'undecided',
-} as const;
-
-function costRow(change: CostChange, document: AgainstDocument): ChangeRow {
-  const { name, verdict } = change;
-  const { baseline, candidate } = document.exact;
-  const cells = [
-    costKinds[name].title,
-    costFigure(name, change.baseline, baseline?.costs ?? null),
-    costFigure(name, change.candidate, candidate.costs),
-  ] as const;
-  if (verdict !== 'worse') return [...cells, baseline === null ? 'same' : verdict];
-  const origin = causeOf(change, document)?.origin;
-  return [...cells, change.isAccepted ? 'accepted' : 'worse', origin ? originText(origin) : undefined];
-}
-
-function tableOf(document: AgainstDocument): Table {
-  const { revision, exact, realTime } = document;
-  const { baseline, candidate, newMistakes, newGrowths = [] } = exact;
-  const unknown = document.isIdentical === true ? 'not tested' : 'not decided';
-  const mistakesOf = (version: Version | null): string =>
-    version === null ? '-' : version.mistakes.join(', ') || (version.isDecided ? 'none' : unknown);
-  const realTimeRow = ({ keys, metrics, verdict }: RealTimePart): ChangeRow => {
-    const rate = metrics.find(({ name }) => name === 'throughput');
-    const figure = (side: 'baseline' | 'candidate'): string =>
-      rate === undefined ? '-' : figureText(rate, rate[side]);
-    const isAccepted = verdict === 'regression' && document.accepted.includes(realTimeName);
-    const mark = isAccepted ? 'accepted' : realTimeMarks[verdict];
-    return [`real time, ${keys} keys`, figure('baseline'), figure('candidate'), mark];
-  };
-  const markWithoutNewBugs = fixedBugsOf(document).length > 0 ? 'better' : 'same';
-  const rows: readonly ChangeRow[] = [
-    ...exact.costs
-      .filter((one) => one.baseline !== null || one.candidate !== null)
-      .filter(({ name, verdict }) => !minor.includes(name) || verdict === 'worse' || verdict === 'better')
-      .map((one) => costRow(one, document)),
-    ...growthRegressionsOf(exact).map((one): ChangeRow => {
-      const origin = one.candidate.cause?.origin;
-      return [...growthCells(one), 'worse', origin ? originText(origin) : undefined];
-    }),
-    ...newGrowths.filter(({ isAccepted }) => isAccepted).map((one): ChangeRow => [...growthCells(one), 'accepted']),
-    ...mendedGrowths(document).map((one): ChangeRow => [...growthCells(one), 'better']),
-    ...probeRows(document),
-    [
-      'mistakes',
-      mistakesOf(baseline),
-      mistakesOf(candidate),
-      newMistakes.length === 0 ? markWithoutNewBugs : 'worse',
-      newMistakes[0]?.place ?? 'new',
-    ],
-    ...realTime.map(realTimeRow),
-  ];
-  return changeTable(baseline && revision.name, 'now', worstFirst(rows), revisionRemarks(document, exact.thresholds));
-}
-
-export function revisionRemarks(
-  { revision, workTree, packages }: Pick<AgainstDocument, 'revision' | 'workTree' | 'packages'>,
-  thresholds: readonly ThresholdResult[],
-): readonly string[] {
-  const now = `${workTree.commit?.slice(0, 8) ?? 'no commit'}${workTree.hasChanges ? ' with uncommitted changes' : ''}`;
-  const commit = revision.commit.slice(0, 8);
-  // Lists updated packages before added and removed ones, because an update is more likely to explain a change.
-  const isUpdated = ({ baseline, candidate }: (typeof packages)[number]): number =>
-    Number(baseline !== null && candidate !== null);
-  const changes = packages
-    .toSorted((a, b) => isUpdated(b) - isUpdated(a))
-    .map(({ name, baseline, candidate }) => `${name} ${baseline ?? 'none'} → ${candidate ?? 'none'}`);
-  const more = changes.length > shownPackages ? [`${changes.length - shownPackages} more`] : [];
-  return [
-    ...thresholds.filter(({ ok }) => ok).map(({ text }) => `✓ ${text}`),
-    revision.tip === undefined
-      ? `${revision.name} is ${commit}. Now is ${now}.`
-      : `${revision.name} means ${commit} here, the commit that your change is built on. The branch is at ${revision.tip.slice(0, 8)}. Now is ${now}.`,
-    ...(changes.length === 0
-      ? []
-      : [`Packages that differ: ${inWords([...changes.slice(0, shownPackages), ...more])}.`]),
-  ];
-}
-
-function casesOf(document: AgainstDocument): readonly TestCase[] {
-  const { exact, realTime, revision } = document;
-  const mistakeCase = (finding: LockFinding, isNew: boolean): TestCase => {
-    const { name, file, place } = finding;
-    const message = `${isNew ? '' : `as on ${revision.name}: `}${lockFindingText(finding)}`;
-    const line = Number(place?.split(':').at(-1));
-    return {
-      name,
-      group: 'mistake',
-      outcome: isNew ? 'failure' : 'skipped',
-      message,
-      ...(file === undefined ? {} : { place: { file, line } }),
-    };
-  };
-  const costCase = (change: CostChange): TestCase => {
-    const { name, verdict, isAccepted, candidate } = change;
-    if (verdict !== 'worse') {
-      const outcome = lostCostsOf(exact).includes(change) ? 'error' : verdict === 'unknown' ? 'skipped' : 'passed';
-      return {
-        name,
-        group: 'cost',
-        outcome,
-        message: `${costKinds[name].title}: ${costFigure(name, candidate, exact.candidate.costs)}`,
-      };
-    }
-    const place = causeOf(change, document)?.origin;
-    return {
-      name,
-      group: 'cost',
-      outcome: isAccepted ? 'passed' : 'failure',
-      message: worseText(change, document),
-      ...(place ? { place } : {}),
-    };
-  };
-  const realTimeCase = (part: RealTimePart): TestCase => {
-    const isSlower = slowerInRealTime(document).includes(part);
-    const isOpen = undecidedInRealTime(document).includes(part);
-    const outcome = isSlower || (isOpen && document.inconclusiveFails) ? 'failure' : isOpen ? 'skipped' : 'passed';
-    return {
-      name: `${part.keys} keys`,
-      group: 'real time',
-      outcome,
-      message: isSlower ? realTimeText(part) : part.why || part.verdict,
-    };
-  };
-  const isLessSafe = hasNewViolation(document);
-  return [
-    {
-      name: 'search for mistakes',
-      group: 'validity',
-      ...(document.isIdentical === true
-        ? { outcome: 'skipped', message: `all files and packages are the same as on ${revision.name}` }
-        : isSearchUndecided(document)
-          ? { outcome: 'error', message: untestedText(['faults']) }
-          : { outcome: 'passed', message: '' }),
-    },
-    ...(exact.baselineFailure === undefined
-      ? []
-      : [{ name: 'baseline', group: 'validity', outcome: 'error', message: document.whyNoBaseline! } as const]),
-    ...exact.newMistakes.map((one) => mistakeCase(one, true)),
-    ...exact.oldMistakes.map((one) => mistakeCase(one, false)),
-    ...(isLessSafe
-      ? [
-          {
-            name: 'mutual exclusion',
-            group: 'real time',
-            outcome: 'failure',
-            message: 'two clients held the lock at the same time',
-          } as const,
-        ]
-      : []),
-    ...exact.costs.map(costCase),
-    ...growthCases(document),
-    ...probeCases(document),
-    ...exact.thresholds.map(thresholdCase),
-    ...realTime.map(realTimeCase),
-  ];
+  return withGateAnswer(page, lockAnswer(document));
 }

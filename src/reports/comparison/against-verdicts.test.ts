@@ -1,21 +1,28 @@
 /** The sentences, rows and cases of `compare --against` for changes that occur together. */
 import { describe, expect, it } from 'vitest';
 import { omit } from '../../base/omit.js';
-import type { Costs, Coverage, LockFinding, Story, ThresholdResult } from '../../contract/index.js';
+import { growthNames } from '../../contract/growth.js';
+import type { Costs, Coverage, LockFinding, Story } from '../../contract/index.js';
 import type { AgainstDocument, RealTimePart } from '../../measure/compare/against-document.js';
 import { costChanges } from '../../measure/compare/cost-changes.js';
 import { judge } from '../../measure/compare/judge.js';
 import { setsOf, type Changes } from '../../measure/compare/steady.testing.js';
-import { caseLinesOf, csvRowsOf, linesOf, remarksOf } from '../shared/lines.testing.js';
-import { againstPage, revisionRemarks, thresholdCase } from './against-page.js';
-import { changed, compared, version, type Counted } from './against.testing.js';
+import { csvRowsOf, linesOf } from '../shared/lines.testing.js';
+import { againstPage } from './against-page.js';
+import {
+  acceptOf,
+  caseNamesOf,
+  changed,
+  compared,
+  diagnosticsOf,
+  excessesOf,
+  resultsOf,
+  rowsOf,
+  version,
+  type Counted,
+} from './against.testing.js';
 
 const origin = { file: 'src/lock.mjs', line: 14, packages: [] };
-const passes = expect.stringMatching(
-  /^lock is no worse than main in mistakes.*counted costs.*\. Left out: [^:]*$/,
-) as string;
-const uncounted = { ...version(), costs: null };
-const noCosts = 'Not counted: all costs, because the lock cannot run in virtual time.';
 const mistake: LockFinding = { name: 'never-expires', isMistake: true, text: 'the key stays' };
 
 /** Returns a version that has only these costs. */
@@ -33,122 +40,67 @@ function timed(
   return { keys, verdict, why: '', metrics, violations: { baseline: 0, candidate: 0 }, folder: null };
 }
 
-describe('the answer', () => {
-  const fasterP99 = { acquireP99Us: { baseline: 9000, candidate: 1000 } };
-  const fallen = version({ 'cost.roundTrips': [3], 'cost.releaseRoundTrips': [2], 'cost.commands': [5] });
-  const counters = { name: 'growth.names.counters', small: 1, large: 2000, grows: true } as const;
-  const countersNote = 'Note: after 2,000 lock names, 2,000 counters stay for good instead of 1.';
-  const higherCpu = { baseline: 20, candidate: 30, verdict: 'higher', isAccepted: false, grown: [] } as const;
-  const keptFor = (ms: number): LockFinding => ({ name: 'kept-after-death', isMistake: false, ms });
+describe('the first line and the diagnostics', () => {
+  const timedRowsOf = (more: Partial<AgainstDocument>): string[] =>
+    rowsOf(againstPage(changed(more))).filter((row) => row.includes('contended |'));
 
-  it.each<[string, () => AgainstDocument, string[]]>([
-    [
-      'names only two of three gains',
-      () => compared(fallen, version()),
-      ['lock is no worse than main in mistakes and counted costs. Left out: probes, CPU time and real time.'],
-    ],
-    [
-      'names only the mistake that is gone',
-      () => compared({ ...version(), mistakes: ['a', 'b'] }, { ...version(), mistakes: ['a'] }),
-      ['lock is no worse than main in mistakes and counted costs. Left out: probes, CPU time and real time.'],
-    ],
-    [
-      'names no repair after a search without a result',
-      () => compared({ ...version(), mistakes: ['a'] }, { ...version({ 'cost.commands': [3] }), isDecided: false }),
-      [
-        'lock: inconclusive: faults, because the lock crashed early or too many test cases had no result.',
-        'lock costs more than on main: each job sends 3 commands instead of 0.',
-        'If you want this, add --accept cost.commands=3',
-      ],
-    ],
-    [
-      'names a gain beside more CPU time',
-      () => changed({ cpu: higherCpu }, {}, compared(version({ 'cost.commands': [5] }), version())),
-      ['lock is worse than on main: a job takes 30.0us of CPU time instead of 20.0us. This is only a note.'],
-    ],
-    [
-      'names a repair beside an unknown speed',
-      () => compared({ ...uncounted, mistakes: ['a'] }, uncounted),
-      [
-        'lock was not compared with main in full. Not decided: counted costs. Left out: probes, CPU time and real time. Passed: mistakes.',
-        noCosts,
-      ],
-    ],
-    [
-      'trusts real time if no cost was counted',
-      () => changed({ realTime: [timed('free', 'equivalent')] }, {}, compared(uncounted, uncounted)),
-      [expect.stringContaining('Passed: mistakes and real time with free keys') as string, noCosts],
-    ],
-    [
-      'leaves the speed open if only the new version has costs, and real time is not decided',
-      () =>
-        changed(
-          { realTime: [{ ...timed('contended', 'invalid'), why: 'it stalled' }] },
-          {},
-          compared(uncounted, version()),
-        ),
-      [
-        'lock was not compared with main in full. Not decided: counted costs and real time with contended keys. Left out: probes, CPU time and real time with free keys. Passed: mistakes.',
-        'Not counted on main: all costs, because the lock cannot run in virtual time.',
-        'In real time, contended keys were not decided, because it stalled. This does not fail the comparison.',
-      ],
-    ],
-    [
-      'does not call a note accepted',
-      () => compared(version(), version({}, { figures: [counters] })),
-      [passes, countersNote],
-    ],
-    [
-      'names an accepted slowdown of one of two loads',
-      () =>
-        changed({ realTime: [timed('free', 'equivalent'), timed('contended', 'regression')], accepted: ['real-time'] }),
-      ['lock has no new mistake. You have accepted that it is slower in real time.'],
-    ],
-    [
-      'does not call a lock faster for its p99 alone',
-      () => changed({ realTime: [timed('free', 'improvement', {}, fasterP99)] }),
-      [passes],
-    ],
-    [
-      'does not call a lock faster if another metric is worse',
-      () => changed({ realTime: [timed('contended', 'regression', { locks: 2000, acquireP50Us: 600 })] }),
-      [
-        'lock is slower than on main in real time, with contended keys: acquire p50 +50.0 %. If you want this, add --accept real-time',
-      ],
-    ],
-    [
-      'has no empty hint',
-      () => changed({ whyNoBaseline: 'main hangs' }, { baseline: null, costs: [], baselineFailure: { hint: '' } }),
-      ['lock: not decided, because main hangs.'],
-    ],
-    [
-      'keeps the full stops inside a hint',
-      () =>
-        changed(
-          { whyNoBaseline: 'main hangs' },
-          { baseline: null, costs: [], baselineFailure: { hint: 'Add lock.js' } },
-        ),
-      ['lock: not decided, because main hangs.', 'Add lock.js.'],
-    ],
-    [
-      'notes the lock of a dead client from two TTLs on',
-      () => changed({}, { newNotes: [keptFor(2000), keptFor(2500)] }),
-      [passes, 'Note: if a holder crashes, its lock stays held for 2.50s.'],
-    ],
-  ])('%s', (_, of, answer) => {
-    expect(againstPage(of()).answer).toEqual(answer);
+  it('mark only the metric that has improved', () => {
+    const fasterP99 = { acquireP99Us: { baseline: 9000, candidate: 1000 } };
+    expect(timedRowsOf({ realTime: [timed('free', 'improvement', {}, fasterP99)] })).toEqual([
+      'throughput, uncontended | 5,000/s | 5,000/s',
+      'acquire p99, uncontended | 9.00ms | 1.00ms | ✓ improved [good]',
+    ]);
   });
 
-  it('puts a cost with a known cause before those without one', () => {
+  it('mark only the metric that has regressed, although another one has improved', () => {
+    const realTime = [timed('contended', 'regression', { locks: 2000, acquireP50Us: 600 })];
+    expect(timedRowsOf({ realTime })).toEqual([
+      'throughput, contended | 5,000/s | 10,000/s',
+      'acquire p50, contended | 400us | 600us | ✗ regressed [violation]',
+    ]);
+    expect(excessesOf(againstPage(changed({ realTime })))).toEqual([
+      'Change +50.0 %, limit +25.0 %. To allow it: --accept real-time',
+    ]);
+  });
+
+  it.each([
+    ['', ['Reason: main hangs.']],
+    ['Add lock.js.', ['Reason: main hangs.', 'Add lock.js.']],
+  ])('pass on the hint "%s" of a baseline that does not run', (hint, answer) => {
+    const document = changed({ whyNoBaseline: 'main hangs' }, { baseline: null, costs: [], baselineFailure: { hint } });
+    expect(againstPage(document)).toMatchObject({ status: { verdict: 'INCONCLUSIVE' }, answer });
+  });
+
+  it('warn of the lock of a crashed client from two TTLs on', () => {
+    const keptFor = (ms: number): LockFinding => ({ name: 'kept-after-death', isMistake: false, ms });
+    const page = againstPage(changed({}, { newNotes: [keptFor(2000), keptFor(2500)] }));
+    expect(diagnosticsOf(page)).toMatchObject([
+      { label: 'warning', summary: expect.stringContaining('2.50s') as string },
+    ]);
+    expect(page.status?.text).toContain('1 warning');
+  });
+
+  it('count a serious warning apart', () => {
+    const page = againstPage(changed({}, { newNotes: [{ name: 'never-reconnects', isMistake: false, text: 'x' }] }));
+    expect(page.status?.text).toContain('no regression, 1 serious warning.');
+  });
+
+  it('put a cost with a known cause before those without one', () => {
     const before = version({}, {}, { retry: { ms: 20, origin } });
     const now = version(
       { 'cost.bytes': [4000], 'cost.wait': [9000], 'cost.waiterCommands': [60] },
       {},
       { retry: { ms: 90, origin } },
     );
-    expect(againstPage(compared(before, now)).answer.at(-1)).toBe(
-      'If you want this, add --accept cost.wait=9ms,cost.bytes=4000,cost.waiterCommands=60',
-    );
+    const page = againstPage(compared(before, now));
+    expect(acceptOf(page)).toBe('--accept cost.wait=9ms,cost.bytes=4000,cost.waiterCommands=60');
+    expect(diagnosticsOf(page).map(({ name }) => name)).toEqual(['[cost.wait]']);
+  });
+
+  it('count many skipped scaling metrics instead of naming them', () => {
+    const missing = Object.fromEntries(growthNames.slice(0, 3).map((name) => [name, 'it hung']));
+    const page = againstPage(compared(version({}, { missing }), version({}, { missing })));
+    expect(page.status?.text).toContain('3 scaling metrics');
   });
 });
 
@@ -173,13 +125,12 @@ describe('the page', () => {
       partial: 'the comparison was interrupted',
       document,
     });
-    expect(page.blocks.flatMap(linesOf)).toEqual([
-      'main | now',
-      'commands for each job | 3 | not counted | not judged',
-      'bytes sent for each job | not counted | 90 | not judged',
-      'hand-over to one waiter | 700us | 800us',
-      'mistakes | none | none',
+    expect(rowsOf(page).slice(2, 5)).toEqual([
+      'commands per acquire + release | 3 | not counted | inconclusive [warning]',
+      'bytes sent per acquire + release | not counted | 90 | inconclusive [warning]',
+      'handoff to one waiter | 700us | 800us',
     ]);
+    expect(Object.values(resultsOf(page))).toEqual(['no new bugs', 'inconclusive', 'no regression', 'inconclusive']);
     expect(page.points.map(({ name, value }) => [name, value])).toEqual([
       ['lock: cost.acquire', 1100],
       ['lock: cost.bytes', 90],
@@ -193,11 +144,11 @@ describe('the page', () => {
       800,
       'same',
     ]);
-    expect(caseLinesOf(page).filter((line) => !line.startsWith('skipped'))).toEqual([
+    expect(caseNamesOf(page).filter((line) => !line.startsWith('skipped'))).toEqual([
       'passed | validity | search for mistakes',
-      'passed | cost | cost.acquire | time for a free lock: 1.10ms',
-      'error | cost | cost.commands | commands for each job: not counted',
-      'passed | probe | cost.wakeUp | the hand-over to a waiter takes 800us instead of 700us',
+      'passed | cost | cost.acquire',
+      'error | cost | cost.commands',
+      'passed | probe | cost.wakeUp',
     ]);
   });
 
@@ -205,16 +156,17 @@ describe('the page', () => {
     expect(againstPage(changed({})).csvTable.rows).toHaveLength(11);
   });
 
-  it('does not judge the costs of a new lock', () => {
+  it('does not compare the costs of a new lock', () => {
     const candidate = { ...only({ 'cost.commands': [3] }), mistakes: [mistake.name] };
     const exact = { baseline: null, candidate, costs: costChanges(null, candidate.costs, []), newMistakes: [mistake] };
     const document = changed({}, exact);
     const page = againstPage({ ...document, exact: omit(document.exact, 'newGrowths') });
-    expect(page.blocks.flatMap(linesOf)).toEqual([
-      'now',
-      'mistakes | never-expires | ✗ new [violation]',
-      'commands for each job | 3',
+    expect(rowsOf(page)).toEqual([
+      'this change',
+      'never-expires | present | ✗ new [violation]',
+      'commands per acquire + release | 3',
     ]);
+    expect(Object.values(resultsOf(page))).toEqual(['1 bug', 'not compared']);
   });
 
   it('has one row for each new growth', () => {
@@ -224,20 +176,20 @@ describe('the page', () => {
       large: 2000 + at,
       grows: true,
     }));
-    const { blocks } = againstPage(compared(version(), version({}, { figures }), 'growth.names.keys'));
-    expect(linesOf(blocks[0]).filter((line) => line.includes('lock names'))).toEqual([
-      'scripts in the server after 2,000 lock names | - | 2,001 | ✗ worse [violation]',
-      'keys and entries that stay after 2,000 lock names | - | 2,000 | accepted',
+    const page = againstPage(compared(version(), version({}, { figures }), 'growth.names.keys'));
+    expect(rowsOf(page).filter((line) => line.includes('lock names'))).toEqual([
+      'scripts cached for 2,000 lock names | - | 2,001 | ✗ regressed [violation]',
+      'keys left by 2,000 lock names | - | 2,000 | accepted',
     ]);
   });
 
   it('passes each decided load, also with --inconclusive fail', () => {
     const realTime = [timed('free', 'improvement'), timed('contended', 'equivalent')];
-    expect(caseLinesOf(againstPage(changed({ realTime, inconclusiveFails: true }, { costs: [] })))).toEqual([
+    expect(caseNamesOf(againstPage(changed({ realTime, inconclusiveFails: true }, { costs: [] })))).toEqual([
       'passed | validity | search for mistakes',
-      'passed | real time | free keys | improvement',
-      'passed | real time | contended keys | equivalent',
-      'skipped | answer | not compared | Not decided: counted costs. Left out: probes and CPU time',
+      'passed | real time | free keys',
+      'passed | real time | contended keys',
+      'skipped | answer | not compared',
     ]);
   });
 
@@ -261,7 +213,7 @@ describe('the page', () => {
     );
   });
 
-  it('shows the story of the first new mistake, and folds the others', () => {
+  it('shows the trace of the first new bug, and folds the others', () => {
     const story = (more: Partial<Story>) => ({ number: 1, ...more }) as Story;
     const events = (text: string) => [{ kind: 'client', atMs: 1500, text, line: null } as const];
     const newMistakes: LockFinding[] = [
@@ -270,14 +222,13 @@ describe('the page', () => {
       { ...mistake, story: story({}) },
       mistake,
     ];
-    const [table, ...stories] = againstPage(
-      changed({ workTree: { commit: null, hasChanges: false } }, { newMistakes }),
-    ).blocks;
-    expect(stories.map((block) => [block.isDetail, ...linesOf(block)])).toEqual([
-      [false, 'What happened: never-expires', '1.500s  A dies'],
-      [true, 'What happened: late-release', '1.500s  B pauses'],
+    const diagnostics = diagnosticsOf(againstPage(changed({}, { newMistakes })));
+    expect(diagnostics.map(({ trace }) => trace && [trace.isDetail, linesOf(trace)[1]])).toEqual([
+      [false, '1.500s  A dies'],
+      [true, '1.500s  B pauses'],
+      undefined,
+      undefined,
     ]);
-    expect(remarksOf(table)).toEqual(['main is a. Now is no commit.']);
   });
 
   it('takes the line of a mistake from the end of its place', () => {
@@ -287,14 +238,17 @@ describe('the page', () => {
   });
 });
 
-it('a met threshold passes without a message', () => {
-  const met = { text: 'cost.commands<3', ok: true, observed: 2, unit: 'number' } as ThresholdResult;
-  expect(thresholdCase(met)).toEqual({ name: 'cost.commands<3', group: 'threshold', outcome: 'passed', message: '' });
+it.each([
+  ['', 0, 'not run with these options'],
+  ['cost.commands', 4, 'an earlier check failed'],
+])('says why the real servers were skipped after a rise of "%s"', (cost, exitCode, reason) => {
+  const document = compared(version(), version(cost === '' ? {} : { [cost]: [3] }));
+  expect(document.exitCode).toBe(exitCode);
+  expect(rowsOf(againstPage(document)).slice(-2)).toEqual([`(${reason})`, `(${reason})`]);
+  expect(Object.values(resultsOf(againstPage(document))).slice(-2)).toEqual(['skipped', 'skipped']);
 });
 
-it('lists exactly six packages without a rest', () => {
-  const packages = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => ({ name, baseline: '1', candidate: '2' }));
-  expect(revisionRemarks(changed({ packages }), []).at(-1)).toBe(
-    'Packages that differ: a 1 → 2, b 1 → 2, c 1 → 2, d 1 → 2, e 1 → 2 and f 1 → 2.',
-  );
+it('says that costs were counted on a real server', () => {
+  const page = againstPage(changed({}, { candidate: version({}, {}, { isAtRealServer: true }) }));
+  expect([Object.keys(resultsOf(page))[1], page.intro]).toEqual(['Counted on a real server', []]);
 });

@@ -9,6 +9,9 @@ import {
 } from '../../measure/compare/against-document.js';
 import { costChanges } from '../../measure/compare/cost-changes.js';
 import { newGrowths } from '../../measure/compare/growth-changes.js';
+import { linesOf } from '../shared/lines.testing.js';
+import type { Page } from '../shared/page.js';
+import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
 
 export type Counted = Version & { readonly growth: Growth };
 
@@ -60,3 +63,30 @@ export function changed(
   const document = { ...base, ...more, exact: { ...base.exact, ...exact } };
   return { ...document, exitCode: exitCodeAgainst(document) };
 }
+
+/** Returns the head and the rows of the table. */
+export const rowsOf = ({ blocks }: Page): string[] => blocks.filter(({ kind }) => kind === 'table').flatMap(linesOf);
+
+/** Returns the result of each group of the table, by its heading. */
+export function resultsOf({ blocks }: Page): Record<string, string | undefined> {
+  const rows = blocks.flatMap((block) => (block.kind === 'table' ? block.rows : []));
+  return Object.fromEntries(rows.map(({ heading = '', headingResult }) => [heading, headingResult?.text]));
+}
+
+/** Returns the lines below the regressed rows. */
+export const excessesOf = ({ blocks }: Page): string[] =>
+  blocks.flatMap((block) => (block.kind === 'table' ? block.rows.flatMap(({ remark }) => remark?.trim() ?? []) : []));
+
+export const diagnosticsOf = ({ blocks }: Page): Diagnostic[] => blocks.filter((block) => block.kind === 'diagnostic');
+
+/** Returns the labelled lines below the table that have this label. */
+export const linesLabelled = ({ blocks }: Page, wanted: string): LabelledLine[] =>
+  blocks.flatMap((block) => (block.kind === 'lines' ? block.lines : [])).filter(({ label }) => label === wanted);
+
+export const acceptOf = (page: Page): string | undefined => linesLabelled(page, 'Accept').at(0)?.code;
+
+/** Returns the test cases that a CI system gets, without their messages. */
+export const caseNamesOf = ({ suites }: Page): string[] =>
+  suites[0].cases.map(({ outcome, group, name, place }) =>
+    [outcome, group, name, place && `${place.file}:${place.line}`].filter(Boolean).join(' | '),
+  );

@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import type { LockFinding, ThresholdResult } from '../../contract/index.js';
 import type { CallsAgainstDocument, Hold } from '../../measure/compare/calls/document.js';
 import { regressionsOf } from '../../measure/compare/calls/regressions.js';
-import { caseLinesOf, csvRowsOf, linesOf } from '../shared/lines.testing.js';
+import { caseLinesOf, csvRowsOf } from '../shared/lines.testing.js';
+import { acceptOf, caseNamesOf, diagnosticsOf, excessesOf, linesLabelled, rowsOf } from './against.testing.js';
 import { at, call, pageOf } from './calls.testing.js';
 
 const pay = call('pay');
@@ -14,46 +15,34 @@ const loop = call(
 const mail = { effects: [{ text: 'mail', count: 1, place: at(9) }] };
 // The release takes one more round trip: 1,000 ms / 20 and 1,000 ms / 4.
 const longer =
-  'pay holds order:* for 19 round trips instead of 3, because app.ts:7 sends "SELECT price" 16 times. With 1 ms for a round trip, one such lock allows 50 calls per second instead of 250';
-const passes = 'shop is no worse than main in mistakes and holds.';
+  'pay holds order:* for 19ms instead of 3ms, which limits each such lock to 50 calls per second instead of 250, because app.ts:7 sends "SELECT price" 16 times';
 
 it('shows a query in a loop in each format', () => {
   const page = pageOf(
     [call('ship', { roundTrips: 6 }), pay, call('undo')],
     [loop, call('ship', {}, { holds: [] }), call('list', { roundTrips: 1 })],
   );
-  const answer = [
-    `${longer}.`,
-    'If you want this, add --accept cost.hold:pay=19ms',
-    'New calls: list.',
-    'Calls that are gone: undo.',
-  ];
   expect(page).toMatchObject({
-    title: 'Comparison',
     outcome: 'failed',
-    answer,
+    status: { verdict: 'FAIL', text: 'shop against main: 1 regression. Skipped: hold times of the new call list.' },
     isForReview: true,
     partial: null,
-    intro: [expect.stringContaining('played 40 orders')],
-    suites: [
-      {
-        name: 'shop against main',
-        summary: expect.stringContaining(`${answer.join('\n')}\nLeft out: `) as string,
-        properties: { exitCode: 4 },
-      },
-    ],
+    intro: [expect.stringContaining('40 interleavings')],
+    suites: [{ name: 'shop against main', properties: { exitCode: 4 } }],
   });
-  expect(page.blocks.flatMap(linesOf)).toEqual([
-    'main | now',
+  expect(diagnosticsOf(page)).toMatchObject([{ name: '[cost.hold:pay]', source: at(7) }]);
+  expect(excessesOf(page)).toEqual(['Change +16.0ms, limit +5.00ms. To allow it: --accept cost.hold:pay=19ms']);
+  expect(['New calls', 'Removed calls'].map((label) => linesLabelled(page, label)[0].text)).toEqual(['list', 'undo']);
+  expect(rowsOf(page).slice(2)).toEqual([
+    'pay holds order:* | 3ms | 19ms | ✗ regressed [violation]',
+    'ship holds order:* | 6ms | -',
+    'list holds order:* | - | 1ms',
     'pay: round trips | 5 | 21',
-    'pay: connections at once | 1 | 2',
-    'pay holds order:* | 3 round trips | 19 round trips | ✗ worse [violation]',
+    'pay: peak connections | 1 | 2',
     'ship: round trips | 8 | 5',
-    'ship: connections at once | 1 | 1',
-    'ship holds order:* | 6 round trips | -',
+    'ship: peak connections | 1 | 1',
     'list: round trips | - | 3',
-    'list: connections at once | - | 1',
-    'list holds order:* | - | 1 round trip',
+    'list: peak connections | - | 1',
   ]);
   expect(caseLinesOf(page)).toEqual([
     'passed | validity | search for mistakes',
@@ -82,126 +71,119 @@ it('shows a query in a loop in each format', () => {
   });
 });
 
-it.each<[string, Partial<Hold>, string]>([
-  [
-    '96 ms',
-    { sleepMs: 96 },
-    'holds order:* for 99 ms instead of 3, of which it sleeps 96. With 1 ms for a round trip, one such lock allows 10 calls per second instead of 250',
-  ],
-  ['1 effect', mail, 'now causes "mail" (app.ts:9) while it holds order:*'],
-  ['1 effect', { ...mail, kind: 'transaction' }, 'now causes "mail" (app.ts:9) inside order:*'],
-  ['all ids', { blocks: ['pay'], place: null }, 'now keeps out calls of pay for other ids while it holds order:*'],
-])('a hold with %s is a loss, and the way back is a gain', (cell, change, loss) => {
-  expect(pageOf([pay], [call('pay', change)]).answer[0]).toBe(`pay ${loss}.`);
-  const back = pageOf([call('pay', change)], [pay]);
-  expect(back).toMatchObject({ outcome: 'passed', answer: [passes] });
-  expect(linesOf(back.blocks[0])).toContain(
-    `pay holds order:* | 3 round trips, ${cell} | 3 round trips | ✓ better [good]`,
-  );
+it.each<[Partial<Hold>, string, string]>([
+  [{ sleepMs: 96 }, 'holds order:* for 99ms instead of 3ms', 'pay holds order:* | 99ms | 3ms'],
+  [mail, 'side effect "mail" while it holds order:*', 'pay: side effects within order:* | 1 | 0'],
+  [{ ...mail, kind: 'transaction' }, 'side effect "mail" inside order:*', 'pay: side effects within order:* | 1 | 0'],
+  [{ blocks: ['pay'], place: null }, 'blocks calls of pay for other ids', 'pay: order:* blocks other ids | yes | no'],
+])('a hold with %j is a regression, and the way back is an improvement', (change, text, row) => {
+  const plain = call('pay', { kind: change.kind ?? 'lock' });
+  const there = pageOf([plain], [call('pay', change)]);
+  expect(diagnosticsOf(there)).toMatchObject([{ summary: expect.stringContaining(text) as string }]);
+  expect(rowsOf(there).filter((line) => line.includes('✗'))).toHaveLength(1);
+  const back = pageOf([call('pay', change)], [plain]);
+  expect(back.status).toEqual({ verdict: 'PASS', text: 'shop against main: no regression' });
+  expect(rowsOf(back)).toContain(`${row} | ✓ improved [good]`);
 });
 
 it.each([
-  ['accepted', 'Accepted'],
-  ['repair', 'Allowed, because a mistake of main is repaired'],
-] as const)('still shows a loss with the excuse "%s"', (excuse, title) => {
+  ['accepted', 'accepted', 'Accepted'],
+  ['repair', 'allowed', 'Allowed'],
+] as const)('still shows a regression with the excuse "%s"', (excuse, word, label) => {
   const regressions = regressionsOf([pay], [loop]).map((one) => ({ ...one, excuse }));
   const page = pageOf([pay], [loop], { regressions, exitCode: 0 });
-  expect(page.answer).toEqual([
-    'shop: no new mistake was found, and each worse hold is allowed.',
-    `${title}: ${longer}.`,
-  ]);
-  expect(linesOf(page.blocks[0])).toContain(`pay holds order:* | 3 round trips | 19 round trips | ${excuse}`);
-  expect(caseLinesOf(page)[1]).toMatch(/^passed/);
+  expect(page.status).toEqual({ verdict: 'PASS', text: `shop against main: 1 ${word} regression` });
+  expect(linesLabelled(page, label)[0].text).toContain(longer);
+  expect(rowsOf(page)).toContain(`pay holds order:* | 3ms | 19ms | ${word}`);
+  expect([caseLinesOf(page)[1].split(' ')[0], acceptOf(page)]).toEqual(['passed', undefined]);
 });
 
 const finding = (name: string, more = {}) =>
-  ({ name, isMistake: true, calls: ['pay', 'ship'], ...more }) as LockFinding;
+  ({ name, isMistake: true, text: 'it is wrong', calls: ['pay', 'ship'], ...more }) as LockFinding;
 const thresholds = [true, false].map(
   (ok) => ({ text: 'cost.hold<1ms', ok, observed: 3000, unit: 'us' }) as ThresholdResult,
 );
 
-it.each<[Partial<CallsAgainstDocument>, string, ...string[]]>([
-  [
-    { isIdentical: true },
-    'skipped',
-    'shop is the same as on main: all files and packages are identical. So lockbench did not look for mistakes.',
-  ],
+const notes = [
+  finding('b', { isMistake: false }),
+  finding('c', { isMistake: false, isQuestion: true }),
+  finding('d', { isMistake: false, isAccepted: true }),
+];
+
+it.each<[Partial<CallsAgainstDocument>, string, string, string, ...string[]]>([
+  [{ isIdentical: true }, 'skipped', 'PASS', 'all files and packages are identical. Skipped: bug check, performance.'],
   [
     { whyUndecided: 'setup fails', exitCode: 6, notTested: ['pay'] },
     'error',
-    'shop: not decided, because setup fails.',
+    'INCONCLUSIVE',
+    'the comparison is incomplete. Inconclusive: bug check, pay.',
+    'Reason: setup fails.',
   ],
   [
     { baseline: null, whyNoBaseline: 'main lacks it' },
     'passed',
-    'shop was not compared with main, because main lacks it. Not decided: mistakes and holds.',
+    'INCONCLUSIVE (exit 0)',
+    'nothing was compared. Inconclusive: bug comparison, hold time comparison.',
+    'Reason: main lacks it.',
   ],
+  [{ notTested: ['ship'] }, 'passed', 'PASS', 'no regression in what was compared. Inconclusive: ship.'],
+  [{ orders: [12, 40] }, 'passed', 'PASS', 'no regression. Skipped: 28 of 40 interleavings.'],
   [
-    { notTested: ['ship'] },
+    { thresholds, exitCode: 4 },
     'passed',
-    'shop was not compared with main in full. Not decided: ship. Passed: mistakes and holds.',
+    'FAIL',
+    '1 failed threshold',
+    'The threshold cost.hold<1ms is not met: the value is 3.00ms.',
   ],
+  [{ oldMistakes: [finding('a'), finding('b')] }, 'passed', 'PASS', 'no regression, 2 existing bugs'],
   [
-    { orders: [12, 40] },
+    { unclearMistakes: [finding('a')], notes },
     'passed',
-    `${passes} Left out: some orders.`,
-    'The search played 12 of 40 orders. A longer --budget plays more.',
+    'PASS',
+    'no regression in what was compared, 1 possibly new bug, 1 accepted finding, 1 open question, 1 warning. Inconclusive: bug check.',
   ],
-  [{ thresholds, exitCode: 4 }, 'passed', 'The threshold cost.hold<1ms is not met: the value is 3.00ms.'],
-  [
-    { oldMistakes: [finding('a'), finding('b')] },
-    'passed',
-    passes,
-    'As on main: a of pay+ship, b of pay+ship. To see more: npx lockbench simulate',
-  ],
-  [
-    {
-      unclearMistakes: [finding('a')],
-      notes: [
-        finding('b', { ignore: ['orders.at'] }),
-        finding('c', { isQuestion: true }),
-        finding('d', { isAccepted: true }),
-      ],
-    },
-    'passed',
-    'shop was not compared with main in full. Not decided: mistakes. Passed: holds.',
-    'Not known to be new: a of pay+ship. Accepted: d of pay+ship. Questions: c of pay+ship. Notes: b of pay+ship (orders.at). To see more: npx lockbench simulate',
-  ],
-])('does not hide the limit %# of a comparison', (more, search, ...answer) => {
+])('names the limit %# of a comparison in its first line', (more, search, verdict, text, ...answer) => {
   const page = pageOf([pay], [pay], more);
-  expect(page.answer).toEqual(answer);
+  expect(page).toMatchObject({ status: { verdict, text: `shop against main: ${text}` }, answer });
   expect(page.suites[0].cases[0].outcome).toBe(search);
 });
 
-it('says that --inconclusive fail has failed a mistake that may be old', () => {
+it('folds existing bugs and warnings, but shows a bug that may be new', () => {
+  const page = pageOf([pay], [pay], { oldMistakes: [finding('a')], unclearMistakes: [finding('e')], notes });
+  expect(diagnosticsOf(page).map(({ label, isDetail }) => [label, isDetail])).toEqual([
+    ['possibly new bug', false],
+    ['existing bug', true],
+    ['warning', true],
+    ['question', true],
+    ['accepted', true],
+  ]);
+  expect(linesLabelled(page, 'Existing')[0].code).toBe('npx lockbench simulate');
+});
+
+it('says that --inconclusive fail has failed a bug that may be old', () => {
   const unclear = { unclearMistakes: [finding('a')], exitCode: 4 };
   const page = pageOf([pay], [pay], unclear);
-  const text = 'shop has a mistake that may be new or old. With --inconclusive fail, this fails the comparison';
-  expect(page.answer).toEqual([`${text}.`, 'Not known to be new: a of pay+ship. To see more: npx lockbench simulate']);
-  expect(caseLinesOf(page).filter((line) => !line.startsWith('passed'))).toEqual([
-    `failure | mistake | not known to be new | ${text}`,
+  expect(page.status?.text).toContain('--inconclusive fail');
+  expect(caseNamesOf(page).filter((line) => !line.startsWith('passed'))).toEqual([
+    'failure | mistake | not known to be new',
   ]);
   // A regression or a threshold gives the same exit code without that option.
   for (const other of [pageOf([pay], [loop], unclear), pageOf([pay], [pay], { ...unclear, thresholds })])
-    expect([...other.answer, ...caseLinesOf(other)].join()).not.toContain('--inconclusive');
+    expect([other.status?.text, ...caseLinesOf(other)].join()).not.toContain('--inconclusive');
 });
 
-it('gives a new mistake its replay, its line and its story', () => {
+it('gives a new bug its replay, its line and its --accept', () => {
   const story = { text: 'pay,ship', events: [], calls: ['pay', 'ship'] };
-  const mistake = finding('lost-update', {
-    text: 'a write is lost',
-    accept: 'lost-update:pay',
-    file: 'src/app.ts',
-    place: 'app.ts:12',
-    story,
-  });
-  const page = pageOf([], [], { newMistakes: [mistake], exitCode: 5 });
-  const text = 'pay and ship have a new mistake: a write is lost [lost-update]';
-  expect(page.answer).toEqual([
-    `${text}.`,
-    'To play this story again: npx lockbench simulate --story pay,ship',
-    'If it is harmless, add --accept lost-update:pay',
+  const place = { file: 'src/app.ts', place: 'app.ts:12' };
+  const bug = finding('lost-update', { text: 'a write is lost', accept: 'lost-update:pay', story, ...place });
+  const page = pageOf([], [], { newMistakes: [bug], exitCode: 5 });
+  const [{ label, place: shown, actions }] = diagnosticsOf(page);
+  expect([label, shown]).toEqual(['new bug', 'src/app.ts:12']);
+  expect(actions.slice(0, 2)).toMatchObject([
+    { code: 'npx lockbench simulate --story pay,ship' },
+    { text: expect.stringContaining('--accept lost-update:pay') as string },
   ]);
-  expect(caseLinesOf(page)[1]).toBe(`failure | mistake | lost-update:pay | ${text} | src/app.ts:12`);
-  expect(page.blocks).toMatchObject([{ title: 'What happened: lost-update of pay and ship', isDetail: false }]);
+  expect(caseLinesOf(page)[1]).toBe(
+    'failure | mistake | lost-update:pay | new bug [lost-update] in pay and ship: a write is lost | src/app.ts:12',
+  );
 });

@@ -1,254 +1,147 @@
-/** Builds the report of `lockbench compare --against` for a file of calls. */
-import { acceptValue } from '../../rules/limits.js';
+/** Builds the report of `lockbench compare --against` for an application test. */
+import { withFullStop } from '../../base/command-line.js';
 import { formatCount } from '../../base/units.js';
-import { exitCodes, type LockFinding } from '../../contract/index.js';
+import type { LockFinding } from '../../contract/index.js';
+import type { CallCosts, CallsAgainstDocument } from '../../measure/compare/calls/document.js';
+import { callsAnswer, holdsOfNewCall } from '../../measure/compare/gate-answer.js';
+import { countMarked } from '../shared/changes.js';
+import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
+import { diagnosticOf } from '../shared/diagnostic.js';
+import { gateStatus, summaryText, withGateAnswer } from '../shared/gate-words.js';
+import { outcomeOf, type Block, type Page } from '../shared/page.js';
+import type { Status } from '../shared/status.js';
+import { countOf, inWords } from '../shared/text.js';
+import { bugGroup } from './bug-group.js';
+import { callGroups, regressionChange } from './calls-changes.js';
+import { callsCases, callsValues, failsAsInconclusive } from './calls-exports.js';
+import { acceptLines, explained, regressionDiagnostics, type MetricChange } from './metric-change.js';
 import {
-  callCosts,
-  heldMs,
-  roundTripMs,
-  type CallCosts,
-  type CallsAgainstDocument,
-  type Hold,
-  type Regression,
-  type SourceLine,
-} from '../../measure/compare/calls/document.js';
-import { acceptTarget, counterpartOf, regressionsOf } from '../../measure/compare/calls/regressions.js';
-import { outcomeOf, type Page, type Table, type TestCase } from '../shared/page.js';
-import { inWords, plural } from '../shared/text.js';
-import { lanesOf } from '../shared/trace.js';
-import { revisionRemarks, thresholdCase, thresholdText } from './against-page.js';
-import { acceptSentence, changeTable, endSentence, type ChangeMark, type ChangeRow } from '../shared/changes.js';
-import { callsAnswer } from '../../measure/compare/gate-answer.js';
-import { gateSentence, withGateAnswer } from '../shared/gate-words.js';
+  failedThresholds,
+  identicalResult,
+  labelsWithoutBaseline,
+  revisionLines,
+  revisionTables,
+  thresholdGroup,
+  thresholdText,
+} from './revision-words.js';
 
-const counted = (count: number, noun: string): string => `${formatCount(count)} ${plural(count, noun)}`;
-const lineText = ({ file, line }: SourceLine): string => `${file}:${line}`;
-const at = (place: SourceLine | null): string => (place === null ? '' : ` (${lineText(place)})`);
-const perSecond = (hold: Hold): number => Number((1000 / (heldMs(hold) + roundTripMs)).toPrecision(2));
+const bugLabel = ({ name, calls = [] }: LockFinding): string => `${name} in ${inWords(calls)}`;
 
-export function regressionText({ cost, call, hold, before, cause }: Regression): string {
-  if (cost === 'cost.heldEffects')
-    return `${call} now causes "${cause!.text}"${at(cause!.place)} ${hold.kind === 'lock' ? 'while it holds' : 'inside'} ${hold.name}`;
-  if (cost === 'cost.sharedLocks')
-    return `${call} now keeps out calls of ${inWords(hold.blocks)} for other ids while it holds ${hold.name}${at(hold.place)}`;
-  const hasSleep = hold.sleepMs + before!.sleepMs > 0;
-  const long = hasSleep
-    ? `${formatCount(heldMs(hold))} ms instead of ${formatCount(heldMs(before!))}`
-    : `${counted(hold.roundTrips, 'round trip')} instead of ${before!.roundTrips}`;
-  const why =
-    cause !== null
-      ? `, because ${cause.place === null ? 'it' : lineText(cause.place)} sends "${cause.text}" ${cause.count} times`
-      : hold.sleepMs > before!.sleepMs
-        ? `, of which it sleeps ${formatCount(hold.sleepMs)}`
-        : '';
-  return `${call} holds ${hold.name} for ${long}${why}. With ${roundTripMs} ms for a round trip, one such lock allows ${perSecond(hold)} calls per second instead of ${perSecond(before!)}`;
-}
-
-function acceptValueOf(regression: Regression, calls: readonly CallCosts[]): string {
-  const { name, figure } = acceptTarget(regression, calls);
-  return acceptValue(name, callCosts[regression.cost], figure);
-}
-
-/** A gain is a regression from the new version to the old one. So its `hold` is old, and its `before` is new. */
-function gainsOf({ baseline, candidate }: CallsAgainstDocument): readonly Regression[] {
-  return regressionsOf(candidate, baseline ?? []);
-}
-
-const mistakeText = ({ calls, text, name }: LockFinding): string =>
-  `${inWords(calls!)} ${plural(calls!.length, 'has', 'have')} a new mistake: ${text} [${name}]`;
-
-/** Returns one line for all findings that do not fail the comparison. */
-function notesLine({ oldMistakes, unclearMistakes, notes, revision, replay }: CallsAgainstDocument): readonly string[] {
-  const groups = [
-    [`As on ${revision.name}`, oldMistakes],
-    ['Not known to be new', unclearMistakes],
-    ['Accepted', notes.filter(({ isAccepted }) => isAccepted)],
-    ['Questions', notes.filter(({ isQuestion }) => isQuestion)],
-    ['Notes', notes.filter(({ isAccepted, isQuestion }) => !isAccepted && !isQuestion)],
-  ] as const;
-  const textOf = ({ name, excuse = name, calls, ignore }: LockFinding): string =>
-    `${excuse} of ${calls!.join('+')}${ignore === undefined ? '' : ` (${ignore[0]})`}`;
-  const parts = groups.flatMap(([title, all]) =>
-    all.length === 0 ? [] : `${title}: ${[...new Set(all.map(textOf))].join(', ')}`,
-  );
-  return parts.length === 0 ? [] : [`${parts.join('. ')}. To see more: ${replay}`];
-}
-
-/** Explains exit code 4 if no regression and no threshold does. The document does not record `--inconclusive`. */
-function unclearTexts({
-  strategy,
-  exitCode,
-  unclearMistakes,
-  regressions,
-  thresholds,
-}: CallsAgainstDocument): readonly string[] {
-  if (exitCode !== exitCodes.threshold || unclearMistakes.length === 0) return [];
-  if (regressions.some(({ excuse }) => excuse === null) || thresholds.some(({ ok }) => !ok)) return [];
-  return [`${strategy} has a mistake that may be new or old. With --inconclusive fail, this fails the comparison`];
-}
-
-function passedTexts(document: CallsAgainstDocument): readonly string[] {
-  const { strategy, revision, whyNoBaseline, partial, exitCode } = document;
-  const answer = callsAnswer(document);
-  const why = whyNoBaseline ?? (partial ? 'the run was interrupted' : null);
-  if (exitCode !== exitCodes.ok && why === null) return [];
-  if (document.isIdentical)
-    return [
-      `${strategy} is the same as on ${revision.name}: all files and packages are identical. So lockbench did not look for mistakes`,
-    ];
-  if (answer.verdict !== 'worse') return [gateSentence(answer, strategy, revision.name, why)];
-  return exitCode === exitCodes.ok ? [`${strategy}: no new mistake was found, and each worse hold is allowed`] : [];
-}
-
-function answerOf(document: CallsAgainstDocument): readonly string[] {
-  const { strategy, revision, regressions, baseline, candidate, whyUndecided, orders } = document;
-  const failing = regressions.filter(({ excuse }) => excuse === null);
-  const onlyIn = (calls: readonly CallCosts[], others: readonly CallCosts[], title: string): readonly string[] => {
-    const names = calls.flatMap(({ name }) => (others.some((one) => one.name === name) ? [] : name));
-    return names.length === 0 ? [] : [`${title}: ${inWords(names)}`];
-  };
-  return [
-    ...document.newMistakes.flatMap((one) => [
-      mistakeText(one),
-      `To play this story again: ${document.replay} --story ${one.story!.text}`,
-      `If it is harmless, add --accept ${one.accept}`,
-    ]),
-    ...(whyUndecided === null ? [] : [`${strategy}: not decided, because ${whyUndecided}`]),
-    ...failing.map(regressionText),
-    ...(failing.length === 0 ? [] : [acceptSentence(failing.map((one) => acceptValueOf(one, candidate)))]),
-    ...document.thresholds.filter(({ ok }) => !ok).map(thresholdText),
-    ...unclearTexts(document),
-    ...passedTexts(document),
-    ...regressions.flatMap((one) =>
-      one.excuse === null
-        ? []
-        : `${one.excuse === 'repair' ? `Allowed, because a mistake of ${revision.name} is repaired` : 'Accepted'}: ${regressionText(one)}`,
-    ),
-    ...(baseline === null
-      ? []
-      : [...onlyIn(candidate, baseline, 'New calls'), ...onlyIn(baseline, candidate, 'Calls that are gone')]),
-    ...(orders[0] < orders[1]
-      ? [
-          `The search played ${formatCount(orders[0])} of ${formatCount(orders[1])} orders. A longer --budget plays more`,
-        ]
-      : []),
-    ...notesLine(document),
-  ];
-}
-
-function holdText(hold: Hold | null | undefined): string {
-  if (hold == null) return '-';
-  const effects = hold.effects.reduce((sum, { count }) => sum + count, 0);
-  return [
-    counted(hold.roundTrips, 'round trip'),
-    hold.sleepMs > 0 && `${formatCount(hold.sleepMs)} ms`,
-    effects > 0 && counted(effects, 'effect'),
-    hold.blocks.length > 0 && 'all ids',
-  ]
-    .filter(Boolean)
-    .join(', ');
-}
-
-function tableOf(document: CallsAgainstDocument): Table {
-  const { baseline, candidate, regressions, revision, thresholds } = document;
-  const rows = candidate.flatMap((now): ChangeRow[] => {
-    const old = baseline?.find(({ name }) => name === now.name);
-    const pairs = now.holds.map((hold) => [hold, old && counterpartOf(hold, old, now)] as const);
-    const markOf = ({ name }: Hold): ChangeMark => {
-      const own = regressions.filter(({ call, hold }) => call === now.name && hold.name === name);
-      if (own.some(({ excuse }) => excuse === null)) return 'worse';
-      const isBetter = gainsOf(document).some(({ call, before }) => call === now.name && before?.name === name);
-      return own[0]?.excuse ?? (isBetter ? 'better' : 'same');
-    };
-    return [
-      [`${now.name}: round trips`, String(old?.roundTrips ?? '-'), String(now.roundTrips), 'same'],
-      [`${now.name}: connections at once`, String(old?.connections ?? '-'), String(now.connections), 'same'],
-      ...pairs.map(
-        ([hold, before]) => [`${now.name} holds ${hold.name}`, holdText(before), holdText(hold), markOf(hold)] as const,
-      ),
-      ...(old?.holds ?? [])
-        .filter((one) => pairs.every(([, before]) => before !== one))
-        .map((one) => [`${now.name} holds ${one.name}`, holdText(one), '-', 'same'] as const),
-    ];
-  });
-  return changeTable(baseline && revision.name, 'now', rows, revisionRemarks(document, thresholds));
-}
-
-function casesOf(document: CallsAgainstDocument): readonly TestCase[] {
-  const { newMistakes, regressions, thresholds, candidate, whyUndecided, isIdentical, baseline } = document;
-  const costCases = ({ name, failure }: CallCosts): readonly TestCase[] => {
-    const own = regressions.filter(({ call }) => call === name);
-    if (own.length === 0)
-      return [
-        {
-          name,
-          group: 'cost',
-          outcome: failure === null && baseline?.some((one) => one.name === name) ? 'passed' : 'skipped',
-          message: failure ?? '',
-        },
-      ];
-    return own.map((one) => {
-      const place = one.cause?.place ?? one.hold.place;
-      return {
-        name: `${one.cost}:${name}`,
-        group: 'cost',
-        outcome: one.excuse === null ? 'failure' : 'passed',
-        message: regressionText(one),
-        ...(place && { place }),
-      };
-    });
-  };
-  return [
-    {
-      name: 'search for mistakes',
-      group: 'validity',
-      outcome: whyUndecided !== null ? 'error' : isIdentical ? 'skipped' : 'passed',
-      message: whyUndecided ?? '',
+function statusFor(document: CallsAgainstDocument, changes: readonly MetricChange[]): Status {
+  const { strategy, revision, exitCode, notes, candidate, orders } = document;
+  const [run, all] = orders;
+  const accepted = notes.filter(({ isAccepted }) => isAccepted).length;
+  const questions = notes.filter(({ isQuestion, isAccepted }) => isQuestion && !isAccepted).length;
+  return gateStatus(callsAnswer(document), {
+    exitCode,
+    subject: `${strategy} against ${revision.name}`,
+    result: document.isIdentical && document.whyUndecided === null ? identicalResult : undefined,
+    counts: {
+      'new bug': document.newMistakes.length,
+      regression: countMarked(changes, 'worse'),
+      'failed threshold': failedThresholds(document.thresholds).length,
+      'accepted regression': countMarked(changes, 'accepted'),
+      'allowed regression': countMarked(changes, 'repair'),
+      'possibly new bug': document.unclearMistakes.length,
+      'existing bug': document.oldMistakes.length,
+      'accepted finding': accepted,
+      'open question': questions,
+      warning: notes.length - accepted - questions,
     },
-    ...newMistakes.map((one): TestCase => ({
-      name: one.accept!,
-      group: 'mistake',
-      outcome: 'failure',
-      message: mistakeText(one),
-      ...(one.file !== undefined && { place: { file: one.file, line: Number(one.place!.split(':').at(-1)) } }),
-    })),
-    ...unclearTexts(document).map((message): TestCase => ({
-      name: 'not known to be new',
-      group: 'mistake',
-      outcome: 'failure',
-      message,
-    })),
-    ...candidate.flatMap(costCases),
-    ...thresholds.map(thresholdCase),
+    remarks: failsAsInconclusive(document) ? ['--inconclusive fail makes this a failure'] : [],
+    labels: new Map([
+      ...(document.baseline === null ? labelsWithoutBaseline : []),
+      ['some orders', `${formatCount(all - run)} of ${countOf(all, 'interleaving')}`],
+      ...candidate.map(({ name }) => [holdsOfNewCall(name), `hold times of the new call ${name}`] as const),
+    ]),
+  });
+}
+
+function answerOf({ whyNoBaseline, whyUndecided, partial, thresholds }: CallsAgainstDocument): readonly string[] {
+  const reasons = [whyNoBaseline, whyUndecided ?? (partial ? 'the run was interrupted' : null)];
+  return [
+    ...reasons.flatMap((reason) => (reason === null ? [] : `Reason: ${reason}`)),
+    ...failedThresholds(thresholds).map(thresholdText),
+  ].map(withFullStop);
+}
+
+function tablesOf(document: CallsAgainstDocument): readonly Block[] {
+  const { baseline, whyUndecided, partial } = document;
+  const bugs = bugGroup({
+    added: document.newMistakes.map(bugLabel),
+    existing: document.oldMistakes.map(bugLabel),
+    unclear: document.unclearMistakes.map(bugLabel),
+    gone: [],
+    // The old version is tested only for the bugs of the new one.
+    baselineCell: '-',
+    hasBaseline: baseline !== null,
+    isConclusive: whyUndecided === null && !partial,
+  });
+  const groups = [
+    ...(document.isIdentical ? [] : [bugs]),
+    ...callGroups(document),
+    thresholdGroup(document.thresholds),
+  ];
+  return revisionTables(document, baseline !== null, groups);
+}
+
+function namesOnlyIn(calls: readonly CallCosts[], others: readonly CallCosts[]): readonly string[] {
+  const names = calls.flatMap(({ name }) => (others.some((one) => one.name === name) ? [] : name));
+  return names.length === 0 ? [] : [inWords(names)];
+}
+
+function closingLines(document: CallsAgainstDocument, changes: readonly MetricChange[]): readonly LabelledLine[] {
+  const { baseline, candidate, revision, oldMistakes, orders, replay: code } = document;
+  const lines = [...acceptLines(changes)];
+  if (oldMistakes.length > 0) {
+    const text = `Bugs that ${revision.name} also has do not fail this check. For details:`;
+    lines.push({ label: 'Existing', text, code });
+  }
+  const textsMarked = (wanted: MetricChange['mark']): string[] =>
+    changes.filter(({ mark }) => mark === wanted).map(explained);
+  const skipped = `${formatCount(orders[1] - orders[0])} of ${countOf(orders[1], 'interleaving')}`;
+  const texts = {
+    Accepted: textsMarked('accepted'),
+    Allowed: textsMarked('repair').map((text) => `${text}. This passes, because it fixes a bug of ${revision.name}`),
+    'New calls': baseline === null ? [] : namesOnlyIn(candidate, baseline),
+    'Removed calls': baseline === null ? [] : namesOnlyIn(baseline, candidate),
+    Skipped: orders[0] < orders[1] ? [`${skipped}. To run more, use a larger --budget`] : [],
+  };
+  for (const [label, all] of Object.entries(texts)) lines.push(...all.map((text) => ({ label, text })));
+  return [...lines, ...revisionLines(document)];
+}
+
+function blocksOf(document: CallsAgainstDocument, changes: readonly MetricChange[]): readonly Block[] {
+  const { newMistakes, unclearMistakes, oldMistakes, notes, replay: command } = document;
+  const folded = (finding: LockFinding, label?: string): Diagnostic =>
+    diagnosticOf(finding, { command, label, trace: 'detail', isDetail: true });
+  return [
+    ...newMistakes.map((one) => diagnosticOf(one, { command, label: 'new bug' })),
+    ...regressionDiagnostics(changes),
+    ...unclearMistakes.map((one) => diagnosticOf(one, { command, label: 'possibly new bug', trace: 'detail' })),
+    ...tablesOf(document),
+    { kind: 'lines', lines: closingLines(document, changes) },
+    ...oldMistakes.map((one) => folded(one, 'existing bug')),
+    ...notes.map((one) => folded(one)),
   ];
 }
 
-export const callsAgainstPage = (document: CallsAgainstDocument): Page =>
-  withGateAnswer(pageOf(document), callsAnswer(document));
-
-function pageOf(document: CallsAgainstDocument): Page {
-  const { strategy, revision, exitCode, folder, startedAt, baseline, candidate } = document;
-  const answer = answerOf(document).map(endSentence);
-  const figures = candidate.flatMap((call) =>
-    Object.entries(callCosts).map(([cost, { unit, of }]) => {
-      const old = baseline?.find(({ name }) => name === call.name);
-      return { call: call.name, cost, unit, before: old === undefined ? null : of(old), value: of(call) };
-    }),
-  );
-  return {
+export function callsAgainstPage(document: CallsAgainstDocument): Page {
+  const { strategy, revision, exitCode, folder, startedAt, regressions, orders } = document;
+  const changes = regressions.map((one) => regressionChange(one, document));
+  const status = statusFor(document, changes);
+  const answer = answerOf(document);
+  const blocks = blocksOf(document, changes);
+  const page: Page = {
     title: 'Comparison',
     outcome: outcomeOf(exitCode, true),
+    status,
     answer,
     isForReview: true,
     intro: [
-      `Costs are counted in virtual time, for one call from the state of setup. The search played ${counted(document.orders[0], 'order')}.`,
+      `Each call was measured once on a simulated clock, starting from the state after setup. The bug check ran ${countOf(orders[0], 'interleaving')}.`,
     ],
-    blocks: [
-      ...(candidate.length === 0 ? [] : [tableOf(document)]),
-      ...document.newMistakes.map(({ story, name, calls }) =>
-        lanesOf(story as Parameters<typeof lanesOf>[0], `What happened: ${name} of ${inWords(calls!)}`, false),
-      ),
-    ],
+    blocks,
     repeat: null,
     environment: '',
     startedAt,
@@ -258,30 +151,13 @@ function pageOf(document: CallsAgainstDocument): Page {
     suites: [
       {
         name: `${strategy} against ${revision.name}`,
-        summary: answer.join('\n'),
+        summary: summaryText(status, answer, blocks),
         durationMs: 0,
         properties: { revision: revision.name, commit: revision.commit, exitCode },
-        cases: casesOf(document),
+        cases: callsCases(document),
       },
     ],
-    csvTable: {
-      columns: ['strategy', 'revision', 'call', 'cost', 'unit', 'baseline', 'candidate'],
-      rows: figures.map(({ call, cost, unit, before, value }) => [
-        strategy,
-        revision.commit,
-        call,
-        cost,
-        unit,
-        before,
-        value,
-      ]),
-    },
-    points: figures.map(({ call, cost, unit, value }) => ({
-      name: `${strategy}: ${call}: ${cost}`,
-      unit,
-      value,
-      extra: '',
-      better: 'smaller',
-    })),
+    ...callsValues(document),
   };
+  return withGateAnswer(page, callsAnswer(document));
 }

@@ -1,29 +1,24 @@
 import { expect, it } from 'vitest';
 import type { CostName, Costs, JobCommand, Leak, Origin } from '../../contract/index.js';
+import { shortNumber } from '../shared/changes.js';
 import { againstPage } from './against-page.js';
-import { compared, version } from './against.testing.js';
-import { causeOf, changeText, shortNumber } from './cost-words.js';
+import { acceptOf, compared, diagnosticsOf, version } from './against.testing.js';
+import { causeOf } from './cost-causes.js';
 
-it.each<[CostName, number, number, string, string]>([
-  ['cost.roundTrips', 1, 2, 'is slower', 'a free lock takes 2 round trips instead of 1'],
-  ['cost.releaseRoundTrips', 0, 1, 'is slower', 'a release takes 1 round trip instead of 0'],
-  ['cost.acquire', 1000, 6000, 'is slower', 'a free lock takes 6.00ms instead of 1.00ms'],
-  ['cost.connections', 0, 2, 'costs more', 'each job opens 2 connections instead of 0'],
-  ['cost.commands', 2, 3.26, 'costs more', 'each job sends 3.3 commands instead of 2'],
-  ['cost.bytes', 124, 4567, 'costs more', 'each job sends 4,570 bytes instead of 124'],
-  ['cost.wait', 4000, 9000, 'is slower', 'with 8 clients, every tenth one waits at least 9.00ms instead of 4.00ms'],
-  [
-    'cost.handOver',
-    2000,
-    7000,
-    'is slower',
-    'a waiting client gets the lock 7.00ms after its release instead of 2.00ms',
-  ],
-  ['cost.overtaking', 0.1, 0.6, 'is less fair', '60.0 % of the jobs overtake a waiting client instead of 10.0 %'],
-  ['cost.waiterCommands', 10, 80, 'costs more', 'a waiting client sends 80 commands per second instead of 10'],
-])('%s from %d to %d: the lock %s', (name, before, now, how, text) => {
+it.each<[CostName, number, number, string]>([
+  ['cost.roundTrips', 1, 2, 'an uncontended acquire takes 2 round trips instead of 1'],
+  ['cost.releaseRoundTrips', 0, 1, 'a release takes 1 round trip instead of 0'],
+  ['cost.acquire', 1000, 6000, 'an uncontended acquire takes 6.00ms instead of 1.00ms'],
+  ['cost.connections', 0, 2, 'each acquire + release opens 2 connections instead of 0'],
+  ['cost.commands', 2, 3.26, 'each acquire + release sends 3.3 commands instead of 2'],
+  ['cost.bytes', 124, 4567, 'each acquire + release sends 4,570 bytes instead of 124'],
+  ['cost.wait', 4000, 9000, 'with 8 clients, the p90 wait is 9.00ms instead of 4.00ms'],
+  ['cost.handOver', 2000, 7000, 'the handoff to a waiter takes 7.00ms instead of 2.00ms'],
+  ['cost.overtaking', 0.1, 0.6, '60.0 % of acquires overtake a waiter instead of 10.0 %'],
+  ['cost.waiterCommands', 10, 80, 'a waiter sends 80 commands per second instead of 10'],
+])('describes a rise of %s from %d to %d', (name, before, now, summary) => {
   const page = againstPage(compared(version({ [name]: [before] }), version({ [name]: [now] })));
-  expect(page.answer[0]).toBe(`lock ${how} than on main: ${text}.`);
+  expect(diagnosticsOf(page)).toMatchObject([{ label: 'regression', name: `[${name}]`, summary }]);
 });
 
 const at = (line: number, ...packages: string[]): Origin => ({ file: 'src/lock.mjs', line, packages });
@@ -63,7 +58,7 @@ it.each<[CostName, string | undefined, Partial<Costs>, Partial<Costs>]>([
   ['cost.roundTrips', 'tracer 0.3, called in lock.mjs:3, sends GET', plain, job(send('GET', 1, at(3, 'tracer')))],
   [
     'cost.roundTrips',
-    'lock.mjs:6 waits for an answer before it sends WAIT',
+    'lock.mjs:6 waits for a reply before it sends WAIT',
     job(send('SET', 2), send('WAIT', 2)),
     job(send('SET', 3), send('WAIT', 4, at(6))),
   ],
@@ -74,23 +69,28 @@ it.each<[CostName, string | undefined, Partial<Costs>, Partial<Costs>]>([
   ['cost.commands', 'the lock sends GET', plain, job(send('GET', 1), send('GET', 2))],
   ['cost.commands', 'lock.mjs:3 sends GET', plain, job(send('GET', 1, at(3, 'unchanged')))],
   ['cost.releaseRoundTrips', 'the lock sends SET', plain, job(send('SET', 1), send('SET', 2, null, true))],
-  ['cost.wait', 'lock.mjs:8 asks again after 200ms instead of after 20ms', retry(20), retry(203)],
-  ['cost.handOver', 'lock.mjs:8 asks again after 50ms instead of at once', retry(0), retry(50)],
-  ['cost.overtaking', 'lock.mjs:8 asks again after 26ms instead of after 20ms', retry(20), retry(26)],
+  ['cost.wait', 'lock.mjs:8 retries after 200ms instead of after 20ms', retry(20), retry(203)],
+  ['cost.handOver', 'lock.mjs:8 retries after 50ms instead of immediately', retry(0), retry(50)],
+  ['cost.overtaking', 'lock.mjs:8 retries after 26ms instead of after 20ms', retry(20), retry(26)],
   ['cost.wait', undefined, retry(20), retry(25)],
   ['cost.wait', undefined, retry(20), {}],
-  ['cost.waiterCommands', 'lock.mjs:8 asks again without a pause', {}, retry(0)],
+  ['cost.waiterCommands', 'lock.mjs:8 retries immediately', {}, retry(0)],
   ['cost.waiterCommands', undefined, retry(25), retry(20)],
-  ['cost.connections', 'lock.mjs:22 opens them', leaks('timers', 'keys'), leaks('timers', 'keys', 'connections')],
-  ['cost.waiterCommands', 'lock.mjs:8 asks again after 20ms instead of after 26ms', retry(26), retry(20)],
+  [
+    'cost.connections',
+    'lock.mjs:22 opens the connections',
+    leaks('timers', 'keys'),
+    leaks('timers', 'keys', 'connections'),
+  ],
+  ['cost.waiterCommands', 'lock.mjs:8 retries after 20ms instead of after 26ms', retry(26), retry(20)],
   ['cost.waiterCommands', undefined, retry(20), retry(90)],
   ['cost.wait', undefined, {}, retry(90)],
   ['cost.connections', undefined, {}, leaks('timers')],
   ['cost.connections', undefined, {}, {}],
   ['cost.connections', undefined, {}, unplaced],
   ['cost.leaks', undefined, {}, unplaced],
-  ['cost.leaks', 'lock.mjs:20 opens them', {}, leaks('connections')],
-  ['cost.leaks', 'lock.mjs:20 adds them', leaks('timers'), leaks('timers')],
+  ['cost.leaks', 'lock.mjs:20 opens the connections', {}, leaks('connections')],
+  ['cost.leaks', 'lock.mjs:20 creates the timers', leaks('timers'), leaks('timers')],
   ['cost.leaks', undefined, {}, {}],
 ])('the cause of %s is: %s', (name, text, before, now) => {
   const packages = [
@@ -98,21 +98,23 @@ it.each<[CostName, string | undefined, Partial<Costs>, Partial<Costs>]>([
     { name: 'tracer', baseline: null, candidate: '0.3' },
   ];
   const document = { ...compared(version({}, {}, before), version({}, {}, now)), packages };
-  expect(causeOf({ ...document.exact.costs[0], name }, document)?.text).toBe(text);
+  expect(causeOf(name, document)?.text).toBe(text);
 });
 
 it('names a leak first, then a new connection, and then a cost with a known cause', () => {
   const costs = { 'cost.acquire': [3000], 'cost.connections': [1], 'cost.commands': [5], 'cost.leaks': [2000] };
   const before = version({ 'cost.leaks': [1000] }, {}, { ...plain, ...leaks('keys') });
-  expect(againstPage(compared(before, version(costs, {}, { ...chatty, ...leaks('keys', 'timers') }))).answer).toEqual([
-    'lock costs more than on main: 1,000 jobs leave 1,000 keys and 1,000 timers behind instead of 1,000 keys (lock.mjs:21 adds them).',
-    'If you want this, add --accept cost.leaks=2000,cost.connections=1,cost.commands=5,cost.acquire=3ms',
+  const page = againstPage(compared(before, version(costs, {}, { ...chatty, ...leaks('keys', 'timers') })));
+  expect(diagnosticsOf(page)).toMatchObject([
+    { summary: '1,000 jobs leak 1,000 keys and 1,000 timers instead of 1,000 keys', source: at(21) },
+    { name: '[cost.commands]' },
   ]);
+  expect(acceptOf(page)).toBe('--accept cost.leaks=2000,cost.connections=1,cost.commands=5,cost.acquire=3ms');
 });
 
 it('does not compare a first leak with nothing', () => {
   const document = compared(version(), version({ 'cost.leaks': [1000] }, {}, leaks('timers')));
-  expect(changeText(document.exact.costs.at(-1)!, document)).toBe('1,000 jobs leave 1,000 timers behind');
+  expect(diagnosticsOf(againstPage(document))[0].summary).toBe('1,000 jobs leak 1,000 timers');
 });
 
 it('shows two digits of a small number, and three from 100 on', () => {

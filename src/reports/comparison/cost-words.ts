@@ -1,114 +1,96 @@
-/** Describes how costs, such as round trips, changed between two versions of a lock, and the cause if it is known. */
-import { formatFigure, formatNumber, formatSettingMs } from '../../base/units.js';
-import { costKinds, type CostName, type Costs, type JobCommand, type Origin } from '../../contract/index.js';
-import type { AgainstDocument } from '../../measure/compare/against-document.js';
+/** Describes how the counted costs, such as round trips, changed between two versions of a lock. */
+import { formatFigure } from '../../base/units.js';
+import { costKinds, isStallCost, type CostName } from '../../contract/index.js';
+import type { AgainstDocument, Version } from '../../measure/compare/against-document.js';
 import type { CostChange } from '../../measure/compare/cost-changes.js';
-import { leftText, originText } from '../shared/lock-findings.js';
+import { acceptValue } from '../../rules/limits.js';
+import { excessText, limitOf, notCounted, shortNumber, type ChangeMark } from '../shared/changes.js';
+import { leftText } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
-import { notCounted } from '../shared/changes.js';
+import { causeOf } from './cost-causes.js';
+import { markOf, type MetricChange } from './metric-change.js';
 
-export interface Cause {
-  /** The cause as part of a sentence, such as "lock.mjs:14 sends EXISTS". */
-  readonly text: string;
-  readonly origin: Origin | null;
-}
+/** The titles in `costKinds` are stored in the exported charts, so the reports have their own labels. */
+const labels: Readonly<Record<CostName, string>> = {
+  'cost.roundTrips': 'round trips per uncontended acquire',
+  'cost.releaseRoundTrips': 'round trips per release',
+  'cost.acquire': 'uncontended acquire latency',
+  'cost.connections': 'new connections per acquire + release',
+  'cost.commands': 'commands per acquire + release',
+  'cost.bytes': 'bytes sent per acquire + release',
+  'cost.wait': 'wait p90, 8 clients',
+  'cost.handOver': 'handoff: release to next acquire',
+  'cost.overtaking': 'acquires that overtake a waiter',
+  'cost.waiterCommands': 'commands per second per waiter',
+  'cost.leaks': 'resources leaked per 1,000 jobs',
+  'cost.longWaitHandoff': 'handoff after a wait of 3 to 6 s',
+  'cost.splitVote': 'recovery from a split vote',
+};
 
-export function costFigure(name: CostName, value: number | null, costs: Costs | null): string {
+function costFigure(name: CostName, value: number | null): string {
   if (value === null) return notCounted;
-  if (name === 'cost.leaks') return inWords(costs!.leaks.map(leftText)) || 'nothing';
+  if (name === 'cost.leaks' && value === 0) return 'none';
   const { unit } = costKinds[name];
   return unit === 'number' ? shortNumber(value) : formatFigure(value, unit);
 }
 
-export function shortNumber(value: number): string {
-  return value >= 100 ? formatNumber(value) : String(Number(value.toPrecision(2)));
-}
+const leaksText = (version: Version | null): string => inWords(version?.costs?.leaks.map(leftText) ?? []) || 'nothing';
 
-/** Returns a change as a part of a sentence, such as "a free lock takes 2 round trips instead of 1". */
-export function changeText({ name, baseline, candidate }: CostChange, { exact }: AgainstDocument): string {
-  const now = costFigure(name, candidate, exact.candidate.costs);
-  const instead = `instead of ${costFigure(name, baseline, exact.baseline!.costs)}`;
-  const count = (what: string): string => `${now} ${plural(candidate!, what)} ${instead}`;
+function changeText({ name, baseline, candidate }: CostChange, { exact }: AgainstDocument): string {
+  const now = costFigure(name, candidate);
+  const instead = `instead of ${costFigure(name, baseline)}`;
+  const count = (what: string): string => `${now} ${plural(candidate ?? 0, what)} ${instead}`;
   const texts: Readonly<Record<CostName, string>> = {
-    'cost.roundTrips': `a free lock takes ${count('round trip')}`,
+    'cost.roundTrips': `an uncontended acquire takes ${count('round trip')}`,
     'cost.releaseRoundTrips': `a release takes ${count('round trip')}`,
-    'cost.acquire': `a free lock takes ${now} ${instead}`,
-    'cost.connections': `each job opens ${count('connection')}`,
-    'cost.commands': `each job sends ${count('command')}`,
-    'cost.bytes': `each job sends ${count('byte')}`,
-    'cost.wait': `with 8 clients, every tenth one waits at least ${now} ${instead}`,
-    'cost.handOver': `a waiting client gets the lock ${now} after its release ${instead}`,
-    'cost.overtaking': `${now} of the jobs overtake a waiting client ${instead}`,
-    'cost.waiterCommands': `a waiting client sends ${now} commands per second ${instead}`,
+    'cost.acquire': `an uncontended acquire takes ${now} ${instead}`,
+    'cost.connections': `each acquire + release opens ${count('connection')}`,
+    'cost.commands': `each acquire + release sends ${count('command')}`,
+    'cost.bytes': `each acquire + release sends ${count('byte')}`,
+    'cost.wait': `with 8 clients, the p90 wait is ${now} ${instead}`,
+    'cost.handOver': `the handoff to a waiter takes ${now} ${instead}`,
+    'cost.overtaking': `${now} of acquires overtake a waiter ${instead}`,
+    'cost.waiterCommands': `a waiter sends ${now} commands per second ${instead}`,
     'cost.longWaitHandoff': `after a wait of 3 to 6 s, the handoff takes ${now} ${instead}`,
     'cost.splitVote': `after a split vote, nobody holds the lock for ${now} ${instead}`,
-    'cost.leaks': `1,000 jobs leave ${now} behind${baseline === 0 ? '' : ` ${instead}`}`,
+    'cost.leaks': `1,000 jobs leak ${leaksText(exact.candidate)}${baseline === 0 ? '' : ` instead of ${leaksText(exact.baseline)}`}`,
   };
   return texts[name];
 }
 
-/** Returns why a metric is worse in the new version of a lock, such as an added command. Null if unknown. */
-export function causeOf({ name }: CostChange, { exact, packages }: AgainstDocument): Cause | null {
-  const [before, now] = [exact.baseline!.costs!, exact.candidate.costs!];
-  const cause = (origin: Origin | null, verb: string): Cause => {
-    const changed = packages.find((one) => origin?.packages.includes(one.name));
-    const version =
-      changed && `${changed.name} ${changed.candidate}${changed.baseline ? ` (before: ${changed.baseline})` : ''}`;
-    const who = origin === null ? 'the lock' : originText(origin);
-    return { text: `${version === undefined ? who : `${version}, called in ${who},`} ${verb}`, origin };
+function costMark({ name, verdict, isAccepted }: CostChange, { exact }: AgainstDocument): ChangeMark {
+  if (exact.baseline === null) return 'same';
+  return verdict === 'unknown' && isStallCost(name) ? 'unknown' : markOf(verdict, isAccepted);
+}
+
+export function costChange(change: CostChange, document: AgainstDocument): MetricChange {
+  const { name, baseline, candidate, verdict } = change;
+  const kind = costKinds[name];
+  const row = {
+    name,
+    label: labels[name],
+    before: costFigure(name, baseline),
+    now: costFigure(name, candidate),
+    mark: costMark(change, document),
+    text: changeText(change, document),
   };
-  const leak = now.leaks.find(({ what }) => !before.leaks.some((one) => one.what === what)) ?? now.leaks[0];
-  switch (name) {
-    case 'cost.connections':
-      return leak?.what === 'connections' && leak.origin !== null ? cause(leak.origin, 'opens them') : null;
-    case 'cost.leaks':
-      return leak?.origin == null ? null : cause(leak.origin, leak.what === 'connections' ? 'opens them' : 'adds them');
-    case 'cost.roundTrips':
-    case 'cost.releaseRoundTrips':
-    case 'cost.commands': {
-      const isPart = ({ isRelease }: JobCommand): boolean =>
-        name === 'cost.commands' || isRelease === (name !== 'cost.roundTrips');
-      const [old, current] = [before.commands.filter(isPart), now.commands.filter(isPart)];
-      const added = addedCommands(old, current);
-      const named = added.find(({ origin }) => origin !== null) ?? added[0];
-      if (named !== undefined)
-        return cause(named.origin, `sends ${inWords([...new Set(added.map((one) => one.name))])}`);
-      const later = current.find(
-        (one, at) => one.roundTrip - current[0]!.roundTrip > (old[at]?.roundTrip ?? Infinity) - old[0]!.roundTrip,
-      );
-      return later === undefined ? null : cause(later.origin, `waits for an answer before it sends ${later.name}`);
-    }
-    case 'cost.wait':
-    case 'cost.handOver':
-    case 'cost.overtaking':
-    case 'cost.waiterCommands': {
-      const [old, current] = [before.retry?.ms ?? Infinity, now.retry?.ms ?? Infinity];
-      const explains = name === 'cost.waiterCommands' ? 1.25 * current < old : current > 1.25 * old;
-      if (!explains || now.retry === null) return null;
-      const pause = current === 0 ? 'without a pause' : `after ${pauseText(current)}`;
-      return cause(
-        now.retry.origin,
-        `asks again ${pause}${old === Infinity ? '' : ` instead of ${old === 0 ? 'at once' : `after ${pauseText(old)}`}`}`,
-      );
-    }
-    default:
-      return null;
-  }
+  if (verdict !== 'worse' || baseline === null || candidate === null) return row;
+  const cause = causeOf(name, document);
+  return {
+    ...row,
+    excess: excessText(baseline, candidate, limitOf(name, kind, baseline, document.accepted), kind.unit),
+    accept: acceptValue(name, kind, candidate),
+    cause: cause?.text,
+    source: cause?.origin,
+  };
 }
 
-function pauseText(ms: number): string {
-  return formatSettingMs(Number(ms.toPrecision(2)));
-}
+/** These costs have a row only if they have changed. */
+const minor: readonly CostName[] = ['cost.acquire', 'cost.connections'];
 
-/** Returns the commands that the new version of a lock sends in addition to those of the old version. */
-function addedCommands(old: readonly JobCommand[], current: readonly JobCommand[]): readonly JobCommand[] {
-  const kindOf = ({ name }: JobCommand): string => name.replace(/^EVALSHA/, 'EVAL');
-  const unpaired = old.map(kindOf);
-  const added: JobCommand[] = [];
-  for (const command of current) {
-    const at = unpaired.indexOf(kindOf(command));
-    if (at === -1) added.push(command);
-    else unpaired.splice(at, 1);
-  }
-  return added;
+export function costRows(document: AgainstDocument): readonly MetricChange[] {
+  return document.exact.costs
+    .filter(({ baseline, candidate }) => baseline !== null || candidate !== null)
+    .filter(({ name, verdict }) => !minor.includes(name) || verdict === 'worse' || verdict === 'better')
+    .map((one) => costChange(one, document));
 }

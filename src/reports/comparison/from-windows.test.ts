@@ -3,9 +3,11 @@ import { expect, it } from 'vitest';
 import type { CompareDocument } from '../../measure/compare/document.js';
 import type { WorkerSetResults } from '../../measure/compare/generation.js';
 import { documentOf, plan, side, windowWith } from '../../measure/compare/testing.js';
-import { caseLinesOf, csvRowsOf, linesOf, remarksOf } from '../shared/lines.testing.js';
+import { caseLinesOf, csvRowsOf, linesOf } from '../shared/lines.testing.js';
+import { excessesOf, resultsOf } from './against.testing.js';
 import { comparisonPage } from './page.js';
-import { countRows, methodSentences, noiseSentence, speedSentence, violationSentence } from './words.js';
+import { countRows } from './two-locks.js';
+import { methodSentences, noiseSentence, speedSentence, violationSentence, warningTexts } from './words.js';
 
 const baseline = windowWith(100, { windowMs: 200, acquireP50Us: 300, cycleP50Us: 700, roundTrips: 300 });
 const slower = windowWith(80, {
@@ -50,39 +52,33 @@ const regression = (): CompareDocument => ({
 
 it('puts each figure of a regression into its own cell', () => {
   const page = comparisonPage(regression());
-  const changes = 'throughput -20.0 %, acquire p50 +50.0 %';
   expect(page).toMatchObject({
     title: 'Comparison',
     outcome: 'failed',
     partial: null,
     intro: ['baseline: old', 'candidate: new'],
     environment: '2 cores, a processor, an os, Node v20.',
-    answer: [
-      `regression: new is slower than old: ${changes}. A second measurement confirmed this. Result of both measurements together: ${changes}`,
-    ],
+    status: { verdict: 'FAIL', text: expect.stringMatching(/^new against old: slower, 2 regressions/) as string },
     suites: [
       {
         durationMs: 6400,
-        summary: expect.stringContaining('\ncommands for each job: baseline 2.00, candidate 5.00\n') as string,
+        summary: expect.stringContaining('\ncommands per cycle: baseline 2.00, candidate 5.00\n') as string,
         properties: { document: 'results/one/compare.json' },
       },
     ],
   });
-  expect(page.blocks.slice(0, 2).flatMap(linesOf)).toEqual([
-    'metric | baseline | candidate | change [95 %] | verdict',
-    'throughput | 500/s | 400/s | -20.0 % [-20.0 %, -20.0 %] | regression',
-    'acquire p50 | 300us | 450us | +50.0 % [+50.0 %, +50.0 %] | regression',
-    'acquire p99 | 900us | 990us | +10.0 % [+10.0 %, +10.0 %] | within 1.5 times',
-    'acquire and release p50 | 700us | 2.80ms | 4.00 times [4.00 times, 4.00 times] | regression',
-    'acquire and release p99 | 0us | 5.00ms | - | too few samples',
-    'baseline | candidate',
-    'commands for each job | 2.00 | 5.00 | ✗ worse [violation]',
-    'round trips to lock and unlock | 3.00 | 1.00 | ✓ better [good]',
+  expect(linesOf(page.blocks[0])).toEqual([
+    'baseline | candidate | change [95 % CI]',
+    'throughput | 500/s | 400/s | -20 % [-20, -20] | ✗ regressed [violation]',
+    'acquire p50 | 300us | 450us | +50 % [+50, +50] | ✗ regressed [violation]',
+    'acquire p99 | 900us | 990us | +10 % [+10, +10]',
+    'cycle p50 | 700us | 2.80ms | 4x [4, 4]',
+    'cycle p99 | 0us | 5.00ms | -',
+    'commands per cycle | 2.00 | 5.00 | worse [warning]',
+    'round trips per cycle | 3.00 | 1.00 | ✓ improved [good]',
   ]);
-  expect(page.blocks.flatMap(remarksOf)).toEqual([
-    expect.stringContaining('95 % confidence'),
-    expect.stringContaining('do not fail'),
-  ]);
+  // 5 % more time for each lock is 1 / 1.05 of the throughput.
+  expect(excessesOf(page)).toEqual(['Change -20.0 %, limit -4.76 %.', 'Change +50.0 %, limit +5.00 %.']);
   expect(caseLinesOf(page)).toEqual(
     expect.arrayContaining([
       'passed | validity | validity',
@@ -99,18 +95,21 @@ it('puts each figure of a regression into its own cell', () => {
 });
 
 it('counts the failures of all 16 windows, and names the method', () => {
+  expect(warningTexts(regression())).toEqual([
+    expect.stringContaining('DOWN (32 times), RESET (48 times)'),
+    expect.stringMatching(/^16 locks of the candidate/),
+  ]);
   expect(linesOf(comparisonPage(regression()).blocks[2])).toEqual([
     'Details',
-    'attempts to get a lock from the candidate failed with errors: DOWN (32 times), RESET (48 times)',
-    'when the measurement ended, 16 locks of the candidate had not been released completely',
+    'both measurements together show throughput -20.0 %, acquire p50 +50.0 %',
     expect.stringContaining('not checked'),
     'lockbench 0, started at 2026-03-01T12:00:00.000Z; baseline: mutex 2, ioredis 6, 1 server; candidate: 3 servers; --ttl 2s --hold 3ms --think 7ms',
-    expect.stringContaining('new workers 6 times'),
-    '4 clients, each with its own lock; seed 1',
+    expect.stringContaining('6 rounds'),
+    '4 clients, one key each; seed 1',
     'this comparison can detect changes of at least 5.00 % (throughput) and 5.00 % (acquire p50)',
     'changes below this limit are ignored: 5.00 %',
     expect.stringContaining('factor of 1.5'),
-    'other virtual machines on the same computer used 3.0 % of the CPU time, processes waited for a CPU core 40 % of the time and the throughput of the baseline varied by 0 %',
+    'other virtual machines on the same host used 3.0 % of the CPU time, processes waited for a CPU core 40 % of the time and the throughput of the baseline varied by 0 %',
   ]);
   expect(regression().exact.candidate.refused).toBe(80);
 });
@@ -168,41 +167,39 @@ it('gives the same figures to a spreadsheet', () => {
 
 it('tells the other verdicts apart', () => {
   const same = documentOf(sets(baseline), { plan: named });
-  expect(speedSentence(same)).toBe('equivalent: new and old are about equally fast: throughput 0 %, acquire p50 0 %');
-  expect(speedSentence({ ...same, floor: { ...same.floor, isStrict: true } })).toContain(
-    'new is not more than 5.0 % slower than old',
-  );
+  expect(speedSentence(same)).toMatch(/about equally fast: throughput 0 %, acquire p50 0 %$/);
+  expect(speedSentence({ ...same, floor: { ...same.floor, isStrict: true } })).toContain('at most 5.0 % slower');
   expect(speedSentence(documentOf(sets({ ...baseline, locks: 130 }), { plan: named }))).toBe(
-    'improvement: new is faster than old: throughput +30.0 %',
+    'The candidate is faster: throughput +30.0 %',
   );
   expect(comparisonPage(documentOf(sets()))).toMatchObject({
     outcome: 'undecided',
-    answer: [expect.stringMatching(/^inconclusive: .* larger --budget$/)],
+    status: { verdict: 'INCONCLUSIVE (exit 0)' },
   });
   const failed = comparisonPage(documentOf(sets(), { kind: 'calibrate', failure: 'it was killed', interrupted: true }));
   expect(failed).toMatchObject({
     title: 'Calibration',
-    answer: ['invalid: the calibration failed, and nothing was stored. Reason: it was killed'],
+    answer: ['Reason: it was killed.'],
   });
-  expect(linesOf(failed.blocks[0])[1]).toMatch(/no verdict$/);
+  expect(resultsOf(failed)['Timed on this machine']).toBe('inconclusive');
   expect(caseLinesOf(failed)[0]).toBe('error | validity | validity | it was killed; the comparison was interrupted');
 });
 
 it('judges violations, but no counts, if the clients share keys', () => {
   const shared = documentOf(sets({ ...slower, violations: 2 }), { plan: { ...named, keys: 3 } });
-  expect(violationSentence(shared)).toMatch(/violations: 12 in 480 grants of the candidate$/);
+  expect(violationSentence(shared)).toMatch(/Violations: 12 in 480 acquires of the candidate$/);
   expect(csvRowsOf(comparisonPage(shared))[0]).toMatchObject({ baselineViolations: 0, candidateViolations: 12 });
-  expect(countRows(shared).map(([, , , mark]) => mark)).toEqual(['unknown', 'unknown']);
+  expect(countRows(shared).map(({ mark }) => mark)).toEqual(['unknown', 'unknown']);
   expect(methodSentences({ ...shared, earlyEnd: 'decided', sharedServers: false }).slice(2, 5)).toEqual([
-    'the measurement ended early, because it was decided',
-    '4 clients, which share 3 locks (--key-choice uniform); seed 1',
+    'the measurement ended early, because the result was clear',
+    '4 clients, which share 3 keys (--key-choice uniform); seed 1',
     'baseline and candidate used separate servers',
   ]);
 });
 
 it("does not take the socket writes of a user's client for round trips", () => {
   const own = documentOf(sets(), { plan: { ...plan, candidate: { ...side, file: 'lock.mjs', client: null } } });
-  expect(countRows(own)[1]).toEqual(['batches of commands for each job', '3.00', '1.00', 'unknown']);
+  expect(countRows(own)[1]).toEqual({ label: 'socket writes per cycle', before: '3.00', now: '1.00', mark: 'unknown' });
 });
 
 it('says that the noise is unknown without a measurement', () => {

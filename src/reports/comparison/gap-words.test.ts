@@ -4,7 +4,7 @@ import type { Growth } from '../../contract/growth.js';
 import type { CostName } from '../../contract/index.js';
 import type { AgainstDocument, RealTimePart } from '../../measure/compare/against-document.js';
 import { changed, compared, version, type Counted } from './against.testing.js';
-import { gapSentences, whyUncounted } from './gap-words.js';
+import { gapLines, lostReasons } from './gap-words.js';
 
 function lacking(names: readonly CostName[], whyMissing: string, growth: Partial<Growth> = {}): Counted {
   const whole = version({}, growth);
@@ -25,7 +25,7 @@ const measured: RealTimePart[] = [
   },
 ];
 const acceptedWait = compared(version(), version({ 'cost.wait': [9000] }), 'cost.wait=9ms');
-const onlyFree = 'Because of the accepted costs, only free keys were measured in real time';
+const onlyUncontended = 'Skipped: contended throughput, because higher costs were accepted';
 
 it.each<[string, AgainstDocument, string[]]>([
   ['everything is counted', compared(counted, counted), []],
@@ -34,7 +34,7 @@ it.each<[string, AgainstDocument, string[]]>([
     compared(lacking(['cost.bytes', 'cost.wait', 'cost.leaks'], 'it uses TLS'), lacking(['cost.bytes'], 'it uses TLS')),
     [
       'Not counted: cost.bytes, because it uses TLS',
-      'Not counted on main: cost.wait and cost.leaks, because it uses TLS',
+      'Not counted: cost.wait and cost.leaks on main, because it uses TLS',
     ],
   ],
   [
@@ -57,12 +57,12 @@ it.each<[string, AgainstDocument, string[]]>([
         costs: acceptedWait.exact.costs.map((one) => ({ ...one, baseline: null, verdict: 'unknown' })),
       },
     ),
-    ['Not counted: cost.wait and how costs grow, because it uses etcd'],
+    ['Not counted: cost.wait and scaling, because it uses etcd'],
   ],
   [
     'an older result has no growth',
     changed({}, { baseline: omit(version(), 'growth') }),
-    ['Not counted on main: how costs grow, because this result lacks it'],
+    ['Not counted: scaling on main, because this result lacks it'],
   ],
   [
     'two counts were cut off',
@@ -81,9 +81,13 @@ it.each<[string, AgainstDocument, string[]]>([
         ),
       },
     ),
-    [`Counted only up to a limit: ${keys} (over 8) and ${scripts} (over 70)`],
+    [`Cut off: counting stopped at a limit for ${keys} (over 8) and ${scripts} (over 70)`],
   ],
-  ['an accepted cost does not slow down a free lock', changed({ realTime: measured }, {}, acceptedWait), [onlyFree]],
+  [
+    'an accepted cost does not slow down an uncontended acquire',
+    changed({ realTime: measured }, {}, acceptedWait),
+    [onlyUncontended],
+  ],
   [
     'an accepted cost allows a third more time',
     changed(
@@ -91,13 +95,25 @@ it.each<[string, AgainstDocument, string[]]>([
       {},
       compared(version({ 'cost.roundTrips': [3] }), version({ 'cost.roundTrips': [4] }), 'cost.roundTrips=4'),
     ),
-    [`${onlyFree}. These costs allow 1.3 times the time`],
+    [`${onlyUncontended}. They also allow the uncontended acquire to be 1.3 times slower`],
   ],
   ['another failure has ended the comparison', { ...acceptedWait, exitCode: 4 }, []],
 ])('tells the gaps if %s', (_, document, sentences) => {
-  expect(gapSentences(document)).toEqual(sentences);
+  expect(gapLines(document).map(({ label, text }) => `${label}: ${text}`)).toEqual(sentences);
 });
 
-it('blames virtual time for a version without costs', () => {
-  expect(whyUncounted({ ...version(), costs: null })).toBe('the lock cannot run in virtual time');
+it('names the simulated clock as the reason for a version without costs', () => {
+  const document = compared(version(), { ...version(), costs: null });
+  expect(lostReasons(document)).toEqual([
+    expect.stringMatching(/^cost.roundTrips, .* cannot run on a simulated clock$/),
+  ]);
+});
+
+it('gives each scaling metric that can no longer be counted its own reason', () => {
+  const before = version({}, { figures: [keys, scripts, heap].map((name) => ({ ...figure, name })) });
+  const now = version({}, { missing: { [keys]: 'it hung', [scripts]: 'it crashed', [heap]: 'it hung' } });
+  expect(lostReasons(compared(before, now))).toEqual([
+    `${keys} and ${heap} can no longer be counted, because it hung`,
+    `${scripts} can no longer be counted, because it crashed`,
+  ]);
 });

@@ -1,4 +1,4 @@
-/** Tells what `compare --against` has not counted or measured. */
+/** Says what `compare --against` has not counted or measured for a lock, and why. */
 import { growthNames } from '../../contract/growth.js';
 import { exitCodes } from '../../contract/index.js';
 import {
@@ -9,21 +9,43 @@ import {
   wakesSooner,
 } from '../../measure/compare/against-document.js';
 import { allowanceOf } from '../../measure/compare/allowance.js';
+import type { LabelledLine } from '../shared/diagnostic-blocks.js';
 import { largeText } from '../shared/growth.js';
 import { groupBy, inWords } from '../shared/text.js';
+import { cpuRows, probeRows } from './probe-words.js';
+import { timedGaps } from './timed-words.js';
 
-const noVirtualTime = 'the lock cannot run in virtual time';
+interface Gap {
+  readonly name: string;
+  readonly why: string;
+}
 
-export const whyUncounted = ({ costs }: Version): string => costs?.whyMissing ?? noVirtualTime;
+const notSimulated = 'the lock cannot run on a simulated clock';
 
-/** Returns each name that a version has no figure for, with the reason. */
-function gapsOf(version: Version, { exact }: AgainstDocument): readonly { name: string; why: string }[] {
+const whyUncounted = ({ costs }: Version): string => costs?.whyMissing ?? notSimulated;
+
+function byReason(gaps: readonly Gap[]): readonly (readonly [names: string, why: string])[] {
+  return groupBy(gaps, ({ why }) => why).map(([why, all]) => [inWords(all.map(({ name }) => name)), why]);
+}
+
+/** Returns the metrics that make a comparison inconclusive, because only the old version has them. */
+function lostMetrics(document: AgainstDocument): readonly Gap[] {
+  const { exact } = document;
+  const costs = lostCostsOf(exact).map(({ name }) => ({ name, why: whyUncounted(exact.candidate) }));
+  return costs.length > 0 ? costs : lostGrowthsOf(document).map(([name, why]) => ({ name, why }));
+}
+
+export function lostReasons(document: AgainstDocument): readonly string[] {
+  return byReason(lostMetrics(document)).map(([names, why]) => `${names} can no longer be counted, because ${why}`);
+}
+
+/** Returns each metric that a version has no value for. */
+function gapsOf(version: Version, { exact }: AgainstDocument): readonly Gap[] {
   const { costs, growth } = version;
-  if (costs === null) return [{ name: 'all costs', why: noVirtualTime }];
+  if (costs === null) return [{ name: 'all costs', why: notSimulated }];
   const names = exact.costs.map(({ name }) => name).filter((name) => costs.values[name] === undefined);
   const gaps = names.map((name) => ({ name, why: costs.skipped?.[name] ?? whyUncounted(version) }));
-  if (growth === undefined)
-    return [...gaps, { name: 'how costs grow', why: costs.whyMissing ?? 'this result lacks it' }];
+  if (growth === undefined) return [...gaps, { name: 'scaling', why: costs.whyMissing ?? 'this result lacks it' }];
   return [
     ...gaps,
     ...growthNames.flatMap((name) => {
@@ -33,43 +55,46 @@ function gapsOf(version: Version, { exact }: AgainstDocument): readonly { name: 
   ];
 }
 
-function uncountedSentences(document: AgainstDocument): readonly string[] {
+function uncountedTexts(document: AgainstDocument): readonly string[] {
   const { exact, revision } = document;
-  // The verdict has named the costs that only the old version has.
-  const lostCosts = lostCostsOf(exact).map(({ name }) => name);
-  const named = new Set<string>(lostCosts.length > 0 ? lostCosts : lostGrowthsOf(document).map(([name]) => name));
+  const named = new Set(lostMetrics(document).map(({ name }) => name));
   const versions = [
-    ['Not counted', exact.candidate],
-    [`Not counted on ${revision.name}`, exact.baseline],
+    ['', exact.candidate],
+    [` on ${revision.name}`, exact.baseline],
   ] as const;
-  return versions.flatMap(([title, version]) => {
+  return versions.flatMap(([where, version]) => {
     const gaps = version === null ? [] : gapsOf(version, document).filter(({ name }) => !named.has(name));
     for (const { name } of gaps) named.add(name);
-    return groupBy(gaps, ({ why }) => why).map(
-      ([why, all]) => `${title}: ${inWords(all.map(({ name }) => name))}, because ${why}`,
-    );
+    return byReason(gaps).map(([names, why]) => `${names}${where}, because ${why}`);
   });
 }
 
-function allowanceSentences({ exact, accepted, probes, realTime, exitCode }: AgainstDocument): readonly string[] {
+function skippedTexts(document: AgainstDocument): readonly string[] {
+  const { exact, accepted, probes, realTime, exitCode } = document;
   const allowance = allowanceOf(exact, accepted, probes);
-  if (allowance === null) return [];
-  if (realTime.length === 0)
-    return exitCode === exitCodes.ok ? ['Real time was not measured, so more CPU time would not be seen'] : [];
-  const allowed = allowance > 1 ? `. These costs allow ${Number(allowance.toPrecision(2))} times the time` : '';
-  return [`Because of the accepted costs, only free keys were measured in real time${allowed}`];
+  const texts: string[] = [];
+  if (allowance !== null && realTime.length > 0) {
+    const allowed = `. They also allow the uncontended acquire to be ${Number(allowance.toPrecision(2))} times slower`;
+    texts.push(`contended throughput, because higher costs were accepted${allowance > 1 ? allowed : ''}`);
+  } else if (allowance !== null && exitCode === exitCodes.ok)
+    texts.push('all timed benchmarks, so a slowdown beyond the accepted costs would go unnoticed');
+  if (wakesSooner(document))
+    texts.push('contended throughput, because the old version leaves waiters asleep, which looks fast in a benchmark');
+  return texts;
 }
 
-export function gapSentences(document: AgainstDocument): readonly string[] {
+export function gapLines(document: AgainstDocument): readonly LabelledLine[] {
   if (document.isIdentical === true) return [];
   const figures = document.exact.candidate.growth?.figures ?? [];
   const cutOff = figures.filter(({ isAtLeast }) => isAtLeast).map((one) => `${one.name} (${largeText(one)})`);
-  return [
-    ...uncountedSentences(document),
-    ...(cutOff.length === 0 ? [] : [`Counted only up to a limit: ${inWords(cutOff)}`]),
-    ...allowanceSentences(document),
-    ...(wakesSooner(document)
-      ? ['Contended keys were not measured, because sleeping waiters make a lock look fast there']
-      : []),
-  ];
+  const unfinished = [...probeRows(document), ...cpuRows(document)].flatMap(({ name, why }) =>
+    why === undefined ? [] : { name, why },
+  );
+  const texts = {
+    Inconclusive: [...byReason(unfinished).map(([names, why]) => `${names}, because ${why}`), ...timedGaps(document)],
+    'Not counted': uncountedTexts(document),
+    'Cut off': cutOff.length === 0 ? [] : [`counting stopped at a limit for ${inWords(cutOff)}`],
+    Skipped: skippedTexts(document),
+  };
+  return Object.entries(texts).flatMap(([label, all]) => all.map((text) => ({ label, text })));
 }

@@ -1,15 +1,9 @@
 import { expect, it } from 'vitest';
 import { omit } from '../../base/omit.js';
 import type { GrowthFigure, GrowthName } from '../../contract/growth.js';
+import type { AgainstDocument } from '../../measure/compare/against-document.js';
 import { changed, compared, version } from './against.testing.js';
-import {
-  firstGrowth,
-  growthAcceptValue,
-  growthCases,
-  growthNotes,
-  lostGrowthSentences,
-  mendedGrowths,
-} from './growth-words.js';
+import { firstGrowth, growthAcceptValue, growthCases, growthRows, mendedGrowths } from './growth-words.js';
 
 function figure(name: GrowthName, large: number, more: Partial<GrowthFigure> = {}): GrowthFigure {
   return { name, small: 1, large, grows: true, ...more };
@@ -17,6 +11,8 @@ function figure(name: GrowthName, large: number, more: Partial<GrowthFigure> = {
 
 const between = (before: GrowthFigure[], now: GrowthFigure[]) =>
   compared(version({}, { figures: before }), version({}, { figures: now }));
+const warningsOf = (document: AgainstDocument): string[] =>
+  growthRows(document).flatMap(({ mark, text }) => (mark === 'warning' ? text : []));
 const flat = { grows: false };
 const [keys, scripts, heap] = ['growth.names.keys', 'growth.names.scripts', 'growth.names.heap'] as const;
 const renewal = 'growth.longJob.commands';
@@ -53,7 +49,7 @@ it.each<[string, GrowthFigure[], GrowthFigure[], string[]]>([
     'counters that stay',
     [],
     [figure(keys, 3000), figure('growth.names.counters', 2000)],
-    ['after 2,000 lock names, 2,000 counters stay for good instead of 1'],
+    ['after 2,000 lock names, 2,000 counters remain permanently instead of 1'],
   ],
   [
     'a first renewal',
@@ -65,8 +61,8 @@ it.each<[string, GrowthFigure[], GrowthFigure[], string[]]>([
   ['a renewal that fails the comparison', [figure(renewal, 0, flat)], [figure(renewal, 50)], []],
   ['a renewal that is no longer counted', [figure(renewal, 0, flat)], [], []],
   ['a renewal that main has not counted', [], [figure(renewal, 0.3, flat)], []],
-])('the notes for %s', (_, before, now, notes) => {
-  expect(growthNotes(between(before, now))).toEqual(notes);
+])('the warnings for %s', (_, before, now, notes) => {
+  expect(warningsOf(between(before, now))).toEqual(notes);
 });
 
 it('a figure passes only if it was compared with main', () => {
@@ -75,22 +71,13 @@ it('a figure passes only if it was compared with main', () => {
     [figure(keys, 7, flat), figure(scripts, 2000, { cause: { how: 'loads', origin: null, command: 'EVAL' } })],
   );
   const message =
-    'after 2,000 lock names, the server has got 2,000 scripts instead of 1, because the lock sends a new script with each EVAL';
+    'after 2,000 lock names, the server has cached 2,000 scripts instead of 1, because the lock sends a new script with each EVAL';
   expect(growthCases(document)).toEqual([
     { name: keys, group: 'growth', outcome: 'passed', message: '7' },
     { name: scripts, group: 'growth', outcome: 'failure', message },
   ]);
   const alone = { ...document, exact: { ...omit(document.exact, 'newGrowths'), baseline: null } };
   expect(growthCases(alone).map(({ outcome }) => outcome)).toEqual(['skipped', 'skipped']);
-  expect(growthNotes(alone)).toEqual([]);
+  expect(warningsOf(alone)).toEqual([]);
   expect(growthCases(changed({}, { candidate: omit(version(), 'growth') }))).toEqual([]);
-});
-
-it('gives each growth that can no longer be counted its own reason', () => {
-  const before = version({}, { figures: [keys, scripts, heap].map((name) => figure(name, 1, flat)) });
-  const now = version({}, { missing: { [keys]: 'it hung', [scripts]: 'it crashed', [heap]: 'it hung' } });
-  expect(lostGrowthSentences(compared(before, now))).toEqual([
-    `lock: not decided, because ${keys} and ${heap} can no longer be counted: it hung`,
-    `lock: not decided, because ${scripts} can no longer be counted: it crashed`,
-  ]);
 });

@@ -1,17 +1,15 @@
-/** The parts of the report of `compare --against` that tell how the costs grow. */
+/** The parts of the report of `compare --against` about how the costs scale. */
+import { omit } from '../../base/omit.js';
 import { growthKinds } from '../../contract/growth.js';
 import { growthRegressionsOf, lostGrowthsOf, type AgainstDocument } from '../../measure/compare/against-document.js';
-import { newGrowths as growthsBetween, type GrowthChange } from '../../measure/compare/growth-changes.js';
-import { growthText, largeText, worstGrowth } from '../shared/growth.js';
-import type { TestCase } from '../shared/page.js';
-import { groupBy, inWords } from '../shared/text.js';
+import { growthRule, newGrowths as growthsBetween, type GrowthChange } from '../../measure/compare/growth-changes.js';
 import { acceptValue } from '../../rules/limits.js';
-import { omit } from '../../base/omit.js';
+import { excessText, limitOf, risesFrom, type ChangeMark } from '../shared/changes.js';
+import { growthCauseText, growthLabels, growthText, largeText, worstGrowth } from '../shared/growth.js';
+import type { TestCase } from '../shared/page.js';
+import type { MetricChange } from './metric-change.js';
 
-export const growthChangeText = ({ baseline, candidate }: GrowthChange): string =>
-  growthText(candidate, baseline?.large);
-
-/** Returns the growth to tell first. An exact count comes before a measured figure, which often only follows from it. */
+/** Returns the regression to explain first. An exact count comes before a measured value, which often follows from it. */
 export function firstGrowth({ exact }: AgainstDocument): GrowthChange | undefined {
   const all = growthRegressionsOf(exact);
   const counted = all.filter(({ candidate }) => growthKinds[candidate.name].isMeasured !== true);
@@ -23,7 +21,7 @@ export function firstGrowth({ exact }: AgainstDocument): GrowthChange | undefine
   return all.find(({ candidate }) => candidate.name === worst?.name);
 }
 
-/** Returns the growths of the old version that the new one lacks. */
+/** Returns the metrics that scale badly in the old version, but not in the new one. */
 export function mendedGrowths({ exact }: AgainstDocument): readonly GrowthChange[] {
   const [before, now] = [exact.baseline?.growth, exact.candidate.growth];
   if (before === undefined || now === undefined) return [];
@@ -32,7 +30,7 @@ export function mendedGrowths({ exact }: AgainstDocument): readonly GrowthChange
   );
 }
 
-/** A measured figure differs between runs, so its size for `--accept` gets this margin. */
+/** A measured value differs between runs, so its size for `--accept` gets this margin. */
 const measuredMargin = 1.5;
 
 export function growthAcceptValue({ candidate: { name, large, isAtLeast } }: GrowthChange): string {
@@ -41,7 +39,7 @@ export function growthAcceptValue({ candidate: { name, large, isAtLeast } }: Gro
   return acceptValue(name, kind, isAtLeast ? null : size);
 }
 
-/** Returns the change from a lock that is silent during a job to one that renews at an ordinary rate. */
+/** Returns the change from a lock that sends nothing during a job to one that renews at an ordinary rate. */
 function firstRenewal({ exact }: AgainstDocument): readonly GrowthChange[] {
   const [baseline, candidate] = [exact.baseline, exact.candidate].map((version) =>
     version?.growth?.figures.find(({ name }) => name === 'growth.longJob.commands'),
@@ -50,23 +48,53 @@ function firstRenewal({ exact }: AgainstDocument): readonly GrowthChange[] {
   return candidate.large > 0 && !candidate.grows ? [{ baseline, candidate, isAccepted: false }] : [];
 }
 
-export function growthNotes(document: AgainstDocument): readonly string[] {
+/** A regression must exceed both the candidate's own value at the small size, and the baseline if that has a value. */
+function excessOf({ baseline, candidate }: GrowthChange, accepted: readonly string[]): string {
+  const { name, small, large } = candidate;
+  const limits = [limitOf(name, growthKinds[name], small, accepted)];
+  if (baseline !== null) {
+    const { from, kind } = growthRule(baseline, candidate);
+    limits.push(risesFrom(kind, from));
+  }
+  const limit = Math.max(...limits);
+  const before = baseline?.large ?? small;
+  // The warm-up of the baseline's heap excuses nothing, so its value can be above the limit.
+  const from = before < limit ? before : 0;
+  return excessText(from, large, limit, growthKinds[name].unit);
+}
+
+function growthChange(change: GrowthChange, mark: ChangeMark, { accepted }: AgainstDocument): MetricChange {
+  const { baseline, candidate } = change;
+  const { name, cause } = candidate;
+  return {
+    name,
+    label: growthLabels[name],
+    before: baseline === null ? '-' : largeText(baseline),
+    now: largeText(candidate),
+    mark,
+    text: growthText(omit(candidate, 'cause'), baseline?.large),
+    cause: cause && growthCauseText(cause),
+    source: cause?.origin,
+    ...(mark === 'worse' && { excess: excessOf(change, accepted), accept: growthAcceptValue(change) }),
+  };
+}
+
+function growthMark({ candidate, isAccepted }: GrowthChange): ChangeMark {
+  if (isAccepted) return 'accepted';
+  return growthKinds[candidate.name].isNote ? 'warning' : 'worse';
+}
+
+/** Returns only the metrics that have changed, the most telling regression first. */
+export function growthRows(document: AgainstDocument): readonly MetricChange[] {
   const { newGrowths = [] } = document.exact;
-  const notes = newGrowths.filter(({ candidate }) => growthKinds[candidate.name].isNote);
-  return [...notes, ...firstRenewal(document)].map(growthChangeText);
-}
-
-export function lostGrowthSentences(document: AgainstDocument): readonly string[] {
-  return groupBy(lostGrowthsOf(document), ([, why]) => why).map(([why, lost]) => {
-    const names = inWords(lost.map(([name]) => name));
-    return `${document.strategy}: not decided, because ${names} can no longer be counted: ${why}`;
-  });
-}
-
-/** Returns a label, and the figure of each version. */
-export function growthCells({ baseline, candidate }: GrowthChange): readonly [string, string, string] {
-  const { title, condition } = growthKinds[candidate.name];
-  return [`${title} ${condition}`, baseline === null ? '-' : largeText(baseline), largeText(candidate)];
+  const first = firstGrowth(document);
+  return [
+    ...newGrowths
+      .toSorted((a, b) => Number(b === first) - Number(a === first))
+      .map((one) => growthChange(one, growthMark(one), document)),
+    ...firstRenewal(document).map((one) => growthChange(one, 'warning', document)),
+    ...mendedGrowths(document).map((one) => growthChange(one, 'better', document)),
+  ];
 }
 
 export function growthCases(document: AgainstDocument): readonly TestCase[] {
@@ -80,7 +108,7 @@ export function growthCases(document: AgainstDocument): readonly TestCase[] {
       name,
       group: 'growth',
       outcome: 'failure',
-      message: growthChangeText(change),
+      message: growthText(change.candidate, change.baseline?.large),
       ...(cause?.origin && { place: cause.origin }),
     };
   });

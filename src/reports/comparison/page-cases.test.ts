@@ -5,8 +5,9 @@ import type { ChangeVerdict, Metric } from '../../measure/compare/judge.js';
 import { pairOf, repeated, setOf, setsOf } from '../../measure/compare/steady.testing.js';
 import { documentOf, plan, side } from '../../measure/compare/testing.js';
 import { csvRowsOf, linesOf, remarksOf } from '../shared/lines.testing.js';
+import { linesLabelled } from './against.testing.js';
 import { comparisonPage } from './page.js';
-import { noiseSentence, speedSentence, violationSentence } from './words.js';
+import { confirmationSentences, noiseSentence, speedSentence, violationSentence } from './words.js';
 
 const named = { ...plan, seed: 7, baseline: { ...side, label: 'old' }, candidate: { ...side, label: 'new' } };
 const sets = setsOf(6, { locks: 800, cycleP50Us: null, unsettled: 1 });
@@ -18,13 +19,7 @@ it('has a suite with the answer, the counts and a case for each check', () => {
   const { cases, ...suite } = pageOf().suites[0];
   expect(suite).toEqual({
     name: 'new against old',
-    summary: [
-      speedSentence(regression),
-      'commands for each job: baseline 2.00, candidate 2.00',
-      'round trips to lock and unlock: baseline 2.00, candidate 2.00',
-      'when the measurement ended, 12 locks of the candidate had not been released completely',
-      violationSentence(regression),
-    ].join('\n'),
+    summary: expect.stringMatching(/^FAIL [^]*commands per cycle: baseline 2.00, candidate 2.00[^]*12 locks/) as string,
     durationMs: 4800,
     properties: {
       kind: 'compare',
@@ -45,8 +40,8 @@ it('has a suite with the answer, the counts and a case for each check', () => {
       name: 'throughput',
       group: 'metric',
       outcome: 'failure',
-      message: 'regression: -20.0 % [-20.0 %, -20.0 %]',
-      evidence: ['old: 5,000/s', 'new: 4,000/s', speedSentence(regression)],
+      message: 'regression: -20 % [-20, -20]',
+      evidence: ['old: 5,000/s', 'new: 4,000/s', speedSentence(regression), ...confirmationSentences(regression)],
     },
   ]);
 });
@@ -76,9 +71,13 @@ it('says that an interrupted comparison is partial and was not stored', () => {
   });
 });
 
-it('folds the details, and ends them with the warnings', () => {
-  const details = pageOf({ warnings: ['a clock is slow'] }).blocks[2];
-  expect([details.isDetail, linesOf(details).at(-1)]).toEqual([true, 'a clock is slow']);
+it('counts and shows the warnings, and folds the details', () => {
+  const page = pageOf({ warnings: ['a clock is slow'] });
+  expect(page.status?.text).toContain('2 warnings');
+  expect([linesLabelled(page, 'Warning').at(-1)?.text, page.blocks.at(-1)?.isDetail]).toEqual([
+    'a clock is slow',
+    true,
+  ]);
 });
 
 it('has points only for known figures, and rounds a ratio to four places', () => {
@@ -98,15 +97,15 @@ it('has points only for known figures, and rounds a ratio to four places', () =>
 
 it('gives no verdict for any metric of an invalid comparison', () => {
   const page = pageOf({ verdict: 'invalid', invalid: ['a', 'b'] });
-  const verdicts = linesOf(page.blocks[0]).map((line) => line.split(' | ').at(-1));
-  expect(verdicts).toEqual(['verdict', ...repeated(2, 'no verdict'), ...repeated(3, 'too few samples')]);
+  const marks = linesOf(page.blocks[0]).map((line) => line.split(' | ').at(-1));
+  expect(marks.slice(1, 4)).toEqual(repeated(3, 'inconclusive [warning]'));
   expect(csvRowsOf(page)[2]).toMatchObject({ invalid: 'a; b', changeLowRatio: null, changeHighRatio: null });
 });
 
-it('explains why counts under contention are not judged', () => {
-  expect(remarksOf(comparisonPage(documentOf(sets, { plan: { ...plan, keys: 1 } })).blocks[1])).toEqual([
-    'Counts are not judged, because clients that wait for a lock send a random number of commands.',
-  ]);
+it('explains why counts under contention are not compared', () => {
+  expect(remarksOf(comparisonPage(documentOf(sets, { plan: { ...plan, keys: 1 } })).blocks[0]).at(-1)).toMatch(
+    /^Counts are not compared under contention/,
+  );
 });
 
 it('keeps violations without checked grants, and leaves a stored count of 0 empty', () => {

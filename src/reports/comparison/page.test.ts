@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { CompareDocument } from '../../measure/compare/document.js';
+import { exitCodeOf, type CompareDocument } from '../../measure/compare/document.js';
 import type { WorkerSetResults } from '../../measure/compare/generation.js';
 import { documentOf, generationsOf, plan, side, still, type World } from '../../measure/compare/testing.js';
 import markdown from '../markdown.js';
@@ -69,8 +69,8 @@ describe('the test suite of a comparison', () => {
     expect(outcomes(unconfirmed)).toMatchObject({ throughput: 'passed', 'acquire p50': 'passed' });
     expect(outcomes({ ...calibration, verdict: 'regression' })).toMatchObject({ throughput: 'passed' });
     const { message, evidence } = throughput(regression);
-    expect(message).toMatch(/^regression: -2\d\.\d % \[/);
-    expect(evidence!.at(-1)).toContain('A second measurement confirmed this');
+    expect(message).toMatch(/^regression: -2\d % \[/);
+    expect(evidence!.at(-1)).toContain('both measurements together show throughput -2');
   });
 
   it('passes inconclusive metrics, or fails them with `--inconclusive fail`', () => {
@@ -129,29 +129,31 @@ describe('figures of a comparison', () => {
 });
 
 describe('the text of a comparison', () => {
-  const textOf = (document: CompareDocument): string =>
-    printed(table, comparisonPage(document)).replaceAll(/\s+/g, ' ');
+  const textOf = (document: CompareDocument): string => {
+    const interrupted = document.partial ? 130 : null;
+    const exitCode = exitCodeOf({ ...document, interrupted, candidateViolations: document.exact.candidate.violations });
+    return printed(table, comparisonPage({ ...document, exitCode })).replaceAll(/\s+/g, ' ');
+  };
   const others = world(-0.5, 1);
 
   it.each<[what: string, document: CompareDocument, ...texts: (string | RegExp)[]]>([
     [
       'the result, the figures, and which changes it can detect',
       regression,
-      /^regression: single \(candidate\) is slower than single \(baseline\)/,
-      /throughput [\d,]+\/s [\d,]+\/s -2\d\.\d % \[.*\] regression/,
+      /^FAIL single \(candidate\) against single \(baseline\): slower, \d regressions/,
+      /throughput [\d,]+\/s [\d,]+\/s -2\d % \[[^\]]*\] ✗ regressed Change -2\d\.\d %, limit -4.76 %/,
       'this comparison can detect changes of at least 5.00 % (throughput)',
-      'lockbench started new workers 10 times. Each time, it measured baseline and candidate in random order, each of them 20 times for 200ms',
+      '10 rounds with fresh workers. A round times each lock 20 times for 200ms',
     ],
     [
-      'how many commands were saved, and that exclusion was not checked',
+      'in its first line that more commands were sent, and that exclusion was not checked',
       documentOf(counted('candidate', ({ grants }) => ({ commands: 3 * grants }))),
-      'commands for each job 2.00 3.00 ✗ worse',
-      'mutual exclusion was not checked',
+      /^PASS .* Skipped: mutual exclusion .* Worse, but not a failure: commands per cycle \(2.00 → 3.00\)/,
     ],
     [
       'how much a comparison without violations proves',
       documentOf(world(0, 1), sharedKey),
-      /no violation seen: .* \(violation rate below [\d.]+ %\)/,
+      /no violation .* \(violation rate below [\d.]+ %\)/,
     ],
     [
       'that the result of the candidate is less certain',
@@ -164,19 +166,22 @@ describe('the text of a comparison', () => {
         counted('candidate', () => ({ violations: 1 }), others),
         { plan: { ...labelled.plan, keys: 1 } },
       ),
-      /violation: the candidate is not safe\. Two clients held the same lock at the same time \(200 times .* improvement: redlock@git=main~3,quorum=all is faster/,
+      /^FAIL redlock@git=main~3,quorum=all against single: two clients held the lock at the same time.* VIOLATED two holders 0 200 /,
     ],
-    ['that a regression was not confirmed', unconfirmed, 'but a second measurement did not confirm this'],
+    ['that only the baseline had violations', violated('baseline'), /^PASS .* The baseline violated mutual exclusion/],
+    ['that a regression was not confirmed', unconfirmed, /^INCONCLUSIVE \(exit 0\) /, 'did not confirm this'],
+    ['that an option makes that a failure', strict(unconfirmed), /^FAIL .* --inconclusive fail makes this a failure/],
     [
       'why there is no verdict',
       invalid,
-      'invalid: this comparison has no result. Reason: the machine stalled so often that only 3 parts of the comparison count, but it needs at least 6. Use a larger --budget',
+      /^INCONCLUSIVE single/,
+      'Reason: the machine stalled so often that only 3 parts of the comparison count, but it needs at least 6. Use a larger --budget',
     ],
-    ['that it was interrupted', partial, 'inconclusive: the comparison was interrupted'],
+    ['that it was interrupted', partial, /^INCONCLUSIVE single .*: interrupted/],
     [
       'from which size on changes count',
       calibration,
-      /compared with itself\. .* lockbench compare ignores changes on this machine if they are smaller than these limits: throughput [\d.]+ %/,
+      /^PASS single against itself: .* ignores changes below [\d.]+ % in throughput/,
     ],
   ])('says %s', (_, document, ...texts) => {
     for (const text of texts) expect(textOf(document)).toMatch(text);
@@ -188,7 +193,7 @@ describe('the text of a comparison', () => {
 
   it('escapes labels in Markdown', () => {
     const text = printed(markdown, comparisonPage({ ...equivalent, ...labelled }));
-    expect(text).toMatch(/^## Comparison\n\n\*\*equivalent: redlock@git=main\\~3,quorum=all and single/);
+    expect(text).toMatch(/^## Comparison\n\n\*\*PASS  redlock@git=main\\~3,quorum=all against single/);
     expect(text).toContain('| `throughput` |');
   });
 });

@@ -1,13 +1,17 @@
+/** Builds the report of a comparison of two locks, and of a calibration. */
+import { describeServers } from '../../backends/describe-servers.js';
+import { withFullStop } from '../../base/command-line.js';
 import type { CompareDocument } from '../../measure/compare/document.js';
 import { comparisonInFirstVersion, comparisonWithEarlierNames } from '../../measure/compare/earlier-fields.js';
 import type { Metric } from '../../measure/compare/judge.js';
 import { sides } from '../../measure/compare/plan.js';
-import { outcomeOf, type ChartPoint, type Page, type Table, type TestCase } from '../shared/page.js';
+import { summaryText } from '../shared/gate-words.js';
+import { outcomeOf, type Block, type ChartPoint, type Page, type TestCase } from '../shared/page.js';
 import { csvTableOf } from './columns.js';
+import { countRows, isProven, titleOf, twoLocksStatus, twoLocksTable } from './two-locks.js';
 import {
   changeText,
-  countRows,
-  failureSentences,
+  confirmationSentences,
   figureText,
   labelOf,
   methodSentences,
@@ -15,33 +19,46 @@ import {
   noiseSentence,
   speedSentence,
   verdictText,
-  violatedSentence,
   violationSentence,
+  warningTexts,
 } from './words.js';
-import { changeTable } from '../shared/changes.js';
-import { describeServers } from '../../backends/describe-servers.js';
+
+function serversText({ plan }: CompareDocument): string {
+  const [baseline, candidate] = sides.map((side) => describeServers(plan[side]));
+  if (baseline === candidate) return `Tested on ${baseline}.`;
+  return `Tested on ${baseline} (baseline) and ${candidate} (candidate).`;
+}
+
+function blocksOf(document: CompareDocument): readonly Block[] {
+  const warnings = warningTexts(document).map((text) => ({ label: 'Warning', text }));
+  const facts = [
+    ...confirmationSentences(document),
+    violationSentence(document),
+    ...methodSentences(document),
+    noiseSentence(document),
+  ];
+  return [
+    twoLocksTable(document),
+    ...(warnings.length === 0 ? [] : [{ kind: 'lines', lines: warnings } as const]),
+    { kind: 'facts', isDetail: true, title: 'Details', facts: facts.map((text) => ({ labels: [], text })) },
+  ];
+}
 
 export function comparisonPage(document: CompareDocument): Page {
   const { kind, plan, verdict, exitCode, folder, environment } = document;
   const { cores, cpu, os, node } = environment;
-  const answer = [...violatedSentence(document), speedSentence(document)];
-  const counts = [...failureSentences(document), violationSentence(document)];
-  const costs = countRows(document);
-  const costRemark = document.exact.comparable
-    ? 'Counts hold on any machine. They do not fail this comparison.'
-    : 'Counts are not judged, because clients that wait for a lock send a random number of commands.';
-  const facts = [...counts, ...methodSentences(document), noiseSentence(document), ...document.warnings];
+  const status = twoLocksStatus(document);
+  const answer = [withFullStop(speedSentence(document))];
+  const blocks = blocksOf(document);
+  const counts = countRows(document).map(({ label, before, now }) => `${label}: baseline ${before}, candidate ${now}`);
   return {
     title: kind === 'calibrate' ? 'Calibration' : 'Comparison',
-    outcome: outcomeOf(exitCode, verdict !== 'inconclusive'),
+    outcome: outcomeOf(exitCode, status.verdict === 'PASS'),
+    status,
     answer,
-    gaps: [...new Set(sides.map((side) => `Tested on ${describeServers(document.plan[side])}.`))],
+    gaps: [serversText(document)],
     intro: sides.map((side) => `${side}: ${labelOf(document, side)}`),
-    blocks: [
-      figuresOf(document),
-      changeTable('baseline', 'candidate', costs, [costRemark]),
-      { kind: 'facts', isDetail: true, title: 'Details', facts: facts.map((text) => ({ labels: [], text })) },
-    ],
+    blocks,
     repeat: null,
     environment: `${cores} cores, ${cpu}, ${os}, Node ${node}.`,
     startedAt: document.startedAt,
@@ -54,11 +71,7 @@ export function comparisonPage(document: CompareDocument): Page {
     suites: [
       {
         name: titleOf(document),
-        summary: [
-          ...answer,
-          ...costs.map(([title, before, now]) => `${title}: baseline ${before}, candidate ${now}`),
-          ...counts,
-        ].join('\n'),
+        summary: summaryText(status, [...answer, ...counts, violationSentence(document)], blocks),
         durationMs: measuredMs(document),
         properties: {
           kind,
@@ -79,33 +92,7 @@ export function comparisonPage(document: CompareDocument): Page {
   };
 }
 
-function figuresOf(document: CompareDocument): Table {
-  const { metrics, verdict } = document;
-  const column = (title: string, textOf: (metric: Metric) => string): Table['columns'][number] => {
-    return { title, cells: metrics.map((metric) => ({ text: textOf(metric) })) };
-  };
-  return {
-    kind: 'table',
-    label: 'metric',
-    rows: metrics.map(({ name }) => ({ label: metricTitles[name] })),
-    columns: [
-      ...sides.map((side) => column(side, (metric) => figureText(metric, metric[side]))),
-      column('change [95 %]', changeText),
-      column('verdict', (metric) =>
-        verdict === 'invalid' && metric.change !== null ? 'no verdict' : verdictText(metric),
-      ),
-    ],
-    remarks: [
-      'The change compares measurements that directly followed each other. The values in brackets are its 95 % confidence interval.',
-    ],
-  };
-}
-
-/** Returns text such as `redlock against single`, or `single against itself`. */
-function titleOf(document: CompareDocument): string {
-  if (document.kind === 'calibrate') return `${document.plan.baseline.label} against itself`;
-  return `${labelOf(document, 'candidate')} against ${labelOf(document, 'baseline')}`;
-}
+const passedUnless = (isSkipped: boolean): TestCase['outcome'] => (isSkipped ? 'skipped' : 'passed');
 
 /** Converts metrics and checks to test cases for CI. Only results that cause a non-zero exit code are failures. */
 function casesOf(document: CompareDocument): readonly TestCase[] {
@@ -115,14 +102,14 @@ function casesOf(document: CompareDocument): readonly TestCase[] {
     {
       name: 'validity',
       group: 'validity',
-      outcome: invalid.length > 0 ? 'error' : partial ? 'skipped' : 'passed',
+      outcome: invalid.length > 0 ? 'error' : passedUnless(partial),
       message: [...invalid, ...(partial ? ['the comparison was interrupted'] : [])].join('; '),
       evidence: [noiseSentence(document)],
     },
     {
       name: 'mutual exclusion',
       group: 'exclusion',
-      outcome: violations > 0 ? 'failure' : checked === 0 ? 'skipped' : 'passed',
+      outcome: violations > 0 ? 'failure' : passedUnless(checked === 0),
       message: violationSentence(document),
     },
     ...metrics.map((metric) => metricCase(document, metric)),
@@ -135,16 +122,10 @@ function metricCase(document: CompareDocument, metric: Metric): TestCase {
   return {
     name: metricTitles[metric.name],
     group: 'metric',
-    outcome: document.verdict === 'invalid' ? 'skipped' : isFailure ? 'failure' : 'passed',
+    outcome: isFailure ? 'failure' : passedUnless(document.verdict === 'invalid'),
     message: metric.change === null ? verdictText(metric) : `${verdictText(metric)}: ${changeText(metric)}`,
-    evidence: [...figures, ...(isFailure ? [speedSentence(document)] : [])],
+    evidence: [...figures, ...(isFailure ? [speedSentence(document), ...confirmationSentences(document)] : [])],
   };
-}
-
-function isProven({ verdict, confirmation }: CompareDocument, { name, gated, verdict: own }: Metric): boolean {
-  if (!gated || verdict !== 'regression' || own !== 'regression') return false;
-  const together = confirmation?.metrics.find((one) => one.name === name);
-  return together === undefined || together.verdict === 'regression';
 }
 
 /**

@@ -1,156 +1,135 @@
-/** The parts of the report of `compare --against` that tell about the probes and the CPU time. */
-import { formatFigure } from '../../base/units.js';
-import { probeKinds, probeSizes, type CpuChange, type JobsAtOnce, type ProbeChange } from '../../contract/probes.js';
-import { isFailure, realTimeName, type AgainstDocument } from '../../measure/compare/against-document.js';
+/** The parts of the report of `compare --against` about the probes on a real server, and the client's CPU time. */
+import { formatCount, formatFigure } from '../../base/units.js';
+import {
+  probeKinds,
+  probeSizes,
+  type CpuChange,
+  type JobsAtOnce,
+  type ProbeChange,
+  type ProbeName,
+} from '../../contract/probes.js';
+import { realTimeName, type AgainstDocument } from '../../measure/compare/against-document.js';
+import { allowanceOf } from '../../measure/compare/allowance.js';
+import { cpuFailure } from '../../measure/compare/probes/verdicts.js';
 import { acceptValue } from '../../rules/limits.js';
-import { acceptSentence, notCounted, type ChangeMark, type ChangeRow } from '../shared/changes.js';
-import { originText } from '../shared/lock-findings.js';
+import { excessText, limitOf, notCounted, risesFrom, shortNumber } from '../shared/changes.js';
 import type { TestCase } from '../shared/page.js';
-import { groupBy, inWords } from '../shared/text.js';
-import { shortNumber } from './cost-words.js';
+import { inWords } from '../shared/text.js';
+import { explained, markOf, type MetricChange } from './metric-change.js';
 
-/** A figure differs between runs, so its size for `--accept` gets this margin. */
+/** A value differs between runs, so its size for `--accept` gets this margin. */
 const margin = 1.5;
+const heldLocks = formatCount(probeSizes.heldLocks);
 
-/** A probe or the CPU time, in words. */
-interface Told extends Pick<CpuChange, 'isAccepted' | 'why'> {
-  readonly verdict: (CpuChange | JobsAtOnce)['verdict'];
-  readonly name: string;
-  readonly cells: readonly [title: string, before: string, now: string];
-  readonly text: string;
-  readonly accept: string;
-  /** The line that the table names. */
-  readonly line: string | undefined;
-  readonly place: TestCase['place'] | null;
+const labels: Readonly<Record<ProbeName, string>> = {
+  'cost.wakeUp': 'handoff to one waiter',
+  'cost.waiterRequests': 'requests per second per waiter',
+  'cost.manyNames': `round trips for ${probeSizes.names} concurrent keys`,
+  'cost.blockedNames': 'unrelated keys block each other',
+  'cost.rowsRead': `rows read with ${heldLocks} locks held`,
+};
+
+export interface ProbeRow extends MetricChange {
+  /** The name in JUnit. */
+  readonly caseName: string;
+  /** The reason why the probe is inconclusive. */
+  readonly why: string | undefined;
 }
 
-function figuresOf({ baseline, candidate }: ProbeChange | CpuChange | JobsAtOnce, isTime: boolean): readonly string[] {
-  return [baseline, candidate].map((value) => {
-    if (value === null) return notCounted;
-    return isTime ? formatFigure(value, 'us') : shortNumber(value);
-  });
+function cellsOf(
+  { baseline, candidate }: ProbeChange | CpuChange | JobsAtOnce,
+  format: (value: number) => string,
+): { before: string; now: string } {
+  const cell = (value: number | null): string => (value === null ? notCounted : format(value));
+  return { before: cell(baseline), now: cell(candidate) };
 }
 
-function toldBlocked(change: ProbeChange): Told {
-  const { name, baseline, candidate, cause } = change;
-  const [before, now] = [baseline, candidate].map((count) =>
-    count === null ? notCounted : ['not seen', 'yes'][count],
-  );
-  const text = candidate
-    ? `different names exclude each other${cause ? `, such as ${cause.text}` : ''}`
-    : 'no names were seen to exclude each other';
-  return { ...change, cells: [probeKinds[name].title, before, now], text, accept: name, line: undefined, place: null };
-}
+const timeText = (us: number): string => formatFigure(us, 'us');
 
-function toldJobs(change: JobsAtOnce): Told {
-  const [before, now] = figuresOf(change, false);
-  return {
-    ...change,
-    name: 'jobs at once',
-    isAccepted: false,
-    cells: [`jobs at once, of ${probeSizes.names} names`, before, now],
-    text: `one process runs ${now} of ${probeSizes.names} jobs at once instead of ${before}`,
-    accept: '',
-    line: undefined,
-    place: null,
-  };
-}
-
-function toldProbe(change: ProbeChange, { exact }: AgainstDocument): Told {
-  const { name, cause, candidate } = change;
-  if (name === 'cost.blockedNames') return toldBlocked(change);
+function probeRow(change: ProbeChange, { accepted }: AgainstDocument): ProbeRow {
+  const { name, cause, baseline, candidate, verdict, isAccepted, why } = change;
+  const common = { name, caseName: name, label: labels[name], mark: markOf(verdict, isAccepted), why };
+  if (name === 'cost.blockedNames') {
+    const example = cause ? `, such as ${cause.text}` : '';
+    const text = candidate ? `unrelated keys block each other${example}` : 'no keys were seen to block each other';
+    return { ...common, ...cellsOf(change, (count) => (count > 0 ? 'yes' : 'not seen')), text, accept: name };
+  }
   const kind = probeKinds[name];
-  const [before, now] = figuresOf(change, kind.unit === 'us');
+  const { before, now } = cellsOf(change, kind.unit === 'us' ? timeText : shortNumber);
   const texts: Readonly<Record<typeof name, string>> = {
-    'cost.wakeUp': `the hand-over to a waiter takes ${now}`,
+    'cost.wakeUp': `the handoff to a waiter takes ${now}`,
     'cost.waiterRequests': `a waiter sends ${now} requests per second`,
-    'cost.manyNames': `${probeSizes.names} different names at once take ${now} round trips`,
-    'cost.rowsRead': `beside ${shortNumber(probeSizes.heldLocks)} held locks, a job reads ${now} rows`,
+    'cost.manyNames': `locking ${probeSizes.names} different keys concurrently takes ${now} round trips`,
+    'cost.rowsRead': `with ${heldLocks} other locks held, an acquire + release reads ${now} rows`,
   };
-  const line = cause?.origin ? originText(cause.origin) : undefined;
-  const seen = cause === undefined ? '' : ` (${[line, cause.text].filter(Boolean).join(': ')})`;
+  const row = { ...common, before, now, text: `${texts[name]} instead of ${before}` };
+  if (verdict !== 'worse' || baseline === null || candidate === null) return row;
   return {
-    ...change,
-    cells: [kind.title, before, now],
-    text: `${texts[name]} instead of ${before}${seen}`,
-    accept: acceptValue(name, kind, candidate && margin * candidate),
-    line,
-    place: cause?.origin ?? exact.candidate.costs?.commands.find(({ origin }) => origin !== null)?.origin,
+    ...row,
+    excess: excessText(baseline, candidate, limitOf(name, kind, baseline, accepted), kind.unit),
+    accept: acceptValue(name, kind, margin * candidate),
+    observed: cause?.text,
+    source: cause?.origin,
   };
 }
 
-function toldCpu(change: CpuChange): Told {
-  const [before, now] = figuresOf(change, true);
-  const first = change.grown.at(0);
-  const line = first && originText({ ...first, packages: [] });
+function parallelRow(change: JobsAtOnce): ProbeRow {
+  const { before, now } = cellsOf(change, shortNumber);
   return {
-    ...change,
-    name: 'CPU time',
-    cells: ['CPU time of the client for each job', before, now],
-    text: `a job takes ${now} of CPU time instead of ${before}${line === undefined ? '' : ` (${line} has grown most)`}`,
-    accept: realTimeName,
-    line,
-    place: first?.isInPackage === false ? first : null,
+    name: 'parallel keys',
+    caseName: 'jobs at once',
+    label: 'keys locked in parallel',
+    before,
+    now,
+    mark: markOf(change.verdict, false),
+    text: `one process holds only ${now} of ${probeSizes.names} different keys in parallel instead of ${before}`,
+    why: change.why,
   };
 }
 
-function toldOf(document: AgainstDocument): readonly Told[] {
-  const { probes = [], jobsAtOnce, cpu } = document;
-  return [
-    ...probes.map((one) => toldProbe(one, document)),
-    ...(jobsAtOnce ? [toldJobs(jobsAtOnce)] : []),
-    ...(cpu === undefined ? [] : [toldCpu(cpu)]),
-  ];
+export function probeRows(document: AgainstDocument): readonly ProbeRow[] {
+  const { probes = [], jobsAtOnce } = document;
+  return [...probes.map((one) => probeRow(one, document)), ...(jobsAtOnce ? [parallelRow(jobsAtOnce)] : [])];
 }
 
-/** Returns each change with this verdict as a part of a sentence. */
-export function probeTexts(document: AgainstDocument, verdict: Told['verdict']): readonly string[] {
-  return toldOf(document).flatMap((one) => (one.verdict === verdict ? one.text : []));
-}
-
-export function probeFailures(document: AgainstDocument): readonly string[] {
-  const failed = toldOf(document).filter(isFailure);
-  if (failed.length === 0) return [];
-  const [first, ...others] = failed;
-  const how = ['cost.wakeUp', 'cost.manyNames', 'cost.blockedNames'].includes(first.name) ? 'is slower' : 'costs more';
-  return [
-    `${document.strategy} ${how} than on ${document.revision.name}: ${first.text}`,
-    ...others.map(({ text }) => `Also, ${text}`),
-    ...probeTexts(document, 'better').map((text) => `This is a trade, because ${text}`),
-    acceptSentence(failed.map(({ accept }) => accept)),
-  ];
-}
-
-export function probeNotes(document: AgainstDocument): readonly string[] {
-  const open = toldOf(document).filter(({ why }) => why !== undefined);
-  const grown = (document.cpu?.grown ?? []).map(
-    ({ name, file, line, addedUs }) => `${name || 'a function'} (${file}:${line}, about ${shortNumber(addedUs)}us)`,
+export function cpuRows({ cpu, exact, accepted, probes }: AgainstDocument): readonly ProbeRow[] {
+  if (cpu === undefined) return [];
+  const { baseline, candidate, grown, why } = cpu;
+  const { before, now } = cellsOf(cpu, timeText);
+  const functions = grown.map(
+    ({ name, file, line, addedUs }) => `${name || 'a function'} (${file}:${line}, about +${shortNumber(addedUs)}us)`,
   );
+  const first = grown.at(0);
+  const limit = risesFrom(cpuFailure, (allowanceOf(exact, accepted, probes) ?? 1) * (baseline ?? 0));
   return [
-    ...(grown.length === 0 ? [] : [`The CPU time of a job has grown most in ${inWords(grown)}`]),
-    ...groupBy(open, ({ why = '' }) => why).map(
-      ([why, all]) => `Not counted: ${inWords(all.map(({ name }) => name))}, because ${why}`,
-    ),
+    {
+      name: 'client CPU',
+      caseName: 'CPU time',
+      label: 'client CPU per acquire + release',
+      before,
+      now,
+      mark: markOf(cpu.verdict, cpu.isAccepted),
+      text: `an acquire + release takes ${now} of client CPU instead of ${before}`,
+      excess: baseline === null || candidate === null ? undefined : excessText(baseline, candidate, limit, 'us'),
+      accept: realTimeName,
+      observed: first && `CPU time grew most in ${inWords(functions)}`,
+      source: first?.isInPackage === false ? { file: first.file, line: first.line } : null,
+      why,
+    },
   ];
-}
-
-export function probeRows(document: AgainstDocument): readonly ChangeRow[] {
-  return toldOf(document).map(({ cells, verdict, isAccepted, line }) => {
-    const mark: ChangeMark = verdict === 'worse' && isAccepted ? 'accepted' : verdict;
-    return [...cells, mark, line];
-  });
 }
 
 export function probeCases(document: AgainstDocument): readonly TestCase[] {
-  return toldOf(document).map((one): TestCase => {
-    const { name, why, text, place } = one;
+  const caseOf = (row: ProbeRow, place = row.source): TestCase => {
+    const { caseName: name, why, mark } = row;
     if (why !== undefined) return { name, group: 'probe', outcome: 'skipped', message: why };
-    return {
-      name,
-      group: 'probe',
-      outcome: isFailure(one) ? 'failure' : 'passed',
-      message: text,
-      ...(place && { place }),
-    };
-  });
+    const outcome = mark === 'worse' ? 'failure' : 'passed';
+    return { name, group: 'probe', outcome, message: explained(row), ...(place && { place }) };
+  };
+  // An annotation needs a line. Without a better one, it goes to the lock's first command.
+  const firstCommand = document.exact.candidate.costs?.commands.find(({ origin }) => origin !== null)?.origin;
+  return [
+    ...probeRows(document).map((row) => caseOf(row, row.source ?? (row.excess === undefined ? null : firstCommand))),
+    ...cpuRows(document).map((row) => caseOf(row)),
+  ];
 }

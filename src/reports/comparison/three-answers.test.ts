@@ -22,26 +22,39 @@ const stuck = {
   why: 'it hung',
 } as const;
 
-it.each<[string, string, AgainstDocument]>([
-  ['no worse', 'real time', changed({})],
-  ['not compared', 'probes', changed({ partial: true })],
-  ['not compared', 'probes', changed({ probes: [stuck] })],
+const noBaseline = { baseline: null, costs: costChanges(null, version().costs, []) };
+const fewerJobs = { baseline: 20, candidate: 5, verdict: 'lower' } as const;
+
+it.each<[string, string, string, string, AgainstDocument]>([
+  ['no worse', 'PASS', 'real time', 'throughput', changed({})],
+  ['not compared', 'INCONCLUSIVE', 'probes', 'real-server probes', { ...changed({ partial: true }), exitCode: 130 }],
+  ['not compared', 'PASS', 'probes', 'real-server probes', changed({ probes: [stuck] })],
   [
     'not compared',
+    'INCONCLUSIVE (exit 0)',
     'speed',
-    changed(
-      { whyNoBaseline: 'main lacks the file' },
-      { baseline: null, costs: costChanges(null, version().costs, []) },
-    ),
+    'performance',
+    changed({ whyNoBaseline: 'it is new' }, noBaseline),
   ],
-  ['worse', 'real time', changed({ jobsAtOnce: { baseline: 20, candidate: 5, verdict: 'lower' } })],
-  ['worse', 'probes', slower],
-])('answers "%s", and names %s in every format (case %#)', (verdict, part, document) => {
-  expect(lockAnswer(document).verdict).toBe(verdict);
-  for (const format of [table, markdown, html, github, junit, csv]) {
-    const [text] = printed(format, againstPage(document)).replace(/\s+/g, ' ').split('<summary>Details');
-    expect([text.includes(part), text.includes('no worse')], format.name).toEqual([true, verdict === 'no worse']);
+  ['worse', 'PASS', 'real time', 'throughput', changed({ jobsAtOnce: fewerJobs })],
+  ['worse', 'FAIL', 'probes', 'real-server probes', slower],
+])('answers "%s" with %s, and names %s in every format (case %#)', (answer, verdict, part, label, document) => {
+  const page = againstPage(document);
+  const { text = '' } = page.status ?? {};
+  expect([lockAnswer(document).verdict, page.status?.verdict]).toEqual([answer, verdict]);
+  expect(text).toContain(label);
+  expect(/no regression[.,]/.test(text)).toBe(answer === 'no worse');
+  for (const format of [table, markdown, html, github, junit]) {
+    const [unfolded] = printed(format, page).replace(/\s+/g, ' ').split('<summary>Details');
+    expect([unfolded.includes(verdict), unfolded.includes(label)], format.name).toEqual([true, true]);
   }
+  for (const format of [junit, csv]) expect(printed(format, page), format.name).toContain(part);
+});
+
+it('labels the annotation of a test case whose JUnit name is fixed', () => {
+  const page = againstPage(changed({}, { candidate: { ...version(), isDecided: false } }));
+  expect(printed(github, page)).toContain('::warning title=lock against main%3A bug check::');
+  expect(printed(junit, page)).toContain('<testcase name="search for mistakes"');
 });
 
 it('gives one changed line one annotation', () => {

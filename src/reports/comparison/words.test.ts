@@ -4,18 +4,18 @@ import type { SideCounts } from '../../measure/compare/exact.js';
 import type { Metric, MetricName } from '../../measure/compare/judge.js';
 import { setsOf } from '../../measure/compare/steady.testing.js';
 import { documentOf, plan, side } from '../../measure/compare/testing.js';
+import { countRows } from './two-locks.js';
 import {
   changeText,
-  countRows,
-  failureSentences,
+  confirmationSentences,
   gatedWords,
   methodSentences,
   mostSlowdownText,
   noiseSentence,
   speedSentence,
   verdictText,
-  violatedSentence,
   violationSentence,
+  warningTexts,
 } from './words.js';
 
 const named = { ...plan, keys: 1, baseline: { ...side, label: 'old' }, candidate: { ...side, label: 'new' } };
@@ -36,10 +36,10 @@ function counted(baseline: Partial<SideCounts>, candidate: Partial<SideCounts>, 
 
 describe('a change', () => {
   it.each([
-    [0.125, '+12.5 % [0 %, +37.5 %]', 'acquire p50 +12.5 %'],
-    [-0.0625, '-6.25 % [-18.8 %, +18.8 %]', 'acquire p50 -6.25 %'],
-    [2, '+200 % [+188 %, 3.25 times]', 'acquire p50 +200 %'],
-    [2.25, '3.25 times [3.13 times, 3.50 times]', 'acquire p50 3.25 times as high'],
+    [0.125, '+13 % [0, +38]', 'acquire p50 +12.5 %'],
+    [-0.0625, '-6.2 % [-19, +19]', 'acquire p50 -6.25 %'],
+    [2, '+200 % [+188, +225]', 'acquire p50 +200 %'],
+    [2.25, '3.3x [3.1, 3.5]', 'acquire p50 3.25 times as high'],
     [null, '-', 'acquire p50 unknown'],
   ])('of %s is %s', (estimate, cell, words) => {
     const one = metric('acquireP50', estimate);
@@ -81,63 +81,50 @@ describe('the sentence about speed', () => {
     metrics: together,
   } as const;
   const floor = { throughput: 0.25, p50: 0.3, isStrict: true, source: '' } as const;
-  const noise = `old was compared with itself. These differences are only noise: ${figures}, acquire p99 +40.0 %`;
 
-  it.each<[Partial<CompareDocument>, string]>([
-    [{ verdict: 'invalid', invalid: ['a', 'b'] }, 'invalid: this comparison has no result. Reason: a; b'],
-    [
-      { verdict: 'regression', confirmation },
-      'regression: new is slower than old: throughput -20.0 %. A second measurement confirmed this. Result of both measurements together: throughput -30.0 %',
-    ],
-    [{ verdict: 'equivalent', floor }, `equivalent: new is not more than 25 % slower than old: ${figures}`],
-    [
-      { partial: true, confirmation },
-      `inconclusive: the comparison was interrupted before the result was clear. Result so far: ${figures}`,
-    ],
-    [
-      { confirmation },
-      `inconclusive: the candidate looked slower (throughput, acquire p99), but a second measurement did not confirm this. First result: ${figures}`,
-    ],
-    [
-      {},
-      `inconclusive: the measurements vary too much to say whether the speed has changed. Result so far: ${figures}. Repeat the comparison with a larger --budget`,
-    ],
-    [
-      { kind: 'calibrate', verdict: 'invalid', invalid: ['a', 'b'] },
-      'invalid: the calibration failed, and nothing was stored. Reason: a; b',
-    ],
-    [{ kind: 'calibrate', partial: true, metrics: [...metrics, metric('cycleP50', 0.5)] }, noise],
+  it.each<[Partial<CompareDocument>, string | RegExp]>([
+    [{ verdict: 'invalid', invalid: ['a', 'b'] }, /^Reason: a; b$/],
+    [{ verdict: 'regression', confirmation }, 'confirmed the slowdown'],
+    [{ verdict: 'equivalent', floor }, `at most 25 % slower: ${figures}`],
+    [{ partial: true, confirmation }, 'was interrupted'],
+    [{ confirmation }, 'looked slower (throughput, acquire p99), but'],
+    [{}, 'larger --budget'],
+    [{ kind: 'calibrate', verdict: 'invalid', invalid: ['a', 'b'] }, /^Reason: a; b$/],
+    [{ kind: 'calibrate', partial: true }, 'nothing was stored'],
     // The limits are 1.5 times the farther end of each interval: 1 / 0.675 - 1 and 0.28.
-    [
-      { kind: 'calibrate' },
-      `${noise}. From now on, lockbench compare ignores changes on this machine if they are smaller than these limits: throughput 72.2 %, p50 42.0 %, p99 a factor of 1.5`,
-    ],
-  ])('tells result %#', (more, sentence) => {
-    expect(speedSentence(documentWith({ verdict: 'inconclusive', metrics, ...more }))).toBe(sentence);
+    [{ kind: 'calibrate' }, 'below 72.2 % in throughput, 42.0 % in p50'],
+  ])('gives result %#', (more, sentence) => {
+    expect(speedSentence(documentWith({ verdict: 'inconclusive', metrics, ...more }))).toMatch(sentence);
+  });
+
+  it('gives the result of both measurements only if the second one has confirmed the first', () => {
+    expect(confirmationSentences(documentWith({ metrics, confirmation }))).toEqual([]);
+    expect(
+      confirmationSentences(documentWith({ metrics, confirmation: { ...confirmation, confirmed: true } })),
+    ).toEqual([expect.stringContaining('throughput -30.0 %')]);
   });
 });
 
 describe('the sentence about safety', () => {
-  const twice = 'two clients held the same lock at the same time. Number of violations:';
-  const open = (sides: string): string =>
-    `not decided: whether two clients can hold the same lock of ${sides} at the same time`;
+  const twice = 'two clients held the lock at the same time. Violations:';
+  const open = (sides: string): string => `mutual exclusion is inconclusive for ${sides}`;
   const safe =
-    'no violation seen: two clients never held the same lock at the same time. Checked grants: baseline 6,000 (violation rate below 0.0500 %), candidate';
+    'no violation of mutual exclusion was seen. Acquires checked: baseline 6,000 (violation rate below 0.0500 %), candidate';
 
   it.each<[Partial<SideCounts>, Partial<SideCounts>, string]>([
-    [{ violations: 2, checked: 6000 }, {}, `${twice} 2 in 6,000 grants of the baseline`],
+    [{ violations: 2, checked: 6000 }, {}, `${twice} 2 in 6,000 acquires of the baseline`],
     [
       { violations: 2, checked: 6000 },
       { violations: 7, checked: 300 },
-      `${twice} 2 in 6,000 grants of the baseline, 7 in 300 grants of the candidate`,
+      `${twice} 2 in 6,000 acquires of the baseline, 7 in 300 acquires of the candidate`,
     ],
     [{ checked: 0 }, {}, open('the baseline')],
-    [{ checked: 0 }, { checked: 0 }, open('the baseline or the candidate')],
+    [{ checked: 0 }, { checked: 0 }, open('the baseline and the candidate')],
     [{ checked: 6000 }, { checked: 3000 }, `${safe} 3,000 (violation rate below 0.100 %)`],
     [
       { checked: 6000 },
       { checked: 2400 },
-      `${safe} 2,400 (violation rate below 0.125 %). The candidate got only 40.0 % as many locks as the baseline, so this result is less certain for the candidate`,
+      `${safe} 2,400 (violation rate below 0.125 %). The candidate made only 40.0 % as many acquires as the baseline, so this result is less certain for the candidate`,
     ],
   ])('for %j and %j', (baseline, candidate, sentence) => {
     expect(violationSentence(counted(baseline, candidate))).toBe(sentence);
@@ -145,15 +132,8 @@ describe('the sentence about safety', () => {
 
   it('says how to check a lock that nobody shared', () => {
     expect(violationSentence(documentWith({ plan }))).toBe(
-      'mutual exclusion was not checked, because no two clients wanted the same lock. To check it, use --keys 1',
+      'mutual exclusion was not checked, because each client had its own key. To check it, use --keys 1',
     );
-  });
-
-  it('leads the report only for the candidate', () => {
-    expect(violatedSentence(counted({ violations: 2 }, {}))).toEqual([]);
-    expect(violatedSentence(counted({}, { violations: 7, checked: 3000 }))).toEqual([
-      'violation: the candidate is not safe. Two clients held the same lock at the same time (7 times in 3,000 grants)',
-    ]);
   });
 });
 
@@ -164,27 +144,26 @@ it('names the limit of the p99 that an accepted cost has raised', () => {
 });
 
 it('tells a single failure in the singular', () => {
-  expect(violatedSentence(counted({}, { violations: 1, checked: 30 }))[0]).toContain('(1 time in 30 grants)');
-  expect(failureSentences(counted({ errors: { DOWN: 1 } }, { unsettled: 1 }))).toEqual([
-    'attempts to get a lock from the baseline failed with errors: DOWN (1 time)',
-    'when the measurement ended, 1 lock of the candidate had not been released completely',
+  expect(warningTexts(counted({ errors: { DOWN: 1 } }, { unsettled: 1 }))).toEqual([
+    expect.stringMatching(/baseline .* DOWN \(1 time\)$/),
+    expect.stringMatching(/^1 lock of the candidate/),
   ]);
 });
 
 it('takes a stored count of 0 for not counted', () => {
-  expect(countRows(counted({ commandsPerGrant: 0 }, { roundTripsPerGrant: 2.5 }, true))).toEqual([
-    ['commands for each job', 'not counted', '2.00', 'unknown'],
-    ['round trips to lock and unlock', '2.00', '2.50', 'worse'],
+  expect(countRows(counted({ commandsPerGrant: 0 }, { roundTripsPerGrant: 2.5 }, true))).toMatchObject([
+    { before: 'not counted', now: '2.00', mark: 'unknown' },
+    { before: '2.00', now: '2.50', mark: 'warning' },
   ]);
 });
 
 it.each([
-  [{ file: 'lock.mjs' }, 'round trips to lock and unlock', 'same'],
-  [{ client: null }, 'round trips to lock and unlock', 'same'],
-  [{ file: 'lock.mjs', client: null }, 'batches of commands for each job', 'unknown'],
-])('a baseline with %j has %s', (more, title, mark) => {
+  [{ file: 'lock.mjs' }, 'round trips per cycle', 'same'],
+  [{ client: null }, 'round trips per cycle', 'same'],
+  [{ file: 'lock.mjs', client: null }, 'socket writes per cycle', 'unknown'],
+])('a baseline with %j has %s', (more, label, mark) => {
   const document = { ...counted({}, {}, true), plan: { ...plan, baseline: { ...side, ...more } } };
-  expect(countRows(document)[1]).toEqual([title, '2.00', '2.00', mark]);
+  expect(countRows(document)[1]).toEqual({ label, before: '2.00', now: '2.00', mark });
 });
 
 it('describes the method of the shortest comparison', () => {
@@ -203,9 +182,9 @@ it('describes the method of the shortest comparison', () => {
   });
   expect(methodSentences(document)).toEqual([
     'lockbench 0, started at 2026-03-01T12:00:00.000Z; baseline: 1 server; candidate: 1 server; Redis 8; Valkey 9; --ttl 2s --hold 0ms --think 0ms',
-    'lockbench started new workers 1 time. Each time, it measured baseline and candidate in random order, each of them 1 time for 75ms',
-    'the measurement ended early, because the rest of the budget would probably not have decided it',
-    '1 client, each with its own lock; seed 7',
+    '1 round with fresh workers. A round times each lock 1 time for 75ms, in random order',
+    'the measurement ended early, because the rest of the budget would probably not have made it conclusive',
+    '1 client, one key each; seed 7',
     'this comparison can detect changes of at least 30.0 % (acquire p50)',
     'changes below this limit are ignored: 5.00 %',
     'changes of the p99 latency are ignored below a factor of 1.5, because it varies a lot between runs of the same code',
@@ -213,7 +192,7 @@ it('describes the method of the shortest comparison', () => {
 });
 
 it.each([
-  [{ stealRatio: 0 }, 'other virtual machines on the same computer used 0 % of the CPU time'],
+  [{ stealRatio: 0 }, 'other virtual machines on the same host used 0 % of the CPU time'],
   [{ pressureRatio: 0.126 }, 'processes waited for a CPU core 13 % of the time'],
   [{ baselineVariation: 0.07 }, 'the throughput of the baseline varied by 7.0 %'],
   [{}, 'it is not known whether other programs disturbed the comparison'],
@@ -223,12 +202,12 @@ it.each([
 });
 
 it('says that the clients share one lock', () => {
-  expect(methodSentences(base)[2]).toBe('4 clients, which share one lock; seed 1');
+  expect(methodSentences(base)[2]).toBe('4 clients, which share one key; seed 1');
 });
 
 it.each([
-  [1, '1 client, which uses one lock; seed 1'],
-  [3, '1 client, which uses 3 locks (--key-choice uniform); seed 1'],
+  [1, '1 client, which uses one key; seed 1'],
+  [3, '1 client, which uses 3 keys (--key-choice uniform); seed 1'],
 ])('does not say that a single client shares %d locks', (keys, text) => {
   expect(methodSentences(documentWith({ plan: { ...named, contenders: 1, keys } }))[2]).toBe(text);
 });

@@ -1,15 +1,15 @@
+/** The sentences and values of a timed comparison. */
 import { formatCount, formatNumber, formatPercent, formatRate, formatSettingMs, formatUs } from '../../base/units.js';
 import { calibrationOf, floorsOf } from '../../measure/compare/calibration.js';
 import type { CompareDocument } from '../../measure/compare/document.js';
 import type { SideCounts } from '../../measure/compare/exact.js';
 import { decidingMetrics, ratioOf, slowdownOf, type Metric, type MetricName } from '../../measure/compare/judge.js';
 import { contended, sides, type Side } from '../../measure/compare/plan.js';
+import { shortNumber } from '../shared/changes.js';
 import { highestRate } from '../shared/evidence.js';
-import { inWords, plural } from '../shared/text.js';
-import { costKinds, type CostName } from '../../contract/index.js';
-import { verdictOf } from '../../measure/compare/cost-changes.js';
-import { notCounted, type ChangeRow } from '../shared/changes.js';
+import { countOf, inWords, plural } from '../shared/text.js';
 
+/** These are also the names of the test cases in JUnit. */
 export const metricTitles: Readonly<Record<MetricName, string>> = {
   throughput: 'throughput',
   acquireP50: 'acquire p50',
@@ -30,15 +30,32 @@ export function figureText({ unit }: Metric, value: number | null): string {
   return unit === 'hz' ? formatRate(value) : formatUs(value);
 }
 
-function signedPercent(ratio: number): string {
-  if (ratio > multipleRatio) return `${formatNumber(ratio + 1)} times`;
+function percentText(ratio: number): string {
   const text = formatPercent(Math.abs(ratio), 3);
   return ratio === 0 ? '0 %' : `${ratio < 0 ? '-' : '+'}${text}`;
 }
 
+function signedPercent(ratio: number): string {
+  return ratio > multipleRatio ? `${formatNumber(ratio + 1)} times` : percentText(ratio);
+}
+
+/** Returns a change with its confidence interval, such as "+12 % [+10, +15]" or "3.5x [3.2, 3.9]". */
 export function changeText({ change }: Metric): string {
   if (change === null) return '-';
-  return `${signedPercent(change.estimate)} [${signedPercent(change.low)}, ${signedPercent(change.high)}]`;
+  const isFactor = change.estimate > multipleRatio;
+  const [estimate, low, high] = [change.estimate, change.low, change.high].map((ratio) => {
+    if (isFactor) return shortNumber(1 + ratio);
+    const percent = Math.abs(ratio) < 0.1 ? Math.round(1000 * ratio) / 10 : Math.round(100 * ratio);
+    return `${percent > 0 ? '+' : ''}${percent}`;
+  });
+  return `${estimate}${isFactor ? 'x' : ' %'} [${low}, ${high}]`;
+}
+
+/** Returns text such as "Change -50.0 %, limit -20.0 %". A limit of 25 % more time is 20 % less throughput. */
+export function timedExcessText({ name, change, floor }: Metric): string | undefined {
+  if (change === null) return undefined;
+  const limit = name === 'throughput' ? 1 / (1 + floor) - 1 : floor;
+  return `Change ${percentText(change.estimate)}, limit ${percentText(limit)}`;
 }
 
 /** Returns a relative change as a factor: 0.5 becomes `1.5`. */
@@ -49,11 +66,8 @@ function factorText(ratio: number): string {
 export function verdictText({ verdict, name, change, floor }: Metric): string {
   if (change === null) return 'too few samples';
   if (!name.endsWith('P99')) return verdict;
-  return verdict === 'equivalent'
-    ? `within ${factorText(floor)} times`
-    : verdict === 'inconclusive'
-      ? 'too noisy'
-      : verdict;
+  if (verdict === 'equivalent') return `within ${factorText(floor)} times`;
+  return verdict === 'inconclusive' ? 'too noisy' : verdict;
 }
 
 export function labelOf({ plan }: CompareDocument, side: Side): string {
@@ -67,38 +81,37 @@ function changeInWords({ name, change }: Metric): string {
   return `${metricTitles[name]} ${signedPercent(change.estimate)}${change.estimate > multipleRatio ? ' as high' : ''}`;
 }
 
-/** Returns a sentence if the candidate violated mutual exclusion. The report shows it before any speed results. */
-export function violatedSentence({ exact }: CompareDocument): string[] {
-  const { violations, checked } = exact.candidate;
-  if (violations === 0) return [];
-  return [
-    `violation: the candidate is not safe. Two clients held the same lock at the same time (${formatCount(violations)} ${plural(violations, 'time')} in ${formatCount(checked)} grants)`,
-  ];
+function inconclusiveReason({ partial, confirmation }: CompareDocument): string {
+  if (partial) return 'the comparison was interrupted before the result was clear';
+  if (confirmation === null) return 'the measurements vary too much. Try a larger --budget';
+  const alarmed = confirmation.alarmed.map((name) => metricTitles[name]).join(', ');
+  return `the candidate looked slower (${alarmed}), but a second measurement did not confirm this`;
 }
 
+/** Returns the sentence below the first line. */
 export function speedSentence(document: CompareDocument): string {
+  const { verdict, metrics, invalid, floor } = document;
+  if (verdict === 'invalid') return `Reason: ${invalid.join('; ')}`;
   if (document.kind === 'calibrate') return calibrationSentence(document);
-  const { verdict, metrics, invalid, confirmation, partial } = document;
-  const [baseline, candidate] = sides.map((side) => labelOf(document, side));
   const figures = decidingMetrics(metrics).map(changeInWords).join(', ');
   switch (verdict) {
-    case 'invalid':
-      return `invalid: this comparison has no result. Reason: ${invalid.join('; ')}`;
     case 'regression':
-      return `regression: ${candidate} is slower than ${baseline}: ${gatedWords(metrics, 'regression')}. A second measurement confirmed this. Result of both measurements together: ${gatedWords(confirmation!.metrics, 'regression')}`;
+      return 'A second measurement confirmed the slowdown';
     case 'improvement':
-      return `improvement: ${candidate} is faster than ${baseline}: ${gatedWords(metrics, 'improvement')}`;
+      return `The candidate is faster: ${gatedWords(metrics, 'improvement')}`;
     case 'equivalent':
-      if (document.floor.isStrict === true)
-        return `equivalent: ${candidate} is not more than ${formatPercent(document.floor.throughput, 2)} slower than ${baseline}: ${figures}`;
-      return `equivalent: ${candidate} and ${baseline} are about equally fast: ${figures}`;
+      if (floor.isStrict === true)
+        return `The candidate is at most ${formatPercent(floor.throughput, 2)} slower: ${figures}`;
+      return `Both locks are about equally fast: ${figures}`;
     case 'inconclusive':
-      if (partial)
-        return `inconclusive: the comparison was interrupted before the result was clear. Result so far: ${figures}`;
-      if (confirmation !== null)
-        return `inconclusive: the candidate looked slower (${confirmation.alarmed.map((name) => metricTitles[name]).join(', ')}), but a second measurement did not confirm this. First result: ${figures}`;
-      return `inconclusive: the measurements vary too much to say whether the speed has changed. Result so far: ${figures}. Repeat the comparison with a larger --budget`;
+      return `Reason: ${inconclusiveReason(document)}`;
   }
+}
+
+/** Gives the result of both measurements together, because the table shows only the first one. */
+export function confirmationSentences({ confirmation }: CompareDocument): readonly string[] {
+  if (confirmation?.confirmed !== true) return [];
+  return [`both measurements together show ${gatedWords(confirmation.metrics, 'regression')}`];
 }
 
 /** Returns the worst case that the confidence intervals allow, such as "up to 40 % slower". */
@@ -122,11 +135,11 @@ export function methodSentences(document: CompareDocument): string[] {
   const p99 = metrics.find(({ name }) => name.endsWith('P99'));
   return [
     ranOnSentence(document),
-    `lockbench started new workers ${generations.length} ${plural(generations.length, 'time')}. Each time, it measured baseline and candidate in random order, each of them ${design.slices} ${plural(design.slices, 'time')} for ${formatSettingMs(design.sliceMs)}`,
+    `${countOf(generations.length, 'round')} with fresh workers. A round times each lock ${countOf(design.slices, 'time')} for ${formatSettingMs(design.sliceMs)}, in random order`,
     ...(earlyEnd === undefined
       ? []
       : [
-          `the measurement ended early, because ${earlyEnd === 'decided' ? 'it was decided' : 'the rest of the budget would probably not have decided it'}`,
+          `the measurement ended early, because ${earlyEnd === 'decided' ? 'the result was clear' : 'the rest of the budget would probably not have made it conclusive'}`,
         ]),
     `${plan.contenders} ${plural(plan.contenders, 'client')}, ${keysText(document)}; seed ${plan.seed}`,
     ...(sharedServers ? [] : ['baseline and candidate used separate servers']),
@@ -155,70 +168,41 @@ function ranOnSentence({ plan, clientOptions, environment, startedAt }: CompareD
 }
 
 function keysText({ plan }: CompareDocument): string {
-  if (plan.keys === null) return 'each with its own lock';
+  if (plan.keys === null) return 'one key each';
   const verb = plural(plan.contenders, 'uses', 'share');
-  return plan.keys === 1
-    ? `which ${verb} one lock`
-    : `which ${verb} ${plan.keys} locks (--key-choice ${plan.keyChoice})`;
+  return plan.keys === 1 ? `which ${verb} one key` : `which ${verb} ${plan.keys} keys (--key-choice ${plan.keyChoice})`;
 }
 
-export function countRows({ exact, plan }: CompareDocument): readonly ChangeRow[] {
-  const row = (title: string, cost: CostName | null, field: 'commandsPerGrant' | 'roundTripsPerGrant'): ChangeRow => {
-    // In results from older lockbench versions, 0 means "not counted".
-    const [before, now] = sides.map((side) => exact[side][field] || null);
-    const figure = (count: number | null): string => (count === null ? notCounted : formatNumber(count));
-    return [
-      title,
-      figure(before),
-      figure(now),
-      exact.comparable && cost !== null ? verdictOf(cost, before, now) : 'unknown',
-    ];
-  };
-  const hasOwnClient = sides.some((side) => plan[side].file !== null && plan[side].client === null);
-  return [
-    row(costKinds['cost.commands'].title, 'cost.commands', 'commandsPerGrant'),
-    hasOwnClient
-      ? row('batches of commands for each job', null, 'roundTripsPerGrant')
-      : row('round trips to lock and unlock', 'cost.roundTrips', 'roundTripsPerGrant'),
-  ];
-}
-
-export function failureSentences({ exact }: CompareDocument): string[] {
-  return sides.flatMap((side) => {
+/** Returns the failed acquires, the unfinished releases and the warnings of the run. */
+export function warningTexts({ exact, warnings }: CompareDocument): readonly string[] {
+  const failures = sides.flatMap((side) => {
     const { errors, unsettled } = exact[side];
-    const codes = Object.entries(errors).map(
-      ([code, count]) => `${code} (${formatCount(count)} ${plural(count, 'time')})`,
-    );
-    return [
-      ...(codes.length > 0 ? [`attempts to get a lock from the ${side} failed with errors: ${codes.join(', ')}`] : []),
-      ...(unsettled > 0
-        ? [
-            `when the measurement ended, ${formatCount(unsettled)} ${plural(unsettled, 'lock')} of the ${side} had not been released completely`,
-          ]
-        : []),
-    ];
+    const codes = Object.entries(errors).map(([code, count]) => `${code} (${countOf(count, 'time')})`);
+    const texts = codes.length > 0 ? [`acquires of the ${side} failed with errors: ${codes.join(', ')}`] : [];
+    if (unsettled > 0)
+      texts.push(`${countOf(unsettled, 'lock')} of the ${side} had not been fully released when the measurement ended`);
+    return texts;
   });
+  return [...failures, ...warnings];
 }
 
 export function violationSentence({ exact, plan }: CompareDocument): string {
   if (!contended(plan))
-    return 'mutual exclusion was not checked, because no two clients wanted the same lock. To check it, use --keys 1';
+    return 'mutual exclusion was not checked, because each client had its own key. To check it, use --keys 1';
   const { baseline, candidate } = exact;
   const found = sides
     .filter((side) => exact[side].violations > 0)
     .map(
-      (side) => `${formatCount(exact[side].violations)} in ${formatCount(exact[side].checked)} grants of the ${side}`,
+      (side) => `${formatCount(exact[side].violations)} in ${formatCount(exact[side].checked)} acquires of the ${side}`,
     );
-  if (found.length > 0)
-    return `two clients held the same lock at the same time. Number of violations: ${found.join(', ')}`;
+  if (found.length > 0) return `two clients held the lock at the same time. Violations: ${found.join(', ')}`;
   const unchecked = sides.filter((side) => exact[side].checked === 0);
-  if (unchecked.length > 0)
-    return `not decided: whether two clients can hold the same lock of the ${unchecked.join(' or the ')} at the same time`;
+  if (unchecked.length > 0) return `mutual exclusion is inconclusive for the ${unchecked.join(' and the ')}`;
   const fewer =
     candidate.checked < fewerShare * baseline.checked
-      ? `. The candidate got only ${formatPercent(candidate.checked / baseline.checked)} as many locks as the baseline, so this result is less certain for the candidate`
+      ? `. The candidate made only ${formatPercent(candidate.checked / baseline.checked)} as many acquires as the baseline, so this result is less certain for the candidate`
       : '';
-  return `no violation seen: two clients never held the same lock at the same time. Checked grants: baseline ${boundText(baseline)}, candidate ${boundText(candidate)}${fewer}`;
+  return `no violation of mutual exclusion was seen. Acquires checked: baseline ${boundText(baseline)}, candidate ${boundText(candidate)}${fewer}`;
 }
 
 function boundText({ checked }: SideCounts): string {
@@ -232,7 +216,7 @@ export function noiseSentence({ noise }: CompareDocument): string {
   const known = [
     ...(stealRatio === null
       ? []
-      : [`other virtual machines on the same computer used ${percent(stealRatio)} of the CPU time`]),
+      : [`other virtual machines on the same host used ${percent(stealRatio)} of the CPU time`]),
     ...(pressureRatio === null ? [] : [`processes waited for a CPU core ${percent(pressureRatio)} of the time`]),
     ...(baselineVariation === null ? [] : [`the throughput of the baseline varied by ${percent(baselineVariation)}`]),
   ];
@@ -240,13 +224,8 @@ export function noiseSentence({ noise }: CompareDocument): string {
 }
 
 function calibrationSentence(document: CompareDocument): string {
-  const { metrics, verdict, invalid } = document;
-  if (verdict === 'invalid')
-    return `invalid: the calibration failed, and nothing was stored. Reason: ${invalid.join('; ')}`;
-  const changes = metrics.filter(({ gated }) => gated).map(changeInWords);
-  const text = `${document.plan.baseline.label} was compared with itself. These differences are only noise: ${changes.join(', ')}`;
   const calibration = calibrationOf(document);
-  if (calibration === null) return text;
+  if (calibration === null) return 'Reason: too few measurements were made, so nothing was stored';
   const { throughput, p50 } = floorsOf(calibration);
-  return `${text}. From now on, lockbench compare ignores changes on this machine if they are smaller than these limits: throughput ${formatPercent(throughput)}, p50 ${formatPercent(p50)}, p99 a factor of 1.5`;
+  return `On this machine, compare now ignores changes below ${formatPercent(throughput)} in throughput, ${formatPercent(p50)} in p50 and a factor of 1.5 in p99`;
 }

@@ -1,68 +1,133 @@
-/** The section that every form of `compare` prints: the figures of both versions, and how to accept a change. */
-import { withFullStop } from '../../base/command-line.js';
-import type { Cell, Table } from './page.js';
+/** The table that every form of `compare` prints: both versions side by side, grouped by how they were measured. */
+import { formatFigure, formatNumber } from '../../base/units.js';
+import type { CostKind, MetricUnit } from '../../contract/index.js';
+import { acceptedLimit } from '../../rules/limits.js';
+import type { Cell, Column, Table } from './page.js';
+import { countOf } from './text.js';
 
 export const notCounted = 'not counted';
 
+/** `worse` fails the comparison. `warning` is worse too, but does not. */
 const marks = {
-  worse: { text: '✗ worse', level: 'violation' },
-  higher: { text: 'higher', level: 'warning' },
-  lower: { text: 'lower', level: 'warning' },
-  better: { text: '✓ better', isGood: true },
-  same: { text: '' },
+  worse: { text: '✗ regressed', level: 'violation' },
+  newBug: { text: '✗ new', level: 'violation' },
+  notMet: { text: '✗ not met', level: 'violation' },
+  warning: { text: 'worse', level: 'warning' },
   accepted: { text: 'accepted' },
-  repair: { text: 'repair' },
-  unknown: { text: 'not judged' },
-  undecided: { text: 'not decided' },
+  repair: { text: 'allowed' },
+  better: { text: '✓ improved', isGood: true },
+  fixed: { text: '✓ gone', isGood: true },
+  inconclusive: { text: 'inconclusive', level: 'warning' },
+  unknown: { text: 'not compared' },
+  same: { text: '' },
 } as const satisfies Record<string, Cell>;
 
 export type ChangeMark = keyof typeof marks;
-/** `place` is the source line that has made the figure worse. */
-export type ChangeRow = readonly [
-  label: string,
-  before: string,
-  now: string,
-  mark: ChangeMark,
-  place?: string | undefined,
-];
 
-const changeMarks: readonly ChangeMark[] = ['worse', 'higher', 'lower', 'accepted', 'repair', 'better'];
-
-export function worstFirst(rows: readonly ChangeRow[]): readonly ChangeRow[] {
-  const changed = changeMarks.flatMap((wanted) => rows.filter(([, , , mark]) => mark === wanted));
-  return [...changed, ...rows.filter((row) => !changed.includes(row))];
+export interface ChangeRow {
+  readonly label: string;
+  readonly before: string;
+  readonly now: string;
+  readonly mark: ChangeMark;
+  /** The measured change with its confidence interval. Only a comparison of two locks has this column. */
+  readonly interval?: string;
+  /** How far a regression is beyond its limit, such as "Change +1, limit +0.5". */
+  readonly excess?: string | undefined;
+  /** The value of `--accept` that allows a regression. */
+  readonly accept?: string;
 }
 
-function markOf([, , , mark, place]: ChangeRow): Cell {
-  if (mark === 'higher' && place !== undefined) return { ...marks.higher, text: `higher: ${place}` };
-  return mark === 'worse' && place !== undefined ? { ...marks.worse, text: `✗ ${place}` } : marks[mark];
+export interface ChangeGroup {
+  readonly heading: string;
+  readonly rows: readonly ChangeRow[];
+  /** Default: derived from the marks of the rows */
+  readonly result?: Cell;
+}
+
+export const notChecked: Cell = { text: 'not checked' };
+
+export const countMarked = (rows: readonly ChangeRow[], ...wanted: ChangeMark[]): number =>
+  rows.filter(({ mark }) => wanted.includes(mark)).length;
+
+/** Returns a group without values. Its only row gives the reason. */
+export function emptyGroup(heading: string, result: 'skipped' | 'inconclusive', reason: string): ChangeGroup {
+  const rows = [{ label: `(${reason})`, before: '', now: '', mark: 'same' } as const];
+  return { heading, rows, result: result === 'skipped' ? { text: result } : marks.inconclusive };
+}
+
+function resultOf(rows: readonly ChangeRow[]): Cell {
+  const bugs = countMarked(rows, 'newBug');
+  const regressions = countMarked(rows, 'worse');
+  const accepted = countMarked(rows, 'accepted', 'repair');
+  const warnings = countMarked(rows, 'warning');
+  const inconclusive = countMarked(rows, 'inconclusive');
+  if (bugs > 0) return { text: countOf(bugs, 'new bug'), level: 'violation' };
+  if (regressions > 0) return { text: countOf(regressions, 'regression'), level: 'violation' };
+  if (inconclusive === rows.length) return marks.inconclusive;
+  if (inconclusive > 0) return { text: 'partly inconclusive', level: 'warning' };
+  if (warnings > 0) return { text: countOf(warnings, 'warning'), level: 'warning' };
+  if (accepted > 0) return { text: countOf(accepted, 'accepted regression') };
+  return countMarked(rows, 'unknown') === rows.length ? marks.unknown : { text: 'no regression', isGood: true };
+}
+
+function remarkOf({ mark, excess, accept }: ChangeRow): string {
+  if (mark !== 'worse') return '';
+  const parts = [
+    ...(excess === undefined ? [] : [`${excess}.`]),
+    ...(accept === undefined ? [] : [`To allow it: --accept ${accept}`]),
+  ];
+  return parts.join(' ');
 }
 
 /** @param oldTitle Null if there is no old version. */
 export function changeTable(
   oldTitle: string | null,
   newTitle: string,
-  rows: readonly ChangeRow[],
-  remarks: readonly string[],
+  groups: readonly ChangeGroup[],
+  remarks: readonly string[] = [],
 ): Table {
-  return {
-    kind: 'table',
-    label: '',
-    rows: rows.map(([label, , , mark]) => ({ label, ...(changeMarks.includes(mark) && { hasChanged: true }) })),
-    columns: [
-      ...(oldTitle === null ? [] : [{ title: oldTitle, cells: rows.map(([, text]) => ({ text })) }]),
-      { title: newTitle, cells: rows.map(([, , text]) => ({ text })) },
-      ...(rows.every(([, , , mark]) => mark === 'same') ? [] : [{ title: '', cells: rows.map(markOf) }]),
-    ],
-    remarks,
-  };
+  const all = groups.flatMap(({ rows }) => rows);
+  const columns: Column[] = [];
+  if (oldTitle !== null) columns.push({ title: oldTitle, cells: all.map(({ before }) => ({ text: before })) });
+  columns.push({ title: newTitle, cells: all.map(({ now }) => ({ text: now })) });
+  if (all.some(({ interval }) => interval !== undefined))
+    columns.push({ title: 'change [95 % CI]', cells: all.map(({ interval = '' }) => ({ text: interval })) });
+  if (countMarked(all, 'same') < all.length) columns.push({ title: '', cells: all.map(({ mark }) => marks[mark]) });
+  const rowsOf = ({ heading, rows, result = resultOf(rows) }: ChangeGroup): Table['rows'] =>
+    rows.map((row) => {
+      const remark = remarkOf(row);
+      return {
+        label: row.label,
+        heading,
+        headingResult: result,
+        hasChanged: row.mark !== 'same' && row.mark !== 'unknown',
+        ...(remark !== '' && { remark: `  ${remark}`, about: remark }),
+      };
+    });
+  return { kind: 'table', label: '', rows: groups.flatMap(rowsOf), columns, remarks };
 }
 
-export function acceptSentence(values: readonly string[]): string {
-  return `If you want this, add --accept ${values.join()}`;
+/** Formats a count that may be an average, such as `2`, `3.3` or `4,570`. */
+export function shortNumber(value: number): string {
+  return value >= 100 ? formatNumber(value) : String(Number(value.toPrecision(2)));
 }
 
-/** Adds a full stop, except after a value that the user will copy. */
-export function endSentence(text: string): string {
-  return /add --accept \S+$/.test(text) ? text : withFullStop(text);
+function increaseText(increase: number, unit: MetricUnit): string {
+  if (unit === 'ratio') return `+${shortNumber(100 * increase)} points`;
+  return `+${unit === 'number' ? shortNumber(increase) : formatFigure(increase, unit)}`;
+}
+
+/** Returns the lowest value that counts as a rise from `before`. It mirrors `isRise`. */
+export function risesFrom({ times, by }: Pick<CostKind, 'times' | 'by'>, before: number): number {
+  return Math.max(times * before, before + by);
+}
+
+/** Returns the lowest value that fails a comparison. A size in `--accept` raises it. */
+export function limitOf(name: string, kind: CostKind, before: number, accepted: readonly string[]): number {
+  return Math.max(risesFrom(kind, before), acceptedLimit(accepted, name, kind));
+}
+
+/** Returns text such as "Change +1, limit +0.5". Both numbers are relative to `before`. */
+export function excessText(before: number, now: number, limit: number, unit: MetricUnit, noun = 'limit'): string {
+  return `Change ${increaseText(now - before, unit)}, ${noun} ${increaseText(limit - before, unit)}`;
 }

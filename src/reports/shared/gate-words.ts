@@ -1,42 +1,91 @@
-/** Puts the answer of a comparison into words, and into every format. */
+/** Turns the answer of a comparison into its first line, and adds it to the formats that programs read. */
 import type { GateAnswer } from '../../contract/gate-answer.js';
-import type { Page, TestCase } from './page.js';
-import { inWords } from './text.js';
+import { growthKinds } from '../../contract/growth.js';
+import { exitCodes } from '../../contract/index.js';
+import type { Block, Page, TestCase } from './page.js';
+import { statusLine, statusOf, type Status, type StatusParts } from './status.js';
 
-function gapTexts({ notDecided, leftOut }: GateAnswer): readonly string[] {
-  const lists = Object.entries({ 'Not decided': notDecided, 'Left out': leftOut });
-  return lists.flatMap(([title, parts]) => (parts.length === 0 ? [] : `${title}: ${inWords(parts)}`));
+/** The labels for the parts of a `GateAnswer`, whose names are fixed by JSON and CSV. Others keep their names. */
+const partLabels: ReadonlyMap<string, string> = new Map([
+  ['mistakes', 'bug check'],
+  ['speed', 'performance'],
+  ['costs in virtual time', 'simulated metrics'],
+  ['cost.longWaitHandoff', 'long-wait handoff'],
+  ['cost.splitVote', 'split-vote recovery'],
+  ['growth', 'scaling'],
+  ['probes', 'real-server probes'],
+  ['jobs at once', 'keys locked in parallel'],
+  ['CPU time', 'client CPU'],
+  ['real time', 'throughput'],
+  ['real time with free keys', 'uncontended throughput'],
+  ['real time with contended keys', 'contended throughput'],
+  ['holds', 'hold times'],
+  ['some orders', 'some interleavings'],
+  ['the round trips of the acquire alone', 'round trips per acquire'],
+  ['times', 'timing'],
+]);
+
+/** More scaling metrics than this are counted instead of named. */
+const mostScalingNames = 2;
+
+function labelsOf(parts: readonly string[], ownLabels?: ReadonlyMap<string, string>): readonly string[] {
+  const scaling = parts.filter((part) => Object.hasOwn(growthKinds, part));
+  const counted = scaling.length > mostScalingNames ? scaling : [];
+  return [
+    ...parts
+      .filter((part) => !counted.includes(part))
+      .map((part) => ownLabels?.get(part) ?? partLabels.get(part) ?? part),
+    ...(counted.length === 0 ? [] : [`${counted.length} scaling metrics`]),
+  ];
 }
 
-/**
- * Returns the first line for a version that is not worse.
- * @param why The one reason for all that was not decided, if there is one.
- */
-export function gateSentence(answer: GateAnswer, subject: string, other: string, why: string | null): string {
-  const { verdict, compared } = answer;
-  if (verdict === 'no worse')
-    return [`${subject} is no worse than ${other} in ${inWords(compared)}`, ...gapTexts(answer)].join('. ');
-  const lead = `${subject} was not compared with ${other}${compared.length > 0 ? ' in full' : ''}${why === null ? '' : `, because ${why}`}`;
-  return [lead, ...gapTexts(answer), ...(compared.length > 0 ? [`Passed: ${inWords(compared)}`] : [])].join('. ');
+export interface GateParts extends Pick<StatusParts, 'exitCode' | 'subject' | 'result' | 'counts' | 'remarks'> {
+  /** Labels for the parts that only this comparison has. */
+  readonly labels?: ReadonlyMap<string, string>;
+}
+
+function resultOf({ verdict, compared }: GateAnswer, exitCode: number): string | undefined {
+  if (verdict === 'worse') return undefined;
+  if (exitCode >= exitCodes.interrupted) return 'interrupted';
+  if (compared.length === 0) return 'nothing was compared';
+  if (exitCode === exitCodes.ok) return verdict === 'no worse' ? 'no regression' : 'no regression in what was compared';
+  return exitCode === exitCodes.invalid ? 'the comparison is incomplete' : undefined;
+}
+
+export function gateStatus(answer: GateAnswer, { labels, ...parts }: GateParts): Status {
+  return statusOf({
+    ...parts,
+    result: parts.result ?? resultOf(answer, parts.exitCode),
+    isConclusive: answer.compared.length > 0,
+    skipped: labelsOf(answer.leftOut, labels),
+    inconclusive: labelsOf(answer.notDecided, labels),
+  });
+}
+
+/** Returns the text of a comparison without its table, for CI servers. */
+export function summaryText(status: Status, sentences: readonly string[], blocks: readonly Block[]): string {
+  const lines = blocks.flatMap((block) => {
+    if (block.kind === 'diagnostic') return `${block.label} ${block.name}: ${block.summary}`;
+    if (block.kind !== 'lines') return [];
+    return block.lines.map(({ label, text, code }) => [`${label}:`, text, code].filter(Boolean).join(' '));
+  });
+  return [statusLine(status), ...sentences, ...lines].join('\n');
 }
 
 /** @param position Where the answer's columns go in the CSV. Default: at the end */
 export function withGateAnswer(page: Page, answer: GateAnswer, position = page.csvTable.columns.length): Page {
   const { verdict, notDecided, leftOut } = answer;
-  const gaps = gapTexts(answer).join('. ');
-  const isTold =
-    gaps === '' || page.answer.slice(0, page.isForReview ? 1 : Infinity).some((text) => text.includes(gaps));
   const fields = { answer: verdict, notDecided: notDecided.join('; '), leftOut: leftOut.join('; ') };
   const skipped: TestCase[] =
-    verdict === 'not compared' ? [{ name: verdict, group: 'answer', outcome: 'skipped', message: gaps }] : [];
+    verdict === 'not compared'
+      ? [{ name: verdict, group: 'answer', outcome: 'skipped', message: page.status?.text ?? '' }]
+      : [];
   const { columns, rows } = page.csvTable;
   return {
     ...page,
     ...(page.outcome === 'passed' && verdict === 'not compared' && { outcome: 'undecided' }),
-    gaps: [...(isTold ? [] : [`${gaps}.`]), ...(page.gaps ?? [])],
     suites: page.suites.map((suite) => ({
       ...suite,
-      summary: suite.summary.includes(gaps) ? suite.summary : `${suite.summary}\n${gaps}.`,
       properties: { ...fields, ...suite.properties },
       // A report must not look complete to a CI server that shows only the cases.
       cases: suite.cases.every(({ outcome }) => outcome === 'passed') ? [...suite.cases, ...skipped] : suite.cases,

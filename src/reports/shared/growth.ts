@@ -1,6 +1,7 @@
-/** Describes how a cost of a lock grows, and why. */
+/** Describes how a cost of a lock scales with keys, waiters or latency, and why. */
 import {
   growthKinds,
+  largeSizes,
   type Growth,
   type GrowthCause,
   type GrowthFigure,
@@ -18,23 +19,49 @@ export function growthValue(name: GrowthName, value: number): string {
 export const largeText = ({ name, large, isAtLeast }: GrowthFigure): string =>
   `${isAtLeast ? 'over ' : ''}${growthValue(name, large)}`;
 
-const sendsCommands = (value: string): string => `each job sends ${value} commands`;
+function conditionOf(name: GrowthName): string {
+  if (name === 'growth.lateWaiter.idle') return `if a reply to a waiter is ${largeSizes.lateMs}ms late`;
+  return growthKinds[name].condition;
+}
+
+/** Row labels, short enough for a table of 80 columns. */
+export const growthLabels: Readonly<Record<GrowthName, string>> = {
+  'growth.keys.commands': `commands, ${formatCount(largeSizes.keys)} other keys`,
+  'growth.keys.serverTime': `server time, ${formatCount(largeSizes.keys)} other keys`,
+  'growth.names.keys': `keys left by ${formatCount(largeSizes.names)} lock names`,
+  'growth.names.counters': `counters left by ${formatCount(largeSizes.names)} lock names`,
+  'growth.names.scripts': `scripts cached for ${formatCount(largeSizes.names)} lock names`,
+  'growth.names.heap': `heap growth per ${formatCount(largeSizes.names)} lock names`,
+  'growth.waiters.commands': `commands, ${largeSizes.waiters} waiting processes`,
+  'growth.waiters.idle': `handoff, ${largeSizes.waiters} waiting processes`,
+  'growth.localWaiters.commands': `commands, ${largeSizes.waiters} waiters in one process`,
+  'growth.localWaiters.idle': `handoff, ${largeSizes.waiters} waiters in one process`,
+  'growth.lateWaiter.idle': `handoff, one reply ${largeSizes.lateMs}ms late`,
+  'growth.slowServer.acquire': `acquire, one server ${largeSizes.slowMs}ms away`,
+  'growth.slowServer.release': `release, one server ${largeSizes.slowMs}ms away`,
+  'growth.quitters.wait': `wait after ${largeSizes.quitters} waiters gave up`,
+  'growth.longJob.commands': `commands/s during a ${largeSizes.jobMs / 1000}s job`,
+  'growth.released.commands': `commands/s after ${largeSizes.releases} releases`,
+  'growth.abandoned.commands': `commands/s after ${largeSizes.quitters} waiters gave up`,
+};
+
+const sendsCommands = (value: string): string => `each acquire + release sends ${value} commands`;
 const goesOnSending = (value: string): string => `their process still sends ${value} commands per second`;
-const staysFree = (value: string): string => `the lock stays free for ${value}`;
+const isIdle = (value: string): string => `the lock is idle for ${value}`;
 
 const effects: Readonly<Record<GrowthName, (value: string) => string>> = {
   'growth.keys.commands': sendsCommands,
-  'growth.keys.serverTime': (value) => `each job keeps the server busy for ${value}`,
-  'growth.names.keys': (value) => `${value} keys or entries stay for good`,
-  'growth.names.counters': (value) => `${value} counters stay for good`,
-  'growth.names.scripts': (value) => `the server has got ${value} scripts`,
-  'growth.names.heap': (value) => `the heap of the client has grown by ${value}`,
+  'growth.keys.serverTime': (value) => `each acquire + release keeps the server busy for ${value}`,
+  'growth.names.keys': (value) => `${value} keys or entries remain permanently`,
+  'growth.names.counters': (value) => `${value} counters remain permanently`,
+  'growth.names.scripts': (value) => `the server has cached ${value} scripts`,
+  'growth.names.heap': (value) => `the client's heap has grown by ${value}`,
   'growth.waiters.commands': sendsCommands,
-  'growth.waiters.idle': (value) => `${staysFree(value)} after each job`,
+  'growth.waiters.idle': (value) => `${isIdle(value)} after each release`,
   'growth.localWaiters.commands': sendsCommands,
-  'growth.localWaiters.idle': (value) => `${staysFree(value)} after each job`,
+  'growth.localWaiters.idle': (value) => `${isIdle(value)} after each release`,
   'growth.lateWaiter.idle': (value) => `that waiter misses the release, and waits ${value}`,
-  'growth.slowServer.acquire': (value) => `a free lock takes ${value}`,
+  'growth.slowServer.acquire': (value) => `an uncontended acquire takes ${value}`,
   'growth.slowServer.release': (value) => `a release takes ${value}`,
   'growth.quitters.wait': (value) => `the next client waits ${value}`,
   'growth.longJob.commands': (value) => `the holder sends ${value} commands per second`,
@@ -42,18 +69,18 @@ const effects: Readonly<Record<GrowthName, (value: string) => string>> = {
   'growth.abandoned.commands': goesOnSending,
 };
 
-function causeText({ how, origin, command, keys = [] }: GrowthCause): string {
+export function growthCauseText({ how, origin, command, keys = [] }: GrowthCause): string {
   const who = origin === null ? 'the lock' : originText(origin);
   const withCommand = command === undefined ? '' : ` with ${command}`;
   return {
     sends: `${who} sends ${command}`,
-    awaits: `${who} waits for the answer of that server to ${command}`,
+    awaits: `${who} waits for that server's reply to ${command}`,
     blocks: `other commands wait on one connection behind the ${command} of ${who}`,
-    sleeps: `a waiter sleeps after the ${command} of ${who}, while the lock is free`,
+    sleeps: `a waiter sleeps after the ${command} of ${who}, although nobody holds the lock`,
     leaves: `${who} leaves ${keys.join(', ')} behind${withCommand}`,
     fills: `${who} adds entries to ${keys.join(', ')}${withCommand}`,
     loads: `${who} sends a new script with each ${command}`,
-    allocates: `the function at ${who} allocates memory that stays`,
+    allocates: `the function at ${who} allocates memory that is never freed`,
   }[how];
 }
 
@@ -67,8 +94,8 @@ export function growthText(figure: GrowthFigure, usual = figure.small): string {
     grows && followedUpTo !== undefined
       ? `, and still grows when the test ends at ${formatCount(followedUpTo)} names`
       : '';
-  const text = `${growthKinds[name].condition}, ${effects[name](largeText(figure))} instead of ${growthValue(name, usual)}${limit}`;
-  return cause === undefined ? text : `${text}, because ${causeText(cause)}`;
+  const text = `${conditionOf(name)}, ${effects[name](largeText(figure))} instead of ${growthValue(name, usual)}${limit}`;
+  return cause === undefined ? text : `${text}, because ${growthCauseText(cause)}`;
 }
 
 /** Returns the figure that is farthest beyond its limit. A note comes last. */

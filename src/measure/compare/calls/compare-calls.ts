@@ -82,6 +82,16 @@ async function testWorkTree(
   return { mistakes, changed, isComplete: undecided.length === 0 };
 }
 
+/** Says which part of a bug is new, if the baseline has a similar one. */
+function withNewHarms(bug: LockFinding, harms: readonly string[]): LockFinding {
+  const text = `The old version has a similar bug, but it did not affect ${harms.join(', ')}`;
+  const explanation = bug.explanation && {
+    ...bug.explanation,
+    note: [bug.explanation.note, text].filter(Boolean).join('. '),
+  };
+  return { ...bug, text: `${bug.text}. New is the harm to ${harms.join(', ')}`, ...(explanation && { explanation }) };
+}
+
 /** Searches the baseline only for the calls that have a mistake or a regression in the work tree. */
 async function testBaseline(player: Player, request: CallsRequest, now: Searched, found: Found): Promise<void> {
   const baseline = await countCosts(player, folderInRevision(request.file) ?? '');
@@ -115,9 +125,7 @@ async function testBaseline(player: Player, request: CallsRequest, now: Searched
     const age = ageOf(mistake, old, { ...now, mistakes: now.mistakes.filter((one) => isOfCalls(one, mistake.calls!)) });
     const added = mistake.harms?.filter((one) => !harmsLike(mistake, old.mistakes).includes(one));
     const isBesideOld = age === 'new' && added !== undefined && added.length < mistake.harms!.length;
-    byAge[age].push(
-      isBesideOld ? { ...mistake, text: `${mistake.text}. New is the harm to ${added.join(', ')}` } : mistake,
-    );
+    byAge[age].push(isBesideOld ? withNewHarms(mistake, added) : mistake);
   }
   const regressions: Regression[] = [];
   for (const one of regressionsOf(baseline, found.candidate)) {
@@ -245,7 +253,7 @@ export async function compareCalls(
     });
     return null;
   };
-  observer.phase(`${facts.strategy}: counting costs${facts.isIdentical ? '' : ' and looking for mistakes'}`);
+  observer.phase(`${facts.strategy}: counting costs${facts.isIdentical ? '' : ' and looking for bugs'}`);
   const now = await withPlayer(requestOf(plan.candidate), (player, request) =>
     testWorkTree(player, request, plan, found).catch(giveUp),
   ).catch(giveUp);

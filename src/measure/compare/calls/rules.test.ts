@@ -2,7 +2,6 @@ import { expect, it } from 'vitest';
 import { loadSqlParser } from '../../../base/sql/parse-sql.js';
 import type { LockFinding } from '../../../contract/index.js';
 import type { Trip } from '../../../judge/calls/record.js';
-import { regressionText } from '../../../reports/comparison/calls-page.js';
 import type { CallCosts, Hold } from './document.js';
 import { ageOf, type Searched } from './mistake-age.js';
 import { regressionsOf } from './regressions.js';
@@ -53,10 +52,10 @@ it.each<[Parameters<typeof callWith>[0], Parameters<typeof callWith>[0], string]
   ).toBe(costs);
 });
 
-it('a longer hold is told with its cause and its price', () => {
+it('a longer hold has the repeated request as its cause', () => {
   const requests = [{ text: 'select items', count: 20, place: { file: 'app.mjs', line: 15 } }];
-  expect(regressionsOf([callWith({})], [callWith({ roundTrips: 24, requests })]).map(regressionText)).toEqual([
-    'pay holds account:* for 24 round trips instead of 4, because app.mjs:15 sends "select items" 20 times. With 1 ms for a round trip, one such lock allows 40 calls per second instead of 200',
+  expect(regressionsOf([callWith({})], [callWith({ roundTrips: 24, requests })])).toMatchObject([
+    { cost: 'cost.hold', cause: requests[0] },
   ]);
 });
 

@@ -79,7 +79,7 @@ async function probeAt(setups: Pair<RealSetup>, plan: ProbePlan): Promise<Probed
   const allowance = allowanceOf(exact, accepted, probes) ?? 1;
   const hasFailed = probes.some(isFailure);
   if (!plan.judgesTime || isProgram(plan) || hasFailed || allowance === Infinity) return counted;
-  plan.onPhase('measuring the CPU time of the client');
+  plan.onPhase('measuring client CPU time');
   return { ...counted, cpu: { ...(await cpuChange(setups, allowance)), isAccepted: accepted.includes(realTimeName) } };
 }
 
@@ -87,7 +87,7 @@ export async function runProbes(plan: ProbePlan): Promise<Probed> {
   const { versions, servers, signal } = plan;
   const names = probesFor(plan).flatMap((probe) => probe.names);
   if (names.length === 0) return {};
-  plan.onPhase('probing both versions at a real server');
+  plan.onPhase('probing both versions on a real server');
   const atServers = (strategy: StrategyPlan, use: (setup: RealSetup) => Promise<Probed>): Promise<Probed> =>
     withOwnServers({ ...strategy, topology: topologyWithoutFaults(strategy) }, servers, (setup) =>
       use({ ...setup, signal }),

@@ -73,7 +73,7 @@ export function jobsVerdictOf(counts: readonly Pair<number>[]): JobsAtOnce['verd
 }
 
 const cpuNote = { times: 1.2, by: 5 };
-const cpuFailure = { times: 2, by: 20 };
+export const cpuFailure = { times: 2, by: 20 };
 
 /**
  * Returns the verdict on which all measurements of the CPU time agree.

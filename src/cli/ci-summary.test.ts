@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest';
+import { concludeSteps, type StepResult } from './ci-summary.js';
+
+const steps = [{ title: 'a' }, { title: 'b' }, { title: 'c' }];
+const linesOf = (results: readonly StepResult[]): string[] => concludeSteps(steps, results).text.trim().split('\n');
+
+it.each([
+  [[0, 0, 0], 0, ['PASS', 'PASS', 'PASS', 'PASS']],
+  [[4, 0, 0], 4, ['FAIL', 'FAIL', 'PASS', 'PASS']],
+  [[0, 6, 4], 6, ['INCONCLUSIVE', 'PASS', 'INCONCLUSIVE', 'FAIL']],
+  [[3, 5, 6], 5, ['FAIL', 'INCONCLUSIVE', 'FAIL', 'INCONCLUSIVE']],
+  [[1, 2, 143], 143, ['INCONCLUSIVE', 'INCONCLUSIVE', 'INCONCLUSIVE', 'INCONCLUSIVE']],
+  [[5, 130], 130, ['INCONCLUSIVE', 'FAIL', 'INCONCLUSIVE', 'SKIPPED']],
+])('steps with the exit codes %j end with %i', (codes, expected, verdicts) => {
+  const results = codes.map((exitCode) => ({ exitCode }));
+  expect(concludeSteps(steps, results).exitCode).toBe(expected);
+  const lines = linesOf(results);
+  expect(lines.map((line) => line.trim().split(' ')[0])).toEqual(verdicts);
+  for (const [at, code] of codes.entries()) expect(lines[at + 1].includes(`(exit ${code}: `)).toBe(code !== 0);
+});
+
+const nothingCompared: StepResult = {
+  exitCode: 0,
+  report: { outcome: 'undecided', status: { verdict: 'INCONCLUSIVE (exit 0)', text: 'nothing was compared' } },
+};
+
+it('does not count a step that compared nothing as passed', () => {
+  const partly: StepResult = {
+    exitCode: 0,
+    report: { outcome: 'undecided', status: { verdict: 'PASS', text: 'lock' } },
+  };
+  expect(linesOf([{ exitCode: 0 }, nothingCompared, partly])).toEqual([
+    'PASS  lockbench ci: 2 of 3 steps passed. Inconclusive: b, parts of c.',
+    '  PASS                   a',
+    '  INCONCLUSIVE (exit 0)  b: nothing was compared',
+    '  PASS                   c: lock',
+  ]);
+});
+
+it('does not pass if no step has a result', () => {
+  const benchmark: StepResult = { exitCode: 0, report: { outcome: 'undecided' } };
+  expect(linesOf([nothingCompared, benchmark, benchmark])[0]).toMatch(
+    /^INCONCLUSIVE \(exit 0\) .* 0 of 3 steps passed/,
+  );
+});

@@ -1,0 +1,152 @@
+/** The first line and the table for a comparison of two locks, and for a calibration. */
+import { formatCount, formatNumber } from '../../base/units.js';
+import type { CostName } from '../../contract/index.js';
+import { calibrationOf } from '../../measure/compare/calibration.js';
+import { verdictOf } from '../../measure/compare/cost-changes.js';
+import type { CompareDocument } from '../../measure/compare/document.js';
+import type { Metric } from '../../measure/compare/judge.js';
+import { contended, sides } from '../../measure/compare/plan.js';
+import {
+  changeTable,
+  notChecked,
+  notCounted,
+  type ChangeGroup,
+  type ChangeMark,
+  type ChangeRow,
+} from '../shared/changes.js';
+import type { Cell, Table } from '../shared/page.js';
+import { statusOf, type Status } from '../shared/status.js';
+import { worseRemarks } from './metric-change.js';
+import { changeText, figureText, labelOf, metricTitles, timedExcessText, warningTexts } from './words.js';
+
+/** Returns text such as `redlock against single`, or `single against itself`. */
+export function titleOf(document: CompareDocument): string {
+  if (document.kind === 'calibrate') return `${document.plan.baseline.label} against itself`;
+  return `${labelOf(document, 'candidate')} against ${labelOf(document, 'baseline')}`;
+}
+
+/** Returns whether this metric fails the comparison: it regressed, and the confirmation run agrees. */
+export function isProven({ verdict, confirmation }: CompareDocument, { name, gated, verdict: own }: Metric): boolean {
+  if (!gated || verdict !== 'regression' || own !== 'regression') return false;
+  const together = confirmation?.metrics.find((one) => one.name === name);
+  return together === undefined || together.verdict === 'regression';
+}
+
+function markOf(document: CompareDocument, metric: Metric): ChangeMark {
+  if (document.kind === 'calibrate' || !metric.gated) return 'same';
+  if (isProven(document, metric)) return 'worse';
+  if (document.verdict === 'invalid') return 'inconclusive';
+  if (metric.verdict === 'improvement') return 'better';
+  return metric.verdict === 'equivalent' ? 'same' : 'inconclusive';
+}
+
+function metricRow(document: CompareDocument, metric: Metric): ChangeRow {
+  const cycleLabels: Partial<Record<Metric['name'], string>> = { cycleP50: 'cycle p50', cycleP99: 'cycle p99' };
+  return {
+    label: cycleLabels[metric.name] ?? metricTitles[metric.name],
+    before: figureText(metric, metric.baseline),
+    now: figureText(metric, metric.candidate),
+    interval: changeText(metric),
+    mark: markOf(document, metric),
+    excess: timedExcessText(metric),
+  };
+}
+
+const gatedRows = (document: CompareDocument): readonly ChangeRow[] =>
+  document.metrics.filter(({ gated }) => gated).map((one) => metricRow(document, one));
+
+export function countRows({ exact, plan }: CompareDocument): readonly ChangeRow[] {
+  const row = (label: string, cost: CostName | null, field: 'commandsPerGrant' | 'roundTripsPerGrant'): ChangeRow => {
+    // In results from older lockbench versions, 0 means "not counted".
+    const [before, now] = sides.map((side) => exact[side][field] || null);
+    const figure = (count: number | null): string => (count === null ? notCounted : formatNumber(count));
+    const verdict = exact.comparable && cost !== null ? verdictOf(cost, before, now) : 'unknown';
+    return { label, before: figure(before), now: figure(now), mark: verdict === 'worse' ? 'warning' : verdict };
+  };
+  // For a user's own client, lockbench sees only socket writes, which can differ from round trips.
+  const hasOwnClient = sides.some((side) => plan[side].file !== null && plan[side].client === null);
+  return [
+    row('commands per cycle', 'cost.commands', 'commandsPerGrant'),
+    hasOwnClient
+      ? row('socket writes per cycle', null, 'roundTripsPerGrant')
+      : row('round trips per cycle', 'cost.roundTrips', 'roundTripsPerGrant'),
+  ];
+}
+
+function exclusionResult({ exact: { candidate } }: CompareDocument): Cell {
+  if (candidate.violations > 0) return { text: 'VIOLATED', level: 'violation' };
+  return candidate.checked === 0 ? { text: 'inconclusive', level: 'warning' } : { text: 'none seen', isGood: true };
+}
+
+function exclusionGroups(document: CompareDocument): readonly ChangeGroup[] {
+  const { exact, plan } = document;
+  if (!contended(plan) && exact.candidate.violations === 0) return [];
+  const [before, now] = sides.map((side) => exact[side]);
+  const rows: readonly ChangeRow[] = [
+    {
+      label: 'two holders',
+      before: before.checked + before.violations === 0 ? '-' : formatCount(before.violations),
+      now: now.checked + now.violations === 0 ? '-' : formatCount(now.violations),
+      mark: 'same',
+    },
+    { label: 'acquires checked', before: formatCount(before.checked), now: formatCount(now.checked), mark: 'same' },
+  ];
+  return [{ heading: 'Mutual exclusion violations', rows, result: exclusionResult(document) }];
+}
+
+function timedResult({ kind, verdict }: CompareDocument): Pick<ChangeGroup, 'result'> {
+  if (verdict === 'invalid') return { result: { text: 'inconclusive', level: 'warning' } };
+  if (kind === 'calibrate') return { result: { text: 'noise only' } };
+  return verdict === 'inconclusive' ? { result: { text: 'inconclusive', level: 'warning' } } : {};
+}
+
+export function twoLocksTable(document: CompareDocument): Table {
+  const { metrics, exact } = document;
+  const others = metrics.filter(({ gated }) => !gated).map((one) => metricRow(document, one));
+  const remarks = ['cycle: one acquire + release. CI: confidence interval of the change.'];
+  if (metrics.some(({ change }) => change === null)) remarks.push('-: too few samples. A larger --budget gives more.');
+  if (!exact.comparable) remarks.push('Counts are not compared under contention, because retries make them random.');
+  const groups = [
+    ...exclusionGroups(document),
+    { heading: 'Timed on this machine', rows: gatedRows(document), ...timedResult(document) },
+    { heading: 'For information', rows: [...others, ...countRows(document)], result: notChecked },
+  ];
+  return changeTable('baseline', 'candidate', groups, remarks);
+}
+
+function resultOf(document: CompareDocument): string {
+  const { verdict, partial, kind, exact } = document;
+  if (exact.candidate.violations > 0) return 'two clients held the lock at the same time';
+  if (partial) return 'interrupted';
+  if (kind === 'calibrate') return calibrationOf(document) === null ? 'not calibrated' : 'this machine is calibrated';
+  const results = {
+    regression: 'slower',
+    improvement: 'faster',
+    equivalent: 'no regression',
+    inconclusive: 'too noisy to tell which is faster',
+    invalid: 'no valid measurement',
+  } as const;
+  return results[verdict];
+}
+
+export function twoLocksStatus(document: CompareDocument): Status {
+  const { exitCode, verdict, kind, metrics, exact, plan, inconclusiveFails } = document;
+  const common = { exitCode, subject: titleOf(document), result: resultOf(document) };
+  const warning = warningTexts(document).length;
+  if (kind === 'calibrate')
+    return statusOf({ ...common, counts: { warning }, isConclusive: calibrationOf(document) !== null });
+  const inconclusive = gatedRows(document).flatMap(({ label, mark }) => (mark === 'inconclusive' ? label : []));
+  if (contended(plan) && exact.candidate.checked + exact.candidate.violations === 0)
+    inconclusive.push('mutual exclusion');
+  const remarks = [...worseRemarks(countRows(document))];
+  if (exact.baseline.violations > 0) remarks.push('The baseline violated mutual exclusion');
+  if (verdict === 'inconclusive' && inconclusiveFails) remarks.push('--inconclusive fail makes this a failure');
+  return statusOf({
+    ...common,
+    isConclusive: verdict !== 'inconclusive',
+    counts: { regression: metrics.filter((one) => isProven(document, one)).length, warning },
+    skipped: contended(plan) ? [] : ['mutual exclusion (add --keys 1)'],
+    inconclusive,
+    remarks,
+  });
+}
