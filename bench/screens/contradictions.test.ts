@@ -69,14 +69,14 @@ it('finds a false sentence', () => {
 });
 
 it.each([
-  ['single waited far longer during the fault.', slow],
+  ['single slowed down during the fault', slow],
   ['single 4.00s 300us failing', failing],
   ['single no recovery 300us ≥2.00s 80.0 %', stuck],
-  ['1 key): 0, but 50.0 % of the requests failed', { ...failing, ...noErrors }],
+  ['1 key): 0, but 50.0 % of requests failed', { ...failing, ...noErrors }],
   ['and was already behind before the fault', { ...unharmed, ...overloaded }],
 ])('says "%s"', (words, changes) => expect(textOf(changes)).toContain(words));
 
-it('a ramp whose last requests never ended has no final p90', () => {
+it('a ramp whose last requests never finished has no final p90', () => {
   const waitsUs = [300, 300, 300, 4e6, 5e6, 2e6];
   const points = series([800, 800, 800, 800, 0, 0]).map((point, at) => ({
     ...point,
@@ -85,7 +85,7 @@ it('a ramp whose last requests never ended has no final p90', () => {
     planned: { ...requests(0, 800 - point.grants), minUs: 1, meanUs: waitsUs[at], maxUs: waitsUs[at], backlog: 0 },
   }));
   expect(answerOf(resultOf({ series: points, load: { ...rate, rampToHz: 600 } })).join()).toContain(
-    'to at least 5.00s, and 1,600 requests never ended',
+    'to at least 5.00s, and 1,600 requests never finished',
   );
 });
 

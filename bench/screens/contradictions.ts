@@ -31,20 +31,22 @@ function isSaid({ run, text }: Reading, words: string): boolean {
 const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
   'the table shows the outage': ({ run, cells }) => {
     const outage = longestOutage(run);
-    if (outage === null) return ['none', 'not decided', undefined].includes(cells['outage']);
+    if (outage === null) return ['none', 'inconclusive', undefined].includes(cells['outage']);
     return cells['outage'] === (outage.untilMs === null ? 'no recovery' : formatMs(outage.ms));
   },
   '"had an outage" is true': (reading) => !isSaid(reading, 'had an outage') || longestOutage(reading.run) !== null,
   '"did not recover" is true': (reading) =>
     !isSaid(reading, 'did not recover') || longestOutage(reading.run)?.untilMs === null,
   'a lock that did not recover gets a sentence': ({ run, text }) =>
-    run.faults.length === 0 || longestOutage(run)?.untilMs !== null || /did not recover|the check/.test(text),
+    run.faults.length === 0 ||
+    longestOutage(run)?.untilMs !== null ||
+    /did not recover|failed the \S+ check/.test(text),
   'the table shows the failed requests': ({ run, cells }) => {
     const percent = 100 * (failedShare(run) ?? 0);
     return Math.abs((parseFloat(cells['failed'] ?? '') || 0) - percent) <= 0.05 * percent;
   },
   'a median of failures is no speed': ({ run, cells }) =>
-    (run.faults.at(0)?.failedShare?.during ?? 0) < 0.5 || !/\d/.test(cells['during'] ?? ''),
+    (run.faults.at(0)?.failedShare?.during ?? 0) < 0.5 || !/\d/.test(cells['during fault'] ?? ''),
   'an unfinished wait is a lower bound': ({ run, cells }) =>
     (run.waitUs.atLeast ?? []).every((name) => !/^\d/.test(cells[name] ?? '')),
   'added requests are named': ({ run, text }) => !run.unsent?.count || text.includes('would have sent'),
@@ -66,7 +68,7 @@ function layoutRules({ runs }: Result, screen: string): Readonly<Record<string, 
   const sentence = conclusion.replaceAll('\n', ' ');
   const broken = runs.filter((run) => !runsWithoutLock(run) && run.verdicts.some(isViolation));
   const leading = broken.length > 0 ? broken : runs.filter((run) => invalidity(run).length > 0);
-  const namesProblem = broken.length > 0 || /not valid|reached/.test(sentence);
+  const namesProblem = broken.length > 0 || /inconclusive|reached/.test(sentence);
   return {
     'the columns never change': /throughput +mean +p50 +p90 +p99 +max +failed +violations\n/.test(screen),
     'a violation or an invalid run leads':

@@ -45,7 +45,7 @@ const rules: Readonly<Record<string, (formats: Formats) => boolean>> = {
   'the terminal and the CSV agree on recovery': (formats) =>
     formats.cells('outage').includes('no recovery') === formats.csv['neverRecovered'],
   'the terminal and the CSV agree on the open share': (formats) =>
-    formats.cells('still open').every((cell) => cell === formatPercent(formats.csv['openShare'] as number | null)),
+    formats.cells('unfinished').every((cell) => cell === formatPercent(formats.csv['openShare'] as number | null)),
   'the rows add up to the violations': (formats) =>
     formats.json.assessment.reason === 'real-jobs' ||
     formats.cells('violations').reduce((sum, cell) => sum + countIn(cell), 0) ===

@@ -89,11 +89,11 @@ describe.skipIf(!runsPostgres)('a load test of calls', () => {
 
   it('names a pool that is too small, and fails if check throws', { tags: ['long'] }, async () => {
     const small = await run(timed, '--operations 200 --contenders 30 --keys 1000', { APP: 'small-pool' });
-    expect(flat(small.out)).toMatch(/^timed: the pool of pg \(1 connection in each worker\) is too small/);
+    expect(flat(small.out)).toMatch(/^timed: the pg pool \(1 connection in each worker\) is too small/);
     const wrong = await run(timed, '--operations 20', { APP: 'wrong' });
     expect([wrong.code, flat(wrong.out)]).toEqual([
       5,
-      expect.stringMatching(/^timed: check fails after the load: a card was not/),
+      expect.stringMatching(/^timed: your check\(\) failed after the load test: a card was not/),
     ]);
   });
 
@@ -104,7 +104,7 @@ describe.skipIf(!runsPostgres)('a load test of calls', () => {
       const file = join(makeTempFolder(), 'bills.mjs');
       writeFileSync(file, bills);
       const { out, err } = await run(file, '--operations 150 --contenders 60 --keys 20');
-      expect(flat(out), err).toMatch(/^bills: the pool of pg .* is too small .* under a lock waiting for a connection/);
+      expect(flat(out), err).toMatch(/^bills: the pg pool .* is too small .* lock hold time waiting for a connection/);
       expect(flat(out)).not.toContain('is hot');
     },
   );

@@ -33,7 +33,7 @@ describe('a threshold', () => {
     expect(one.thresholds[0].observed).toBe(one.latencyUs.acquire.mean);
     expect(one.thresholds[2]).toMatchObject({
       observed: null,
-      why: expect.stringContaining('p999 needs 10,000 values') as string,
+      why: expect.stringContaining('p999 needs 10,000 samples') as string,
     });
   });
 

@@ -125,7 +125,7 @@ describe('bench', () => {
     );
     expect(code).toBe(5);
     expect(out.replace(/\s+/g, ' ')).toContain(
-      'a client released the lock after its lease had ended, and so deleted the lock of the next holder',
+      'a client released the lock after its lease had expired, which deleted the next holder',
     );
   });
 
@@ -145,7 +145,7 @@ describe('bench', () => {
 
   eachCase([['SIGINT', 130], long(['SIGTERM', 143])] as const, 'keeps the results after %s', async (signal, code) => {
     const running = bench(['--duration', '300s', '--warmup', '100ms', '--format', 'json']);
-    await running.says(/free lock: .* left, [1-9][\d.,]*k?\/s/);
+    await running.says(/uncontended: .* left, [1-9][\d.,]*k?\/s/);
     running.kill(signal);
     const ended = await running.ended;
     expect(ended.code).toBe(code);
@@ -153,7 +153,7 @@ describe('bench', () => {
     expect(result.partial).toBe(true);
     expect(result.runs[0].freeKey!.grants).toBeGreaterThan(0);
     expect(result.runs[0].durationMs).toBeLessThan(20_000);
-    expect(result.warnings.join()).toContain('the part in which clients compete for the same lock was not measured');
+    expect(result.warnings.join()).toContain('the contended phase was not measured');
     expect(result.runs[0].resources.limitedBy).toBe('unknown');
     await waitUntilAllEnded(running.room);
   });
@@ -226,7 +226,7 @@ describe('bench', () => {
     const bare = { room: first.room, env: { PATH: '', HOME: first.room } };
     const checked = await bench(['check', folder], bare).ended;
     expect(checked.code).toBe(0);
-    expect(checked.out).toMatch(/single +Checks without a result: deadlock-freedom\. \d+ checks passed/);
+    expect(checked.out).toMatch(/single +Inconclusive: deadlock-freedom\. \d+ checks passed/);
     for (const format of ['table', 'json', 'markdown', 'csv']) {
       const printed = await bench(['report', folder, '--format', format], bare).ended;
       expect([printed.code, printed.out.includes('single')]).toEqual([0, true]);
@@ -327,7 +327,7 @@ describe('bench', () => {
     const ended = await bench(['--strategy', './odd.mjs', '--format', 'json', ...short], { room }).ended;
     expect(ended.code).toBe(6);
     expect(ended.err).toContain('hello');
-    expect(json(ended).runs[0].incidents.join(' ')).toContain('the strategy threw Error: boom');
+    expect(json(ended).runs[0].incidents.join(' ')).toContain('the lock threw Error: boom');
   });
 
   it('moves all files of a run to another folder if the disk is full', { tags: ['long'] }, (test) =>

@@ -94,7 +94,7 @@ describe('bench conform with a lock file', () => {
   it('finds no mistake in a correct lock, and names its limits', async () => {
     const { code, out, err } = await conform(correct, '--case', 'never-has-two-holders,refuses-a-held-lock');
     expect(code, out + err).toBe(0);
-    expect(out).toMatch(/^mine: no bugs found in 2 tests\.\n[^]*mine: tried /);
+    expect(out).toMatch(/^mine: no bugs found in 2 tests\.\n[^]*mine: no bugs found\. Tested /);
     expect(out).toContain('mine: the lease is never renewed');
     expect(out).toContain('1 skipped (1 of them');
     expect(err).toMatch(/running 3 test cases \(about /);

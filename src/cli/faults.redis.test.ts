@@ -94,7 +94,7 @@ describe('a run whose main process was paused', () => {
       };`;
       const env = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(pausesOnce)}` };
       const { code, err } = await bench([...common, '--fault', 'cut:2@300ms', '--duration', '4s'], { env }).ended;
-      expect([code, err]).toEqual([6, expect.stringContaining('lockbench itself was stopped for')]);
+      expect([code, err]).toEqual([6, expect.stringContaining('lockbench was suspended for')]);
     },
   );
 

@@ -30,17 +30,17 @@ it('says when a server did not answer, and has its seconds after a crash', async
   try {
     await run.says('left, ');
     server.kill('SIGSTOP');
-    await run.says('no answer from primary');
+    await run.says('no reply from primary');
     // The process is still running.
     expect(stored(run.room, 'seconds.csv')).toMatch(/^time,strategy,.*\r?\n\d{4}-[^,]+Z,single,/);
     server.kill('SIGCONT');
-    await run.says('no client got a lock for');
+    await run.says('no client acquired the lock for');
     run.kill('SIGINT');
     const { out } = await run.ended;
     expect(out.replace(/\s+/g, ' ')).toMatch(
-      /no client got a lock for .* from \d\d:\d\d:\d\d UTC, .* the server did not answer/,
+      /no client acquired the lock for .* \(\d\d:\d\d:\d\d UTC\), because the server did not reply/,
     );
-    expect(stored(run.room, 'report.html')).toContain('no answer for ');
+    expect(stored(run.room, 'report.html')).toContain('no reply for ');
     const [{ grants }] = (JSON.parse(stored(run.room, 'summary.json')) as Result).runs;
     const rows = stored(run.room, 'seconds.jsonl').trim().split('\n');
     const counted = rows.reduce((sum, row) => sum + (JSON.parse(row) as { grants: number }).grants, 0);

@@ -110,8 +110,8 @@ describe('a lock module', () => {
     async (_, from, to, message, cause) => {
       const { code, out } = await run(correct.replace(from, to), '--keys', '1', '--duration', '500ms');
       expect(code).toBe(5);
-      const [first] = out.split('\n\n');
-      expect(first!.replaceAll('\n', ' ')).toContain(message);
+      const [, firstDiagnostic] = out.split('\n\n');
+      expect(firstDiagnostic.replace(/\s+/g, ' ')).toContain(message);
       expect(out.replace(/\s+/g, ' ')).toContain(cause);
     },
   );

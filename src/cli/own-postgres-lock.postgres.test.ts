@@ -68,7 +68,7 @@ it('a search in real time says that it never saw the renewal of a long lease', a
     '--stories',
     '2',
   );
-  expect(out.replace(/\s+/g, ' '), err).toMatch(/no bugs found\. .* Not tested: renewal/);
+  expect(out.replace(/\s+/g, ' '), err).toMatch(/no bugs found.* Not tested renewal/);
 });
 
 it('a late release is found on a server that lockbench does not know', async () => {

@@ -106,7 +106,7 @@ describe('bench shows', { timeout: 90_000 }, () => {
     const { code, out, err } = await run('--strategy', 'single', ...load, ...short);
     expect(code, err).toBe(0);
     expect(err).toContain('hold 5s or until the lease expires');
-    const advice = /^single: jobs outlast their lease of 200ms.*--auto-extend/;
+    const advice = /^single: jobs run longer than their lease of 200ms.*--auto-extend/;
     expect((JSON.parse(out) as Result).warnings).toContainEqual(expect.stringMatching(advice));
   });
 

@@ -131,6 +131,8 @@ it('gives the reason for a failure on standard error, unless the printed report 
     await publish({ printed, files: [], brief: true }, page, exitCode, (text) => notes.push(text));
     return notes;
   };
-  expect(await notesOf('json', 6)).toEqual([expect.stringContaining('not valid, because no client got the lock')]);
+  expect(await notesOf('json', 6)).toEqual([
+    expect.stringContaining('inconclusive, because no client acquired the lock'),
+  ]);
   expect([await notesOf('table', 6), await notesOf('json', 0)]).toEqual([[], []]);
 });

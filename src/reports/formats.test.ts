@@ -162,7 +162,7 @@ describe('markdown', () => {
     expect(text).toContain('  ```text\n  key 0: *two* inside\n    +0.1 s  w0.0 enters\n  ```');
     expect(text).toContain('- `single`: FAILED: mutual-exclusion (3 times)');
     expect(text).toContain(
-      '- `single`: ✗ acquire.p99\\<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, not met',
+      '- `single`: ✗ acquire.p99\\<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, failed',
     );
   });
 
@@ -195,7 +195,7 @@ describe('html', () => {
 
   it('draws faults, violations and the steps that led to them', () => {
     const text = printed(html, pages['run']);
-    expect(text).toContain('aria-label="Locks per second and latency of');
+    expect(text).toContain('aria-label="Acquires per second and latency of');
     expect(text).toContain('class="fault"');
   });
 });
@@ -260,8 +260,8 @@ describe('github', () => {
       /^::error title=redlock@quorum=2%2Cnodes=3%3A mutual-exclusion::two clients held the lock at the same time/,
     );
     expect(lines[0]).toContain('%0A100 %25 sure%0Aa, b: c');
-    expect(lines[1]).toContain('acquire.p99<1ms::1.93ms without waiting, not met');
-    expect(lines[2]).toContain('ask for a lock 2000 times per second, but reached only 900');
+    expect(lines[1]).toContain('acquire.p99<1ms::1.93ms without waiting, failed');
+    expect(lines[2]).toContain('only 900 of the requested 2000');
   });
 
   it('says why a run ended early, and shows the main figures', () => {
@@ -353,8 +353,8 @@ describe('table', () => {
   it('lists thresholds with their measured values', () => {
     const text = rendered(table, result([run('single', { thresholds })]));
     expect(text).toContain('✓ acquire.p99<5ms (contended: 16 clients, 1 key): 1.93ms without waiting\n');
-    expect(text).toContain('✗ acquire.p99<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, not met');
-    expect(text).toContain('✗ extend.p99<5ms (contended: 16 clients, 1 key): not met, because nothing was recorded');
+    expect(text).toContain('✗ acquire.p99<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, failed');
+    expect(text).toContain('✗ extend.p99<5ms (contended: 16 clients, 1 key): failed, because nothing was recorded');
     expect(rendered(table, result([run('single')]))).not.toContain('Thresholds');
   });
 });

@@ -112,9 +112,9 @@ it('puts each figure into its own cell', async () => {
     expect.stringMatching(/^single \| 10.0\/s \| ≥6.09ms \| 5.00ms .* 11.1 % \[warning] \| 0 of \d+$/),
   ]);
   expect(cellsOf(result)).toMatchObject({
-    'to lock and unlock: commands': '2',
-    'to lock and unlock: client CPU': '100us',
-    'to lock and unlock: busiest server CPU': '60.0us',
+    'uncontended acquire + release: commands': '2',
+    'uncontended acquire + release: client CPU': '100us',
+    'uncontended acquire + release: busiest server CPU': '60.0us',
     handoffs: '0.500/s',
     'fairness (Jain)': '87.7 %',
   });
@@ -217,7 +217,7 @@ it('counts the jobs that their lease cuts short, as a share of all requests', as
   expect(cellsOf(await run([{ ms: 4000, requests }], { ttl: '100ms' }))).toMatchObject({
     'cut short': '15.0 %',
     failed: '6.25 %',
-    'still open': '20.0 %',
+    unfinished: '20.0 %',
   });
 });
 

@@ -158,13 +158,13 @@ describe('the HTML report in a browser', () => {
     }
   });
 
-  it('draws how many locks each client got, and marks every violation', async () => {
-    const shares = (await open(plain)).locator('svg.wide[aria-label^="Number of locks"] text.soft');
+  it('draws how many acquires each client got, and marks every violation', async () => {
+    const shares = (await open(plain)).locator('svg.wide[aria-label^="Acquires per client"] text.soft');
     expect(await shares.allTextContents()).toEqual([
-      '40 locks each',
-      'average wait 2.00ms',
-      '0 to 80 locks each',
-      'average wait 5.00ms to 900ms',
+      '40 acquires each',
+      'mean wait 2.00ms',
+      '0 to 80 acquires each',
+      'mean wait 5.00ms to 900ms',
     ]);
     const marks = (await open(broken)).locator('svg.wide .violation-mark');
     const violated = broken.runs.flatMap((one) => one.series.filter(({ violationMs }) => violationMs !== null));

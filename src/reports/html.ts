@@ -26,10 +26,8 @@ export default {
   render(page) {
     const { title, intro, blocks, environment, startedAt, repeat, folder, partial, outcome, suites, csvTable } = page;
     const labels = suites.map(({ name }) => name);
-    const [
-      [headline = page.notes === undefined ? title : 'Throughput, waits and violations', ...reasons] = [],
-      ...more
-    ] = firstScreenOf(page).top.map((line) => (page.status ? [line] : line.split(/(?<=\.) (?=[A-Z])/)));
+    const [[headline = page.notes === undefined ? title : 'Benchmark results', ...reasons] = [], ...more] =
+      firstScreenOf(page).top.map((line) => (page.status ? [line] : line.split(/(?<=\.) (?=[A-Z])/)));
     const details = [reasons, ...more].filter((sentences) => sentences.length > 0);
     const hasStories = blocks.some(hasScene);
     const scripts = [script, ...(hasStories ? [browserScript('stories')] : [])];
@@ -49,7 +47,7 @@ export default {
             </p>
             <h1 class="${outcome === 'failed' ? 'failed' : ''}">${statusMarkup(page) ?? prose(headline)}</h1>
             ${details.map((sentences) => html`<p class="lead">${prose(sentences.join(' '))}</p>`)}
-            ${partial === null ? nothing : html`<p><b class="pill warning">not complete</b> ${partial}</p>`}
+            ${partial === null ? nothing : html`<p><b class="pill warning">incomplete</b> ${partial}</p>`}
           </header>
           ${bodyOf(page, labels)} ${everyFigure(page, labels)}
           ${
@@ -65,7 +63,7 @@ export default {
           ${
             repeat === null
               ? nothing
-              : html`<h2>Repeat it</h2>
+              : html`<h2>Repeat this run</h2>
                   <p class="hint">${repeat.text}</p>
                   <div class="card"><code class="command">${repeat.command}</code></div>`
           }
@@ -106,7 +104,7 @@ function orderedCharts(page: Page, labels: readonly string[]): readonly Part[] {
     .flatMap((block) => (block.kind === 'timeline' ? block.contestants : []))
     .map((one) => overTimeSection(one, labels));
   const overTime = [
-    ...(page.zones === undefined ? timelines : [folded('Each design over time', timelines)]),
+    ...(page.zones === undefined ? timelines : [folded('Each lock over time', timelines)]),
     ...calmCharts(page, labels),
   ];
   // The curve of a ramp against its rate, and a chart of several locks, say more than one lock over time.
@@ -120,7 +118,7 @@ function orderedCharts(page: Page, labels: readonly string[]): readonly Part[] {
   ].filter((part) => part !== nothing);
 }
 
-/** Returns the first table, the main chart and the notes, and then the rest. The story of a failure precedes the chart. */
+/** Returns the first table, the main chart and the notes, and then the rest. The trace of a failure precedes the chart. */
 function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
   const partsOf = (blocks: readonly Block[]): Part[] => blocks.map((block) => blockOf(block, labels));
   const explainsOutcome = ({ level }: Finding): boolean =>
@@ -130,9 +128,13 @@ function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
       ? block.level === 'violation'
       : block.kind === 'findings' && block.findings.some(explainsOutcome);
   const open = page.blocks.filter((block) => !isFolded(block) && block.kind !== 'timeline');
+  const afterDiagnostics = open.findIndex(({ kind }) => kind !== 'diagnostic');
   const first = open.filter(
     (block, at) =>
-      page.status !== undefined || (at === 0 && !isLong(block)) || ('isLeading' in block && block.isLeading),
+      page.status !== undefined ||
+      at < afterDiagnostics ||
+      (at === 0 && !isLong(block)) ||
+      ('isLeading' in block && block.isLeading),
   );
   const later = open.filter((block) => !first.includes(block));
   const urgent = later.filter(isUrgent);
@@ -197,30 +199,31 @@ function breakdownSections({ blocks }: Page): readonly Part[] {
 function failoverSection({ failovers }: Page): Part {
   if (failovers === undefined) return nothing;
   const hint =
-    'From the start of the failover until the servers were ready, and until the lock worked in all old processes.';
+    'Time from the start of the failover until the servers were ready, and until every existing client process could acquire the lock again.';
   return section('Time to recover', failoverChart(failovers), hint);
 }
 
 function zoneSections(map: ZoneMap, labels: readonly string[]): readonly Part[] {
-  const hint = 'Locks per second, each design on its own scale. In a red area, no client acquired a lock.';
+  const hint =
+    'Acquires per second. Each lock has its own scale. Red marks an outage, in which no client acquired the lock.';
   return [
     map.designs.some(({ course }) => course?.series.length)
       ? section(`Around ${map.faultTitle}`, aroundFaultChart(map, labels), hint)
       : nothing,
-    section('The zones', zonesChart(map, labels), 'All times are round trips. They are simulated on one machine.'),
+    section('Zones', zonesChart(map, labels), 'All times are round trips. They are simulated on one machine.'),
   ];
 }
 
 function overTimeSection(one: Timeline['contestants'][number], labels: readonly string[]): Part {
   const hints = [
-    one.startedAt === undefined ? '' : `The time counts from ${timeOfDay(one.startedAt, 0)} UTC.`,
+    one.startedAt === undefined ? '' : `The time axis starts at ${timeOfDay(one.startedAt, 0)} UTC.`,
     one.series[0]?.planned === undefined
       ? ''
-      : 'Successes and failures count when they happen. Times count at the planned start of their request.',
-    one.faults.length === 0 ? '' : 'The yellow area shows how long the fault lasted.',
+      : 'Successes and failures are plotted when they happen, and latencies at the scheduled start of their request.',
+    one.faults.length === 0 ? '' : 'Yellow marks the fault.',
     (one.outages ?? []).length === 0
       ? ''
-      : `In a red area, ${one.hasCalls === true ? 'no call succeeded' : 'no client acquired a lock'}.`,
+      : `Red marks an outage, in which ${one.hasCalls === true ? 'no call succeeded' : 'no client acquired the lock'}.`,
     one.isJoined === true ? 'The rounds are shown back to back, without the gaps between them.' : '',
   ];
   return section(
@@ -274,7 +277,7 @@ function chartsOf(
   const shareHint =
     'Each bar is one client in one round. Equal bars mean that all clients acquired the lock equally often.';
   const waitHint = shares.some(({ waitUsOf }) => waitUsOf.length > 0)
-    ? ' On the right are the same clients, and how long they waited for a lock on average.'
+    ? ' The second chart shows the mean wait of the same clients.'
     : '';
   return [...latencies, section('Acquires per client', sharesChart(shares, labels), shareHint + waitHint)];
 }

@@ -82,7 +82,7 @@ it('each format has the answer, the figures and the warnings, in one order', () 
     expect(shown).toBe(findings.filter(({ level, isInAnswer }) => level !== 'note' && !isInAnswer).length);
     const isBroken = all.some(({ verdicts }) => verdicts?.[0].verdict === 'fail');
     expect(page.answer[0] ?? '').toMatch(
-      isBroken ? 'two clients held' : all.some((one) => one.unreachable) ? 'not valid' : /^$|failed/,
+      isBroken ? 'two clients held' : all.some((one) => one.unreachable) ? 'the run is inconclusive' : /^$|failed/,
     );
     expect(notes.some(({ text }) => text.includes('succeeded'))).toBe(all.some(({ requests }) => requests?.gaveUp));
   });
@@ -113,6 +113,6 @@ it('gives no tick to violations==0 if the run could not have shown one', () => {
   const page = runPage(
     result([run('single', { thresholds: [threshold], detectionPower: { grants: 900, violationsPer1000: 0 } })]),
   );
-  expect(table.render(page, style)).toMatch(/\? violations==0 \(.*\): not decided/);
+  expect(table.render(page, style)).toMatch(/\? violations==0 \(.*\): inconclusive/);
   expect(junit.render(page)).toMatch(/name="violations==0"[^>]*>\s*<skipped/);
 });

@@ -39,7 +39,7 @@ describe('the full report', () => {
       '  --seed 4',
       'Measured on Redis 8',
       'Results: out',
-      'Report with charts: out/report.html',
+      'HTML report: out/report.html',
     ]);
   });
 
@@ -75,7 +75,7 @@ describe('the full report', () => {
     expect(terminalLines({ servers: 'a\u0007', folder: 'b\u0007', htmlFile: 'c\u0007' })).toEqual([
       'Measured on a\\u0007',
       'Results: b\\u0007',
-      'Report with charts: c\\u0007',
+      'HTML report: c\\u0007',
     ]);
   });
 });
@@ -246,7 +246,7 @@ it('paints the axis and the violations of a timeline, and not its grants', () =>
     '<bold>Timeline</>',
     expect.stringMatching(/^<dim> .*<\/>$/),
     '  a',
-    expect.stringMatching(/^ +grants, top 12\.0\/s [^<]*$/),
+    expect.stringMatching(/^ +acquires, peak 12\.0\/s [^<]*$/),
     expect.stringMatching(/^<red> +violations \(2\) .*<\/>$/),
   ]);
 });

@@ -92,8 +92,8 @@ describe('the table', () => {
 
   it.each([
     ['two clients held the lock at the same time', [failed('mutual-exclusion', 3), failed('overstay', 1)]],
-    ['a client continued to work after its lease had ended', [failed('overstay', 1)]],
-    ['the results of this run are not valid, because the clock jumped', [undecided('assumptions', 'the clock jumped')]],
+    ['failed the overstay check because of a client', [failed('overstay', 1)]],
+    ['the run is inconclusive, because the clock jumped', [undecided('assumptions', 'the clock jumped')]],
   ])('begins with the failure: %s', (words, verdicts) => {
     expect(lines(result([run('single', { verdicts })]))[0]).toContain(words);
   });
@@ -128,9 +128,9 @@ describe('below the table', () => {
   });
 
   it.each([
-    ['quorum fsync', 'a client gets a lock when most nodes have written it to disk'],
+    ['quorum fsync', 'an acquire succeeds when most nodes have written it to disk'],
     ['quorum fsync (assumed)', 'written it to disk (assumed, because the servers do not report it)'],
-    ['quorum, not synced', 'a client gets a lock when most nodes have confirmed it, even if it is not on disk yet'],
+    ['quorum, not synced', 'an acquire succeeds when most nodes have confirmed it, even if it is not on disk yet'],
     ['unknown', 'it is unknown whether the servers write locks to disk'],
   ])('servers with the durability "%s" are described', (durability, text) => {
     const cluster = { backend: 'etcd', durability, topology: { kind: 'cluster', nodes: 3, replicas: 0 } } as const;
@@ -152,7 +152,7 @@ describe('below the table', () => {
       .join(' ')
       .replace(/ +/g, ' ');
     expect(output).toContain(
-      'setnx FAILED: mutual-exclusion (37 times), keys-left (2 times, not promised). Checks without a result: deadlock-freedom. 1 check passed',
+      'setnx FAILED: mutual-exclusion (37 times), keys-left (2 times, not guaranteed by this lock). Inconclusive: deadlock-freedom. 1 check passed',
     );
   });
 

@@ -76,7 +76,7 @@ export default {
         ...(repeat === null || page.outcome !== 'failed' ? [] : [repeat.text, `  ${repeat.command}`]),
         ...serversLine(page),
         ...(folder === null ? [] : [`Results: ${folder}`]),
-        ...(htmlFile === undefined ? [] : [`Report with charts: ${htmlFile}`]),
+        ...(htmlFile === undefined ? [] : [`HTML report: ${htmlFile}`]),
       ],
     ]);
   },
@@ -115,7 +115,7 @@ function closingLines(page: Page, notes: number): readonly string[] {
   const { folder, htmlFile } = page;
   const lines = [...serversLine(page), ...(folder === null ? [] : [`Results: ${folder}`])];
   if (notes > 0) return [...lines, `${notes} more ${plural(notes, 'note')}: ${htmlFile ?? 'add --verbose'}`];
-  return htmlFile === undefined ? lines : [...lines, `Report: ${htmlFile}`];
+  return htmlFile === undefined ? lines : [...lines, `HTML report: ${htmlFile}`];
 }
 
 /** Names the diagnostics that the short report omits, so that the counts in its first line add up. */

@@ -136,7 +136,7 @@ describe('a server without commands for administrators', { timeout: 60_000 }, ()
   it('is blamed instead of a library that needs one of these commands', async () => {
     const options = '--strategy redlock-universal --nodes 1 --client node-redis --wait 100ms';
     const { code, out } = await run(await start(['SCRIPT']), options);
-    expect([code, out]).toEqual([6, expect.stringContaining('master 1 refused a command of the lock: ERR unknown')]);
+    expect([code, out]).toEqual([6, expect.stringContaining('master 1 rejected a command of the lock: ERR unknown')]);
   });
 });
 

@@ -107,7 +107,7 @@ describe('mutual exclusion', () => {
       ]),
     );
     expect(verdict.evidence).toMatchObject([{ leaseLeftMs: null }]);
-    expect(shown(verdict)[0]).toContain('The lease of c1 never expires');
+    expect(shown(verdict)[0]).toContain("c1's lease never expires");
   });
 
   it('is undecided when records are missing, but fails if the remaining ones show a violation', () => {
@@ -408,7 +408,7 @@ describe('verdicts', () => {
     const one = { contender: 1, enter: 0, leave: 100, validUntil: 1000 };
     const open = judgeHistory(checks, historyOf([one], { faults: [idle] }), context)[0];
     expect(shown(open)).toEqual([
-      'the fault kill had no effect, so the lock was not tested with this fault. Reason: it could not be brought about',
+      'the fault kill had no effect, so the lock was not tested against it. Reason: it could not be brought about',
     ]);
     expect(verdictsOf([one], [idle])).toEqual(['undecided', 'undecided', 'pass', 'undecided']);
     expect(verdictsOf([one], [{ ...idle, effective: true }])).toEqual(['pass', 'pass', 'pass', 'pass']);

@@ -56,7 +56,7 @@ describe('lost updates at the resource', () => {
     const verdict = judge(lostUpdates, at(pausedBeforeWrite, leases), { harm });
     expect(verdict).toMatchObject({ verdict: 'fail', violations: 1, claimed: true });
     expect(shown(verdict)[0]).toBe(
-      'key 0: client c2 (grant 0) wrote the value 7 at +1.210000 s, and client c1 (grant 0) wrote the same value again at +1.300000 s (unit oversold)',
+      'key 0: client c2 (acquire 0) wrote the value 7 at +1.210000 s, and client c1 (acquire 0) wrote the same value again at +1.300000 s (unit oversold)',
     );
     const drawn = shown(verdict).slice(1).join('\n');
     for (const words of ['c1 reads 6', 'c2 reads 6', 'c2 writes 7', 'c1 writes 7']) expect(drawn).toContain(words);
@@ -102,7 +102,7 @@ describe('contiguity', () => {
     const verdict = judge(contiguity, at(pausedBeforeWrite, leases));
     expect(verdict).toMatchObject({ verdict: 'fail', violations: 1, claimed: true });
     expect(shown(verdict)[0]).toBe(
-      'key 0: client c1 (grant 0) used the protected data too late, at +1.300000 s. The next holder, client c2 (grant 0), had already started at +1.200000 s',
+      'key 0: client c1 (acquire 0) used the protected data too late, at +1.300000 s. The next holder, client c2 (acquire 0), had already started at +1.200000 s',
     );
     expect(shown(verdict).join('\n')).toContain('c1 writes 7');
   });
@@ -156,7 +156,7 @@ describe('fencing order', () => {
     const refused = judge(fencingOrder, at(tokens([5, 6, 3], 'refusedWrite'), rows), fences);
     expect(refused).toMatchObject({ verdict: 'fail', violations: 1 });
     expect(shown(refused)[0]).toBe(
-      'key 0: client c1 (grant 1) got the lock at +0.020000 s with fencing token 3, but an earlier holder, client c2 (grant 0), already had the larger token 6',
+      'key 0: client c1 (acquire 1) acquired the lock at +0.020000 s with fencing token 3, but an earlier holder, client c2 (acquire 0), already had the larger token 6',
     );
   });
 
@@ -171,15 +171,15 @@ describe('fencing order', () => {
     const verdict = judge(fencingOrder, at(refusedInstead, leases), fences);
     expect([verdict.verdict, ...shown(verdict)]).toEqual([
       'pass',
-      'key 0: the storage refused a write of client c1 at +1.300000 s, because its fencing token 33 was too old. Client c2 had already used the newer token 34',
+      'key 0: the storage rejected a write of client c1 at +1.300000 s, because its fencing token 33 was too old. Client c2 had already used the newer token 34',
       '                                            storage',
       '  +0.000000 s  c1 acquires the lock with token 33 until +1.000000 s',
-      "  +1.000000 s  c1's lease ends",
+      "  +1.000000 s  c1's lease expires",
       '  +1.100000 s        c2 acquires the lock with token 34 until +2.100000 s',
       '  +1.210000 s        c2 writes 7, token 34  OK',
       '  +1.220000 s        c2 finishes',
       '  +1.300000 s  c1 tries to write, token 33  refused',
-      '               ^ the storage refuses this, because token 33 is older than token 34',
+      '               ^ the storage rejects this, because token 33 is older than token 34',
     ]);
     // Storage with unique keys does not look at the tokens.
     expect(judge(fencingOrder, at(refusedInstead, leases), { ...fences, fencing: 'unique' }).evidence).toEqual([]);
@@ -189,7 +189,7 @@ describe('fencing order', () => {
     const verdict = judge(fencingOrder, at(pausedBeforeWrite, leases), fences);
     // The tokens were correct, so the lock design is not to blame.
     expect(verdict).toMatchObject({ verdict: 'fail', violations: 1, claimed: false });
-    expect(shown(verdict)[0]).toContain('accepted a write of client c1 (grant 0) with the old fencing token 33');
+    expect(shown(verdict)[0]).toContain('accepted a write of client c1 (acquire 0) with the old fencing token 33');
   });
 
   it('does not compare the tokens of grants whose leases overlap', () => {

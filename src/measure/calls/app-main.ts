@@ -50,7 +50,7 @@ answerRequests(
   (request: AppRequest) =>
     new Promise<AppAnswer>((resolve, reject) => {
       onCrash = (error) =>
-        reject(new LockbenchError('BAD_PLUGIN', `the app has ended its process${thrownText(thrownOf(error))}`));
+        reject(new LockbenchError('BAD_PLUGIN', `the app exited its process${thrownText(thrownOf(error))}`));
       const run = async (): Promise<void> => {
         const file = await loadApp(request.app, reject, usualRules);
         if (request.kind === 'setup') checkThresholds(request.thresholds, Object.keys(file.calls));

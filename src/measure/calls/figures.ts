@@ -118,15 +118,15 @@ export function callsLoadOf(
     ...(clients.size > 0
       ? []
       : [
-          'The calls use no client that lockbench can watch: ioredis, node-redis, pg and postgres.js, if they are not bundled',
+          'The calls use no client library that lockbench can instrument. It supports ioredis, node-redis, pg and postgres.js, unless they are bundled',
         ]),
     ...(whyUnlearned === null
       ? []
-      : [`The locks on Redis are unknown, because the quiet run has failed: ${whyUnlearned}`]),
+      : [`Redis locks are not shown, because the trial run that detects them failed: ${whyUnlearned}`]),
     ...(lockless.length === 0 || clients.size === 0
       ? []
       : [
-          `No lock was recognised${locks.length === 0 ? '' : ` in ${lockless.map(({ name }) => name).join(', ')}`}. lockbench knows advisory locks, SELECT FOR UPDATE, and keys that one call sets and deletes, but no semaphores. Sleeping for another kind of lock counts as rest`,
+          `No lock was recognised${locks.length === 0 ? '' : ` in ${lockless.map(({ name }) => name).join(', ')}`}. lockbench recognises advisory locks, SELECT FOR UPDATE, and keys that one call sets and deletes, but not semaphores. Waiting for any other kind of lock counts as "other"`,
         ]),
     ...locks.flatMap(({ pattern, holdUs }) => (holdUs.count === 0 ? `No release of ${pattern} was seen` : [])),
     ...(clients.has('postgres.js')
@@ -135,7 +135,9 @@ export function callsLoadOf(
     ...new Set(
       tallies.flatMap(({ keptAway, unfit }) => [
         ...keptAway,
-        ...unfit.map((name) => `lockbench cannot watch this version of ${name}, so its requests and waits are missing`),
+        ...unfit.map(
+          (name) => `lockbench cannot instrument this version of ${name}, so its requests and waits are missing`,
+        ),
       ]),
     ),
   ];

@@ -137,10 +137,10 @@ export async function checkCalls(
   const outcomes = tallies.flatMap(({ outcomes: one }) => (typeof one === 'object' && one !== null ? one : []));
   if (signal.aborted) return notRun('the run was interrupted');
   if (tallies.length < workers) return notRun('a worker has failed');
-  if (tallies.some(({ running }) => running > 0)) return notRun('some calls had not ended');
+  if (tallies.some(({ running }) => running > 0)) return notRun('calls were still running at the end');
   if (outcomes.length < workers)
     return notRun(
-      `a worker had more than ${mostOutcomes.toLocaleString('en')} different answers or effects. Use a shorter --duration`,
+      `a worker had more than ${mostOutcomes.toLocaleString('en')} different results or effects. Use a shorter --duration`,
     );
   try {
     const { error } = await ask(

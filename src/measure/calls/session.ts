@@ -120,7 +120,7 @@ export class CallsSession implements LockSession, CallMix {
       setup.app,
       (error, address) => {
         if (nowMs() > startedMs && address !== undefined && currentCall.getStore() === undefined)
-          return void keptAway.add(`Work in the background got no connection to ${address}`);
+          return void keptAway.add(`lockbench blocked a background connection to ${address}`);
         endWorker(error);
       },
       {

@@ -207,7 +207,7 @@ export class Machines implements ProcessPlaces {
 
   #lose(member: Member, reason: string): void {
     if (member.lost !== null || this.#closed) return;
-    member.lost = `the machine ${member.name} is lost: ${reason}`;
+    member.lost = `the machine ${member.name} was lost: ${reason}`;
     for (const process of this.#processes.values()) if (process.machine === member.id) process.end(member.lost);
   }
 

@@ -11,15 +11,15 @@ export function symptomOf({ failover, nodeFailures, topology }: RunResult): stri
   const { unansweredMs, lastError } = failover;
   const refused = nodeFailures.find(({ code, node }) => code === 'READONLY' && node === 0);
   if (refused !== undefined && topology.kind === 'replicated')
-    return `it sent ${formatCount(refused.count)} ${refused.count === 1 ? 'command' : 'commands'} to the old primary, which answered READONLY`;
-  if (unansweredMs >= hangingMs) return `a call of the lock had not returned after ${formatMs(unansweredMs)}`;
+    return `it sent ${formatCount(refused.count)} ${refused.count === 1 ? 'command' : 'commands'} to the old primary, which replied READONLY`;
+  if (unansweredMs >= hangingMs) return `a lock operation had not returned after ${formatMs(unansweredMs)}`;
   return lastError === null
-    ? 'an old process did not get even a free lock'
+    ? 'a process that was started before the failover could not even acquire an unused key'
     : `its last error was "${lastError.replace(/\.$/, '')}"`;
 }
 
 export function whyRecoveryIsOpen({ wasStarved }: FailoverResult): string {
   return wasStarved === true
-    ? 'clients or servers got too little CPU time to decide the recovery'
-    : 'the run ended before the recovery was decided';
+    ? 'clients or servers were starved of CPU, so the recovery is inconclusive'
+    : 'the run ended too early to tell whether the lock recovers';
 }

@@ -14,7 +14,7 @@ import {
   type RunChanges,
 } from '../../reports/benchmark/testing.js';
 import { callsLoad, lockFigures } from './call-figures.testing.js';
-import { isTooFewSamples, metricNamed, metrics, valueOf, valueOrReason } from './metrics.js';
+import { metricNamed, metrics, valueOf, valueOrReason } from './metrics.js';
 
 const valueIn = (name: string, changes: RunChanges): number | string =>
   valueOrReason(metricNamed(name)!, run('a', changes));
@@ -93,15 +93,11 @@ describe('the reason for a missing value', () => {
   const rare = (count: number): RunChanges => ({ waitUs: latency(10, null, 30, count) });
 
   it.each<[string, RunChanges, string]>([
-    ['grants', { freeKey: freeKey() }, 'the run ended before clients competed for the lock'],
-    [
-      'handoffs',
-      { handoffHz: null },
-      'the measurement was so short that clients got the lock only after it. Use a longer --duration',
-    ],
+    ['grants', { freeKey: freeKey() }, 'the run ended before the contended phase'],
+    ['handoffs', { handoffHz: null }, 'no acquire finished within the measured time. Use a longer --duration'],
     ['unknown', { unknown: null }, unknownCause],
     ['refused.busy', { refused: { busy: null, tooLate: 0, unreachable: 0 } }, unknownCause],
-    ['refused.busy', { attempts: 0 }, 'no client tried to get the lock'],
+    ['refused.busy', { attempts: 0 }, 'no client tried to acquire the lock'],
     ['failed', { requests: { asked: 2, succeeded: 0, gaveUp: 0, failed: 0, open: 2 } }, 'no request has finished'],
     ['trialsViolated', {}, 'this metric is only measured with the option --trials, such as --trials 20'],
     ['commandsPerGrant', control(0), 'this strategy uses no servers'],
@@ -115,22 +111,17 @@ describe('the reason for a missing value', () => {
     [
       'wait.p99',
       rare(600),
-      'the wait latency was measured only 600 times, but p99 needs 1,000 values. Use a --duration that is 2 times as long',
+      'wait.p99 needs 1,000 samples, and this run has only 600. Use a --duration that is 2 times as long',
     ],
     [
       'wait.p99',
       { ...rare(599), operations: 50 },
-      'the wait latency was measured only 599 times, but p99 needs 1,000 values. Use --operations 150',
+      'wait.p99 needs 1,000 samples, and this run has only 599. Use --operations 150',
     ],
   ])('of %s, case %#', (name, changes, reason) => expect(valueIn(name, changes)).toBe(reason));
 
   it('is not given if clients have competed after the free keys', () => {
     expect(valueIn('grants', { freeKey: freeKey(), repeats: [round(1, 5)] })).toBe(31_204);
-  });
-
-  it('shows whether a longer run would help', () => {
-    const reasons = [valueIn('wait.p99', rare(600)), valueIn('extend.p99', {})];
-    expect(reasons.map(String).map(isTooFewSamples)).toEqual([true, false]);
   });
 });
 
@@ -148,12 +139,12 @@ describe('a run with calls', () => {
   it('takes the violations from the check of the app', () => {
     const verdicts = [failed('check', 1)];
     expect(valueIn('violations', { ...withLocks(), verdicts })).toBe(1);
-    expect(valueIn('violations', withLocks())).toBe('the calls have no check that has run');
+    expect(valueIn('violations', withLocks())).toBe('no check() of the application test has run');
   });
 
   it('adds up the overruns if a lock has a TTL', () => {
     const expiring = [2, 5].map((overruns) => lockFigures('order:*', { ttlMs: 100, overruns }));
-    const why = 'this run has no calls with a recognised lock that has a TTL';
+    const why = 'this run has no calls that use a lock with a TTL that lockbench recognises';
     const runs = [withLocks(...expiring, lockFigures('row')), withLocks(lockFigures('row')), {}];
     expect(runs.map((one) => valueIn('overruns', one))).toEqual([7, why, why]);
   });
@@ -172,8 +163,8 @@ describe('a run with calls', () => {
     const locks = withLocks(lockFigures('a'), lockFigures('user:*', { holdUs: latency(1, null, 3, 42) }));
     expect([locks, withLocks(), {}].map((one) => valueIn('hold.p99', one))).toEqual([
       'user:* was released only 42 times. Use a longer run, or hold.max',
-      'this run has no calls with a recognised lock',
-      'this run has no calls with a recognised lock',
+      'this run has no calls that use a lock that lockbench recognises',
+      'this run has no calls that use a lock that lockbench recognises',
     ]);
   });
 });
@@ -193,15 +184,15 @@ describe('the figures of a lock file', () => {
     ],
     missing: { 'growth.names.heap': 'the heap is hidden' },
   };
-  const notVirtual = 'costs are counted only for a lock file that can run in virtual time';
+  const notVirtual = 'costs are counted only for an adapter that can run on the simulated clock';
   const test = { ttlMs: 1000, findings: [], untested: [], renews: false, costs } as unknown as LockTest;
 
   it.each([
     ['cost.commands', 3.333],
     ['cost.bytes', 'this cost could not be counted, because the lock hangs'],
     ['growth.keys.commands', 90],
-    ['growth.names.heap', 'this figure could not be counted, because the heap is hidden'],
-    ['growth.waiters.idle', 'this figure could not be counted, because its condition cannot happen to this lock'],
+    ['growth.names.heap', 'this metric could not be counted, because the heap is hidden'],
+    ['growth.waiters.idle', 'this metric could not be counted, because its condition does not apply to this lock'],
   ])('give %s as %j', (name, value) => {
     expect(valueIn(name, { lockTest: { ...test, growth } })).toBe(value);
     expect(valueIn(name, {})).toBe(notVirtual);

@@ -83,7 +83,7 @@ const shownLatencies: Readonly<Record<string, Pick<MetricColumn, 'rank'>>> = {
   'release.p99': { rank: 1 },
 };
 
-const nobodyGotIt = 'no client got the lock';
+const nobodyGotIt = 'no client acquired the lock';
 const unknownCause = 'the lock threw errors, and an error does not say why an attempt failed. Use the metric errors';
 
 /** These metrics describe requests for a lock that lockbench makes itself. */
@@ -182,14 +182,14 @@ const allMetrics: readonly Metric[] = [
     of: ({ calls }) =>
       calls?.locks.some(({ ttlMs }) => ttlMs !== null) === true
         ? calls.locks.reduce((total, { overruns }) => total + overruns, 0)
-        : 'this run has no calls with a recognised lock that has a TTL',
+        : 'this run has no calls that use a lock with a TTL that lockbench recognises',
   },
   ...(['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const).map(holdMetric),
   ...costNames.map(costMetric),
   ...growthNames.map(growthMetric),
   uncontended('throughput', 'ThroughputHz', 'hz', (free, run) =>
     free.throughputHz === null || hasNoFreeRate(run) || free.standstillMs !== undefined
-      ? 'the measurement was too short, or lockbench stood still during it'
+      ? 'the measurement was too short, or lockbench was suspended during it'
       : free.throughputHz,
   ),
   ...statistics.map((statistic) =>
@@ -212,7 +212,7 @@ export function metricNamed(name: string): Metric | undefined {
   return metrics.find((metric) => metric.name === name);
 }
 
-/** Returns true if the run ended before clients competed for the lock. Such a run has no metrics. */
+/** Returns true if the run ended before the contended phase. Such a run has no metrics. */
 export function endedBeforeMetrics({ repeats, freeKey }: RunResult): boolean {
   return repeats.length === 0 && freeKey !== null;
 }
@@ -222,9 +222,7 @@ export function valueOrReason(
   { of, isUncontended }: Pick<Metric, 'of' | 'isUncontended'>,
   run: RunResult,
 ): number | string {
-  return endedBeforeMetrics(run) && isUncontended !== true
-    ? 'the run ended before clients competed for the lock'
-    : of(run);
+  return endedBeforeMetrics(run) && isUncontended !== true ? 'the run ended before the contended phase' : of(run);
 }
 
 /** Returns the value of a metric, or null if it has none. */
@@ -261,9 +259,7 @@ export function isLatency(metric: string): boolean {
 }
 
 function rate(run: RunResult, hz: number | null): number | string {
-  return hz === null || hasNoRate(run)
-    ? 'the measurement was so short that clients got the lock only after it. Use a longer --duration'
-    : hz;
+  return hz === null || hasNoRate(run) ? 'no acquire finished within the measured time. Use a longer --duration' : hz;
 }
 
 function medianRate(countOf: (round: Round) => number): (rounds: readonly Round[]) => number | null {
@@ -310,7 +306,7 @@ function refused(why: keyof RunResult['refused'], help: string): Metric {
     unit: 'ratio',
     field: null,
     of: ({ attempts, refused: { [why]: count } }) =>
-      attempts === 0 ? 'no client tried to get the lock' : count === null ? unknownCause : count / attempts,
+      attempts === 0 ? 'no client tried to acquire the lock' : count === null ? unknownCause : count / attempts,
   };
 }
 
@@ -327,7 +323,7 @@ function holdMetric(statistic: (typeof statistics)[number]): Metric {
       if (rare !== undefined)
         return `${rare.pattern} was released only ${formatCount(rare.holdUs.count)} times. Use a longer run, or hold.max`;
       return locks.length === 0
-        ? 'this run has no calls with a recognised lock'
+        ? 'this run has no calls that use a lock that lockbench recognises'
         : Math.max(...locks.map(({ holdUs }) => holdUs[statistic]!));
     },
   };
@@ -349,13 +345,13 @@ function growthMetric(name: GrowthName): Metric {
 export function countedOrReason(name: string, { costs, growth }: Pick<LockTest, 'costs' | 'growth'>): number | string {
   if (!(name in growthKinds) || growth === undefined)
     return costOrReason(name as CostName, name in growthKinds ? undefined : costs);
-  const why = growth.missing[name as GrowthName] ?? 'its condition cannot happen to this lock';
-  return growth.figures.find((one) => one.name === name)?.large ?? `this figure could not be counted, because ${why}`;
+  const why = growth.missing[name as GrowthName] ?? 'its condition does not apply to this lock';
+  return growth.figures.find((one) => one.name === name)?.large ?? `this metric could not be counted, because ${why}`;
 }
 
 /** Returns the average of a cost metric, such as round trips. If there is no value, returns the reason as text. */
 export function costOrReason(name: CostName, costs: Costs | undefined): number | string {
-  if (costs === undefined) return 'costs are counted only for a lock file that can run in virtual time';
+  if (costs === undefined) return 'costs are counted only for an adapter that can run on the simulated clock';
   const values = costs.values[name];
   if (values === undefined)
     return `this cost could not be counted, because ${costs.skipped?.[name] ?? costs.whyMissing ?? 'it does not apply to this lock'}`;
@@ -406,9 +402,6 @@ function latencyMetric(latency: LatencyName, statistic: (typeof statistics)[numb
 /** Safety margin for the `--duration` that is suggested when there are too few samples. The next run may be slower. */
 const safetyFactor = 1.2;
 
-/** Recognises the reason that `figureOf` gives, also in a stored result. */
-export const isTooFewSamples = (why: string): boolean => why.includes(' latency was measured only ');
-
 function figureOf(
   latency: string,
   statistic: (typeof statistics)[number],
@@ -423,7 +416,7 @@ function figureOf(
     operations === null ? `a --duration that is ${factor} times as long` : `--operations ${factor * operations}`;
   return (
     summary[statistic] ??
-    `the ${latency} latency was measured only ${formatCount(summary.count)} times, but ${statistic} needs ${formatCount(needed)} values. Use ${longer}`
+    `${latency}.${statistic} needs ${formatCount(needed)} samples, and this run has only ${formatCount(summary.count)}. Use ${longer}`
   );
 }
 
@@ -439,5 +432,5 @@ function violations(run: RunResult): number | string {
   if (whyUntested !== 'not-checked') return 'the safety checks of this run are inconclusive';
   return run.calls === undefined
     ? 'this run did not check whether two clients held the lock at the same time'
-    : 'the calls have no check that has run';
+    : 'no check() of the application test has run';
 }

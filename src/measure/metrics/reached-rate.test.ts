@@ -57,7 +57,7 @@ describe('requests pile up', () => {
 
   it('if one call of a mix falls behind', () => {
     const behind = paced({}, { series: steady, calls: mixOf(steady, growing) });
-    expect(invalidity(behind)).toEqual([{ kind: 'text', text: 'the calls began faster than they ended' }]);
+    expect(invalidity(behind)).toEqual([{ kind: 'text', text: 'the calls arrived faster than they completed' }]);
     expect(pileUp(paced({}, { series: growing, calls: mixOf(steady, steady) }))).toBe(false);
   });
 

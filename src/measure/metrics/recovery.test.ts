@@ -44,7 +44,7 @@ it('reports a gap until the end of the window if grants do not return', () => {
 });
 
 it.each([
-  { says: 'counts if another client got the lock during it', enter: 3300, ms: 1300 },
+  { says: 'counts if another client acquired the lock during it', enter: 3300, ms: 1300 },
   { says: 'does not count otherwise', enter: 3500, ms: 100 },
 ])('the time in which lockbench forces a holder to keep its lock $says', ({ enter, ms }) => {
   const kept = { key: 0, contender: 1, fromMs: 1900, untilMs: 3400 };
@@ -57,14 +57,14 @@ it.each([
 
 it.each([
   {
-    says: 'had an effect if another contender got the lock in the meantime',
+    says: 'had an effect if another contender acquired the lock in the meantime',
     contender: 2,
     enter: 2500,
     effective: true,
   },
-  { says: 'had no effect if nobody else got the lock', contender: 1, enter: 2500, effective: false },
+  { says: 'had no effect if nobody else acquired the lock', contender: 1, enter: 2500, effective: false },
   {
-    says: 'had no effect if another contender got the lock only afterwards',
+    says: 'had no effect if another contender acquired the lock only afterwards',
     contender: 2,
     enter: 3100,
     effective: false,
@@ -100,20 +100,20 @@ const usual = every(50, 1000, 20);
 
 describe('a dip of the throughput', () => {
   it.each<[string, Grant[], Circumstances, boolean]>([
-    ['9 grants in the first 500 ms', [...usual, ...every(50, 2000, 9), 2500], {}, true],
-    ['10 grants in the first 500 ms', [...usual, ...every(50, 2000, 10)], {}, false],
-    ['19 grants in the second before', [999, ...usual.slice(1), 2000], {}, false],
+    ['9 acquires in the first 500 ms', [...usual, ...every(50, 2000, 9), 2500], {}, true],
+    ['10 acquires in the first 500 ms', [...usual, ...every(50, 2000, 10)], {}, false],
+    ['19 acquires in the second before', [999, ...usual.slice(1), 2000], {}, false],
     ['a crashed client', [{ enter: 500, flags: rowFlags.open }, ...usual], {}, false],
     ['500 ms of the fault', usual, { closeMs: 2500 }, true],
     ['499 ms of the fault', usual, { closeMs: 2499 }, false],
     [
-      '18 grants after 20 in the first 500 ms',
+      '18 acquires after 20 in the first 500 ms',
       [...every(25, 0, 20), ...every(25, 2000, 18)],
       { preparationStartMs: 500 },
       true,
     ],
     [
-      '19 grants after 20 in the first 500 ms',
+      '19 acquires after 20 in the first 500 ms',
       [...every(25, 0, 20), ...every(25, 2000, 19)],
       { preparationStartMs: 500 },
       false,
@@ -122,9 +122,9 @@ describe('a dip of the throughput', () => {
 
   it.each<[string, number[], number | null]>([
     ['at once', every(50, 4000, 10), 0],
-    ['with the first of 10 grants within 500 ms', [4100, 4300, ...every(10, 4720, 9), ...every(1, 7000, 10)], 300],
-    ['not with 10 grants in 501 ms', [4299, ...every(10, 4720, 9)], null],
-    ['not with 9 grants', every(10, 4100, 9), null],
+    ['with the first of 10 acquires within 500 ms', [4100, 4300, ...every(10, 4720, 9), ...every(1, 7000, 10)], 300],
+    ['not with 10 acquires in 501 ms', [4299, ...every(10, 4720, 9)], null],
+    ['not with 9 acquires', every(10, 4100, 9), null],
   ])('ends %s', (_, after, recoveredMs) => expect(resultOf([...usual, ...after]).recoveredMs).toBe(recoveredMs));
 
   it('does not end if the fault never does', () => {
@@ -159,7 +159,7 @@ it('measures nothing if the fault has never begun', () => {
 
 describe('a holder that lockbench holds up', () => {
   const holder = { key: 0, contender: 1, fromMs: 2000, untilMs: 4500 };
-  const whyNoEffect = 'no other client got the lock while its holder was paused';
+  const whyNoEffect = 'no other client acquired the lock while its holder was stalled';
 
   it.each<[string, Grant]>([
     ['another key', { enter: 3000, key: 1 }],

@@ -64,7 +64,11 @@ export class Recovery {
     if (this.#whyUntested !== null && this.#kept?.hasOverlapped !== true)
       return { ...record, whyUntested: this.#whyUntested };
     if (this.#sleep === null || this.#sleep.isFound) return record;
-    return { ...record, effective: false, whyNoEffect: 'no other client got the lock while its holder was paused' };
+    return {
+      ...record,
+      effective: false,
+      whyNoEffect: 'no other client acquired the lock while its holder was stalled',
+    };
   }
 }
 

@@ -44,13 +44,13 @@ it.each<[string, RunResult, ...string[]]>([
   ['two missing requests of 50', paced({ targetHz: 5, achievedHz: 4.8 + 1e-9 })],
   ['three missing requests of 50', paced({ targetHz: 5, achievedHz: 4.7 }), 'arrivals-per-second'],
   ['fewer random arrivals than the average', paced({ shape: 'random', achievedHz: 90 }, { attempts: 900 })],
-  ['a growing backlog', paced({}, growing), 'the requests began faster than they ended'],
+  ['a growing backlog', paced({}, growing), 'the requests arrived faster than they completed'],
   ['a rate that a failover has cost', paced({ achievedHz: 50 }, failover(5000))],
   ['a missed rate without an outage', paced({ achievedHz: 50 }, failover(0)), 'arrivals-per-second'],
   [
     'an open failover',
     run('a', failover(null, 'not decided')),
-    'it ended too early to decide whether the lock recovers from the failover',
+    'it ended too early to tell whether the lock recovers from the failover',
   ],
   ['grants only for the warm-up', paced({ achievedHz: 9 }, { grants: 0 }), 'arrivals-per-second'],
   ['no grant at a rate', paced({ achievedHz: 9 }, nothing), 'arrivals-per-second', 'nothing-granted'],
@@ -215,7 +215,7 @@ it.each<[string, RunChanges, boolean]>([
   ['all rounds are empty', {}, true],
   ['one round has grants', { repeats: [round(1, 0), round(2, 5)] }, false],
   ['there is no round', { repeats: [] }, false],
-  ['no client ever got the lock', { grants: 0 }, false],
+  ['no client ever acquired the lock', { grants: 0 }, false],
   ['a fault explains it', { faults: [fault()] }, false],
 ])('the rate is unknown if %s', (_, changes, isUnknown) => {
   expect(hasNoRate(run('a', { repeats: [round(1, 0), round(2, 0)], ...changes }))).toBe(isUnknown);

@@ -146,7 +146,10 @@ function missedRate(run: RunResult): Evidence[] {
   if (rateReached(run) || fellBehindInFailover(run)) return [];
   if (startedOnTime(run))
     return [
-      { kind: 'text', text: `the ${run.calls === undefined ? 'requests' : 'calls'} began faster than they ended` },
+      {
+        kind: 'text',
+        text: `the ${run.calls === undefined ? 'requests' : 'calls'} arrived faster than they completed`,
+      },
     ];
   return [
     { kind: 'count', what: 'arrivals-per-second', seen: run.load.achievedHz ?? 0, expected: dueHzOf(run), key: null },
@@ -156,7 +159,7 @@ function missedRate(run: RunResult): Evidence[] {
 function undecidedFailover({ failover, faults }: RunResult): Evidence[] {
   if (failover?.recovery !== 'not decided' || faults.some(({ effective }) => !effective)) return [];
   if (failover.wasStarved === true) return [because('no-cpu')];
-  return [{ kind: 'text', text: 'it ended too early to decide whether the lock recovers from the failover' }];
+  return [{ kind: 'text', text: 'it ended too early to tell whether the lock recovers from the failover' }];
 }
 
 export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] {

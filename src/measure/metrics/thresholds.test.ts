@@ -62,19 +62,19 @@ describe('a threshold', () => {
     [
       'acquire.p99',
       { latencyUs: { acquire: latency(400, null, 900, 412) } },
-      'measured only 412 times, but p99 needs 1,000 values. Use a --duration that is 3 times as long',
+      'p99 needs 1,000 samples, and this run has only 412. Use a --duration that is 3 times as long',
     ],
     ['wait.max', { waitUs: nothingMeasured }, 'no wait latency was measured'],
     ['violations', { verdicts: [] }, 'did not check'],
     ['violations', { verdicts: [undecided('mutual-exclusion', 'a worker died')] }, 'inconclusive'],
     ['commandsPerGrant', { commandsPerGrant: null }, 'cannot see their commands'],
-    ['commandsPerGrant', { commandsPerGrant: null, grants: 0 }, 'no client got the lock'],
+    ['commandsPerGrant', { commandsPerGrant: null, grants: 0 }, 'no client acquired the lock'],
     // Earlier versions stored 0 for lock files.
     ['roundTripsPerGrant', { roundTripsPerGrant: 0 }, 'cannot see their commands'],
-    ['starved', { fairness: { jain: null, starved: 0 } }, 'no client got the lock'],
+    ['starved', { fairness: { jain: null, starved: 0 } }, 'no client acquired the lock'],
     ['throughput', { throughputHz: 0, repeats: [round(1, 0)] }, 'Use a longer --duration'],
     ['trialsViolated', { trials: { count: 5, violated: 0 }, faults: [fault({ effective: false })] }, 'inconclusive'],
-    ['jain', { fairness: { jain: null, starved: 0 } }, 'no client got the lock'],
+    ['jain', { fairness: { jain: null, starved: 0 } }, 'no client acquired the lock'],
   ])('on %s counts as failed if there is no value', (metric, changes, words) => {
     for (const operator of ['<', '>=', '!='] as const) {
       const { observed, ok, why } = judged(threshold(metric, operator, 1), run('a', changes));
@@ -162,7 +162,7 @@ describe('a threshold on a lock that has not recovered', () => {
     outages: [{ round: 1, fromMs: 2500, untilMs: 3000, hasEnded: false }],
     waitUs: { ...latency(10, null, 90), atLeast: ['p99', 'max'] },
   });
-  const why = 'the lock did not recover in the last 500ms of the run, so this figure has no upper limit';
+  const why = 'the lock did not recover in the last 500ms of the run, so this metric has no upper bound';
 
   it.each([
     threshold('outage', '<', 1e6),
@@ -196,11 +196,11 @@ describe('a threshold on a lock that has not recovered', () => {
 
   it('names a starved machine as the reason for an open recovery', () => {
     const failover = { recovery: 'not decided', wasStarved: true } as NonNullable<RunResult['failover']>;
-    expect(judged(threshold('outage', '<', 1), run('a', { failover })).why).toContain('too little CPU time');
+    expect(judged(threshold('outage', '<', 1), run('a', { failover })).why).toContain('starved of CPU');
   });
 
   it.each([
-    ['not decided', 'outage', { ok: false, why: 'the run ended before the recovery was decided' }],
+    ['not decided', 'outage', { ok: false, why: 'the run ended too early to tell whether the lock recovers' }],
     ['not decided', 'errors', { ok: true }],
     ['recovered', 'outage', { ok: true }],
   ])('judges a failover that is %s by %s as %j', (recovery, metric, expected) => {

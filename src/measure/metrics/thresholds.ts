@@ -6,7 +6,7 @@ import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } fr
 import { omit } from '../../base/omit.js';
 import { formatMs, formatPercent } from '../../base/units.js';
 import { longestOutage } from './outage.js';
-import { metricNamed, valueOrReason } from './metrics.js';
+import { metricNamed, neededSamples, valueOrReason } from './metrics.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 import { whyRecoveryIsOpen } from './failover-symptom.js';
 import { sharesOf } from './failed.js';
@@ -49,14 +49,21 @@ function whyTooManyOpen(threshold: ThresholdPlan, run: RunResult, failed: number
   if (threshold.metric !== 'failed' || failed === null) return null;
   const open = openShareFor(threshold, run);
   if (open < decisiveOpenShare || holds(threshold, failed * (1 - open) + open)) return null;
-  return `${formatPercent(open)} of the requests were still open at the end, and could exceed the limit. Of the others, ${formatPercent(failed)} failed`;
+  return `${formatPercent(open)} of requests were unfinished at the end, and would exceed the limit if they failed. Of the others, ${formatPercent(failed)} failed`;
 }
 
-function valueFor({ metric: name, call }: ThresholdPlan, run: RunResult): number | string {
+function valueFor({ metric: name, call }: Pick<ThresholdPlan, 'metric' | 'call'>, run: RunResult): number | string {
   const metric = metricNamed(name);
   if (metric === undefined) return `lockbench has no metric with the name ${name}`;
   const scope = call === undefined ? run : runOfCall(run, call);
   return scope === null ? `no call of ${call} was measured` : valueOrReason(metric, scope);
+}
+
+/** Returns whether a threshold on a percentile has no value because the run has samples, but too few. */
+export function lacksSamples(threshold: ThresholdResult, run: RunResult): boolean {
+  const { metric, observed } = threshold;
+  const samples = valueFor({ ...threshold, metric: metric.replace(/\.p\d+$/, '.count') }, run);
+  return observed === null && typeof samples === 'number' && samples > 0 && samples < neededSamples(metric);
 }
 
 /** Returns why a figure meets no upper limit: the lock has not recovered, so the figure would have grown. Else null. */
@@ -67,7 +74,7 @@ function whyUnbounded({ metric, operator }: ThresholdPlan, run: RunResult): stri
   if (run.failover?.recovery === 'not decided') return whyRecoveryIsOpen(run.failover);
   const outage = longestOutage(run);
   if (outage === null || outage.untilMs !== null) return null;
-  return `the lock did not recover in the last ${formatMs(outage.ms)} of the run, so this figure has no upper limit`;
+  return `the lock did not recover in the last ${formatMs(outage.ms)} of the run, so this metric has no upper bound`;
 }
 
 export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): ThresholdResult {

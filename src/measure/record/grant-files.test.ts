@@ -61,7 +61,7 @@ describe('late rows beyond the limit', () => {
     const count = LateRows.limitRows + 3 * rowsPerChunk;
     const backwards = fileOf(count, (n) => row(1e9 - n), 0);
     const { grants, cut } = openGrants([{ name: 'a', from: backwards }], () => {}, rowsPerChunk);
-    expect(cut).toEqual([`${rowsPerChunk} grants were ignored, because too many records were not sorted by time`]);
+    expect(cut).toEqual([`${rowsPerChunk} acquires were ignored, because too many records were not sorted by time`]);
     expect(grants.count).toBe(count);
   });
 });

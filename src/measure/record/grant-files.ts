@@ -61,7 +61,7 @@ export function openGrants(
     blocks: () => merged([...groups.map(inOrder), [lateRows]]),
     during: (key, fromNs, toNs) => during(groups.flat(), key, fromNs, toNs),
   };
-  const dropped = `${late.dropped} grants were ignored, because too many records were not sorted by time`;
+  const dropped = `${late.dropped} acquires were ignored, because too many records were not sorted by time`;
   return { grants, cut: late.dropped === 0 ? cut : [...cut, dropped] };
 }
 

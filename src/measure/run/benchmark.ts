@@ -225,7 +225,7 @@ class Benchmark {
         strategy: { ...withTest(one.strategy, this.lockTests), ...prepared },
       }));
       const isLong = plan.operations === null && plan.durationMs >= longRunMs;
-      if (isLong) observer.event?.(`the figures of each second are written to ${this.context.store.where}/seconds.csv`);
+      if (isLong) observer.event?.(`writing per-second metrics to ${this.context.store.where}/seconds.csv`);
       observer.phase(`${labels}: measuring`);
       for (let generation = 0; generation < plan.generations && !signal.aborted; generation += 1) {
         const started = startedWorkers;

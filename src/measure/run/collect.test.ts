@@ -157,8 +157,8 @@ it("names the commands that the user's servers have refused, without their argum
   ];
   const round = await measure({ reports: [{ nodeFailures }] }, { external: { redis: [] } });
   expect(collect(withSpec(round, { servers }), left).history.doubts).toEqual([
-    "primary refused a command of the lock: ERR Unknown command 'EVAL'",
-    'a server refused a command of the lock: NOPERM',
+    "primary rejected a command of the lock: ERR Unknown command 'EVAL'",
+    'a server rejected a command of the lock: NOPERM',
   ]);
 });
 

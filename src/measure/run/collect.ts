@@ -167,7 +167,7 @@ function missingCommands({ plan, strategy, servers }: RoundSpec, failures: reado
     .filter(({ code, message = '' }) => code === 'NOPERM' || /unknown (sub)?command/i.test(message))
     .map(({ node, code, message = code }) => {
       const answer = message.replace(/, with args beginning with.*/, '');
-      return `${servers.servers[node]?.name ?? 'a server'} refused a command of the lock: ${answer}`;
+      return `${servers.servers[node]?.name ?? 'a server'} rejected a command of the lock: ${answer}`;
     });
 }
 

@@ -217,7 +217,7 @@ describe('the result of a run', () => {
   });
 
   it.each([
-    [usualPlan.measurements, ['single: the part in which clients compete for the same lock was not measured']],
+    [usualPlan.measurements, ['single: the contended phase was not measured']],
     [usualPlan.measurements.slice(0, 1), []],
   ])('names the planned parts that an error has prevented, case %#', async (measurements, warnings) => {
     const result = await concluded([[single], [other]], {
@@ -294,7 +294,7 @@ describe('the warnings', () => {
       ),
     ).toEqual([
       'a: there are no latencies or rates, because no client got the lock during the measurement',
-      'c: no lease was extended. Either this lock cannot extend leases, or no client held it for 40ms. In the second case, use a longer --hold',
+      'c: no lease was renewed. Either this lock cannot renew leases, or no client held it for 40ms. In the second case, use a longer --hold',
     ]);
   });
 
@@ -304,13 +304,13 @@ describe('the warnings', () => {
 
   it.each([
     [100, '100ms. Use --auto-extend'],
-    [99, '298ms. Use more --max-extensions'],
+    [99, '298ms. Use a higher --max-extensions'],
   ])('name a lease of 100 ms that is too short, with two extensions every %i ms', async (extendEveryMs, words) => {
     const plan = { holdMs: 300, ttlMs: 100, holder: 'naive', maxExtensions: 2, extendEveryMs } as const;
     const round = { judged: { histograms: histogramsWith({ extend: [1] }) } };
     const renewing = strategyOf('b', { options: {}, claims: { ...single.claims, lease: 'renewed' } });
     expect(await warningsOf(plan, [strategyOf('a', { options: {} }), round], [renewing, round])).toEqual([
-      `a: jobs outlast their lease of ${words} or more --ttl`,
+      `a: jobs run longer than their lease of ${words} or a longer --ttl`,
     ]);
   });
 
@@ -320,7 +320,7 @@ describe('the warnings', () => {
       options: { nodeTimeout: 50 },
     });
     expect(await warningsOf({ zonesMs: [1, 60] }, [quorum, {}])).toEqual([
-      'a: server 2 cannot answer in time, because the round trip is not shorter than the timeout of 50 ms. Use a larger nodeTimeout for this lock',
+      "a: server 2 cannot reply in time, because the round trip is at least as long as the lock's timeout of 50 ms. Increase the lock's option nodeTimeout",
     ]);
   });
 });

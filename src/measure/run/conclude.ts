@@ -22,7 +22,8 @@ import { planFor, type BenchmarkContext } from './round-spec.js';
 import type { UncontendedResults } from './window.js';
 import { countHarm, countRefused } from '../../judge/checks/shared/resource-operations.js';
 import { contextOf, judgeHistory } from '../../judge/checks/shared/run-checks.js';
-import { dueHzOf, fellBehindInFailover, hasLostTooManyServers, startedOnTime } from '../metrics/run-validity.js';
+import { invalidityWarnings } from '../metrics/invalidity-warnings.js';
+import { hasLostTooManyServers } from '../metrics/run-validity.js';
 import { judgeThreshold, thresholdsFor } from '../metrics/thresholds.js';
 import type { Round } from '../record/round.js';
 import type { CollectedRound } from './collect.js';
@@ -194,35 +195,21 @@ function unmeasured({ strategies, measurements }: Plan, runs: readonly RunResult
     const run = runs.find(({ strategy }) => strategy === label);
     if (run === undefined) return [`${label}: this lock was not measured`];
     const isPlanned = measurements.some(({ name }) => name === 'hot');
-    return run.repeats.length > 0 || !isPlanned
-      ? []
-      : [`${label}: the part in which clients compete for the same lock was not measured`];
+    return run.repeats.length > 0 || !isPlanned ? [] : [`${label}: the contended phase was not measured`];
   });
 }
 
 function warningsOf(plan: Plan, runs: readonly RunResult[]): string[] {
   if (plan.strategies[0].calls !== undefined) return [];
-  const unreached = runs
-    .filter((run) => !startedOnTime(run) && !fellBehindInFailover(run))
-    .map(
-      (run) =>
-        `${run.strategy}: the run is not valid, because lockbench should ask for a lock ${dueHzOf(run)} ` +
-        `times per second, but reached only ${run.load.achievedHz?.toFixed(0)}`,
-    );
-  const empty = runs
-    .filter((run) => run.grants === 0 && run.grantsInWindow === 0 && run.repeats.length > 0)
-    .map(
-      (run) =>
-        `${run.strategy}: there are no latencies or rates, because no client got the lock during the measurement`,
-    );
+  const invalid = runs.flatMap((run) => invalidityWarnings(run).map((text) => `${run.strategy}: ${text}`));
   const unextended = runs
     .filter((run) => plan.extendEveryMs !== null && run.grants > 0 && run.latencyUs.extend.count === 0)
     .map(
       (run) =>
-        `${run.strategy}: no lease was extended. Either this lock cannot extend leases, or no client held it for ` +
+        `${run.strategy}: no lease was renewed. Either this lock cannot renew leases, or no client held it for ` +
         `${formatSettingMs(plan.extendEveryMs ?? 0)}. In the second case, use a longer --hold`,
     );
-  return [...unreached, ...empty, ...unextended, ...leaseWarnings(plan, runs), ...timeoutWarnings(plan, runs)];
+  return [...invalid, ...unextended, ...leaseWarnings(plan, runs), ...timeoutWarnings(plan, runs)];
 }
 
 /** Warns if `--hold` is longer than the lease, because the lock then expires before the holder has finished. */
@@ -234,8 +221,10 @@ function leaseWarnings({ extendEveryMs, maxExtensions }: Plan, runs: readonly Ru
     const isExtended = extendEveryMs !== null && extendEveryMs < ttlMs;
     const leaseMs = isExtended ? ttlMs + extensions * extendEveryMs : ttlMs;
     if (!expires || lease !== undefined || longestJobMs(run) <= leaseMs) return [];
-    const wayOut = isExtended ? 'more --max-extensions' : '--auto-extend';
-    return [`${strategy}: jobs outlast their lease of ${formatSettingMs(leaseMs)}. Use ${wayOut} or more --ttl`];
+    const wayOut = isExtended ? 'a higher --max-extensions' : '--auto-extend';
+    return [
+      `${strategy}: jobs run longer than their lease of ${formatSettingMs(leaseMs)}. Use ${wayOut} or a longer --ttl`,
+    ];
   });
 }
 
@@ -244,8 +233,8 @@ function timeoutWarnings(plan: Plan, runs: readonly RunResult[]): string[] {
   return runs.flatMap(({ strategy, options, topology }) =>
     tooFarServers(plan, topology, options).map(
       ({ option, timeoutMs, servers }) =>
-        `${strategy}: ${servers.length === 1 ? 'server' : 'servers'} ${servers.map((at) => at + 1).join(', ')} cannot answer in time, because ` +
-        `${plan.zonesMs ? 'the round trip' : '--latency'} is not shorter than the timeout of ${timeoutMs} ms. Use a larger ${option} for this lock`,
+        `${strategy}: ${servers.length === 1 ? 'server' : 'servers'} ${servers.map((at) => at + 1).join(', ')} cannot reply in time, because ` +
+        `${plan.zonesMs ? 'the round trip' : '--latency'} is at least as long as the lock's timeout of ${timeoutMs} ms. Increase the lock's option ${option}`,
     ),
   );
 }

@@ -216,20 +216,17 @@ function whyLost(answers: readonly (WorkerReport | string)[]): string[] {
 
 export function remarks(reports: readonly WorkerReport[]): string[] {
   // The figures of calls have their own errors, and the calls that have not ended.
+  const samples = reports.flatMap(({ errorSamples }) => errorSamples);
   if (reports.some(({ calls }) => calls !== undefined))
-    return [
-      ...new Set(
-        reports.flatMap(({ errorSamples }) => errorSamples.filter((text) => !text.startsWith('the strategy threw'))),
-      ),
-    ];
+    return [...new Set(samples.flatMap(({ text, isThrown }) => (isThrown ? [] : text)))];
   const total = (what: 'unsettled' | 'stillWaiting'): number => reports.reduce((sum, report) => sum + report[what], 0);
   const [unsettled, waiting] = [total('unsettled'), total('stillWaiting')];
   const isSilent = reports.some(({ nodeFailures }) => nodeFailures.some(isUnanswered));
-  const releases = `${unsettled === 1 ? 'a release' : `${unsettled} releases`} did not finish${isSilent ? ', because the servers did not answer' : ' in time'}`;
-  const waiters = `${waiting === 1 ? 'a client was' : `${waiting} clients were`} still waiting for the lock long after the end of the measurement. This lock waits by itself, so lockbench cannot cancel these requests`;
+  const releases = `${unsettled === 1 ? 'a release' : `${unsettled} releases`} did not finish${isSilent ? ', because the servers did not reply' : ' in time'}`;
+  const waiters = `${waiting === 1 ? 'a client was' : `${waiting} clients were`} still waiting for the lock when lockbench stopped. This lock has its own way of waiting, which lockbench cannot cancel`;
   return [
     ...(unsettled > 0 ? [releases] : []),
     ...(waiting > 0 ? [waiters] : []),
-    ...new Set(reports.flatMap((report) => report.errorSamples)),
+    ...new Set(samples.map(({ text }) => text)),
   ];
 }

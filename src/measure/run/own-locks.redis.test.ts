@@ -61,8 +61,10 @@ export default ({ urls }) => {
     const result = await measure({ strategy, duration: '5s' }, flawless, short);
     const { answer, intro } = runPage(result);
     expect(result.exitCode).toBe(0);
-    expect(answer[0]).toMatch(/not decided: .* with a TTL of 200ms, .* ERR value is not an integer/);
-    expect(intro).toContain('TTL in the test of late releases: 200ms');
+    expect(answer[0]).toMatch(
+      /Mutual exclusion is inconclusive: .* with a TTL of 200ms, .* ERR value is not an integer/,
+    );
+    expect(intro).toContain('TTL in the late-release phase: 200ms');
   });
 });
 

@@ -138,7 +138,7 @@ it('counts each kind of failure on a free key, and names a pause of lockbench', 
       busiestServerCpuUs: null,
       windows: [{ throughputHz: 50 }],
     },
-    incidents: [expect.stringContaining('stopped for 300ms')],
+    incidents: [expect.stringContaining('suspended for 300ms')],
   });
 });
 
@@ -160,7 +160,7 @@ it('does not blame a lock if the server refuses the short TTL of the late releas
   );
   expect(await run([calm, late])).toMatchObject({
     exitCode: 0,
-    runs: [{ lateHolders: { grants: 0, error: 'the server answered bad TTL' } }],
+    runs: [{ lateHolders: { grants: 0, error: 'the server replied bad TTL' } }],
   });
 });
 
@@ -191,13 +191,13 @@ it.each<[object, ...string[]]>([
   [{ hold: '5ms..300ms', ttl: '100ms', holder: 'naive' }, 'their lease of 100ms'],
   [
     { hold: '300ms', ttl: '100ms', 'extend-every': '40ms', 'max-extensions': '3' },
-    'no lease was extended. Either this lock cannot extend leases, or no client held it for 40ms',
-    'of 220ms. Use more --max-extensions',
+    'no lease was renewed. Either this lock cannot renew leases, or no client held it for 40ms',
+    'of 220ms. Use a higher --max-extensions',
   ],
   [{ strategy: 'setnx', hold: '300ms', ttl: '100ms' }],
   [
     { strategy: 'redlock', latency: '1ms,1ms,1ms,90ms,90ms' },
-    'redlock: servers 4, 5 cannot answer in time, because --latency is not shorter than the timeout of 50 ms',
+    'redlock: servers 4, 5 cannot reply in time, because --latency is at least as long',
   ],
 ])('warns about %j', async (options, ...texts) => {
   expect((await run([calm], options)).warnings).toEqual(texts.map((text): unknown => expect.stringContaining(text)));
@@ -210,7 +210,7 @@ it('names what an interrupted run has not measured', async () => {
   const other = 'setnx: this lock was not measured';
   expect(await warningsAfter()).toEqual([]);
   expect(await warningsAfter({ ...calm, measurement: 'free' })).toEqual([
-    expect.stringMatching(/^single: the part in which clients compete/),
+    expect.stringMatching(/^single: the contended phase/),
     other,
   ]);
   expect(await warningsAfter({ ms: 1000, measurement: 'hot', requests: [] })).toEqual([

@@ -9,8 +9,8 @@ type Name = Measurement['name'] | 'warmup';
 
 const measurementTitles: Readonly<Record<Name, string>> = {
   warmup: 'warm-up',
-  free: 'free lock',
-  hot: 'contended lock',
+  free: 'uncontended',
+  hot: 'contended',
   late: 'late releases',
   chosen: '',
 };

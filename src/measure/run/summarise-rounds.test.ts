@@ -246,7 +246,7 @@ describe('the free keys', () => {
 
   it.each([
     [0, []],
-    [300, ['lockbench itself was stopped for 300ms while it measured free locks, so their rate is too low']],
+    [300, ['lockbench was suspended for 300ms in the uncontended phase, so that throughput is too low']],
     [2001, []],
   ])('name each incident once, and a pause of %i ms if the run stays valid', (standstillMs, notes) => {
     const free = freeKeysOf([{ more: { standstillMs } }, { more: { standstillMs } }], ['the lock threw']);

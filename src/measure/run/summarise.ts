@@ -289,7 +289,7 @@ function lateHoldersOf(rounds: readonly JudgedRound[], ttlMs: number): RunResult
   const error =
     refusal === undefined
       ? rounds.flatMap(({ round }) => round.incidents).at(-1)
-      : `the server answered ${refusal.message}`;
+      : `the server replied ${refusal.message}`;
   const violations = sum(
     rounds.filter(({ round }) => isJudged(round)),
     violationsOf,
@@ -303,7 +303,7 @@ function standstillNote(freeKey: FreeKey | null): string[] {
   const { standstillMs = 0 } = freeKey ?? {};
   if (standstillMs === 0 || standstillEvidence(standstillMs) !== null) return [];
   return [
-    `lockbench itself was stopped for ${formatMs(standstillMs)} while it measured free locks, so their rate is too low`,
+    `lockbench was suspended for ${formatMs(standstillMs)} in the uncontended phase, so that throughput is too low`,
   ];
 }
 

@@ -17,7 +17,7 @@ export function withoutUnusedServers(
   return faults.map((fault) => {
     const { servers, effective } = fault.record;
     if (!effective || servers.length === 0 || servers.some((name) => names.includes(name))) return fault;
-    const whyNoEffect = `the lock does not use the servers that were hit (${servers.join(', ')})`;
+    const whyNoEffect = `the lock does not use the servers that the fault targeted (${servers.join(', ')})`;
     return { ...fault, record: { ...fault.record, effective: false, whyNoEffect } };
   });
 }

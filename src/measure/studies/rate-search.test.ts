@@ -68,7 +68,7 @@ describe('the search for the highest rate', () => {
 
   it('says that no rate is low enough, or that the runs are too short to know', async () => {
     const slow = await search({ single: 0 }, 'response.max<10ms');
-    expect(slow.answer).toMatch(/^single: no measured rate meets response\.max<10ms\. With 1, response\.max was/);
+    expect(slow.answer).toMatch(/^single: no measured rate meets response\.max<10ms\. At 1\/s, response\.max was/);
     expect(slow.study.exitCode).toBe(exitCodes.threshold);
     expect((await search({ single: 90 })).answer).toContain('Use a longer --duration');
   });

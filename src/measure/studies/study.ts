@@ -131,7 +131,7 @@ export function allRuns(
     content: (finished) => ({
       options,
       runs: runs.map(({ settings }): StudyRun => {
-        const notMeasured = { settings, result: null, exitCode: null, why: 'the study was interrupted' };
+        const notMeasured = { settings, result: null, exitCode: null, why: 'the parameter sweep was interrupted' };
         return finished.get(settingsText(settings)) ?? notMeasured;
       }),
     }),

@@ -24,7 +24,7 @@ export function logWriter(path: string): Log {
       typeof chunk === 'string' ? Buffer.from(chunk) : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
     if (bytes < mostBytes) {
       bytes += data.length;
-      const end = bytes < mostBytes ? '' : '\nlockbench leaves out the further output of this worker.\n';
+      const end = bytes < mostBytes ? '' : '\nFurther output of this worker is omitted.\n';
       try {
         fs.appendFileSync(path, hideSecrets(data.toString()) + end);
       } catch {

@@ -18,6 +18,7 @@ import type { ResourceAddress } from '../workloads/resource/frames.js';
 import type { FailedSpan } from '../record/failure-log.js';
 import type { LoggedRequests } from '../record/request-log.js';
 import type { UnsentRequests } from './open-schedule.js';
+import type { ErrorSample } from './tally.js';
 import type { Period } from '../../base/starvation.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
@@ -170,7 +171,7 @@ export interface WorkerReport {
    */
   readonly stillWaiting: number;
   readonly nodeFailures: readonly NodeFailure[];
-  readonly errorSamples: readonly string[];
+  readonly errorSamples: readonly ErrorSample[];
   /** Missing for a lock. */
   readonly calls?: CallsTally;
 }

@@ -79,14 +79,14 @@ it('counts errors by name, and keeps the first message of each without its passw
   tally.error('redis://me:secret@localhost', at.errors, false);
   expect(counts()).toEqual({ errors: 1 });
   expect(tally.errors).toEqual({ TypeError: 2, Error: 1 });
-  expect(tally.errorSamples.get('TypeError')).toBe('the strategy threw TypeError: first');
-  expect(tally.errorSamples.get('Error')).toContain('localhost');
-  expect(tally.errorSamples.get('Error')).not.toContain('secret');
+  expect(tally.errorSamples.get('TypeError')).toEqual({ text: 'the lock threw TypeError: first', isThrown: true });
+  expect(tally.errorSamples.get('Error')?.text).toContain('localhost');
+  expect(tally.errorSamples.get('Error')?.text).not.toContain('secret');
 });
 
 it('counts each client that hangs', async () => {
   const { tally } = await openRecords();
   tally.hung(3, 5000);
   expect(tally.errors).toEqual({ HUNG: 3 });
-  expect(tally.errorSamples.get('HUNG')).toMatch(/^3 clients could not finish.* within 5 s /);
+  expect(tally.errorSamples.get('HUNG')?.text).toMatch(/^3 clients could not finish.* 5 s /);
 });

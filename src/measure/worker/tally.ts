@@ -8,6 +8,12 @@ import { controlIndex, liveIndex, windowIndex, type Control, type WorkerColumns 
 import { outcomeIndex, RequestLog, slotMsOf } from '../record/request-log.js';
 import type { CallMix, CallRequest } from '../calls/mix.js';
 
+export interface ErrorSample {
+  readonly text: string;
+  /** True for an error that an operation threw. False for an unhandled error or a hanging client. */
+  readonly isThrown: boolean;
+}
+
 /** Result of a release. `error` means that the lock strategy threw an error. */
 export type ReleaseKind = ReleaseOutcome['kind'] | 'error';
 
@@ -17,7 +23,7 @@ export class Tally {
   readonly requests: RequestLog;
   readonly failures = new FailureLog();
   readonly errors: Record<string, number> = {};
-  readonly errorSamples = new Map<string, string>();
+  readonly errorSamples = new Map<string, ErrorSample>();
 
   constructor(
     private readonly plan: Pick<Plan, 'contenders' | 'operations' | 'machines' | 'durationMs' | 'faults'>,
@@ -118,29 +124,25 @@ export class Tally {
     this.failed(name);
     if (this.errorSamples.has(name)) return;
     const message = error instanceof Error ? `${name}: ${error.message}` : String(error);
-    this.errorSamples.set(name, `the strategy threw ${hideSecrets(message)}`);
+    this.errorSamples.set(name, { text: `the lock threw ${hideSecrets(message)}`, isThrown: true });
   }
 
   notHandled({ message }: Error, source: 'command' | 'connection' | 'app'): void {
     const text = hideSecrets(message);
-    this.errorSamples.set(
-      'not handled',
-      source === 'app'
-        ? `the app does not handle an error (${text}). This would end its process`
-        : source === 'command'
-          ? `a command failed, and the library does not handle this error (${text}). Node.js ends a program in which this happens, unless it listens for "unhandledRejection"`
-          : `a connection broke, and the lock does not handle this error (${text}). This would end your program. Listen for "error" on the pool and on each client`,
-    );
+    const texts = {
+      app: `the app has an unhandled error (${text}), which would crash its process`,
+      command: `a command failed, and the library does not handle this error (${text}). This would crash your process, unless it listens for "unhandledRejection"`,
+      connection: `a connection broke, and the lock does not handle this error (${text}). This would crash your process. Listen for "error" on the pool and on each client`,
+    };
+    this.errorSamples.set('not handled', { text: texts[source], isThrown: false });
   }
 
   /** Records clients that hang: their call to the lock has not returned within `afterMs` after the end of the run. */
   hung(contenders: number, afterMs: number): void {
     for (let i = 0; i < contenders; i += 1) this.failed('HUNG');
     const who = contenders === 1 ? 'a client' : `${contenders} clients`;
-    this.errorSamples.set(
-      'HUNG',
-      `${who} could not finish, because a call to the strategy did not return within ${afterMs / 1000} s after the end of the run`,
-    );
+    const text = `${who} could not finish, because a lock operation had not returned ${afterMs / 1000} s after the end of the run`;
+    this.errorSamples.set('HUNG', { text, isThrown: false });
   }
 
   failed(code: string): void {

@@ -10,11 +10,11 @@ const answer = (...given: Parameters<typeof run>): string => answerOf(result([ru
 describe('the first lines of a report', () => {
   it('say that nothing is decided if clients do not collide even without a lock', () => {
     const text = answer('single', { detectionPower: { grants: 900, violationsPer1000: 0 } });
-    expect(text).toContain('not decided: no jobs overlap');
+    expect(text).toContain('Mutual exclusion is inconclusive: at this load');
     expect(text).not.toContain('No lock was held by two clients');
     const verdicts = [failed('mutual-exclusion', 1)];
     expect(answer('single', { verdicts, detectionPower: { grants: 900, violationsPer1000: 0 } })).not.toMatch(
-      /decided/,
+      /inconclusive/,
     );
   });
 
@@ -32,7 +32,7 @@ describe('the first lines of a report', () => {
     const tooShort = run('single', { grants: 3, throughputHz: 0, repeats: [round(1, 0)], freeKey });
     const text = printed(table, runPage(result([tooShort])));
     expect(text).toContain('the measurement was too short for this load');
-    expect(text).not.toContain('0 locks per second');
+    expect(text).not.toContain('0 acquires per second');
     const row = text.split('\n').find((line) => line.startsWith('single  '))!;
     expect(row.split(/\s+/)).not.toContain('0');
     expect(answer('single', { freeKey: { ...freeKey, throughputHz: 900 } })).not.toContain('too short');
@@ -59,14 +59,16 @@ describe('the first lines of a report', () => {
       standstillMs: 20_000,
     };
     const text = answer('single', { freeKey });
-    expect(text).toContain('lockbench itself was stopped for 20.0 s');
-    expect(text).not.toContain('a lock takes');
+    expect(text).toContain('lockbench was suspended for 20.0 s');
+    expect(text).toMatch(/^single: the run is inconclusive/);
   });
 
   it('say why late releases were not tested', () => {
     const error = 'the TTL is too short.';
-    expect(answer('single', { lateHolders: { grants: 0, error } })).toMatch(/not decided: .* too short\.$/m);
-    expect(answer('single', { lateHolders: { grants: 4 } })).not.toContain('not decided');
+    expect(answer('single', { lateHolders: { grants: 0, error } })).toMatch(
+      /lease expiry is inconclusive.* too short\.$/m,
+    );
+    expect(answer('single', { lateHolders: { grants: 4 } })).not.toContain('inconclusive');
   });
 
   it.each([
@@ -85,7 +87,7 @@ describe('the first lines of a report', () => {
     };
     const verdicts = [{ ...failed('deadlock-freedom', 1), evidence: [stall] }];
     const text = answer('single', { verdicts, faults: [fault({ name: 'kill', startedMs })] });
-    expect(text).toContain('for a long time, no client could get the lock');
+    expect(text).toContain('no client acquired the lock for 6.00s');
     if (words === null) expect(text.split('\n')[0]).not.toContain('the fault kill');
     else expect(text).toContain(words);
   });
@@ -104,8 +106,8 @@ describe('the first lines of a report', () => {
     const fencing = { ...failed('fencing-order', 0), verdict: 'pass' as const, evidence: [refusal] };
     const faults = [fault({ name: 'pause-before-write' })];
     const text = answer('etcd', { verdicts: [fencing], faults });
-    expect(text).toMatch(/^etcd: the storage refused a late write, so the data was protected\. Client w0\.1 had /);
-    expect(text).toContain('Client w1.2 had already got the lock with token 34');
+    expect(text).toMatch(/^etcd: the storage rejected a stale write, so the data was protected\. Client w0\.1 held /);
+    expect(text).toContain('Client w1.2 had already acquired the lock with token 34');
     expect(answer('etcd', { verdicts: [fencing, failed('lost-updates', 1)], faults })).not.toContain('protected.');
   });
 });
@@ -118,9 +120,9 @@ it('the short report shows every threshold with its value', () => {
   ];
   const page = runPage(result([run('single', { thresholds, repeats: [round(1, 3000)] })], { exitCode: 4 }));
   const text = table.render(page, { columns: 100, colour: false, brief: true });
-  expect(text).toMatch(/^1 of 2 thresholds were not met: acquire\.p99<1ms\./);
+  expect(text).toMatch(/^1 of 2 thresholds failed: acquire\.p99<1ms \(measured 1\.93ms/);
   expect(text).toContain('✓ acquire.p99<20ms (contended: 16 clients, 1 key): 1.93ms');
-  expect(text).toContain('✗ acquire.p99<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, not met');
+  expect(text).toContain('✗ acquire.p99<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, failed');
   expect(printed(table, page)).toContain('✗ acquire.p99<1ms');
 });
 
@@ -130,7 +132,7 @@ it('says that a unique key has prevented the damage, but only if it has', () => 
     return answer('none', { fencing: 'unique', harm, refusedOperations });
   };
   expect(answerWith(0, 1310)).toContain(
-    '0 invoices charged twice, because the unique key of the storage refused 1,310 writes',
+    "0 invoices charged twice, because the storage's unique key rejected 1,310 duplicate writes",
   );
   expect(answerWith(2, 1310)).not.toContain('unique key');
   expect(answerWith(0, 0)).not.toContain('unique key');

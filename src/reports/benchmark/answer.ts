@@ -1,17 +1,17 @@
 /** The sentences of a run: what went wrong stands above the tables, and the notes below them. */
-import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
+import { exitCodes, type Result, type RunResult, type Verdict } from '../../contract/index.js';
 import { commandLine, withFullStop } from '../../base/command-line.js';
-import { formatCount, formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
+import { formatCount, formatPercent, formatSettingMs, formatUs } from '../../base/units.js';
 import { isExclusion, missedFaults } from '../../judge/checks/shared/run-checks.js';
-import { endedBeforeMetrics, isTooFewSamples } from '../../measure/metrics/metrics.js';
+import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
 import { rateReached } from '../../measure/metrics/run-validity.js';
 import { isUnanswered } from '../../measure/record/counters.js';
 import { sentence } from '../shared/evidence.js';
 import { noted, summaryOf, type Summary } from '../shared/first-screen.js';
 import { growthText, worstGrowth } from '../shared/growth.js';
-import { codeHint, lockNotes, leadingNotes } from '../shared/lock-findings.js';
+import { codeHint } from '../shared/lock-findings.js';
 import type { Note } from '../shared/page.js';
-import { inWords, plural, groupBy } from '../shared/text.js';
+import { groupBy, inWords, plural, rangeText } from '../shared/text.js';
 import { callsAnswer } from './calls.js';
 import {
   lateViolationsOf,
@@ -22,6 +22,7 @@ import {
   namesOf,
   runsWithoutLock,
   sentencesOf,
+  shortNamesOf,
   timesText,
 } from './contestant.js';
 import { loadAnswer, rampDetails } from './diagnosis.js';
@@ -29,7 +30,7 @@ import { troubleAnswer } from './fault-answer.js';
 import { brokenAssumption, timeOfFailure } from './faults.js';
 import { mainTable } from './main-table.js';
 import { outageNotes } from './outages.js';
-import { refusalAnswer, uniqueKeyAnswer } from './refusals.js';
+import { overlapWithoutLock, refusalAnswer, uniqueKeyAnswer } from './refusals.js';
 import { faultTexts, lostRequestsText } from './requests.js';
 import { scorecardWords } from './same-locks.js';
 import { speedAnswer } from './speed.js';
@@ -44,7 +45,9 @@ import { waitNotes } from './waits.js';
 import { shareZones, zoneSettingTexts } from './zones.js';
 import { fencingAdvice } from '../shared/advice.js';
 import { assess, hasFailed, isSafetyInconclusive, type WhyUntested } from '../../measure/metrics/assessment.js';
-import { isUndecided } from './facts.js';
+import { isUndecided, measuredText } from './facts.js';
+import { lacksSamples } from '../../measure/metrics/thresholds.js';
+import { bugAnswer, bugsOf, simulatedLocks, simulationCaveats, simulationCheck } from './simulated.js';
 
 /**
  * In the answer, a violation comes first, and then a run that cannot be trusted. It is empty if nothing went wrong.
@@ -54,15 +57,7 @@ export function summaryOfRun(result: Result, isStudy = false): Summary {
   const { runs } = result;
   if (runs.some(({ calls }) => calls !== undefined))
     return summaryOf(noted('always', [...runs.flatMap(callsTexts), ...partialAnswer(result)]));
-  const searched = groupBy(runs, (run) => (isStudy ? run.design : run.strategy)).map(([strategy, [run]]) => ({
-    ...run,
-    strategy,
-  }));
-  const searches = searched.flatMap(({ strategy, lockTest }) => (lockTest ? lockNotes(strategy, lockTest) : []));
-  const hasUntested = runs.some(({ verdicts }) =>
-    verdicts.some(({ check, verdict }) => check === 'real-jobs' && verdict === 'undecided'),
-  );
-  const grave = hasUntested ? searches : searched.flatMap(leadingNotes);
+  const simulated = simulatedLocks(runs, isStudy);
   const broken = runs.filter(hasFailed);
   const sound = runs.filter((run) => !broken.includes(run));
   const answer = [
@@ -74,7 +69,7 @@ export function summaryOfRun(result: Result, isStudy = false): Summary {
     ...thresholdAnswer(runs),
     ...runs.flatMap(uniqueKeyAnswer),
     ...runs.flatMap(refusalAnswer),
-    ...grave,
+    ...simulated.flatMap(simulationCaveats),
     ...troubleAnswer(sound),
     ...runs.flatMap(lateAnswer),
     ...failureAnswer(broken.filter(runsWithoutLock)),
@@ -83,9 +78,12 @@ export function summaryOfRun(result: Result, isStudy = false): Summary {
     ...noted('always', speedAnswer(result)),
     ...tableNotes(runs),
     ...noted('always', [
-      ...new Set(runs.filter(hasMistake).flatMap(({ backend, topology }) => codeHint(backend, topology.kind))),
-      ...searches.filter((text) => !grave.includes(text)),
-      ...searched.flatMap(growthAnswer),
+      ...new Set(
+        runs
+          .filter((run) => bugsOf(run).length > 0)
+          .flatMap(({ backend, topology }) => codeHint(backend, topology.kind)),
+      ),
+      ...simulated.flatMap(growthAnswer),
       ...(isStudy ? [] : untriedAnswer(runs)),
     ]),
     ...noted('in full report', [
@@ -108,7 +106,9 @@ export function tableNotes(runs: readonly RunResult[]): readonly Note[] {
     ...noted('always', [
       ...processAnswer(runs),
       ...controlAnswer(runs),
-      ...(risky.length > 0 ? [`A failover to a replica can grant a lock twice (${designs.join(', ')}).`] : []),
+      ...(risky.length > 0
+        ? [`${designs.join(', ')}: by design, a failover to a lagging replica can leave two holders.`]
+        : []),
     ]),
   ];
 }
@@ -116,7 +116,7 @@ export function tableNotes(runs: readonly RunResult[]): readonly Note[] {
 function untriedAnswer(runs: readonly RunResult[]): readonly string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));
   if (locks.length < 2 || hasFaults(runs)) return [];
-  return [`No fault was tried: ${commandLine(`scorecard ${scorecardWords(locks)}`)}`];
+  return [`No faults were injected. To compare safety: ${commandLine(`scorecard ${scorecardWords(locks)}`)}`];
 }
 
 function callsTexts(run: RunResult): readonly string[] {
@@ -143,10 +143,6 @@ function growthAnswer({ strategy, lockTest }: RunResult): readonly string[] {
   return worst === undefined ? [] : [`${strategy}: ${growthText(worst)}.`];
 }
 
-function hasMistake({ lockTest }: RunResult): boolean {
-  return lockTest?.findings.some(({ isMistake }) => isMistake) === true;
-}
-
 /** Returns whether a run's only problem is that it did not reach the requested `--rate`. */
 function isOnlyTooSlow(run: RunResult): boolean {
   return !rateReached(run) && assess(run).whyInvalid.length === 1;
@@ -170,7 +166,7 @@ export function furtherFailures(run: RunResult): readonly string[] {
   if (runsWithoutLock(run)) return [];
   return assess(run)
     .failures.slice(1)
-    .map((one) => `${run.strategy}: the check ${one.check} also failed: ${failureText(run, one)}.`);
+    .map((one) => `${run.strategy} also failed the ${one.check} check: ${failureText(run, one)}.`);
 }
 
 /** These checks can fail although the lock kept its promise. */
@@ -184,7 +180,7 @@ function ignoredTexts(run: RunResult): string[] {
     .filter((one) => one !== recheck)
     .map(({ check, evidence }) =>
       withFullStop(
-        `${run.strategy}: the check ${check} is inconclusive. It saw this, but cannot attribute it to the lock: ${sentence(evidence[1])}`,
+        `${run.strategy}: the ${check} check is inconclusive. It saw the following, but cannot attribute it to the lock: ${sentence(evidence[1])}`,
       ),
     );
 }
@@ -203,44 +199,33 @@ function failureOf(run: RunResult): string[] {
       .slice(0, 1)
       .map(({ text }) => `${strategy}: ${text.replace(/\.$/, '')}.`)
       .concat(ignoredTexts(run));
-  if (runsWithoutLock(run))
-    return [`Without a lock (${strategy}), several clients worked at the same time, as expected.`];
-  const verdict = dataChecks.has(violated[0].check) ? undefined : violated[0];
-  // Leaves out untested behaviour, because the report lists it separately (see `lockNotes`).
-  if (verdict?.check === 'real-jobs')
-    return verdict.evidence
-      .filter(({ kind }) => kind !== 'untested')
-      .map((one) => withFullStop(`The check real-jobs blames ${strategy}: ${sentence(one)}`));
-  if (verdict !== undefined) {
-    const failure = isExclusion(verdict)
-      ? `two clients held the lock at the same time (${timesText(verdict.violations)}${phaseText(run)})`
-      : failureText(run, verdict);
-    const assumption = brokenAssumption(run, verdict.check);
-    return assumption === null
-      ? [
-          `${strategy}: ${withBlame(failure, verdict.check, verdict.claimed ? 'blames the lock' : 'failed, as this design allows')}.${causeOf(run, verdict.check)}`,
-        ]
-      : [
-          `${strategy}: ${withBlame(failure, verdict.check, 'failed under a fault that this design does not tolerate')}.${causeOf(run, verdict.check)} ${assumption}`,
-        ];
-  }
-  if (hasBlockedRenewal(run))
-    return [`${strategy}: ${withBlame(blockedRenewalText, 'overstay', ofHolder)}. ${fencingAdvice}`];
-  const { check } = violated[0];
-  if (check !== 'overstay' && whyDespiteExclusion(run) === null)
-    return [
-      `${strategy}: ${withBlame('the data that the lock should protect was damaged', check, 'cannot tell who is to blame')}.`,
-    ];
-  const damage = damageOf(run);
-  const late = `a client continued to work after its lease had ended, beside the next holder${damage === null ? '' : ` (${formatCount(damage.count)} ${damage.words})`}`;
-  return [`${strategy}: ${withBlame(late, check, ofHolder)}.${causeOf(run, 'overstay')} ${fencingAdvice}`];
+  if (runsWithoutLock(run)) return [overlapWithoutLock(run)];
+  const [verdict] = violated;
+  if (verdict.check === simulationCheck) return bugAnswer(run);
+  return [dataChecks.has(verdict.check) ? dataFailure(run, verdict) : lockFailure(run, verdict)];
 }
 
-const ofHolder = 'blames the holder, not the lock';
+function lockFailure(run: RunResult, verdict: Verdict): string {
+  const { check, claimed, violations } = verdict;
+  const failure = isExclusion(verdict)
+    ? `two clients held the lock at the same time (${timesText(violations)}${phaseText(run)})`
+    : failureText(run, verdict);
+  const failed = `${run.strategy} failed the ${check} check`;
+  const assumption = brokenAssumption(run, check);
+  if (assumption !== null)
+    return `${failed} under a fault that its design does not tolerate: ${failure}.${causeOf(run, check)} ${assumption}`;
+  return `${failed}${claimed ? '' : ', which its design does not guarantee'}: ${failure}.${causeOf(run, check)}`;
+}
 
-/** Adds the check and its blame to the first sentence of `text`. */
-function withBlame(text: string, check: string, blame: string): string {
-  return text.replace(/(?=\. )|$/, `; the check ${check} ${blame}`);
+function dataFailure(run: RunResult, { check }: Verdict): string {
+  const byHolder = (name: string): string =>
+    `${run.strategy} failed the ${name} check because of a client, not the lock`;
+  if (hasBlockedRenewal(run)) return `${byHolder('overstay')}: ${blockedRenewalText}. ${fencingAdvice}`;
+  if (check !== 'overstay' && whyDespiteExclusion(run) === null)
+    return `${run.strategy} failed the ${check} check: the protected data was corrupted. The records do not show whether the lock or a client caused this.`;
+  const damage = damageOf(run);
+  const count = damage === null ? '' : ` (${formatCount(damage.count)} ${damage.words})`;
+  return `${byHolder(check)}: the client kept working after its lease had expired and the next client had acquired the lock${count}.${causeOf(run, 'overstay')} ${fencingAdvice}`;
 }
 
 function causeOf(run: RunResult, check: string): string {
@@ -250,8 +235,8 @@ function causeOf(run: RunResult, check: string): string {
   );
   if (isStolen)
     return (
-      ` The cause: a client released the lock after its lease had ended${lateHolders === null ? '' : ' (lockbench tests this on purpose)'}, and so deleted the lock of the next holder.` +
-      ' A release must delete only the lock of its own client.'
+      ` Cause: a client released the lock after its lease had expired${lateHolders === null ? '' : ' (lockbench tests this on purpose)'}, which deleted the next holder's lock.` +
+      ' A release must check that the client still owns the lock.'
     );
   const { fromMs, untilMs } = timeOfFailure(run, check);
   const fault = faults.findLast(
@@ -265,20 +250,22 @@ function causeOf(run: RunResult, check: string): string {
 
 export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   // Skips runs that ended too early to measure their thresholds, for example after Ctrl-C.
-  const all = runs.flatMap((run) =>
-    endedBeforeMetrics(run) ? [] : run.thresholds.filter((one) => one.ok || !isUndecided(one, run)),
-  );
-  const missed = all.filter(({ ok }) => !ok).length;
-  if (missed === 0) return [];
-  const rare = all.filter(({ why }) => isTooFewSamples(why));
-  const texts = [...new Set(all.filter(({ ok }) => !ok).map(({ text }) => text))];
-  if (rare.length === missed)
-    return [`Too few samples for ${inWords(texts)}, so ${plural(texts.length, 'it counts', 'they count')} as not met.`];
-  const which = texts.length > 2 ? '' : `: ${inWords(texts)}`;
-  return [`${missed} of ${all.length} ${plural(all.length, 'threshold was', 'thresholds were')} not met${which}.`];
+  const all = runs
+    .filter((run) => !endedBeforeMetrics(run))
+    .flatMap((run) => run.thresholds.map((threshold) => ({ run, threshold })))
+    .filter(({ run, threshold }) => threshold.ok || !isUndecided(threshold, run));
+  const failed = all.filter(({ threshold }) => !threshold.ok);
+  if (failed.length === 0) return [];
+  const texts = [...new Set(failed.map(({ threshold }) => threshold.text))];
+  if (failed.every(({ run, threshold }) => lacksSamples(threshold, run)))
+    return [`Too few samples for ${inWords(texts)}, so ${plural(texts.length, 'it counts', 'they count')} as failed.`];
+  const [{ run, threshold }] = failed;
+  const value = failed.length === 1 && threshold.observed !== null ? ` (measured ${measuredText(threshold, run)})` : '';
+  const which = texts.length > 2 ? '' : `: ${inWords(texts)}${value}`;
+  return [`${failed.length} of ${all.length} ${plural(all.length, 'threshold')} failed${which}.`];
 }
 
-/** Explains why no client got the lock. Quotes the server's error, and warns if the TTL may be the cause. */
+/** Explains why no client acquired the lock. Quotes the server's error, and warns if the TTL may be the cause. */
 function ungrantedAnswer(run: RunResult): readonly string[] {
   const { strategy, grants, ttlMs, lockTest, nodeFailures } = run;
   if (grants > 0 || endedBeforeMetrics(run) || (run.freeKey?.grants ?? 0) > 0) return [];
@@ -298,7 +285,7 @@ function lateAnswer({ strategy, lateHolders }: RunResult): readonly string[] {
   if (lateHolders?.error === undefined) return [];
   const ttl = lateHolders.ttlMs === undefined ? '' : `, with a TTL of ${formatSettingMs(lateHolders.ttlMs)}`;
   return [
-    `${strategy}: not decided: what happens if a client releases the lock after its lease has ended. In this part of the run${ttl}, no client got the lock: ${lateHolders.error.replace(/\.$/, '')}.`,
+    `${strategy}: the test of releases after lease expiry is inconclusive. In that phase${ttl}, no client acquired the lock: ${lateHolders.error.replace(/\.$/, '')}.`,
   ];
 }
 
@@ -307,7 +294,7 @@ function processAnswer(runs: readonly RunResult[]): string[] {
   return runs.flatMap(({ strategy, clientOptions: { processRoundTripUs: us } }) =>
     typeof us === 'number'
       ? [
-          `${strategy}: this lock runs in its own process. The communication with this process takes at least ${formatUs(us)} of the time to get a lock.`,
+          `${strategy}: this lock runs in a separate process. Communicating with it adds at least ${formatUs(us)} to each acquire.`,
         ]
       : [],
   );
@@ -316,7 +303,7 @@ function processAnswer(runs: readonly RunResult[]): string[] {
 const untestedTexts: Partial<Record<WhyUntested, string>> = {
   'one-client': 'one client cannot overlap with another. Use -c 2 or more',
   'own-keys': 'each client has its own key',
-  'no-contention': 'no jobs overlap even without a lock. Use fewer --keys or more --hold',
+  'no-contention': 'at this load, jobs do not overlap even without a lock. Use fewer --keys or a longer --hold',
 };
 
 /** Says whether this load could show a violation at all. */
@@ -324,14 +311,19 @@ function controlAnswer(runs: readonly RunResult[]): string[] {
   const locks = runs.filter(
     (run) => !runsWithoutLock(run) && !assess(run).hasTwoHolders && assess(run).whyUntested !== 'not-checked',
   );
-  const reasons = locks.flatMap((run) => untestedTexts[assess(run).whyUntested ?? 'not-checked'] ?? []);
-  const texts = [...new Set(reasons)].map((reason) => `not decided: ${reason}.`);
+  const reasons = groupBy(locks, (run) => untestedTexts[assess(run).whyUntested ?? 'not-checked'] ?? '');
+  const texts = reasons.flatMap(([reason, of]) => {
+    const scope = of.length === locks.length ? '' : ` for ${shortNamesOf(of)}`;
+    return reason === '' ? [] : `Mutual exclusion is inconclusive${scope}: ${reason}.`;
+  });
   const controls = runs.filter(runsWithoutLock);
   const shares = locks.flatMap((run) => (run.detectionPower ?? detectionPowerOf(controls))?.violationsPer1000 || []);
-  const range = new Set([Math.min(...shares), Math.max(...shares)].map((share) => formatNumber(share)));
-  return shares.length === 0
-    ? texts
-    : [...texts, `Without a lock, ${[...range].join(' to ')} of 1,000 jobs overlapped.`];
+  if (shares.length === 0) return texts;
+  const range = rangeText(
+    shares.map((per1000) => per1000 / 1000),
+    (share) => formatPercent(share, 2),
+  );
+  return [...texts, `Control run with no lock: ${range} of jobs overlapped, so violations are detectable.`];
 }
 
 function cleanAnswer(runs: readonly RunResult[]): string[] {
@@ -340,5 +332,5 @@ function cleanAnswer(runs: readonly RunResult[]): string[] {
   if (clean.length === 0) return [];
   const grants = clean.reduce((sum, run) => sum + (cleanGrants(run) || assess(run).checkedAcquires), 0);
   const subject = clean.length === locks.length ? 'No lock' : `${namesOf(clean)}: no lock`;
-  return [`${subject} was held by two clients at the same time (${formatCount(grants)} grants checked).`];
+  return [`${subject} was held by two clients at the same time (${formatCount(grants)} acquires checked).`];
 }

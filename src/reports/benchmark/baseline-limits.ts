@@ -37,6 +37,6 @@ export function baselineLimits(baseline: StoredBaseline, run: RunResult): readon
   const texts = [testedOnText(run)];
   const changes = optionChanges?.map((one) => `${one.option} ${one.baseline} → ${one.candidate}`) ?? [];
   if (changes.length > 0) texts.push(`Options that differ: ${changes.join(', ')}.`);
-  else if (otherLoad !== undefined) texts.push(`The baseline had another load (${otherLoad}).`);
-  return [...texts, `The times above were not checked. To compare time too: ${timedCommand(baseline, run)}`];
+  else if (otherLoad !== undefined) texts.push(`The baseline used a different load (${otherLoad}).`);
+  return [...texts, `The timings above were not compared. To compare them too: ${timedCommand(baseline, run)}`];
 }

@@ -17,21 +17,27 @@ it('describes a lock that was held too long, or not released', () => {
     { ...advisory, unreleased: 2 },
   ];
   expect(problemsOf({ locks })).toEqual([
-    'shop: 4 of 1,000 calls held order:* for longer than its TTL of 5s. The longest took 7.00s, and another call could get the lock meanwhile. Renew the lock, or use a longer TTL.',
-    '6 of 1,000 calls ended without releasing order:*. Such a key stays until its TTL of 5s has passed, which is right only if it marks work as done.',
-    '2 of 1,000 calls did not release advisory *, because pg_advisory_unlock returned false. Only the connection that has taken such a lock can release it.',
+    'shop: 4 of 1,000 calls held order:* for longer than its TTL of 5s. The longest took 7.00s, and another call could have acquired the lock meanwhile. Renew the lock, or use a longer TTL.',
+    'shop: 6 of 1,000 calls ended without releasing order:*. The key stays until its TTL of 5s expires, which is correct only if it marks work as done.',
+    'shop: 2 of 1,000 calls did not release advisory *, because pg_advisory_unlock returned false. Only the connection that acquired an advisory lock can release it.',
   ]);
 });
 
 it('counts errors among all calls that were asked for, and shortens a long message', () => {
   const requests = { asked: 1200, succeeded: 1199, gaveUp: 0, failed: 1, open: 0 };
   expect(problemsOf({ calls: [call('pay', {}, { errors: 1, requests, firstError: 'x'.repeat(201) })] })).toEqual([
-    `shop: 1 of 1,200 calls of pay ended with an error, such as "${'x'.repeat(200)}".`,
+    `shop: 1 of 1,200 calls of pay threw an error, such as "${'x'.repeat(200)}".`,
   ]);
 });
 
 describe('waiting calls', () => {
-  const kinds = { hot: 'is hot', blocked: 'each other', small: 'too small', stuck: 'used up', besides: 'Besides' };
+  const kinds = {
+    hot: 'is hot',
+    blocked: 'each other',
+    small: 'too small',
+    stuck: 'exhausted',
+    besides: 'in addition',
+  };
   const kindOf = (text: string): string | undefined =>
     Object.entries(kinds).find(([, words]) => text.includes(words))?.[0];
   const hottestKeys = [key];
@@ -72,12 +78,12 @@ describe('waiting calls', () => {
 
   it('get the share of the holding time only if it is the larger one', () => {
     const pool = { library: 'knex', size: 1 };
-    const start = 'shop: the pool of knex (1 connection in each worker) is too small for this load: calls spent';
+    const start = 'shop: the knex pool (1 connection in each worker) is too small for this load: calls spent';
     // The lock is held for 16 ms, of which 10 ms are work.
     const loadWith = (lockWait: number) => ({ ...waiting(lockWait, 6000), pool, locks: [lock, heldFor(16_000)] });
     expect([0, 8000].flatMap((us) => problemsOf(loadWith(us)))).toEqual([
       `${start} 38 % of their time waiting for a connection.`,
-      `${start} 38 % of their time under a lock waiting for a connection.`,
+      `${start} 38 % of their lock hold time waiting for a connection.`,
     ]);
   });
 
@@ -89,18 +95,15 @@ describe('waiting calls', () => {
 });
 
 describe('the speed of calls', () => {
-  const start = 'shop: 300 calls per second ended without an error';
-  const spent = 'They spent 100 % holding a lock.';
+  const start = 'shop: 300 calls per second succeeded';
+  const spent = 'Time spent: 100 % holding a lock.';
   const rate = { shape: 'rate', targetHz: 300, achievedHz: 300 };
 
   it.each<[RunChanges, string]>([
     [{ grantsInWindow: 2700 }, ''],
-    [{ grantsInWindow: 2699 }, '. 301 more ended after the run'],
+    [{ grantsInWindow: 2699 }, '. 301 more finished after the run'],
     [{ grantsInWindow: 2000, load: { ...rate, rampToHz: 900 } }, ', on average'],
-    [
-      { waitUs: { ...latency(700, 900, 950), p99: null } },
-      '. Half of the calls took at most 700us, and 9 of 10 at most 800us',
-    ],
+    [{ waitUs: { ...latency(700, 900, 950), p99: null } }, '. Call duration: p50 700us, p90 800us'],
   ])('has the details %#', (changes, text) => {
     expect(callsAnswer(shop({}, { waitUs: nothingMeasured, ...changes }), [])).toEqual([`${start}${text}. ${spent}`]);
   });
@@ -108,7 +111,7 @@ describe('the speed of calls', () => {
   it('follows the missed rate and the other sentences, and blames no long calls then', () => {
     const behind = shop({}, { waitUs: nothingMeasured, grantsInWindow: 2000, load: { ...rate, targetHz: 400 } });
     expect(callsAnswer(behind, ['Other.'])).toEqual([
-      'shop: the run reached only 300 of 400 calls per second.',
+      'shop: reached only 300 of 400 calls per second, so the run is inconclusive.',
       'Other.',
       `${start}. ${spent}`,
     ]);
@@ -117,7 +120,7 @@ describe('the speed of calls', () => {
   it('names the parts from 5 % of the time, the largest first', () => {
     const calls = [call('pay', { lockWait: 490, poolWait: 500, holding: 3010, rest: 6000 })];
     expect(callsAnswer(shop({ calls }, { waitUs: nothingMeasured }), [])).toEqual([
-      `${start}. They spent 60 % elsewhere, 30 % holding a lock and 5.0 % waiting for the pool.`,
+      `${start}. Time spent: 60 % elsewhere, 30 % holding a lock and 5.0 % waiting for a pool connection.`,
     ]);
   });
 
@@ -129,8 +132,8 @@ describe('the speed of calls', () => {
 it('says that the check has passed only if it has', () => {
   const lastOf = (...verdicts: RunResult['verdicts']): string | undefined =>
     callsAnswer(shop({}, { verdicts }), []).at(-1);
-  expect(lastOf(undecided('other', ''), passed('check'))).toBe('Your check has passed after the load.');
-  expect(lastOf(failed('check', 1, ['stock is -1']))).toMatch(/^300 calls per second/);
+  expect(lastOf(undecided('other', ''), passed('check'))).toBe('Your check() passed after the load test.');
+  expect(lastOf(failed('check', 1, ['stock is -1']))).toMatch(/^shop: 300 calls per second/);
 });
 
 describe('the tables of calls', () => {
@@ -147,23 +150,25 @@ describe('the tables of calls', () => {
         '|calls|1',
         '|p50|2',
         '|p99|-',
-        'waits|for lock|-',
-        'waits|for pool|-',
-        'holds|lock|-',
-        'other|requests|-',
-        '|rest|-',
+        'lock|wait|-',
+        'pool|wait|-',
+        'lock|held|-',
+        'other|queries|-',
+        '|other|-',
         '|errors|3',
       ],
-      ['|taken|-', 'held|p50|-', 'held|p99|-', 'held|longest|-', '|TTL|-', 'past the|lease|-', '|renewals|1'],
-      ['share of|calls|-', 'share of|waiting|-', 'time|held|-', 'can sustain|calls/s|-'],
+      ['|acquires|-', 'held|p50|-', 'held|p99|-', 'held|max|-', '|TTL|-', 'held past|the TTL|-', '|renewals|1'],
+      ['share of|calls|-', 'share of|lock wait|-', 'time|held|-', 'capacity|calls/s|-'],
     ]);
   });
 
   it('show the p90 if samples are too few for a p99', () => {
     const few = { ...latency(700, 900, 950), p99: null };
-    expect(titlesOf({ calls: [call('pay', {}, { timeUs: few })] }, 0)).toMatch(/^calls,p50,p90,max,waits/);
-    expect(titlesOf({ locks: [lock, { ...lock, holdUs: few }] }, 1)).toMatch(/^taken,held p50,held p90,held longest/);
-    expect(titlesOf({ locks: [lock, { ...lock, holdUs: nothingMeasured }] }, 1)).toMatch(/^taken,held p50,held p99,/);
+    expect(titlesOf({ calls: [call('pay', {}, { timeUs: few })] }, 0)).toMatch(/^calls,p50,p90,max,lock wait/);
+    expect(titlesOf({ locks: [lock, { ...lock, holdUs: few }] }, 1)).toMatch(/^acquires,held p50,held p90,held max/);
+    expect(titlesOf({ locks: [lock, { ...lock, holdUs: nothingMeasured }] }, 1)).toMatch(
+      /^acquires,held p50,held p99,/,
+    );
   });
 
   it('have the limit of each call only in a ramp', () => {
@@ -184,10 +189,10 @@ describe('the tables of calls', () => {
       cells: [{ text: '-' }, { text: '200', value: 200 }, { text: 'none', value: 0 }],
     });
     expect(ramp.remarks).toEqual([
-      'The five parts are averages, and add up to the average time of a call. Requests under a lock count as holding it.',
-      'The parts count from the real start of a call, and the percentiles from its planned start.',
-      'limit: the highest rate of all calls together at which this call is sustained.',
-      'The parts include all calls that had not ended, also those that began outside the measurement.',
+      '"lock wait" to "other" are means, and add up to the mean call duration. Queries that run under a lock count as "lock held".',
+      'The means count from the actual start of a call, and the percentiles from its scheduled start.',
+      'limit: the highest total call rate at which this call keeps up.',
+      'The means include all unfinished calls, even those that started outside the measured time.',
     ]);
     expect(titlesOf({ calls }, 0)).toMatch(/,errors$/);
   });

@@ -26,28 +26,28 @@ it('puts each figure into its own cell, and weighs the parts by the number of ca
     { verdicts: [passed('check')] },
   );
   expect(page.blocks.flatMap(linesOf)).toEqual([
-    'call | calls | p50 | p99 | max | waits for lock | waits for pool | holds lock | other requests | rest | errors',
+    'call | calls | p50 | p99 | max | lock wait | pool wait | lock held | other queries | other | errors',
     'pay | 1,000 | 11.0ms | 47.0ms | 90.0ms | 2.00ms | 400us | 10.0ms | 3.00ms | 600us | 0',
     'list | 500 | 7.00ms | - | 15.0ms | 0us | 0us | - | 8.00ms | 0us | 0',
-    'lock | taken | held p50 | held p99 | held longest | TTL | past the lease | renewals',
+    'lock | acquires | held p50 | held p99 | held max | TTL | held past the TTL | renewals',
     'order:* | 1,000 | 10.0ms | 24.0ms | 61.0ms | 5s | 0 | 13',
     'advisory * | 1,000 | 10.0ms | 24.0ms | 61.0ms | - | - | -',
-    'hottest key | share of calls | share of waiting | time held | can sustain calls/s',
+    'hottest key | share of calls | share of lock wait | time held | capacity calls/s',
     'order:7 | 40 % | 80 % | 90 % | 100',
   ]);
   expect(page.blocks.flatMap(remarksOf)).toEqual([
-    expect.stringContaining('averages'),
-    expect.stringContaining('planned start'),
+    expect.stringContaining('are means'),
+    expect.stringContaining('scheduled start'),
   ]);
-  // All calls take 20 s: 10 s under a lock, 3 + 4 s in other requests, and 2 s before a lock.
+  // All calls take 20 s: 10 s under a lock, 3 + 4 s in other queries, and 2 s before a lock.
   expect(textsOf(page)).toEqual([
-    'shop: 300 calls per second ended without an error. Half of the calls took at most 8.12ms, and 99 of 100 at most 41.2ms. They spent 50 % holding a lock, 35 % in other requests and 10 % waiting for a lock.',
+    'shop: 300 calls per second succeeded. Call duration: p50 8.12ms, p99 41.2ms. Time spent: 50 % holding a lock, 35 % in other queries and 10 % waiting for a lock.',
     'TLS was not read.',
-    'Your check has passed after the load.',
+    'Your check() passed after the load test.',
   ]);
   expect(page).toMatchObject({ hasCalls: true, suites: [{ summary: '300 calls per second, p99 41.2ms' }] });
   expect(page.intro.slice(1)).toEqual([
-    '16 clients in 4 threads made calls for 1 id for 10.0s. Each paused for 10ms between two calls.',
+    '16 clients in 4 threads made calls with 1 id for 10.0s. The think time between two calls was 10ms.',
   ]);
   expect(csvRowsOf(page)[0]).toMatchObject({
     grants: 3000,
@@ -66,12 +66,10 @@ it('shows the maximum instead of a percentile with too few samples', () => {
   );
   expect(page.blocks.map((block) => linesOf(block)[0])).toEqual([
     expect.stringContaining('p50 | max'),
-    expect.stringContaining('held p50 | held longest'),
+    expect.stringContaining('held p50 | held max'),
   ]);
-  expect(page.answer[0]).toContain(
-    '. 400 more ended after the run. Half of the calls took at most 7.00ms, and the slowest 15.0ms.',
-  );
-  expect(remarksOf(page.blocks[0])[2]).toContain('had not ended');
+  expect(page.answer[0]).toContain('. 400 more finished after the run. Call duration: p50 7.00ms, max 15.0ms.');
+  expect(remarksOf(page.blocks[0])[2]).toContain('all unfinished calls');
 });
 
 const waiting = (lockWait: number, poolWait: number, more = {}) => ({
@@ -89,15 +87,15 @@ it.each<[string, Partial<CallsLoad>, ...string[]]>([
   [
     'missing releases',
     { locks: [lock, { ...lock, ttlMs: null }, advisory].map((one) => ({ ...one, unreleased: 6 })) },
-    '6 of 1,000 calls ended without releasing order:*. Such a key stays until its TTL of 5s',
-    'stays for ever',
+    '6 of 1,000 calls ended without releasing order:*. The key stays until its TTL of 5s',
+    'stays forever',
     'pg_advisory_unlock returned false',
   ],
   // 40 % of the calls have 80 % of the waiting, which is twice the average.
   [
     'a hot key',
     { ...waiting(2500, 0), hottestKeys: [key] },
-    'the key order:7 is hot: 40 % of the calls asked for it, and it was held for 90 % of the time. These calls waited 5.00ms for it on average. One key can carry at most 100 calls',
+    'the key order:7 is hot: 40 % of calls requested it, and it was held for 90 % of the time. These calls waited 5.00ms for it on average. One key can serve at most 100 calls',
   ],
   ['a key that refuses calls', { ...waiting(0, 0, { refused: 100 }), hottestKeys: [key] }, 'is hot'],
   ['a busy key with short waits', { ...waiting(2400, 0, { refused: 99 }), hottestKeys: [key] }],
@@ -114,44 +112,44 @@ it.each<[string, Partial<CallsLoad>, ...string[]]>([
   [
     'a small pool',
     waiting(0, 2500),
-    'the pool of pg (2 connections in each worker) is too small for this load: calls spent 20 % of their time waiting for a connection.',
+    'the pg pool (2 connections in each worker) is too small for this load: calls spent 20 % of their time waiting for a connection.',
   ],
   ['short waits for the pool', waiting(0, 2400)],
   [
     'holders that wait for the pool',
     { ...waiting(60_000, 30_000), locks: [{ ...lock, holdUs: latency(40_000, null, 1, 1000) }], hottestKeys: [key] },
-    'calls spent 75 % of their time under a lock waiting',
+    'calls spent 75 % of their lock hold time waiting',
   ],
   [
     'a pool behind a hot key',
     { ...waiting(20_000, 10_000), hottestKeys: [key], pool: { library: 'pg', size: null } },
     'is hot',
-    'Besides, calls spent 25 % of their time waiting for a connection of the pool of pg.',
+    'in addition, calls spent 25 % of their time waiting for a connection from the pg pool.',
   ],
-  ['a hot key behind a pool', { ...waiting(0, 10_000), hottestKeys: [key] }, 'too small', 'The key order:7 is hot'],
+  ['a hot key behind a pool', { ...waiting(0, 10_000), hottestKeys: [key] }, 'too small', 'the key order:7 is hot'],
   [
     'a hot row',
     { ...waiting(0, 10_000), sessions, hottestKeys: [{ ...key, server: 'postgres' }] },
     'is hot',
-    'Besides',
+    'in addition',
   ],
   [
     'blocked statements',
     { ...waiting(0, 10_000), sessions, locks: [advisory] },
     '3.0 of 8.0 connections in use waited for a lock, most often in "UPDATE stock"',
-    'Besides',
+    'in addition',
   ],
   ['few blocked statements', { sessions: { ...sessions, blocked: 2.3 } }],
   [
     'a deadlock on the pool',
     { ...waiting(0, 10_000, { unfinished: 3 }), sessions, locks: [lock, advisory] },
-    'is used up',
-    'Calls wait for each other',
+    'is exhausted',
+    'calls wait for each other',
   ],
   [
     'errors',
     { calls: [throws('a', 1), throws('b', 9), throws('c', 3), throws('d', 5)] },
-    '9 of 1,000 calls of b ended with an error, such as "boom"',
+    '9 of 1,000 calls of b threw an error, such as "boom"',
     'calls of d',
     'calls of c',
   ],
@@ -162,9 +160,9 @@ it.each<[string, Partial<CallsLoad>, ...string[]]>([
 it('puts a failed check first', () => {
   const verdicts = [undecided('check-ran', 'the check hung'), failed('check', 1, ['stock is -1.'])];
   expect(textsOf(pageOf({}, { verdicts, cancelled: 1, attempts: 3001 })).slice(0, -1)).toEqual([
-    'shop: check fails after the load: stock is -1.',
-    'The check hung.',
-    'Of 3,001 calls, 3,000 succeeded and 1 was still open after the run.',
+    'shop: your check() failed after the load test: stock is -1.',
+    'shop: the check hung.',
+    'shop: of 3,001 calls, 3,000 succeeded and 1 was unfinished at the end of the run.',
   ]);
 });
 
@@ -197,7 +195,7 @@ it('names only the calls that a fault has hit, and draws the slowest first', () 
     { faults: [cut], series: [1, 2, 3, 4].map((second) => point(second)) },
   );
   expect(page.answer[0]).toBe(
-    'shop: the fault cut ran from 2.00s to 2.90s, and in that time calls of pay took up to 3.10ms (before it: 1.00ms); calls of ship took up to 500us or longer (before it: 1.00ms), and 2 gave up waiting for a lock, 3 failed and 4 were still open after the run. The median time of a call was 900us before it. Of the finished calls, 60.0 % failed during it.',
+    'shop: the fault cut ran from 2.00s to 2.90s, and in that time calls of pay took up to 3.10ms (before it: 1.00ms); calls of ship took up to 500us or longer (before it: 1.00ms), and 2 gave up waiting for a lock, 3 failed and 4 were unfinished at the end of the run. The median call duration was 900us before it. Of the finished calls, 60.0 % failed during it.',
   );
   expect(page.overTime).toMatchObject([{ label: 'pay', hasCalls: true }, { label: 'list' }, { label: 'ship' }]);
 });

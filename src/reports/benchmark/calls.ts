@@ -20,11 +20,11 @@ const blockedShare = 0.3;
 const mostNamedErrors = 3;
 
 const partTitles: Readonly<Record<keyof CallParts, readonly [top: string, bottom: string, words: string]>> = {
-  lockWait: ['waits', 'for lock', 'waiting for a lock'],
-  poolWait: ['waits', 'for pool', 'waiting for the pool'],
-  holding: ['holds', 'lock', 'holding a lock'],
-  database: ['other', 'requests', 'in other requests'],
-  rest: ['', 'rest', 'elsewhere'],
+  lockWait: ['lock', 'wait', 'waiting for a lock'],
+  poolWait: ['pool', 'wait', 'waiting for a pool connection'],
+  holding: ['lock', 'held', 'holding a lock'],
+  database: ['other', 'queries', 'in other queries'],
+  rest: ['', 'other', 'elsewhere'],
 };
 const partNames = Object.keys(partTitles) as (keyof CallParts)[];
 
@@ -41,7 +41,7 @@ function overrunTexts(load: CallsLoad): readonly string[] {
   return load.locks.flatMap(({ pattern, overruns, ttlMs, longestOverrunUs, holdUs }) =>
     overruns === 0
       ? []
-      : `${formatCount(overruns)} of ${formatCount(holdUs.count)} calls held ${pattern} for longer than its TTL of ${formatSettingMs(ttlMs!)}. The longest took ${formatUs(longestOverrunUs)}, and another call could get the lock meanwhile. Renew the lock, or use a longer TTL`,
+      : `${formatCount(overruns)} of ${formatCount(holdUs.count)} calls held ${pattern} for longer than its TTL of ${formatSettingMs(ttlMs!)}. The longest took ${formatUs(longestOverrunUs)}, and another call could have acquired the lock meanwhile. Renew the lock, or use a longer TTL`,
   );
 }
 
@@ -49,10 +49,10 @@ function unreleasedTexts(load: CallsLoad): readonly string[] {
   return load.locks.flatMap(({ pattern, server, unreleased = 0, ttlMs, holdUs }) => {
     if (unreleased === 0) return [];
     const calls = `${formatCount(unreleased)} of ${formatCount(holdUs.count)} calls`;
-    const until = ttlMs === null ? 'for ever' : `until its TTL of ${formatSettingMs(ttlMs)} has passed`;
+    const until = ttlMs === null ? 'forever' : `until its TTL of ${formatSettingMs(ttlMs)} expires`;
     return server === 'postgres'
-      ? `${calls} did not release ${pattern}, because pg_advisory_unlock returned false. Only the connection that has taken such a lock can release it`
-      : `${calls} ended without releasing ${pattern}. Such a key stays ${until}, which is right only if it marks work as done`;
+      ? `${calls} did not release ${pattern}, because pg_advisory_unlock returned false. Only the connection that acquired an advisory lock can release it`
+      : `${calls} ended without releasing ${pattern}. The key stays ${until}, which is correct only if it marks work as done`;
   });
 }
 
@@ -85,7 +85,7 @@ function waitTexts(load: CallsLoad): readonly string[] {
     (meanUs(load, 'lockWait') * waitRatio) / askedRatio >= 0.5e6 / mostHz!;
   const isHot = hot !== undefined && (isWaitedFor(hot) || waitsForPool || refused >= hot.askedRatio / 4);
   const hotText = isHot
-    ? `the key ${hot.key} is hot: ${percent(hot.askedRatio)} of the calls asked for it, and it was held for ${percent(hot.busyRatio)} of the time. These calls waited ${formatUs((meanUs(load, 'lockWait') * hot.waitRatio) / hot.askedRatio)} for it on average. One key can carry at most ${formatNumber(hot.mostHz, 2)} calls per second`
+    ? `the key ${hot.key} is hot: ${percent(hot.askedRatio)} of calls requested it, and it was held for ${percent(hot.busyRatio)} of the time. These calls waited ${formatUs((meanUs(load, 'lockWait') * hot.waitRatio) / hot.askedRatio)} for it on average. One key can serve at most ${formatNumber(hot.mostHz, 2)} calls per second`
     : [];
   const blocked = isHot && hot.server === 'postgres' ? [] : blockedTexts(load);
   const causes = [hotText, blocked].flat();
@@ -93,15 +93,15 @@ function waitTexts(load: CallsLoad): readonly string[] {
   const size = pool.size === null ? '' : ` (${pool.size} ${plural(pool.size, 'connection')} in each worker)`;
   const waited =
     stalled > shareOf(load, 'poolWait')
-      ? `calls spent ${percent(stalled)} of their time under a lock waiting for a connection`
+      ? `calls spent ${percent(stalled)} of their lock hold time waiting for a connection`
       : `calls spent ${percent(shareOf(load, 'poolWait'))} of their time waiting for a connection`;
   // A call that waits for a lock of PostgreSQL keeps its connection, so a larger pool would not help.
   const isConsequence = isHot && (hot.server === 'postgres' || meanUs(load, 'lockWait') > meanUs(load, 'poolWait'));
   const isStuck = total(load, (call) => call.unfinished) > 0 && locks.some(({ server }) => server === 'postgres');
   if (isConsequence || (blocked.length > 0 && !isStuck))
-    return [...causes, `Besides, ${waited} of the pool of ${pool.library}${size}`];
+    return [...causes, `in addition, ${waited} from the ${pool.library} pool${size}`];
   return [
-    `the pool of ${pool.library}${size} is ${isStuck ? 'used up' : 'too small for this load'}: ${waited}`,
+    `the ${pool.library} pool${size} is ${isStuck ? 'exhausted' : 'too small for this load'}: ${waited}`,
     ...causes,
   ];
 }
@@ -113,7 +113,7 @@ function errorTexts({ calls }: CallsLoad): readonly string[] {
     .slice(0, mostNamedErrors)
     .map(
       ({ name, errors, requests, timeUs, firstError }) =>
-        `${formatCount(errors)} of ${formatCount(requests?.asked ?? timeUs.count)} calls of ${name} ended with an error, such as "${firstError!.slice(0, 200)}"`,
+        `${formatCount(errors)} of ${formatCount(requests?.asked ?? timeUs.count)} calls of ${name} threw an error, such as "${firstError!.slice(0, 200)}"`,
     );
 }
 
@@ -122,20 +122,19 @@ function highestKnown(all: readonly LatencySummary[]): 'p99' | 'p90' | 'max' {
   return (['p99', 'p90'] as const).find((name) => all.every((one) => one.count === 0 || one[name] !== null)) ?? 'max';
 }
 
-const highWords = { p99: '99 of 100 at most', p90: '9 of 10 at most', max: 'the slowest' } as const;
-
 function speedText(run: RunResult, load: CallsLoad): string {
   const { throughputHz, waitUs, grants, grantsInWindow } = run;
   const { rampToHz } = run.load;
   const areLong = rampToHz === undefined && rateReached(run) && grantsInWindow < 0.9 * grants;
-  const late = areLong ? `. ${formatCount(grants - grantsInWindow)} more ended after the run` : '';
+  const late = areLong ? `. ${formatCount(grants - grantsInWindow)} more finished after the run` : '';
   const parts = partNames
     .filter((part) => shareOf(load, part) >= 0.05)
     .sort((a, b) => shareOf(load, b) - shareOf(load, a));
-  const high = `, and ${highWords[highestKnown([waitUs])]} ${formatUs(waitUs[highestKnown([waitUs])])}`;
-  const time = waitUs.p50 === null ? '' : `. Half of the calls took at most ${formatUs(waitUs.p50)}${high}`;
+  const high = highestKnown([waitUs]);
+  const time =
+    waitUs.p50 === null ? '' : `. Call duration: p50 ${formatUs(waitUs.p50)}, ${high} ${formatUs(waitUs[high])}`;
   const split = inWords(parts.map((part) => `${percent(shareOf(load, part))} ${partTitles[part][2]}`));
-  return `${formatNumber(throughputHz)} calls per second ended without an error${rampToHz === undefined ? '' : ', on average'}${late}${time}. They spent ${split}`;
+  return `${formatNumber(throughputHz)} calls per second succeeded${rampToHz === undefined ? '' : ', on average'}${late}${time}. Time spent: ${split}`;
 }
 
 /** @param others Sentences about the run itself, such as missed thresholds. */
@@ -149,7 +148,7 @@ export function callsAnswer(run: RunResult, others: readonly string[]): readonly
   const texts = (is: (verdict: RunResult['verdicts'][number]) => boolean): string[] =>
     verdicts.filter(is).map(({ evidence }) => sentence(evidence[0]!).replace(/\.$/, ''));
   const problems = [
-    ...texts(isViolation).map((text) => `check fails after the load: ${text}`),
+    ...texts(isViolation).map((text) => `your check() failed after the load test: ${text}`),
     ...texts(isInvalid),
     ...overrunTexts(load),
     ...unreleasedTexts(load),
@@ -158,16 +157,15 @@ export function callsAnswer(run: RunResult, others: readonly string[]): readonly
     ...lostRequestsText(run),
     ...errorTexts(load),
   ];
-  const prefixed = (text: string, at: number): string =>
-    `${at === 0 ? `${strategy}: ${text}` : text.replace(/^(the|calls|of) /, (word) => word[0]!.toUpperCase() + word.slice(1))}.`;
+  const prefixed = (text: string): string => `${strategy}: ${text}.`;
   const isChecked = verdicts.some(({ verdict }) => verdict === 'pass');
   return [
     ...problems.map(prefixed),
     ...diagnosisOf(run),
     ...others,
-    ...(run.grants === 0 ? [] : [prefixed(speedText(run, load), problems.length)]),
+    ...(run.grants === 0 ? [] : [prefixed(speedText(run, load))]),
     ...load.leftOut.map((text) => `${text}.`),
-    ...(isChecked ? ['Your check has passed after the load.'] : []),
+    ...(isChecked ? ['Your check() passed after the load test.'] : []),
   ];
 }
 
@@ -219,13 +217,11 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad, run: RunRe
           : [column(calls, ['', 'limit'], limitHzOf, (hz) => (hz === 0 ? 'none' : formatNumber(hz, 2)))]),
       ],
       remarks: [
-        'The five parts are averages, and add up to the average time of a call. Requests under a lock count as holding it.',
-        'The parts count from the real start of a call, and the percentiles from its planned start.',
-        ...(limits.length === 0
-          ? []
-          : ['limit: the highest rate of all calls together at which this call is sustained.']),
+        '"lock wait" to "other" are means, and add up to the mean call duration. Queries that run under a lock count as "lock held".',
+        'The means count from the actual start of a call, and the percentiles from its scheduled start.',
+        ...(limits.length === 0 ? [] : ['limit: the highest total call rate at which this call keeps up.']),
         ...(calls.some(({ unfinished }) => unfinished > 0)
-          ? ['The parts include all calls that had not ended, also those that began outside the measurement.']
+          ? ['The means include all unfinished calls, even those that started outside the measured time.']
           : []),
       ],
     },
@@ -234,17 +230,17 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad, run: RunRe
       label: 'lock',
       rows: locks.map(({ pattern }) => ({ label: pattern })),
       columns: [
-        column(locks, ['', 'taken'], ({ holdUs }) => holdUs.count, count),
+        column(locks, ['', 'acquires'], ({ holdUs }) => holdUs.count, count),
         column(locks, ['held', 'p50'], ({ holdUs }) => holdUs.p50, formatUs),
         ...(held === 'max' ? [] : [column(locks, ['held', held], ({ holdUs }) => holdUs[held], formatUs)]),
-        column(locks, ['held', 'longest'], ({ holdUs }) => holdUs.max, formatUs),
+        column(locks, ['held', 'max'], ({ holdUs }) => holdUs.max, formatUs),
         column(
           locks,
           ['', 'TTL'],
           ({ ttlMs }) => ttlMs,
           (ms) => formatSettingMs(ms!),
         ),
-        column(locks, ['past the', 'lease'], ({ ttlMs, overruns }) => (ttlMs === null ? null : overruns), count),
+        column(locks, ['held past', 'the TTL'], ({ ttlMs, overruns }) => (ttlMs === null ? null : overruns), count),
         column(locks, ['', 'renewals'], ({ ttlMs, renewals }) => (ttlMs === null ? null : renewals), count, 1),
       ],
       remarks: [],
@@ -255,11 +251,11 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad, run: RunRe
       rows: hottestKeys.map(({ key }) => ({ label: key })),
       columns: [
         column(hottestKeys, ['share of', 'calls'], ({ askedRatio }) => askedRatio, ratio),
-        column(hottestKeys, ['share of', 'waiting'], ({ waitRatio }) => waitRatio, ratio),
+        column(hottestKeys, ['share of', 'lock wait'], ({ waitRatio }) => waitRatio, ratio),
         column(hottestKeys, ['time', 'held'], ({ busyRatio }) => busyRatio, ratio),
         column(
           hottestKeys,
-          ['can sustain', 'calls/s'],
+          ['capacity', 'calls/s'],
           ({ mostHz }) => mostHz,
           (hz) => formatNumber(hz, 2),
         ),

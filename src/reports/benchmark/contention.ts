@@ -3,7 +3,8 @@ import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { RunResult, WaitBreakdown } from '../../contract/index.js';
 import { requestsOf } from '../../measure/metrics/capacity.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { runsWithoutLock, sentencesOf } from './contestant.js';
+import { rangeText } from '../shared/text.js';
+import { runsWithoutLock, shortNamesOf } from './contestant.js';
 import { countText } from './further-tables.js';
 import { notableShare } from './waits.js';
 
@@ -11,15 +12,22 @@ const partHeads: readonly (readonly [part: keyof WaitBreakdown, title: string])[
   ['queuedUs', 'queued'],
   ['overtakenUs', 'overtaken'],
   ['noJobUs', 'no job running'],
-  ['notSentUs', 'not yet sent'],
+  ['notSentUs', 'not sent'],
 ];
 
-function leftOutTexts(run: RunResult): readonly string[] {
+/** Returns the share of requests that the breakdown omits, because they did not succeed. */
+function omittedShare(run: RunResult): number {
   const all = requestsOf(run).asked + (run.unsent?.count ?? 0);
-  const share = 1 - (run.waitBreakdown?.requests ?? all) / all;
-  if (!(share >= notableShare)) return [];
-  const which = run.unsent?.count ? 'failed, were still open or were never sent' : 'failed or were still open';
-  return [`the breakdown leaves out the ${formatPercent(share)} of requests that ${which}`];
+  return 1 - (run.waitBreakdown?.requests ?? all) / all;
+}
+
+function omittedRemarks(all: readonly RunResult[]): readonly string[] {
+  const runs = all.filter((run) => omittedShare(run) >= notableShare);
+  if (runs.length === 0) return [];
+  const share = rangeText(runs.map(omittedShare), formatPercent);
+  const hasUnsent = runs.some(({ unsent }) => unsent?.count);
+  const which = hasUnsent ? 'failed, were unfinished or were never sent' : 'failed or were unfinished';
+  return [`${shortNamesOf(runs)}: the breakdown omits the ${share} of requests that ${which}.`];
 }
 
 export function contentionTables(all: readonly RunResult[]): readonly Table[] {
@@ -42,7 +50,7 @@ export function contentionTables(all: readonly RunResult[]): readonly Table[] {
     ...parts,
     {
       title: 'commands per acquire',
-      head: ['commands', 'per acquire'],
+      head: ['commands', hasRate ? '/acquire' : 'per acquire'],
       cells: cellsOf((run) => run.commandsPerGrant, countText),
     },
     {
@@ -61,10 +69,10 @@ export function contentionTables(all: readonly RunResult[]): readonly Table[] {
     },
   ];
   const remarks = [
-    "queued, overtaken: behind an earlier request's job, or behind a later one's.",
+    'queued, overtaken: waiting behind an earlier request, or behind a later one.',
     'no job running: retry delays, round trips, or a key that was not released.',
-    ...(hasRate ? ['not yet sent: the request was due, and waited for a client.'] : []),
-    ...sentencesOf(runs, leftOutTexts),
+    ...(hasRate ? ['not sent: the request was due, but no client had sent it yet.'] : []),
+    ...omittedRemarks(runs),
   ];
   const rows = runs.map(({ strategy }) => ({ label: strategy }));
   return [{ kind: 'table', isLeading: true, label: 'under load', rows, columns, remarks: hasBreakdown ? remarks : [] }];

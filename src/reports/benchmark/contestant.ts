@@ -49,9 +49,9 @@ export const shownFaults = ({ faults, seriesRound }: RunResult): readonly FaultR
   faults.filter(({ round, startedMs }) => round === seriesRound && startedMs !== null);
 
 /** Returns the word for what a run counts. */
-export const nounOf = ({ calls }: RunResult): 'call' | 'lock' => (calls === undefined ? 'lock' : 'call');
+export const nounOf = ({ calls }: RunResult): 'call' | 'acquire' => (calls === undefined ? 'acquire' : 'call');
 
-/** Returns the locks per second, or null if they were not measured. */
+/** Returns the acquires per second, or null if they were not measured. */
 export function throughputOf(run: RunResult): number | null {
   return valueOf(metricNamed('throughput')!, run);
 }

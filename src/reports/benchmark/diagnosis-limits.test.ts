@@ -9,7 +9,7 @@ const silent = { ...course, outages: [{ fromMs: 2000, untilMs: 5000, silentServe
 const rate = { shape: 'rate', targetHz: 200, achievedHz: 150 };
 
 describe('a run at a fixed rate', () => {
-  const reached = 'a: the run reached only 150 of 200 locks per second';
+  const reached = 'a: reached only 150 of 200 acquires per second, so the run is inconclusive';
   const atRate = (changes: RunChanges): RunResult =>
     run('a', { load: rate, throughputHz: 150, attempts: 2000, tries: 1, commandsPerGrant: 2, ...changes });
   const paced = (...grants: number[]) => series(grants).map((one) => ({ ...one, wantedHz: 200 }));
@@ -35,7 +35,7 @@ describe('a run at a fixed rate', () => {
 
   it('comes before the other runs if it has missed its rate', () => {
     const runs = [{ ...atRate(atLimit), strategy: 'b' }, atRate({})];
-    expect(loadAnswer(runs)[0]).toContain('the run reached only');
+    expect(loadAnswer(runs)[0]).toContain('a: reached only');
   });
 
   it('names the call whose backlog grew', () => {
@@ -43,13 +43,13 @@ describe('a run at a fixed rate', () => {
     const calls = [call('list'), call('pay', {}, { series: growing })];
     const changes = { load: { ...rate, achievedHz: 200 }, throughputHz: 150, series: [point(1, { backlog: 99 })] };
     expect(diagnosisOf(shop({ calls }, changes))).toEqual([
-      'shop: the run reached only 150 of 200 calls per second. The backlog of pay kept growing, to 60 at the end.',
+      'shop: reached only 150 of 200 calls per second, so the run is inconclusive. The backlog of pay kept growing, to 60 at the end.',
     ]);
   });
 
   it('says that no call succeeded while a server was silent', () => {
     expect(diagnosisOf(shop({}, { course: silent }))).toEqual([
-      'shop: no call succeeded for 3.00s from 10:00:02 UTC, 2.00s after the start, because the server did not answer.',
+      'shop: no call succeeded for 3.00s from 2.00s after the start (10:00:02 UTC), because the server did not reply.',
     ]);
   });
 });
@@ -86,11 +86,11 @@ describe('a ramp', () => {
   const limited = (rateHz: number): RunChanges => ({
     course: { ...course, limits: [{ threshold: 'x', atMs: 3000, rateHz, observed: 4000 }] },
   });
-  const lost = 'more than 1 of 100 requests do not succeed';
-  const capacity = `a: the load is sustained up to about 600 locks per second. Above that rate, ${lost}.`;
+  const lost = 'more than 1 % of requests do not succeed';
+  const capacity = `a: the load is sustained up to about 600 acquires per second. Above that rate, ${lost}.`;
   const met = (hz: number, who = 'a'): string =>
-    `${who}: x is met up to ${hz} locks per second, and fails from 10:00:03 UTC, 3.00s after the start.`;
-  const grows = 'a: waiting begins to grow at 900 locks per second: the p90 rises from 1.00ms';
+    `${who}: x is met up to ${hz} acquires per second, and fails from 3.00s after the start (10:00:03 UTC).`;
+  const grows = 'a: at 900 acquires per second, the p90 wait rises from 1.00ms';
   const endingWith = (p90Us: number, open: number): SeriesPoint[] => [
     ...points(1000, 8).slice(0, 9),
     point(10, { asked: 1000, succeeded: 1000 - open, open }, { wantedHz: 1000, grants: 1000, p90Us }),
@@ -108,17 +108,17 @@ describe('a ramp', () => {
       met(300),
       `${grows} to 9.00ms, and ends at 7.00ms.`,
     ],
-    ['an open request', ramp('a', endingWith(7000, 1)), `${grows} to at least 9.00ms, and 1 request never ended.`],
+    ['an open request', ramp('a', endingWith(7000, 1)), `${grows} to at least 9.00ms, and 1 request never finished.`],
     [
       'a key that is never free',
       ramp('a', points(1000), { holdMs: 2 }),
-      'a: the load is sustained up to about 400 locks per second. Above that rate, the hottest key is never free. The one key allows at most 500 locks per second.',
+      'a: the load is sustained up to about 400 acquires per second. Above that rate, the hottest key is saturated. With this hold time, one key allows at most 500 acquires per second.',
     ],
     // The last six points serve 3,700 requests, and the reserve leaves 85 % of that rate.
     [
       'random arrivals',
       ramp('a', points(650), { load: { ...load, shape: 'random' }, ...limited(600) }),
-      `a: the load is sustained up to about 524 locks per second, which leaves a reserve for uneven requests. At higher rates, ${lost}.`,
+      `a: the load is sustained up to about 524 acquires per second, which leaves headroom for bursts. At higher rates, ${lost}.`,
       met(600),
     ],
   ])('is described with %s', (_, one, ...texts) => expect(diagnosisOf(one)).toEqual(texts));
@@ -128,15 +128,15 @@ describe('a ramp', () => {
     const textsOf = (...calls: (typeof pay)[]): readonly string[] =>
       diagnosisOf(shop({ calls, hottestKeys: [{ ...key, mostHz: null }] }, { load, series: points(1000) }));
     expect([[pay, call('list')], [pay], [call('list')]].flatMap((calls) => textsOf(...calls))).toEqual([
-      `shop: pay is sustained up to about 600 calls per second in all. Above that rate, ${lost}.`,
+      `shop: pay is sustained up to about 600 calls per second in total. Above that rate, ${lost}.`,
       `shop: the load is sustained up to about 600 calls per second. Above that rate, ${lost}.`,
-      'shop: 9 of 10 calls do not take clearly longer up to 1,000 calls per second.',
+      'shop: the p90 call duration shows no lasting rise up to 1,000 calls per second.',
     ]);
   });
 
   it('has a column only if all runs are undisturbed ramps', () => {
     const runs = [ramp('a', points(650)), ramp('b', points(1000)), ramp('c', points(50)), ramp('d', [])];
-    expect(capacityColumns(runs)).toEqual([
+    expect(capacityColumns(runs)).toMatchObject([
       {
         cells: [
           { text: '600/s', value: 600 },

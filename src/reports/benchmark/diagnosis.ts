@@ -15,7 +15,7 @@ import {
 import type { Outage, RunResult, SeriesPoint } from '../../contract/index.js';
 import { isRamp, nounOf, sentencesOf, wasHit } from './contestant.js';
 import { isCutOff, rateHzAt, startMs } from '../shared/timeline.js';
-import { inWords, plural } from '../shared/text.js';
+import { countOf, inWords, plural } from '../shared/text.js';
 import type { Cell, Column } from '../shared/page.js';
 import { faultTitle } from './fault-answer.js';
 
@@ -27,9 +27,9 @@ const keptUpShare = 0.95;
 const nearLimitShare = 0.7;
 
 export const overloadTexts: Readonly<Record<Overload, string>> = {
-  key: 'the hottest key is never free',
+  key: 'the hottest key is saturated',
   backlog: 'the backlog keeps growing',
-  lost: 'more than 1 of 100 requests do not succeed',
+  lost: 'more than 1 % of requests do not succeed',
 };
 
 /** Returns a further sentence if arithmetic rules out `wantedHz`, or nearly does. Otherwise it is empty. */
@@ -40,9 +40,13 @@ function ceilingText(run: RunResult, wantedHz: number): string {
 
 export function ceilingWords(run: RunResult): string {
   const { hz, of } = ceilingOf(run);
-  const keys = run.keys === 1 ? 'The one key allows' : 'The hottest key allows';
-  const clients = `With their jobs${run.load.targetHz === null ? ' and pauses' : ''}, ${run.contenders} ${plural(run.contenders, 'client allows', 'clients allow')}`;
-  return `${of === 'keys' ? keys : clients} at most ${formatNumber(hz)} ${nounOf(run)}s per second${of === 'keys' && run.keys > 1 ? ' in all' : ''}`;
+  const limit = `${formatNumber(hz)} ${nounOf(run)}s per second`;
+  if (of === 'keys')
+    return run.keys === 1
+      ? `With this hold time, one key allows at most ${limit}`
+      : `The hottest key limits the total to ${limit}`;
+  const times = run.load.targetHz === null ? 'hold and think time' : 'hold time';
+  return `With this ${times}, ${countOf(run.contenders, 'client')} can reach at most ${limit}`;
 }
 
 function backlogText(run: RunResult): string {
@@ -55,13 +59,13 @@ function backlogText(run: RunResult): string {
 /** Describes server outages, and whether the run kept up with a fixed or rising `--rate`. */
 export function diagnosisOf(run: RunResult): readonly string[] {
   const texts = [...silenceText(run), ...(run.load.rampToHz === undefined ? rateText : rampTexts)(run)];
-  return texts.map((text) => `${run.strategy}${text.startsWith('cannot') ? '' : ':'} ${text}.`);
+  return texts.map((text) => `${run.strategy}: ${text}.`);
 }
 
-/** Formats a time since the start of a measurement, such as "14:03:21 UTC, 92.0s after the start". */
+/** Formats a time since the start of a measurement, such as "92.0s after the start (14:03:21 UTC)". */
 function momentText({ course }: RunResult, ms: number): string {
   const since = `${formatMs(ms)} after the start`;
-  return course === undefined ? since : `${timeOfDay(course.startedAt, ms)} UTC, ${since}`;
+  return course === undefined ? since : `${since} (${timeOfDay(course.startedAt, ms)} UTC)`;
 }
 
 function silencesOf({ course }: RunResult): readonly Outage[] {
@@ -76,7 +80,7 @@ function silenceText(run: RunResult): readonly string[] {
   const who = run.nodes === 1 ? 'the server' : inWords(silentServers);
   const others = silences.length === 1 ? '' : `. This was the longest of ${silences.length} such outages`;
   return [
-    `${run.calls === undefined ? 'no client got a lock' : 'no call succeeded'} for ${formatMs(untilMs - fromMs)} from ${momentText(run, fromMs)}, because ${who} did not answer${others}`,
+    `${run.calls === undefined ? 'no client acquired the lock' : 'no call succeeded'} for ${formatMs(untilMs - fromMs)} from ${momentText(run, fromMs)}, because ${who} did not reply${others}`,
   ];
 }
 
@@ -93,7 +97,9 @@ function rateText(run: RunResult): readonly string[] {
   if (run.grants === 0 && run.grantsInWindow === 0) return [];
   if (rateReached(run))
     return overloadOfRun(run) === 'key' && faults.length === 0
-      ? [`cannot sustain ${formatNumber(load.targetHz)} ${nounOf(run)}s per second for long. ${ceilingWords(run)}`]
+      ? [
+          `${formatNumber(load.targetHz)} ${nounOf(run)}s per second would not be sustained in a longer run. ${ceilingWords(run)}`,
+        ]
       : [];
   const [wanted, reached] = [dueHzOf(run), throughputHz ?? load.achievedHz].map((hz) => formatNumber(hz));
   if (missedRateBeforeFault(run)) {
@@ -117,9 +123,9 @@ function overloadText(run: RunResult): string {
   const when = isPartly ? `. It fell behind at ${momentText(run, startMs(series, behind[0]))}` : '';
   const result =
     overloadOfRun(run) === 'key'
-      ? `cannot sustain ${wanted} ${nounOf(run)}s per second; it reached ${reached}`
-      : `the run reached only ${reached} of ${wanted} ${nounOf(run)}s per second`;
-  return result + when + backlogText(run) + ceilingText(run, dueHzOf(run));
+      ? `cannot sustain ${wanted} ${nounOf(run)}s per second, and reached only ${reached}`
+      : `reached only ${reached} of ${wanted} ${nounOf(run)}s per second`;
+  return `${result}, so the run is inconclusive${when}${backlogText(run)}${ceilingText(run, dueHzOf(run))}`;
 }
 
 /** Returns the index in `series` from which clients wait much longer than at the start. Null if they never do. */
@@ -142,7 +148,7 @@ function capacityOf(run: RunResult): ReturnType<typeof capacityOfRamp> {
 
 function thresholdTexts(run: RunResult, capacity: RampCapacity | null): readonly string[] {
   return (run.course?.limits ?? []).map(({ threshold, atMs, rateHz, observed }) => {
-    if (atMs === 0) return `${threshold} fails already at the start of the ramp, with ${formatUs(observed)}`;
+    if (atMs === 0) return `${threshold} already fails at the start of the ramp, with ${formatUs(observed)}`;
     if (rateHz > (capacity?.shownHz ?? capacity?.hz ?? Infinity))
       return `${threshold} fails from ${momentText(run, atMs)}, when the load is no longer sustained`;
     return `${threshold} is met up to ${perSecond(run, rateHz)}, and fails from ${momentText(run, atMs)}`;
@@ -153,30 +159,29 @@ function waitingText(run: RunResult): string {
   const { series } = run;
   const growth = growthOf(series);
   const last = series[series.length - 1];
-  const subject = run.calls === undefined ? 'clients do not wait' : '9 of 10 calls do not take';
-  if (growth === null) return `${subject} clearly longer up to ${perSecond(run, last.wantedHz)}`;
+  const subject = run.calls === undefined ? 'the p90 wait' : 'the p90 call duration';
+  if (growth === null) return `${subject} shows no lasting rise up to ${perSecond(run, last.wantedHz)}`;
   const later = series.slice(growth.at);
-  const start = `waiting begins to grow at ${perSecond(run, later[0].wantedHz)}: the p90 rises from ${formatUs(growth.firstUs)}`;
+  const start = `at ${perSecond(run, later[0].wantedHz)}, ${subject} rises from ${formatUs(growth.firstUs)}`;
   const open = later.reduce((sum, { planned }) => sum + (planned?.open ?? 0), 0);
   if (open === 0) return `${start} to ${formatUs(later[0].p90Us ?? null)}, and ends at ${formatUs(last.p90Us ?? null)}`;
   const highestUs = Math.max(...later.map(({ p90Us }) => p90Us ?? 0));
-  return `${start} to at least ${formatUs(highestUs)}, and ${formatCount(open)} ${plural(open, 'request')} never ended`;
+  return `${start} to at least ${formatUs(highestUs)}, and ${formatCount(open)} ${plural(open, 'request')} never finished`;
 }
 
 function capacityText(run: RunResult, { hz, why, name, shownHz }: RampCapacity & { readonly name?: string }): string {
   const isMix = name !== undefined && (run.calls?.calls.length ?? 0) > 1;
   const subject = isMix ? name : 'the load';
   if (hz === null) return `${subject} is not sustained even at the start of the ramp: ${overloadTexts[why]}`;
-  const above =
-    shownHz === undefined ? '. Above that rate' : ', which leaves a reserve for uneven requests. At higher rates';
-  return `${subject} is sustained up to about ${perSecond(run, hz)}${isMix ? ' in all' : ''}${above}, ${overloadTexts[why]}`;
+  const above = shownHz === undefined ? '. Above that rate' : ', which leaves headroom for bursts. At higher rates';
+  return `${subject} is sustained up to about ${perSecond(run, hz)}${isMix ? ' in total' : ''}${above}, ${overloadTexts[why]}`;
 }
 
 const hasRampFigures = (run: RunResult): boolean => isRamp(run) && run.series.length > 0 && run.grants > 0;
 
 function rampTexts(run: RunResult): readonly string[] {
   if (!hasRampFigures(run)) return [];
-  if (wasHit(run)) return ['this ramp shows no capacity, because a fault has disturbed it. Run it without the fault'];
+  if (wasHit(run)) return ['the capacity is unknown, because a fault disturbed the ramp. Run it without the fault'];
   const capacity = capacityOf(run);
   const limits = thresholdTexts(run, capacity);
   const growth = growthOf(run.series);
@@ -199,7 +204,8 @@ const isPlainRamp = (run: RunResult): boolean => isRamp(run) && run.faults.lengt
 
 export function capacityColumns(runs: readonly RunResult[]): readonly Column[] {
   if (!runs.every(isPlainRamp)) return [];
-  return [{ title: 'capacity', cells: runs.map(capacityCell) }];
+  const meaning = 'capacity: the highest sustainable request rate, estimated from the ramp.';
+  return [{ title: 'capacity', meaning, cells: runs.map(capacityCell) }];
 }
 
 /** Returns what went wrong with the load, a missed rate first. The capacity of a plain ramp is in a table. */

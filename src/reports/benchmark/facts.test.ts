@@ -24,7 +24,7 @@ import {
 it.each<[RegExp, RunChanges]>([
   [/^1 server; no persistence .*; connected with ioredis 6\.0\.0$/, { resource: 'none', latencyMs: [0] }],
   [/^no server; the protected data is in shared memory$/, control(1)],
-  [/^servers that lockbench has not named; the protected/, { lockTest: { ...cleanSearch, usedServers: [] } }],
+  [/^servers that lockbench did not provide; the protected/, { lockTest: { ...cleanSearch, usedServers: [] } }],
   [/persistence unknown .*; connected with its own client;/, { lockTest: cleanSearch, persistence: 'unknown' }],
   [
     /every second .*; connected with mutex 2 on ioredis/,
@@ -35,7 +35,7 @@ it.each<[RegExp, RunChanges]>([
     { ...quorum, latencyMs: [0, 40] },
   ],
   [
-    /^a primary with 2 replicas; .* 3ms for server 3; .* before every answer/,
+    /^a primary with 2 replicas; .* 3ms for server 3; .* before every reply/,
     { ...replicated, latencyMs: [1, 2, 3, 4], persistence: 'always' },
   ],
   [
@@ -59,7 +59,7 @@ it.each<[RegExp, RunChanges]>([
   [/even if it is not on disk/, { ...etcd, durability: 'quorum, not synced' }],
   [/it is unknown whether/, { ...etcd, durability: 'unknown' }],
   [/does not check fencing tokens$/, { resource: 'server' }],
-  [/rejects work that is already done$/, { resource: 'server', fencing: 'unique' }],
+  [/rejects duplicates with a unique key$/, { resource: 'server', fencing: 'unique' }],
   [/rejects writes with/, { resource: 'server', fencing: 'writes' }],
   [/rejects reads and writes with/, { resource: 'server', fencing: 'reads+writes' }],
 ])('describes the servers: %s', (text, changes) =>
@@ -68,7 +68,7 @@ it.each<[RegExp, RunChanges]>([
 
 it('describes the load, and each TTL that differs from --ttl', () => {
   expect(planLines(result([run('a', { repeats: [round(1, 5)] })])).slice(1)).toEqual([
-    '16 clients in 4 threads (--contenders 4 in each) used 1 key for 10.0s. Each client held the lock for 2ms and then paused for 10ms.',
+    '16 clients in 4 threads (--contenders 4 in each) used 1 key for 10.0s. Each client held the lock for 2ms, with a think time of 10ms.',
     'options: --ttl 2s, --wait 5s, --workload counter',
   ]);
   const load = { shape: 'random', targetHz: 100, rampToHz: 900, achievedHz: 1 };
@@ -83,10 +83,10 @@ it('describes the load, and each TTL that differs from --ttl', () => {
     lateHolders: { grants: 1, ttlMs: 50 },
   });
   expect(planLines(result([ramp, run('b', { lateHolders: { grants: 1, ttlMs: 3000 } })])).slice(1)).toEqual([
-    '16 clients in 1 process used 7 keys (--key-choice uniform) for 10.0s (2 rounds). Together, they asked for a lock 100 to 900 times per second (--load random), and held each lock for 2ms.',
+    '16 clients in 1 process used 7 keys (--key-choice uniform) for 10.0s (2 rounds). Together, they requested the lock 100 to 900 times per second (--load random), and held each lock for 2ms.',
     expect.stringContaining('--holder naive'),
-    'TTL in the test with real jobs: 1s',
-    'TTL in the test of late releases: 50ms (a), 3s (b)',
+    'TTL in the simulation: 1s',
+    'TTL in the late-release phase: 50ms (a), 3s (b)',
   ]);
   expect(
     rateFacts(result([ramp, run('b'), run('c', { load: { shape: 'rate', targetHz: 200, achievedHz: 150 } })])),
@@ -106,37 +106,37 @@ it('lists the two checks of mutual exclusion once', () => {
   expect(checkFacts(result([run('a', { verdicts }), run('b', { verdicts: [] })]))).toEqual([
     {
       labels: ['a'],
-      text: 'FAILED: keys-left (2 times, not promised), mutual-exclusion (5 times). Checks without a result: overstay. 1 check passed',
+      text: 'FAILED: keys-left (2 times, not guaranteed by this lock), mutual-exclusion (5 times). Inconclusive: overstay. 1 check passed',
     },
-    { labels: ['b'], text: 'no check was made' },
+    { labels: ['b'], text: 'no checks ran' },
   ]);
 });
 
 it.each<[string, Partial<ThresholdResult>, RunChanges]>([
   ['✓ limit (1 client, 1 key): 631us', {}, { contenders: 1 }],
   [
-    '✗ limit (contended: 16 clients, 1 key): at least 631us, not met',
+    '✗ limit (contended: 16 clients, 1 key): at least 631us, failed',
     { ok: false },
     { waitUs: { ...latency(1, 1, 1), atLeast: ['max', 'p99'] } },
   ],
   [
-    '✗ limit (contended: 16 clients, 1 key): not met, because it hung',
+    '✗ limit (contended: 16 clients, 1 key): failed, because it hung',
     { ok: false, observed: null, why: 'it hung' },
     {},
   ],
   [
-    '✓ limit (contended: 16 clients, 1 key): 631us, but 9.00 % of the requests failed. To check that, add --threshold failed==0',
+    '✓ limit (contended: 16 clients, 1 key): 631us, but 9.00 % of requests failed. To check that, add --threshold failed==0',
     {},
     failing(9),
   ],
   ['✓ limit (contended: 16 clients, 1 key): 631', { metric: 'violations', unit: 'count' }, failing(9)],
   [
-    '? limit (1 client, 1 key): not decided, because this run could not have shown a violation',
+    '? limit (1 client, 1 key): inconclusive, because this run could not have shown a violation',
     { metric: 'violations' },
     { contenders: 1 },
   ],
   [
-    '? limit (16 clients, a key each): not decided, because this run could not have shown a violation',
+    '? limit (16 clients, one key each): inconclusive, because this run could not have shown a violation',
     { metric: 'trialsViolated' },
     { keyChoice: 'own' },
   ],
@@ -173,7 +173,7 @@ it.each<[RunChanges, ...string[]]>([
   [
     { backend: 'postgres', client: null, durability: 'fsync every second' },
     '1 server',
-    'a client gets a lock when the server has confirmed it, even if it is not on disk yet',
+    'an acquire succeeds when the server has confirmed it, even if it is not on disk yet',
     'connected with postgres',
     memory,
   ],
@@ -203,16 +203,16 @@ const machine = {
 it.each([
   [
     run('a', { contenders: 1, workers: 1, load: rate, machines: [machine], holder: 'naive' }),
-    '1 client in 1 thread on 1 machine used 1 key for 10.0s. Together, they asked for a lock 50.0 times per second (--load rate), and held each lock for 2ms.',
+    '1 client in 1 thread on 1 machine used 1 key for 10.0s. Together, they requested the lock 50.0 times per second (--load rate), and held each lock for 2ms.',
     'options: --ttl 2s, --wait 5s, --workload counter, --holder naive (clients did not check their lease)',
   ],
   [
     shop({}, { contenders: 1, workers: 1, load: rate }),
-    '1 client in 1 thread made calls for 1 id for 10.0s. Together, they started 50.0 calls per second (--load rate).',
+    '1 client in 1 thread made calls with 1 id for 10.0s. Together, they started 50.0 calls per second (--load rate).',
   ],
   [
     shop({}, { load: { ...rate, rampToHz: 700 }, repeats: [round(1, 5), round(2, 5)] }),
-    '16 clients in 4 threads made calls for 1 id for 10.0s (2 rounds). Together, they started 50.0 to 700 calls per second (--load rate).',
+    '16 clients in 4 threads made calls with 1 id for 10.0s (2 rounds). Together, they started 50.0 to 700 calls per second (--load rate).',
   ],
 ])('describes the load at a rate: case %#', (one, ...lines) =>
   expect(planLines(result([one])).slice(1)).toEqual(lines),
@@ -220,7 +220,7 @@ it.each([
 
 it('lists the locks with the same TTL together', () => {
   const runs = [50, 70, 50].map((ttlMs, at) => run('abc'[at], { lateHolders: { grants: 1, ttlMs } }));
-  expect(planLines(result(runs)).at(-1)).toBe('TTL in the test of late releases: 50ms (a, c), 70ms (b)');
+  expect(planLines(result(runs)).at(-1)).toBe('TTL in the late-release phase: 50ms (a, c), 70ms (b)');
 });
 
 it('does not excuse a failed check of the measurement itself', () => {
@@ -241,15 +241,15 @@ const errors: ThresholdResult = {
 
 it.each<[string, Partial<ThresholdResult>, RunChanges | null]>([
   ['3', {}, null],
-  ['3, not met', { ok: false }, failing(9)],
+  ['3, failed', { ok: false }, failing(9)],
   [
-    '3, but 9.00 % of the requests failed. To check that, add --threshold failed==0',
+    '3, but 9.00 % of requests failed. To check that, add --threshold failed==0',
     {},
     { ...failing(9), thresholds: [errors] },
   ],
   ['3', {}, { ...failing(9), thresholds: [errors, { ...errors, metric: 'failed' }] }],
   ['3', {}, { attempts: 0, grants: 0 }],
-  ['3, not met', { metric: 'violations', ok: false }, { contenders: 1 }],
+  ['3, failed', { metric: 'violations', ok: false }, { contenders: 1 }],
 ])('gives the value of a threshold as "%s": case %#', (text, more, changes) =>
   expect(thresholdText({ ...errors, ...more }, changes === null ? undefined : run('a', changes))).toBe(text),
 );

@@ -34,21 +34,21 @@ export function planLines({ environment, seed, startedAt, runs }: Result): reado
   const machines =
     run.machines === undefined ? '' : ` on ${run.machines.length} ${plural(run.machines.length, 'machine')}`;
   const rounds = run.repeats.length > 1 ? ` (${run.repeats.length} ${roundsWord(run)})` : '';
-  const locks = `${formatCount(keys)} ${plural(keys, 'key')}${keys > 1 ? ` (--key-choice ${run.keyChoice})` : ''}`;
+  const locks = `${formatCount(keys)} ${plural(keys, run.calls === undefined ? 'key' : 'id')}${keys > 1 ? ` (--key-choice ${run.keyChoice})` : ''}`;
   if (run.calls !== undefined) {
     const how =
       load.targetHz === null
-        ? `Each paused for ${formatSettingMs(thinkMs)} between two calls`
+        ? `The think time between two calls was ${formatSettingMs(thinkMs)}`
         : `Together, they started ${formatNumber(load.targetHz)}${load.rampToHz === undefined ? '' : ` to ${formatNumber(load.rampToHz)}`} calls per second (--load ${load.shape})`;
     return [
       ...lines,
-      `${contenders} ${plural(contenders, 'client')} in ${workers} ${threads} made calls for ${locks.replace('key', 'id')} for ${formatMs(run.durationMs)}${rounds}. ${how}.`,
+      `${contenders} ${plural(contenders, 'client')} in ${workers} ${threads} made calls with ${locks} for ${formatMs(run.durationMs)}${rounds}. ${how}.`,
     ];
   }
   const pace =
     load.targetHz === null
-      ? `Each client held the lock for ${holdText(run)} and then paused for ${formatSettingMs(thinkMs)}`
-      : `Together, they asked for a lock ${formatNumber(load.targetHz)}${load.rampToHz === undefined ? '' : ` to ${formatNumber(load.rampToHz)}`} times per second (--load ${load.shape}), and held each lock for ${holdText(run)}`;
+      ? `Each client held the lock for ${holdText(run)}, with a think time of ${formatSettingMs(thinkMs)}`
+      : `Together, they requested the lock ${formatNumber(load.targetHz)}${load.rampToHz === undefined ? '' : ` to ${formatNumber(load.rampToHz)}`} times per second (--load ${load.shape}), and held each lock for ${holdText(run)}`;
   return [
     ...lines,
     `${contenders} ${plural(contenders, 'client')} in ${workers} ${threads}${machines}${workers === 1 ? '' : ` (--contenders ${contenders / workers} in each)`} used ${locks} for ${formatMs(run.durationMs)}${rounds}. ${pace}.`,
@@ -60,8 +60,8 @@ export function planLines({ environment, seed, startedAt, runs }: Result): reado
 /** Returns a line for each test that ignores `--ttl` and uses its own TTL. */
 function otherTtls(runs: readonly RunResult[]): readonly string[] {
   const parts = [
-    ['the test with real jobs', ({ lockTest }: RunResult) => lockTest?.ttlMs],
-    ['the test of late releases', ({ lateHolders }: RunResult) => lateHolders?.ttlMs],
+    ['the simulation', ({ lockTest }: RunResult) => lockTest?.ttlMs],
+    ['the late-release phase', ({ lateHolders }: RunResult) => lateHolders?.ttlMs],
   ] as const;
   return parts.flatMap(([part, ttlOf]) => {
     const groups = groupBy(
@@ -79,7 +79,7 @@ export function setupFacts({ runs, environment }: Result): readonly Fact[] {
   return sharedFacts(runs, (run) => {
     if (run.topology.kind === 'none') return ['no server', ...resourceTexts(run)].join('; ');
     if (run.lockTest?.usedServers?.length === 0)
-      return ['servers that lockbench has not named', ...resourceTexts(run)].join('; ');
+      return ['servers that lockbench did not provide', ...resourceTexts(run)].join('; ');
     const library = libraryOf(run);
     const version = environment.clients[library];
     const { package: published } = run.clientOptions;
@@ -134,7 +134,7 @@ function resourceTexts({ resource, fencing }: RunResult): readonly string[] {
   if (resource === 'memory') return ['the protected data is in shared memory'];
   if (fencing === 'off') return ['the protected data is in a separate process, which does not check fencing tokens'];
   if (fencing === 'unique')
-    return ['the protected data is in a separate process, which rejects work that is already done'];
+    return ['the protected data is in a separate process, which rejects duplicates with a unique key'];
   const rejected = fencing === 'writes' ? 'writes' : 'reads and writes';
   return [`the protected data is in a separate process, which rejects ${rejected} with an old fencing token`];
 }
@@ -146,8 +146,8 @@ function durabilityText({ backend, durability, persistence, topology: { nodes } 
     const who = nodes === 1 ? 'the server has' : 'most nodes have';
     const assumed = durability.endsWith('(assumed)') ? ' (assumed, because the servers do not report it)' : '';
     return durability.replace(' (assumed)', '').endsWith('fsync')
-      ? `a client gets a lock when ${who} written it to disk${assumed}`
-      : `a client gets a lock when ${who} confirmed it, even if it is not on disk yet`;
+      ? `an acquire succeeds when ${who} written it to disk${assumed}`
+      : `an acquire succeeds when ${who} confirmed it, even if it is not on disk yet`;
   }
   switch (persistence) {
     case 'none':
@@ -157,7 +157,7 @@ function durabilityText({ backend, durability, persistence, topology: { nodes } 
     case 'unknown':
       return 'persistence unknown (the servers do not report it)';
     case 'always':
-      return 'append-only file, written to disk before every answer';
+      return 'append-only file, written to disk before every reply';
   }
 }
 
@@ -167,7 +167,7 @@ function durabilityText({ backend, durability, persistence, topology: { nodes } 
 export function checkFacts({ runs }: Result): readonly Fact[] {
   return sharedFacts(runs, (run) => {
     const { verdicts } = run;
-    const titles = { fail: 'FAILED', undecided: 'Checks without a result' } as const;
+    const titles = { fail: 'FAILED', undecided: 'Inconclusive' } as const;
     const parts = (['fail', 'undecided'] as const).flatMap((kind) => {
       const found = verdicts.filter(({ verdict }) => verdict === kind);
       // Two checks test mutual exclusion. If both have the same result, list only the first.
@@ -177,13 +177,13 @@ export function checkFacts({ runs }: Result): readonly Fact[] {
     });
     const passed = verdicts.filter(({ verdict }) => verdict === 'pass').length;
     if (passed > 0) parts.push(`${passed} ${plural(passed, 'check')} passed`);
-    return parts.length === 0 ? 'no check was made' : parts.join('. ');
+    return parts.length === 0 ? 'no checks ran' : parts.join('. ');
   });
 }
 
 function checkText(verdict: Verdict, run: RunResult): string {
   if (verdict.verdict !== 'fail') return verdict.check;
-  const blame = isViolation(verdict) || isInvalid(verdict) ? '' : ', not promised';
+  const blame = isViolation(verdict) || isInvalid(verdict) ? '' : ', not guaranteed by this lock';
   const { violations } = (isExclusion(verdict) && assess(run).failures.find(isExclusion)) || verdict;
   return `${verdict.check} (${timesText(violations)}${blame})`;
 }
@@ -219,25 +219,28 @@ export function thresholdFacts({ runs }: Result): readonly Fact[] {
   return groupBy(facts, ({ text }) => text).map(([text, of]) => ({ text, labels: of.flatMap(({ labels }) => labels) }));
 }
 
-/** Returns the measured value, such as `631us`, or `631us, not met` if it does not meet the threshold. */
+/** Returns the measured value of a threshold, such as `631us` or `at least 2.00s`. */
+export function measuredText(threshold: ThresholdResult, run?: RunResult): string {
+  const { observed, unit, metric } = threshold;
+  const bound = run !== undefined && isMetricLowerBound(metric, run) ? 'at least ' : '';
+  const scope = /^acquire\.(?!count)/.test(metric) ? ' without waiting' : '';
+  return bound + formatFigure(observed, unit) + scope;
+}
+
+/** Returns the result of a threshold, such as `631us` or `631us, failed`. */
 export function thresholdText(threshold: ThresholdResult, run?: RunResult): string {
-  const { observed, unit, ok, why } = threshold;
+  const { observed, ok, why } = threshold;
   if (run !== undefined && isUndecided(threshold, run))
-    return `not decided, because this run ${ok ? 'could not have shown a violation' : 'is not valid'}`;
-  if (observed === null) return `not met, because ${why}`;
-  const bound = run !== undefined && isMetricLowerBound(threshold.metric, run) ? 'at least ' : '';
-  const value =
-    bound +
-    formatFigure(observed, unit) +
-    (/^acquire\.(?!count)/.test(threshold.metric) ? ' without waiting' : '') +
-    openText(threshold, run);
-  if (!ok) return `${value}, not met`;
+    return `inconclusive, because this run ${ok ? 'could not have shown a violation' : 'cannot be trusted'}`;
+  if (observed === null) return `failed, because ${why}`;
+  const value = measuredText(threshold, run) + openText(threshold, run);
+  if (!ok) return `${value}, failed`;
   return run === undefined ? value : value + failedHint(threshold, run);
 }
 
 function openText(threshold: ThresholdResult, run: RunResult | undefined): string {
   if (threshold.metric !== 'failed' || run === undefined) return '';
-  return ` (${formatPercent(openShareFor(threshold, run))} still open)`;
+  return ` (${formatPercent(openShareFor(threshold, run))} unfinished)`;
 }
 
 /** Points to the metric `failed`, because requests can fail quickly and without an error. */
@@ -245,7 +248,7 @@ function failedHint({ metric, unit }: ThresholdResult, run: RunResult): string {
   const share = failedShare(run) ?? 0;
   const missesFailures = metric === 'errors' || unit === 'us';
   if (share === 0 || !missesFailures || run.thresholds.some((one) => one.metric === 'failed')) return '';
-  return `, but ${formatPercent(share)} of the requests failed. To check that, add --threshold failed==0`;
+  return `, but ${formatPercent(share)} of requests failed. To check that, add --threshold failed==0`;
 }
 
 function sharedFacts(runs: readonly RunResult[], textOf: (run: RunResult) => string): readonly Fact[] {
@@ -255,6 +258,6 @@ function sharedFacts(runs: readonly RunResult[], textOf: (run: RunResult) => str
 /** Returns the name of the load that a threshold has judged, in brackets. Calls have only one load. */
 export function judgedLoad({ metric }: ThresholdResult, run: RunResult): string {
   if (run.calls !== undefined) return '';
-  if (/^(cost|growth)\./.test(metric)) return ' (in virtual time)';
+  if (/^(cost|growth)\./.test(metric)) return ' (on the simulated clock)';
   return metric.startsWith('uncontended.') ? ' (uncontended)' : ` (${loadName(run)})`;
 }

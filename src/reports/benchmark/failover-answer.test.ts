@@ -32,18 +32,22 @@ it('says which failovers a lock did not survive, and what it saw', () => {
   ]);
   const text = rendered(table, result(runs));
   expect(text).toMatch(/\(silent\) +3.00s +not within 15s/);
-  expect(text).toContain('silent: a call of the lock had not returned after 15.0s.');
-  expect(text).toContain('planned: it sent 212 commands to the old primary, which answered READONLY.');
+  expect(text).toContain('primary is unresponsive: a lock operation had not returned after 15.0s.');
+  expect(text).toContain('planned switchover: it sent 212 commands to the old primary, which replied READONLY.');
   expect(exitCodeOf(runs, false)).toBe(exitCodes.ok);
 });
 
 it('does not pass a run that was too short', () => {
   const runs = [after('silent', { ...stuck, recovery: 'not decided' })];
-  expect(runPage(result(runs)).answer).toEqual(['Not decided: whether ours can recover from a silent primary.']);
+  expect(runPage(result(runs)).answer).toEqual([
+    'Inconclusive: this run cannot tell whether ours can recover from an unresponsive primary.',
+  ]);
   expect(exitCodeOf(runs, false)).toBe(exitCodes.invalid);
 });
 
 it('names two holders first', () => {
   const runs = [after('silent', stuck), { ...after('planned'), verdicts: [failed('mutual-exclusion', 93)] }];
-  expect(runPage(result(runs)).answer[0]).toMatch(/^ours: two clients held .* a planned switch \(93 times\)/);
+  expect(runPage(result(runs)).answer[0]).toMatch(
+    /^ours failed .*: two clients held .* a planned switchover \(93 times\)/,
+  );
 });

@@ -13,11 +13,11 @@ import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { Result } from '../../contract/index.js';
 import { isExclusion } from '../../judge/checks/shared/run-checks.js';
 import { noted, type Summary } from '../shared/first-screen.js';
-import { lockNotes, leadingNotes } from '../shared/lock-findings.js';
 import { groupBy, inWords } from '../shared/text.js';
 import { failureAnswer, furtherFailures, partialAnswer, tableNotes, thresholdAnswer } from './answer.js';
 import { runsWithoutLock, timesText, wasHit } from './contestant.js';
-import { doubleGrantsOf, isOneLock, type RunInFailover } from './failover-table.js';
+import { doubleGrantsOf, failoverTitles, isOneLock, type RunInFailover } from './failover-table.js';
+import { simulatedLocks, simulationCaveats, simulationCheck } from './simulated.js';
 import { timerText } from './outages.js';
 import { symptomOf } from '../../measure/metrics/failover-symptom.js';
 import { assess, hasFailed } from '../../measure/metrics/assessment.js';
@@ -26,8 +26,8 @@ type Runs = readonly RunInFailover[];
 
 const events: Readonly<Record<FailoverKind, string>> = {
   crash: 'a crash of the primary',
-  silent: 'a silent primary',
-  planned: 'a planned switch',
+  silent: 'an unresponsive primary',
+  planned: 'a planned switchover',
 };
 
 const byLock = (runs: Runs) => groupBy(runs, ({ failover }) => failover.lock);
@@ -54,41 +54,47 @@ function recoveryText(runs: Runs): string {
       runs.filter((run) => stuck.some((one) => one.failover.lock === run.failover.lock)),
     )}${stuck.every(({ topology }) => hasSpareServer(topology)) ? ', although the servers did' : ''}.`;
   const open = having('not decided', runs);
-  return `Not decided: whether ${subjectOf(open)} can recover from ${failoversText(open, runs)}.`;
+  return `Inconclusive: this run cannot tell whether ${subjectOf(open)} can recover from ${failoversText(open, runs)}.`;
 }
 
 function twoHoldersText(run: RunInFailover): string {
   const { lock, how } = run.failover;
-  const blame =
-    run.topology.replicas > 0 && run.claims.toleratesLoss === 0
-      ? 'failed, as a failover to a replica allows'
-      : 'blames the lock';
-  return `${lock}: two clients held the lock at the same time in the run with ${events[how]} (${timesText(doubleGrantsOf(run))}); the check mutual-exclusion ${blame}.`;
+  const isByDesign = run.topology.replicas > 0 && run.claims.toleratesLoss === 0;
+  const qualifier = isByDesign ? ', which its design does not guarantee in a failover' : '';
+  return `${lock} failed the mutual-exclusion check${qualifier}: two clients held the lock at the same time in the run with ${events[how]} (${timesText(doubleGrantsOf(run))}).`;
 }
 
 function observationsOf(run: RunInFailover): readonly string[] {
   const { recovery, watchedMs, newProcessMs } = run.failover;
   if (!wasHit(run)) return [];
-  if (run.failover.wasStarved === true) return ['clients or servers got too little CPU time'];
+  if (run.failover.wasStarved === true) return ['clients or servers were starved of CPU'];
   if (recovery === 'not decided')
     return [
-      `watched for only ${formatMs(watchedMs)}. A verdict can need ${formatSettingMs(recoveryLimitMs(run.ttlMs))} on working servers. Use a longer -d, or none`,
+      `the run ended ${formatMs(watchedMs)} after the failover, but a lock gets up to ${formatSettingMs(recoveryLimitMs(run.ttlMs))} to recover once the servers work. Use a longer --duration, or omit it`,
     ];
   if (!hasSpareServer(run.topology)) return [];
-  const texts = newProcessMs === null && startsNewProcess(run.topology) ? ['a new process did not get the lock'] : [];
+  const texts =
+    newProcessMs === null && startsNewProcess(run.topology)
+      ? ['a newly started process could not acquire the lock']
+      : [];
   if (recovery === 'recovered') return texts;
-  return [symptomOf(run) ?? 'free keys worked again, but no client got a key that was in use', ...texts];
+  return [
+    symptomOf(run) ?? 'unused keys worked again, but no client acquired a key that was in use before the failover',
+    ...texts,
+  ];
 }
 
 function observationTexts(runs: Runs): readonly string[] {
-  const nameOf = (run: RunInFailover): string => (isOneLock(runs) ? run.failover.how : run.strategy);
+  const nameOf = (run: RunInFailover): string => (isOneLock(runs) ? failoverTitles[run.failover.how] : run.strategy);
   return runs.flatMap((run) => observationsOf(run).map((text) => `${nameOf(run)}: ${text}.`));
 }
 
 function stuckTexts(runs: Runs): readonly string[] {
   if (having('no recovery', runs).length === 0) return [];
   const newOnesWork = runs.every(({ failover }) => failover.newProcessMs !== null);
-  return [`${newOnesWork ? 'A new process got the lock. ' : ''}Usual causes: ${documentPath('failover.md')}`];
+  return [
+    `${newOnesWork ? 'A newly started process did acquire the lock. ' : ''}Usual causes: ${documentPath('failover.md')}`,
+  ];
 }
 
 function limitsOf(run: RunInFailover): readonly string[] {
@@ -105,24 +111,26 @@ function limitsOf(run: RunInFailover): readonly string[] {
       : 'Old connections stay open. If your provider closes them, use failover,connections=closed.';
   if (productMs === null)
     return [
-      `The hosted address is a model: it moves after ${timer}${described ? ' (LOCK@downAfter), or at once if planned' : ''}. ${connections}`,
+      `The managed endpoint is simulated. It moves to the new primary after ${timer}${described ? ' (LOCK@downAfter), or immediately in a planned switchover' : ''}. ${connections}`,
     ];
   const texts: string[] = [];
   if (failover.how !== 'planned')
-    texts.push(`The servers wait for a timer of ${timer} (LOCK@downAfter; Redis has ${formatSettingMs(productMs)}).`);
+    texts.push(
+      `The failure detection timeout is ${timer} (LOCK@downAfter; the Redis default is ${formatSettingMs(productMs)}).`,
+    );
   else if (topology.kind === 'sentinel' && hasTwoHolders(run))
-    texts.push('After a planned switch, Sentinel leaves two primaries for about 10s.');
+    texts.push('After a planned switchover, Sentinel leaves two primaries for about 10s.');
   if (design === 'failover-sentinel' && file === undefined)
-    texts.push(`${failover.lock} is the best case: its client asks the sentinels ten times a second.`);
+    texts.push(`${failover.lock} is the best case: its client polls the sentinels ten times a second.`);
   return texts;
 }
 
-/** The search for mistakes runs once for each lock, so its findings are told once. */
+/** The simulation runs once for each lock, so its findings are reported once. */
 function otherFailures(runs: Runs): readonly string[] {
   const searches = byLock(runs).map(([strategy, [run]]) => ({
     ...run,
     strategy,
-    verdicts: run.verdicts.filter(({ check }) => check === 'real-jobs'),
+    verdicts: run.verdicts.filter(({ check }) => check === simulationCheck),
   }));
   const measured = runs.filter((run) => !hasTwoHolders(run)).map(withoutSearch);
   const mayBeInvalid = measured.filter(
@@ -132,18 +140,16 @@ function otherFailures(runs: Runs): readonly string[] {
 }
 
 function withoutSearch(run: RunInFailover): RunInFailover {
-  return { ...run, verdicts: run.verdicts.filter(({ check }) => check !== 'real-jobs') };
+  return { ...run, verdicts: run.verdicts.filter(({ check }) => check !== simulationCheck) };
 }
 
 export function failoverSummary(result: Result, runs: Runs): Summary {
-  const searches = byLock(runs).flatMap(([lock, [{ lockTest }]]) => (lockTest ? lockNotes(lock, lockTest) : []));
-  const grave = byLock(runs).flatMap(([strategy, [run]]) => leadingNotes({ ...run, strategy }));
   const answer = [
     ...runs.filter(hasTwoHolders).flatMap((run) => [twoHoldersText(run), ...furtherFailures(withoutSearch(run))]),
     ...otherFailures(runs),
     ...partialAnswer(result),
     ...(having('recovered', runs).length === runs.length ? thresholdAnswer(runs) : [recoveryText(runs)]),
-    ...grave,
+    ...simulatedLocks(runs).flatMap(simulationCaveats),
     ...failureAnswer(result.runs.filter(runsWithoutLock)),
   ];
   const notes = [
@@ -153,10 +159,7 @@ export function failoverSummary(result: Result, runs: Runs): Summary {
       ...new Set(runs.flatMap(limitsOf)),
     ]),
     ...tableNotes(runs),
-    ...noted('in full report', [
-      'Times count from the start of the failover, and are those of the worst process.',
-      ...searches.filter((text) => !grave.includes(text)),
-    ]),
+    ...noted('in full report', ['Recovery times are those of the slowest client process.']),
   ];
   return { answer, notes };
 }

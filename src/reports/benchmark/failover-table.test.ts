@@ -21,7 +21,7 @@ it('has a row and two bars for each kind of failover', () => {
   expect(linesOf(page.blocks[0]).map((line) => line.split(' | ').at(-1))).toEqual([
     'violations',
     '0 of 31,204',
-    'not decided [warning]',
+    'inconclusive [warning]',
     '9 of 31,204 [violation]',
     '1 of 13,047 [violation]',
   ]);
@@ -33,11 +33,11 @@ it('has a row and two bars for each kind of failover', () => {
     'strategy | servers ready | lock works again',
     'ours (crash) | 3.00s | 3.40s',
     'ours (silent) | 3.00s | not within 15s [warning]',
-    'ours (planned) | at once | no outage',
+    'ours (planned) | immediately | no outage',
   ]);
   expect(page.failovers?.slice(0, 2)).toMatchObject([
     { servers: { ms: 3000, hasEnded: true }, lock: { ms: 3400, hasEnded: true } },
-    { label: 'primary is silent', lock: { ms: 15_900, hasEnded: false } },
+    { label: 'primary is unresponsive', lock: { ms: 15_900, hasEnded: false } },
   ]);
 });
 

@@ -9,12 +9,12 @@ import { assess } from '../../measure/metrics/assessment.js';
 
 export type RunInFailover = RunResult & { readonly failover: FailoverResult };
 
-const titles: Readonly<Record<FailoverKind, string>> = {
+export const failoverTitles: Readonly<Record<FailoverKind, string>> = {
   crash: 'primary crashes',
-  silent: 'primary is silent',
-  planned: 'planned switch',
+  silent: 'primary is unresponsive',
+  planned: 'planned switchover',
 };
-const undecided: Cell = { text: 'not decided', level: 'warning' };
+const undecided: Cell = { text: 'inconclusive', level: 'warning' };
 
 /** Empty unless all locks went through a failover. A report of several stored runs can mix them with others. */
 export function failoverRuns(runs: readonly RunResult[]): readonly RunInFailover[] {
@@ -29,7 +29,7 @@ export function isOneLock(runs: readonly RunInFailover[]): boolean {
 }
 
 function labelsOf(runs: readonly RunInFailover[]): string[] {
-  return runs.map(({ strategy, failover }) => (isOneLock(runs) ? titles[failover.how] : strategy));
+  return runs.map(({ strategy, failover }) => (isOneLock(runs) ? failoverTitles[failover.how] : strategy));
 }
 
 export function doubleGrantsOf(run: RunResult): number {
@@ -37,7 +37,7 @@ export function doubleGrantsOf(run: RunResult): number {
 }
 
 function readyCell({ failover: { serversReadyMs } }: RunInFailover): Cell {
-  if (serversReadyMs === 0) return { text: 'at once', value: 0 };
+  if (serversReadyMs === 0) return { text: 'immediately', value: 0 };
   return serversReadyMs === null ? { text: noFigure } : numberCell(serversReadyMs, () => formatMs(serversReadyMs));
 }
 
@@ -52,8 +52,18 @@ export function failoverColumns(runs: readonly RunResult[]): readonly Column[] {
   const cellsOf = (of: (run: RunInFailover) => Cell): Cell[] =>
     runs.map((run) => failoverRuns([run]).map(of)[0] ?? { text: noFigure });
   return [
-    { title: 'servers ready', head: ['servers', 'ready'], cells: cellsOf(readyCell) },
-    { title: 'lock works again', head: ['lock works', 'again'], cells: cellsOf(worksCell) },
+    {
+      title: 'servers ready',
+      head: ['servers', 'ready'],
+      meaning: 'crash, silent, planned: the primary is killed, unresponsive, or switched over.',
+      cells: cellsOf(readyCell),
+    },
+    {
+      title: 'lock works again',
+      head: ['lock works', 'again'],
+      meaning: 'servers ready, lock works again: time since the start of the failover.',
+      cells: cellsOf(worksCell),
+    },
   ];
 }
 

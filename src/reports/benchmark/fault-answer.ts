@@ -1,8 +1,9 @@
 /** Says which locks had an outage, or lost many requests. */
-import { formatMs } from '../../base/units.js';
+import { formatCount, formatMs, formatPercent, formatUs } from '../../base/units.js';
 import type { RunResult } from '../../contract/index.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
-import { groupBy, inWords, plural } from '../shared/text.js';
+import { failedShare } from '../../measure/metrics/failed.js';
+import { inWords, plural, rangeText } from '../shared/text.js';
 import { runsWithoutLock, shortNamesOf, shownFaults } from './contestant.js';
 import { hasManyFailures, medianCell } from './waits.js';
 
@@ -22,28 +23,54 @@ export function faultTitle(runs: readonly RunResult[]): string {
 
 const slowerFactor = 3;
 
+/** Returns the median wait during a fault in us, if it is far longer than before the fault. */
+function slowedWaitUs(run: RunResult): number | undefined {
+  const slowed = shownFaults(run).flatMap((fault) => {
+    const duringUs = medianCell(fault, 'during').value ?? 0;
+    return duringUs > slowerFactor * (medianCell(fault, 'before').value ?? Infinity) ? duringUs : [];
+  });
+  return slowed.length === 0 ? undefined : Math.max(...slowed);
+}
+
+interface Trouble {
+  /** Returns the size of the trouble, or nothing if the run did not have it. */
+  of(run: RunResult): number | null | undefined;
+  format(value: number | null): string;
+  /** Returns the words after the names of the locks. */
+  text(size: string): string;
+}
+
 /** The troubles of a lock, the worst one first. */
-const troubles: Readonly<Record<string, (run: RunResult) => boolean>> = {
-  'did not recover in this run': (run) => longestOutage(run)?.untilMs === null,
-  'had an outage': (run) => longestOutage(run) !== null,
-  'had clients cut off': ({ cutOff }) => cutOff !== undefined,
-  'had failed requests': hasManyFailures,
-  'waited far longer during the fault': (run) =>
-    shownFaults(run).some(
-      (fault) =>
-        (medianCell(fault, 'during').value ?? 0) > slowerFactor * (medianCell(fault, 'before').value ?? Infinity),
-    ),
-  'had jobs that were cut short at the end of their lease': ({ cutShortJobs = 0 }) => cutShortJobs > 0,
-};
+const troubles: readonly Trouble[] = [
+  {
+    of: (run) => (longestOutage(run)?.untilMs === null ? longestOutage(run)?.ms : null),
+    format: formatMs,
+    text: (size) => `did not recover: no client acquired the lock in the last ${size} of the run`,
+  },
+  { of: (run) => longestOutage(run)?.ms, format: formatMs, text: (size) => `had an outage of ${size}` },
+  {
+    of: ({ cutOff, contenders }) => cutOff && cutOff.clients / contenders,
+    format: (share) => formatPercent(share, 2),
+    text: (size) => `had a partial outage: ${size} of clients could not acquire the lock`,
+  },
+  {
+    of: (run) => (hasManyFailures(run) ? failedShare(run) : null),
+    format: formatPercent,
+    text: (size) => `failed ${size} of requests`,
+  },
+  { of: slowedWaitUs, format: formatUs, text: (size) => `slowed down during the fault: the p50 wait rose to ${size}` },
+  {
+    of: ({ cutShortJobs }) => cutShortJobs || null,
+    format: formatCount,
+    text: (size) => `had to stop ${size} of its jobs early, because their lease expired`,
+  },
+];
 
 export function troubleAnswer(runs: readonly RunResult[]): readonly string[] {
-  const texts = Object.keys(troubles);
   const locks = runs.filter((run) => !runsWithoutLock(run));
-  const groups = new Map(groupBy(locks, (run) => texts.find((text) => troubles[text](run)) ?? ''));
-  return texts.flatMap((text) => {
-    const of = groups.get(text);
-    if (of === undefined) return [];
-    const outage = of.length === 1 ? longestOutage(of[0]) : null;
-    return `${shortNamesOf(of)} ${text}${outage?.untilMs ? ` of ${formatMs(outage.ms)}` : ''}.`;
+  return troubles.flatMap((trouble) => {
+    const affected = locks.filter((run) => troubles.find(({ of }) => of(run) != null) === trouble);
+    if (affected.length === 0) return [];
+    return `${shortNamesOf(affected)} ${trouble.text(rangeText(affected.map(trouble.of), trouble.format))}.`;
   });
 }

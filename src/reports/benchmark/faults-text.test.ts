@@ -11,14 +11,14 @@ const factsOf = (faults: readonly FaultRecord[], changes: RunChanges = {}): stri
   faultFacts({ runs: [run('a', { faults, outages: [], ...changes })] }).map(({ text }) => text);
 
 describe('a fault in one round', () => {
-  const began = 'cut began at 2.00s as planned';
+  const began = 'cut began at 2.00s as scheduled';
   const ended = `${began} and ended at 6.00s`;
   const back = 'the throughput was back at 95 % of its value before the fault';
   const recovery = { firstGrantMs: 30, dipped: true, recoveredMs: 700 };
 
   it.each<[Partial<FaultRecord>, string]>([
     [{}, `${ended}.`],
-    [{ startedMs: 2300 }, 'cut began at 2.30s (planned for 2.00s) and ended at 6.00s.'],
+    [{ startedMs: 2300 }, 'cut began at 2.30s (scheduled for 2.00s) and ended at 6.00s.'],
     [{ healedMs: null, dipped: true }, `${began}.`],
     [
       { healedMs: 9999, dipped: true },
@@ -27,24 +27,24 @@ describe('a fault in one round', () => {
     [{ healedMs: 10_000, dipped: true }, `${began} and continued until the end of the measurement.`],
     [
       { ...recovery, healedMs: 2001.5 },
-      `${began}. 30.0ms after the fault, the next client got the lock. 700ms after the fault, ${back}.`,
+      `${began}. 30.0ms after the fault, the next client acquired the lock. 700ms after the fault, ${back}.`,
     ],
     [
       { firstGrantMs: 30, healedMs: 2002 },
-      `${began} and ended at 2.00s. 30.0ms after the end of the fault, the next client got the lock.`,
+      `${began} and ended at 2.00s. 30.0ms after the end of the fault, the next client acquired the lock.`,
     ],
     [{ ...recovery, whyNoEffect: 'nothing was sent' }, `${ended}. The fault had no effect: nothing was sent.`],
-    [{ ...recovery, startedMs: null }, 'cut was planned for 2.00s, but did not begin.'],
+    [{ ...recovery, startedMs: null }, 'cut was scheduled for 2.00s, but did not begin.'],
     [{ whyNotHealed: 'the port is in use' }, `${ended}. lockbench could not undo the fault: the port is in use.`],
   ])('is described with %j', (changes, text) => expect(factsOf([plain(changes)])).toEqual([text]));
 
   it.each([
     ['acquire-sent', 'requested the lock'],
-    ['granted', 'got the lock'],
-    ['extend-sent', 'requested a longer lease'],
+    ['granted', 'acquired the lock'],
+    ['extend-sent', 'requested a renewal'],
   ] as const)('can wait for the event %s', (event, words) => {
     expect(factsOf([plain({ event, healedMs: null })])).toEqual([
-      `cut began at 2.00s (planned for the first moment after 2.00s when a client has ${words}).`,
+      `cut began at 2.00s (scheduled for the first moment after 2.00s when a client has ${words}).`,
     ]);
   });
 });
@@ -60,11 +60,11 @@ describe('faults in several rounds', () => {
 
   it('have one line each, with the ranges of the rounds in which they had an effect', () => {
     expect(factsOf(faults, { outages: [outage(1, 900), outage(2, 400), outage(3, 2000)] })).toEqual([
-      'cut (planned for 2.00s) had an effect in 2 of 3 rounds. The longest outage lasted 400ms to 900ms. ' +
-        '20.0ms to 50.0ms after the end of the fault, the next client got the lock. ' +
+      'cut (scheduled for 2.00s) had an effect in 2 of 3 rounds. The longest outage lasted 400ms to 900ms. ' +
+        '20.0ms to 50.0ms after the end of the fault, the next client acquired the lock. ' +
         '800ms after the end of the fault, the throughput was back at 95 % of its value before the fault (in 1 round). ' +
-        'In 1 round, a server did not answer after the fault.',
-      'kill (planned for 7.00s) had an effect in 0 of 2 rounds.',
+        'In 1 round, a server did not reply after the fault.',
+      'kill (scheduled for 7.00s) had an effect in 0 of 2 rounds.',
     ]);
   });
 });
@@ -80,11 +80,11 @@ describe('the warnings about a fault', () => {
         evidence: [],
         labels: ['a'],
         level: 'warning',
-        text: 'x and y did not answer after the fault cut had ended in 2 of 3 rounds',
+        text: 'x and y did not reply after the fault cut had ended in 2 of 3 rounds',
       },
     ]);
     expect(faultFindings(result([run('a', { faults: faults.slice(0, 2), outages: [outages[0]] })]))).toEqual([
-      { ...warning, text: 'x and y did not answer after the fault cut had ended in 2 of 2 rounds' },
+      { ...warning, text: 'x and y did not reply after the fault cut had ended in 2 of 2 rounds' },
     ]);
   });
 });
@@ -109,9 +109,8 @@ it.each<[fromMs: number, untilMs: number, ...evidence: Evidence[]]>([
 });
 
 describe('the assumptions of a design', () => {
-  const writes =
-    'This lock design is only safe if no server loses confirmed writes. In this run, 1 server lost confirmed writes.';
-  const clocks = 'This lock design is only safe if all clocks are correct. In this run, lockbench changed a clock.';
+  const writes = 'This design is safe only if no server loses acknowledged writes. In this run, 1 server did.';
+  const clocks = 'This design is safe only if no clock jumps. In this run, lockbench changed a clock.';
   const lost = ['x'];
 
   it.each<[string, Partial<FaultRecord>, string | null]>([
@@ -142,7 +141,7 @@ describe('the assumptions of a design', () => {
   it('count the losses of all faults', () => {
     const faults = [plain({ lost }), plain({ lost: ['y', 'z'] })];
     expect(brokenAssumption(run('a', { faults, claims: { ...run('').claims, toleratesLoss: 2 } }), 'overstay')).toBe(
-      'This lock design is only safe if at most 2 servers lose confirmed writes. In this run, 3 servers lost confirmed writes.',
+      'This design is safe only if at most 2 servers lose acknowledged writes. In this run, 3 servers did.',
     );
   });
 });

@@ -35,7 +35,7 @@ describe('the timeline', () => {
     expect(draw(78, { faults, series: series(grants, { 8: 2 }) })).toEqual([
       '                            0         1s        2s        3s        4s',
       '  redlock',
-      '    grants, top 3,000/s     ████████████████████····················▄▄▄▄▄█████',
+      '    acquires, peak 3,000/s  ████████████████████····················▄▄▄▄▄█████',
       '    violations (2)          ··········································×·······',
       '    cut master 2, master 4  ····················├───────────────────┤·········',
       '    flushall                ··············································│···',
@@ -61,7 +61,7 @@ describe('the timeline', () => {
   });
 
   it('has no bars if nothing was granted, and accepts a run without a time series', () => {
-    expect(draw(60, { faults: [fault()], series: series([0, 0]) })[2]).toMatch(/top 0\/s +·+$/);
+    expect(draw(60, { faults: [fault()], series: series([0, 0]) })[2]).toMatch(/peak 0\/s +·+$/);
     expect(draw(60, { faults: [fault()], series: [], durationMs: 10_000 })).toHaveLength(4);
   });
 });
@@ -72,30 +72,30 @@ describe('a fault', () => {
   it.each<[changes: Partial<FaultRecord>, text: string]>([
     [
       { what: 'held back', servers: ['master 2'] },
-      'cut (master 2) began at 2.00s as planned and ended at 6.00s: held back. ' +
-        '31.2ms after the end of the fault, the next client got the lock. 1.20s after the end of the fault, the throughput was ' +
+      'cut (master 2) began at 2.00s as scheduled and ended at 6.00s: held back. ' +
+        '31.2ms after the end of the fault, the next client acquired the lock. 1.20s after the end of the fault, the throughput was ' +
         'back at 95 % of its value before the fault.',
     ],
     [
       { ...event, startedMs: 2130, healedMs: 5130, what: 'w0.3 stood still' },
-      'pause-before-write began at 2.13s (planned for the moment when a client has checked that its lease is valid)',
+      'pause-before-write began at 2.13s (scheduled for the moment when a client has checked that its lease is valid)',
     ],
     [
       { ...event, startedMs: null, effective: false, what: '', whyNoEffect: 'nobody came' },
-      'pause-before-write was planned for the moment when a client has checked that its lease is valid, but did not begin. Reason: nobody came',
+      'pause-before-write was scheduled for the moment when a client has checked that its lease is valid, but did not begin. Reason: nobody came',
     ],
     [
       { longestGap: { ms: 4000, untilMs: null }, firstGrantMs: null },
-      'No client got the lock in the last 4.00s of the measurement',
+      'No client acquired the lock in the last 4.00s of the measurement',
     ],
     [{ longestGap: { ms: 4000, untilMs: 6001 } }, 'The longest outage lasted 4.00s'],
     [{ recoveredMs: null }, 'The throughput did not recover before the end of the measurement'],
     [{ healedMs: 10_001, firstGrantMs: null }, 'continued until the end of the measurement'],
     [
       { keptInside: { name: 'w0.1', fromMs: 2000, untilMs: 3800 } },
-      'lockbench let client w0.1 continue its job until 3.80s, to test whether another client gets the lock during this time',
+      'lockbench let client w0.1 continue its job until 3.80s, to test whether another client acquires the lock meanwhile',
     ],
-    [{ unhealthy: ['master 2'] }, 'After the fault, master 2 did not answer'],
+    [{ unhealthy: ['master 2'] }, 'After the fault, master 2 did not reply'],
   ])('with %j', (changes, text) => {
     expect(faultFacts(result([run('redlock', { faults: [fault(changes)] })]))[0].text).toContain(text);
   });
@@ -109,8 +109,8 @@ describe('a fault', () => {
     const faults = [1, 2, 3].map((at) => fault({ round: at, firstGrantMs: 10 * at, effective: at !== 3 }));
     const of = run('redlock', { faults, trials: { count: 3, violated: 0 }, repeats: [round(1, 1), round(2, 2)] });
     expect(faultFacts(result([of])).map(({ text }) => text)).toEqual([
-      'cut (planned for 2.00s) had an effect in 2 of 3 trials. 10.0ms to ' +
-        '20.0ms after the end of the fault, the next client got the lock. 1.20s after the end of the fault, the throughput was back at ' +
+      'cut (scheduled for 2.00s) had an effect in 2 of 3 trials. 10.0ms to ' +
+        '20.0ms after the end of the fault, the next client acquired the lock. 1.20s after the end of the fault, the throughput was back at ' +
         '95 % of its value before the fault (in 2 trials).',
     ]);
   });
@@ -125,7 +125,7 @@ describe('a run with faults', () => {
 
   it('shows timeline, findings, faults and the command to repeat it, in this order', () => {
     const output = lines(table);
-    const places = ['strategy', 'Timeline', 'What stands out', 'Faults'].map((start) =>
+    const places = ['strategy', 'Timeline', 'Findings', 'Faults'].map((start) =>
       output.findIndex((line) => line.startsWith(start)),
     );
     expect(places).toEqual([...places].sort((a, b) => a - b));

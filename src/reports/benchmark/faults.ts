@@ -2,14 +2,14 @@ import type { FaultEvent, FaultRecord, Result, RunResult } from '../../contract/
 import { formatCount, formatMs } from '../../base/units.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import type { Fact, Finding } from '../shared/page.js';
-import { inWords, plural } from '../shared/text.js';
+import { inWords, plural, rangeText } from '../shared/text.js';
 import { faultName, createFinding, roundsWord, windowMs } from './contestant.js';
 
 const events: Readonly<Record<FaultEvent, string>> = {
   'acquire-sent': 'when a client has requested the lock',
-  granted: 'when a client has got the lock',
+  granted: 'when a client has acquired the lock',
   checked: 'when a client has checked that its lease is valid',
-  'extend-sent': 'when a client has requested a longer lease',
+  'extend-sent': 'when a client has requested a renewal',
 };
 
 type Repeated = readonly [FaultRecord, ...FaultRecord[]];
@@ -39,7 +39,7 @@ function onceText(fault: FaultRecord, run: RunResult): string {
     ...(whyNoEffect === null ? [] : [`${startedMs === null ? 'Reason' : 'The fault had no effect'}: ${whyNoEffect}`]),
     ...(whyNotHealed === null ? [] : [`lockbench could not undo the fault: ${whyNotHealed}`]),
     ...(isIdle ? [] : afterTexts(fault, run)),
-    ...(unhealthy.length > 0 ? [`After the fault, ${inWords(unhealthy)} did not answer`] : []),
+    ...(unhealthy.length > 0 ? [`After the fault, ${inWords(unhealthy)} did not reply`] : []),
   ]);
 }
 
@@ -49,10 +49,10 @@ function asSentences(texts: readonly string[]): string {
 
 function whenText(fault: FaultRecord, run: RunResult): string {
   const { intendedMs, event, startedMs, healedMs } = fault;
-  if (startedMs === null) return `${faultName(fault)} was planned ${plannedText(fault)}, but did not begin`;
+  if (startedMs === null) return `${faultName(fault)} was scheduled ${plannedText(fault)}, but did not begin`;
   const isAsPlanned = event === null && formatMs(startedMs) === formatMs(intendedMs);
   const isAfterRun = healedMs !== null && healedMs >= windowMs(run);
-  const began = `${faultName(fault)} began at ${formatMs(startedMs)}${isAsPlanned ? ' as planned' : ` (planned ${plannedText(fault)})`}`;
+  const began = `${faultName(fault)} began at ${formatMs(startedMs)}${isAsPlanned ? ' as scheduled' : ` (scheduled ${plannedText(fault)})`}`;
   if (healedMs === null || healedMs - startedMs < 1) return began;
   return isAfterRun
     ? `${began} and continued until the end of the measurement`
@@ -75,7 +75,7 @@ function afterTexts(fault: FaultRecord, run: RunResult): readonly string[] {
     ...(keptInside === null
       ? []
       : [
-          `lockbench let client ${keptInside.name} continue its job until ${formatMs(keptInside.untilMs)}, to test whether another client gets the lock during this time`,
+          `lockbench let client ${keptInside.name} continue its job until ${formatMs(keptInside.untilMs)}, to test whether another client acquires the lock meanwhile`,
         ]),
     ...outageTexts(fault, run),
     ...(firstGrantMs === null ? [] : [firstGrantText(formatMs(firstGrantMs), since)]),
@@ -94,14 +94,16 @@ function outageTexts(fault: FaultRecord, run: RunResult): readonly string[] {
   if (outage === null) return [];
   const length = formatMs(outage.ms);
   return [
-    outage.untilMs === null ? `No client got the lock in the last ${length} of the measurement` : outageText(length),
+    outage.untilMs === null
+      ? `No client acquired the lock in the last ${length} of the measurement`
+      : outageText(length),
   ];
 }
 
 const outageText = (length: string): string => `The longest outage lasted ${length}`;
 
 function firstGrantText(lasting: string, since: string): string {
-  return `${lasting} after ${since}, the next client got the lock`;
+  return `${lasting} after ${since}, the next client acquired the lock`;
 }
 
 function recoveredText(lasting: string, since: string): string {
@@ -111,14 +113,11 @@ function recoveredText(lasting: string, since: string): string {
 function overRoundsText(faults: Repeated, run: RunResult): string {
   const effective = faults.filter((fault) => fault.effective);
   const unhealthy = faults.filter((fault) => fault.unhealthy.length > 0).length;
-  const range = (values: readonly number[], text: (range: string) => string): string[] => {
-    if (values.length === 0) return [];
-    const [least, most] = [Math.min(...values), Math.max(...values)].map(formatMs);
-    return [text(least === most ? least : `${least} to ${most}`)];
-  };
+  const range = (values: readonly number[], text: (range: string) => string): string[] =>
+    values.length === 0 ? [] : [text(rangeText(values, formatMs))];
   const recovered = effective.flatMap(({ recoveredMs }) => recoveredMs ?? []);
   return asSentences([
-    `${faults[0].name} (planned ${plannedText(faults[0])}) had an effect in ${effective.length} of ${faults.length} ${roundsWord(run)}`,
+    `${faults[0].name} (scheduled ${plannedText(faults[0])}) had an effect in ${effective.length} of ${faults.length} ${roundsWord(run)}`,
     ...range(
       effective.flatMap((fault) => longestOutage(run, [fault])?.ms ?? []),
       outageText,
@@ -132,9 +131,7 @@ function overRoundsText(faults: Repeated, run: RunResult): string {
       (lasting) =>
         `${recoveredText(lasting, 'the end of the fault')} (in ${recovered.length} ${roundsWord(run, recovered.length)})`,
     ),
-    ...(unhealthy > 0
-      ? [`In ${unhealthy} ${roundsWord(run, unhealthy)}, a server did not answer after the fault`]
-      : []),
+    ...(unhealthy > 0 ? [`In ${unhealthy} ${roundsWord(run, unhealthy)}, a server did not reply after the fault`] : []),
   ]);
 }
 
@@ -150,7 +147,7 @@ function unhealthyServers(faults: Repeated, run: RunResult): string[] {
   const found = faults.filter((fault) => fault.unhealthy.length > 0);
   if (found.length === 0) return [];
   const servers = inWords([...new Set(found.flatMap((fault) => fault.unhealthy))]);
-  return [`${servers} did not answer after the fault ${faultName(found[0])} had ended${inRounds(found, faults, run)}`];
+  return [`${servers} did not reply after the fault ${faultName(found[0])} had ended${inRounds(found, faults, run)}`];
 }
 
 function inRounds(found: readonly FaultRecord[], all: Repeated, run: RunResult): string {
@@ -197,11 +194,11 @@ export function brokenAssumption(run: RunResult, check: string): string | null {
   const sentences = [
     ...(lost > toleratesLoss
       ? [
-          `This lock design is only safe if ${mayLose} confirmed writes. In this run, ${formatCount(lost)} ${plural(lost, 'server')} lost confirmed writes.`,
+          `This design is safe only if ${mayLose} acknowledged writes. In this run, ${formatCount(lost)} ${plural(lost, 'server')} did.`,
         ]
       : []),
     ...(before.some(({ breaksClocks }) => breaksClocks)
-      ? ['This lock design is only safe if all clocks are correct. In this run, lockbench changed a clock.']
+      ? ['This design is safe only if no clock jumps. In this run, lockbench changed a clock.']
       : []),
   ];
   return sentences.length === 0 ? null : sentences.join(' ');

@@ -42,7 +42,7 @@ it('explains the rates if a lock has several rounds', () => {
     remarks: [expect.stringContaining('acquire')],
   });
   expect(figuresOf([once, run('b', { repeats })]).remarks).toEqual([
-    expect.stringContaining('acquire leaves out all waiting'),
+    expect.stringContaining('without any waiting'),
     'Each rate is the median of all rounds. Latencies and violations include all rounds.',
   ]);
 });

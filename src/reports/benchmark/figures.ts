@@ -40,7 +40,7 @@ export function figuresOf(runs: readonly RunResult[]): Table {
     rows: runs.map((run) => ({ label: run.strategy, ...remarkOf(run) })),
     columns: columns.map(({ cell, ...column }) => ({ ...column, cells: runs.map(cell) })),
     remarks: [
-      'acquire leaves out all waiting. It has no sample if the lock waits by itself, as in a queue on the server.',
+      'acquire: the successful attempt alone, without any waiting. It has no value if the lock waits internally, such as in a queue on the server.',
       ...(runs.some(({ repeats }) => repeats.length > 1)
         ? ['Each rate is the median of all rounds. Latencies and violations include all rounds.']
         : []),

@@ -55,7 +55,7 @@ describe('a run of `single`', () => {
     [
       'that the records are inconsistent',
       { verdicts: [failed('accounting', 2, ['two grants were not recorded'])] },
-      'warning single: the results of this run are not valid, because two grants were not recorded',
+      'warning single: the run is inconclusive, because two grants were not recorded',
     ],
     [
       'that operations reached the resource too late',
@@ -65,7 +65,7 @@ describe('a run of `single`', () => {
     [
       'that fencing tokens were out of order',
       breaks('fencing-order'),
-      'the fencing tokens did not grow with every new holder',
+      'the fencing token did not increase with every new holder',
     ],
     [
       'that a write with an old fencing token was accepted',
@@ -80,7 +80,7 @@ describe('a run of `single`', () => {
     [
       'that holders were not told about a lost lock',
       breaks('lost-lease-signalled'),
-      'a client lost the lock, but was not notified and continued to work (2 times)',
+      'a client lost the lock, but was not notified and kept working (2 times)',
     ],
     [
       'that the lock was not available',
@@ -90,12 +90,12 @@ describe('a run of `single`', () => {
     [
       'that a fault broke a condition of the promise',
       restarted(['master 2'], 0),
-      'This lock design is only safe if no server loses confirmed writes. In this run, 1 server lost confirmed writes.',
+      'This design is safe only if no server loses acknowledged writes. In this run, 1 server did.',
     ],
     [
       'that more servers lost data than the promise allows',
       restarted(['master 2', 'master 4'], 1),
-      'only safe if at most 1 server loses confirmed writes. In this run, 2 servers lost confirmed writes.',
+      'safe only if at most 1 server loses acknowledged writes. In this run, 2 servers did.',
     ],
     ['no condition if the fault did not break it', restarted(['master 2'], 1), 'The lock should have prevented this.'],
     [
@@ -106,12 +106,12 @@ describe('a run of `single`', () => {
     [
       'how much trials without a violation prove',
       { trials: { count: 20, violated: 0 } },
-      '31,204 grants and 20 trials of single (with 95 % confidence, violations happen in less than 14 % of all trials)',
+      '31,204 acquires and 20 trials of single (with 95 % confidence, violations happen in less than 14 % of all trials)',
     ],
     [
       'how the resource was damaged',
       { harm, ...breaks('mutual-exclusion') },
-      'violation single: the protected data was damaged: 7 units oversold\n',
+      'violation single: the protected data was corrupted: 7 units oversold\n',
     ],
     [
       'how the resource was damaged, only once',
@@ -121,25 +121,25 @@ describe('a run of `single`', () => {
     [
       'that work was done twice',
       { harm: { words: 'jobs run twice', count: 97, costOnly: true } },
-      'note single: 97 jobs run twice (3.11 per 1,000 grants). This costs time, but does not damage data.',
+      'note single: 97 jobs run twice (3.11 per 1,000 acquires). This wastes time, but does not corrupt data.',
     ],
     [
       'why the resource was damaged although no leases overlapped',
       { verdicts: lostUpdates, faults: [pause], harm, resource: 'server' },
       'violation single: 7 units oversold, because two clients read the same value and both changed it. This happened although no two clients held the lock at the same time. ',
-      'checked its lease, was paused, and wrote after the lease had ended (fault pause-before-write: w0.3 stood still for 3000 ms). ',
+      'checked its lease, stalled, and wrote after the lease had expired (fault pause-before-write: w0.3 stood still for 3000 ms). ',
       'Only fencing tokens can prevent this, and this lock design has none.',
     ],
     [
       'that fencing would help, if the design has tokens',
       { verdicts: lostUpdates, claims: { ...claims, fences: true } },
-      'A client can pause between the check of its lease and its write, so that the write comes too late. ',
+      'A client can stall between checking its lease and writing, so that the write arrives too late. ',
       'Fencing can prevent this. Use --fencing reads+writes.',
     ],
     [
       'that fencing only writes is not enough',
       { verdicts: lostUpdates, fencing: 'writes' },
-      'With --fencing writes, the storage accepts a late write',
+      'With --fencing writes, the storage accepts a stale write',
     ],
     [
       'that holders do not check their leases',
@@ -158,22 +158,22 @@ describe('a run of `single`', () => {
         faults: [fault({ name: 'crash-holder' })],
         ...breaks('deadlock-freedom'),
       },
-      'no client could get the lock any more, because its holder was killed and this lock never expires',
+      'no client could acquire the lock any more, because its holder was killed and this lock never expires',
     ],
     [
       'that nothing was granted',
       { grants: 0, attempts: 16, throughputHz: 0, handoffHz: 0, verdicts: [] },
-      'warning single: the results of this run are not valid, because no client got the lock',
+      'warning single: the run is inconclusive, because no client acquired the lock',
     ],
     [
       'that a fault had no effect',
       { faults: [fault({ effective: false, whyNoEffect: 'no chunk passed by' })] },
-      'because the fault cut had no effect, so the lock was not tested with this fault. Reason: no chunk passed by',
+      'because the fault cut had no effect, so the lock was not tested against it. Reason: no chunk passed by',
     ],
     [
-      'that a server did not answer after a fault',
+      'that a server did not reply after a fault',
       { faults: [fault({ unhealthy: ['master 2'] })] },
-      'warning single: master 2 did not answer after the fault cut (master 2, master 4) had ended',
+      'warning single: master 2 did not reply after the fault cut (master 2, master 4) had ended',
     ],
   ])('says %s', (_, changes, ...texts) => {
     for (const text of texts) expect(`${all(run('single', changes))}\n`).toContain(text);
@@ -221,7 +221,7 @@ describe('a run of `single`', () => {
 
 describe('a result', () => {
   it('lists violations first, then warnings about the whole run, then warnings about contestants', () => {
-    const evidence = ['key 0: w1.0 got the lock while w0.0 was inside', '  +0.100000 s  w0.0 enters'];
+    const evidence = ['key 0: w1.0 acquired the lock while w0.0 was inside', '  +0.100000 s  w0.0 enters'];
     const changes = { incidents: ['server 1 went away'], errors: { DOWN: 3, TIMEOUT: 1204 } };
     const of = result([run('redlock', { verdicts: [failed('mutual-exclusion', 3, evidence)], ...changes })], {
       partial: true,
@@ -232,7 +232,7 @@ describe('a result', () => {
     expect(said(of).slice(1, 5)).toEqual([
       'warning redlock: server 1 went away',
       'warning redlock: 900 of 2000 arrivals per second were served',
-      'warning redlock: some calls of the lock failed',
+      'warning redlock: 1,207 lock operations failed (DOWN, TIMEOUT)',
     ]);
   });
 
@@ -247,11 +247,11 @@ describe('a result', () => {
   it('says how much a run without violations proves', () => {
     const redlock = run('redlock', { verdicts: [passed('mutual-exclusion', 1200)] });
     expect(said(result([run('single'), redlock]))).toContain(
-      'note no violation was found in 31,204 grants of single (with 95 % confidence, violations happen in less than 0.0096 % of all grants); 1,200 ' +
-        'grants of redlock (with 95 % confidence, violations happen in less than 0.25 % of all grants)',
+      'note no violation was found in 31,204 acquires of single (with 95 % confidence, violations happen in less than 0.0096 % of all acquires); 1,200 ' +
+        'acquires of redlock (with 95 % confidence, violations happen in less than 0.25 % of all acquires)',
     );
     const own = run('single', { detectionPower: null });
-    expect(all(own)).toContain('it is unknown whether it can find violations');
+    expect(all(own)).toContain('it is unknown whether this load can show violations');
     expect(all(result([control(1305), own]))).not.toContain('unknown');
     expect(all(run('single', { detectionPower: { grants: 900, violationsPer1000: 0 } }))).not.toContain('no violation');
   });
@@ -264,17 +264,17 @@ describe('a result', () => {
       'single: the run is not valid, because lockbench should ask for a lock 2000 times per second, but reached only 900',
     ];
     expect(said(result([run('single', { verdicts, faults: [idle], load })], { warnings }))).toEqual([
-      expect.stringMatching(/^warning single: .* not valid, because lockbench should ask for a lock 2000 times/),
-      expect.stringMatching(/^warning single: .* not valid, because the fault cut had no effect/),
+      expect.stringMatching(/^warning single: .* inconclusive, because the clients sent only 900 of/),
+      expect.stringMatching(/^warning single: .* inconclusive, because the fault cut had no effect/),
     ]);
   });
 
   it('combines the findings of checks and contestants with the same problem', () => {
     const verdicts = [undecided('mutual-exclusion', 'worker 2 died'), undecided('overstay', 'worker 2 died')];
     expect(said(result([run('a', { verdicts }), run('b', { verdicts })]))).toContain(
-      'warning a, b: the checks mutual-exclusion and overstay have no result: worker 2 died',
+      'warning a, b: the mutual-exclusion and overstay checks are inconclusive: worker 2 died',
     );
     const busy = ['a', 'b'].map((name) => run(name, { resources: saturated }));
-    expect(said(result(busy)).filter((text) => text.includes('bottleneck'))).toHaveLength(1);
+    expect(said(result(busy)).filter((text) => text.includes('was saturated'))).toHaveLength(1);
   });
 });

@@ -35,44 +35,47 @@ export function troubleTables(runs: readonly RunResult[]): readonly Table[] {
   const damages = [...new Set(runs.flatMap((run) => damageOf(run)?.words ?? []))];
   const failovers = failoverColumns(runs);
   const before: Column = {
-    title: 'throughput before',
-    head: ['throughput', 'before'],
+    title: 'throughput before the fault',
+    head: ['throughput', 'before fault'],
     cells: runs.map((run) => numberCell(throughputBeforeFault(run), formatRate)),
   };
-  const columns = [
+  const columns: Column[] = [
     ...failovers,
     ...capacityColumns(runs),
     ...outageColumns(runs),
     ...(failovers.length > 0 ? [] : [...medianColumns(runs), ...[before].filter(hasFigures)]),
     ...lossColumns(runs),
-    ...(damages.length > 0 ? [{ title: 'damage', cells: runs.map(damageCell) }] : []),
+    ...(damages.length > 0
+      ? [{ title: 'damage', meaning: `damage: ${inWords(damages)}.`, cells: runs.map(damageCell) }]
+      : []),
   ];
-  return tableOf(runs, columns, damages.length > 0 ? [`damage: ${inWords(damages)}.`] : []);
+  const remarks = columns.flatMap(({ meaning }) => meaning ?? []);
+  return tableOf(runs, columns, remarks);
 }
 
-/** Returns the costs of one free lock. */
+/** Returns the costs of one uncontended acquire and release. */
 export function costTables(all: readonly RunResult[]): readonly Table[] {
   const runs = all.filter((run) => (run.freeKey?.grants ?? 0) > 0 && !runsWithoutLock(run));
   const cellsOf = (of: (run: RunResult) => number | null | undefined, format = formatUs): Cell[] =>
     runs.map((run) => numberCell(of(run) ?? null, format));
-  const group = 'to lock and unlock';
+  const [acquire, group] = ['uncontended acquire', 'uncontended acquire + release'];
+  const isOfOneClient = runs.every(({ zones }) => zones === undefined);
   const columns: Column[] = [
-    { title: 'round trips to lock', head: ['round trips', 'to lock'], cells: cellsOf(tripsToLock, countText) },
-    { title: 'free lock', head: ['free', 'lock'], cells: cellsOf(({ freeLockUs }) => freeLockUs) },
-    { title: 'free lock after the fault', head: ['after', 'fault'], cells: runs.map(afterFaultCell) },
+    { title: 'round trips', group: acquire, cells: cellsOf(tripsToLock, countText) },
+    {
+      title: isOfOneClient ? 'p50, 1 client' : 'acquire p50',
+      head: ['', isOfOneClient ? 'p50, 1 client' : 'p50'],
+      group: acquire,
+      cells: cellsOf(({ freeLockUs }) => freeLockUs),
+    },
+    { title: 'p50 after the fault', head: ['', 'after fault'], group: acquire, cells: runs.map(afterFaultCell) },
     { title: 'commands', group, cells: cellsOf(({ freeKey }) => freeKey?.commandsPerGrant, countText) },
     { title: 'client CPU', group, cells: cellsOf(({ freeKey }) => freeKey?.clientCpuUs) },
     {
       title: 'busiest server CPU',
-      head: ['', 'server CPU'],
       group,
       cells: cellsOf(({ freeKey }) => freeKey?.busiestServerCpuUs),
     },
   ];
-  const isOfOneClient = runs.some(({ freeLockUs, zones }) => freeLockUs && zones === undefined);
-  return tableOf(
-    runs,
-    columns.filter(hasFigures),
-    isOfOneClient ? ['free lock: the wait p50 of one client alone.'] : [],
-  );
+  return tableOf(runs, columns.filter(hasFigures));
 }

@@ -18,8 +18,8 @@ describe('the history of a lock', () => {
   it('names each change for the worse or the better, and skips a run without a change', () => {
     const results = [2, 5, 5, 3].map((commandsPerGrant, at) => onDay(at + 1, counted('a', { commandsPerGrant })));
     expect(historyAnswer(results.toReversed())).toEqual([
-      'a: on 2026-03-02, a free lock needs 5 commands per acquire + release instead of 2. The run before was on 2026-03-01.',
-      'a: on 2026-03-04, a free lock needs 3 commands per acquire + release instead of 5. The run before was on 2026-03-03.',
+      'a: on 2026-03-02, it needs 5 commands per acquire + release instead of 2. The previous run was on 2026-03-01.',
+      'a: on 2026-03-04, it needs 3 commands per acquire + release instead of 5. The previous run was on 2026-03-03.',
     ]);
   });
 
@@ -37,11 +37,17 @@ describe('the history of a lock', () => {
       xAxis: ['03-01', '03-04'],
       curves: [{ label: 'a', detail: '', points: values.map((value, x) => ({ x, value })) }],
     });
-    const separate = 'The runs were separate, so the load of the machine can cause a difference.';
+    const separate = 'The runs were separate, so other load on the machine can cause differences.';
     expect(historyTrends(results)).toEqual([
-      chart('Commands for a free lock, run by run', 'number', 'Counts hold on any machine.', 2, 3),
+      chart(
+        'Commands per uncontended acquire + release, run by run',
+        'number',
+        'Counts are the same on any machine.',
+        2,
+        3,
+      ),
       chart('Uncontended wait p50, run by run', 'us', separate, 600, 450),
-      chart('Locks per second, run by run', 'hz', separate, 90, 70),
+      chart('Throughput, run by run', 'hz', separate, 90, 70),
     ]);
   });
 

@@ -21,9 +21,9 @@ it('sorts runs by their date, and names the commit that changed a count', () => 
   const last = stored(counted({ commandsPerGrant: 6 }, { nodes: 3, throughputHz: 70 }), '09T08:00', 'abcdef012345');
   const page = pageOf(last, first, stored(run('lock', { throughputHz: 900 }), '01T09:30'));
   expect(textsOf(page)).toEqual([
-    'lock: at abcdef0 (2026-03-09), a free lock needs 6 commands per acquire + release instead of 2, on 3 servers instead of 1. The run before was on 2026-03-01.',
-    'These are 3 separate runs, so small differences in speed between them can be chance.',
-    'Without a lock, 412 of 1,000 jobs overlapped.',
+    'lock: at abcdef0 (2026-03-09), it needs 6 commands per acquire + release instead of 2, on 3 servers instead of 1. The previous run was on 2026-03-01.',
+    'These are 3 separate runs, so small differences in speed between them may be noise.',
+    'Control run with no lock: 41 % of jobs overlapped, so violations are detectable.',
   ]);
   expect(page.suites.map(({ name }) => name)).toEqual([
     'lock (abcdef0, 2026-03-09)',
@@ -34,7 +34,7 @@ it('sorts runs by their date, and names the commit that changed a count', () => 
   expect(page.csvTable.rows).toHaveLength(3);
   expect(page.trends).toMatchObject([
     {
-      title: 'Commands for a free lock, run by run',
+      title: 'Commands per uncontended acquire + release, run by run',
       unit: 'number',
       xAxis: ['03-01', '03-01', 'abcdef0'],
       curves: [
@@ -49,10 +49,10 @@ it('sorts runs by their date, and names the commit that changed a count', () => 
     {
       title: 'Uncontended wait p50, run by run',
       unit: 'us',
-      hint: expect.stringContaining('load of the machine') as string,
+      hint: expect.stringContaining('load on the machine') as string,
     },
     {
-      title: 'Locks per second, run by run',
+      title: 'Throughput, run by run',
       unit: 'hz',
       curves: [{ points: [{ value: 3120.4 }, { value: 900 }, { value: 70 }] }],
     },
@@ -61,7 +61,7 @@ it('sorts runs by their date, and names the commit that changed a count', () => 
 
 it('says that no count changes only if two runs have them', () => {
   expect(historyAnswer([first, { ...first }])).toEqual([
-    'lock: no count for a free lock changes clearly from one of the 2 runs to the next.',
+    'lock: uncontended round trips and commands did not change significantly over 2 runs.',
   ]);
   expect(historyAnswer([first, stored(run('lock'), '02T08:00')])).toEqual([]);
   expect(pageOf(first, { ...first }).suites[1].name).toBe('lock (2026-03-01, run 2)');
@@ -72,7 +72,7 @@ it('fails if one of several runs has failed', () => {
     first,
     result([run('other', { verdicts: [failed('mutual-exclusion', 2)] })], { exitCode: 5, partial: true }),
   );
-  expect(textsOf(page).slice(0, 3).join('\n')).toMatch(/^other: two clients.*\nThe results are incomplete.*/);
+  expect(textsOf(page).slice(0, 3).join('\n')).toMatch(/^other failed .* two clients.*\nThe results are incomplete.*/);
   expect([page.outcome, page.partial, page.trends]).toEqual([
     'failed',
     expect.stringContaining('ended early'),

@@ -57,11 +57,11 @@ export function historyAnswer(results: readonly Result[]): readonly string[] {
       const servers = run.nodes === before.run.nodes ? '' : `, on ${run.nodes} servers instead of ${before.run.nodes}`;
       return changed.length === 0
         ? []
-        : `${label}: ${whenText(result)}, a free lock needs ${inWords(changed.map(changeText))}${servers}. The run before was ${whenText(before.result)}.`;
+        : `${label}: ${whenText(result)}, it needs ${inWords(changed.map(changeText))}${servers}. The previous run was ${whenText(before.result)}.`;
     });
     return changes.length > 0 || points.length < 2
       ? changes
-      : `${label}: no count for a free lock changes clearly from one of the ${points.length} runs to the next.`;
+      : `${label}: uncontended round trips and commands did not change significantly over ${points.length} runs.`;
   });
 }
 
@@ -71,16 +71,16 @@ export function historyTrends(results: readonly Result[]): readonly Trend[] {
   const xAxis = byDate.map(
     ({ environment, startedAt }) => environment.projectCommit?.slice(0, 7) ?? startedAt.slice(5, 10),
   );
-  const times = 'The runs were separate, so the load of the machine can cause a difference.';
+  const times = 'The runs were separate, so other load on the machine can cause differences.';
   const charts = [
     [
-      'Commands for a free lock',
+      'Commands per uncontended acquire + release',
       'number',
-      'Counts hold on any machine.',
+      'Counts are the same on any machine.',
       (run: RunResult) => freeCountOf(run, 'commandsPerGrant'),
     ],
     ['Uncontended wait p50', 'us', times, (run: RunResult) => run.freeKey?.acquireUs.p50],
-    ['Locks per second', 'hz', times, throughputOf],
+    ['Throughput', 'hz', times, throughputOf],
   ] as const;
   return charts.flatMap(([title, unit, hint, valueOf]) => {
     const curves = series.map(([label, points]) => ({

@@ -16,14 +16,14 @@ function distancesOf({ zones, latencyMs }: RunResult): readonly string[] {
 export function uncontendedHeading(run: RunResult): string {
   const { zones, workers, contenders } = run;
   const clients = zones === undefined ? contenders : Math.min(contenders, workers * contendersInZones);
-  const pace = zones === undefined ? 'no hold or pause' : `no hold, pause ${formatSettingMs(zonesThinkMs)}`;
-  return [`uncontended: ${counted(clients, 'client')}`, 'a key each', pace, ...distancesOf(run)].join(', ');
+  const pace = zones === undefined ? 'no hold or think time' : `no hold, think ${formatSettingMs(zonesThinkMs)}`;
+  return [`uncontended: ${counted(clients, 'client')}`, 'one key each', pace, ...distancesOf(run)].join(', ');
 }
 
 /** Returns the first words of `loadHeading`, such as "contended: 8 clients, 1 key". */
 export function loadName({ load, contenders, keys, keyChoice }: RunResult): string {
   const choice = keys > 1 && keyChoice !== 'uniform' ? ` (${keyChoice})` : '';
-  const clients = `${counted(contenders, 'client')}, ${keyChoice === 'own' ? 'a key each' : counted(keys, 'key') + choice}`;
+  const clients = `${counted(contenders, 'client')}, ${keyChoice === 'own' ? 'one key each' : counted(keys, 'key') + choice}`;
   if (load.targetHz === null) return contenders > 1 && keyChoice !== 'own' ? `contended: ${clients}` : clients;
   const rates = [load.targetHz, load.rampToHz ?? []].flat().map((hz) => hz.toLocaleString('en-US'));
   return `${rates.join(' to ')} requests/s${load.shape === 'rate' ? '' : ` (${load.shape})`}, ${clients}`;
@@ -37,7 +37,7 @@ export function loadHeading(run: RunResult): string {
   const settings = [
     loadName(run),
     `hold ${holdOption(run)}`,
-    load.targetHz === null && `pause ${formatSettingMs(thinkMs)}`,
+    load.targetHz === null && `think ${formatSettingMs(thinkMs)}`,
     load.shape === 'bursts' && `every ${formatSettingMs(thinkMs)}`,
     `TTL ${formatSettingMs(ttlMs)}`,
     workload !== 'hold' && `workload ${workload}`,
@@ -50,7 +50,7 @@ export function loadHeading(run: RunResult): string {
 
 export function lateHeading({ lateHolders }: RunResult): string {
   const ttl = lateHolders?.ttlMs === undefined ? '' : `, TTL ${formatSettingMs(lateHolders.ttlMs)}`;
-  return `late-release phase: some clients release after their lease expired${ttl}`;
+  return `late-release phase: holders release after their lease has expired${ttl}`;
 }
 
 /** Returns whether the clients poll a busy lock by the retry policy. A queue, or a lock that retries itself, ignores it. */

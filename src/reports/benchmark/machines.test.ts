@@ -16,7 +16,7 @@ it('draws bars only for the locks per second, and says what the check across mac
   const [{ columns, remarks }] = machinesOf([run('a', { machines: [machine] })]);
   expect(columns.filter(({ hasBars }) => hasBars).map(({ title }) => title)).toEqual(['throughput']);
   expect(remarks).toEqual([
-    'All machines started together, with a difference of at most 2.00ms. Their clocks are never compared: one process on the machine that ran lockbench noted when each client began and stopped to use the lock. It cannot see an overlap that ended before a client had reported, or one with a client that was still inside when its lease ended.',
+    'All machines started within 2.00ms of each other. Their clocks are never compared: each client reports the start and end of its job to one process on the coordinating machine. That process misses an overlap that ends before the report arrives, and an overlap with a holder whose lease has expired.',
   ]);
 });
 

@@ -27,7 +27,7 @@ export function machinesOf(runs: readonly RunResult[]): readonly Table[] {
         column('farthest server', formatUs, ({ roundTripsUs }) => extreme(Math.max, roundTripsUs)),
       ],
       remarks: [
-        `All machines started together, with a difference of at most ${formatMs(clockErrorMs)}. Their clocks are never compared: one process on the machine that ran lockbench noted when each client began and stopped to use the lock. It cannot see an overlap that ended before a client had reported, or one with a client that was still inside when its lease ended.`,
+        `All machines started within ${formatMs(clockErrorMs)} of each other. Their clocks are never compared: each client reports the start and end of its job to one process on the coordinating machine. That process misses an overlap that ends before the report arrives, and an overlap with a holder whose lease has expired.`,
       ],
     },
   ];

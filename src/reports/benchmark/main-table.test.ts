@@ -60,13 +60,13 @@ it.each([{ keys: 5 }, { rate: 100 }, { fault: 'kill' }])(
 it.each<[RunChanges, ...string[]]>([
   [
     { freeKey: freeKey(), holdMs: 50 },
-    'uncontended: 16 clients, a key each, no hold or pause',
-    'contended: 16 clients, 1 key, hold 50ms, pause 10ms, TTL 2s, retry full-jitter:5ms-500ms',
+    'uncontended: 16 clients, one key each, no hold or think time',
+    'contended: 16 clients, 1 key, hold 50ms, think 10ms, TTL 2s, retry full-jitter:5ms-500ms',
   ],
-  [{ freeKey: freeKey(), repeats: [] }, 'uncontended: 16 clients, a key each, no hold or pause'],
+  [{ freeKey: freeKey(), repeats: [] }, 'uncontended: 16 clients, one key each, no hold or think time'],
   [
     { keyChoice: 'own', holder: 'naive', latencyMs: [1] },
-    '16 clients, a key each, hold 2ms, pause 10ms, TTL 2s, holder naive, latency 1ms, retry full-jitter:5ms-500ms',
+    '16 clients, one key each, hold 2ms, think 10ms, TTL 2s, holder naive, latency 1ms, retry full-jitter:5ms-500ms',
   ],
   [
     { load: { shape: 'bursts', targetHz: 1250, achievedHz: 1250 }, keys: 9, keyChoice: 'zipf', faults: [fault()] },
@@ -74,8 +74,8 @@ it.each<[RunChanges, ...string[]]>([
   ],
   [
     { freeKey: freeKey(), zones, workers: 2 },
-    'uncontended: 8 clients, a key each, no hold, pause 100ms, zones 1ms,20ms',
-    'contended: 16 clients, 1 key, hold 2ms, pause 10ms, TTL 2s, zones 1ms,20ms, retry full-jitter:5ms-500ms',
+    'uncontended: 8 clients, one key each, no hold, think 100ms, zones 1ms,20ms',
+    'contended: 16 clients, 1 key, hold 2ms, think 10ms, TTL 2s, zones 1ms,20ms, retry full-jitter:5ms-500ms',
   ],
 ])('has the same columns, and the true settings in each heading: case %#', (changes, ...headings) => {
   const { rows, columns } = mainTable([run('a', { workload: 'hold', repeats: [round(1, 100)], ...changes })]);
@@ -91,9 +91,9 @@ it.each<[string, RunChanges]>([
   ['107 of 31,204', { verdicts: [clean, failed('overstay', 107, [], false)] }],
   ['3', { verdicts: [clean, failed('keys-left', 3)] }],
   ['5 harmless', { verdicts: [{ ...failed('mutual-exclusion', 5), isHarmless: true }] }],
-  ['not decided', { verdicts: [clean, excused] }],
-  ['not decided', { contenders: 1 }],
-  ['not decided', { faults: [fault({ effective: false })] }],
+  ['inconclusive', { verdicts: [clean, excused] }],
+  ['inconclusive', { contenders: 1 }],
+  ['inconclusive', { faults: [fault({ effective: false })] }],
   ['-', { verdicts: [] }],
 ])('shows violations as %s: case %#', (text, changes) => {
   expect(mainTable([run('a', changes)]).columns.at(-1)?.cells[0].text).toBe(text);
@@ -114,7 +114,7 @@ it('has no sentence above it, and no further table, if nothing went wrong', () =
 it('has outages and lost requests in a second table', () => {
   const [table] = troubleTables([run('a', { ...outage(true), requests, cutShortJobs: 2 }), run('b', outage(false))]);
   expect(linesOf(table)).toEqual([
-    'strategy | outage | still open | cut short',
+    'strategy | outage | unfinished | cut short',
     'a | 2.20s | 50.0 % [warning] | 1.00 % [warning]',
     expect.stringMatching(/^b \| no recovery/),
   ]);
@@ -122,15 +122,15 @@ it('has outages and lost requests in a second table', () => {
 
 it('tells the worst trouble of each lock, and the worst lock first', () => {
   const runs: RunResult[] = [
-    run('a', failing(500)),
-    run('b', { ...outage(true), ...failing(500) }),
+    run('a', failing(50)),
+    run('b', { ...outage(true), ...failing(50) }),
     run('c', outage(false)),
     run('d'),
   ];
   expect(troubleAnswer(runs)).toEqual([
-    'c did not recover in this run.',
+    'c did not recover: no client acquired the lock in the last 2.20s of the run.',
     'b had an outage of 2.20s.',
-    'a had failed requests.',
+    'a failed 50.0 % of requests.',
   ]);
 });
 

@@ -4,9 +4,10 @@ import type { RunResult, Verdict } from '../../contract/index.js';
 import { isExclusion } from '../../judge/checks/shared/run-checks.js';
 import { endedBeforeMetrics, metricNamed, neededSamples, valueOf } from '../../measure/metrics/metrics.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { groupBy, inWords } from '../shared/text.js';
+import { countOf, groupBy, inWords, rangeText } from '../shared/text.js';
 import { isRamp, lateViolationsOf } from './contestant.js';
 import { lateHeading, loadHeading, retryHeading, uncontendedHeading } from './loads.js';
+import { simulationCheck } from './simulated.js';
 import { atLeast, notableShare } from './waits.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { sum } from '../../measure/metrics/capacity.js';
@@ -18,9 +19,11 @@ interface Load {
   readonly phase: 'uncontended' | 'main' | 'late';
 }
 
+const legend = 'wait: time to acquire, including retries. violations: overlapping holders.';
+const rateRemark = "With --rate, the wait counts from a request's scheduled start.";
 const checkedRemark = 'of N: successful acquires that were checked, including warm-up and drain.';
 const percentiles = ['p50', 'p90', 'p99'];
-const notDecided: Cell = { text: 'not decided', level: 'warning' };
+const notDecided: Cell = { text: 'inconclusive', level: 'warning' };
 
 export function metricCell(name: string, run: RunResult): Cell {
   const metric = metricNamed(name);
@@ -51,9 +54,31 @@ function violationsCell(load: Load): Cell {
   const ofChecked = `${formatCount(value)} of ${formatCount(checked)}`;
   if (value === 0) return { value, text: ofChecked };
   if (failures.length === 0) return { value, text: `${formatCount(value)} harmless` };
-  // Other checks count bugs, keys or stalls, which are no share of the acquires.
-  const countsAcquires = failures.some((one) => isAboutOverlaps(one) && one.violations >= value);
-  return { value, text: countsAcquires ? ofChecked : formatCount(value), level: 'violation' };
+  const check = otherCheckOf(load);
+  if (check === undefined) return { value, text: ofChecked, level: 'violation' };
+  return { value, text: check === simulationCheck ? countOf(value, 'bug') : formatCount(value), level: 'violation' };
+}
+
+/** Returns the check whose count a row shows, if it counts bugs, keys or stalls, which are no share of the acquires. */
+function otherCheckOf(load: Load): string | undefined {
+  const { failures } = assess(load.run);
+  const [value] = countsOf(load);
+  const highest = failures.filter(({ violations }) => violations >= value);
+  if (load.phase === 'uncontended' || value === 0 || highest.some(isAboutOverlaps)) return undefined;
+  return (highest.at(0) ?? failures.at(0))?.check;
+}
+
+/** Explains what the cells of the column "violations" count. */
+function violationRemarks(loads: readonly Load[]): readonly string[] {
+  const counted = loads.filter(({ run, phase }) => phase !== 'uncontended' && assess(run).whyUntested === null);
+  const sources = new Set(counted.map(otherCheckOf));
+  const checks = [...sources].flatMap((check) => (check === undefined || check === simulationCheck ? [] : check));
+  return [
+    ...(sources.has(undefined) ? [checkedRemark] : []),
+    ...(checks.length === 0
+      ? []
+      : [`Without "of N", violations counts failures of the ${inWords(checks, 'or')} check.`]),
+  ];
 }
 
 function cellOf({ run, phase }: Load, metric: string): Cell {
@@ -69,8 +94,7 @@ function missingPercentiles(loads: readonly Load[]): readonly string[] {
   if (missing.length === 0) return [];
   const needs = missing.map((one) => `${one} needs ${formatCount(neededSamples(`wait.${one}`))}`);
   const counts = loads.filter((load) => missing.some((one) => lacks(load, one))).map(samplesOf);
-  const range = [...new Set([Math.min(...counts), Math.max(...counts)])].map((count) => formatCount(count));
-  return [`-: ${inWords(needs)} samples, but this run had ${range.join(' to ')}. Use a longer run.`];
+  return [`-: ${inWords(needs)} samples, but this run had ${rangeText(counts)}. Use a longer run.`];
 }
 
 function mainLoads(runs: readonly RunResult[]): readonly Load[] {
@@ -105,9 +129,11 @@ export function mainTable(runs: readonly RunResult[]): Table {
     rows: loads.map(({ run, heading }) => ({ label: run.strategy, heading })),
     columns,
     remarks: [
-      ...(runs.some((run) => assess(run).whyUntested === null) ? [checkedRemark] : []),
+      legend,
+      ...(runs.some(({ load }) => load.targetHz !== null) ? [rateRemark] : []),
+      ...violationRemarks(loads),
       ...missingPercentiles(loads),
-      ...(runs.some(isRamp) ? ['These figures mix all rates of the ramp.'] : []),
+      ...(runs.some(isRamp) ? ['These values combine all rates of the ramp.'] : []),
     ],
   };
 }

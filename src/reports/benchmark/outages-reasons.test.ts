@@ -18,7 +18,7 @@ describe('the outage column', () => {
   it('appears for an outage of a lock, even without a fault', () => {
     const none = { ...control(1), outages: outageUntil(5000) };
     expect(outageColumns([run('a'), none])).toEqual([]);
-    expect(outageColumns([run('a', { outages: outageUntil(5000) }), run('b'), none])).toEqual([
+    expect(outageColumns([run('a', { outages: outageUntil(5000) }), run('b'), none])).toMatchObject([
       { title: 'outage', cells: [{ text: '3.00s', value: 3000 }, { text: 'none', value: 0 }, { text: '-' }] },
     ]);
   });
@@ -35,7 +35,8 @@ describe('the outage column', () => {
 });
 
 describe('the reason for an outage', () => {
-  const noPromotion = 'a: there was no failover, because nothing in this design promotes a replica. For one, use';
+  const noPromotion =
+    'a: there was no failover, because nothing in this design promotes a replica. To test a failover, use';
   const stuck = { outages: outageUntil(10_000) };
   const crashed = { orphans: { count: 1, longestMs: 2000 } };
   const zones = { roundTripsMs: [1, 30], servers: [[], []], raisedMs: {} };
@@ -44,7 +45,7 @@ describe('the reason for an outage', () => {
     zones: { ...zones, afterFault: { freeLockUs: 1, leader: null, elections } },
   });
   const tooFar =
-    'never answered in time, because the nodeTimeout of 20ms is too short for the distance. Raise this option of the lock.';
+    "never replied in time, because the lock's nodeTimeout of 20ms is too short for the round trip. Increase that option.";
   const impatient = { ...quorum, options: { nodeTimeout: 20 } };
 
   it.each<[RunResult, ...string[]]>([
@@ -62,7 +63,7 @@ describe('the reason for an outage', () => {
     ],
     [
       down({ ...stuck, topology: { ...quorum.topology, nodes: 4 } }, { servers: ['1', '2'] }),
-      'a: 2 of the 4 servers were lost, and the others are no majority.',
+      'a: 2 of the 4 servers were lost, so the rest had no quorum.',
     ],
     [down({ ...stuck, ...etcd, faults: [kill(), kill()] })],
     [down({ ...impatient, latencyMs: [1, 30, 1] }), `a: server 2 ${tooFar}`],
@@ -70,9 +71,9 @@ describe('the reason for an outage', () => {
     [down(elected(1))],
     [
       down(elected(3)),
-      'a: the sentinels needed 3 elections. After one without a winner, they wait for twice their failover-timeout, which is at least 2s here and 3min by default.',
+      'a: the sentinels needed 3 elections. After an election without a winner, they wait for twice their failover-timeout, which is at least 2s here and 3min by default.',
     ],
-    [down(crashed), 'a: the lock of a crashed holder lasts until its --ttl of 2s ends.'],
+    [down(crashed), 'a: a crashed holder keeps the lock until its TTL of 2s expires.'],
     [down({ ...crashed, claims: { ...claims, expires: false } })],
     [down({ ...crashed, claims: { ...claims, lease: 'session' } })],
     [down(replicated, { effective: false })],
@@ -80,7 +81,7 @@ describe('the reason for an outage', () => {
     [run('a', { keys: 2 })],
     [
       run('a', { ...crashed, keys: 2 }),
-      'a: the key of a crashed holder stays locked until its lease or session ends, which is no outage while other keys work.',
+      'a: the key of a crashed holder stays locked until its lease or session expires. That does not count as an outage while other keys work.',
     ],
     [
       run('a', { ...crashed, keys: 2, claims: { ...claims, expires: false } }),
@@ -97,21 +98,24 @@ describe('the timer of a failover', () => {
   it('is named in one line for all locks, and explained in the full report', () => {
     const hosted = down({ ...replicated, strategy: 'b', timerMs: 3000 }, { steps: [{ ...step, isPromoted: true }] });
     expect(outageNotes([down(timed), hosted])).toEqual([
-      { shown: 'always', text: 'A failover waits for a timer: a 250ms (default 1s), b 3s (a hosted address).' },
       {
-        shown: 'in full report',
-        text: "a: etcd replaces an unresponsive leader after at least 250ms here (the lock's option electionTimeout; its own default is 1s).",
+        shown: 'always',
+        text: 'The outage includes the failure detection timeout: a 250ms (default 1s), b 3s (simulated managed endpoint).',
       },
       {
         shown: 'in full report',
-        text: "b: the managed endpoint moves to a replica after 3s here (the lock's option downAfter).",
+        text: "a: etcd replaces an unresponsive leader after at least 250ms here (lock option electionTimeout; the server's default is 1s).",
+      },
+      {
+        shown: 'in full report',
+        text: 'b: the managed endpoint moves to a replica after 3s here (lock option downAfter).',
       },
     ]);
   });
 
   it('has no second figure if it is the default of the product', () => {
     const timer = { topology: 'cluster', option: 'wait', defaultMs: 5, productMs: 1000, words: 'it waits' } as const;
-    expect(timerText(timer, 1000)).toBe("it waits 1s here (the lock's option wait)");
+    expect(timerText(timer, 1000)).toBe('it waits 1s here (lock option wait)');
   });
 
   it.each<[boolean, string, RunResult]>([
@@ -126,6 +130,6 @@ describe('the timer of a failover', () => {
     [false, 'there is one server', down({ timerMs: 250 })],
     [false, 'nothing promotes a replica', down({ ...replicated, timerMs: 250 })],
   ])('is named (%s) if %s', (isNamed, _, given) => {
-    expect(textsOf(given).some((text) => text.startsWith('A failover waits'))).toBe(isNamed);
+    expect(textsOf(given).some((text) => text.startsWith('The outage includes the failure detection'))).toBe(isNamed);
   });
 });

@@ -40,7 +40,7 @@ it('says what the waits include', () => {
       .map(({ text }) => text)
       .join('\n');
   expect(textOf(run('a', unsent(30)), run('b', unsent(4)))).toContain('include 34 requests');
-  expect(textOf(run('a', unsent(0, 5)), fine)).toContain('failures count at the earlier pace');
+  expect(textOf(run('a', unsent(0, 5)), fine)).toContain('counted at the request rate from before it');
   expect(textOf(run('a', few(40)), run('b', few(90)), fine)).toMatch(/^a and b: .* Use -c 90\.$/);
   expect(textOf(stuck, run('a', failing(20)))).toBe('');
 });
@@ -52,9 +52,9 @@ it.each<[RunResult, ...string[]]>([
   [back],
   [
     hit('a', 10_000, replicated),
-    'nothing in this design promotes a replica. For one, use failover-sentinel or --fault',
+    'nothing in this design promotes a replica. To test a failover, use failover-sentinel or --fault',
   ],
-  [hit('a', 10_000, { ...replicated, file: './lock.mjs' }), 'For one, use --fault'],
+  [hit('a', 10_000, { ...replicated, file: './lock.mjs' }), 'To test a failover, use --fault'],
   [hit('a', 10_000, sentinel, { servers: ['primary', 'sentinel 1', 'sentinel 2'] }), '2 of the 3 sentinels were lost'],
   [hit('a', 10_000, quorum, { servers: ['1', '2', '3'] }), '3 of the 5 servers were lost'],
   [hit('a', 10_000, etcd, { servers: ['1', '2'] }), '2 of the 3 servers were lost'],
@@ -64,14 +64,14 @@ it.each<[RunResult, ...string[]]>([
     hit('a', 5500, { ...sentinel, zones: { ...zones, afterFault: { freeLockUs: 1, leader: null, elections: 2 } } }),
     'needed 2 elections',
   ],
-  [hit('a', 4000, { ...crashed, keys: 2 }), 'lasts until its --ttl of 2s ends'],
+  [hit('a', 4000, { ...crashed, keys: 2 }), 'until its TTL of 2s expires'],
   [hit('a', null, crashed)],
-  [hit('a', null, { ...crashed, keys: 2 }), 'no outage while other keys work'],
+  [hit('a', null, { ...crashed, keys: 2 }), 'not count as an outage while other keys work'],
   [hit('a', null, { ...crashed, keys: 2, claims: { ...fine.claims, expires: false } }), 'never expires'],
   [
     hit('a', 2250, { ...etcd, timerMs: 250 }),
-    'A failover waits for a timer: a 250ms (default 1s).',
-    "250ms here (the lock's option electionTimeout; its own default is 1s).",
+    'The outage includes the failure detection timeout: a 250ms (default 1s).',
+    "250ms here (lock option electionTimeout; the server's default is 1s).",
   ],
   [hit('a', 2249, { ...etcd, timerMs: 250 })],
   [hit('a', 5500, { ...etcd, timerMs: 250 }, { healedMs: 5000 })],
@@ -89,17 +89,20 @@ it('shows the loss of a zone in the table and on the map', () => {
     hit('etcd', 5500, { ...placed, ...etcd, zones: moved, freeLockUs: 32_000 }, { zone: 1, healedMs: 7000 }),
     hit('failover', 10_000, { ...placed, ...replicated }, { zone: 1 }),
   ];
-  expect(runs.map((one) => afterFaultCell(one).remark)).toEqual(['led from zone 2', undefined]);
+  expect(runs.map((one) => afterFaultCell(one).remark)).toEqual(['leader in zone 2', undefined]);
   expect(zoneMapOf(runs)).toMatchObject({
     lostZone: 0,
     faultTitle: 'the loss of zone 1 (kill)',
     designs: [
       {
         servers: [['node 1 (leader)', 'node 3'], ['node 2 (took over)']],
-        course: { faultMs: [2000, 7000], outageMs: [2000, 5500], text: 'no lock for 3.50s' },
+        course: { faultMs: [2000, 7000], outageMs: [2000, 5500], text: 'outage of 3.50s' },
       },
       { servers: zones.servers, course: { faultMs: [2000, Infinity], outageMs: [2000, 10_000], text: 'no recovery' } },
     ],
   });
-  expect(zoneSettingTexts(runs)).toEqual([expect.stringContaining('--ttl'), expect.stringContaining('Timeouts')]);
+  expect(zoneSettingTexts(runs)).toEqual([
+    expect.stringContaining('TTL of 2s'),
+    expect.stringContaining('increased these timeouts'),
+  ]);
 });

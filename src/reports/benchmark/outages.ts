@@ -1,4 +1,4 @@
-/** Says how long no client got a lock after a fault, and which timer or setting that time rests on. */
+/** Says how long no client acquired the lock after a fault, and which timeout or setting that time depends on. */
 import { sentinelCount, type RunResult } from '../../contract/index.js';
 import { failureTimerOf, type FailureTimer } from '../../backends/registry.js';
 import { formatMs, formatSettingMs, noFigure } from '../../base/units.js';
@@ -15,13 +15,17 @@ function outageCell(run: RunResult): Cell {
   const outage = longestOutage(run);
   if (outage?.untilMs === null) return { text: 'no recovery', level: 'warning' };
   if (outage !== null) return numberCell(outage.ms, formatMs);
-  return run.faults.length > 0 && !wasHit(run) ? { text: 'not decided', level: 'warning' } : { text: 'none', value: 0 };
+  return run.faults.length > 0 && !wasHit(run)
+    ? { text: 'inconclusive', level: 'warning' }
+    : { text: 'none', value: 0 };
 }
 
 /** Returns a column with each lock's longest outage. Empty if there was neither a fault nor an outage. */
 export function outageColumns(runs: readonly RunResult[]): readonly Column[] {
   const hasOutage = runs.some((run) => !runsWithoutLock(run) && longestOutage(run) !== null);
-  const columns: Column[] = hasOutage || hasFaults(runs) ? [{ title: 'outage', cells: runs.map(outageCell) }] : [];
+  const meaning = 'outage: longest time in which clients requested the lock and none acquired it.';
+  const columns: Column[] =
+    hasOutage || hasFaults(runs) ? [{ title: 'outage', meaning, cells: runs.map(outageCell) }] : [];
   const cells = runs.map(({ cutOff, contenders }): Cell =>
     cutOff ? { text: `${cutOff.clients} of ${contenders}`, level: 'warning' } : { text: 'none' },
   );
@@ -31,13 +35,14 @@ export function outageColumns(runs: readonly RunResult[]): readonly Column[] {
 }
 
 export function timerText({ words, option, productMs }: FailureTimer, timerMs: number): string {
-  const usual = productMs === null || timerMs === productMs ? '' : `; its own default is ${formatSettingMs(productMs)}`;
-  return `${words} ${formatSettingMs(timerMs)} here (the lock's option ${option}${usual})`;
+  const usual =
+    productMs === null || timerMs === productMs ? '' : `; the server's default is ${formatSettingMs(productMs)}`;
+  return `${words} ${formatSettingMs(timerMs)} here (lock option ${option}${usual})`;
 }
 
 function withoutFailover({ backend, file }: RunResult): string {
   const sentinel = backend === 'redis' && file === undefined ? 'failover-sentinel or ' : '';
-  return `there was no failover, because nothing in this design promotes a replica. For one, use ${sentinel}--fault promote-lagging`;
+  return `there was no failover, because nothing in this design promotes a replica. To test a failover, use ${sentinel}--fault promote-lagging`;
 }
 
 /** Returns why no other server could take over. Null if the run does not prove a reason. */
@@ -52,7 +57,7 @@ function whyNoFailover(run: RunResult): string | null {
     return `there was no failover, because ${lostSentinels} of the ${sentinelCount} sentinels were lost too`;
   const needsMajority = topology.kind === 'cluster' || topology.kind === 'quorum';
   if (needsMajority && hit.length >= topology.nodes / 2 && longestOutage(run, faults)?.untilMs === null)
-    return `${hit.length} of the ${topology.nodes} servers were lost, and the others are no majority`;
+    return `${hit.length} of the ${topology.nodes} servers were lost, so the rest had no quorum`;
   return null;
 }
 
@@ -63,15 +68,15 @@ function outageReasons(run: RunResult): readonly string[] {
   if (noFailover !== null) return [noFailover];
   const reasons = tooFarServers({ latencyMs, zonesMs: zones?.roundTripsMs }, topology, options).map(
     ({ option, timeoutMs, servers }) =>
-      `${plural(servers.length, 'server')} ${servers.map((at) => at + 1).join(', ')} never answered in time, because the ${option} of ${formatSettingMs(timeoutMs)} is too short for the distance. Raise this option of the lock`,
+      `${plural(servers.length, 'server')} ${servers.map((at) => at + 1).join(', ')} never replied in time, because the lock's ${option} of ${formatSettingMs(timeoutMs)} is too short for the round trip. Increase that option`,
   );
   const elections = zones?.afterFault?.elections ?? 0;
   if (elections > 1)
     reasons.push(
-      `the sentinels needed ${elections} elections. After one without a winner, they wait for twice their failover-timeout, which is at least 2s here and 3min by default`,
+      `the sentinels needed ${elections} elections. After an election without a winner, they wait for twice their failover-timeout, which is at least 2s here and 3min by default`,
     );
   if (run.orphans.count > 0 && claims.expires && claims.lease === undefined)
-    reasons.push(`the lock of a crashed holder lasts until its --ttl of ${formatSettingMs(run.ttlMs)} ends`);
+    reasons.push(`a crashed holder keeps the lock until its TTL of ${formatSettingMs(run.ttlMs)} expires`);
   return reasons;
 }
 
@@ -92,7 +97,8 @@ function timerNotes(runs: readonly RunResult[]): readonly Note[] {
     const { strategy, timerMs } = run;
     const timer = failureTimerOf(run);
     if (timerMs === undefined || timer === null || !hadElection(run, timerMs) || whyNoFailover(run) !== null) return [];
-    const usual = timer.productMs === null ? 'a hosted address' : `default ${formatSettingMs(timer.productMs)}`;
+    const usual =
+      timer.productMs === null ? 'simulated managed endpoint' : `default ${formatSettingMs(timer.productMs)}`;
     return {
       short: `${strategy} ${formatSettingMs(timerMs)} (${usual})`,
       full: `${strategy}: ${timerText(timer, timerMs)}.`,
@@ -100,7 +106,9 @@ function timerNotes(runs: readonly RunResult[]): readonly Note[] {
   });
   if (timers.length === 0) return [];
   return [
-    ...noted('always', [`A failover waits for a timer: ${timers.map(({ short }) => short).join(', ')}.`]),
+    ...noted('always', [
+      `The outage includes the failure detection timeout: ${timers.map(({ short }) => short).join(', ')}.`,
+    ]),
     ...noted(
       'in full report',
       timers.map(({ full }) => full),
@@ -113,7 +121,7 @@ function blockedKeyTexts({ orphans, claims, keys }: RunResult): readonly string[
   if (orphans.count === 0 || keys === 1) return [];
   if (!claims.expires) return ['the key of a crashed holder stays locked, because this lock never expires'];
   return [
-    'the key of a crashed holder stays locked until its lease or session ends, which is no outage while other keys work',
+    'the key of a crashed holder stays locked until its lease or session expires. That does not count as an outage while other keys work',
   ];
 }
 

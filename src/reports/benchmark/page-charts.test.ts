@@ -97,14 +97,14 @@ describe('the chart of a ramp', () => {
     const drawn = (...values: number[]) => values.map((value, at) => ({ x: 100 * (at + 1), value, median: 10 + at }));
     expect(pageOf(bending, flat).trends).toStrictEqual([
       {
-        title: 'Waiting time against the rate',
-        hint: 'The thick line is the p90, and the thin one the median. From the ring on, the p90 stays more than three times as high as at the start. A dashed line marks the capacity. Rates at which many requests never ended are left out. Both axes are logarithmic.',
+        title: 'Wait by request rate',
+        hint: 'The thick line is the p90, and the thin one the median. A ring marks the knee: from there on, the p90 stays above three times its starting value. A dashed line marks the capacity. Rates at which 10 % or more of the requests never finished are omitted. Both axes are logarithmic.',
         others: '',
         unit: 'us',
-        xAxis: 'locks per second',
+        xAxis: 'acquires per second',
         curves: [
-          { label: 'a', detail: 'bends at 300 per second', points: drawn(50, 150, 151, 900), bend: 2, capacityHz: 250 },
-          { label: 'b', detail: 'no bend', points: drawn(70, 80) },
+          { label: 'a', detail: 'knee at 300 per second', points: drawn(50, 150, 151, 900), bend: 2, capacityHz: 250 },
+          { label: 'b', detail: 'no knee', points: drawn(70, 80) },
         ],
       },
     ]);
@@ -117,7 +117,7 @@ describe('the chart of a ramp', () => {
   });
 
   it('marks the last point before a bend whose requests never ended', () => {
-    expect(curvesOf(rising(50, null, 800, 900))).toMatchObject([{ bend: 0, detail: 'bends at 100 per second' }]);
+    expect(curvesOf(rising(50, null, 800, 900))).toMatchObject([{ bend: 0, detail: 'knee at 100 per second' }]);
   });
 
   it('needs a rising rate and two points', () => {
@@ -128,7 +128,7 @@ describe('the chart of a ramp', () => {
   it('has a curve for the six slowest calls of a mix, against the rate of all calls', () => {
     const calls = [1, 2, 3, 4, 5, 6, 7].map((number) => call(`call ${number}`, 10 * number));
     const [{ title, xAxis, curves }] = pageOf(app(calls, { load: ramp, capacityHz: 150 })).trends!;
-    expect([title, xAxis]).toEqual(['Time of a call against the rate', 'calls per second']);
+    expect([title, xAxis]).toEqual(['Call duration by request rate', 'calls per second']);
     expect(curves.map(({ label }) => label)).toEqual([7, 6, 5, 4, 3, 2].map((number) => `call ${number}`));
     expect(curves[0]).toMatchObject({
       capacityHz: 150,

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { verdictOf } from '../../measure/run/own-locks.js';
 import type { LockFinding, Result, RunResult, ThresholdResult } from '../../contract/index.js';
 import { cleanSearch } from '../scorecard/cards.testing.js';
 import { caseLinesOf } from '../shared/lines.testing.js';
@@ -46,7 +47,7 @@ describe('the frame of a report', () => {
     ['Redis 7'],
     ['Redis 7', using(null)],
     ['Redis 7', using([]), using([0])],
-    ['servers that lockbench has not named', using([])],
+    ['servers that lockbench did not provide', using([])],
   ])('says that it measured on %s (case %#)', (text, ...runs) => {
     const servers = [{ name: 'primary', version: 'Redis 7', mode: 'process', settings: {} }];
     expect(runPage(result(runs, { environment: { ...environment, servers } })).servers).toBe(text);
@@ -60,11 +61,11 @@ describe('the frame of a report', () => {
 
 describe('the sections', () => {
   it('are only the findings if nothing was measured', () => {
-    expect([pageOf(), runPage(result([], { warnings: ['x'] }))].map(titlesOf)).toEqual([[], ['What stands out']]);
+    expect([pageOf(), runPage(result([], { warnings: ['x'] }))].map(titlesOf)).toEqual([[], ['Findings']]);
   });
 
   it('of a calm run have no timeline, rate, thresholds or faults', () => {
-    expect(titlesOf(pageOf(run('a')))).toEqual(['table', 'table', 'What stands out', 'Ran on', 'Checks']);
+    expect(titlesOf(pageOf(run('a')))).toEqual(['table', 'table', 'Findings', 'Setup', 'Checks']);
   });
 
   it('begin with the costs below the main table, unless there is a baseline', () => {
@@ -72,7 +73,7 @@ describe('the sections', () => {
     const runs = [run('a', { freeKey: freeKey() })];
     const times = { freeLockUs: 1, meanWaitUs: 2, throughputHz: 3 };
     const baseline = { path: 'old', strategy: 'a', startedAt: '2026-02-01', projectCommit: null, counts: [], times };
-    expect(firstTitles(result(runs))).toEqual(['throughput', 'round trips to lock']);
+    expect(firstTitles(result(runs))).toEqual(['throughput', 'round trips']);
     expect(firstTitles(result(runs, { baseline }))).toEqual(['throughput']);
   });
 
@@ -98,42 +99,66 @@ describe('the sections', () => {
     const verdicts = [undecided('overstay', 'it hung'), failed('accounting', 1, ['a gap']), failed('own', 1)];
     const { blocks } = checkedPage(result([run('a', { verdicts })], { warnings: ['a file is missing'] }), () => []);
     expect(blocks.find((block) => block.kind === 'findings')?.findings.map(({ text }) => text)).toEqual([
-      'the check own failed (1 time). The lock should have prevented this.',
-      'the results of this run are not valid, because a gap',
+      'the own check failed (1 time). The lock should have prevented this.',
+      'the run is inconclusive, because a gap',
       'a file is missing',
-      'the check overstay has no result: it hung',
+      'the overstay check is inconclusive: it hung',
     ]);
   });
 });
 
-describe('the story of a bug in a lock file', () => {
+describe('the findings of the simulation', () => {
   const outline = { number: 1, trouble: 'partition', mistake: null } as const;
   const story = { ...outline, events: [{ kind: 'client', atMs: 1500, text: 'A enters', line: null }] } as const;
   const bug: LockFinding = { name: 'late-release', isMistake: true, text: 'A deleted the lock of B', story };
-  const testedWith = (...findings: LockFinding[]): RunChanges => ({ lockTest: { ...cleanSearch, findings } });
-  const storiesOf = (...runs: RunResult[]) => pageOf(...runs).blocks.filter((block) => block.kind === 'trace');
+  const warning = (name: LockFinding['name']): LockFinding => ({ name, isMistake: false, text: 'it is odd' });
+  const accepted = { ...bug, isMistake: false, isAccepted: true, story: { ...story, mistake: 'overlap' } } as const;
+  const testedWith = (...findings: LockFinding[]): RunChanges => {
+    const lockTest = { ...cleanSearch, findings };
+    return { lockTest, verdicts: [verdictOf(lockTest)] };
+  };
+  const diagnosticsOf = (...runs: RunResult[]) => pageOf(...runs).blocks.filter((block) => block.kind === 'diagnostic');
 
-  it('lists the events', () => {
-    expect(storiesOf(run('a', testedWith(bug)))).toEqual([
+  it('have the stored sentence of an older result, and its trace', () => {
+    expect(diagnosticsOf(run('a', testedWith(bug)))).toMatchObject([
       {
-        kind: 'trace',
-        isDetail: false,
-        title: 'What happened to a: late-release',
-        events: [{ time: '1.500s', text: 'A enters', place: '' }],
+        name: '[late-release] in a',
+        summary: 'A deleted the lock of B',
+        trace: { events: [{ time: '1.500s', text: 'A enters', place: '' }] },
       },
     ]);
   });
 
-  it.each<[string, LockFinding[], boolean[]]>([
-    ['is a detail from the second bug on', [bug, bug], [false, true]],
-    ['is a detail if a command replays it', [{ ...bug, lockWords: ['./lock.mjs'] }], [true]],
-    ['is absent without a mistake', [{ ...bug, isMistake: false }], []],
-    ['is absent without events', [{ ...bug, story: outline }], []],
+  it.each<[string, LockFinding[], (boolean | undefined)[]]>([
+    ['fold the trace from the second bug on', [bug, bug], [false, true]],
+    ['fold the trace if a command replays it', [{ ...bug, lockWords: ['./lock.mjs'] }], [true]],
+    ['fold the trace of a warning', [{ ...bug, isMistake: false }], [true]],
+    ['have no trace without events', [{ ...bug, story: outline }], [undefined]],
   ])('%s', (_, findings, areDetails) => {
-    expect(storiesOf(run('a', testedWith(...findings))).map(({ isDetail }) => isDetail)).toEqual(areDetails);
+    expect(diagnosticsOf(run('a', testedWith(...findings))).map(({ trace }) => trace?.isDetail)).toEqual(areDetails);
   });
 
-  it('is told once for all failovers of a lock', () => {
+  it.each<[LockFinding[], string[]]>([
+    [
+      [bug, warning('no-renewal'), warning('fixed-lease'), warning('other-servers')],
+      ['bug [late-release] in a', 'table', 'warning [fixed-lease] in a', 'warning [other-servers] in a'],
+    ],
+    [
+      [warning('no-renewal'), warning('never-reconnects'), accepted],
+      ['serious warning [never-reconnects] in a', 'table', 'warning [no-renewal] in a'],
+    ],
+  ])('stand above or below the table of the short report: case %#', (findings, expected) => {
+    const { blocks } = pageOf(run('a', testedWith(...findings)));
+    const shown = blocks.flatMap((block) => {
+      if (block.isDetail) return [];
+      if (block.kind === 'diagnostic') return `${block.label} ${block.name}`;
+      return block.kind === 'table' ? 'table' : [];
+    });
+    expect(shown).toEqual(expected);
+    expect(blocks.filter(({ kind }) => kind === 'diagnostic')).toHaveLength(findings.length);
+  });
+
+  it('appear once for all failovers of a lock', () => {
     const times = { serversReadyMs: 1, worksMs: 2, watchedMs: 3, newProcessMs: 4, unansweredMs: 0 };
     const runs = (['crash', 'silent'] as const).map((how) =>
       run(`ours (${how})`, {
@@ -141,7 +166,7 @@ describe('the story of a bug in a lock file', () => {
         failover: { lock: 'ours', how, recovery: 'recovered', stuckProcesses: 0, lastError: null, ...times },
       }),
     );
-    expect(storiesOf(...runs)).toMatchObject([{ title: 'What happened to ours: late-release' }]);
+    expect(diagnosticsOf(...runs)).toMatchObject([{ name: '[late-release] in ours' }]);
   });
 });
 
@@ -174,9 +199,9 @@ describe('the test suite for CI', () => {
 
   it.each<[string, RunChanges]>([
     ['violations not checked', { verdicts: [] }],
-    ['violations undecided', { verdicts: [undecided('mutual-exclusion', 'x')] }],
-    ['1 violation found in 31,204 grants', { verdicts: [failed('mutual-exclusion', 1)] }],
-    ['0 violations found in 1,200 grants', { verdicts: [passed('mutual-exclusion'), passed('assumptions', 1200)] }],
+    ['violations inconclusive', { verdicts: [undecided('mutual-exclusion', 'x')] }],
+    ['1 violation found in 31,204 acquires', { verdicts: [failed('mutual-exclusion', 1)] }],
+    ['0 violations found in 1,200 acquires', { verdicts: [passed('mutual-exclusion'), passed('assumptions', 1200)] }],
   ])('has a summary that ends with "%s"', (text, changes) => {
     expect(pageOf(run('a', changes)).suites[0].summary).toBe(
       `throughput 3,120/s, wait.mean 8.12ms, wait.p99 41.2ms, ${text}`,
@@ -191,7 +216,7 @@ describe('the test suite for CI', () => {
       failed('assumptions', 1, ['a jump']),
     ];
     expect(caseLinesOf(pageOf(run('a', { contenders: 1, thresholds: [limit], verdicts }))).slice(3)).toEqual([
-      'skipped | threshold | violations<1 | not decided, because this run could not have shown a violation (1 client, 1 key)',
+      'skipped | threshold | violations<1 | inconclusive, because this run could not have shown a violation (1 client, 1 key)',
       'error | validity | validity | a gap; a jump',
     ]);
   });

@@ -39,16 +39,16 @@ it('fails in CI only what sets the exit code', () => {
   expect(caseLinesOf(page)).toEqual([
     'passed | check | mutual-exclusion',
     'failure | check | lost-updates | 5 updates of the protected data were lost',
-    'skipped | check | keys-left | not promised: 1 key of the lock remained on the servers after all clients had released it',
-    'skipped | check | overstay | undecided: it hung',
+    'skipped | check | keys-left | not guaranteed by this lock: 1 key of the lock remained on the servers after all clients had released it',
+    'skipped | check | overstay | inconclusive: it hung',
     'error | check | accounting | the results of this run cannot be trusted, because its records contradict each other',
     'passed | threshold | x | 7 (200 requests/s, 16 clients, 1 key)',
-    'failure | threshold | y | 7, not met (200 requests/s, 16 clients, 1 key)',
+    'failure | threshold | y | 7, failed (200 requests/s, 16 clients, 1 key)',
     'passed | threshold | z | 7 (200 requests/s, 16 clients, 1 key)',
     'error | validity | validity | a record is missing',
   ]);
   expect(page.suites[0].summary).toBe(
-    'throughput 3,120/s, wait.mean 8.12ms, wait.p99 41.2ms, 5 violations found in 31,204 grants',
+    'throughput 3,120/s, wait.mean 8.12ms, wait.p99 41.2ms, 5 violations found in 31,204 acquires',
   );
 });
 
@@ -117,10 +117,10 @@ it('draws only the faults and outages of the round that it shows', () => {
       contestants: [{ windowMs: 1000, faults: [{ round: 2 }], outages: [{ untilMs: 6000, silentServers: [] }] }],
     },
     { title: 'Arrival rate', isDetail: true },
-    { title: 'What stands out' },
+    { title: 'Findings' },
     { title: 'Thresholds', isDetail: false },
     { title: 'Faults' },
-    { title: 'Ran on' },
+    { title: 'Setup' },
     { title: 'Checks' },
   ]);
   expect(page).toMatchObject({
@@ -139,14 +139,14 @@ it('says where it ran, and how to repeat it', () => {
   });
   expect(
     runPage(result([run('a', { lockTest: { ...cleanSearch, usedServers: [] } })], { environment })).servers,
-  ).toContain('has not named');
+  ).toContain('did not provide');
 });
 
 it('says nothing about speed if only the records are checked', () => {
   const page = checkedPage(result([run('a')], { warnings: ['a file is missing'] }), () => []);
   expect(textsOf(page)).toEqual([
-    'No lock was held by two clients at the same time (31,204 grants checked).',
-    'Without a lock, 412 of 1,000 jobs overlapped.',
+    'No lock was held by two clients at the same time (31,204 acquires checked).',
+    'Control run with no lock: 41 % of jobs overlapped, so violations are detectable.',
   ]);
   expect(page.blocks).toMatchObject([
     { kind: 'facts', title: 'Checks' },
@@ -178,32 +178,35 @@ const paused = { verdicts: [failed('overstay', 1)], faults: [fault({ name: 'paus
 
 it.each<[RegExp, RunChanges]>([
   [
-    /^a: two clients .* blames the lock\. The cause: .* ended \(lockbench tests this on purpose\), and so deleted .* its own client\.$/m,
+    /^a failed the mutual-exclusion check: .* Cause: .* expired \(lockbench tests this on purpose\), which deleted/m,
     {
       lateHolders: { grants: 3 },
       verdicts: [failed('keys-left', 1), { ...failed('mutual-exclusion', 1), evidence: [stolen] }],
     },
   ],
   [
-    /^a: two clients .*\(1 time\); .* tolerate\. This happened after the fault cut: .* changed a clock\./,
+    /^a failed .* tolerate: two clients .*\(1 time\)\. This happened after the fault cut: .* changed a clock\./,
     { verdicts: [failed('mutual-exclusion-recheck', 1)], faults: [fault({ breaksClocks: true })] },
   ],
   [
-    /^a: .* had already ended .* longer than the TTL\. During this time, the fault cut began/,
+    /^a failed .* had already expired .* longer than the TTL\. During this time, the fault cut began/,
     { verdicts: [{ ...failed('granted-in-time', 1), evidence: [lateGrant] }], faults: [fault()] },
   ],
   [
-    /^a: a client continued .*\(3 updates lost\).* not the lock.* A stood still/,
+    /^a failed .* not the lock: .*\(3 updates lost\).* A stood still/,
     { ...paused, harm: { words: 'updates lost', count: 3, costOnly: false } },
   ],
   [
-    /^a: a job ran twice, because its client blocked the event loop/,
+    /^a failed .*: a job ran twice, because its client blocked the event loop/,
     { ...paused, claims: { ...run('a').claims, lease: 'renewed' } },
   ],
-  [/^a: a client continued to work/, { verdicts: [passed('mutual-exclusion'), failed('contiguity', 1)] }],
-  [/^a: the data that the lock should protect was damaged/, { verdicts: [failed('contiguity', 1)] }],
   [
-    /^The check real-jobs blames a: A deleted the lock of B \[late-release\]\.\nTo generate a lock/,
+    /^a failed the contiguity check because of a client/,
+    { verdicts: [passed('mutual-exclusion'), failed('contiguity', 1)] },
+  ],
+  [/^a failed the contiguity check: the protected data was corrupted/, { verdicts: [failed('contiguity', 1)] }],
+  [
+    /^a failed the simulation that runs before the benchmark: 1 bug \[late-release]\.\nTo generate a lock/,
     {
       lockTest: { ...cleanSearch, findings: [bug] },
       verdicts: [
@@ -218,11 +221,11 @@ it.each<[RegExp, RunChanges]>([
     },
   ],
   [
-    /^a: inconclusive: clients that wait\./,
+    /^a: the simulation is inconclusive for clients that wait\./,
     { lockTest: { ...cleanSearch, untested: ['waiting'] }, verdicts: [passed('overstay'), undecided('real-jobs', '')] },
   ],
   [
-    /^a: it stays away.*\nWithout a lock.*\na: the lock ignores the TTL/,
+    /^a: the simulation found 1 serious warning/,
     {
       lockTest: {
         ...cleanSearch,
@@ -254,19 +257,16 @@ it.each<[RegExp, RunChanges]>([
       ],
     },
   ],
-  [/^a: the run reached only/, { load: { ...rate, achievedHz: 100 } }],
+  [/^a: reached only/, { load: { ...rate, achievedHz: 100 } }],
+  [/^2 of 3 thresholds failed: x and y\./, { thresholds: [limit('x', false), limit('y', false), limit('z', true)] }],
+  [/^3 of 3 thresholds failed\./, { thresholds: ['x', 'y', 'z'].map((text) => limit(text, false)) }],
+  [/^a had to stop 3,121 of its jobs early/, { cutShortJobs: 3121 }],
+  [/^a: this lock runs in a separate process.* at least 140us/m, { clientOptions: { processRoundTripUs: 140 } }],
+  [/^Mutual exclusion is inconclusive: one client/m, { contenders: 1 }],
+  [/^Mutual exclusion is inconclusive: .* its own key/m, { keyChoice: 'own' }],
+  [/^With no lock \(none\).* as expected\.$/m, control(3)],
   [
-    /^2 of 3 thresholds were not met: x and y\./,
-    { thresholds: [limit('x', false), limit('y', false), limit('z', true)] },
-  ],
-  [/^3 of 3 thresholds were not met\./, { thresholds: ['x', 'y', 'z'].map((text) => limit(text, false)) }],
-  [/^a had jobs that were cut short/, { cutShortJobs: 3121 }],
-  [/^a: this lock runs in its own process.* at least 140us/m, { clientOptions: { processRoundTripUs: 140 } }],
-  [/^not decided: one client/m, { contenders: 1 }],
-  [/^not decided: .* its own key/m, { keyChoice: 'own' }],
-  [/^Without a lock \(none\).* as expected\.$/m, control(3)],
-  [
-    /^Without a lock .* This did no harm\./,
+    /^With no lock .* This did no harm\./,
     { ...control(3), verdicts: [{ ...failed('mutual-exclusion', 3), isHarmless: true }] },
   ],
 ])('concludes %s', (text, changes) => expect(textsOf(runPage(result([run('a', changes)]))).join('\n')).toMatch(text));

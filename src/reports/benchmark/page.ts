@@ -1,4 +1,4 @@
-import type { CallFigures, Result, RunResult, Story, StoredHistograms, Verdict } from '../../contract/index.js';
+import type { CallFigures, Result, RunResult, StoredHistograms, Verdict } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
 import { withEarlierNames } from '../../base/earlier-names.js';
 import { omit } from '../../base/omit.js';
@@ -24,7 +24,7 @@ import { partialText, safetyAnswer, summaryOfRun } from './answer.js';
 import { callsTables } from './calls.js';
 import { growthOf } from './diagnosis.js';
 import { nounOf, createFinding, runsWithoutLock, libraryOf, throughputOf, windowMs } from './contestant.js';
-import { storyBlock } from '../shared/trace.js';
+import { simulatedLocks, withDiagnostics } from './simulated.js';
 import { isCutOff } from '../shared/timeline.js';
 import {
   checkFacts,
@@ -47,10 +47,10 @@ import { cleanFindings, failureText, invalidityFindings, undecidedFindings, verd
 import { shareZones, zoneMapOf } from './zones.js';
 import { failoverSummary } from './failover-answer.js';
 import { failoverBars, failoverRuns } from './failover-table.js';
-import { groupBy, plural } from '../shared/text.js';
+import { plural } from '../shared/text.js';
 import { costTables, troubleTables } from './further-tables.js';
 import { mainTable, metricCell } from './main-table.js';
-import { warningsOf } from './warnings.js';
+import { storedWarningTexts, warningsOf } from './warnings.js';
 import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { withExportedFields } from '../../measure/metrics/exported.js';
 import { contentionTables } from './contention.js';
@@ -71,7 +71,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
         };
   const isElsewhere = runs.length > 0 && runs.every(({ lockTest }) => lockTest?.usedServers?.length === 0);
   const servers = isElsewhere
-    ? 'servers that lockbench has not named'
+    ? 'servers that lockbench did not provide'
     : [...new Set(environment.servers.map(({ version }) => version))].join(', ');
   const failovers = failoverRuns(runs);
   const page: Page = {
@@ -144,20 +144,20 @@ function rampTrends(runs: readonly RunResult[]): Pick<Page, 'trends'> {
     // If the requests at the bend never ended, the ring marks the last point before it.
     const bend = growth === null ? -1 : known.findLastIndex(({ tMs }) => tMs <= series[growth.at].tMs);
     const points = known.map(({ wantedHz, p90Us, p50Us }) => ({ x: wantedHz!, value: p90Us!, median: p50Us ?? 0 }));
-    const detail = bend < 0 ? 'no bend' : `bends at ${formatNumber(points[bend]!.x)} per second`;
+    const detail = bend < 0 ? 'no knee' : `knee at ${formatNumber(points[bend]!.x)} per second`;
     return { label: strategy, detail, points, ...(bend >= 0 && { bend }), ...(capacityHz && { capacityHz }) };
   });
   if (curves.length === 0) return {};
-  const title = `${hasCalls(runs) ? 'Time of a call' : 'Waiting time'} against the rate`;
+  const title = `${hasCalls(runs) ? 'Call duration' : 'Wait'} by request rate`;
   const hint =
-    'The thick line is the p90, and the thin one the median. From the ring on, the p90 stays more than three times as high as at the start. A dashed line marks the capacity. Rates at which many requests never ended are left out. Both axes are logarithmic.';
+    'The thick line is the p90, and the thin one the median. A ring marks the knee: from there on, the p90 stays above three times its starting value. A dashed line marks the capacity. Rates at which 10 % or more of the requests never finished are omitted. Both axes are logarithmic.';
   return { trends: [{ title, hint, others: '', unit: 'us', xAxis: `${nounOf(runs[0]!)}s per second`, curves }] };
 }
 
 /** Creates the report of `bench check`, which contains only the results of the checks. */
 export function checkedPage(result: Result, histograms: () => readonly StoredHistograms[]): Page {
   const checks: Facts = { kind: 'facts', title: 'Checks', facts: checkFacts(result) };
-  const missing = result.warnings.map((text) => createFinding('warning', null, text));
+  const missing = storedWarningTexts(result).map((text) => createFinding('warning', null, text));
   const invalid = result.runs.flatMap(invalidityFindings);
   const findings = [...verdictFindings(result), ...invalid, ...missing, ...undecidedFindings(result)];
   return {
@@ -165,18 +165,6 @@ export function checkedPage(result: Result, histograms: () => readonly StoredHis
     answer: safetyAnswer(result),
     blocks: [checks, ...findingsBlock(findings)],
   };
-}
-
-/**
- * Returns an event log for each bug in a user's lock. The short report shows at most the first log. It omits that log
- * too if the user can replay the bug with a command.
- */
-function storiesOf({ strategy, lockTest }: RunResult): readonly Block[] {
-  return (lockTest?.findings ?? []).flatMap(({ name, isMistake, story, lockWords }, at) =>
-    isMistake && story?.events !== undefined
-      ? storyBlock(story as Story, `What happened to ${strategy}: ${name}`, at > 0 || lockWords !== undefined)
-      : [],
-  );
 }
 
 /** Returns whether a run had faults, outages or a rising rate. Only such runs get a timeline in the text reports. */
@@ -214,10 +202,11 @@ function blocksOf(result: Result): readonly Block[] {
     found.length === 0 ? [] : [{ kind: 'facts', title, facts: found, isDetail: true }];
   const withFaults = runs.filter(isEventful);
   const ofRound = runs.some(({ repeats }) => repeats.length > 1) ? ' of one round' : '';
+  const tables = hasCalls(runs)
+    ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls, runs[0]!)))
+    : [...mainTables(result), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }];
   return [
-    ...(hasCalls(runs)
-      ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls, runs[0]!)))
-      : [...mainTables(result), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }]),
+    ...withDiagnostics(simulatedLocks(runs), tables),
     ...(withFaults.length === 0
       ? []
       : [
@@ -230,16 +219,13 @@ function blocksOf(result: Result): readonly Block[] {
         ]),
     ...facts('Arrival rate', rateFacts(result)),
     ...findingsOf(result),
-    ...groupBy(runs, (run) => run.failover?.lock ?? run.strategy).flatMap(([strategy, [run]]) =>
-      storiesOf({ ...run, strategy }),
-    ),
     ...facts('Thresholds', thresholdFacts(result)).map((block) => ({ ...block, isDetail: false })),
     ...facts('Faults', faultFacts(result)),
-    ...(hasCalls(runs) ? [] : [...facts('Ran on', setupFacts(result)), ...facts('Checks', checkFacts(result))]),
+    ...(hasCalls(runs) ? [] : [...facts('Setup', setupFacts(result)), ...facts('Checks', checkFacts(result))]),
   ];
 }
 
-/** Returns the report section "What stands out", with the most serious findings first. */
+/** Returns the report section "Findings", with the most serious findings first. */
 export function findingsOf(result: Result): Block[] {
   if (hasCalls(result.runs)) return findingsBlock(warningsOf(result));
   const all = [
@@ -257,7 +243,7 @@ export function findingsOf(result: Result): Block[] {
 }
 
 function findingsBlock(findings: readonly Finding[]): Block[] {
-  return findings.length === 0 ? [] : [{ kind: 'findings', title: 'What stands out', findings }];
+  return findings.length === 0 ? [] : [{ kind: 'findings', title: 'Findings', findings }];
 }
 
 /** Converts checks and thresholds to test cases for CI. Only results that cause a non-zero exit code are failures. */
@@ -299,11 +285,11 @@ function caseOf(run: RunResult, verdict: Verdict): Pick<TestCase, 'outcome' | 'm
   const evidence = evidenceItemsOf(verdict);
   if (verdict.verdict === 'pass') return { outcome: 'passed', message: '', evidence };
   if (verdict.verdict === 'undecided')
-    return { outcome: 'skipped', message: `undecided: ${reasonOf(verdict)}`, evidence };
+    return { outcome: 'skipped', message: `inconclusive: ${reasonOf(verdict)}`, evidence };
   const message = run.calls === undefined ? failureText(run, verdict) : reasonOf(verdict);
   if (isInvalid(verdict)) return { outcome: 'error', message, evidence };
   if (isViolation(verdict)) return { outcome: 'failure', message, evidence };
-  return { outcome: 'skipped', message: `not promised: ${message}`, evidence };
+  return { outcome: 'skipped', message: `not guaranteed by this lock: ${message}`, evidence };
 }
 
 function figuresText(run: RunResult): string {
@@ -315,9 +301,9 @@ function figuresText(run: RunResult): string {
 
 function violationsText(run: RunResult): string {
   const { violations, checkedAcquires } = assess(run);
-  if (isSafetyInconclusive(run)) return 'violations undecided';
+  if (isSafetyInconclusive(run)) return 'violations inconclusive';
   if (violations === null) return 'violations not checked';
-  return `${formatCount(violations)} ${plural(violations, 'violation')} found in ${formatCount(checkedAcquires)} grants`;
+  return `${formatCount(violations)} ${plural(violations, 'violation')} found in ${formatCount(checkedAcquires)} acquires`;
 }
 
 /** The metrics that are exported to github-action-benchmark. Do not rename them: the names identify stored values. */

@@ -42,12 +42,12 @@ describe('the answer about fencing tokens', () => {
   it.each<[string, string, Refusal]>([
     ['write', 'Client', write],
     ['read', 'Client', read],
-    ['write', 'Its lease had ended, and client', { ...write, diagram: diagramWith(3000) }],
+    ['write', 'Its lease had expired, and client', { ...write, diagram: diagramWith(3000) }],
     ['write', 'Client', { ...write, diagram: diagramWith(3001) }],
     ['write', 'Client', { ...write, diagram: diagramWith(null) }],
   ])('names the refused %s, and the end of the lease only if the records show it (case %#)', (word, lease, refusal) => {
     expect(refusalAnswer(refusing(refusal))).toEqual([
-      `a: the storage refused a late ${word}, so the data was protected. Client A had the lock with fencing token 33. ${lease} B had already got the lock with token 34.`,
+      `a: the storage rejected a stale ${word}, so the data was protected. Client A held the lock with fencing token 33. ${lease} B had already acquired the lock with token 34.`,
     ]);
   });
 
@@ -65,9 +65,9 @@ describe('the finding about fencing tokens', () => {
       {
         level: 'protected',
         labels: ['a'],
-        text: 'the storage refused 1 late read, because its fencing token was too old',
+        text: 'the storage rejected 1 stale read, because its fencing token was too old',
         evidence: [
-          { diagram, caption: 'the storage refuses this, because token 33 is older than token 34', isGood: true },
+          { diagram, caption: 'the storage rejects this, because token 33 is older than token 34', isGood: true },
         ],
       },
     ]);
@@ -78,7 +78,7 @@ describe('the finding about fencing tokens', () => {
       {
         level: 'note',
         labels: ['a'],
-        text: 'the storage refused 1,200 late reads and writes, because their fencing tokens were too old',
+        text: 'the storage rejected 1,200 stale reads and writes, because their fencing tokens were too old',
         evidence: [],
       },
     ]);
@@ -94,7 +94,7 @@ describe('the answer about a unique key', () => {
   const harm = { words: 'orders paid twice', count: 0, costOnly: false };
   const unique = { fencing: 'unique', harm, refusedOperations: 1200 } as const;
   const refused = (writes: string): string =>
-    `0 orders paid twice, because the unique key of the storage refused ${writes} for work that was already done.`;
+    `0 orders paid twice, because the storage's unique key rejected ${writes.replace(' ', ' duplicate ')}.`;
 
   it.each<[RunChanges, ...string[]]>([
     [{}, `a: ${refused('1,200 writes')}`],
@@ -111,7 +111,7 @@ describe('the answer about a unique key', () => {
     const verdicts = [{ ...failed('mutual-exclusion', 3), isHarmless: true } as const];
     expect(uniqueKeyAnswer({ ...control(3), ...unique, verdicts })).toEqual([
       `none: ${refused('1,200 writes')}`,
-      'Without a lock (none), several clients worked at the same time, as expected. This did no harm.',
+      'With no lock (none), jobs overlapped, as expected. This did no harm.',
     ]);
   });
 });

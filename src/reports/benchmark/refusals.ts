@@ -14,22 +14,23 @@ export function refusalAnswer(run: RunResult): readonly string[] {
   if (refusal === undefined || hasFailed(run) || !run.faults.some(({ effective }) => effective)) return [];
   const { operation, other } = refusal;
   const word = wordOf(refusal);
-  const lease = leaseHadEnded(refusal) ? 'Its lease had ended, and client' : 'Client';
+  const lease = leaseHadEnded(refusal) ? 'Its lease had expired, and client' : 'Client';
   return [
-    `${run.strategy}: the storage refused a late ${word}, so the data was protected. ` +
-      `Client ${operation.contender} had the lock with fencing token ${operation.token}. ${lease} ${other.contender} had already got the lock with token ${other.token}.`,
+    `${run.strategy}: the storage rejected a stale ${word}, so the data was protected. ` +
+      `Client ${operation.contender} held the lock with fencing token ${operation.token}. ${lease} ${other.contender} had already acquired the lock with token ${other.token}.`,
   ];
 }
+
+export const overlapWithoutLock = ({ strategy }: RunResult): string =>
+  `With no lock (${strategy}), jobs overlapped, as expected.`;
 
 /** Returns summary sentences for a run in which a unique key in the storage prevented duplicate work. */
 export function uniqueKeyAnswer(run: RunResult): readonly string[] {
   const { strategy, fencing, harm, refusedOperations: count } = run;
-  const overlaps = hasHarmlessOverlaps(run)
-    ? [`Without a lock (${strategy}), several clients worked at the same time, as expected. This did no harm.`]
-    : [];
+  const overlaps = hasHarmlessOverlaps(run) ? [`${overlapWithoutLock(run)} This did no harm.`] : [];
   if (fencing !== 'unique' || harm?.count !== 0 || count === 0) return overlaps;
   return [
-    `${strategy}: 0 ${harm.words}, because the unique key of the storage refused ${formatCount(count)} ${plural(count, 'write', 'writes')} for work that was already done.`,
+    `${strategy}: 0 ${harm.words}, because the storage's unique key rejected ${formatCount(count)} duplicate ${plural(count, 'write')}.`,
     ...overlaps,
   ];
 }
@@ -40,7 +41,7 @@ export function refusalFindings(runs: readonly RunResult[]): readonly Finding[] 
       const evidence = verdict.evidence.filter(isRefusal);
       if (evidence.length === 0) return [];
       const count = run.refusedOperations;
-      const text = `the storage refused ${formatCount(count)} late ${plural(count, wordOf(evidence[0]!), 'reads and writes')}, because ${plural(count, 'its fencing token was', 'their fencing tokens were')} too old`;
+      const text = `the storage rejected ${formatCount(count)} stale ${plural(count, wordOf(evidence[0]!), 'reads and writes')}, because ${plural(count, 'its fencing token was', 'their fencing tokens were')} too old`;
       // Keeps only the diagrams from the evidence, because its sentences describe the same events.
       const diagrams = evidenceItemsOf({ ...verdict, evidence }).filter((item) => typeof item !== 'string');
       return createFinding(hasFailed(run) ? 'note' : 'protected', run, text, diagrams);

@@ -8,7 +8,7 @@ const all = { asked: 100, succeeded: 100, gaveUp: 0, failed: 0, open: 0 };
 it('names each way in which requests were lost, and is silent if none was', () => {
   const requests = { asked: 3000, succeeded: 2974, gaveUp: 23, failed: 2, open: 1 };
   expect(lostRequestsText(run('single', { requests }))).toEqual([
-    'of 3,000 requests, 2,974 succeeded, 23 gave up waiting for a lock, 2 failed and 1 was still open after the run',
+    'of 3,000 requests, 2,974 succeeded, 23 gave up waiting for a lock, 2 failed and 1 was unfinished at the end of the run',
   ]);
   expect(lostRequestsText(run('single', { requests: all }))).toEqual([]);
 });
@@ -28,7 +28,7 @@ it('tells what a fault did to the requests that were planned while it lasted', (
 
 const app = (...calls: CallFigures[]): CallsLoad => ({ calls, locks: [], hottestKeys: [], pool: null, leftOut: [] });
 const waiting = { ...all, succeeded: 98, open: 2 };
-const stillOpen = '98 succeeded and 2 were still open after the run';
+const stillOpen = '98 succeeded and 2 were unfinished at the end of the run';
 
 it.each<[RunChanges, ...string[]]>([
   [{ requests: waiting }],
@@ -37,7 +37,7 @@ it.each<[RunChanges, ...string[]]>([
   [{ requests: waiting, load: { shape: 'rate', targetHz: 10, achievedHz: 10 } }, `of 100 requests, ${stillOpen}`],
   [
     { requests: { ...all, asked: 1, succeeded: 0, open: 1 } },
-    'of 1 request, 0 succeeded and 1 was still open after the run',
+    'of 1 request, 0 succeeded and 1 was unfinished at the end of the run',
   ],
   [
     { requests: { ...all, succeeded: 94, gaveUp: 3, failed: 3 }, unsent: { count: 5, failed: 0, open: 0, surplus: 0 } },
@@ -75,7 +75,7 @@ describe('the text about a fault', () => {
     ],
     ['took up to 5.00ms', point(1, { maxUs: 1_000_001 }), ...series([1]), point(3, { maxUs: 5000 })],
     [
-      'took up to 1.00ms or longer, and 5 failed and 1 was still open after the run',
+      'took up to 1.00ms or longer, and 5 failed and 1 was unfinished at the end of the run',
       point(3, { failed: 2, open: 1 }),
       point(4, { failed: 3, maxUs: null }),
     ],
@@ -93,7 +93,7 @@ describe('the text about a fault', () => {
     ];
     expect([...textsOf({ faults }), ...textsOf({ faults, calls: app() })]).toEqual([
       'the fault freeze ran from 2.00s to 3.00s. The median wait was 100us before it and at least 300us after it. Of the finished requests, 40.0 % failed during it',
-      'the fault freeze ran from 2.00s to 3.00s. The median time of a call was 100us before it and at least 300us after it. Of the finished calls, 40.0 % failed during it',
+      'the fault freeze ran from 2.00s to 3.00s. The median call duration was 100us before it and at least 300us after it. Of the finished calls, 40.0 % failed during it',
     ]);
   });
 

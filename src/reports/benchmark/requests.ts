@@ -17,7 +17,7 @@ function lossesOf({ gaveUp, failed, open }: Omit<Requests, 'asked' | 'succeeded'
   const counts = [
     [gaveUp, 'gave up waiting for a lock'],
     [failed, 'failed'],
-    [open, `${plural(open, 'was', 'were')} still open after the run`],
+    [open, `${plural(open, 'was', 'were')} unfinished at the end of the run`],
   ] as const;
   return counts.flatMap(([count, what]) => (count === 0 ? [] : `${formatCount(count)} ${what}`));
 }
@@ -73,7 +73,7 @@ function mediansText(fault: FaultRecord, run: RunResult): readonly string[] {
     if (share !== null) failures.push(`${formatPercent(share)} failed ${phase} it`);
     else if (cell.value !== undefined) medians.push(`${inProse(cell)} ${phase} it`);
   }
-  const what = run.calls === undefined ? 'wait' : 'time of a call';
+  const what = run.calls === undefined ? 'wait' : 'call duration';
   return [
     ...(medians.length === 0 ? [] : [`The median ${what} was ${inWords(medians)}`]),
     ...(failures.length === 0 ? [] : [`Of the finished ${nounOf(run)}s, ${inWords(failures)}`]),

@@ -72,7 +72,7 @@ it('tells a failure once, and always prints that the runs were separate', () => 
   const broken = run('b', { verdicts: [failed('mutual-exclusion', 2)], clientOptions: { processRoundTripUs: 90 } });
   const page = pageOf(result([run('a')]), result([broken], { exitCode: 5 }));
   expect(textsOf(page)).toEqual(
-    [/^b: /, /^These are 2 separate/, /^b: this lock runs in its own/, /^Without a lock/].map((text): unknown =>
+    [/^b failed /, /^These are 2 separate/, /^b: this lock runs in a separate/, /^Control run/].map((text): unknown =>
       expect.stringMatching(text),
     ),
   );

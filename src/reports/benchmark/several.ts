@@ -55,7 +55,7 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
     runs: results.flatMap(({ runs }) => runs),
     comparisons: [],
   };
-  const chance = `These are ${results.length} separate runs, so small differences in speed between them can be chance.`;
+  const chance = `These are ${results.length} separate runs, so small differences in speed between them may be noise.`;
   return {
     ...runPage(all, () => renamed.flatMap(({ histograms }) => histograms())),
     answer: [...failureAnswer(all.runs), ...partialAnswer(all), ...historyAnswer(originals)],

@@ -7,7 +7,7 @@ import { ceilingWords } from './diagnosis.js';
 
 /** The report calls one lock faster than another only if the difference is more than 5 %. */
 const leastRatio = 1.05;
-/** From this share of a ceiling, jobs and pauses take more time than the lock, and a ratio understates its speed. */
+/** From this share of a ceiling, hold and think time take more time than the lock, and a ratio understates its speed. */
 const pacedShare = 0.5;
 
 export function speedAnswer(result: Result): readonly string[] {
@@ -17,8 +17,8 @@ export function speedAnswer(result: Result): readonly string[] {
   const isRanked = !hasFaults(runs) && runs.every(({ load }) => load.targetHz === null);
   const loaded = isRanked ? comparisons.filter((one) => !free.includes(one)) : [];
   return [
-    ...ratioTexts(free, 'By the uncontended wait p50'),
-    ...ratioTexts(loaded, free.length > 0 ? 'By the contended throughput' : 'By throughput'),
+    ...ratioTexts(free, 'Uncontended wait p50'),
+    ...ratioTexts(loaded, free.length > 0 ? 'Contended throughput' : 'Throughput'),
     ...(free.length === 0 && loaded.length > 0 ? ceilingTexts(runs, loaded[0]) : []),
     ...([...free, ...loaded].some(isApart) ? sharedCoresTexts(result) : []),
   ];
@@ -27,13 +27,15 @@ export function speedAnswer(result: Result): readonly string[] {
 function ceilingTexts(runs: readonly RunResult[], { fastest }: Comparison): readonly string[] {
   return runs
     .filter((run) => run.strategy === fastest && (run.throughputHz ?? 0) >= pacedShare * ceilingOf(run).hz)
-    .map((run) => `${ceilingWords(run)}. For the top speed, use --hold 0 --think 0.`);
+    .map((run) => `${ceilingWords(run)}. For the maximum throughput, use --hold 0 --think 0.`);
 }
 
 function sharedCoresTexts({ runs, environment: { cores, servers } }: Result): readonly string[] {
   const isNear = runs.every(({ zones, latencyMs }) => zones === undefined && !latencyMs.some(Boolean));
   if (!isNear || servers.every(({ mode }) => mode === 'external')) return [];
-  return [`That is on ${cores} shared ${plural(cores, 'core')}. A network changes it: try --latency 1ms.`];
+  return [
+    `Clients and servers shared ${cores} ${plural(cores, 'core')}. On a network, the ratios will differ: try --latency 1ms.`,
+  ];
 }
 
 const isApart = ({ ratio }: Comparison): boolean => ratio !== null && ratio.low > leastRatio;
@@ -52,8 +54,8 @@ function ratioTexts(compared: readonly Comparison[], measure: string): readonly 
   }
   const parts = [
     slower.length > 0 && `${fastest} is ${inWords(slower)}`,
-    equal.length > 0 && `${inWords([fastest, ...equal])} do not differ clearly`,
+    equal.length > 0 && `${inWords([fastest, ...equal])} do not differ significantly`,
     unknown.length > 0 && `there are too few samples to compare ${inWords([fastest, ...unknown])}`,
   ];
-  return [`${measure}, ${parts.filter(Boolean).join('; ')}.`];
+  return [`${measure}: ${parts.filter(Boolean).join('; ')}.`];
 }

@@ -21,7 +21,7 @@ const blocked = { claims: { ...claims, lease: 'renewed' }, faults: [fault(), pau
 const shouldHave = 'The lock should have prevented this.';
 
 describe('the text of a failed check', () => {
-  const stuck = 'for a long time, no client could get the lock, although clients were waiting';
+  const stuck = 'the lock was stuck, although clients were waiting';
   const forEver = { ...claims, expires: false };
   const crash = fault({ name: 'crash-holder' });
 
@@ -42,23 +42,23 @@ describe('the text of a failed check', () => {
       'deadlock-freedom',
       1,
       { claims: forEver, faults: [fault(), crash] },
-      'no client could get the lock any more, because its holder was killed and this lock never expires',
+      'no client could acquire the lock any more, because its holder was killed and this lock never expires',
     ],
     [
       'overstay',
       3,
       {},
-      'a client continued to work after its lease had ended, while the next client already had the lock (3 times). No lock can prevent this',
+      'a client kept working after its lease had expired, while the next client already held the lock (3 times). No lock can prevent this',
     ],
     [
       'overstay',
       3,
       blocked,
-      'a job ran twice, because its client blocked the event loop for longer than the TTL. The lock could not be extended during this time, so it expired, and the next client got it (3 times)',
+      'a job ran twice, because its client blocked the event loop for longer than the TTL. The lease could not be renewed, so it expired, and the next client acquired the lock (3 times)',
     ],
     ['accounting', 1, {}, 'the results of this run cannot be trusted, because its records contradict each other'],
     ['assumptions', 1, {}, 'the results of this run cannot be trusted, because something disturbed the measurement'],
-    ['own-rule', 4, {}, 'the check own-rule failed (4 times)'],
+    ['own-rule', 4, {}, 'the own-rule check failed (4 times)'],
   ])('explains %s (case %#)', (check, count, changes, text) => {
     const verdict = failed(check, count);
     expect(failureText(run('a', { ...changes, verdicts: [verdict] }), verdict)).toBe(text);
@@ -78,7 +78,7 @@ describe('the text of a failed check', () => {
       { ...late, ...wait },
     ];
     expect(failureText(run('a'), { ...failed('granted-in-time', 2), evidence })).toBe(
-      `a client got the lock, but the lease had already ended (2 times)${cause}`,
+      `an acquire succeeded, but its lease had already expired (2 times)${cause}`,
     );
   });
 });
@@ -95,23 +95,20 @@ it.each<[boolean, RunChanges]>([
 
 describe('damage despite mutual exclusion', () => {
   const although = 'This happened although no two clients held the lock at the same time.';
-  const canPause = 'A client can pause between the check of its lease and its write, so that the write comes too late.';
+  const canPause = 'A client can stall between checking its lease and writing, so that the write arrives too late.';
   const noTokens = 'Only fencing tokens can prevent this, and this lock design has none.';
 
   it.each<[RunChanges, string]>([
     [{ faults: [fault(), fault({ event: 'checked', effective: false })] }, noTokens],
     [
       { fencing: 'writes' },
-      'With --fencing writes, the storage accepts a late write until the next holder has written. Use --fencing reads+writes.',
+      'With --fencing writes, the storage accepts a stale write until the next holder has written. Use --fencing reads+writes.',
     ],
     [
       { fencing: 'reads+writes' },
-      'The storage rejected all reads and writes with an old fencing token, but the data was damaged in another way.',
+      'The storage rejected all reads and writes with an old fencing token, but the data was corrupted in another way.',
     ],
-    [
-      { fencing: 'unique' },
-      'The storage rejected work that was already done, but the data was damaged in another way.',
-    ],
+    [{ fencing: 'unique' }, 'The storage rejected duplicates, but the data was corrupted in another way.'],
   ])('is explained (case %#)', (changes, remedy) => {
     expect(whyDespiteExclusion(run('a', changes))).toBe(`${although} ${canPause} ${remedy}`);
   });
@@ -131,7 +128,7 @@ describe('damage despite mutual exclusion', () => {
       failed('lost-updates', 3),
     ];
     expect(verdictFindings(result([run('a', { verdicts })])).map(({ text }) => text)).toEqual([
-      `the check own failed (1 time). ${shouldHave}`,
+      `the own check failed (1 time). ${shouldHave}`,
       `a client read or wrote the protected data after the next holder had begun to use it (2 times). ${although} ${canPause} ${noTokens}`,
       '3 updates of the protected data were lost',
     ]);
@@ -147,7 +144,7 @@ describe('the findings about failed checks', () => {
     const verdicts = [failed('own', 1), failed('mutual-exclusion-recheck', 5), failed('mutual-exclusion', 6)];
     expect(found(withVerdicts(...verdicts))).toEqual([
       `violation | a | ${twice} (6 times in 31,204 checked acquires). A second, independent check confirms it. ${shouldHave}`,
-      `violation | a | the check own failed (1 time). ${shouldHave}`,
+      `violation | a | the own check failed (1 time). ${shouldHave}`,
     ]);
   });
 
@@ -163,10 +160,8 @@ describe('the findings about failed checks', () => {
     ]);
   });
 
-  it('give the bugs of a lock file one line each, and add nothing', () => {
-    expect(verdictFindings(result([withVerdicts(failed('real-jobs', 2, ['one bug', 'another']))]))).toEqual([
-      { level: 'violation', labels: ['a'], text: 'one bug\nanother', evidence: [] },
-    ]);
+  it('leave the bugs of an adapter to their diagnostics', () => {
+    expect(verdictFindings(result([withVerdicts(failed('real-jobs', 2, ['one bug', 'another']))]))).toEqual([]);
   });
 
   it.each<[RunChanges, ...string[]]>([
@@ -174,12 +169,12 @@ describe('the findings about failed checks', () => {
     [{ trials: { count: 3, violated: 1 } }, 'violation | a | violations in 1 of 3 trials'],
     [
       { harm, verdicts: [passed('lost-updates')] },
-      'warning | a | the protected data was damaged: 1,200 units oversold',
+      'warning | a | the protected data was corrupted: 1,200 units oversold',
     ],
     [
       { harm, verdicts: [calm, failed('own', 1)] },
-      'violation | a | the protected data was damaged: 1,200 units oversold',
-      `violation | a | the check own failed (1 time). ${shouldHave}`,
+      'violation | a | the protected data was corrupted: 1,200 units oversold',
+      `violation | a | the own check failed (1 time). ${shouldHave}`,
     ],
     [
       { harm, verdicts: [passed('accounting'), failed('lost-updates', 2)] },
@@ -193,7 +188,7 @@ describe('the findings about failed checks', () => {
 });
 
 describe('the findings about a run that is not valid', () => {
-  const notValid = 'the results of this run are not valid, because';
+  const notValid = 'the run is inconclusive, because';
 
   it('give each reason once, with the evidence and the place in the answer for the first', () => {
     const verdicts = [
@@ -224,22 +219,25 @@ describe('the note about locks without a violation', () => {
   const noted = (...runs: RunResult[]): string[] => cleanFindings(result(runs)).map(lineOf);
 
   it.each<[RunChanges, string]>([
-    [{}, `600 grants of a ${bound('0.50', 'grants')}`],
-    [{ verdicts: [passed('mutual-exclusion', 0)] }, '700 grants of a'],
-    [{ contenders: 1 }, '600 grants of a'],
-    [{ keyChoice: 'own', faults: [fault()], trials: { count: 2, violated: 0 } }, '600 grants of a'],
-    [{ faults: [fault(), fault()] }, `600 grants of a with 2 faults. ${once}`],
-    [{ faults: [fault()], trials: { count: 1, violated: 0 } }, `600 grants of a with 1 fault. ${once}`],
+    [{}, `600 acquires of a ${bound('0.50', 'acquires')}`],
+    [{ verdicts: [passed('mutual-exclusion', 0)] }, '700 acquires of a'],
+    [{ contenders: 1 }, '600 acquires of a'],
+    [{ keyChoice: 'own', faults: [fault()], trials: { count: 2, violated: 0 } }, '600 acquires of a'],
+    [{ faults: [fault(), fault()] }, `600 acquires of a with 2 faults. ${once}`],
+    [{ faults: [fault()], trials: { count: 1, violated: 0 } }, `600 acquires of a with 1 fault. ${once}`],
     // (1 - 0.776)^2 is 0.05.
-    [{ faults: [fault()], trials: { count: 2, violated: 0 } }, `600 grants and 2 trials of a ${bound('78', 'trials')}`],
-    [{ faults: [fault()], trials: { count: 2, violated: 1 } }, '600 grants of a'],
+    [
+      { faults: [fault()], trials: { count: 2, violated: 0 } },
+      `600 acquires and 2 trials of a ${bound('78', 'trials')}`,
+    ],
+    [{ faults: [fault()], trials: { count: 2, violated: 1 } }, '600 acquires of a'],
     [
       { verdicts: [passed('accounting'), { ...passed('mutual-exclusion', 300), claimed: false }] },
-      `300 grants of a ${bound('1.0', 'grants')}, although this lock is not designed to stop two clients from holding it at the same time`,
+      `300 acquires of a ${bound('1.0', 'acquires')}, although this lock does not guarantee mutual exclusion`,
     ],
     [
       { detectionPower: null },
-      `600 grants of a ${bound('0.50', 'grants')}. The test was not run without a lock, so it is unknown whether it can find violations.`,
+      `600 acquires of a ${bound('0.50', 'acquires')}. There was no control run without a lock, so it is unknown whether this load can show violations.`,
     ],
   ])('says how much the run proves (case %#)', (changes, text) => {
     expect(noted(clean('a', changes))).toEqual([`note |  | no violation was found in ${text}`]);
@@ -247,7 +245,7 @@ describe('the note about locks without a violation', () => {
 
   it('asks for more trials if one of the locks had a single fault', () => {
     expect(noted(clean('a'), clean('b', { faults: [fault()] }))).toEqual([
-      `note |  | no violation was found in 600 grants of a ${bound('0.50', 'grants')}; 600 grants of b with 1 fault. ${once}`,
+      `note |  | no violation was found in 600 acquires of a ${bound('0.50', 'acquires')}; 600 acquires of b with 1 fault. ${once}`,
     ]);
   });
 
@@ -262,7 +260,7 @@ it('warns of checks without a result only if mutual exclusion is among them', ()
   const short = undecided('availability', 'too short');
   const runs = [run('a', { verdicts: [...hung, short, failed('own', 1, ['x'])] }), run('b', { verdicts: [short] })];
   expect(undecidedFindings(result(runs)).map(lineOf)).toEqual([
-    'warning | a | the checks overstay and mutual-exclusion have no result: it hung',
-    'note | a,b | the check availability has no result: too short',
+    'warning | a | the overstay and mutual-exclusion checks are inconclusive: it hung',
+    'note | a,b | the availability check is inconclusive: too short',
   ]);
 });

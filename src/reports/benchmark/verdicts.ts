@@ -6,13 +6,14 @@ import type { Finding } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
 import { cleanGrants, createFinding, runsWithoutLock, detectionPowerOf, timesText, trialsText } from './contestant.js';
 import { brokenAssumption } from './faults.js';
+import { simulationCheck } from './simulated.js';
 import { assess, hasFailed, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 
 export function failureText(run: RunResult, { check, claimed, violations, evidence }: Verdict): string {
   const n = formatCount(violations);
   const times = timesText(violations);
   switch (check) {
-    case 'real-jobs':
+    case simulationCheck:
       return evidence.map(sentence).join('\n');
     case 'mutual-exclusion':
     case 'mutual-exclusion-recheck': {
@@ -31,22 +32,22 @@ export function failureText(run: RunResult, { check, claimed, violations, eviden
     case 'fencing-order':
       // Blames the lock if it guarantees increasing fencing tokens (`claimed`). Otherwise, blames the storage.
       return claimed
-        ? 'the fencing tokens did not grow with every new holder'
+        ? 'the fencing token did not increase with every new holder'
         : `the storage accepted a write with an old fencing token (${times})`;
     case 'validity-honoured':
       return `the lock disappeared from the servers while its holder still had a valid lease (${times})`;
     case 'lost-lease-signalled':
-      return `a client lost the lock, but was not notified and continued to work (${times})`;
+      return `a client lost the lock, but was not notified and kept working (${times})`;
     case 'availability':
-      return 'for a long time, no client could get the lock, although clients were waiting and enough servers were running';
+      return `${stallText(evidence)}, although clients were waiting and enough servers were running`;
     case 'deadlock-freedom': {
       const isKilled = run.faults.some(({ name, effective }) => name === 'crash-holder' && effective);
       return isKilled && !run.claims.expires
-        ? 'no client could get the lock any more, because its holder was killed and this lock never expires'
-        : 'for a long time, no client could get the lock, although clients were waiting';
+        ? 'no client could acquire the lock any more, because its holder was killed and this lock never expires'
+        : `${stallText(evidence)}, although clients were waiting`;
     }
     case 'granted-in-time': {
-      const late = `a client got the lock, but the lease had already ended (${times})`;
+      const late = `an acquire succeeded, but its lease had already expired (${times})`;
       return evidence.some((one) => one.kind === 'lease' && (one.waitedMs ?? 0) > run.ttlMs)
         ? `${late}. Its job can run twice, because no lease protects it. The client had waited for the lock for longer than the TTL`
         : late;
@@ -55,19 +56,25 @@ export function failureText(run: RunResult, { check, claimed, violations, eviden
       return `${n} ${plural(violations, 'key', 'keys')} of the lock remained on the servers after all clients had released it`;
     case 'overstay':
       if (hasBlockedRenewal(run)) return `${blockedRenewalText} (${times})`;
-      return `a client continued to work after its lease had ended, while the next client already had the lock (${times}). No lock can prevent this`;
+      return `a client kept working after its lease had expired, while the next client already held the lock (${times}). No lock can prevent this`;
     case 'accounting':
       return 'the results of this run cannot be trusted, because its records contradict each other';
     case 'assumptions':
       return 'the results of this run cannot be trusted, because something disturbed the measurement';
     default:
-      return `the check ${check} failed (${times})`;
+      return `the ${check} check failed (${times})`;
   }
+}
+
+function stallText(evidence: Verdict['evidence']): string {
+  const stallsMs = evidence.flatMap((one) => (one.kind === 'stall' ? one.untilMs - one.fromMs : []));
+  if (stallsMs.length === 0) return 'the lock was stuck';
+  return `no client acquired the lock for ${formatMs(Math.max(...stallsMs))}`;
 }
 
 /** Explains why a job ran twice: the event loop was blocked, so the lock could not renew its lease. */
 export const blockedRenewalText =
-  'a job ran twice, because its client blocked the event loop for longer than the TTL. The lock could not be extended during this time, so it expired, and the next client got it';
+  'a job ran twice, because its client blocked the event loop for longer than the TTL. The lease could not be renewed, so it expired, and the next client acquired the lock';
 
 export function hasBlockedRenewal({ claims, faults, verdicts }: RunResult): boolean {
   const isPaused = faults.some(({ name, effective }) => name === 'pause-holder' && effective);
@@ -82,7 +89,7 @@ export function invalidityFindings(run: RunResult): readonly Finding[] {
     ...createFinding(
       'warning',
       run,
-      `the results of this run are not valid, because ${reason}`,
+      `the run is inconclusive, because ${reason}`,
       at === 0 ? disturbed.flatMap(evidenceItemsOf) : [],
     ),
     isInAnswer: at === 0 && !hasFailed(run),
@@ -102,17 +109,18 @@ function failuresOf(run: RunResult): Finding[] {
     .sort((a, b) => Number(isExclusion(b)) - Number(isExclusion(a)));
   // Two separate checks test mutual exclusion. If both fail, report only one finding.
   const [first, second] = failed.filter(isExclusion);
-  return failed
-    .filter((verdict) => verdict !== second)
-    .map((verdict) => {
-      // The text of this check already has all its evidence, and ends with a command that people copy.
-      if (verdict.check === 'real-jobs') return createFinding('violation', run, failureText(run, verdict));
-      const secondCheck = verdict === first && second !== undefined ? 'A second, independent check confirms it' : '';
-      const text = [failureText(run, verdict), secondCheck, promiseText(run, verdict)]
-        .filter((one) => one !== '')
-        .join('. ');
-      return createFinding(isViolation(verdict) ? 'violation' : 'warning', run, text, evidenceItemsOf(verdict));
-    });
+  return (
+    failed
+      // The bugs that the simulation found have diagnostics instead.
+      .filter((verdict) => verdict !== second && verdict.check !== simulationCheck)
+      .map((verdict) => {
+        const secondCheck = verdict === first && second !== undefined ? 'A second, independent check confirms it' : '';
+        const text = [failureText(run, verdict), secondCheck, promiseText(run, verdict)]
+          .filter((one) => one !== '')
+          .join('. ');
+        return createFinding(isViolation(verdict) ? 'violation' : 'warning', run, text, evidenceItemsOf(verdict));
+      })
+  );
 }
 
 function promiseText(run: RunResult, verdict: Verdict): string {
@@ -143,18 +151,18 @@ export function whyDespiteExclusion(run: RunResult): string | null {
     holder === 'naive'
       ? 'A client wrote without checking its lease (--holder naive).'
       : pause === undefined
-        ? 'A client can pause between the check of its lease and its write, so that the write comes too late.'
-        : `A client checked its lease, was paused, and wrote after the lease had ended (fault ${pause.name}: ${pause.what}).`;
+        ? 'A client can stall between checking its lease and writing, so that the write arrives too late.'
+        : `A client checked its lease, stalled, and wrote after the lease had expired (fault ${pause.name}: ${pause.what}).`;
   const remedy = {
     off:
       claims.fences === true
         ? 'Fencing can prevent this. Use --fencing reads+writes.'
         : 'Only fencing tokens can prevent this, and this lock design has none.',
     writes:
-      'With --fencing writes, the storage accepts a late write until the next holder has written. Use --fencing reads+writes.',
+      'With --fencing writes, the storage accepts a stale write until the next holder has written. Use --fencing reads+writes.',
     'reads+writes':
-      'The storage rejected all reads and writes with an old fencing token, but the data was damaged in another way.',
-    unique: 'The storage rejected work that was already done, but the data was damaged in another way.',
+      'The storage rejected all reads and writes with an old fencing token, but the data was corrupted in another way.',
+    unique: 'The storage rejected duplicates, but the data was corrupted in another way.',
   }[fencing];
   return `This happened although no two clients held the lock at the same time. ${cause} ${remedy}`;
 }
@@ -172,13 +180,13 @@ function harmOf(run: RunResult): Finding[] {
         createFinding(
           'note',
           run,
-          `${damage} (${per1000} per 1,000 grants). This costs time, but does not damage data`,
+          `${damage} (${per1000} per 1,000 acquires). This wastes time, but does not corrupt data`,
         ),
       );
     // Do not report the same damage twice: a failed check `lost-updates` already mentions it.
     else if (!verdicts.some(({ check, verdict }) => check === 'lost-updates' && verdict === 'fail'))
       found.push(
-        createFinding(hasFailed(run) ? 'violation' : 'warning', run, `the protected data was damaged: ${damage}`),
+        createFinding(hasFailed(run) ? 'violation' : 'warning', run, `the protected data was corrupted: ${damage}`),
       );
   }
   if (orphans.count > 0) {
@@ -198,14 +206,16 @@ export function cleanFindings({ runs }: Result): Finding[] {
   if (clean.length === 0) return [];
   const seen = clean.map((run) => {
     const isPromised = run.verdicts.some((verdict) => isExclusion(verdict) && verdict.claimed);
-    return `${cleanText(run)}${isPromised ? '' : ', although this lock is not designed to stop two clients from holding it at the same time'}`;
+    return `${cleanText(run)}${isPromised ? '' : ', although this lock does not guarantee mutual exclusion'}`;
   });
   const power = detectionPowerOf(runs);
   if (power?.violationsPer1000 === 0) return [];
   const sentences = [
     `no violation was found in ${seen.join('; ')}`,
     ...(clean.some(hasSingleTrial) ? ['A single trial with a fault proves little. Repeat it with --trials 20'] : []),
-    ...(power === null ? ['The test was not run without a lock, so it is unknown whether it can find violations'] : []),
+    ...(power === null
+      ? ['There was no control run without a lock, so it is unknown whether this load can show violations']
+      : []),
   ];
   return [createFinding('note', null, sentences.join('. '))];
 }
@@ -217,7 +227,7 @@ function hasSingleTrial({ faults, trials }: RunResult): boolean {
 function cleanText(run: RunResult): string {
   const { faults, strategy, trials } = run;
   const samples = cleanGrants(run);
-  const grants = `${formatCount(samples === 0 ? run.grants : samples)} grants`;
+  const grants = `${formatCount(samples === 0 ? run.grants : samples)} acquires`;
   const ofRun = `${grants} of ${strategy}`;
   if (hasSingleTrial(run)) {
     const count = faults.filter(({ effective }) => effective).length;
@@ -229,7 +239,7 @@ function cleanText(run: RunResult): string {
   if (trials === null)
     return samples === 0
       ? ofRun
-      : `${ofRun} (with 95 % confidence, violations happen in less than ${formatPercent(highestRate(samples), 2)} of all grants)`;
+      : `${ofRun} (with 95 % confidence, violations happen in less than ${formatPercent(highestRate(samples), 2)} of all acquires)`;
   if (trials.violated > 0) return ofRun;
   // Highest plausible probability p of a violation if n trials had none: (1 - p)^n = 0.05, for 95 % confidence.
   const below = formatPercent(1 - 0.05 ** (1 / trials.count), 2);
@@ -243,7 +253,7 @@ export function undecidedFindings({ runs }: Result): Finding[] {
     const open = run.verdicts.filter((one) => one.verdict === 'undecided' && !known.includes(reasonOf(one)));
     return groupBy(open, reasonOf).map(([reason, verdicts]) => {
       const checks = inWords(verdicts.map(({ check }) => check));
-      const text = `the ${plural(verdicts.length, 'check', 'checks')} ${checks} ${plural(verdicts.length, 'has', 'have')} no result: ${reason}`;
+      const text = `the ${checks} ${plural(verdicts.length, 'check is', 'checks are')} inconclusive: ${reason}`;
       return createFinding(verdicts.some(isExclusion) ? 'warning' : 'note', run, text);
     });
   });

@@ -38,7 +38,7 @@ describe('the median wait around a fault', () => {
 
   it.each<[Partial<FaultRecord>, Cell]>([
     [{ failedShare: during(0.1) }, { text: 'failing', level: 'warning' }],
-    [{ openShare: during(0.1) }, { text: '≥200us', value: 200 }],
+    [{ openShare: during(0.1) }, { text: '≥200us', isLowerBound: true, value: 200 }],
     [
       { failedShare: during(0.099), openShare: during(0.099) },
       { text: '200us', value: 200 },
@@ -48,9 +48,9 @@ describe('the median wait around a fault', () => {
   });
 
   it.each<[string[], ...RunResult[]]>([
-    [['before', 'during'], hit({ medianUs }), hit()],
-    [['before', 'after'], hit({ medianUs: { ...medianUs, during: null } })],
-    [['before', 'during'], hit({ medianUs: { ...medianUs, during: null }, failedShare: during(1) })],
+    [['before fault', 'during fault'], hit({ medianUs }), hit()],
+    [['before fault', 'after fault'], hit({ medianUs: { ...medianUs, during: null } })],
+    [['before fault', 'during fault'], hit({ medianUs: { ...medianUs, during: null }, failedShare: during(1) })],
     [[], hit({ medianUs: { before: 100, during: null, after: null } })],
     [[], hit({ medianUs }), hit({ medianUs }, { medianUs })],
   ])('has the columns %j (case %#)', (titles, ...runs) => {
@@ -66,16 +66,25 @@ describe('the notes about waits', () => {
 
   it.each<[RunChanges, ...string[]]>([
     [{ outages: [] }],
-    [{ outages: [outage] }, 'a: clients stop asking in an outage, so the waits can be too short. Use --rate.'],
+    [
+      { outages: [outage] },
+      'a: blocked clients send no requests during an outage, so the waits may be understated. Use --rate.',
+    ],
     [{ outages: [outage], load: { ...load, targetHz: 100 } }],
     [{ outages: [outage], ...unsent(0) }],
-    [unsent(0, 1), 'In an outage, failures count at the earlier pace of the clients.'],
-    [unsent(1, 1), 'The figures include 1 request that clients would have sent in an outage.'],
+    [
+      unsent(0, 1),
+      'Failures during an outage are counted at the request rate from before it, so that fast errors do not inflate their share.',
+    ],
+    [
+      unsent(1, 1),
+      'The results include 1 request that blocked clients would have sent during an outage (coordinated omission correction).',
+    ],
     [
       { load: { ...load, suggestedClients: 40 } },
-      'a: this load needs more clients, so the waits can include a queue for them. Use -c 40.',
+      'a: there are too few clients for this rate, so the waits can include time spent waiting for an idle client. Use -c 40.',
     ],
-    [failing(1), 'A wait also ends when its request fails, so a short one can be a failure.'],
+    [failing(1), 'The waits include failed requests, so fast failures can make them look short.'],
   ])('are always printed (case %#)', (changes, ...texts) => {
     expect(waitNotes([run('a', changes), run('b')], [rates, column('wait p99', '1ms')])).toEqual(
       texts.map((text) => ({ text, shown: 'always' })),

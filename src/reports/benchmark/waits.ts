@@ -16,8 +16,10 @@ export const notableShare = 0.01;
 
 export const hasManyFailures = (run: RunResult): boolean => (failedShare(run) ?? 0) >= notableShare;
 
-export const atLeast = (cell: Cell): Cell => (cell.value === undefined ? cell : { ...cell, text: `≥${cell.text}` });
-export const inProse = ({ text }: Cell): string => text.replace('≥', 'at least ');
+export const atLeast = (cell: Cell): Cell =>
+  cell.value === undefined ? cell : { ...cell, text: `≥${cell.text}`, isLowerBound: true };
+export const inProse = ({ value, isLowerBound }: Cell): string =>
+  `${isLowerBound ? 'at least ' : ''}${formatUs(value ?? null)}`;
 
 /** Returns the share of failed requests in a phase, if it is so high that the median shows no speed. Otherwise null. */
 export function failuresIn(fault: FaultRecord, phase: Phase): number | null {
@@ -36,7 +38,11 @@ export function medianColumns(runs: readonly RunResult[]): readonly Column[] {
   const faults = runs.map(shownFaults);
   if (faults.some(({ length }) => length > 1)) return [];
   const known = phases
-    .map((phase) => ({ title: phase, group: 'wait p50', cells: faults.map(([fault]) => medianCell(fault, phase)) }))
+    .map((phase) => ({
+      title: `${phase} fault`,
+      group: 'wait p50',
+      cells: faults.map(([fault]) => medianCell(fault, phase)),
+    }))
     .filter(({ cells }) => cells.some(({ value, level }) => (value ?? level) !== undefined));
   return known.length < 2 ? [] : known.slice(0, 2);
 }
@@ -49,8 +55,17 @@ export function lossColumns(runs: readonly RunResult[]): readonly Column[] {
       return { ...numberCell(share, formatPercent), ...((share ?? 0) >= warnsFrom && { level: 'warning' }) };
     });
   const columns: Column[] = [
-    { title: 'still open', head: ['still', 'open'], cells: cellsOf('open', distortingShare) },
-    { title: 'cut short', head: ['cut', 'short'], cells: cellsOf('cutShort', Number.MIN_VALUE) },
+    {
+      title: 'unfinished',
+      meaning: 'unfinished: requests that were still waiting when the run ended.',
+      cells: cellsOf('open', distortingShare),
+    },
+    {
+      title: 'cut short',
+      head: ['cut', 'short'],
+      meaning: 'cut short: jobs that had to stop early because their lease expired.',
+      cells: cellsOf('cutShort', Number.MIN_VALUE),
+    },
   ];
   return columns.filter(({ cells }) => cells.some(({ level }) => level));
 }
@@ -58,9 +73,14 @@ export function lossColumns(runs: readonly RunResult[]): readonly Column[] {
 function unsentTexts(runs: readonly RunResult[]): readonly string[] {
   const count = runs.reduce((sum, { unsent }) => sum + (unsent?.count ?? 0), 0);
   const hasSurplus = runs.some(({ unsent }) => (unsent?.surplus ?? 0) > 0);
-  if (count === 0) return hasSurplus ? ['In an outage, failures count at the earlier pace of the clients.'] : [];
+  if (count === 0)
+    return hasSurplus
+      ? [
+          'Failures during an outage are counted at the request rate from before it, so that fast errors do not inflate their share.',
+        ]
+      : [];
   return [
-    `The figures include ${formatCount(count)} ${plural(count, 'request')} that clients would have sent in an outage.`,
+    `The results include ${formatCount(count)} ${plural(count, 'request')} that blocked clients would have sent during an outage (coordinated omission correction).`,
   ];
 }
 
@@ -69,7 +89,7 @@ function starvedTexts(runs: readonly RunResult[]): readonly string[] {
     if (count === 0 || calls !== undefined) return [];
     const period = repeats.length > 1 ? 'a whole round' : 'the whole measurement';
     return [
-      `${formatCount(count)} warm-up ${plural(count, 'request')} waited through ${period}. Only max includes that`,
+      `${formatCount(count)} warm-up ${plural(count, 'request')} kept waiting for ${period}. Only the max wait includes ${plural(count, 'it', 'them')}`,
     ];
   });
 }
@@ -79,22 +99,22 @@ function fewClientsTexts(runs: readonly RunResult[]): readonly string[] {
   if (few.length === 0) return [];
   const clients = Math.max(...few.map(({ load }) => load.suggestedClients ?? 0));
   return [
-    `${namesOf(few)}: this load needs more clients, so the waits can include a queue for them. Use -c ${clients}.`,
+    `${namesOf(few)}: there are too few clients for this rate, so the waits can include time spent waiting for an idle client. Use -c ${clients}.`,
   ];
 }
 
 /** Returns the notes without which the waits in `columns` would mislead. */
 export function waitNotes(runs: readonly RunResult[], columns: readonly Column[]): readonly Note[] {
-  const hasBounds = columns.some(({ cells }) => cells.some(({ text }) => text.startsWith('≥')));
+  const hasBounds = columns.some(({ cells }) => cells.some(({ isLowerBound }) => isLowerBound));
   const hasWaits = columns.length > 0;
   const texts = [...unsentTexts(runs), ...starvedTexts(runs), ...fewClientsTexts(runs)];
   const omitting = runs.filter(({ load, outages, unsent }) => load.targetHz === null && outages?.length && !unsent);
   if (hasWaits && omitting.length > 0)
     texts.push(
-      `${shortNamesOf(omitting)}: clients stop asking in an outage, so the waits can be too short. Use --rate.`,
+      `${shortNamesOf(omitting)}: blocked clients send no requests during an outage, so the waits may be understated. Use --rate.`,
     );
   if (hasWaits && runs.some(hasManyFailures))
-    texts.push('A wait also ends when its request fails, so a short one can be a failure.');
-  if (hasBounds) texts.push('≥: at least, because some requests had not ended when the run did.');
+    texts.push('The waits include failed requests, so fast failures can make them look short.');
+  if (hasBounds) texts.push('≥: a lower bound, because it includes requests that were unfinished at the end.');
   return noted('always', texts);
 }

@@ -16,24 +16,35 @@ const unheld = { key: 0, ms: 5000, gaps: 1, shortestMs: 5000, longestMs: 5000, w
 const retry = { ...defaultRetry, minMs: 6 };
 
 const kinds: [words: string, applies: RunChanges, nearly: RunChanges][] = [
-  ['CPU was overloaded', using({ runQueueWaitRatio: 0.1 }), using({ runQueueWaitRatio: 0.09, machineBusyRatio: 0.89 })],
-  ['a whole core', using({ limitedBy: 'server' }), {}],
-  ['the bottleneck', using({ limitedBy: 'generator' }), {}],
-  ['event loop', using({ eventLoopDelayUsP99: 20_000 }), using({ eventLoopDelayUsP99: 19_999 })],
+  [
+    'waited for a core 10 % of the time',
+    using({ runQueueWaitRatio: 0.1 }),
+    using({ runQueueWaitRatio: 0.09, machineBusyRatio: 0.89 }),
+  ],
+  ['a whole CPU core', using({ limitedBy: 'server' }), {}],
+  ['generator thread was saturated', using({ limitedBy: 'generator' }), {}],
+  ['event loop lagged by 20.0ms', using({ eventLoopDelayUsP99: 20_000 }), using({ eventLoopDelayUsP99: 19_999 })],
   ['warm-up', { warmup: { longestMs: 1, count: 1, unsteady: 1 } }, { warmup: { longestMs: 1, count: 1, unsteady: 0 } }],
-  ['later than planned', late(101), late(100)],
+  ['started 101us behind schedule', late(101), late(100)],
   ['at the end', { ...quorum, unreachable: ['master 1'] }, { ...quorum, unreachable: ['master 1'], faults: [fault()] }],
-  ['calls of the lock failed', { errors: { HUNG: 1 } }, { errors: { HUNG: 0 } }],
-  ['no answer', { nodeFailures: [{ node: 0, code: 'TIMEOUT', count: 1 }] }, {}],
-  ['refused commands', { nodeFailures: [{ node: 0, code: 'ERR', count: 1 }] }, {}],
-  ['were dropped', { backlog: { peak: 9, dropped: 1 } }, { backlog: { peak: 9, dropped: 0 } }],
+  ['1 lock operation failed (HUNG)', { errors: { HUNG: 1 } }, { errors: { HUNG: 0 } }],
+  ['1 command got no reply (TIMEOUT)', { nodeFailures: [{ node: 0, code: 'TIMEOUT', count: 1 }] }, {}],
+  ['2 acquires got no reply', { unknown: 2 }, { unknown: 0 }],
+  ['3 acquires failed', { refused: { busy: 0, tooLate: 0, unreachable: 3 } }, {}],
+  ['rejected 1 command (ERR)', { nodeFailures: [{ node: 0, code: 'ERR', count: 1 }] }, {}],
+  ['dropped 1 release', { backlog: { peak: 9, dropped: 1 } }, { backlog: { peak: 9, dropped: 0 } }],
   ['no job was running', { unheld }, { unheld, faults: [fault()] }],
   [
-    'never got the lock',
+    '1 of 16 clients never acquired the lock',
     { fairness: { jain: 0.9, starved: 1 } },
     { fairness: { jain: 0.9, starved: 1 }, load, grants: 20 },
   ],
-  ['far more often', { fairness: { jain: 0.79, starved: 0 } }, { fairness: { jain: 0.8, starved: 0 } }],
+  [
+    '75 % of acquires went to the previous holder',
+    { handoffHz: 25, throughputHz: 100 },
+    { handoffHz: 50, throughputHz: 100 },
+  ],
+  ['fairness index is 0.79', { fairness: { jain: 0.79, starved: 0 } }, { fairness: { jain: 0.8, starved: 0 } }],
   ['--retry had no effect', { retry, attempts: 900, tries: 900 }, { retry, attempts: 900, tries: 901 }],
   ['Use --zones', { ...etcd, latencyMs: [5] }, { ...quorum, latencyMs: [5] }],
 ];
@@ -43,13 +54,23 @@ it.each(kinds)('one warning with "%s" names the locks that it applies to', (word
   expect(found).toMatchObject([{ labels: ['a', 'c'], text: expect.stringContaining(words) }]);
 });
 
-it('the short report drops no warning, and has one line for each kind', () => {
+it('the short report drops no warning, and has each kind once', () => {
   const runs = kinds.map(([, changes], at) => run(`l${at}`, changes));
   const warnings = ['l0: 3 jobs were slow', 'l1: 4 jobs were slow'];
   const text = table.render(runPage(result(runs, { warnings })), { columns: 80, colour: false, brief: true });
-  const lines = /^warning[^]*?(?=\n\n)/m.exec(text)?.[0].split('\n');
+  const lines = text.match(/^warning.*/gm);
   expect(lines).toHaveLength(kinds.length + 1);
   expect(lines).toContain('warning (l0, l1): 3 jobs were slow (and 1 similar)');
+});
+
+it('a warning about several locks has the range of their numbers, and the number of each as evidence', () => {
+  const runs = [3, 5].map((starved) => run(`l${starved}`, { fairness: { jain: 0.9, starved } }));
+  expect(warningsOf(result(runs))).toMatchObject([
+    {
+      text: expect.stringMatching(/^3 to 5 of 16 clients/),
+      evidence: [expect.stringMatching(/^l3: 3 of 16/), expect.stringMatching(/^l5: 5 of 16/)],
+    },
+  ]);
 });
 
 it('a ratio is told only with an interval above 1.05, and never at a given rate or with a fault', () => {
@@ -68,8 +89,8 @@ it('a ratio is told only with an interval above 1.05, and never at a given rate 
       ),
     );
   expect(told({}).slice(0, 2)).toEqual([
-    'By throughput, a is 1.5 to 3.0 times as fast as b; a and c do not differ clearly.',
-    expect.stringContaining('For the top speed'),
+    'Throughput: a is 1.5 to 3.0 times as fast as b; a and c do not differ significantly.',
+    expect.stringContaining('For the maximum throughput'),
   ]);
   expect([told({ load }), told({ faults: [fault()] })]).toEqual([[], []]);
 });

@@ -1,17 +1,25 @@
-/** The warnings of a run. Each kind has one short text for all locks, and the figures of each lock are its evidence. */
-import { formatCount, formatNumber, formatPercent, formatUs } from '../../base/units.js';
+/** The warnings of a run. A warning that applies to several locks appears once, with the range of their numbers. */
+import { formatMs, formatNumber, formatPercent, formatUs } from '../../base/units.js';
 import { defaultRetry, type Result, type RunResult } from '../../contract/index.js';
+import { assess } from '../../measure/metrics/assessment.js';
 import { serversWaitForEachOther } from '../../measure/metrics/free-lock.js';
 import { hasLostTooManyServers, rateReached } from '../../measure/metrics/run-validity.js';
+import { invalidityWarnings } from '../../measure/metrics/invalidity-warnings.js';
 import { isUnanswered } from '../../measure/record/counters.js';
 import { sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
-import { groupBy, inWords } from '../shared/text.js';
+import { groupBy, inWords, plural, rangeText } from '../shared/text.js';
 import { createFinding, isRamp, runsWithoutLock, timesText, windowMs } from './contestant.js';
-import { assess } from '../../measure/metrics/assessment.js';
 
-/** By the text of the warning: returns its evidence, true if there is none, or a falsy value if it does not apply. */
-type Kinds = Readonly<Record<string, (run: RunResult) => string | boolean>>;
+/** Formats one value of all affected runs, such as "3" or "3 to 5". */
+type Range = (of: (run: RunResult) => number | null | undefined, format?: (value: number | null) => string) => string;
+
+interface Warning {
+  applies(run: RunResult): boolean;
+  text(range: Range, runs: readonly RunResult[]): string;
+  /** Returns more facts about one run, for the full report. */
+  details?(run: RunResult): readonly string[];
+}
 
 const limits = {
   runQueueWait: 0.1,
@@ -20,7 +28,7 @@ const limits = {
   /** Share of the median response time that late starts may cause. */
   sendDelay: 0.25,
   jain: 0.8,
-  /** Share of the grants that must go to another client than the last holder. */
+  /** Share of the acquires that must go to another client than the last holder. */
   handoffs: 0.5,
   /** Share of the time in which no job may be running while clients wait. */
   unheld: 0.1,
@@ -28,72 +36,146 @@ const limits = {
   conflicts: 20,
 };
 
-const ofAnyRun: Kinds = {
-  'the CPU was overloaded': ({ resources: { limitedBy, runQueueWaitRatio, machineBusyRatio } }) =>
-    (limitedBy === 'machine' ||
+const percent = (ratio: number | null): string => formatPercent(ratio, 2);
+const total = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count, 0);
+const distinct = (names: readonly string[]): string[] => [...new Set(names)];
+const errorsOf = ({ errors }: RunResult) => Object.entries(errors).filter(([, count]) => count > 0);
+const refusalsOf = ({ nodeFailures }: RunResult) => nodeFailures.filter((one) => !isUnanswered(one));
+const missingRepliesOf = ({ nodeFailures }: RunResult) => nodeFailures.filter(isUnanswered);
+const codesOf = (failures: RunResult['nodeFailures']): string => distinct(failures.map(({ code }) => code)).join(', ');
+
+/** Formats a count of all affected runs with its noun, such as "1 command" or "3 to 5 commands". */
+function counted(runs: readonly RunResult[], of: (run: RunResult) => number, noun: string): string {
+  const counts = runs.map(of);
+  return `${rangeText(counts)} ${plural(Math.max(...counts), noun)}`;
+}
+
+const ofAnyRun: readonly Warning[] = [
+  {
+    applies: ({ resources: { limitedBy, runQueueWaitRatio, machineBusyRatio } }) =>
+      limitedBy === 'machine' ||
       (runQueueWaitRatio ?? 0) >= limits.runQueueWait ||
-      (machineBusyRatio ?? 0) >= limits.machineBusy) &&
-    `the cores were ${formatPercent(machineBusyRatio, 2)} busy, this run included. A process waited for one ${formatPercent(runQueueWaitRatio, 2)} of the time`,
-  'a server used a whole core': ({ resources }) => resources.limitedBy === 'server',
-  'an event loop was late, so waits can be too long': ({ resources: { eventLoopDelayUsP99: us } }) =>
-    (us ?? 0) >= limits.eventLoopDelayUs && `p99 ${formatUs(us)}`,
-  'the warm-up was too short. Use more --duration or --warmup': ({ warmup, grants }) =>
-    grants > 0 && (warmup?.unsteady ?? 0) > 0,
-  'many requests began later than planned': lateStarts,
-  'a server did not answer at the end': (run) =>
-    run.faults.length === 0 && !hasLostTooManyServers(run) && inWords(run.unreachable),
-};
+      (machineBusyRatio ?? 0) >= limits.machineBusy,
+    text: cpuText,
+  },
+  {
+    applies: ({ resources }) => resources.limitedBy === 'server',
+    text: () => 'a server used a whole CPU core, so it may be the bottleneck',
+  },
+  {
+    applies: ({ resources }) => (resources.eventLoopDelayUsP99 ?? 0) >= limits.eventLoopDelayUs,
+    text: (range) =>
+      `the clients' event loop lagged by ${range((run) => run.resources.eventLoopDelayUsP99, formatUs)} (p99), which can inflate the waits`,
+  },
+  {
+    applies: ({ warmup, grants }) => grants > 0 && (warmup?.unsteady ?? 0) > 0,
+    text: (range) =>
+      `throughput was still changing after ${range((run) => run.warmup?.longestMs, formatMs)} of warm-up. Increase --duration or --warmup`,
+  },
+  {
+    applies: hasLateStarts,
+    text: (range) =>
+      `requests started ${range((run) => run.latencyUs.sendDelay.p50, formatUs)} behind schedule (p50), because all clients were busy or a timer fired late`,
+  },
+  {
+    applies: (run) => run.faults.length === 0 && !hasLostTooManyServers(run) && run.unreachable.length > 0,
+    text: (_, runs) =>
+      `${inWords(distinct(runs.flatMap((run) => run.unreachable)))} did not reply at the end of the run`,
+  },
+];
 
-const ofLocks: Kinds = {
-  'a worker thread was the bottleneck': ({ resources }) => resources.limitedBy === 'generator',
-  'some calls of the lock failed': ({ errors }) =>
-    Object.entries(errors)
-      .flatMap(([code, count]) => (count > 0 ? `${code} ${timesText(count)}` : []))
-      .join(', '),
-  'some commands got no answer': unanswered,
-  'a server refused commands': ({ nodeFailures }) =>
-    nodeFailures
-      .filter((one) => !isUnanswered(one))
-      .map(sentence)
-      .join('; '),
-  'releases were dropped, so locks stayed until their TTL': ({ backlog: { dropped, peak } }) =>
-    dropped > 0 && `${formatCount(dropped)}, because up to ${formatCount(peak)} others were unfinished`,
-  'no job was running although clients were waiting': unheldTime,
-  'some clients never got the lock': (run) =>
-    showsFairness(run) && (run.fairness.starved ?? 0) > 0 && `${run.fairness.starved} of ${run.contenders}`,
-  'some clients got the lock far more often': (run) => showsFairness(run) && unfairness(run),
-  '--retry had no effect, because the lock waits by itself': ignoresRetry,
-  '--latency does not delay links between servers. Use --zones': (run) =>
-    run.latencyMs.some(Boolean) && serversWaitForEachOther(run),
-};
+const ofLocks: readonly Warning[] = [
+  {
+    applies: ({ resources }) => resources.limitedBy === 'generator',
+    text: () => 'a load generator thread was saturated, so the servers may be able to handle more',
+  },
+  {
+    applies: (run) => errorsOf(run).length > 0,
+    text: (_, runs) =>
+      `${counted(runs, (run) => total(Object.values(run.errors)), 'lock operation')} failed (${distinct(runs.flatMap(errorsOf).map(([code]) => code)).join(', ')})`,
+    details: (run) => errorsOf(run).map(([code, count]) => `${code} ${timesText(count)}`),
+  },
+  {
+    applies: (run) => missingRepliesOf(run).length > 0,
+    text: (_, runs) =>
+      `${counted(runs, (run) => total(missingRepliesOf(run).map(({ count }) => count)), 'command')} got no reply (${codesOf(runs.flatMap(missingRepliesOf))})`,
+    details: (run) =>
+      missingRepliesOf(run).map(({ node, code, count }) => `server ${node + 1}: ${code} ${timesText(count)}`),
+  },
+  {
+    applies: ({ unknown }) => Boolean(unknown),
+    text: (_, runs) =>
+      `${counted(runs, (run) => run.unknown ?? 0, 'acquire')} got no reply, and may have set the key anyway`,
+  },
+  {
+    applies: ({ refused }) => Boolean(refused.unreachable),
+    text: (_, runs) =>
+      `${counted(runs, (run) => run.refused.unreachable ?? 0, 'acquire')} failed, because too few servers replied`,
+  },
+  {
+    applies: (run) => refusalsOf(run).length > 0,
+    text: (_, runs) =>
+      `the servers rejected ${counted(runs, (run) => total(refusalsOf(run).map(({ count }) => count)), 'command')} (${codesOf(runs.flatMap(refusalsOf))})`,
+    details: (run) => refusalsOf(run).map(sentence),
+  },
+  {
+    applies: ({ backlog }) => backlog.dropped > 0,
+    text: (range, runs) =>
+      `the client dropped ${counted(runs, (run) => run.backlog.dropped, 'release')}, because ${range((run) => run.backlog.peak)} others were still pending. Those keys stayed until their TTL expired`,
+  },
+  {
+    applies: (run) => unheldShare(run) >= limits.unheld,
+    text: (range) => `for ${range(unheldShare, percent)} of the run, no job was running although clients were waiting`,
+    details: ({ unheld }) => (unheld === null ? [] : [`key ${unheld.key}, with up to ${unheld.waiting} waiting`]),
+  },
+  {
+    applies: (run) => showsFairness(run) && (run.fairness.starved ?? 0) > 0,
+    text: (range) =>
+      `${range((run) => run.fairness.starved)} of ${range((run) => run.contenders)} clients never acquired the lock`,
+  },
+  {
+    applies: (run) => showsFairness(run) && hasUnequalShares(run),
+    text: (range) =>
+      `the lock was shared unevenly: Jain's fairness index is ${range(
+        (run) => run.fairness.jain,
+        (jain) => formatNumber(jain, 2),
+      )}, where 1 means equal shares`,
+  },
+  {
+    applies: (run) =>
+      showsFairness(run) && !hasUnequalShares(run) && run.keys < run.contenders && handoffShare(run) < limits.handoffs,
+    text: (range) => `${range((run) => 1 - handoffShare(run), percent)} of acquires went to the previous holder again`,
+  },
+  { applies: ignoresRetry, text: () => '--retry had no effect, because the lock has its own way of waiting' },
+  {
+    applies: (run) => run.latencyMs.some(Boolean) && serversWaitForEachOther(run),
+    text: () => '--latency does not delay the traffic between servers. Use --zones for that',
+  },
+];
 
-function lateStarts(run: RunResult): string | false {
+function cpuText(range: Range, runs: readonly RunResult[]): string {
+  const facts: string[] = [];
+  if (runs.some(({ resources }) => resources.machineBusyRatio !== null))
+    facts.push(`the cores were ${range((run) => run.resources.machineBusyRatio, percent)} busy`);
+  if (runs.some(({ resources }) => (resources.runQueueWaitRatio ?? 0) >= limits.runQueueWait))
+    facts.push(`a process waited for a core ${range((run) => run.resources.runQueueWaitRatio, percent)} of the time`);
+  return `CPU contention on this machine can inflate the times${facts.length === 0 ? '' : `: ${facts.join(', and ')}`}`;
+}
+
+function hasLateStarts(run: RunResult): boolean {
   const { sendDelay, response } = run.latencyUs;
   // In an overload or a ramp, requests are expected to start late.
   if (run.load.targetHz === null || !rateReached(run) || isRamp(run)) return false;
-  const isLate = (sendDelay.p50 ?? 0) > limits.sendDelay * (response.p50 ?? Infinity);
-  return isLate && `sendDelay.p50 is ${formatUs(sendDelay.p50)}, because all clients were busy or a timer was late`;
+  return (sendDelay.p50 ?? 0) > limits.sendDelay * (response.p50 ?? Infinity);
 }
 
-function unanswered({ nodeFailures, unknown, refused }: RunResult): string {
-  const texts = nodeFailures
-    .filter(isUnanswered)
-    .map(({ node, code, count }) => `server ${node + 1}: ${code} ${timesText(count)}`);
-  if (unknown) texts.push(`unknown whether the lock was granted: ${timesText(unknown)}`);
-  if (refused.unreachable) texts.push(`too few servers answered: ${timesText(refused.unreachable)}`);
-  return texts.join('; ');
-}
-
-function unheldTime(run: RunResult): string | false {
+/** Returns the share of the run in which clients waited and no job was running, unless a fault explains that. */
+function unheldShare(run: RunResult): number {
   const { unheld, faults, orphans, course } = run;
   const isExplained =
     faults.length > 0 || orphans.count > 0 || course?.outages.some(({ silentServers }) => silentServers.length > 0);
-  if (unheld === null || isExplained || runsWithoutLock(run)) return false;
-  const share = Math.min(1, unheld.ms / windowMs(run));
-  return (
-    share >= limits.unheld &&
-    `key ${unheld.key}, for ${formatPercent(share)} of the time, with up to ${unheld.waiting} waiting`
-  );
+  if (unheld === null || isExplained || runsWithoutLock(run)) return 0;
+  return Math.min(1, unheld.ms / windowMs(run));
 }
 
 /** At a given rate, a client can be without a lock only because there were too few requests for all. */
@@ -102,13 +184,8 @@ function showsFairness(run: RunResult): boolean {
   return !runsWithoutLock(run) && contenders > 1 && grants >= (load.targetHz === null ? 1 : 5 * contenders);
 }
 
-function unfairness({ fairness: { jain }, contenders, keys, handoffHz, throughputHz }: RunResult): string | false {
-  if (jain !== null && jain < limits.jain) return `jain is ${formatNumber(jain)}, and 1 means equal shares`;
-  const share = (handoffHz ?? NaN) / (throughputHz ?? NaN);
-  return (
-    keys < contenders && share < limits.handoffs && `the last holder got ${formatPercent(1 - share)} of the grants`
-  );
-}
+const hasUnequalShares = ({ fairness: { jain } }: RunResult): boolean => jain !== null && jain < limits.jain;
+const handoffShare = ({ handoffHz, throughputHz }: RunResult): number => (handoffHz ?? NaN) / (throughputHz ?? NaN);
 
 function ignoresRetry(run: RunResult): boolean {
   const { retry, options, attempts, tries, contenders, keys, throughputHz, holdMs, latencyUs } = run;
@@ -119,19 +196,34 @@ function ignoresRetry(run: RunResult): boolean {
   return options['profile'] === 'default' || (retry.limit !== 0 && tries <= attempts && conflicts >= limits.conflicts);
 }
 
-function findingsOf(kinds: Kinds, runs: readonly RunResult[]): Finding[] {
-  return Object.entries(kinds).flatMap(([text, of]) => {
-    const found = runs.filter(of);
-    const evidence = found.flatMap((run) => (of(run) === true ? [] : `${run.strategy}: ${of(run)}`));
-    return found.length === 0 ? [] : createFinding('warning', found, text, evidence);
+function textOf(warning: Warning, runs: readonly RunResult[]): string {
+  return warning.text((of, format) => rangeText(runs.map(of), format), runs);
+}
+
+function findingsOf(warnings: readonly Warning[], runs: readonly RunResult[]): Finding[] {
+  return warnings.flatMap((warning) => {
+    const found = runs.filter(warning.applies);
+    if (found.length === 0) return [];
+    const text = textOf(warning, found);
+    const evidence = found.flatMap((run) => {
+      const own = warning.details?.(run).join('; ') ?? textOf(warning, [run]);
+      return own === text ? [] : `${run.strategy}: ${own}`;
+    });
+    return createFinding('warning', found, text, evidence);
   });
 }
 
-/** Returns the warnings that the run has stored as texts. Texts that differ only in their numbers are one kind. */
-function storedWarnings({ runs, warnings }: Result): Finding[] {
-  const told = runs.flatMap((run) => assess(run).whyInvalid.map(sentence));
+/** Returns the warnings that a result has stored, without those that only repeat why a run is invalid. */
+export function storedWarningTexts({ runs, warnings }: Result): readonly string[] {
+  const repeated = runs.filter((run) => assess(run).whyInvalid.length > 0).flatMap(invalidityWarnings);
+  return warnings.filter((text) => !repeated.some((one) => text.endsWith(one)));
+}
+
+/** Groups the stored warnings and incidents. Texts that differ only in their numbers are one warning. */
+function storedWarnings(result: Result): Finding[] {
+  const { runs } = result;
   const all = runs.flatMap((run) => run.incidents.map((text) => ({ of: [run], text })));
-  for (const text of warnings.filter((one) => !told.some((reason) => one.includes(reason)))) {
+  for (const text of storedWarningTexts(result)) {
     const run = runs.find(({ strategy }) => text.startsWith(`${strategy}: `));
     all.push(run === undefined ? { of: [...runs], text } : { of: [run], text: text.slice(run.strategy.length + 2) });
   }

@@ -42,11 +42,13 @@ it('tells the outages first, names their timer, and does not clear a failover', 
     inZones('sentinel', { ms: 2500, untilMs: 3500 }, sentinel),
     inZones('redlock', { ms: 60, untilMs: 1060 }),
   ];
-  expect(answerOf(result(runs))[0]).toBe('single did not recover in this run.');
+  expect(answerOf(result(runs))[0]).toBe(
+    'single did not recover: no client acquired the lock in the last 9.00s of the run.',
+  );
   for (const part of [
     'as down after 1400ms here',
     'default is 30s',
-    'can grant a lock twice',
+    'can leave two holders',
     '0 of 31,204',
     'waitTimeout=140ms',
   ])
@@ -70,7 +72,7 @@ it.each([
   const servers = Array.from({ length }, (_, at) => `master ${at + 1}`);
   const faults = [lost({ ms: 9000, untilMs: null }, { servers })];
   const redlock = run('redlock', { faults, topology: { kind: 'quorum', nodes: 5, replicas: 0 } });
-  expect(text([redlock]).includes('the others are no majority')).toBe(isReason);
+  expect(text([redlock]).includes('the rest had no quorum')).toBe(isReason);
 });
 
 it('names the node timeout of a Redis Cluster', () => {
@@ -81,7 +83,7 @@ it('names the node timeout of a Redis Cluster', () => {
 
 it('says that --latency leaves the servers next to each other', () => {
   const etcd = run('etcd', { latencyMs: [2, 35], topology: { kind: 'cluster', nodes: 3, replicas: 0 } });
-  expect(text([etcd, run('single', { latencyMs: [2, 35] })])).toContain('--latency does not delay links');
+  expect(text([etcd, run('single', { latencyMs: [2, 35] })])).toContain('--latency does not delay the traffic');
 });
 
 it('draws no latency where no request succeeded, and none above the maximum', () => {

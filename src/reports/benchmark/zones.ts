@@ -24,7 +24,7 @@ export function throughputBeforeFault(run: RunResult): number | null {
 export function afterFaultCell({ zones }: RunResult): Cell {
   const { freeLockUs: us = null, leader = null } = zones?.afterFault ?? {};
   const zone = zones?.servers.findIndex((names) => names.includes(leader ?? '')) ?? -1;
-  return { ...numberCell(us, formatUs), ...(us !== null && zone >= 0 && { remark: `led from zone ${zone + 1}` }) };
+  return { ...numberCell(us, formatUs), ...(us !== null && zone >= 0 && { remark: `leader in zone ${zone + 1}` }) };
 }
 
 export function zoneSettingTexts(runs: readonly RunResult[]): readonly string[] {
@@ -32,11 +32,13 @@ export function zoneSettingTexts(runs: readonly RunResult[]): readonly string[] 
     const texts = Object.entries(zones!.raisedMs).map(([option, ms]) => `${option}=${formatSettingMs(ms)}`);
     return texts.length === 0 ? [] : `${strategy}: ${texts.join(', ')}`;
   });
-  const ttl = `--ttl of ${formatSettingMs(runs[0].ttlMs)}`;
+  const ttl = `TTL of ${formatSettingMs(runs[0].ttlMs)}`;
   const hasOutage = runs.some((run) => longestOutage(run, shownFaults(run))?.untilMs);
   return [
-    ...(hasOutage ? [`A lock whose release was lost can add its ${ttl} to an outage.`] : []),
-    ...(raised.length === 0 ? [] : [`Timeouts that are raised to fit the distances: ${raised.join('; ')}.`]),
+    ...(hasOutage ? [`If a release is lost, the key stays for its ${ttl}, which can lengthen the outage.`] : []),
+    ...(raised.length === 0
+      ? []
+      : [`lockbench increased these timeouts to fit the round trips between zones: ${raised.join('; ')}.`]),
   ];
 }
 
@@ -71,7 +73,7 @@ export function zoneMapOf(runs: readonly RunResult[]): ZoneMap {
                   ? 'no outage'
                   : outage.untilMs === null
                     ? 'no recovery'
-                    : `no lock for ${formatMs(outage.ms)}`,
+                    : `outage of ${formatMs(outage.ms)}`,
             },
       };
     }),

@@ -162,7 +162,7 @@ describe('the debate', { timeout: 300_000 }, () => {
       const more = isSimulated ? ['--stories', paid === paidTwice ? '60' : '14'] : ['--duration', '4s'];
       const { code, out, err } = await benchUntilHit([...command.split(' '), ...more]);
       expect(code, err).toBe(paid === paidTwice ? exitCodes.violation : exitCodes.ok);
-      if (!isSimulated) expect(out).toMatch(paid === paidTwice ? /charged twice/ : /the storage refused a late/);
+      if (!isSimulated) expect(out).toMatch(paid === paidTwice ? /charged twice/ : /the storage rejected a stale/);
     },
   );
 });

@@ -15,48 +15,45 @@ const clientLimit = 200;
  */
 export function sharesChart(shares: readonly ClientShares[], labels: readonly string[]): Markup {
   const hasWaits = shares.some(({ waitUsOf }) => waitUsOf.length > 0);
-  return forBothLayouts(
-    `Number of locks that each client acquired${hasWaits ? ', and its waiting time' : ''}`,
-    (layout) => {
-      const isWide = layout.name === 'wide';
-      const rowHeight = isWide ? 72 : 88;
-      const start = isWide ? 220 : 4;
-      const gap = isWide ? 40 : 20;
-      const width = hasWaits ? (layout.right - start - gap) / 2 : layout.right - start;
-      return {
-        height: shares.length * rowHeight,
-        content: shares.map(({ label, grantsOf, waitUsOf }, row) => {
-          const order = grantsOf.map((_, client) => client).sort((a, b) => grantsOf[b] - grantsOf[a]);
-          const count = Math.min(clientLimit, order.length);
-          const shown = Array.from({ length: count }, (_, at) =>
-            order.length === 1 ? order[0] : order[Math.round((at * (order.length - 1)) / (count - 1))],
-          );
-          const top = row * rowHeight;
-          const floor = top + rowHeight - 8;
-          const colour = colourOf(labels.indexOf(label));
-          const locks = shown.map((client) => grantsOf[client]);
-          const waits = shown.map((client) => waitUsOf[client] ?? 0);
-          return html`<text class="name" x="4" y="${isWide ? floor - 14 : top + 14}"
-              >${shortened(label, isWide ? 25 : 44)}</text
-            >${drawBars(locks, start, width, floor, colour, `${rangeOf(grantsOf, formatCount)} ${plural(grantsOf[order[0]], 'lock')} each`)}${
-              hasWaits
-                ? drawBars(
-                    waits,
-                    start + width + gap,
-                    width,
-                    floor,
-                    colour,
-                    `average wait ${rangeOf(
-                      waitUsOf.filter((us) => us !== null),
-                      formatUs,
-                    )}`,
-                  )
-                : nothing
-            }`;
-        }),
-      };
-    },
-  );
+  return forBothLayouts(`Acquires per client${hasWaits ? ', and its mean wait' : ''}`, (layout) => {
+    const isWide = layout.name === 'wide';
+    const rowHeight = isWide ? 72 : 88;
+    const start = isWide ? 220 : 4;
+    const gap = isWide ? 40 : 20;
+    const width = hasWaits ? (layout.right - start - gap) / 2 : layout.right - start;
+    return {
+      height: shares.length * rowHeight,
+      content: shares.map(({ label, grantsOf, waitUsOf }, row) => {
+        const order = grantsOf.map((_, client) => client).sort((a, b) => grantsOf[b] - grantsOf[a]);
+        const count = Math.min(clientLimit, order.length);
+        const shown = Array.from({ length: count }, (_, at) =>
+          order.length === 1 ? order[0] : order[Math.round((at * (order.length - 1)) / (count - 1))],
+        );
+        const top = row * rowHeight;
+        const floor = top + rowHeight - 8;
+        const colour = colourOf(labels.indexOf(label));
+        const locks = shown.map((client) => grantsOf[client]);
+        const waits = shown.map((client) => waitUsOf[client] ?? 0);
+        return html`<text class="name" x="4" y="${isWide ? floor - 14 : top + 14}"
+            >${shortened(label, isWide ? 25 : 44)}</text
+          >${drawBars(locks, start, width, floor, colour, `${rangeOf(grantsOf, formatCount)} ${plural(grantsOf[order[0]], 'acquire')} each`)}${
+            hasWaits
+              ? drawBars(
+                  waits,
+                  start + width + gap,
+                  width,
+                  floor,
+                  colour,
+                  `mean wait ${rangeOf(
+                    waitUsOf.filter((us) => us !== null),
+                    formatUs,
+                  )}`,
+                )
+              : nothing
+          }`;
+      }),
+    };
+  });
 }
 
 function rangeOf(values: readonly number[], format: (value: number) => string): string {

@@ -61,7 +61,7 @@ export function percentileChart(
   const meaning =
     example === undefined
       ? ''
-      : ` At ${100 - 100 / example} %, one of ${example} requests took longer than the curve shows.`;
+      : ` At ${100 - 100 / example} %, 1 in ${example} requests took longer than the curve shows.`;
   const chart = forBothLayouts('Latency by percentile', (layout) => {
     const percentiles = [
       ...(layout.name === 'wide' && mostNines < 2.5 ? [0] : []),

@@ -53,7 +53,7 @@ const stepsMs = [
 
 export function timelineChart(contestant: Contestant, colour: string): Markup {
   return forBothLayouts(
-    `${contestant.hasCalls === true ? 'Calls' : 'Locks'} per second and latency of ${contestant.label} over time`,
+    `${contestant.hasCalls === true ? 'Calls' : 'Acquires'} per second and latency of ${contestant.label} over time`,
     (layout) => drawTimeline(contestant, colour, layout),
   );
 }
@@ -74,7 +74,7 @@ function bandsOf({ faults, outages = [], windowMs, hasCalls }: Contestant): read
           ],
     ),
     ...outages.map((outage): Band => {
-      const text = `no ${outage.silentServers.length > 0 ? 'reply' : hasCalls === true ? 'call' : 'lock'} for ${formatMs(outage.untilMs - outage.fromMs)}`;
+      const text = `no ${outage.silentServers.length > 0 ? 'reply' : hasCalls === true ? 'call' : 'acquire'} for ${formatMs(outage.untilMs - outage.fromMs)}`;
       return { ...outage, look: 'both', text: longest.includes(outage) ? text : null };
     }),
   ];
@@ -89,7 +89,7 @@ function drawTimeline(
   const { left, right, width } = layout;
   const x = (ms: number): number => left + (Math.min(Math.max(0, ms), windowMs) / windowMs) * (right - left);
   const [rate, wait] =
-    contestant.hasCalls === true ? ['calls per second', 'time of a call'] : ['locks per second', 'waiting time'];
+    contestant.hasCalls === true ? ['calls per second', 'call duration'] : ['acquires per second', 'wait'];
   const panels = [ratePanel(series, rate), ...waitPanel(series, wait), ...errorPanel(series)];
   const bands = bandsOf(contestant);
   const violations = series.flatMap(({ violationMs }) => violationMs ?? []);

@@ -107,7 +107,7 @@ const [plotHeight, rowHeight] = [54, 92];
 
 export function aroundFaultChart({ designs }: ZoneMap, labels: readonly string[]): Markup {
   const struck = designs.flatMap(({ label, course }) => (course?.series.length ? { label, ...course } : []));
-  return forBothLayouts('Locks per second of each design around the fault', (layout) =>
+  return forBothLayouts('Acquires per second of each lock around the fault', (layout) =>
     drawCourses(struck, labels, layout),
   );
 }

@@ -40,8 +40,8 @@ const levers: Readonly<Record<Lever, LeverTexts>> = {
   },
   bank: {
     title: 'The bank',
-    options: { all: 'accepts every charge', tokens: 'refuses lower numbers' },
-    missing: 'a replica could forget them',
+    options: { all: 'accepts every charge', tokens: 'rejects older fencing tokens' },
+    missing: 'a replica could lose the token counter',
   },
 };
 
@@ -61,7 +61,7 @@ const rounds: readonly Round[] = [
     state: {},
   },
   {
-    task: 'Now save the customer. Each lock can come with a number that is higher than the last one, and the bank can remember the highest number that it has seen.',
+    task: 'Now save the customer. Each acquire can return a fencing token, a number that is higher than the last one. The bank can remember the highest token that it has seen.',
     lever: 'bank',
     options: ['all', 'tokens'],
     state: { worker: 'before-charge' },
@@ -143,7 +143,7 @@ function drawTask(): void {
   const focused = (document.activeElement as HTMLInputElement | null)?.name;
   find('#task').textContent =
     current?.task ??
-    'Now combine what you like. Every lock fails somewhere. The bank can save the customer, as long as nobody forgets the numbers.';
+    'Now combine what you like. Every lock fails somewhere. The bank can save the customer, as long as the token counter is never lost.';
   find('#levers').replaceChildren(
     ...(current === undefined
       ? (Object.keys(levers) as Lever[]).map((lever) => leverOf(lever, Object.keys(levers[lever].options)))

@@ -51,20 +51,21 @@ function draw(diagram: Diagram, caption: string | null): string[] {
   ];
 }
 
-/** Returns a short text for one event, such as `w0.1 gets the lock`. `w0.1` is client 1 of worker 0. */
+/** Returns a short text for one event, such as `w0.1 acquires the lock`. `w0.1` is client 1 of worker 0. */
 export function momentText({ contenders, holders }: Diagram, { event, contender, atMs, text }: Moment): string {
   if (event === 'fault') return `FAULT ${text}`;
   if (event === 'healed') return `fault ${text} ends`;
   const name = contenders[contender!];
-  if (event === 'step') return `${name} ${text}`;
+  // Results store a stall as the step "is paused".
+  if (event === 'step') return `${name} ${text.replace(/\bis paused$/, 'stalls')}`;
   const holder = holders.find((one) => one.contender === contender && one.fromMs <= atMs && one.untilMs >= atMs);
   const validUntilMs = holder?.validUntilMs ?? null;
   if (event === 'lease-end')
-    return holder!.untilMs > atMs ? `${name}'s lease ends, but ${name} continues to work` : `${name}'s lease ends`;
+    return holder!.untilMs > atMs ? `${name}'s lease expires, but ${name} keeps working` : `${name}'s lease expires`;
   if (event === 'enter')
     return `${name} acquires the lock ${text === '' ? '' : `with ${text} `}${validUntilMs === null ? 'without expiry' : `until ${formatMoment(validUntilMs)}`}`;
   const isLate = validUntilMs !== null && validUntilMs < atMs;
-  return isLate ? `${name} finishes ${formatExactMs(atMs - validUntilMs)} after its lease ended` : `${name} finishes`;
+  return isLate ? `${name} finishes ${formatExactMs(atMs - validUntilMs)} after its lease expired` : `${name} finishes`;
 }
 
 /**

@@ -42,13 +42,13 @@ export function evidenceItemsOf({ verdict, evidence }: Verdict): readonly Eviden
 
 export function reasonOf({ evidence }: Pick<Verdict, 'evidence'>): string {
   const [reason = 'no reason was recorded', ...seen] = evidence.map(sentence);
-  return seen.length === 0 ? reason : `${reason}. The check found: ${seen.join('; ')}`;
+  return seen.length === 0 ? reason : `${reason}. The check saw: ${seen.join('; ')}`;
 }
 
 export function sentence(evidence: Evidence | NodeFailure): string {
   if (!('kind' in evidence)) {
     const { node, count, code, message = code } = evidence;
-    return `server ${node + 1} refused ${formatCount(count)} ${plural(count, 'command')}: ${message}`;
+    return `server ${node + 1} rejected ${formatCount(count)} ${plural(count, 'command')}: ${message}`;
   }
   switch (evidence.kind) {
     case 'lock-finding':
@@ -77,22 +77,22 @@ export function sentence(evidence: Evidence | NodeFailure): string {
 function overlapText({ atMs, entering, inside, leaseLeftMs, moreEntered, wrongReleaser }: OverlapEvidence): string {
   const at = formatMoment(atMs);
   if (leaseLeftMs === undefined)
-    return `client ${entering} got the lock at ${at}, although client ${inside} still held it with a valid lease`;
+    return `client ${entering} acquired the lock at ${at}, although client ${inside} still held it with a valid lease`;
   if (leaseLeftMs !== null && leaseLeftMs <= 0)
-    return `client ${inside} continued to work after its lease had ended. Client ${entering} got the lock ${formatExactMs(-leaseLeftMs)} after the end of this lease`;
+    return `client ${inside} kept working after its lease had expired. Client ${entering} acquired the lock ${formatExactMs(-leaseLeftMs)} after that expiry`;
   const lease =
     leaseLeftMs === null
-      ? `The lease of ${inside} never expires`
-      : `The lease of ${inside} was valid for another ${formatExactMs(leaseLeftMs)}`;
+      ? `${inside}'s lease never expires`
+      : `${inside}'s lease was valid for another ${formatExactMs(leaseLeftMs)}`;
   const more =
     moreEntered === 0
       ? ''
-      : `. Before this lease ended, ${moreEntered} more ${plural(moreEntered, 'client')} got the same lock`;
+      : `. Before this lease expired, ${moreEntered} more ${plural(moreEntered, 'client')} acquired the same lock`;
   const cause =
     wrongReleaser === null
       ? ''
-      : `. The cause: client ${wrongReleaser.contender} released the lock ${formatExactMs(wrongReleaser.lateMs)} after its lease had ended. This deleted the lock of ${inside}, because the release did not check who owned the lock`;
-  return `client ${entering} got the lock at ${at}, although client ${inside} still held it. ${lease}${more}${cause}`;
+      : `. Cause: client ${wrongReleaser.contender} released the lock ${formatExactMs(wrongReleaser.lateMs)} after its lease had expired. This deleted ${inside}'s lock, because the release did not check the owner`;
+  return `client ${entering} acquired the lock at ${at}, although client ${inside} still held it. ${lease}${more}${cause}`;
 }
 
 export interface Refusal extends ResourceEvidence {
@@ -107,14 +107,14 @@ export function isRefusal(evidence: Evidence): evidence is Refusal {
 
 function captionOf(evidence: Evidence): string | null {
   if (isRefusal(evidence))
-    return `the storage refuses this, because token ${evidence.operation.token} is older than token ${evidence.other.token}`;
+    return `the storage rejects this, because token ${evidence.operation.token} is older than token ${evidence.other.token}`;
   if (evidence.kind === 'resource') return damageCaption(evidence);
   if (evidence.kind !== 'overlap' || evidence.leaseLeftMs === undefined) return null;
   const { inside, leaseLeftMs } = evidence;
   if (leaseLeftMs === null) return `two clients hold the lock. ${inside}'s lease never expires`;
   return leaseLeftMs > 0
-    ? `two clients hold the lock. ${inside}'s lease ends in ${formatExactMs(leaseLeftMs)}`
-    : `${inside} still uses the lock, although its lease ended ${formatExactMs(-leaseLeftMs)} ago`;
+    ? `two clients hold the lock. ${inside}'s lease expires in ${formatExactMs(leaseLeftMs)}`
+    : `${inside} still uses the lock, although its lease expired ${formatExactMs(-leaseLeftMs)} ago`;
 }
 
 function damageCaption({ what, operation, other, harm }: ResourceEvidence): string | null {
@@ -128,26 +128,26 @@ function leaseText({ what, contender, atMs, leaseLeftMs, waitedMs }: LeaseEviden
   const at = formatMoment(atMs);
   switch (what) {
     case 'granted-late':
-      return `client ${contender} got the lock at ${at}${waitedMs === undefined ? '' : ` after a wait of ${formatExactMs(waitedMs)}`}, but its lease had already ended`;
+      return `client ${contender} acquired the lock at ${at}${waitedMs === undefined ? '' : ` after a wait of ${formatExactMs(waitedMs)}`}, but its lease had already expired`;
     case 'vanished': {
       const lease =
         leaseLeftMs === null
-          ? `The lease of ${contender} never expires`
-          : `The lease of ${contender} should have been valid for another ${formatExactMs(leaseLeftMs)}`;
+          ? `${contender}'s lease never expires`
+          : `${contender}'s lease should have been valid for another ${formatExactMs(leaseLeftMs)}`;
       return `client ${contender} released the lock at ${at}, but the lock was already gone or had a new owner. ${lease}`;
     }
     case 'loss-not-told':
-      return `client ${contender} got the lock at ${at} and lost it while it was still working. The lease could not be extended, but the client was not told`;
+      return `client ${contender} acquired the lock at ${at} and lost it while it was still working. The renewal failed, but the client was not notified`;
   }
 }
 
 function stallText({ fromMs, untilMs, serversDown, toleratesDown, leaseMs }: StallEvidence): string {
-  const stall = `clients waited for the lock, but none of them got it for ${formatSeconds(untilMs - fromMs)} (until ${formatMoment(untilMs)})`;
+  const stall = `clients waited for the lock, but none acquired it for ${formatSeconds(untilMs - fromMs)} (until ${formatMoment(untilMs)})`;
   if (serversDown.length > 0)
     return `${stall}. ${inWords(serversDown)} ${plural(serversDown.length, 'was', 'were')} down, but this lock is designed to work while up to ${toleratesDown} ${plural(toleratesDown, 'server is', 'servers are')} down`;
   return leaseMs === null
     ? stall
-    : `${stall}. A lease lasts only ${leaseMs} ms, so the lock should have been free earlier`;
+    : `${stall}. A lease lasts only ${leaseMs} ms, so the key should have expired before that`;
 }
 
 function toleranceText(toleratesDown: number): string {
@@ -157,7 +157,7 @@ function toleranceText(toleratesDown: number): string {
 }
 
 function resourceText({ what, operation, other, harm }: ResourceEvidence): string {
-  const holderOf = ({ contender, grant }: ResourceOperation): string => `client ${contender} (grant ${grant})`;
+  const holderOf = ({ contender, grant }: ResourceOperation): string => `client ${contender} (acquire ${grant})`;
   const holder = holderOf(operation);
   const at = formatMoment(operation.atMs);
   const { token, value, item } = operation;
@@ -172,12 +172,12 @@ function resourceText({ what, operation, other, harm }: ResourceEvidence): strin
       return `${otherHolder} wrote the value ${value}${target} at ${otherAt}, and ${holder} wrote the same value again at ${at}${harm === null ? '' : ` (${harm})`}`;
     }
     case 'shared-token':
-      return `${otherHolder} and ${holder} got the same fencing token (${token}), but each grant must have a new token`;
+      return `${otherHolder} and ${holder} got the same fencing token (${token}), but each acquire must return a new token`;
     case 'refused-read':
     case 'refused-write':
-      return `the storage refused a ${what === 'refused-read' ? 'read' : 'write'} of client ${operation.contender} at ${at}, because its fencing token ${token} was too old. Client ${other.contender} had already used the newer token ${other.token}`;
+      return `the storage rejected a ${what === 'refused-read' ? 'read' : 'write'} of client ${operation.contender} at ${at}, because its fencing token ${token} was too old. Client ${other.contender} had already used the newer token ${other.token}`;
     case 'token-fell':
-      return `${holder} got the lock at ${at} with fencing token ${token}, but an earlier holder, ${otherHolder}, already had the larger token ${other.token}`;
+      return `${holder} acquired the lock at ${at} with fencing token ${token}, but an earlier holder, ${otherHolder}, already had the larger token ${other.token}`;
     default:
       return `the storage accepted a write of ${holder} with the old fencing token ${token} at ${at}, although ${otherHolder} had already written with the newer token ${other.token}`;
   }
@@ -187,67 +187,67 @@ const formatSeconds = (ms: number): string => `${(ms / 1e3).toFixed(1)} s`;
 
 const counts: Readonly<Record<CountName, (seen: number, expected: number) => string>> = {
   'outcomes-of-attempts': (seen, expected) =>
-    `expected the results of ${formatCount(expected)} attempts to get a lock, but found ${formatCount(seen)}`,
+    `expected the results of ${formatCount(expected)} acquire attempts, but found ${formatCount(seen)}`,
   'records-of-grants': (seen, expected) =>
-    `expected the records of ${formatCount(expected)} granted locks, but found ${formatCount(seen)}`,
+    `expected the records of ${formatCount(expected)} successful acquires, but found ${formatCount(seen)}`,
   'records-of-unknown-outcomes': (seen, expected) =>
-    `expected the records of ${formatCount(expected)} attempts without an answer, but found ${formatCount(seen)}`,
+    `expected the records of ${formatCount(expected)} attempts without a reply, but found ${formatCount(seen)}`,
   'releases-of-grants': (seen, expected) =>
-    `${formatCount(expected)} locks were granted, but ${formatCount(seen)} releases were recorded`,
+    `${formatCount(expected)} acquires succeeded, but ${formatCount(seen)} releases were recorded`,
   updates: (seen, expected) =>
-    `clients added 1 to the protected counter ${formatCount(expected)} times, but its value is ${formatCount(seen)}`,
+    `clients incremented the protected counter ${formatCount(expected)} times, but its value is ${formatCount(seen)}`,
   'records-read': (seen, expected) =>
     `the run has ${formatCount(expected)} records, but lockbench could read only ${formatCount(seen)}`,
   'records-backwards': (seen) =>
-    `in ${formatCount(seen)} ${plural(seen, 'record')}, the lock was released before it was granted. So the recorded times are wrong`,
+    `in ${formatCount(seen)} ${plural(seen, 'record')}, the release precedes the acquire, so the recorded times are wrong`,
   'records-out-of-order': (seen) =>
-    `${formatCount(seen)} ${plural(seen, 'record is', 'records are')} not sorted by time, as they should be`,
+    `${formatCount(seen)} ${plural(seen, 'record is', 'records are')} out of time order`,
   'standstill-ms': (seen) =>
-    `lockbench itself was stopped for ${formatSeconds(seen)}, for example because the machine was suspended`,
+    `lockbench was suspended for ${formatSeconds(seen)}, for example because the machine went to sleep`,
   'run-ms': (seen, expected) =>
-    `the run took only ${formatSeconds(seen)}, but it takes ${formatSeconds(expected)} to see whether a lock gets stuck. Use a longer --duration`,
+    `the run lasted ${formatSeconds(seen)}, and detecting a stuck lock needs ${formatSeconds(expected)}. Use a longer --duration`,
   'outage-ms': (seen, expected) =>
-    `the servers were down for only ${formatSeconds(seen)}, but it takes ${formatSeconds(expected)} to see whether clients can still get the lock. Use a fault that lasts longer`,
+    `the servers were down for ${formatSeconds(seen)}, and testing availability needs ${formatSeconds(expected)}. Use a longer fault`,
   'servers-down': (seen, expected) =>
     `${seen} ${plural(seen, 'server was', 'servers were')} down at the same time. ${toleranceText(expected)}`,
   'servers-silent': (seen, expected) =>
-    `for some time, no client could get the lock, because ${seen} ${plural(seen, 'server')} did not answer. ${toleranceText(expected)}`,
+    `no client could acquire the lock while ${seen} ${plural(seen, 'server was', 'servers were')} unresponsive. ${toleranceText(expected)}`,
   'leaderless-ms': (seen, expected) =>
-    `the servers had no working leader for ${formatSeconds(seen)}, so no client could get the lock. It takes ${formatSeconds(expected)} with a leader to see whether a lock is stuck`,
+    `the servers had no working leader for ${formatSeconds(seen)}, so no client could acquire the lock. Detecting a stuck lock needs ${formatSeconds(expected)} with a leader`,
   'locks-lost-with-data': (seen, expected) =>
-    `${formatCount(seen)} ${plural(seen, 'lock')} disappeared before the lease ended. This is no proof of an error, because a fault removed locks from a server, and this lock tolerates that on ${expected} ${plural(expected, 'server')}`,
+    `${formatCount(seen)} ${plural(seen, 'lock')} disappeared before the lease expired. This does not prove a bug, because a fault removed locks from a server, and this lock tolerates that on ${expected} ${plural(expected, 'server')}`,
   'reads-with-old-token': (seen) =>
-    `the storage also accepted ${formatCount(seen)} ${plural(seen, 'read')} that had an old fencing token. Use --fencing reads+writes to refuse them`,
+    `the storage also accepted ${formatCount(seen)} ${plural(seen, 'read')} that had an old fencing token. Use --fencing reads+writes to reject them`,
   'arrivals-per-second': (seen, expected) =>
-    `lockbench should ask for a lock ${expected} times per second, but reached only ${seen.toFixed(0)}`,
+    `the clients sent only ${seen.toFixed(0)} of the requested ${expected} requests per second`,
   'grants-in-all': (seen, expected) =>
-    `clients got the lock only ${formatCount(seen)} times before the time was over, but --operations asks for ${formatCount(expected)}. Use a longer --duration`,
+    `only ${formatCount(seen)} of ${formatCount(expected)} acquires (--operations) finished in time. Use a longer --duration`,
 };
 
 const reasons: Readonly<Record<ReasonName, (names: readonly string[], text: string) => string>> = {
-  'records-missing': (missing) => `some records of this run are missing (${missing.join('; ')})`,
+  'records-missing': (missing) => `records are missing (${missing.join('; ')})`,
   'nothing-granted': (rounds) =>
     rounds.length === 0
-      ? 'no client got the lock'
-      : `no client got the lock in ${plural(rounds.length, 'round')} ${inWords(rounds)}`,
+      ? 'no client acquired the lock'
+      : `no client acquired the lock in ${plural(rounds.length, 'round')} ${inWords(rounds)}`,
   'too-short': () =>
-    'the measurement was too short for this load, so no client both asked for the lock and got it in that time. Use a longer --duration',
+    'the measurement was too short for this load, so no acquire both started and finished within it. Use a longer --duration',
   'nothing-written': () => 'no client wrote to the protected data, so there was nothing to check',
-  'nothing-released': () => 'no client released its lock before the lease ended, so there was nothing to check',
+  'nothing-released': () => 'no client released its lock before the lease expired, so there was nothing to check',
   'no-tokens': () => 'no client used the protected data, so there were no fencing tokens to check',
-  'empty-window': () => 'the measurement ended immediately, so nothing was measured',
+  'empty-window': () => 'the run ended before anything was measured',
   'no-cpu': () =>
-    'clients or servers got less than 15 % of the CPU time that they asked for. Run it again with less load on this machine',
+    'clients or servers got less than 15 % of the CPU time that they needed. Repeat the run when this machine is less busy',
   'late-holder': () =>
-    'a client finished its work too late, after its lease had ended. The reason was a slow machine, not the lock',
+    'a client finished its job after its lease had expired. A slow machine caused that, not the lock',
   'worker-killed': () =>
-    'a worker process was killed before it released its locks, so their keys stay on the servers until the leases end',
-  'still-waiting': () => 'clients were still waiting for the lock at the end, so the keys on the servers can be theirs',
-  'no-answer': (servers) => `${inWords(servers)} did not answer when lockbench searched for keys that were left behind`,
+    'a worker process was killed before it released its locks, so their keys stay on the servers until they expire',
+  'still-waiting': () => 'clients were still waiting for the lock at the end, so the remaining keys may be theirs',
+  'no-answer': (servers) => `${inWords(servers)} did not reply when lockbench looked for leaked keys`,
   'servers-gone': (servers) =>
-    `${inWords(servers)} did not answer at the end of the run, but this lock cannot work without ${plural(servers.length, 'it', 'them')}`,
+    `${inWords(servers)} did not reply at the end of the run, and this lock cannot work without ${plural(servers.length, 'it', 'them')}`,
   'keys-left': (keys) => `these keys were still on the servers after all locks had been released: ${keys.join(', ')}`,
   'fault-without-effect': ([fault], why) =>
-    `the fault ${fault} had no effect, so the lock was not tested with this fault${why === '' ? '' : `. Reason: ${why}`}`,
+    `the fault ${fault} had no effect, so the lock was not tested against it${why === '' ? '' : `. Reason: ${why}`}`,
   'fault-untested': ([fault], why) => `the fault ${fault} removed a held lock, but ${why}`,
 };

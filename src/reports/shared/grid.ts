@@ -64,11 +64,24 @@ export function layOut(
 
 /** Returns the heading of a group of rows. Its result ends at the column `end`, or goes below if it does not fit. */
 function headingLines(heading: string, result: Cell | undefined, end: number, width: number, paint: Paint): string[] {
-  if (result === undefined) return wrap(heading, width, '', 4);
+  if (result === undefined) return wrapAtCommas(heading, width);
   const space = end - stringWidth(heading + result.text);
   if (space >= gap) return [heading + ' '.repeat(space) + painted(result, paint)];
   const below = wrap(result.text, width, '    ').map((text) => painted({ ...result, text }, paint));
   return [...wrap(heading, width, '', 4), ...below];
+}
+
+/** Wraps a list of settings between two of them if possible, so that a name stays with its value. */
+function wrapAtCommas(heading: string, width: number): string[] {
+  const indent = '    ';
+  const [first, ...others] = heading.split(/(?<=,) /);
+  const lines = [first];
+  for (const part of others) {
+    const joined = `${lines.at(-1)} ${part}`;
+    if (stringWidth(joined) + (lines.length > 1 ? indent.length : 0) <= width) lines[lines.length - 1] = joined;
+    else lines.push(part);
+  }
+  return lines.flatMap((line, at) => wrap(line, width, at === 0 ? '' : indent, indent.length));
 }
 
 function painted({ text, level = 'note' }: Cell, paint: Paint): string {

@@ -129,8 +129,11 @@ const parts: Readonly<Record<LockTestPart, string>> = {
   faults: 'faults, because the lock crashed early or too many test cases had no result',
 };
 
+export const untestedParts = (untested: readonly LockTestPart[]): string =>
+  inWords(untested.map((part) => parts[part]));
+
 export function untestedText(untested: readonly LockTestPart[]): string {
-  return `inconclusive: ${inWords(untested.map((part) => parts[part]))}`;
+  return `inconclusive: ${untestedParts(untested)}`;
 }
 
 /**
@@ -193,15 +196,4 @@ export function lockNotes(strategy: string, test: LockTest): readonly string[] {
     ? [...ttlNotes(test.findings), ...test.findings.flatMap((one) => serverUseText(one) ?? [])]
     : lockTestSentences(test);
   return texts.map((text) => withFullStop(`${strategy}: ${text}`));
-}
-
-/** Returns those of `lockNotes` that must stand before any figure. */
-export function leadingNotes({
-  strategy,
-  lockTest,
-}: {
-  readonly strategy: string;
-  readonly lockTest?: LockTest;
-}): readonly string[] {
-  return lockTest === undefined ? [] : lockNotes(strategy, lockTest).slice(0, graveNotes(lockTest.findings).length);
 }

@@ -189,6 +189,8 @@ interface Row {
 
 export interface Column {
   readonly title: string;
+  /** A line that explains the title. The builder of the table adds it to the remarks. */
+  readonly meaning?: string;
   /** Heading above this column. Neighbouring columns with the same heading share it. */
   readonly group?: string;
   /** True if the HTML report draws this column as one part of a stacked bar for each row. Default: false */
@@ -208,6 +210,8 @@ export interface Cell {
   readonly text: string;
   /** The number that `text` shows, for sorting. Missing if the cell shows no number. */
   readonly value?: number;
+  /** True if the real value is at least `value`, because requests were unfinished. Default: false */
+  readonly isLowerBound?: boolean;
   readonly level?: Level;
   /** True for a good result, which the HTML report shows in green. Default: false */
   readonly isGood?: boolean;

@@ -16,8 +16,8 @@ export function wrap(text: string, width: number, first = '', hang = first.lengt
   let empty = true;
   const [prose, command] = splitAtCommand(printable(text));
   const words = prose
-    // An option that users paste stays on one line with its value.
-    .split(/(?<!add --accept) +/)
+    // An option that users paste stays on one line with its value, and so does a number with its percent sign.
+    .split(/(?<!add --accept) +(?!%| )/)
     .filter((word) => word !== '')
     .flatMap((word) => (word.startsWith('--accept ') ? word : chunks(word, wordLimit)));
   for (const word of words) {
@@ -55,6 +55,16 @@ export function plural(count: number, one: string, many = `${one}s`): string {
 /** Returns text such as `1 bug` or `1,200 bugs`. */
 export function countOf(count: number, noun: string): string {
   return `${formatCount(count)} ${plural(count, noun)}`;
+}
+
+/** Returns the lowest and the highest known value, such as `3 to 5`, or one value if they look the same. */
+export function rangeText(
+  values: readonly (number | null | undefined)[],
+  format: (value: number | null) => string = formatCount,
+): string {
+  const known = values.flatMap((value) => value ?? []);
+  if (known.length === 0) return format(null);
+  return [...new Set([format(Math.min(...known)), format(Math.max(...known))])].join(' to ');
 }
 
 export function groupBy<T>(items: readonly T[], textOf: (item: T) => string): [text: string, items: T[]][] {

@@ -58,7 +58,7 @@ function rowsOf({ series, faults, windowMs }: Timeline['contestants'][number], l
   const violations = series.reduce((sum, point) => sum + point.violations, 0);
   const label = `${plural(violations, 'violation')} (${formatCount(violations)})`;
   return [
-    { label: `grants, top ${formatRate(topHz)}`, plot: (scale) => bars(series, topHz, scale) },
+    { label: `acquires, peak ${formatRate(topHz)}`, plot: (scale) => bars(series, topHz, scale) },
     ...(violations === 0 ? [] : [{ label, ink: 'red' as const, plot: (scale: Scale) => marks(series, scale) }]),
     ...faults.map((fault) => ({
       label: labelOf(fault, limit),

@@ -51,7 +51,7 @@ export function trendsOf(study: Study): readonly Trend[] {
       ? []
       : chartsOf(study, name, (curves) => [
           {
-            title: `Waiting time by --${name}`,
+            title: `Wait by --${name}`,
             hint: curves.length > medianLimit ? `The lines are the ${percentile}.` : lines,
             unit: 'us',
             xAxis: values,
@@ -66,7 +66,7 @@ export function trendsOf(study: Study): readonly Trend[] {
             })),
           },
           {
-            title: `Locks per second by --${name}`,
+            title: `Throughput by --${name}`,
             hint: 'Higher is better.',
             unit: 'hz',
             xAxis: values,
@@ -129,14 +129,14 @@ function loadTrend(
     };
   });
   const bends = drawn.some(({ bend }) => bend !== undefined)
-    ? `From the ring on, clients wait more than ${bendFactor} times as long as with the lowest load, or cannot make all requests.`
-    : `No curve bends: clients never wait more than ${bendFactor} times as long as with the lowest load.`;
+    ? `A ring marks the knee: from there on, clients wait more than ${bendFactor} times as long as at the lowest load, or fall behind the rate.`
+    : `No curve has a knee: clients never wait more than ${bendFactor} times as long as at the lowest load.`;
   return [
     {
-      title: `Waiting time by load`,
+      title: 'Wait by load',
       hint: `${hint} ${bends}`,
       unit: 'us',
-      xAxis: option === 'rate' ? 'requests per second' : 'locks per second',
+      xAxis: option === 'rate' ? 'requests per second' : 'acquires per second',
       curves: drawn,
     },
   ];

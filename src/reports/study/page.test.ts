@@ -30,7 +30,7 @@ describe('the report of a study', () => {
         run('single', { requests, ...(ttl === '100ms' && { cutShortJobs: 24 }) }),
       ]),
     );
-    expect(page.answer).toEqual(['single --ttl 100ms had jobs that were cut short at the end of their lease.']);
+    expect(page.answer).toEqual(['single --ttl 100ms had to stop 24 of its jobs early, because their lease expired.']);
     expect(printed(table, page)).toMatch(/--ttl 5s\s+0 %\n.*--ttl 100ms\s+12.0 %$/m);
   });
 
@@ -64,13 +64,13 @@ describe('the report of a study', () => {
       runs: [{ ...first, result: { ...first.result!, exitCode: 5 } }, ...others],
     });
     expect(page.outcome).toBe('failed');
-    expect(page.answer[0]).toMatch(/^setnx --ttl 50ms: two clients held/);
+    expect(page.answer[0]).toMatch(/^setnx --ttl 50ms failed .*: two clients held/);
     expect(printed(table, page)).toMatch(/^ {2}setnx --ttl 50ms .* 3 of 31,204$/m);
   });
 
   it('draws each measured value, with the option on the x-axis', () => {
     const text = printed(html, studyPage(contended));
-    const [, drawing] = /<svg class="wide"[^>]*aria-label="Waiting time by --contenders"([\s\S]*?)<\/svg>/.exec(text)!;
+    const [, drawing] = /<svg class="wide"[^>]*aria-label="Wait by --contenders"([\s\S]*?)<\/svg>/.exec(text)!;
     expect([...drawing.matchAll(/class="soft x-label"[^>]*>([^<]*)</g)].map(([, label]) => label)).toEqual(['1', '16']);
     const heights = [...drawing.matchAll(/<circle cx="[^"]*" cy="([^"]*)"/g)].map(([, y]) => Number(y));
     expect(heights).toHaveLength(4);
@@ -133,14 +133,14 @@ describe('the report of a study', () => {
 
     it('says first that they are not valid, and concludes nothing from them', () => {
       const page = pageWith(['1s', '2s', '3s']);
-      expect(page.answer[0]).toMatch(/^single --ttl 1s.* 600 locks per second/);
+      expect(page.answer[0]).toMatch(/^single --ttl 1s.* 600 acquires per second/);
       expect(JSON.stringify(page.notes)).not.toContain('wait.mean');
       expect(page.trends).toEqual([]);
     });
 
     it('compares only the other runs, and marks them in the table', () => {
       const page = pageWith(['2s']);
-      expect(printed(table, page).match(/\S+ \(not valid\)/)?.[0]).toBe('2s (not valid)');
+      expect(printed(table, page).match(/\S+ \(inconclusive\)/)?.[0]).toBe('2s (inconclusive)');
       expect(page.trends!.map(({ curves }) => curves[0].points.map(({ x }) => x))).toEqual([
         [0, 2],
         [0, 2],
@@ -151,6 +151,6 @@ describe('the report of a study', () => {
   it('says that runs are missing', () => {
     const study = studyOf({ ttl: ['1s', '2s'] }, ({ ttl }) => (ttl === '1s' ? [run('single')] : null));
     expect(studyPage(study).partial).toContain('1 of 2 runs are finished');
-    expect(studyPage(studyOf({ ttl: ['1s', '2s'] }, () => null)).answer).toEqual(['No run is finished yet.']);
+    expect(studyPage(studyOf({ ttl: ['1s', '2s'] }, () => null)).answer).toEqual(['No run has finished yet.']);
   });
 });

@@ -14,6 +14,7 @@ import { outcomeOf, type Page } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
 import { trendsOf } from './curves.js';
 import { measuredLocks, resultsOf, withSettings } from './measured.js';
+import { goalText } from './rate-answer.js';
 import { reportOfRows } from './rows.js';
 import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 
@@ -30,13 +31,13 @@ export function studyPage(study: Study): Page {
   const report = reportOfRows(study);
   const servers = [...new Set(pages.flatMap((page) => page.servers?.split(', ') ?? []))];
   return {
-    title: 'Study',
+    title: study.thresholds === undefined ? 'Parameter sweep' : 'Highest rate',
     outcome: outcomeOf(exitCode, isDecided),
     ...report,
     notes: [...(report.notes ?? []), ...noted('always', repeatRemark(study))],
     intro: [
       study.thresholds !== undefined
-        ? `${runs.length} ${plural(runs.length, 'run')} with different rates searched for the highest rate that meets ${inWords(study.thresholds)}.`
+        ? `lockbench tried ${runs.length} ${plural(runs.length, 'rate')} to find the highest one that ${goalText(study.thresholds)}.`
         : `${runs.length} runs, one for each combination of ${inWords(options.map(({ name, values }) => `--${name} ${values.join(', ')}`))}. They ran in random order (seed ${seed}).`,
     ],
     blocks: [

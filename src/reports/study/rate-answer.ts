@@ -14,29 +14,31 @@ function rateText({ load }: RunResult): string {
   return (load.targetHz ?? 0).toLocaleString('en-US');
 }
 
+export const goalText = (thresholds: readonly string[]): string =>
+  thresholds.length === 0 ? 'is sustained' : `meets ${inWords(thresholds)}`;
+
 /** Returns one sentence per lock with the highest request rate that still meets the user's thresholds. */
 export function searchAnswer(study: Study): readonly string[] {
   return [...measuredLocks(study).keys()].map((strategy) => {
     const { met, missed, undecided } = rateRangeOf(study.runs, strategy);
-    const thresholds = inWords(
-      (met ?? missed ?? undecided)!.run.thresholds.map(({ text }) => text.replace(`${strategy}:`, '')),
-    );
-    const goal = thresholds === '' ? 'is sustained' : `meets ${thresholds}`;
+    const { run } = (met ?? missed ?? undecided)!;
+    const thresholds = run.thresholds.map(({ text }) => text.replace(`${strategy}:`, ''));
+    const goal = goalText(thresholds);
     if (met !== null) {
-      const next = missed === null ? 'Higher rates were not measured.' : `With ${reasonOf(missed)}.`;
+      const next = missed === null ? 'Higher rates were not measured.' : `At ${reasonOf(missed)}.`;
       return `${strategy}: the highest rate that ${goal} is ${rateText(met.run)} requests per second. ${next}`;
     }
     const why = undecided?.run.thresholds.find(({ ok }) => !ok)?.why;
-    if (missed === null) return `${strategy}: no rate could be compared with ${thresholds}, because ${why}.`;
-    const lower =
-      why === undefined ? '' : ` Lower rates could not be compared with it, because ${why}. Use a longer --duration.`;
-    return `${strategy}: no measured rate ${goal}. With ${reasonOf(missed)}.${lower}`;
+    if (missed === null)
+      return `${strategy}: ${inWords(thresholds)} could not be evaluated at any rate, because ${why}.`;
+    const lower = why === undefined ? '' : ` Lower rates are inconclusive, because ${why}. Use a longer --duration.`;
+    return `${strategy}: no measured rate ${goal}. At ${reasonOf(missed)}.${lower}`;
   });
 }
 
-/** Returns text such as `1,700, response.p99 was 12.4ms`. */
+/** Returns text such as `1,700/s, response.p99 was 12.4ms`. */
 function reasonOf({ run }: RatedRun): string {
-  const rate = rateText(run);
+  const rate = `${rateText(run)}/s`;
   const { limitedBy } = run.resources;
   const limit =
     limitedBy === 'generator'
@@ -46,11 +48,11 @@ function reasonOf({ run }: RatedRun): string {
         : '';
   const overload = overloadOfRun(run);
   if (overload === 'key')
-    return `${rate}, the hottest key is past its limit of ${formatNumber(keyLimitOf(run))} in all`;
-  if (!startedOnTime(run)) return `${rate}, clients reached only ${formatCount(run.load.achievedHz)}${limit}`;
+    return `${rate}, the hottest key is saturated: it limits the total rate to ${formatNumber(keyLimitOf(run))}/s`;
+  if (!startedOnTime(run)) return `${rate}, the clients sent only ${formatCount(run.load.achievedHz)}/s${limit}`;
   const failed = run.thresholds.find(({ ok, observed }) => !ok && observed !== null);
   if (failed === undefined && overload !== null) return `${rate}, ${overloadTexts[overload]}${limit}`;
   return failed === undefined
-    ? `${rate}, the results were not valid`
+    ? `${rate}, the run was inconclusive`
     : `${rate}, ${failed.metric} was ${thresholdText({ ...failed, ok: true })}${limit}`;
 }

@@ -9,6 +9,7 @@ import { failoverRuns } from '../benchmark/failover-table.js';
 import { metricCell } from '../benchmark/main-table.js';
 import { outageColumns } from '../benchmark/outages.js';
 import { findingsOf, mainTables } from '../benchmark/page.js';
+import { simulatedLocks, withDiagnostics } from '../benchmark/simulated.js';
 import { lossColumns } from '../benchmark/waits.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import type { Block, Page, Table } from '../shared/page.js';
@@ -35,7 +36,7 @@ function summaryOfStudy(study: Study, all: Result): Summary {
 function callsTable(runs: readonly RunResult[]): Table {
   const cellsOf = (metric: string) => runs.map((run) => metricCell(metric, run));
   const columns = [
-    ...['mean', 'p90', 'p99'].map((title) => ({ title, group: 'time of a call', cells: cellsOf(`wait.${title}`) })),
+    ...['mean', 'p90', 'p99'].map((title) => ({ title, group: 'call duration', cells: cellsOf(`wait.${title}`) })),
     { title: 'calls', hasBars: true, cells: cellsOf('throughput') },
     { title: 'failed', cells: cellsOf('failed') },
     ...outageColumns(runs),
@@ -58,7 +59,7 @@ function withShortLabels(table: Table, study: Study, runs: readonly RunResult[])
   const rows = table.rows.map((row, at) => {
     const isClear = row.heading !== undefined && keys.indexOf(keys[at]) === keys.lastIndexOf(keys[at]);
     const label = isClear ? names[places[at]] : row.label;
-    return { ...row, label: isValid(runs[places[at]]) ? label : `${label} (not valid)` };
+    return { ...row, label: isValid(runs[places[at]]) ? label : `${label} (inconclusive)` };
   });
   return { ...table, rows, isLeading: rows[0].heading !== undefined };
 }
@@ -66,14 +67,15 @@ function withShortLabels(table: Table, study: Study, runs: readonly RunResult[])
 export function reportOfRows(study: Study): Pick<Page, 'answer' | 'notes' | 'blocks'> {
   const results = resultsOf(study).map(({ settings, result }) => withSettings(result, settings));
   const runs = results.flatMap((result) => result.runs);
-  if (runs.length === 0) return { answer: ['No run is finished yet.'], blocks: [] };
+  if (runs.length === 0) return { answer: ['No run has finished yet.'], blocks: [] };
   const all = {
     ...(results.find(({ partial }) => partial) ?? results[0]),
     runs,
     warnings: results.flatMap(({ warnings }) => warnings),
   };
   const tables = runs[0].calls === undefined ? mainTables(all) : [callsTable(runs)];
-  const blocks: Block[] = tables.map((table) => withShortLabels(table, study, runs));
+  const labelled = tables.map((table) => withShortLabels(table, study, runs));
+  const blocks: Block[] = [...withDiagnostics(simulatedLocks(runs, true), labelled)];
   const facts = thresholdFacts(all);
   // The search for the highest rate overloads the lock on purpose.
   const isDetail = study.thresholds !== undefined;

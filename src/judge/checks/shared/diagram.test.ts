@@ -80,7 +80,7 @@ describe('the diagram of a double grant', () => {
       '  +2.004000 s  FAULT clock-jump: the clock of master 3 stepped by 3000 ms',
       '  +2.011020 s  |     w1.2 SET  nil   OK    OK    nil   OK',
       '  +2.011800 s  |     w1.2 acquires the lock until +3.989000 s',
-      "                     ^ two clients hold the lock. w0.1's lease ends in 1966.200 ms",
+      "                     ^ two clients hold the lock. w0.1's lease expires in 1966.200 ms",
     ]);
   });
 
@@ -88,7 +88,7 @@ describe('the diagram of a double grant', () => {
     expect(draw(history([]), contextOf(5))).toEqual([
       '  +2.001310 s  w0.1 acquires the lock until +3.978000 s',
       '  +2.011800 s  |     w1.2 acquires the lock until +3.989000 s',
-      "                     ^ two clients hold the lock. w0.1's lease ends in 1966.200 ms",
+      "                     ^ two clients hold the lock. w0.1's lease expires in 1966.200 ms",
     ]);
   });
 
@@ -125,7 +125,7 @@ describe('the diagram of a double grant', () => {
     expect(verdict.evidence).toMatchObject([
       { kind: 'overlap', key: 0, entering: 'w1.2', inside: 'w0.1', moreEntered: 1, diagram: { leftOut: 0 } },
     ]);
-    expect(shown(verdict)[0]).toContain('1 more client got the same lock');
+    expect(shown(verdict)[0]).toContain('1 more client acquired the same lock');
     expect(verdict.violations).toBe(1);
   });
 });
@@ -203,11 +203,11 @@ describe('a long diagram', () => {
     expect(drawScene(of, contextOf(1), scene)).toEqual([
       '  +2.000000 s  w0.1 acquires the lock until +2.010000 s',
       '  +2.001000 s  FAULT cut: held',
-      "  +2.010000 s  w0.1's lease ends, but w0.1 continues to work",
+      "  +2.010000 s  w0.1's lease expires, but w0.1 keeps working",
       '  +2.012000 s  fault cut ends',
       '  +2.015000 s  :     w1.2 acquires the lock until +3.000000 s',
       '  +2.018000 s  :     w1.2 finishes',
-      '  +2.020000 s  w0.1 finishes 10.000 ms after its lease ended',
+      '  +2.020000 s  w0.1 finishes 10.000 ms after its lease expired',
     ]);
   });
 });
@@ -235,7 +235,7 @@ describe('the diagram of damage to the resource', () => {
       '  +2.000000 s  w0.1 acquires the lock until +4.000000 s',
       '  +2.001000 s  w0.1 reads 41',
       '  +2.002000 s  FAULT pause-before-write: w0.1 stood still',
-      "  +4.000000 s  w0.1's lease ends, but w0.1 continues to work",
+      "  +4.000000 s  w0.1's lease expires, but w0.1 keeps working",
       '  +4.100000 s  :     w1.2 acquires the lock until +6.100000 s',
       '  +4.101000 s  :     w1.2 reads 41',
       '  +4.110000 s  :     w1.2 writes 42',

@@ -86,11 +86,11 @@ describe('a run that ends before the lock had to recover', () => {
     ['all processes work', second({ gaps: [gap(1000, 4500)] }), {}, 'recovered'],
     ['one process has an error', second({ lastError: 'READONLY' }), {}, 'not decided'],
     ['one process has no grant at the end', second({ gaps: [gap(1000, 4500), idleEnd] }), {}, 'not decided'],
-    ['no new process has got the lock', { newProcessMs: null }, {}, 'not decided'],
+    ['no new process has acquired the lock', { newProcessMs: null }, {}, 'not decided'],
     ['independent servers need no new process', { newProcessMs: null }, on(quorum), 'recovered'],
     ['the old primary of Sentinel may still work', {}, { ...on(sentinel), ...planned }, 'not decided'],
     ['the old primary of Sentinel has crashed', {}, on(sentinel), 'recovered'],
-    ['a hosted address has moved', {}, planned, 'recovered'],
+    ['simulated managed endpoint has moved', {}, planned, 'recovered'],
   ])('if %s', (_, records, facts, recovery) => {
     expect(judge({ ...records, closeMs: 15_999 }, facts).failover.recovery).toBe(recovery);
   });

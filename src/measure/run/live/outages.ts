@@ -92,7 +92,7 @@ export class OutageWatch {
   async #ask(askedMs: number): Promise<void> {
     const names = await this.silentServers();
     if (names.length === 0 || this.#sinceMs > askedMs || this.#stoodStillMs > askedMs) return;
-    if (this.#silent.size === 0) this.onEvent(`no answer from ${names.join(', ')}, and no client gets a lock`);
+    if (this.#silent.size === 0) this.onEvent(`no reply from ${names.join(', ')}, and no client can acquire the lock`);
     for (const name of names) this.#silent.add(name);
   }
 
@@ -100,7 +100,7 @@ export class OutageWatch {
     const ms = untilMs - this.#sinceMs;
     const silentServers = [...this.#silent];
     if (silentServers.length === 0) return;
-    this.onEvent(`no client got a lock for ${formatMs(ms)}`);
+    this.onEvent(`no client acquired the lock for ${formatMs(ms)}`);
     this.#silent = new Set();
     this.#outages = longestFirst([
       ...this.#outages,

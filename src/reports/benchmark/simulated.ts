@@ -1,0 +1,90 @@
+/** Reports what the simulation found in a user's lock before the benchmark measured it. */
+import { withFullStop } from '../../base/command-line.js';
+import type { LockFinding, RunResult } from '../../contract/index.js';
+import { coverageLines } from '../shared/coverage.js';
+import { diagnosticOf } from '../shared/diagnostic.js';
+import { sentence } from '../shared/evidence.js';
+import { explainsTtl, graveNotes, untestedParts, warningsOf } from '../shared/lock-findings.js';
+import type { Block } from '../shared/page.js';
+import { countOf, groupBy } from '../shared/text.js';
+
+/** The check that holds the result of the simulation. */
+export const simulationCheck = 'real-jobs';
+
+/**
+ * Returns one run per lock, named after that lock, because a lock is simulated only once.
+ * @param isSweep True if the runs repeat the same locks with other settings
+ */
+export function simulatedLocks(runs: readonly RunResult[], isSweep = false): readonly RunResult[] {
+  const nameOf = (run: RunResult): string => (isSweep ? run.design : (run.failover?.lock ?? run.strategy));
+  return groupBy(runs, nameOf).map(([strategy, [run]]) => ({ ...run, strategy }));
+}
+
+const evidenceOf = ({ verdicts }: RunResult) =>
+  verdicts.flatMap(({ check, verdict, evidence }) => (check === simulationCheck && verdict === 'fail' ? evidence : []));
+
+export function bugsOf(run: RunResult): readonly LockFinding[] {
+  if (run.lockTest !== undefined) return run.lockTest.findings.filter(({ isMistake }) => isMistake);
+  return evidenceOf(run).flatMap((one) => (one.kind === 'lock-finding' ? one.finding : []));
+}
+
+/** Names the bugs, whose diagnostics follow. A result that has stored only sentences gets those instead. */
+export function bugAnswer(run: RunResult): string[] {
+  const names = bugsOf(run).map((bug) => diagnosticOf(bug).name);
+  const failed = `${run.strategy} failed the simulation that runs before the benchmark`;
+  if (names.length > 0) return [`${failed}: ${countOf(names.length, 'bug')} ${[...new Set(names)].join(' ')}.`];
+  return evidenceOf(run)
+    .filter(({ kind }) => kind !== 'untested')
+    .map((one) => withFullStop(`${failed}: ${sentence(one)}`));
+}
+
+/** Returns the results of the simulation that belong above the tables, although they change no exit code. */
+export function simulationCaveats(run: RunResult): readonly string[] {
+  const { strategy, lockTest } = run;
+  if (lockTest === undefined || bugsOf(run).length > 0) return [];
+  const serious = graveNotes(lockTest.findings).length;
+  const texts = serious === 0 ? [] : [`${strategy}: the simulation found ${countOf(serious, 'serious warning')}.`];
+  if (lockTest.untested.length > 0)
+    texts.push(`${strategy}: the simulation is inconclusive for ${untestedParts(lockTest.untested)}.`);
+  return texts;
+}
+
+function leadingDiagnostics(run: RunResult): readonly Block[] {
+  const common = { subject: run.strategy, time: run.lockTest?.coverage?.time };
+  return [
+    // The short report has a trace only if no command can replay the first bug.
+    ...bugsOf(run).map((bug, at) =>
+      diagnosticOf(bug, { ...common, trace: at === 0 && bug.lockWords === undefined ? 'shown' : 'detail' }),
+    ),
+    ...graveNotes(run.lockTest?.findings ?? []).map((warning) =>
+      diagnosticOf(warning, { ...common, label: 'serious warning', trace: 'detail' }),
+    ),
+  ];
+}
+
+/** Returns whether a warning changes how to read the other results, so that it matters even next to a bug. */
+const affectsResults = (warning: LockFinding): boolean =>
+  explainsTtl(warning) || warning.name === 'unused-servers' || warning.name === 'other-servers';
+
+function trailingBlocks(run: RunResult): readonly Block[] {
+  const { strategy, lockTest } = run;
+  if (lockTest === undefined) return [];
+  const { findings, coverage } = lockTest;
+  const common = { subject: strategy, time: coverage?.time, trace: 'detail' } as const;
+  const hasBugs = bugsOf(run).length > 0;
+  const serious = graveNotes(findings);
+  const warnings = warningsOf(lockTest).filter((one) => !serious.includes(one));
+  const accepted = findings.filter(({ isAccepted, story }) => isAccepted && story?.mistake != null);
+  const blocks: Block[] = [
+    ...warnings.map((one) => diagnosticOf(one, { ...common, isDetail: hasBugs && !affectsResults(one) })),
+    ...accepted.map((one) => diagnosticOf(one, { ...common, isDetail: true })),
+  ];
+  if (coverage === undefined || hasBugs) return blocks;
+  const title = `Simulation of ${strategy}: no ${accepted.length > 0 ? 'unaccepted ' : ''}bugs found`;
+  return [...blocks, { kind: 'lines', title, lines: coverageLines(coverage) }];
+}
+
+/** Puts the bugs and serious warnings of `locks` above `tables`, and their other findings and coverage below. */
+export function withDiagnostics(locks: readonly RunResult[], tables: readonly Block[]): readonly Block[] {
+  return [...locks.flatMap(leadingDiagnostics), ...tables, ...locks.flatMap(trailingBlocks)];
+}

@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+import type { Result } from '../../contract/index.js';
+import { currentResult } from '../../measure/record/stored-run.js';
+import { runPage } from '../benchmark/page.js';
+import html from '../html.js';
+import markdown from '../markdown.js';
+import { printed } from '../shared/testing.js';
+import table from '../table.js';
+import { expectScreen, recordOf } from './screens.testing.js';
+
+const resultOf = (name: string): Result => currentResult(recordOf<Result>(name), 'results/RUN');
+
+it.each([
+  ['benchmark-default', '--strategy redlock', 0],
+  ['benchmark-violation', '--strategy failover --fault promote-lagging@1s -d 3s', 5],
+  ['benchmark-outage', '--strategy single --fault freeze@1s+1s -d 4s', 0],
+  ['benchmark-threshold', "--strategy single --rate 200 --keys 100 -d 3s --threshold 'wait.p90<100us' ...", 4],
+  ['benchmark-inconclusive', '--strategy single --rate 300 --hold 10ms -d 3s', 6],
+  ['benchmark-bug', '--strategy ./lock.mjs --env REDIS_URL -d 2s', 5],
+])('%s: %s', async (name, _, exitCode) => {
+  const result = resultOf(name);
+  expect(result.exitCode).toBe(exitCode);
+  await expectScreen(name, runPage(result));
+});
+
+it('never says "no bugs found" about a lock with a bug, even if the result lacks that verdict', () => {
+  const result = resultOf('benchmark-bug');
+  const runs = result.runs.map((run) => ({ ...run, verdicts: [] }));
+  const { blocks } = runPage({ ...result, runs });
+  expect(blocks[0]).toMatchObject({ kind: 'diagnostic', label: 'bug' });
+  expect(blocks.map(({ kind }) => kind)).not.toContain('lines');
+});
+
+it.each([table, markdown, html])(
+  'a stored or shared $name report has the diagnostic, but no source code',
+  (reporter) => {
+    const text = printed(reporter, runPage(resultOf('benchmark-bug')));
+    expect(text).toContain('findings.md');
+    expect(text).toContain('lock.mjs:11');
+    expect(text).not.toContain('redis.del');
+  },
+);
