@@ -2,7 +2,9 @@
  * `npm run bench:scorecard`: writes results/published/scorecard.md in about five minutes. With `--full`, writes faults.md
  * instead. That takes up to an hour, and an interrupted run resumes at the same commit.
  */
-import { outcomeTexts } from '../src/reports/scorecard/cells.js';
+import { explainIntro } from '../src/reports/scorecard/page.js';
+import { outcomeLabels } from '../src/reports/scorecard/vocabulary.js';
+import type { ScorecardCell } from '../src/scorecard/cell.js';
 import type { ScorecardRow } from '../src/scorecard/row.js';
 import type { Scorecard } from '../src/scorecard/scorecard.js';
 import { judgedFaults } from '../src/scorecard/tests.js';
@@ -12,34 +14,63 @@ import { publish } from './publish.js';
 const designs = 'failover-sentinel,redlock-fenced,postgres,postgres-lease,etcd,zookeeper';
 const inScorecard = new Set([...judgedFaults.values()].map(([fault]) => fault)).add('split-brain');
 
-function harmOf({ strategy, cells, breaksWithoutFault }: ScorecardRow): string {
-  if (breaksWithoutFault !== undefined) return `- \`${strategy}\` breaks without any fault: \`${breaksWithoutFault}\``;
-  const further = cells.filter(({ event, fault, outcome }) => !event && !inScorecard.has(fault) && outcome !== 'held');
-  const parts = Object.entries(outcomeTexts).flatMap(([outcome, [word]]) => {
+const meanings: Readonly<Record<string, string>> = {
+  BROKEN:
+    'the lock broke a guarantee: for example, it had two holders, granted an expired lease, or issued a fencing token that did not increase',
+  'late write': 'a client wrote after its lease had expired',
+  'no lock': 'no violation seen, but nobody could acquire during the fault',
+  refused: 'the storage rejected a stale write by its fencing token',
+  'not decided': 'the test ran, but proved nothing about the lock',
+  'not tested': 'the test did not run',
+};
+
+function isListed({ event, fault, outcome }: ScorecardCell): boolean {
+  return !event && !inScorecard.has(fault) && outcome !== 'held';
+}
+
+function legendOf(rows: readonly ScorecardRow[]): readonly string[] {
+  const cells = rows.flatMap((row) => (row.breaksWithoutFault === undefined ? row.cells.filter(isListed) : []));
+  return Object.entries(outcomeLabels)
+    .filter(([outcome]) => cells.some((cell) => cell.outcome === outcome))
+    .map(([outcome, label]) => `| **${label}** | ${meanings[outcome]} |`);
+}
+
+function problemsOf({ strategy, cells, breaksWithoutFault }: ScorecardRow): string {
+  if (breaksWithoutFault !== undefined)
+    return `- \`${strategy}\` is unsafe even without a fault: \`${breaksWithoutFault}\``;
+  const further = cells.filter(isListed);
+  const parts = Object.entries(outcomeLabels).flatMap(([outcome, label]) => {
     const faults = further.filter((cell) => cell.outcome === outcome).map(({ fault }) => fault);
-    return faults.length === 0 ? [] : `**${word}**: ${faults.join(', ')}.`;
+    return faults.length === 0 ? [] : `**${label}**: ${faults.join(', ')}.`;
   });
-  return `- \`${strategy}\` ${parts.join(' ') || 'had no harm.'}`;
+  return `- \`${strategy}\` ${parts.join(' ') || 'showed no problem.'}`;
 }
 
 function publishFaults(): void {
   const { json, servers } = reportOf('scorecard', '--full');
-  const text = `# Every lock under further faults
+  const { rows } = json as Scorecard;
+  const text = `# Every lock under the other faults
 
-\`lockbench scorecard --full\` on ${servers.join(', ')}. This page leaves out the events of [the scorecard](scorecard.md), such as a split. [Known locks](../../docs/known-locks.md) explains the results.
-A fault that is not listed did no harm in this run, or does not apply to the lock. One run can miss a bug: for example, a delayed restart can make the tokens of \`redlock-fenced\` go backwards. Several tests share the cores, which can make a lock look _unavailable_.
+\`lockbench scorecard --full\` on ${servers.join(', ')}. This page omits the faults that [the scorecard](scorecard.md) shows, such as a network partition. [Known locks](../../docs/known-locks.md) explains the results.
 
-${(json as Scorecard).rows.map(harmOf).join('\n')}`;
+A fault that is not listed caused no violation in this run and did not block the lock, or does not apply to it. One run can miss a bug: for example, a delayed restart can make the tokens of \`redlock-fenced\` go backwards. Tests run concurrently and share the cores, which can make a lock look _blocked_.
+
+| result | meaning |
+| :-- | :-- |
+${legendOf(rows).join('\n')}
+
+${rows.map(problemsOf).join('\n')}`;
   publish('faults', text, 'bench:scorecard -- --full');
 }
 
 function publishDesigns(): void {
   const { markdown, servers } = reportOf('scorecard', '--strategy', designs);
-  const [firstScreen] = markdown.split('- On the web page');
-  const text = `# Which design breaks in which event?
+  // The rest is advice for the person who ran the command.
+  const [firstScreen] = markdown.split(`- ${explainIntro}`);
+  const text = `# Which lock is safe under which fault?
 
 \`lockbench scorecard --strategy ${designs}\` on ${servers.join(', ')}.
-[The rules](../../docs/scorecard-rules.md) explain the words and the events. A run can show that a lock breaks, but not that it never does. [The README](../../README.md) has four more designs, and [further faults](faults.md) include the libraries.
+[The rules](../../docs/scorecard-rules.md) explain each fault and each cell. A test can show that a lock is unsafe, but cannot prove that it is safe. [The README](../../README.md) covers four more designs, and [the other faults](faults.md) also cover published libraries.
 
 ${firstScreen}`;
   publish('scorecard', text);

@@ -51,7 +51,7 @@ export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load
   if (keyChoice === 'own')
     throw new LockbenchError(
       'BAD_ARGUMENT',
-      'with --key-choice own, no job waits for another',
+      'the scorecard does not support --key-choice own, because no job would ever wait for another',
       'Use uniform, zipf or hot.',
     );
   if (think !== undefined && shape !== 'bursts')

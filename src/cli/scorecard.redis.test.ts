@@ -26,7 +26,7 @@ const correctLock = (address: string): string => `import { randomUUID } from 'no
       };`;
 
 describe('bench scorecard', () => {
-  it('fails if your own lock has a mistake, and does not recommend it', { tags: ['long'] }, async () => {
+  it('fails if your own lock has a bug, and does not recommend it', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const code = `import Redis from 'ioredis';
       export default ({ urls }) => {
@@ -40,10 +40,12 @@ describe('bench scorecard', () => {
     writeFileSync(join(room, 'del-lock.mjs'), code);
     const ended = await bench(['scorecard', './del-lock.mjs', '--strategy', 'single', '--quiet'], { room }).ended;
     expect(ended.code, ended.err).toBe(5);
-    expect(ended.out.replace(/\s+/g, ' ')).toMatch(
-      /^\.\/del-lock\.mjs: two clients held the lock at the same time\. Client A sent DEL .*\[late-release\]/,
-    );
-    expect(ended.out).toMatch(/a cheap job +single/);
+    expect(ended.out).toMatch(/^FAIL [^]*\[late-release\][^]* use +single/);
+    // Only the terminal of the run itself shows source code.
+    const folder = runFolders(room).find((one) => one.includes('scorecard')) ?? '';
+    const saved = ['report.md', 'report.html'].map((file) => readFileSync(join(folder, file), 'utf8'));
+    const outputs = [ended.out, (await bench(['report', folder], { room }).ended).out, ...saved];
+    expect(outputs.map((text) => text.includes('redis.del(key)'))).toEqual([true, false, false, false]);
   });
 
   it('ends with 6 if your own lock uses only a server of its own', { tags: ['long'] }, async () => {
@@ -81,12 +83,12 @@ describe('bench scorecard', () => {
     const load = '--clients 10 --hold 10ms..30ms --load random --rate 100 --keys 5 --latency 1ms'.split(' ');
     const { code, err, out } = await bench(['scorecard', '--strategy', 'single', ...load, '--quiet'], { room }).ended;
     expect(code, err).toBe(0);
-    expect(out.replace(/\s+/g, ' ')).toMatch(
-      /^single sustains 100 jobs .* HELD TWICE .* --like single --retry (\d+ms) .* Set the TTL to 2s.* Renewal is not needed.* Retry after about \1/,
-    );
+    expect(out).toMatch(/^PASS /);
     const page = join(room, /\S+report\.html/.exec(out)![0]);
-    expect(readFileSync(page, 'utf8')).toMatch(/single: restart without data[^]*restarts without its data/);
+    expect(readFileSync(page, 'utf8')).toMatch(/single: a primary restarts empty[^]*restarts without its data/);
     const { rows, tuning } = JSON.parse(readFileSync(join(dirname(page), 'scorecard.json'), 'utf8')) as Scorecard;
+    expect(tuning?.ttlMs).toBe(2000);
+    expect(out).toContain(`--like single --retry ${tuning?.retryMs}ms`);
     // These figures come from virtual time. Five keys allow at most 5 / 21 ms.
     expect(rows[0].underLoad?.mostHz).toSatisfy((hz: number) => hz > 120 && hz < 238);
     expect(tuning?.delays.at(-1)?.waitUs.p99).toBeGreaterThan(tuning!.delays[0].waitUs.p99);
@@ -100,7 +102,7 @@ describe('bench scorecard', () => {
     const { code, out } = await bench(['scorecard', '--hold', '20ms', '--rate', '300'], { env: { PATH: '' } }).ended;
     expect([code, out.replace(/\s+/g, ' ')]).toEqual([
       4,
-      expect.stringMatching(/^No lock can sustain .* at most 50.* at least 7 keys,/),
+      expect.stringMatching(/^FAIL No lock can sustain .* at most 50.* at least 7 keys,/),
     ]);
   });
 
@@ -113,7 +115,7 @@ describe('bench scorecard', () => {
     expect((JSON.parse(out) as Scorecard).rows[0].underLoad).toMatchObject({ time: 'virtual', carries: false });
     const folder = runFolders(room).find((one) => one.includes('scorecard')) ?? '';
     expect((await bench(['report', folder]).ended).out).toMatch(
-      /holder crashes +after .*\n.*\nserver dies +no recovery\n/,
+      /^FAIL [^]*Holder crashes +down .*\n.*\n.* dies permanently +blocked\n/,
     );
   });
 

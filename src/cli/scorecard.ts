@@ -20,7 +20,7 @@ import { isSimulated } from '../scorecard/simulated-cell.js';
 import { shortagesOf } from '../scorecard/load-limits.js';
 import { runScorecard, type Scorecard, scorecardFile, type ScorecardOptions } from '../scorecard/scorecard.js';
 import { choose, isWorseThanSingle } from '../scorecard/choice.js';
-import { mistakesOf, type ScorecardRow } from '../scorecard/row.js';
+import { isUntested, mistakesOf } from '../scorecard/row.js';
 import { judgedFaults, testsOf } from '../scorecard/tests.js';
 import { textOption, type Args } from './args.js';
 import { givenOptions } from './make-plan.js';
@@ -181,11 +181,6 @@ function exitCodeOf({ rows, load }: Scorecard, file: string | undefined): number
   const hasFailed =
     load !== undefined && rows.some(({ confirmation, underLoad }) => (confirmation ?? underLoad)?.carries === false);
   return hasFailed && choose(rows).simplest === undefined ? exitCodes.threshold : exitCodes.ok;
-}
-
-/** Returns true if some tests of a lock did not run, or if the lock never connected to the test servers. */
-function isUntested({ missing, lockTest }: ScorecardRow): boolean {
-  return missing !== undefined || (lockTest?.untested.length ?? 0) > 0 || lockTest?.usedServers?.length === 0;
 }
 
 /**

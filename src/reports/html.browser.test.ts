@@ -272,10 +272,10 @@ describe('the HTML report in a browser', () => {
     }));
     const card = { schemaVersion: 1, startedAt: '', trials: 10, partial: false, full: false, rows } as const;
     const tab = await openPage(scorecardPage(card, 0, ''));
-    const detail = tab.locator('[popover]', { hasText: 'holder pauses' }).first();
+    const detail = tab.locator('[popover]', { hasText: 'holder stalls' }).first();
     expect(await detail.isVisible()).toBe(false);
-    await tab.locator('button.cell', { hasText: 'stale write' }).first().click();
-    expect(await detail.innerText()).toContain('A client wrote after its lease had ended');
+    await tab.locator('button.cell', { hasText: 'STALE WRITE' }).first().click();
+    expect(await detail.innerText()).toContain('a client wrote after its lease had expired');
     await tab.keyboard.press('Escape');
     const paperWidth = 700;
     for (const width of [1920, 1200, 1160, 800, 400, paperWidth]) {

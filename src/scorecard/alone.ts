@@ -16,5 +16,5 @@ export function stepsAlone(cell: ScorecardCell | undefined, step: Step<Scorecard
   const keep = (result: ScorecardCell): void => {
     if (!isOpen(result)) step.keep({ ...result, alone: true });
   };
-  return [{ ...step, title: `${step.title}, without other tests`, total: null, keep }];
+  return [{ ...step, title: `${step.title}, repeated on its own`, total: null, keep }];
 }

@@ -27,7 +27,7 @@ export interface ScorecardCell {
   readonly trials: number;
   /** Number of benchmark runs with each result. Missing for simulated tests, which stop at the first failure. */
   readonly outcomes?: Readonly<Partial<Record<FaultOutcome, number>>>;
-  /** The text of a cell that has a figure of its own, such as "told after 0.9s". */
+  /** Refines the outcome, such as "told after 0.9s". Programs read this value, so reports map it to a label. */
   readonly words?: string;
   /** The figure in `words`, in ms. */
   readonly ms?: number;

@@ -75,15 +75,19 @@ const takeovers: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Returns whether this lock fails a fault test that the basic one-server Redis lock (`single`) does not fail. Ignores
+ * Returns the fault tests that this lock fails, but the basic one-server Redis lock (`single`) does not. Ignores
  * the predicted failures of a takeover, because `single` has no replica.
  */
-export function isWorseThanSingle({ cells }: ScorecardRow, rows: readonly ScorecardRow[]): boolean {
+export function cellsWorseThanSingle({ cells }: ScorecardRow, rows: readonly ScorecardRow[]): readonly ScorecardCell[] {
   const single = rows.find(({ strategy }) => strategy === 'single');
   const isExpected = ({ fault, prediction }: ScorecardCell): boolean =>
     (takeovers.has(fault) && prediction?.outcome === 'BROKEN') ||
     single?.cells.some((cell) => cell.fault === fault && !cell.event && cell.outcome === 'BROKEN') === true;
-  return cells.some((cell) => cell.outcome === 'BROKEN' && !cell.event && !isExpected(cell));
+  return cells.filter((cell) => cell.outcome === 'BROKEN' && !cell.event && !isExpected(cell));
+}
+
+export function isWorseThanSingle(row: ScorecardRow, rows: readonly ScorecardRow[]): boolean {
+  return cellsWorseThanSingle(row, rows).length > 0;
 }
 
 function isUsable(row: ScorecardRow, rows: readonly ScorecardRow[]): boolean {

@@ -13,3 +13,13 @@ export type EventName =
   | 'planned switch'
   | 'network splits'
   | 'servers split';
+
+/** Identifies a row of the tables. The rows that are not events show the result of a fault. */
+export type RowName =
+  | EventName
+  | 'holder pauses'
+  | 'connection ends'
+  | 'replica lags'
+  | 'bare majority'
+  | 'server down'
+  | 'synchronous replica';

@@ -1,9 +1,9 @@
-/** All events of the scorecard, in the order of its tables. Each one is a row, and says how a lock goes through it. */
-import type { FaultOutcome, StrategyPlan } from '../contract/index.js';
+/** Lists the rows of the scorecard's tables in order. Each row says how a lock is tested, and where its result is. */
+import type { StrategyPlan } from '../contract/index.js';
 import type { ScorecardCell } from './cell.js';
 import type { ScorecardRow } from './row.js';
 import { oneReplica, type RunOptions } from './set-up.js';
-import type { EventName, StoryEvent } from './event-names.js';
+import type { EventName, RowName, StoryEvent } from './event-names.js';
 
 export interface EventRun {
   readonly event: EventName;
@@ -11,16 +11,14 @@ export interface EventRun {
 }
 
 export interface ScorecardEvent {
+  readonly name: RowName;
+  /** The row's label, as it reads in the middle of a sentence. */
   readonly title: string;
   readonly text: string;
-  /** The end of a sentence about a lock that fails here. */
-  readonly when: string;
   /** `own` is the table of a user's lock. `further` is only in the full report. */
   readonly tables: readonly ('designs' | 'own' | 'further')[];
   /** True if the row adds a condition to the event above it. */
   readonly isCondition?: true;
-  /** Replaces the usual words for an outcome. */
-  readonly words?: Readonly<Partial<Record<FaultOutcome, string>>>;
   cellOf(row: ScorecardRow): ScorecardCell | undefined;
   /** Returns true if the event can happen to a lock, even if it has no cell. Default: false */
   canHappen?(row: ScorecardRow): boolean;
@@ -39,7 +37,7 @@ export function faultCell({ cells }: ScorecardRow, ...faults: readonly string[])
 export const deathCellOf = (row: ScorecardRow) => eventCell(row, 'server dies') ?? faultCell(row, 'kill');
 
 const isOwn = ({ env }: StrategyPlan): boolean => env !== undefined;
-const isQuorum = ({ topology, servers }: ScorecardRow): boolean => topology === 'quorum' && servers > 2;
+export const isQuorum = ({ topology, servers }: ScorecardRow): boolean => topology === 'quorum' && servers > 2;
 const hasRedisReplicas = ({ backend, topology }: StrategyPlan): boolean => backend === 'redis' && topology.replicas > 0;
 /** Returns true if cutting off some clients is not a whole split for these servers. */
 const needsServerSplit = (row: ScorecardRow): boolean =>
@@ -71,7 +69,8 @@ function onAllServers(event: StoryEvent, fault: string): Source {
 
 function onBareMajority(fault: string) {
   return {
-    title: 'bare majority',
+    name: 'bare majority',
+    title: 'key set on a bare majority',
     isCondition: true,
     cellOf: (row: ScorecardRow) => (isQuorum(row) ? faultCell(row, fault) : undefined),
   } as const;
@@ -88,122 +87,115 @@ function clientSplit(design: StrategyPlan): EventRun['options'] {
   return { fault: `cut:${design.topology.kind === 'quorum' ? 'majority' : 'all'}/one@500ms+4s`, duration: '6s' };
 }
 
-const splitWords = { held: 'one side', 'no lock': 'others wait' };
-
 export const events: readonly ScorecardEvent[] = [
   {
-    title: 'waiter gets it',
-    text: 'A client waits for the lock. The time is the longest of three, from the end of a job to the start of the next.',
-    when: 'after a release',
+    name: 'waiter',
+    title: 'handoff to a waiter',
+    text: 'A client waits for the lock. The time is the longest of three handoffs, from the end of one job to the start of the next.',
     tables: ['own'],
     ...ownStory('waiter'),
   },
   {
+    name: 'job throws',
     title: 'job throws',
-    text: 'The job ends with an error.',
-    when: 'after a job throws',
+    text: 'The job ends with an error, so the lock must be released on the error path.',
     tables: ['own'],
-    words: { held: 'released', 'no lock': 'stays locked' },
     cellOf: (row) => eventCell(row, 'job throws'),
   },
   {
+    name: 'job outlasts the TTL',
     title: 'job outlasts the TTL',
-    text: 'The job takes longer than the TTL, while another client asks for the lock.',
-    when: 'if a job outlasts the TTL',
+    text: 'The job runs longer than the TTL, while another client requests the lock.',
     tables: ['own'],
-    words: { held: 'keeps the lock' },
     cellOf: (row) => eventCell(row, 'job outlasts the TTL'),
   },
   {
-    title: 'lock lost during a job',
-    text: 'The holder cannot reach its servers until its lease has ended. It is told if the lock aborts an AbortSignal of the job.',
-    when: 'after its lock is lost',
+    name: 'lock lost',
+    title: 'lease lost during a job',
+    text: 'The holder cannot reach its servers until its lease has expired. The lock should abort the job through an AbortSignal before then.',
     tables: ['own'],
     ...ownStory('lock lost'),
   },
   {
-    title: 'acquire times out',
-    text: 'The servers grant the lock, but their answer takes up to 12 s. Meanwhile, the lock is taken for nobody.',
-    when: 'if the answer to an acquire is late',
+    name: 'acquire times out',
+    title: 'acquire reply is delayed',
+    text: 'The servers grant the lock, but their reply takes up to 12s. Meanwhile, the key is set although no job runs.',
     tables: ['own'],
     ...ownStory('acquire times out'),
   },
   {
+    name: 'holder crashes',
     title: 'holder crashes',
-    text: 'The process of the holder is killed.',
-    when: 'after its holder crashes',
+    text: "The holder's process is killed.",
     tables: ['designs', 'own'],
-    words: { 'no lock': 'stays locked' },
     ...byRun('holder crashes', () => ({ fault: 'crash-holder@500ms', duration: '6s' })),
     canHappen: () => true,
   },
   {
-    title: 'holder pauses',
-    text: 'The holder checks its lease, stands still for longer than the TTL, and then writes.',
-    when: 'if its holder pauses',
+    name: 'holder pauses',
+    title: 'holder stalls past its TTL',
+    text: 'The holder checks its lease, stalls for longer than the TTL, as in a GC pause, and then writes.',
     tables: ['designs'],
-    words: { 'no lock': 'others wait' },
     cellOf: (row) => faultCell(row, 'pause-before-write'),
   },
   {
-    title: 'connection ends',
-    text: 'The holder stands still before it writes, and meanwhile its connection to PostgreSQL ends.',
-    when: 'if a paused holder loses its connection',
+    name: 'connection ends',
+    title: 'its connection drops',
+    text: 'The holder stalls before it writes, and meanwhile its connection to PostgreSQL drops.',
     tables: ['designs'],
     isCondition: true,
     cellOf: (row) => faultCell(row, 'pause-disconnected'),
   },
   {
-    title: 'connection breaks',
-    text: 'The connections to the server break during a job.',
-    when: 'after its connection breaks',
+    name: 'connection breaks',
+    title: 'connection drops during a job',
+    text: 'The connections to the server are reset during a job.',
     tables: ['own'],
     ...byRun('connection breaks', (design) => isOwn(design) && { fault: 'reset:all@500ms', duration: '7s' }),
   },
   {
-    title: 'server dies',
-    text: 'The most important server is killed for good. A replica takes over, if there is one.',
-    when: 'after a server dies',
+    name: 'server dies',
+    title: 'a primary dies permanently',
+    text: 'The primary, the leader, or one Redlock master is killed and never returns. A replica takes over, if there is one.',
     tables: ['designs', 'own'],
     ...byRun('server dies', (design) => failover('crash', design)),
     canHappen: () => true,
   },
   {
+    name: 'replica lags',
     title: 'replica lags, long TTL',
-    text: 'The primary dies, and a replica takes over that lacks the newest lock. The TTL outlasts the failover.',
-    when: 'after a lagging replica takes over',
+    text: 'The primary dies, and the promoted replica lacks the newest lock. The TTL is longer than the failover.',
     tables: ['designs'],
     isCondition: true,
     cellOf: (row) => faultCell(row, 'promote-lagging', 'sentinel-failover'),
   },
   {
-    title: 'server falls silent',
-    text: 'The most important server stops answering, and its connections stay open.',
-    when: 'after a server falls silent',
+    name: 'server falls silent',
+    title: 'a primary stops responding',
+    text: 'The primary, the leader, or one Redlock master becomes unresponsive, but its connections stay open.',
     tables: ['own'],
     ...byRun('server falls silent', (design) => isOwn(design) && failover('silent', design)),
   },
   {
-    title: 'planned switch',
-    text: 'The primary becomes a replica, as in maintenance.',
-    when: 'after a planned switch',
+    name: 'planned switch',
+    title: 'planned failover',
+    text: 'The primary is demoted to a replica, as during maintenance.',
     tables: ['own'],
     ...byRun('planned switch', (design) => isOwn(design) && failover('planned', design)),
   },
   {
-    title: 'network splits',
-    text: 'Half of the clients stay with the primary, or with a minority that has the leader. The others have the remaining servers.',
-    when: 'if the network splits',
+    name: 'servers split',
+    title: 'network partition',
+    text: 'Half of the clients stay with the primary, or with a minority that includes the leader. The others reach only the remaining servers.',
     tables: ['designs'],
-    words: splitWords,
     ...byRun('servers split', (design) => !isOwn(design) && !hasRedisReplicas(design) && serverSplit),
     cellOf: (row) => eventCell(row, needsServerSplit(row) ? 'servers split' : 'network splits'),
     canHappen: () => true,
   },
   {
-    title: 'restart with data',
-    text: 'The most important server is killed, and starts again with its data.',
-    when: 'after a server restarts',
+    name: 'server restarts',
+    title: 'a primary restarts with data',
+    text: 'The primary, the leader, or one Redlock master is killed, and restarts with its data.',
     tables: ['designs', 'own'],
     ...byRun(
       'server restarts',
@@ -213,55 +205,51 @@ export const events: readonly ScorecardEvent[] = [
       eventCell(row, 'server restarts') ?? (row.backend === 'redis' ? undefined : faultCell(row, 'restart')),
   },
   {
-    title: 'restart without data',
-    text: 'One server comes back without its data. A quorum has the lock on all its servers.',
-    when: 'after a server loses its data',
+    name: 'one copy lost',
+    title: 'a primary restarts empty',
+    text: 'One server restarts without its data. For a Redlock, the key was set on all servers.',
     tables: ['designs', 'own'],
     ...onAllServers('one copy lost', 'restart-empty'),
     canHappen: () => true,
   },
   {
     ...onBareMajority('restart-empty'),
-    text: 'Only a majority has the lock, such as three of five servers. One of them comes back without its data.',
-    when: 'after a server of a bare majority loses its data',
+    text: 'The key is set on a bare majority, such as 3 of 5 servers. One of them restarts without its data.',
     tables: ['designs', 'own'],
   },
   {
-    title: 'clock jumps',
-    text: 'The clock of one server jumps past the end of all leases. A quorum has the lock on all its servers.',
-    when: "if a server's clock jumps",
+    name: 'one clock jumps',
+    title: "a primary's clock jumps",
+    text: "One server's clock jumps past the end of all leases. For a Redlock, the key was set on all servers.",
     tables: ['designs'],
-    words: { held: 'one holder' },
     ...onAllServers('one clock jumps', 'clock-jump'),
     canHappen: ({ endsWithSession }) => endsWithSession !== true,
   },
   {
     ...onBareMajority('clock-jump'),
-    text: 'Only a majority has the lock, such as three of five servers. The clock of one of them jumps.',
-    when: 'if a clock of a bare majority jumps',
+    text: 'The key is set on a bare majority, such as 3 of 5 servers. The clock of one of them jumps.',
     tables: ['designs'],
   },
   {
-    title: 'server down for 3 s',
-    text: 'One server is killed, and comes back 3 s later. In a cluster, it is the leader.',
-    when: 'while a server is down',
+    name: 'server down',
+    title: 'a primary is down for 3s',
+    text: 'One server is killed, and returns 3s later. In a cluster, it is the leader.',
     tables: ['further'],
     cellOf: (row) => faultCell(row, 'kill'),
   },
   {
-    title: 'clients cut off',
-    text: 'Half of the clients lose all servers, or most of a quorum. The servers stay together.',
-    when: 'if clients are cut off',
+    name: 'network splits',
+    title: 'only clients are partitioned',
+    text: "Half of the clients cannot reach any server, or a majority of a Redlock's servers. The servers still reach each other.",
     tables: ['further'],
-    words: splitWords,
     ...byRun('network splits', (design) => !isOwn(design) && clientSplit(design)),
     cellOf: ({ cells }) => cells.find(({ event, fault }) => event === 'network splits' && fault === 'cut'),
     canHappen: () => true,
   },
   {
-    title: 'synchronous replica',
-    text: 'The primary of PostgreSQL dies, and a replica takes over for which each commit has waited.',
-    when: 'after a synchronous replica takes over',
+    name: 'synchronous replica',
+    title: 'failover to a sync replica',
+    text: 'The PostgreSQL primary dies, and a synchronous replica is promoted.',
     tables: ['further'],
     cellOf: (row) => faultCell(row, 'promote-synchronous'),
   },
@@ -271,6 +259,12 @@ export const events: readonly ScorecardEvent[] = [
 export function fullTitleOf(event: ScorecardEvent): string {
   const above = events.slice(0, events.indexOf(event)).findLast(({ isCondition }) => !isCondition);
   return event.isCondition && above ? `${above.title} (${event.title})` : event.title;
+}
+
+/** Returns the title of a test for the progress line. Both kinds of partition have the same title there. */
+export function titleOfName(name: EventName): string {
+  const rowName = name === 'network splits' ? 'servers split' : name;
+  return events.find((event) => event.name === rowName)?.title ?? name;
 }
 
 export const eventOf = (row: ScorecardRow, cell: ScorecardCell) => events.find((one) => one.cellOf(row) === cell);

@@ -33,7 +33,9 @@ export async function testKnownLock(
     });
     return { ...rows[0], strategy: `--like ${design}` };
   } catch (error) {
-    options.observer?.note(`the known lock ${design} was not tested: ${reasonOf(error)}`);
+    options.observer?.note(
+      `the generated lock (init --like ${design}) was not tested for comparison: ${reasonOf(error)}`,
+    );
     return undefined;
   }
 }

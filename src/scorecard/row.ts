@@ -46,3 +46,8 @@ export interface ScorecardRow {
 export function mistakesOf(test: LockTest | undefined): LockTest['findings'] {
   return test?.findings.filter(({ isMistake }) => isMistake) ?? [];
 }
+
+/** Returns true if some tests of a lock did not run, or if the lock never connected to the test servers. */
+export function isUntested({ missing, lockTest }: ScorecardRow): boolean {
+  return missing !== undefined || (lockTest?.untested.length ?? 0) > 0 || lockTest?.usedServers?.length === 0;
+}

@@ -11,6 +11,7 @@ import { runSteps, type Step } from '../measure/studies/steps.js';
 import { FinishedTests, keyOf } from './finished-tests.js';
 import { measureFreeLocks } from './free-locks.js';
 import { brokenAnyway, emptyCell, interrupted, type ScorecardCell } from './cell.js';
+import { titleOfName } from './events.js';
 import { measureCell } from './measure-cell.js';
 import { lanesOf } from './lanes.js';
 import { setUpOf, type Resolve } from './set-up.js';
@@ -61,7 +62,7 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
   const observer = options.observer ?? silent;
   const finished = new FinishedTests(file);
   const choices = choicesOf(options);
-  if (strategies.length > 0) observer.phase('measuring how fast each lock is');
+  if (strategies.length > 0) observer.phase('measuring the uncontended acquire time of each lock');
   const { measured, missing } = await measureFreeLocks(options, finished);
   // Update the guarantees of a user's lock from its test result. The guarantees determine which faults apply.
   const resolveTested: Resolve = (given) => {
@@ -96,13 +97,13 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
   const underLoad = new Map<string, LoadResult>();
   for (const [strategy, { lockTest }] of measured) {
     if (load === null || signal.aborted || mistakesOf(lockTest).length > 0) continue;
-    observer.phase(`trying your load with ${strategy}`);
+    observer.phase(`testing ${strategy} under your load`);
     underLoad.set(strategy, await tryLoad(strategy, { ...options, load, lockTests }));
   }
   const withoutFault = (strategy: string): string | undefined =>
     [...cells].find(([test, cell]) => test.strategy === strategy && cell.breaksWithoutFault)?.[1].command;
   const stepOf = (test: Test): Step<ScorecardCell> => ({
-    title: `${test.strategy}, ${test.event ?? test.fault}`,
+    title: `${test.strategy}, ${test.event === undefined ? test.fault : titleOfName(test.event)}`,
     total: tests.length,
     expectedMs: null,
     run: async () =>
@@ -124,7 +125,7 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
   const played = new Map<string, readonly ScorecardCell[]>();
   for (const [strategy, { lockTest }] of measured) {
     if (!options.withEvents.includes(strategy) || mistakesOf(lockTest).length > 0) continue;
-    if (lockTest !== undefined) observer.phase(`playing further events with ${strategy}`);
+    if (lockTest !== undefined) observer.phase(`testing ${strategy} with precisely timed faults`);
     played.set(strategy, await playEvents(resolve({ strategy }), lockTest, signal));
   }
   const plain = strategies.map((strategy): ScorecardRow => {

@@ -35,7 +35,7 @@ export async function withCures(
     .flatMap((row) => cureTrialsOf(row, tools).map((trial) => ({ ...trial, row })));
   const results = new Map<unknown, Cure | null>();
   const stepOf = (trial: (typeof trials)[number]): Step<Cure | null> => ({
-    title: `${trial.row.strategy}, with the cure ${trial.name}`,
+    title: `${trial.row.strategy}, mitigation: ${trial.name}`,
     total: trials.length,
     expectedMs: null,
     run: () => trial.run(),
@@ -48,7 +48,7 @@ export async function withCures(
   const curesOf = (row: ScorecardRow) =>
     trials.filter((one) => one.row === row).flatMap((one) => results.get(one) ?? []);
   const strategies = rows.filter((row) => curesOf(row).some(isFsync)).map(({ strategy }) => strategy);
-  if (strategies.length > 0) observer.phase('measuring how fast each lock is with fsync');
+  if (strategies.length > 0) observer.phase('measuring the uncontended acquire time with fsync');
   const { measured } = await measureFreeLocks({ ...options, strategies }, finished, {
     persistence: 'always',
     warmup: '1s',

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import type { LockTest } from '../../contract/index.js';
 import type { Confirmation } from '../../scorecard/load.js';
-import type { ScorecardRow } from '../../scorecard/row.js';
-import { linesOf } from '../shared/lines.testing.js';
-import { aboutLock, adviceOf, brokenTexts, notesOf, recommendationOf, rejectedTexts } from './answers.js';
-import { cell, cleanSearch, row } from './cards.testing.js';
+import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
+import { aboutLock, adviceOf, notesOf, recommendationOf, rejectedTexts } from './answers.js';
+import { cell, cleanSearch, groupsOf, row } from './cards.testing.js';
 import { conditionNotes } from './conditions.js';
 import { fencingAdvice, postgresCondition } from '../shared/advice.js';
 
@@ -20,73 +20,98 @@ const realRun = (carries: boolean | null, more: Partial<Confirmation> = {}): Con
 const fenced = (name: string, more: Partial<ScorecardRow> = {}): ScorecardRow =>
   row(name, [cell('pause-before-write', 'refused')], { hasTokens: true, ...more });
 
-it('describes a lock without a server', () => expect(aboutLock(row('a', [], { topology: 'none' }))).toBe('no server'));
+const duplicateWork = (...rows: ScorecardRow[]): string[] => groupsOf(recommendationOf(rows))[0];
+const sharedData = (...rows: ScorecardRow[]): string[] => groupsOf(recommendationOf(rows))[1];
+
+it.each<[string, Partial<ScorecardRow>]>([
+  ['no server', { topology: 'none' }],
+  ['5 independent Redis servers, with fencing tokens', { topology: 'quorum', servers: 5, hasTokens: true }],
+  ['Redis with replicas', { topology: 'replicated' }],
+  ['Redis with replicas and Sentinel', { topology: 'sentinel' }],
+  ['a Redis Cluster', { topology: 'redis-cluster' }],
+  ['a PostgreSQL advisory lock', { backend: 'postgres', endsWithSession: true }],
+  ['one PostgreSQL server', { backend: 'postgres', lockTest: cleanSearch }],
+])('describes %s', (text, more) => expect(aboutLock(row('a', [], more))).toBe(text));
 
 describe('the recommendation', () => {
-  it('is a unique key alone if no lock is usable', () => {
-    const cells = (...texts: string[]) => texts.map((text) => ({ text }));
-    expect(recommendationOf([])).toEqual({
-      kind: 'table',
-      label: 'to protect',
-      isWide: true,
-      rows: [{ label: 'a cheap job' }, { label: 'shared data' }, { label: 'a payment' }],
-      columns: [
-        { title: 'use', cells: cells('none of these', 'none of these', 'a unique key') },
-        { title: 'code', cells: cells('-', '-', 'npx lockbench init lock.ts --like unique-key') },
-      ],
-      remarks: expect.arrayContaining([expect.stringContaining(fencingAdvice)]),
-    });
+  it('has code only for payments if no lock is usable', () => {
+    const lines = groupsOf(recommendationOf([])).flat();
+    expect(lines.filter((line) => line.startsWith('generate'))).toEqual([expect.stringMatching(/--like unique-key$/)]);
+    expect(lines).toContain(`requires | ${fencingAdvice}`);
   });
 
-  it.each<[string, string, ScorecardRow[]]>([
-    ['the code that has run', 'a | init it', [fenced('a', { confirmation: realRun(true, { code: 'init it' }) })]],
+  it.each<[string, string[], ScorecardRow[]]>([
+    ['the code that has run', ['a', 'init it'], [fenced('a', { confirmation: realRun(true, { code: 'init it' }) })]],
     [
       'the usual code after a run without code',
-      'redlock | npx lockbench init lock.ts --like redlock',
+      ['redlock', 'npx lockbench init lock.ts --like redlock', 'a or b'],
       [fenced('a'), fenced('b'), fenced('redlock', { confirmation: realRun(true) })],
     ],
-    ['no lock with code from the fourth place', 'a | -', ['a', 'b', 'c', 'redlock'].map((name) => fenced(name))],
-    ['a lock that was too slow here, if there is no other', 'a | -', [fenced('a', { underLoad: realRun(false) })]],
-  ])('for shared data has %s', (_, line, rows) => {
-    expect(linesOf(recommendationOf(rows))[2]).toBe(`shared data | ${line}`);
+    [
+      'no lock with code from the fourth place',
+      ['a', 'b or c'],
+      ['a', 'b', 'c', 'redlock'].map((name) => fenced(name)),
+    ],
+    ['a lock that was too slow here, if there is no other', ['a'], [fenced('a', { underLoad: realRun(false) })]],
+    [
+      'only the locks that sustained the load',
+      ['b'],
+      [fenced('a', { underLoad: realRun(false) }), fenced('b', { underLoad: realRun(true) })],
+    ],
+  ])('for shared data has %s', (_, texts, rows) => {
+    expect(sharedData(...rows).flatMap((line) => /^(?:use|generate|or) \| (.*)/.exec(line)?.[1] ?? [])).toEqual(texts);
   });
 
-  it('asks for no synchronous replicas if the lock needs none', () => {
-    expect(recommendationOf([fenced('a')]).remarks.join(' ')).not.toContain(postgresCondition);
-  });
-});
-
-describe('the advice', () => {
-  it('is only about payments if no lock is usable', () => {
-    expect(adviceOf([])).toEqual([
-      'A key in your database cannot undo a charge at a payment provider. Send the provider an idempotency key, such as the id of the payment, so that a retry after a crash charges once.',
-      'Neither key puts different payments of one account in order. Protect a balance with a row lock (SELECT ... FOR UPDATE) or a conditional update (UPDATE ... WHERE balance >= amount).',
-    ]);
+  it('adds the condition wherever it names a lock on PostgreSQL, and nowhere else', () => {
+    const withCondition = (...rows: ScorecardRow[]): string[] =>
+      recommendationOf(rows).lines.flatMap(({ label, text }) => (text?.includes(postgresCondition) ? label : []));
+    const lease = fenced('b', { backend: 'postgres' });
+    const surviving = { ...lease, cells: [...lease.cells, cell('kill', 'held')] };
+    expect(withCondition(fenced('a'))).toEqual([]);
+    expect(withCondition(lease)).toEqual(['use', 'use']);
+    expect(withCondition(fenced('a'), surviving)).toEqual(['or', 'or']);
   });
 
-  it('points to the libraries, and names no alternative if there is none', () => {
-    expect(adviceOf([row('redlock', [], { topology: 'quorum', servers: 5 })]).slice(0, -2)).toEqual([
-      expect.stringMatching(/^Against duplicate work, use redlock \(5 independent Redis servers;/),
-      expect.stringContaining('known-locks.md#libraries'),
-    ]);
-  });
-
-  it('names at most three alternatives, and no Redis library for another backend', () => {
+  it('names at most three locks that survive the loss of a server, unless the simplest one does', () => {
     const others = ['b', 'c', 'd', 'e'].map((name) => row(name, [cell('kill', 'held')]));
-    expect(adviceOf([row('a', [], { backend: 'postgres' }), ...others]).slice(1, -2)).toEqual([
-      expect.stringMatching(/^If the lock must outlast a dead server, use b \(.*\), c \(.*\) or d \([^(]*\)\.$/),
+    const alternatives = (...rows: ScorecardRow[]) => duplicateWork(...rows).filter((line) => line.startsWith('or |'));
+    expect(alternatives(row('a'), ...others)).toEqual([expect.stringMatching(/^or \| b, c or d,/)]);
+    expect([alternatives(...others), alternatives(row('a'))]).toEqual([[], []]);
+  });
+
+  it('lets synchronous replicas excuse only a promotion, and names the faults without a result', () => {
+    const cells = [cell('promote-lagging', 'BROKEN'), cell('failover', 'BROKEN'), cell('kill', 'not decided')];
+    const lease = (...more: ScorecardRow['cells']) =>
+      fenced('postgres-lease', { backend: 'postgres', cells: [...fenced('a').cells, ...cells, ...more] });
+    const synchronous = cell('promote-synchronous', 'held');
+    const lines = sharedData(fenced('etcd'), lease(synchronous));
+    expect(lines[0]).toMatch(/^use \| postgres-lease/);
+    expect(lines.at(-1)).toMatch(/^caution \| postgres-lease .*: holder crashes;.* down for 3s$/);
+    for (const broken of [lease(synchronous, cell('restart', 'BROKEN')), lease(cell('promote-synchronous', 'BROKEN'))])
+      expect(sharedData(broken)[0]).toContain('none of these');
+  });
+
+  it('generates the code of single for failover', () => {
+    expect(duplicateWork(row('failover'))[1]).toMatch(/--like single$/);
+  });
+
+  it.each<[string, Partial<LockTest>]>([
+    ['has a bug', { findings: [{ name: 'late-release', isMistake: true }] }],
+    ['uses other servers', { findings: [{ name: 'other-servers', isMistake: false, servers: ['db:5432'] }] }],
+    ['was not tested completely', { untested: ['dead-client'] }],
+    ['hangs', { findings: [{ name: 'stuck', isMistake: false }] }],
+  ])('omits a lock that %s', (_, more) => {
+    const lockTest = { ...cleanSearch, ...more };
+    expect(duplicateWork(row('own', [], { lockTest: cleanSearch }))[0]).toMatch(/^use \| own/);
+    expect(duplicateWork(row('own', [], { lockTest, hasMistake: mistakesOf(lockTest).length > 0 }))).toEqual([
+      'use | none of these locks',
     ]);
   });
 });
 
-it('offers code for the servers of the first lock with a mistake', () => {
-  const lockTest = { ...cleanSearch, findings: [{ name: 'late-release', isMistake: true }] } as const;
-  const rows = [row('a', [], { lockTest: cleanSearch }), row('b', [], { lockTest, topology: 'quorum' })];
-  expect(brokenTexts(rows)).toEqual([
-    'b: two clients held the lock at the same time [late-release].',
-    'A lock with a mistake gets no further tests, so the table leaves it out.',
-    'To generate a lock for your app: npx lockbench init lock.ts --like redlock',
-  ]);
+it('points to the Redis libraries only if it recommends a Redis lock', () => {
+  const hasLink = (...rows: ScorecardRow[]): boolean => adviceOf(rows).join().includes('known-locks.md#libraries');
+  expect([hasLink(row('a')), hasLink(row('a', [], { backend: 'postgres' })), hasLink()]).toEqual([true, false, false]);
 });
 
 it('tells which real runs have failed, and which have confirmed nothing', () => {
@@ -97,10 +122,8 @@ it('tells which real runs have failed, and which have confirmed nothing', () => 
     row('open', [], { confirmation: realRun(null, { why: 'it hung' }) }),
     row('tuned', [], { confirmation: realRun(null) }),
   ];
-  expect(rejectedTexts(rows)).toEqual([
-    'bad is not recommended, because jobs failed in a real run with your load: its command',
-  ]);
-  expect(notesOf(rows, 'tuned')).toEqual(['No real run has confirmed that open sustains your load, because it hung.']);
+  expect(rejectedTexts(rows)).toEqual([expect.stringMatching(/^bad .* jobs failed .*: its command$/)]);
+  expect(notesOf(rows, 'tuned')).toEqual([expect.stringMatching(/ open was inconclusive, because it hung\.$/)]);
 });
 
 it('calls only our own Sentinel client the best case', () => {

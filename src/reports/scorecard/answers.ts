@@ -1,19 +1,26 @@
 /** Recommends a solution for each of three needs: avoiding duplicate work, protecting shared data, and payments. */
-import { commandLine, withFullStop } from '../../base/command-line.js';
-import { noFigure } from '../../base/units.js';
-import { choose, mostNamed, withCode, untestedOf } from '../../scorecard/choice.js';
-import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
-import { codeHint, mistakeText } from '../shared/lock-findings.js';
-import type { Table } from '../shared/page.js';
-import { inWords } from '../shared/text.js';
-import { documentPath } from '../../base/documents.js';
 import { backends } from '../../backends/registry.js';
+import { commandLine, withFullStop } from '../../base/command-line.js';
+import { documentPath } from '../../base/documents.js';
+import { choose, mostNamed, untestedOf, withCode } from '../../scorecard/choice.js';
+import type { ScorecardRow } from '../../scorecard/row.js';
 import { fencingAdvice, postgresCondition } from '../shared/advice.js';
+import type { LabelledLine, LabelledLines } from '../shared/diagnostic-blocks.js';
+import { inWords } from '../shared/text.js';
+import { reasonText } from './stored-texts.js';
+
+type Lock = Pick<ScorecardRow, 'strategy' | 'backend'>;
+
+/** The sources of fencing tokens to suggest if none of the tested locks has reliable ones. */
+const tokenSources: readonly Lock[] = [
+  { strategy: 'postgres-lease', backend: 'postgres' },
+  { strategy: 'etcd', backend: 'etcd' },
+];
 
 /** Returns a short description of a lock, such as "5 independent Redis servers". */
 export function aboutLock({ backend, topology, servers, hasTokens, endsWithSession, lockTest }: ScorecardRow): string {
   const product = backends[backend].product;
-  const onPostgres = endsWithSession === true ? 'an advisory lock of PostgreSQL' : 'a row in a PostgreSQL table';
+  const onPostgres = endsWithSession === true ? 'a PostgreSQL advisory lock' : 'a row in a PostgreSQL table';
   const where = {
     none: 'no server',
     single: backend === 'postgres' && lockTest === undefined ? onPostgres : `one ${product} server`,
@@ -23,125 +30,130 @@ export function aboutLock({ backend, topology, servers, hasTokens, endsWithSessi
     'redis-cluster': 'a Redis Cluster',
     cluster: `a cluster of ${servers} servers`,
   }[topology];
-  return hasTokens && backend === 'redis' ? `${where}, with tokens` : where;
+  return hasTokens && backend === 'redis' ? `${where}, with fencing tokens` : where;
 }
 
-/** Returns a lock's name, followed by a short description in parentheses. The description lists untested faults. */
-function named(row: ScorecardRow): string {
-  const untested = untestedOf(row);
-  const parts = [
-    aboutLock(row),
-    ...(row.backend === 'postgres' ? [postgresCondition] : []),
-    ...(untested.length === 0 ? [] : [`not tested: ${inWords(untested)}`]),
-  ];
-  return `${row.strategy} (${parts.join('; ')})`;
+/** Names locks as alternatives. Every recommendation uses this, so a lock on PostgreSQL never lacks its condition. */
+function named(locks: readonly Lock[]): string {
+  const names = locks.map(({ strategy, backend }) =>
+    backend === 'postgres' ? `${strategy} (${postgresCondition})` : strategy,
+  );
+  return inWords(names, 'or');
 }
 
-function librariesFor({ backend }: ScorecardRow): readonly string[] {
-  return backend === 'redis'
-    ? [`Before you use a published library, read ${documentPath('known-locks.md')}#libraries`]
-    : [];
-}
-
-function codeOf(row: ScorecardRow | undefined): string {
-  if (row?.confirmation?.code !== undefined) return row.confirmation.code;
+function codeLines(row: ScorecardRow): readonly LabelledLine[] {
   // The code for one Redis also follows an address that moves to a replica.
-  const design = row?.strategy === 'failover' ? 'single' : withCode(row ? [row] : [])?.strategy;
-  return design === undefined ? noFigure : commandLine(`init lock.ts --like ${design}`);
+  const design = row.strategy === 'failover' ? 'single' : withCode([row])?.strategy;
+  const code = row.confirmation?.code ?? (design && commandLine(`init lock.ts --like ${design}`));
+  return code === undefined ? [] : [{ label: 'generate', code }];
 }
 
-/** Says where to take fencing tokens from, and under which conditions they protect shared data. */
-function sharedDataAdvice(fenced: readonly ScorecardRow[], simplest: ScorecardRow | undefined): readonly string[] {
-  const names = fenced.length > 0 ? fenced.map(({ strategy }) => strategy) : ['postgres-lease', 'etcd'];
-  const texts = [`${fencingAdvice} Take the tokens from ${inWords(names, 'or')}.`];
-  if (fenced.length === 0 || [...fenced, simplest].some((row) => row?.backend === 'postgres'))
-    texts.push(`On PostgreSQL, ${postgresCondition}.`);
-  if (fenced.length === 0) texts.push(`To test them: ${commandLine(`scorecard --strategy ${names.join(',')}`)}`);
-  return texts;
+function untestedLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
+  return rows.flatMap((row) => {
+    const untested = untestedOf(row);
+    return untested.length === 0
+      ? []
+      : { label: 'caution', text: `${row.strategy} has no result for: ${untested.join('; ')}` };
+  });
 }
 
-/** Returns one row for each need. */
-export function recommendationOf(rows: readonly ScorecardRow[]): Table {
-  const { simplest, fenced } = choose(rows);
-  const shown = fenced.filter(({ underLoad }) => underLoad?.carries !== false);
-  const candidates = (shown.length > 0 ? shown : fenced).slice(0, mostNamed);
-  const safest = withCode(candidates) ?? candidates.at(0);
-  const locks = [simplest, safest].map((row) => row?.strategy ?? 'none of these');
-  const commands = [codeOf(simplest), codeOf(safest), commandLine('init lock.ts --like unique-key')];
-  return {
-    kind: 'table',
-    label: 'to protect',
-    isWide: true,
-    rows: ['a cheap job', 'shared data', 'a payment'].map((label) => ({ label })),
-    columns: [
-      { title: 'use', cells: [...locks, 'a unique key'].map((text) => ({ text })) },
-      { title: 'code', cells: commands.map((text) => ({ text })) },
-    ],
-    remarks: ['A cheap job may run twice.', ...sharedDataAdvice(candidates, simplest)],
+function duplicateWorkLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
+  const { simplest, available } = choose(rows);
+  if (simplest === undefined) return [{ label: 'use', text: 'none of these locks' }];
+  const lines: LabelledLine[] = [
+    { label: 'use', text: `${named([simplest])}: ${aboutLock(simplest)}` },
+    ...codeLines(simplest),
+  ];
+  if (available.length > 0 && !available.includes(simplest))
+    lines.push({ label: 'or', text: `${named(available.slice(0, mostNamed))}, to survive the loss of a server` });
+  return [...lines, ...untestedLines([simplest])];
+}
+
+function sharedDataLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
+  const { fenced } = choose(rows);
+  const sustained = fenced.filter(({ underLoad }) => underLoad?.carries !== false);
+  const candidates = (sustained.length > 0 ? sustained : fenced).slice(0, mostNamed);
+  const best = withCode(candidates) ?? candidates.at(0);
+  const requirement = { label: 'requires', text: fencingAdvice };
+  if (best === undefined)
+    return [
+      { label: 'use', text: `none of these locks. Take fencing tokens from ${named(tokenSources)}` },
+      requirement,
+      {
+        label: 'test them',
+        code: commandLine(`scorecard --strategy ${tokenSources.map((one) => one.strategy).join()}`),
+      },
+    ];
+  const others = candidates.filter((row) => row !== best);
+  return [
+    { label: 'use', text: named([best]) },
+    ...codeLines(best),
+    ...(others.length === 0 ? [] : [{ label: 'or', text: named(others) }]),
+    requirement,
+    ...untestedLines(candidates),
+  ];
+}
+
+function paymentLines(): readonly LabelledLine[] {
+  return [
+    {
+      label: 'use',
+      text: "a unique constraint in the same transaction, the payment provider's idempotency key, and no asynchronous failover. A balance also needs a row lock or a conditional UPDATE",
+    },
+    { label: 'generate', code: commandLine('init lock.ts --like unique-key') },
+  ];
+}
+
+export function recommendationOf(rows: readonly ScorecardRow[]): LabelledLines {
+  const needs = {
+    'If an occasional duplicate job is harmless': duplicateWorkLines(rows),
+    'If shared data must stay correct': sharedDataLines(rows),
+    'If a payment must never be duplicated': paymentLines(),
   };
+  const lines = Object.entries(needs).flatMap(([heading, own]) => own.map((line) => ({ ...line, heading })));
+  return { kind: 'lines', isLeading: true, title: 'Recommendation', lines };
 }
 
-/** Returns the reasons and the alternatives, for the full report. */
+/** Returns the reasons behind the recommendation, for the full report. */
 export function adviceOf(rows: readonly ScorecardRow[]): readonly string[] {
-  const { simplest, available, fenced } = choose(rows);
-  const listed = (some: readonly ScorecardRow[]): string => inWords(some.slice(0, mostNamed).map(named), 'or');
+  const { simplest } = choose(rows);
   const texts: string[] = [];
-  if (simplest)
+  if (simplest !== undefined)
     texts.push(
-      `Against duplicate work, use ${named(simplest)}. No other lock is clearly faster.`,
-      ...librariesFor(simplest),
+      'Against duplicate jobs, the scorecard recommends the first listed lock that has no known bug and is not far slower than the fastest. It prefers built-in locks.',
     );
-  if (simplest && available.length > 0 && !available.includes(simplest))
-    texts.push(`If the lock must outlast a dead server, use ${listed(available)}.`);
-  if (fenced.length > 0) texts.push(`For shared data, use ${listed(fenced)}.`);
+  if (simplest?.backend === 'redis')
+    texts.push(`Before you use a published library, read ${documentPath('known-locks.md')}#libraries`);
   return [
     ...texts,
-    'A key in your database cannot undo a charge at a payment provider. Send the provider an idempotency key, such as the id of the payment, so that a retry after a crash charges once.',
-    'Neither key puts different payments of one account in order. Protect a balance with a row lock (SELECT ... FOR UPDATE) or a conditional update (UPDATE ... WHERE balance >= amount).',
+    'A rollback cannot undo a charge at a payment provider. Send the provider an idempotency key, such as the payment ID, so that a retry after a crash charges only once.',
+    'Neither key serialises different payments of one account. Protect a balance with a row lock (SELECT ... FOR UPDATE) or a conditional update (UPDATE ... WHERE balance >= amount).',
   ];
 }
 
-function faultlessTexts({
-  strategy,
-  breaksWithoutFault,
-}: {
-  strategy: string;
-  breaksWithoutFault?: string | undefined;
-}): readonly string[] {
-  if (breaksWithoutFault === undefined) return [];
-  return [
-    `${strategy} breaks without any fault, so the table leaves it out. To see it, you may need several runs: ${breaksWithoutFault}`,
-  ];
-}
-
-/** Returns a sentence for each bug in a user's lock. Locks with bugs are left out of the scorecard's table. */
-export function brokenTexts(rows: readonly ScorecardRow[]): readonly string[] {
-  const mistakes = rows.flatMap(({ strategy, lockTest }) =>
-    mistakesOf(lockTest).map((one) => withFullStop(`${strategy}: ${mistakeText(one)}`)),
-  );
-  const [first] = rows.filter(({ lockTest }) => mistakesOf(lockTest).length > 0);
-  const faultless = rows.filter(({ lockTest }) => lockTest !== undefined).flatMap(faultlessTexts);
-  if (first === undefined) return faultless;
-  const leftOut = 'A lock with a mistake gets no further tests, so the table leaves it out.';
-  return [...mistakes, ...faultless, leftOut, ...codeHint(first.backend, first.topology)];
-}
-
-/** Returns a sentence for each lock that the last step has rejected. */
+/** Returns a sentence for each lock that failed the final load test. */
 export function rejectedTexts(rows: readonly ScorecardRow[]): readonly string[] {
   return rows.flatMap(({ strategy, confirmation }) =>
     confirmation?.carries === false
-      ? `${strategy} is not recommended, because ${confirmation.why} in a real run with your load: ${confirmation.command}`
+      ? `${strategy} is not recommended, because ${confirmation.why} in the final load test. To reproduce: ${confirmation.command}`
       : [],
   );
 }
 
-/** @param tuned The lock whose real run the report tells together with its settings. */
+/**
+ * Says which locks lack results, and why.
+ * @param tuned The lock whose final load test is reported with its settings instead.
+ */
 export function notesOf(rows: readonly ScorecardRow[], tuned: string | undefined): readonly string[] {
-  return rows.flatMap(({ strategy, missing, breaksWithoutFault, confirmation, lockTest }) => [
-    ...(confirmation?.carries === null && strategy !== tuned
-      ? [`No real run has confirmed that ${strategy} sustains your load, because ${confirmation.why}.`]
-      : []),
-    ...(missing === undefined ? [] : [`${strategy} was not tested: ${missing}`]),
-    ...(lockTest === undefined ? faultlessTexts({ strategy, breaksWithoutFault }) : []),
-  ]);
+  return rows.flatMap(({ strategy, missing, breaksWithoutFault, confirmation }) => {
+    const notes: string[] = [];
+    if (confirmation?.carries === null && strategy !== tuned)
+      notes.push(`The final load test of ${strategy} was inconclusive, because ${reasonText(confirmation.why)}`);
+    if (missing !== undefined) notes.push(`${strategy} was not tested: ${missing.replace(/\.$/, '')}`);
+    if (breaksWithoutFault !== undefined)
+      notes.push(
+        `${strategy} is unsafe even without a fault, so the table omits it. Reproducing this can take several runs: ${breaksWithoutFault}`,
+      );
+    return notes.map(withFullStop);
+  });
 }

@@ -1,8 +1,11 @@
 import type { LockTest } from '../../contract/index.js';
 import type { ScorecardCell } from '../../scorecard/cell.js';
+import type { LoadResult } from '../../scorecard/load.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import type { Scorecard } from '../../scorecard/scorecard.js';
+import type { LabelledLines } from '../shared/diagnostic-blocks.js';
 import type { Page } from '../shared/page.js';
+import { groupBy } from '../shared/text.js';
 import { scorecardPage } from './page.js';
 import type { EventName } from '../../scorecard/event-names.js';
 
@@ -61,5 +64,26 @@ export function pageOf(rows: ScorecardRow[], more: Partial<Scorecard> = {}, exit
     { schemaVersion: 1, startedAt: '', trials: 1, partial: false, full: false, rows, ...more },
     exitCode,
     '',
+  );
+}
+
+export function loadResult(more: Partial<LoadResult> = {}): LoadResult {
+  const waitUs = { p50: 1200, p99: 31_000 };
+  return {
+    time: 'virtual',
+    carries: true,
+    mostHz: 250,
+    isLowerBound: false,
+    waitUs,
+    why: '',
+    command: 'again',
+    ...more,
+  };
+}
+
+/** Returns the lines under each heading, as "label | text". */
+export function groupsOf({ lines }: Pick<LabelledLines, 'lines'>): string[][] {
+  return groupBy(lines, ({ heading = '' }) => heading).map(([, own]) =>
+    own.map(({ label, text, code }) => `${label} | ${text ?? code}`),
   );
 }

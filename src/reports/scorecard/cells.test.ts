@@ -1,44 +1,104 @@
 import { describe, expect, it } from 'vitest';
 import type { ScorecardCell } from '../../scorecard/cell.js';
+import { events } from '../../scorecard/events.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
-import type { Table } from '../shared/page.js';
-import { cell, cleanSearch, event, row } from './cards.testing.js';
-import { cellFor, isUnexpected, legendOf, sessionNotes, wordsOf } from './cells.js';
-import type { ScorecardEvent } from '../../scorecard/events.js';
 import { fencingAdvice } from '../shared/advice.js';
+import { cell, cleanSearch, event, row } from './cards.testing.js';
+import { cellFor, missedPrediction, resultOf } from './cells.js';
+import { cellOf, isUnsafe, legendOf, terms } from './vocabulary.js';
 
-const lock = row('a');
 const predicted = (outcome: 'no lock' | 'BROKEN') => ({ prediction: { outcome, why: 'It has one server.' } });
-const sessionMeaning =
-  'The lock ends with its connection. A job that does not stop at once works beside the next holder.';
+const shown = (given: ScorecardCell, trials = 1, more: Partial<ScorecardRow> = {}) =>
+  cellOf(resultOf(row('a', [given], more), given, trials));
 
-it('explains each word of a table once, from the worst to the best', () => {
-  const meanings = [
-    ['HELD TWICE', 'Two jobs ran at the same time.'],
-    ['if job stops', sessionMeaning],
-    ['after', 'The lock worked again after this time, and was not seen to be held twice.'],
-    ['BROKEN', 'Two clients had the lock at once, one got it after its lease, or a token did not grow.'],
-    ['stale write', expect.stringContaining(fencingAdvice)],
-    ['unavailable', 'No client could get the lock until the fault ended. It was never held twice.'],
-    [
-      'data safe',
-      'A client tried to write after its lease, and was rejected by storage that checks fencing tokens on reads and writes.',
-    ],
-    ['not decided', 'The test says nothing about the lock.'],
-    ['not tested', 'The test did not run.'],
-    ['-', 'This set-up cannot get the event.'],
-  ];
-  const cells = meanings.map(([word]) => ({ text: `${word} 2 of 5`, level: 'warning' }) as const).reverse();
-  expect(legendOf([...cells, ...cells])).toEqual(
-    meanings.map(([text, meaning]) => ({ cell: { text, level: 'warning' }, meaning })),
-  );
+it('writes a term in capitals, and colours it red, exactly if it is unsafe', () => {
+  const unsafe = terms.filter((term) => isUnsafe({ term }));
+  expect(terms.filter((term) => term === term.toUpperCase())).toEqual(unsafe);
+  expect(terms.filter((term) => cellOf({ term }).level === 'violation')).toEqual(unsafe);
 });
 
-it('explains "if job stops" in a note if any legend has it', () => {
-  const table = (...words: string[]) => ({ legend: legendOf(words.map((text) => ({ text }))) }) as Table;
-  expect(sessionNotes([{} as Table, table('after', 'if job stops')])).toEqual([`if job stops: ${sessionMeaning}`]);
-  expect(sessionNotes([{} as Table, table('after')])).toEqual([]);
+it('explains each term that appears once, from worst to best, and then the count of trials', () => {
+  const results = [
+    { term: 'down', time: '1.0s' },
+    { term: 'down', time: '3.0s' },
+    { term: 'TWO HOLDERS', trials: [2, 5] },
+  ] as const;
+  const legend = legendOf(results, 'TTL 1s');
+  expect(legend.map(({ cell }) => cell.text)).toEqual(['TWO HOLDERS', 'down 1.0s', '2 of 5']);
+  expect(legend.map(({ meaning }) => meaning.includes('TTL 1s'))).toEqual([false, true, false]);
 });
+
+it.each<[string, ScorecardCell]>([
+  ['TWO HOLDERS', cell('kill', 'BROKEN')],
+  ['TWO HOLDERS', cell('kill', 'BROKEN', { rule: 'overlap' })],
+  ['LATE GRANT', cell('kill', 'BROKEN', { rule: 'granted-late' })],
+  ['BAD TOKEN', cell('kill', 'BROKEN', { rule: 'fence-not-growing' })],
+  ['BROKEN', cell('kill', 'BROKEN', { rule: 'renewal-stops' })],
+  ['STALE WRITE', cell('kill', 'late write')],
+  ['fenced', cell('kill', 'refused')],
+  ['inconclusive', cell('kill', 'not decided')],
+  ['ok', cell('kill', 'held', { outageMs: 0 })],
+  ['ok*', cell('kill', 'held')],
+  ['down 1.0s', cell('kill', 'held', { outageMs: 1040 })],
+  ['ok', event('job throws', 'held')],
+  ['partly down', event('network splits', 'held', { outageMs: 0 })],
+  ['blocked', event('network splits', 'no lock', { outageMs: 4000 })],
+  ['blocked', cell('kill', 'no lock', { outcomes: { 'no lock': 1 } })],
+  ['blocked', event('server dies', 'no lock', { ...predicted('no lock'), outageMs: 9000 })],
+  ['not released', event('job throws', 'no lock')],
+  ['not released', event('holder crashes', 'no lock', predicted('no lock'))],
+  ['down >5s', event('holder crashes', 'no lock', { outageMs: 5900 })],
+  ['no recovery', event('server dies', 'no lock')],
+])('has the cell "%s" (case %#)', (text, given) => expect(shown(given).text).toBe(text));
+
+it.each<[string, ScorecardCell['outcome'], string]>([
+  ['after 12.0ms', 'held', '12.0ms'],
+  ['does not wait', 'held', 'does not wait'],
+  ['told after 0.9s', 'held', 'aborted 0.9s'],
+  ['told late, after 1.4s', 'late write', 'ABORTED LATE 1.4s'],
+  ['no signal', 'late write', 'NOT ABORTED'],
+  ['extend fails', 'held', 'extend fails'],
+  ['process ends', 'no lock', 'process exits'],
+  ['locked up to 0.3s', 'held', 'down 0.3s'],
+  ['locked for over 12s', 'no lock', 'down >12s'],
+  ['locked until TTL', 'no lock', 'down until TTL'],
+  ['no timeout in 12s', 'no lock', 'no timeout'],
+  ['of a later version', 'late write', 'STALE WRITE'],
+])('labels the stored words "%s"', (words, outcome, text) =>
+  expect(shown(cell('story', outcome, { words })).text).toBe(text),
+);
+
+it.each(['BROKEN', 'late write', 'no lock', 'not decided', 'not tested'] as const)(
+  'never shows %s as good',
+  (outcome) => {
+    expect(shown(cell('kill', outcome)).isGood).toBeUndefined();
+  },
+);
+
+describe('a lock that ends with its session', () => {
+  const session = { endsWithSession: true } as const;
+
+  it.each<[string, ScorecardCell, Partial<ScorecardRow>]>([
+    ['UNSAFE UNLESS ABORTED', cell('reset', 'held'), session],
+    ['UNSAFE UNLESS ABORTED', cell('promote-lagging', 'held'), session],
+    ['UNSAFE UNLESS ABORTED', cell('restart', 'held'), { lockTest: { ...cleanSearch, endsWithConnection: true } }],
+    ['ok*', cell('delayed-restart', 'held'), session],
+    ['TWO HOLDERS', cell('restart', 'BROKEN'), session],
+    ['ok*', cell('restart', 'held'), { ...session, lockTest: cleanSearch }],
+  ])('is "%s" (case %#)', (text, given, more) => expect(shown(given, 1, more).text).toBe(text));
+
+  it('stays unsafe if one trial was blocked', () => {
+    const given = cell('restart', 'held', { trials: 3, outcomes: { held: 2, 'no lock': 1 } });
+    expect(shown(given, 3, session).level).toBe('violation');
+  });
+});
+
+it.each<[string, ScorecardCell]>([
+  ['TWO HOLDERS', cell('kill', 'BROKEN', { simulated: true, trials: 70 })],
+  ['TWO HOLDERS 1 of 4', cell('kill', 'BROKEN', { trials: 4, outcomes: { BROKEN: 1, held: 3 } })],
+  ['blocked 1 of 3', cell('kill', 'held', { trials: 3, outcomes: { 'no lock': 1, held: 2 } })],
+  ['ok*', cell('kill', 'held', { trials: 3, outcomes: { held: 3 } })],
+])('has the cell "%s" after four trials', (text, given) => expect(shown(given, 4).text).toBe(text));
 
 it.each<[boolean, ScorecardCell]>([
   [true, cell('kill', 'held', predicted('no lock'))],
@@ -46,87 +106,37 @@ it.each<[boolean, ScorecardCell]>([
   [true, cell('kill', 'held', { ...predicted('BROKEN'), simulated: true })],
   [true, cell('kill', 'BROKEN', { ...predicted('no lock'), simulated: true })],
   [false, cell('kill', 'held', { simulated: true })],
+  [false, cell('kill', 'no lock', predicted('no lock'))],
   [false, cell('kill', 'not decided', predicted('BROKEN'))],
-])('calls a result unexpected: %s (case %#)', (answer, given) => expect(isUnexpected(given)).toBe(answer));
-
-describe('the words of a cell', () => {
-  const session = { endsWithSession: true } as const;
-
-  it.each<[string, ScorecardCell, Partial<ScorecardRow>]>([
-    ['if job stops', cell('reset', 'held'), session],
-    ['if job stops', cell('promote-lagging', 'held'), session],
-    ['one holder', cell('delayed-restart', 'held'), session],
-    ['HELD TWICE', cell('restart', 'BROKEN'), session],
-    ['one holder', cell('restart', 'held'), { ...session, lockTest: cleanSearch }],
-  ])('are "%s" for a lock of a session (case %#)', (text, given, more) => {
-    expect(wordsOf(row('a', [], more), given, 1).text).toBe(text);
-  });
-
-  it('warn about a lock that rests on its session', () => {
-    expect(wordsOf(row('a', [], session), cell('restart', 'held'), 1)).toEqual({
-      text: 'if job stops',
-      level: 'warning',
-    });
-  });
-
-  it.each<[string, ScorecardCell]>([
-    ['HELD TWICE', cell('kill', 'BROKEN', { rule: 'overlap', trials: 70 })],
-    ['unavailable 1 of 3', cell('kill', 'no lock', { trials: 3, outcomes: { 'no lock': 1, held: 2 } })],
-    ['one holder', cell('kill', 'held', { trials: 3, outcomes: { held: 3 } })],
-    ['no recovery', event('server dies', 'no lock', { outageMs: 0 })],
-  ])('are "%s" after four trials', (text, given) => expect(wordsOf(lock, given, 4).text).toBe(text));
-});
+])('calls a result unexpected: %s (case %#)', (answer, given) =>
+  expect(missedPrediction(given) !== undefined).toBe(answer),
+);
 
 describe('the explanation of a cell', () => {
-  const eventWith = (given?: ScorecardCell): ScorecardEvent => ({
-    title: 'power fails',
-    text: 'It is dark.',
-    when: '',
-    tables: [],
-    cellOf: () => given,
-    canHappen: ({ backend }) => backend === 'etcd',
-  });
-  const title = 'a: power fails';
+  const explained = (given: ScorecardCell) => cellFor(row('a'), { ...events[1], cellOf: () => given }, 1);
 
-  it('tells a test that does not apply from one that cannot run', () => {
-    expect(cellFor(lock, eventWith(), 1)).toEqual({
-      text: '-',
-      detail: { title, texts: ['It is dark.', 'This set-up cannot get the event.'] },
-    });
-    expect(cellFor({ ...lock, backend: 'etcd' }, eventWith(), 1)).toEqual({
-      text: 'not tested',
-      level: 'warning',
-      detail: {
-        title,
-        texts: ['It is dark.', 'This can happen to the lock, but the scorecard has no such test for it.'],
-      },
-    });
+  it.each<[ScorecardCell, ...(RegExp | string)[]]>([
+    [cell('story', 'held')],
+    [cell('story', 'late write'), fencingAdvice],
+    [cell('story', 'no lock', { symptom: 'it hung' }), /it hung/],
+    [cell('kill', 'not tested', { ...predicted('no lock'), why: 'no server' }), /^Reason: no server\.$/],
+    [cell('kill', 'not tested', { why: 'no job began in a trial story' }), /no job started/],
+    [cell('kill', 'no lock', predicted('no lock')), /^It has one server\.$/, /1 trial on the wall clock\.$/],
+    [cell('kill', 'held', { trials: 9 }), /9 trials .* by chance/],
+    [cell('kill', 'held', { trials: 10 }), /10 trials on the wall clock\.$/],
+    [cell('kill', 'held', { ...predicted('no lock'), simulated: true, trials: 70 }), /simulated clock.* 70 test cases/],
+    [cell('kill', 'BROKEN', { simulated: true }), /every machine\.$/],
+  ])('says how much case %# proves', (given, ...texts) => {
+    const { detail, remark } = explained(given);
+    expect(detail?.texts.slice(2)).toEqual(texts.map((one): unknown => expect.stringMatching(one)));
+    expect(remark).toBeUndefined();
   });
 
-  it('has the reason right after the meaning if no prediction came true', () => {
-    const { detail } = cellFor(lock, eventWith(cell('kill', 'not tested', { why: 'no server' })), 1);
-    expect(detail?.texts).toEqual(['It is dark.', 'The test did not run. Reason: no server.']);
-  });
-
-  it.each<[Partial<ScorecardCell>, string]>([
-    [
-      { trials: 2 },
-      'Tested in 2 trials in real time. With so few trials, an unsafe lock can pass by chance. --trials 10 repeats each test.',
-    ],
-    [
-      { trials: 1200, simulated: true, story: ['A locks.'] },
-      'Tested in virtual time, so the result is the same on every machine. The fault came at another step in each of 1,200 stories.',
-    ],
-  ])('has the method, the story and the command of %j', (more, method) => {
-    expect(cellFor(lock, eventWith(cell('kill', 'held', more)), 1)).toEqual({
-      text: 'one holder',
-      isGood: true,
-      detail: {
-        title,
-        texts: ['It is dark.', 'The lock was never held twice.', method],
-        story: more.story ?? [],
-        command: 'again',
-      },
-    });
+  it('has the broken rule, the missed prediction, the trace and the command', () => {
+    const given = cell('kill', 'BROKEN', { ...predicted('no lock'), rule: 'renewal-stops', story: ['A locks.'] });
+    const { detail, remark } = explained(given);
+    expect(detail).toMatchObject({ title: 'a: job throws', story: ['A locks.'], command: 'again' });
+    expect(detail?.texts.slice(0, 2)).toEqual([events[1].text, expect.stringContaining('despite automatic renewal')]);
+    expect(remark).toBe('expected: blocked');
   });
 });

@@ -1,141 +1,139 @@
-/** Builds the cells of the scorecard, a table of locks and faults. A click on a cell shows its explanation. */
-import { formatCount, noFigure } from '../../base/units.js';
+/** Chooses the term for each cell of the scorecard, and builds the explanation that a click on the cell shows. */
+import { withFullStop } from '../../base/command-line.js';
+import { ruleTexts } from '../../contract/finding-names.js';
 import type { FaultOutcome } from '../../contract/index.js';
-import type { ScorecardRow } from '../../scorecard/row.js';
-import type { Cell, Table } from '../shared/page.js';
-import { plural } from '../shared/text.js';
 import { isGood, isOpen, type ScorecardCell } from '../../scorecard/cell.js';
+import type { RowName } from '../../scorecard/event-names.js';
 import { eventOf, fullTitleOf, type ScorecardEvent } from '../../scorecard/events.js';
+import type { ScorecardRow } from '../../scorecard/row.js';
 import { fencingAdvice } from '../shared/advice.js';
+import type { Cell } from '../shared/page.js';
+import { countOf } from '../shared/text.js';
+import { reasonText, resultOfWords } from './stored-texts.js';
+import { cellOf, definitionOf, outcomeLabels, type Result, type Term } from './vocabulary.js';
 
-/** Label and explanation of each test outcome, from worst to best. Outcomes without a verdict come last. */
-export const outcomeTexts: Readonly<Record<ScorecardCell['outcome'], readonly [word: string, meaning: string]>> = {
-  BROKEN: ['BROKEN', 'Two clients had the lock at once, one got it after its lease, or a token did not grow.'],
-  'late write': ['stale write', `A client wrote after its lease had ended. No lock can prevent this. ${fencingAdvice}`],
-  'no lock': ['unavailable', 'No client could get the lock until the fault ended. It was never held twice.'],
-  refused: [
-    'data safe',
-    'A client tried to write after its lease, and was rejected by storage that checks fencing tokens on reads and writes.',
-  ],
-  held: ['works', 'The lock was never held twice.'],
-  'not decided': ['not decided', 'The test says nothing about the lock.'],
-  'not tested': ['not tested', 'The test did not run.'],
-};
-
-export function isUnexpected(cell: ScorecardCell): boolean {
+/** Returns the outcome that was predicted instead of this cell's. Undefined if the result is no surprise. */
+export function missedPrediction(cell: ScorecardCell): NonNullable<ScorecardCell['prediction']> | undefined {
   const { outcome, prediction, simulated } = cell;
+  if (prediction === null || isOpen(cell) || prediction.outcome === outcome) return undefined;
   // Simulations do not test availability. So a simulated pass is no surprise, even if an outage was predicted.
-  if (simulated === true && outcome === 'held' && prediction?.outcome === 'no lock') return false;
-  return prediction !== null && !isOpen(cell) && prediction.outcome !== outcome;
+  return simulated === true && outcome === 'held' && prediction.outcome === 'no lock' ? undefined : prediction;
 }
 
-const ifJobStops = 'if job stops';
 const endsSessions = /^(restart|reset|failover|promote-)/;
 
-function heldText({ outageMs }: ScorecardCell): string {
-  if (outageMs === null) return 'one holder';
-  return outageMs === 0 ? 'no outage' : `after ${(outageMs / 1000).toFixed(1)}s`;
-}
-
-function stuckText({ event, outageMs, prediction }: ScorecardCell): string {
-  if (event === undefined) return 'unavailable';
-  return prediction?.outcome === 'no lock' || !outageMs ? 'no recovery' : `not within ${Math.floor(outageMs / 1000)}s`;
-}
-
-function textOf(row: ScorecardRow, cell: ScorecardCell): string {
-  // A lease of a crashed holder may end after the run.
-  const mayEnd = cell.event === 'holder crashes' && cell.prediction?.outcome !== 'no lock';
-  const words = cell.words ?? eventOf(row, cell)?.words?.[cell.outcome as FaultOutcome];
-  if (words !== undefined && !mayEnd) return words;
-  if (cell.outcome === 'held') return heldText(cell);
-  if (cell.outcome === 'no lock') return stuckText(cell);
-  return cell.outcome === 'BROKEN' && (cell.rule ?? 'overlap') === 'overlap'
-    ? 'HELD TWICE'
-    : outcomeTexts[cell.outcome][0];
-}
-
-/** Returns the text and colour of a cell. A failure in repeated trials has a count, such as "HELD TWICE 2 of 5". */
-export function wordsOf(row: ScorecardRow, cell: ScorecardCell, trials: number): Cell {
-  const { outcome, outcomes, trials: decided } = cell;
-  if (isGood(cell) && trials > 1 && outcomes?.['no lock'] !== undefined)
-    return { text: `unavailable ${outcomes['no lock']} of ${decided}`, level: 'warning' };
-  const endsWithSession = row.lockTest === undefined ? row.endsWithSession : row.lockTest.endsWithConnection;
-  if (outcome === 'held' && endsWithSession && endsSessions.test(cell.fault))
-    return { text: ifJobStops, level: 'warning' };
-  if (cell.event === 'waiter' && isGood(cell)) return { text: textOf(row, cell) };
-  if (isGood(cell)) return { text: textOf(row, cell), isGood: true };
-  const count = outcomes?.[outcome as FaultOutcome];
-  const text = trials > 1 && count !== undefined ? `${textOf(row, cell)} ${count} of ${decided}` : textOf(row, cell);
-  return { text, level: outcome === 'BROKEN' ? 'violation' : 'warning' };
-}
-
-const meanings: Readonly<Record<string, string>> = {
-  'HELD TWICE': 'Two jobs ran at the same time.',
-  [ifJobStops]: 'The lock ends with its connection. A job that does not stop at once works beside the next holder.',
-  'one side': 'Only one side of the split got locks.',
-  after: 'The lock worked again after this time, and was not seen to be held twice.',
-  ...Object.fromEntries(Object.values(outcomeTexts)),
-  [noFigure]: 'This set-up cannot get the event.',
+const termsOfRules: Readonly<Record<string, Term>> = {
+  overlap: 'TWO HOLDERS',
+  'granted-late': 'LATE GRANT',
+  'fence-not-growing': 'BAD TOKEN',
 };
 
-export function legendOf(cells: readonly Cell[]): NonNullable<Table['legend']> {
-  return Object.entries(meanings).flatMap(([word, meaning]) => {
-    const cell = cells.find(({ text }) => text.startsWith(word));
-    return cell === undefined ? [] : { cell: { ...cell, text: word }, meaning };
-  });
+/** The rows in which a lock that held shows no downtime, because their tests do not ask for it. */
+const heldTerms: Readonly<Partial<Record<RowName, Term>>> = {
+  'job throws': 'ok',
+  'job outlasts the TTL': 'ok',
+  'servers split': 'partly down',
+  'network splits': 'partly down',
+  'one clock jumps': 'ok*',
+};
+
+function heldResult(row: ScorecardRow, cell: ScorecardCell): Result {
+  const endsWithSession = row.lockTest === undefined ? row.endsWithSession : row.lockTest.endsWithConnection;
+  if (endsWithSession && endsSessions.test(cell.fault)) return { term: 'UNSAFE UNLESS ABORTED' };
+  const event = eventOf(row, cell);
+  const term = event && heldTerms[event.name];
+  if (term !== undefined) return { term };
+  if (cell.outageMs === null) return { term: 'ok*' };
+  return cell.outageMs === 0 ? { term: 'ok' } : { term: 'down', time: `${(cell.outageMs / 1000).toFixed(1)}s` };
 }
 
-/** Explains the one word that a terminal, which has no legend, cannot leave to the reader. */
-export function sessionNotes(tables: readonly Table[]): readonly string[] {
-  return tables.some(({ legend = [] }) => legend.some(({ cell }) => cell.text === ifJobStops))
-    ? [`${ifJobStops}: ${meanings[ifJobStops]}`]
-    : [];
+function unavailableResult({ event, outageMs, prediction }: ScorecardCell): Result {
+  if (event === undefined || event === 'network splits' || event === 'servers split') return { term: 'blocked' };
+  if (event === 'job throws') return { term: 'not released' };
+  // Only the design tells whether an outage is permanent. Any other one may end after the test.
+  if (prediction?.outcome === 'no lock') return { term: event === 'holder crashes' ? 'not released' : 'blocked' };
+  return outageMs ? { term: 'still down', time: `${Math.floor(outageMs / 1000)}s` } : { term: 'no recovery' };
+}
+
+function resultOfOutcome(row: ScorecardRow, cell: ScorecardCell): Result {
+  switch (cell.outcome) {
+    case 'BROKEN':
+      return { term: termsOfRules[cell.rule ?? 'overlap'] ?? 'BROKEN' };
+    case 'late write':
+      return { term: 'STALE WRITE' };
+    case 'no lock':
+      return unavailableResult(cell);
+    case 'refused':
+      return { term: 'fenced' };
+    case 'held':
+      return heldResult(row, cell);
+    case 'not decided':
+      return { term: 'inconclusive' };
+    case 'not tested':
+      return { term: 'not tested' };
+  }
+}
+
+/** @param trials The value of `--trials`. With more than one, a failure says how many trials it affected. */
+export function resultOf(row: ScorecardRow, cell: ScorecardCell, trials = 1): Result {
+  const result = resultOfWords(cell.words) ?? resultOfOutcome(row, cell);
+  if (trials === 1) return result;
+  if (!isGood(cell)) {
+    const failed = cell.outcomes?.[cell.outcome as FaultOutcome];
+    return failed === undefined ? result : { ...result, trials: [failed, cell.trials] };
+  }
+  const blocked = cell.outcomes?.['no lock'];
+  if (blocked === undefined || definitionOf(result.term).kind === 'unsafe') return result;
+  return { term: 'blocked', trials: [blocked, cell.trials] };
 }
 
 function methodOf(cell: ScorecardCell): readonly string[] {
   const { simulated, trials } = cell;
   if (isOpen(cell) || cell.fault === 'story') return [];
-  if (simulated === true)
-    return [
-      `Tested in virtual time, so the result is the same on every machine${isGood(cell) ? `. The fault came at another step in each of ${formatCount(trials)} stories` : ''}.`,
-    ];
+  if (simulated === true) {
+    const cases = isGood(cell) ? ` Ran ${countOf(trials, 'test case')}, each with another injection point.` : '';
+    return [`Tested on a simulated clock, so the result is the same on every machine.${cases}`];
+  }
   const doubt =
     isGood(cell) && trials < 10
-      ? ' With so few trials, an unsafe lock can pass by chance. --trials 10 repeats each test.'
+      ? ' With so few trials, an unsafe lock can pass by chance. Add --trials 10 to repeat each test.'
       : '';
-  return [`Tested in ${trials} ${plural(trials, 'trial')} in real time.${doubt}`];
+  return [`Tested in ${countOf(trials, 'trial')} on the wall clock.${doubt}`];
+}
+
+function meaningOf(result: Result, rule?: string): string {
+  const ofRule = result.term === 'BROKEN' && Object.entries(ruleTexts).find(([name]) => name === rule)?.[1];
+  return `${cellOf(result).text} (${ofRule || definitionOf(result.term).meaning}).`;
+}
+
+function explanationOf(cell: ScorecardCell, result: Result): readonly string[] {
+  const { outcome, prediction, why, symptom, rule } = cell;
+  const texts = [`Result: ${meaningOf(result, rule)}`];
+  if (prediction?.outcome === outcome) texts.push(prediction.why);
+  if (result.term === 'STALE WRITE') texts.push(fencingAdvice);
+  if (symptom !== undefined) texts.push(`Observed: ${reasonText(symptom)}.`);
+  if (why !== '') texts.push(withFullStop(`Reason: ${reasonText(why)}`));
+  return [...texts, ...methodOf(cell)];
+}
+
+/** Returns what a lock shows in a row of a table, even if no test ran. */
+export function resultIn(row: ScorecardRow, event: ScorecardEvent, trials: number): Result {
+  const cell = event.cellOf(row);
+  if (cell !== undefined) return resultOf(row, cell, trials);
+  return { term: event.canHappen?.(row) ? 'not tested' : 'n/a' };
 }
 
 export function cellFor(row: ScorecardRow, event: ScorecardEvent, trials: number): Cell {
   const cell = event.cellOf(row);
+  const result = resultIn(row, event, trials);
   const title = `${row.strategy}: ${fullTitleOf(event)}`;
   if (cell === undefined)
-    return event.canHappen?.(row)
-      ? {
-          text: 'not tested',
-          level: 'warning',
-          detail: {
-            title,
-            texts: [event.text, 'This can happen to the lock, but the scorecard has no such test for it.'],
-          },
-        }
-      : { text: noFigure, detail: { title, texts: [event.text, meanings[noFigure]] } };
-  const { outcome, prediction, why, story = [], command } = cell;
-  const texts = [
-    event.text,
-    [
-      cell.words === undefined ? outcomeTexts[outcome][1] : `Result: ${cell.words}.`,
-      cell.symptom === undefined ? '' : `Seen: ${cell.symptom}.`,
-      prediction?.outcome === outcome ? prediction.why : '',
-      why === '' ? '' : `Reason: ${why}.`,
-    ]
-      .filter((text) => text !== '')
-      .join(' '),
-    ...methodOf(cell),
-  ];
+    return { ...cellOf(result), detail: { title, texts: [event.text, `Result: ${meaningOf(result)}`] } };
+  const { story = [], command } = cell;
+  const predicted = missedPrediction(cell);
   return {
-    ...wordsOf(row, cell, trials),
-    ...(isUnexpected(cell) ? { remark: `predicted: ${outcomeTexts[prediction!.outcome][0]}` } : {}),
-    detail: { title, texts, story, command },
+    ...cellOf(result),
+    ...(predicted && { remark: `expected: ${outcomeLabels[predicted.outcome]}` }),
+    detail: { title, texts: [event.text, ...explanationOf(cell, result)], story, command },
   };
 }

@@ -2,8 +2,9 @@
 import type { ScorecardRow } from '../../scorecard/row.js';
 
 const conditions: Readonly<Record<string, string>> = {
+  setnx: 'the key has no expiry, so it stays set until its holder deletes it.',
   'failover-sentinel':
-    'the outage is the best case, because this client polls the sentinels ten times a second. Test your own client with --fault failover.',
+    'the downtime is the best case, because this client polls the sentinels ten times a second. Test your own client with --fault failover.',
   'redlock-fenced': 'a server that loses its data can make the tokens go backwards, even if its restart is delayed.',
   postgres:
     "a crashed holder's advisory lock is released only once PostgreSQL notices. If the holder's machine vanishes, that can take hours.",

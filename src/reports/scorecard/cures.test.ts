@@ -1,28 +1,55 @@
 import { expect, it } from 'vitest';
 import { choose } from '../../scorecard/choice.js';
-import type { Cure } from '../../scorecard/row.js';
-import { cell, event, row } from './cards.testing.js';
+import type { Cure, ScorecardRow } from '../../scorecard/row.js';
+import { cell, event, groupsOf, row } from './cards.testing.js';
 import { postgresCondition } from '../shared/advice.js';
 import { codeHint } from '../shared/lock-findings.js';
 import { recommendationOf } from './answers.js';
 import { conditionNotes } from './conditions.js';
-import { cureTables } from './cures.js';
+import { cureBlocks } from './cures.js';
 
 const [broken, held, open] = (['BROKEN', 'held', 'not decided'] as const).map((outcome) => cell('power-loss', outcome));
 const fsync: Cure = { name: 'fsync', against: 'a power loss', without: broken, with: held };
-const cellsOf = (cure: Cure) =>
-  cureTables([row('a', [], { cures: [cure] })]).flatMap(({ columns }) => columns.map(({ cells }) => cells[0].text));
+const linesOf = (...rows: ScorecardRow[]): string[] => cureBlocks(rows).flatMap(groupsOf).flat();
+const textsAt = (label: string, ...rows: ScorecardRow[]): string[] =>
+  cureBlocks(rows).flatMap(({ lines }) => lines.flatMap((line) => (line.label === label ? (line.text ?? '') : [])));
 
-it.each<[Partial<Cure>, ...string[]]>([
-  [{ freeLockUs: 960, limit: cell('restart-empty', 'BROKEN') }, 'acquire takes 3.2 times as long'],
-  [{}, 'not measured'],
-  [{ name: 'WAIT', price: event('server dies', 'no lock') }, 'no lock after a server dies'],
-  [{ name: 'WAIT', price: open }, 'waits for each replica'],
+it.each<[Partial<Cure>, ...RegExp[]]>([
+  [{ freeLockUs: 960, limit: cell('restart-empty', 'BROKEN') }, /3\.2 times/],
+  [{}, /not measured/],
+  [{ name: 'WAIT', price: event('server dies', 'no lock') }, /nobody can acquire/],
+  [{ name: 'WAIT', price: open }, /waits for all replicas/],
+  [{ name: 'synchronous replica' }, /all writes to the database stop/],
   [{ without: held }],
   [{ with: broken }],
   [{ with: open }],
-])('shows only what the tests of cure %# have proven', (changes, ...texts) => {
-  expect(cellsOf({ ...fsync, ...changes })).toEqual(texts);
+])('shows only what the tests of mitigation %# have proven', (changes, ...costs) => {
+  const lock = row('a', [], { cures: [{ ...fsync, ...changes }] });
+  expect(textsAt('cost', lock)).toEqual(costs.map((cost): unknown => expect.stringMatching(cost)));
+  expect(textsAt('prevents', lock)).toHaveLength(costs.length);
+});
+
+it('lists a mitigation once, and says for which lock each result holds', () => {
+  const lagging: Cure = { ...fsync, name: 'synchronous replica', against: 'a lagging replica' };
+  const split = { ...lagging, against: 'a split' };
+  const [block] = cureBlocks([
+    row('a', [], { cures: [lagging, split] }),
+    row('b', [], { cures: [lagging, { ...split, with: broken }] }),
+  ]);
+  expect(groupsOf(block)).toEqual([
+    [
+      expect.stringMatching(/^prevents .* promoted$/),
+      expect.stringMatching(/^prevents .* partition \(a\)$/),
+      expect.stringMatching(/^cost .* down$/),
+      expect.stringMatching(/^limits \| for b, .* partition$/),
+    ],
+  ]);
+});
+
+it('reports a mitigation that failed, even if none has helped', () => {
+  expect(linesOf(row('a', [], { cures: [{ ...fsync, with: broken }] }))).toEqual([
+    expect.stringMatching(/^limits \| for a, it did not prevent/),
+  ]);
 });
 
 const refused = cell('pause-before-write', 'refused');
@@ -33,7 +60,7 @@ it('recommends no tokens for passing a milder row', () => {
     row('a', [cell('pause-before-write', 'late write')]),
     row('redlock-fenced', cells, { hasTokens: true, topology: 'quorum', servers: 5 }),
   ];
-  expect(recommendationOf(rows).remarks.join(' ')).toContain('tokens from postgres-lease or etcd.');
+  expect(groupsOf(recommendationOf(rows))[1][0]).toContain('none of these');
 });
 
 it.each([
@@ -48,8 +75,7 @@ it.each([
 });
 
 it('names a lock whose power loss has shown nothing', () => {
-  const [{ remarks }] = cureTables([row('a', [], { cures: [fsync] }), row('b')]);
-  expect(remarks).toContain('No test has shown whether fsync helps b.');
+  expect(textsAt('limits', row('a', [], { cures: [fsync] }), row('b'))).toEqual([expect.stringMatching(/ help b$/)]);
 });
 
 it.each([
@@ -60,13 +86,13 @@ it.each([
   ['redis-cluster', 0],
 ] as const)('shows fsync and a delayed restart only without replicas: %s', (topology, count) => {
   const cures: Cure[] = [fsync, { ...fsync, name: 'delayed restart' }];
-  expect(cureTables([row('a', [], { topology, cures })]).flatMap(({ rows }) => rows)).toHaveLength(count);
+  expect(textsAt('prevents', row('a', [], { topology, cures }))).toHaveLength(count);
 });
 
 it('recommends postgres-lease with its condition, even if no failover was tested', () => {
   const lease = row('postgres-lease', [refused], { backend: 'postgres', hasTokens: true });
   for (const rows of [[row('single')], [row('single'), lease]])
-    expect(recommendationOf(rows).remarks.join(' ')).toContain(postgresCondition);
+    expect(groupsOf(recommendationOf(rows))[1][0]).toContain(postgresCondition);
   expect(codeHint('postgres', 'single')[0]).toContain(postgresCondition);
 });
 

@@ -1,7 +1,7 @@
-/** The mitigations that have helped, each with its cost. */
+/** Lists each tested mitigation once, with the locks that it helped, what it prevents, and what it costs. */
 import { appliesTo, hasHelped } from '../../scorecard/cures.js';
 import type { Cure, ScorecardRow } from '../../scorecard/row.js';
-import type { Cell, Table } from '../shared/page.js';
+import type { LabelledLine, LabelledLines } from '../shared/diagnostic-blocks.js';
 import { groupBy, inWords } from '../shared/text.js';
 
 interface Tried {
@@ -11,63 +11,91 @@ interface Tried {
 
 const settings: Readonly<Record<Cure['name'], string>> = {
   fsync: 'appendonly yes, appendfsync always',
-  'delayed restart': 'stay down for longer than the longest TTL in use',
-  WAIT: 'WAIT for all replicas (waitReplicas=all)',
-  'synchronous replica': 'a synchronous replica',
+  'delayed restart': 'Keep a crashed server down for longer than your longest TTL',
+  WAIT: 'WAIT for all replicas: waitReplicas=all',
+  'synchronous replica': 'Use a synchronous replica',
 };
 
-const triedIn = (rows: readonly ScorecardRow[]): Tried[] =>
-  rows.flatMap((row) => (row.cures ?? []).filter(({ name }) => appliesTo(row, name)).map((cure) => ({ row, cure })));
-const headingOf = ({ against, name }: Cure): string => `against ${against}: ${settings[name]}`;
+/** By the stored value of `against`. */
+const harms: Readonly<Record<string, string>> = {
+  'a power loss': 'losing a lock in a power failure',
+  'lost data': 'two holders after an empty restart',
+  'a lagging replica': 'two holders after a lagging replica is promoted',
+  'a split': 'two holders in a network partition',
+};
 
-function priceOf({ row, cure }: Tried): string {
+const harmOf = ({ cure }: Tried): string => harms[cure.against] ?? cure.against;
+const locksOf = (tried: readonly Tried[]): string[] => [...new Set(tried.map(({ row }) => row.strategy))];
+
+function triedIn(rows: readonly ScorecardRow[]): readonly Tried[] {
+  return rows.flatMap((row) =>
+    (row.cures ?? []).filter(({ name }) => appliesTo(row, name)).map((cure) => ({ row, cure })),
+  );
+}
+
+function costOf({ row, cure }: Tried): string {
   const { name, freeLockUs, price } = cure;
-  if (name === 'delayed restart') return 'the server is unavailable for that long';
-  if (name === 'synchronous replica') return 'all writes stop while the only one is down';
-  if (name === 'WAIT') return price?.outcome === 'no lock' ? 'no lock after a server dies' : 'waits for each replica';
+  if (name === 'delayed restart') return 'that server is unavailable for that long';
+  if (name === 'synchronous replica') return 'all writes to the database stop while its only such replica is down';
+  if (name === 'WAIT')
+    return price?.outcome === 'no lock'
+      ? 'nobody can acquire after a server dies'
+      : 'each acquire waits for all replicas';
   if (freeLockUs === undefined || row.freeLockUs === null) return 'not measured';
-  return `acquire takes ${(freeLockUs / row.freeLockUs).toFixed(1)} times as long`;
+  return `acquire takes ${(freeLockUs / row.freeLockUs).toFixed(1)} times as long on this disk`;
 }
 
-function priceCell(tried: Tried): Cell {
-  const { row, cure } = tried;
-  const texts = [
-    `Without the mitigation, this test broke the lock: ${cure.without.command}`,
-    'With the mitigation, it did not.',
+/** Returns a line for each distinct text. It names its locks unless it holds for all locks in the heading. */
+function linesFor(label: string, helped: readonly Tried[], textOf: (tried: Tried) => string): LabelledLine[] {
+  return groupBy(helped, textOf).map(([text, some]) => ({
+    label,
+    text: locksOf(some).length === locksOf(helped).length ? text : `${text} (${locksOf(some).join(', ')})`,
+  }));
+}
+
+function limitsOf(name: Cure['name'], helped: readonly Tried[], rows: readonly ScorecardRow[]): readonly string[] {
+  if (helped.length === 0) return [];
+  if (name === 'delayed restart') return ['does not restore fencing counters, or help a lock without an expiry'];
+  if (name !== 'fsync') return [];
+  const onRedis = rows.filter(({ backend }) => backend === 'redis');
+  const unproven = onRedis.filter((row) => appliesTo(row, name) && !helped.some((one) => one.row === row));
+  const limits: string[] = [];
+  if (unproven.length > 0) limits.push(`not shown to help ${inWords(unproven.map(({ strategy }) => strategy))}`);
+  if (onRedis.some((row) => !appliesTo(row, name)))
+    limits.push(
+      'does not make a failover safe. With replicas, keep persistence on anyway: a primary that restarts empty wipes them',
+    );
+  return limits;
+}
+
+function mitigationLines(tried: readonly Tried[], rows: readonly ScorecardRow[]): readonly LabelledLine[] {
+  const { name } = tried[0].cure;
+  const helped = tried.filter(({ cure }) => hasHelped(cure));
+  const failed = tried.filter(({ cure }) => cure.with.outcome === 'BROKEN');
+  const limits = [
+    ...groupBy(failed, harmOf).map(([harm, some]) => `for ${inWords(locksOf(some))}, it did not prevent ${harm}`),
+    ...limitsOf(name, helped, rows),
   ];
-  const detail = {
-    title: `${row.strategy}, ${headingOf(cure)}`,
-    texts,
-    story: cure.with.story ?? [],
-    command: cure.with.command,
-  };
-  return { text: priceOf(tried), detail };
-}
-
-export function cureTables(rows: readonly ScorecardRow[]): readonly Table[] {
-  const helped = triedIn(rows).filter(({ cure }) => hasHelped(cure));
-  const lines = groupBy(helped, ({ cure }) => headingOf(cure)).flatMap(([, of]) => of);
-  if (lines.length === 0) return [];
-  const remarks = triedIn(rows)
-    .filter(({ cure }) => cure.with.outcome === 'BROKEN')
-    .map(({ row, cure }) => `${row.strategy} broke in spite of the mitigation ${headingOf(cure)}.`);
-  const withFsync = lines.filter(({ cure }) => cure.name === 'fsync').map(({ row }) => row);
-  const others = rows.filter((row) => row.backend === 'redis' && appliesTo(row, 'fsync') && !withFsync.includes(row));
-  if (withFsync.length > 0 && others.length > 0)
-    remarks.push(`No test has shown whether fsync helps ${inWords(others.map(({ strategy }) => strategy))}.`);
-  if (lines.some(({ cure }) => cure.name === 'delayed restart'))
-    remarks.push('A delayed restart helps neither a lock without an expiry nor fencing tokens.');
-  if (withFsync.length > 0 && rows.some((row) => row.backend === 'redis' && !appliesTo(row, 'fsync')))
-    remarks.push('With replicas, keep persistence on too: a primary that restarts empty wipes its replicas.');
+  const heading = helped.length === 0 ? settings[name] : `${settings[name]} (${locksOf(helped).join(', ')})`;
   return [
-    {
-      kind: 'table',
-      isLeading: true,
-      isWide: true,
-      label: 'mitigation',
-      rows: lines.map(({ row, cure }) => ({ label: row.strategy, heading: headingOf(cure) })),
-      columns: [{ title: 'cost', cells: lines.map(priceCell) }],
-      remarks: ['Each mitigation addresses one fault only.', ...remarks],
-    },
-  ];
+    ...linesFor('prevents', helped, harmOf),
+    ...linesFor('cost', helped, costOf),
+    ...limits.map((text) => ({ label: 'limits', text })),
+  ].map((line) => ({ ...line, heading }));
+}
+
+export function cureBlocks(rows: readonly ScorecardRow[]): readonly LabelledLines[] {
+  const lines = groupBy(triedIn(rows), ({ cure }) => cure.name).flatMap(([, tried]) => mitigationLines(tried, rows));
+  if (lines.length === 0) return [];
+  return [{ kind: 'lines', isLeading: true, title: 'Mitigations. Each addresses only the listed fault.', lines }];
+}
+
+/** Returns the commands that repeat the test of each mitigation that helped. */
+export function cureCommands(rows: readonly ScorecardRow[]): readonly { labels: string[]; text: string }[] {
+  return triedIn(rows)
+    .filter(({ cure }) => hasHelped(cure))
+    .flatMap(({ row, cure }) => [
+      { labels: [row.strategy], text: `without ${cure.name}: ${cure.without.command}` },
+      { labels: [row.strategy], text: `with ${cure.name}: ${cure.with.command}` },
+    ]);
 }

@@ -1,9 +1,13 @@
-/** The tables of events, with a column for each lock. */
-import { formatUs, noFigure } from '../../base/units.js';
-import { events, type ScorecardEvent } from '../../scorecard/events.js';
+/** Builds the scorecard's tables, with a row for each fault and a column for each lock. */
+import { painter } from '../../base/terminal-text.js';
+import { formatSettingMs, formatUs } from '../../base/units.js';
+import { deathCellOf, events, isQuorum, type ScorecardEvent } from '../../scorecard/events.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
-import { numberCell, type Cell, type Table } from '../shared/page.js';
-import { cellFor, legendOf } from './cells.js';
+import { layOut } from '../shared/grid.js';
+import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
+import { countOf } from '../shared/text.js';
+import { cellFor, resultIn } from './cells.js';
+import { legendOf } from './vocabulary.js';
 
 type Kind = ScorecardEvent['tables'][number];
 
@@ -12,69 +16,150 @@ interface Line {
   readonly cellOf: (row: ScorecardRow) => Cell;
 }
 
-/** More columns do not fit into a terminal. */
 const locksPerTable = 4;
+const terminalColumns = 80;
 
-function serversText({ setUp, servers }: ScorecardRow): string {
-  return setUp?.replicas ? `${setUp.nodes}+${setUp.replicas}` : String(servers);
+/** The labels differ, because the HTML report makes the IDs of its popovers from them. */
+const headings: Readonly<Record<Kind, Pick<Table, 'label'> & { title: string }>> = {
+  own: { title: 'Your lock under each fault', label: 'scenario' },
+  designs: { title: 'Each lock under each fault', label: 'fault' },
+  further: { title: 'Other faults', label: 'other fault' },
+};
+
+export const hasEvents = ({ cells }: ScorecardRow): boolean => cells.some(({ event }) => event);
+export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+function setupText({ setUp, servers, topology }: ScorecardRow): string {
+  if (topology === 'quorum') return countOf(servers, 'master');
+  if (topology === 'single' || setUp?.nodes === 1)
+    return setUp?.replicas ? countOf(setUp.replicas, 'replica') : '1 server';
+  return countOf(servers, 'node');
 }
 
 function headLines(rows: readonly ScorecardRow[], kind: Kind): readonly Line[] {
-  const speed: Line = { label: 'free lock', cellOf: ({ freeLockUs }) => numberCell(freeLockUs, formatUs) };
+  const speed: Line = {
+    label: 'Acquire p50, uncontended',
+    cellOf: ({ freeLockUs }) => numberCell(freeLockUs, formatUs),
+  };
   if (kind === 'further') return [];
   if (kind === 'own' || rows.some(({ setUp }) => setUp === undefined)) return [speed];
   return [
-    { label: 'servers + async replicas', cellOf: (row) => ({ text: serversText(row) }) },
-    { label: 'locks are kept', cellOf: ({ setUp }) => ({ text: setUp?.hasFsync ? 'with fsync' : 'in memory' }) },
+    { label: 'Setup', cellOf: (row) => ({ text: setupText(row) }) },
+    { label: 'Persistence', cellOf: ({ setUp }) => ({ text: setUp?.hasFsync ? 'fsync' : 'none' }) },
     speed,
   ];
 }
 
-function eventLines(rows: readonly ScorecardRow[], kind: Kind, trials: number): readonly Line[] {
-  const isShown = (event: ScorecardEvent): boolean =>
-    event.tables.includes(kind) &&
-    rows.some((row) => event.cellOf(row) ?? (kind === 'designs' && event.canHappen?.(row)));
-  return events.filter(isShown).map((event) => ({
-    label: event.isCondition ? `+ ${event.title}` : event.title,
-    cellOf: (row) => cellFor(row, event, trials),
-  }));
+function eventsOf(rows: readonly ScorecardRow[], kind: Kind): readonly ScorecardEvent[] {
+  // The generated lock next to a user's lock has the same servers, but skips some of its tests.
+  if (kind === 'own')
+    return events
+      .filter((event) => !event.tables.includes('further') && event.cellOf(rows[0]) !== undefined)
+      .map((event) => ({ ...event, canHappen: () => true }));
+  return events.filter(
+    (event) =>
+      event.tables.includes(kind) &&
+      rows.some((row) => event.cellOf(row) ?? (kind === 'designs' && event.canHappen?.(row))),
+  );
+}
+
+/** Returns a text such as "3 of 5". Undefined unless all Redlocks have the same number of servers. */
+function bareMajorityOf(rows: readonly ScorecardRow[]): string | undefined {
+  const [servers, ...others] = new Set(rows.filter(isQuorum).map((row) => row.servers));
+  return servers === undefined || others.length > 0 ? undefined : `${Math.floor(servers / 2) + 1} of ${servers}`;
+}
+
+function labelOf(event: ScorecardEvent, rows: readonly ScorecardRow[]): string {
+  const majority = event.name === 'bare majority' ? bareMajorityOf(rows) : undefined;
+  if (majority !== undefined) return `  + key set on only ${majority}`;
+  return event.isCondition ? `  + ${event.title}` : capitalised(event.title);
 }
 
 function tableOf(rows: readonly ScorecardRow[], kind: Kind, trials: number): Table {
-  const lines = [...headLines(rows, kind), ...eventLines(rows, kind, trials)];
-  // An older result has no events, so only the further table shows a dead server.
-  const hasEvents = rows.some(({ cells }) => cells.some(({ event }) => event));
+  const eventLines = eventsOf(rows, kind).map((event): Line => ({
+    label: labelOf(event, rows),
+    cellOf: (row) => cellFor(row, event, trials),
+  }));
+  const lines = [...headLines(rows, kind), ...eventLines];
   return {
     kind: 'table',
-    ...(kind === 'further' && hasEvents ? { isDetail: true } : { isLeading: true }),
+    ...headings[kind],
+    // An older result has no events, so only the table of other faults shows a dead server.
+    ...(kind === 'further' && rows.some(hasEvents) ? { isDetail: true } : { isLeading: true }),
     isWide: true,
-    label: kind === 'further' ? 'further event' : 'event',
     rows: lines.map(({ label }) => ({ label })),
     columns: rows.map((row) => ({ title: row.strategy, cells: lines.map(({ cellOf }) => cellOf(row)) })),
     remarks: [],
   };
 }
 
-function remarksOf(rows: readonly ScorecardRow[], cells: readonly Cell[]): readonly string[] {
+function fits(table: Table): boolean {
+  return layOut(table, Infinity, painter(false)).lines.every(({ length }) => length <= terminalColumns);
+}
+
+/** Breaks a name such as "failover-sentinel" at its first hyphen. */
+function withTwoLineHead(column: Column): Column {
+  const [, top, bottom] = /^(\w+-)(.+)$/.exec(column.title) ?? [];
+  return top === undefined ? column : { ...column, head: [top, bottom] };
+}
+
+interface Part {
+  readonly rows: readonly ScorecardRow[];
+  readonly table: Table;
+}
+
+/** Halves the locks until each table fits into a terminal. */
+function partsOf(rows: readonly ScorecardRow[], kind: Kind, trials: number): readonly Part[] {
+  const table = tableOf(rows, kind, trials);
+  if (fits(table)) return [{ rows, table }];
+  const narrow = { ...table, columns: table.columns.map(withTwoLineHead) };
+  if (fits(narrow) || rows.length <= 2) return [{ rows, table: narrow }];
+  const half = Math.ceil(rows.length / 2);
+  return [rows.slice(0, half), rows.slice(half)].flatMap((some) => partsOf(some, kind, trials));
+}
+
+/** Names the timers that determine the downtimes, because production usually has longer ones. */
+function timersOf(rows: readonly ScorecardRow[]): string {
+  const failovers = rows.flatMap((row) => {
+    const timer = deathCellOf(row)?.timer;
+    return timer === undefined ? [] : `${formatSettingMs(timer.ms)} for ${row.strategy}`;
+  });
+  const timers = rows.some(hasEvents) ? ['TTL 1s'] : [];
+  if (failovers.length > 0) timers.push(`failure detection ${failovers.join(', ')}`);
+  return timers.join('; ');
+}
+
+function remarksOf(rows: readonly ScorecardRow[], kind: Kind, shown: readonly ScorecardEvent[]): readonly string[] {
   const remarks: string[] = [];
-  const quorum = rows.find(({ topology, servers }) => topology === 'quorum' && servers > 2);
-  if (cells.some(({ text, detail }) => text === noFigure && detail))
-    remarks.push('-: this set-up cannot get the event.');
-  if (quorum)
+  if (shown.some(({ isCondition }) => isCondition)) remarks.push('A row with + adds a condition to the row above it.');
+  if (shown.some(({ name }) => name === 'bare majority'))
     remarks.push(
-      `A bare majority is ${Math.floor(quorum.servers / 2) + 1} of ${quorum.servers} servers. Contention alone can leave a lock on so few.`,
+      `Contention alone can leave a Redlock key on only ${bareMajorityOf(rows) ?? 'a bare majority of its'} servers.`,
     );
-  if (rows.some(({ lockTest, topology }) => lockTest && topology === 'single'))
-    remarks.push('A lock file gets a replica for the failovers, and a disk to keep its data.');
+  if (kind === 'designs' && rows.some(({ setUp }) => setUp?.replicas)) remarks.push('Replicas are asynchronous.');
+  if (kind !== 'further' && rows.some(({ lockTest, topology }) => lockTest && topology === 'single'))
+    remarks.push('For your lock, the failover tests add a replica, and the restart with data adds persistence.');
+  if (kind === 'own' && rows.length > 1)
+    remarks.push(`"${rows[1].strategy}" is the lock that lockbench init generates, for comparison.`);
   return remarks;
 }
 
+/** Returns one or more tables. The last one has the legend for all of them. */
 export function eventTables(rows: readonly ScorecardRow[], kind: Kind, trials: number): Table[] {
-  const tables = Array.from({ length: Math.ceil(rows.length / locksPerTable) }, (_, at) =>
-    tableOf(rows.slice(at * locksPerTable, (at + 1) * locksPerTable), kind, trials),
-  ).filter((table) => table.rows.length > 0);
-  if (kind === 'further') return tables;
-  const cells = tables.flatMap(({ columns }) => columns.flatMap((column) => column.cells));
-  const last = { legend: legendOf(cells), remarks: remarksOf(rows, cells) };
-  return tables.map((table) => (table === tables.at(-1) ? { ...table, ...last } : table));
+  const parts = Array.from({ length: Math.ceil(rows.length / locksPerTable) }, (_, at) =>
+    partsOf(rows.slice(at * locksPerTable, (at + 1) * locksPerTable), kind, trials),
+  )
+    .flat()
+    .filter(({ table }) => table.rows.length > 0);
+  const results = parts.flatMap((part) =>
+    eventsOf(part.rows, kind).flatMap((event) => part.rows.map((row) => resultIn(row, event, trials))),
+  );
+  return parts.map(({ table }, at) => ({
+    ...table,
+    ...(parts.length > 1 && { title: `${table.title} (${at + 1} of ${parts.length})` }),
+    ...(at === parts.length - 1 && {
+      legend: legendOf(results, kind === 'further' ? '' : timersOf(rows)),
+      remarks: remarksOf(rows, kind, eventsOf(rows, kind)),
+    }),
+  }));
 }

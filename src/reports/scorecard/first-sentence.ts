@@ -1,113 +1,73 @@
-/** The first sentence of a scorecard: where the designs differ, or the worst fact about a user's lock. */
-import { isGood, isOpen, type ScorecardCell } from '../../scorecard/cell.js';
-import { events, fullTitleOf, titleOf, type ScorecardEvent } from '../../scorecard/events.js';
+/** Summarises a comparison of locks: how many were unsafe, and under which faults they differ. */
+import { isOpen } from '../../scorecard/cell.js';
+import { untestedOf } from '../../scorecard/choice.js';
+import type { RowName } from '../../scorecard/event-names.js';
+import { events, fullTitleOf, type ScorecardEvent } from '../../scorecard/events.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
-import { inWords } from '../shared/text.js';
+import { countOf, inWords, plural } from '../shared/text.js';
+import { resultOf } from './cells.js';
+import { capitalised } from './events.js';
+import { isUnsafe } from './vocabulary.js';
 
-const isBad = (cell: ScorecardCell | undefined): cell is ScorecardCell =>
-  cell !== undefined && !isGood(cell) && !isOpen(cell);
+const decisive: readonly RowName[] = ['server dies', 'servers split'];
+const decisiveFirst = events
+  .filter(({ tables }) => tables.includes('designs'))
+  .toSorted((a, b) => Number(decisive.includes(b.name)) - Number(decisive.includes(a.name)));
+const mostDifferences = 2;
+const mostNames = 3;
 
-/** Returns the events of a table. Those with the given titles come first. */
-function inOrder(table: 'designs' | 'own', titles: readonly string[]): readonly ScorecardEvent[] {
-  const first = titles.flatMap((title) => events.filter((event) => event.title === title));
-  return [...new Set([...first, ...events.filter(({ tables }) => tables.includes(table))])];
-}
-
-const decisiveFirst = inOrder('designs', ['server dies', 'network splits']);
-const commonFirst = inOrder('own', [
-  'connection breaks',
-  'job throws',
-  'restart with data',
-  'holder crashes',
-  'server dies',
-  'planned switch',
-  'server falls silent',
-]);
-
-/** The words for one lock and for several, the gravest outcome first. */
+/** The verbs for one lock and for several, the worst outcome first. */
 const failures = {
-  BROKEN: ['breaks', 'break'],
+  BROKEN: ['is unsafe', 'are unsafe'],
   'late write': ['allows a stale write', 'allow a stale write'],
-  'no lock': ['gives no lock', 'give no lock'],
+  'no lock': ['is unavailable', 'are unavailable'],
 };
 
+export const unsafeCount = (row: ScorecardRow): number =>
+  row.cells.filter((cell) => isUnsafe(resultOf(row, cell))).length;
+
 function subjectOf(some: readonly ScorecardRow[], all: readonly ScorecardRow[]): string {
-  if (some.length > 2 && some.length === all.length) return `all ${all.length} locks`;
-  return some.length > 3 ? `${some.length} of ${all.length} locks` : inWords(some.map(({ strategy }) => strategy));
+  if (some.length > 2 && some.length === all.length) return `All ${all.length} locks`;
+  if (some.length > mostNames) return `${some.length} of ${all.length} locks`;
+  return inWords(some.map(({ strategy }) => strategy));
 }
 
-/** Returns the worst result of an event, and whether another lock did better. */
-function worstIn(
-  event: ScorecardEvent,
-  rows: readonly ScorecardRow[],
-): { text: string; differs: boolean; isShared: boolean }[] {
+/** Describes the worst result under a fault. Undefined unless another lock did better. */
+function differenceIn(event: ScorecardEvent, rows: readonly ScorecardRow[]): string | undefined {
   const next = events.at(events.indexOf(event) + 1);
-  for (const [outcome, words] of Object.entries(failures)) {
+  for (const [outcome, [one, many]] of Object.entries(failures)) {
     const failed = rows.filter((row) => event.cellOf(row)?.outcome === outcome);
+    if (failed.length === 0) continue;
     // A lock is not better if it fails in the same way under the condition in the next row.
     const isBetter = (row: ScorecardRow): boolean => {
       const cell = event.cellOf(row);
       if (cell === undefined || isOpen(cell) || cell.outcome === outcome) return false;
       return !next?.isCondition || next.cellOf(row)?.outcome !== outcome;
     };
-    const when = event.when.replace('its holder', 'a holder');
-    if (failed.length > 0)
-      return [
-        {
-          text: `${when}, ${subjectOf(failed, rows)} ${words[Number(failed.length > 1)]}`,
-          differs: rows.some(isBetter),
-          isShared: failed.length === rows.length,
-        },
-      ];
+    if (!rows.some(isBetter)) return undefined;
+    return `${capitalised(fullTitleOf(event))}: ${subjectOf(failed, rows)} ${plural(failed.length, one, many)}.`;
   }
-  return [];
+  return undefined;
 }
 
-export function designAnswer(rows: readonly ScorecardRow[]): string {
-  if (rows.every(({ cells }) => cells.every(isOpen)))
-    return 'Not decided: whether two clients can have the lock at once, because no test has a result.';
-  const worst = decisiveFirst.flatMap((event) => worstIn(event, rows));
-  const different = worst.filter(({ differs }) => differs);
-  const told = (some: typeof worst): string =>
-    some
-      .slice(0, 2)
-      .map(({ text }) => text)
-      .join('; ');
-  if (different.length > 0) return `The locks differ: ${told(different)}.`;
-  const shared = worst.filter(({ isShared }) => isShared);
-  if (shared.length > 0)
-    return `${rows.length > 1 ? 'The locks have the same limits' : 'The lock has limits'}: ${told(shared)}.`;
-  const broken = rows.filter(({ cells }) => cells.some(({ outcome }) => outcome === 'BROKEN'));
-  return broken.length > 0 ? `A fault broke ${subjectOf(broken, rows)}.` : 'No test showed two holders.';
+function cleanText(clean: readonly ScorecardRow[], rows: readonly ScorecardRow[]): string {
+  const missing = clean.flatMap(untestedOf).length;
+  const subject = clean.length === rows.length ? '' : ` for ${subjectOf(clean, rows)}`;
+  const caveat = missing === 0 ? '' : `, but ${countOf(missing, 'test')} ${plural(missing, 'has', 'have')} no result`;
+  return `No violation was seen${subject}${caveat}.`;
 }
 
-function failureOf({ outcome, event }: ScorecardCell): string {
-  if (event === 'lock lost') return outcome === 'no lock' ? 'ends its process' : 'lets a job go on';
-  if (outcome !== 'no lock') return 'lets two jobs run at once';
-  return event === 'job throws' || event === 'acquire times out' ? 'stays locked' : 'does not work again';
-}
-
-/** Returns the worst fact about a user's lock, and then what was seen and a command for each bad row. */
-export function ownAnswer(own: ScorecardRow, known: ScorecardRow | undefined): readonly string[] {
-  const bad = commonFirst.flatMap((event) => {
-    const [cell, other] = [own, known].map((row) => row && event.cellOf(row));
-    return isBad(cell) ? { event, cell, isShared: other?.outcome === cell.outcome } : [];
-  });
-  const worst = bad.find(({ isShared }) => !isShared) ?? bad.at(0);
-  if (worst === undefined) {
-    const open = own.cells.filter((cell) => cell.event && isOpen(cell)).map((cell) => titleOf(own, cell));
-    return [
-      open.length > 0
-        ? `${own.strategy}: not decided: ${inWords(open)}.`
-        : `${own.strategy} worked again after each event.`,
-    ];
-  }
-  const { event, cell, isShared } = worst;
-  const symptom = cell.symptom === undefined ? '' : `: ${cell.symptom}`;
-  return [
-    `${own.strategy} ${failureOf(cell)} ${event.when}${isShared ? ', like the known lock' : ''}${symptom}.`,
-    ...bad.filter((one) => one !== worst && one.cell.symptom).map((one) => `${one.event.title}: ${one.cell.symptom}.`),
-    ...bad.map((one) => `To repeat "${fullTitleOf(one.event)}": ${one.cell.command}`),
-    "For CI, add --threshold 'outage<10s' to a command with --strategy. Two holders give exit code 5.",
-  ];
+/** Returns the verdict, followed by the main differences. */
+export function designAnswer(rows: readonly ScorecardRow[]): readonly string[] {
+  const tested = rows.filter(({ cells }) => !cells.every(isOpen));
+  if (tested.length === 0) return ['Inconclusive: no test has a result.'];
+  const unsafe = tested.filter((row) => unsafeCount(row) > 0);
+  const clean = tested.filter((row) => !unsafe.includes(row));
+  const texts: string[] = [];
+  if (unsafe.length > 0)
+    texts.push(`${subjectOf(unsafe, rows)} ${plural(unsafe.length, 'is', 'are')} unsafe under at least one fault.`);
+  if (clean.length > 0) texts.push(cleanText(clean, rows));
+  const differences = decisiveFirst.flatMap((event) => differenceIn(event, rows) ?? []);
+  if (differences.length > 0) texts.push('Main differences:');
+  return [...texts, ...differences.slice(0, mostDifferences)];
 }

@@ -1,24 +1,13 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import type { Load } from '../../contract/index.js';
 import type { LoadResult, Tuning } from '../../scorecard/load.js';
-import { linesOf, remarksOf, textsOf } from '../shared/lines.testing.js';
-import { pageOf, row } from './cards.testing.js';
-import { carryText, impossibleTexts, loadBlocks, loadText, settingsTexts } from './load.js';
-
-type Load = Parameters<typeof loadText>[0];
+import { linesOf, remarksOf } from '../shared/lines.testing.js';
+import { loadResult, row } from './cards.testing.js';
+import { impossibleTexts, loadBlocks, loadText, settingsLines } from './load.js';
 
 /** Four keys and jobs of 10 ms allow 400 jobs per second. */
 const load: Load = { rateHz: 100, holdMs: 10, keys: 4, clients: 8, latencyMs: [] };
-const words = '100 jobs of 10ms per second on 4 keys with 8 clients';
-const tried: LoadResult = {
-  time: 'virtual',
-  carries: true,
-  mostHz: 250,
-  isLowerBound: false,
-  waitUs: { p50: 1200, p99: 31_000 },
-  why: '',
-  command: 'again',
-};
-const lock = (name: string, more: Partial<LoadResult> = {}) => row(name, [], { underLoad: { ...tried, ...more } });
+const lock = (name: string, more: Partial<LoadResult> = {}) => row(name, [], { underLoad: loadResult(more) });
 const delay = (retryMs: number, p99: number) =>
   ({ retryMs, waitUs: { p50: 900, p99, max: 2.3e6 }, commandsPerJob: 2.4 }) as Tuning['delays'][number];
 const tuning: Tuning = {
@@ -27,117 +16,117 @@ const tuning: Tuning = {
   retryMs: 5,
   delays: [delay(2, 17_000), delay(5, 19_000)],
   afterCrash: delay(5, 0),
-  inRealTime: { ...tried, code: 'init', jobs: [1100, 0] },
+  inRealTime: loadResult(),
 };
+const withCode = { inRealTime: { ...loadResult(), code: 'init', jobs: [1100, 0] } } as const;
+const upTo = (share: number): Partial<Load> => ({
+  holdSpread: [
+    [0.5, 5],
+    [share, 80],
+  ],
+});
 
 it.each<[string, Partial<Load>]>([
   [
-    '100 jobs of 10ms per second (at random moments) on 4 keys (zipf) with 8 clients, 1ms,30ms away',
+    '100 jobs/s, random arrivals, hold 10ms, 4 keys (zipf), 8 clients, round trip 1ms,30ms',
     { shape: 'random', keyChoice: 'zipf', latencyMs: [1, 30] },
   ],
-  [
-    '100 jobs of 10ms per second (in a burst every 2s) on 1 key with 8 clients',
-    { shape: 'bursts', burstMs: 2000, keys: 1 },
-  ],
-  [
-    '100 jobs per second (p50=5ms, p99=80ms, at random moments) on 4 keys with 8 clients',
-    {
-      shape: 'random',
-      holdSpread: [
-        [0.5, 5],
-        [0.99, 80],
-      ],
-    },
-  ],
+  ['100 jobs/s, a burst every 2s, hold 10ms, 1 key, 8 clients', { shape: 'bursts', burstMs: 2000, keys: 1 }],
+  ['100 jobs/s, hold p50=5ms,p99=80ms, 4 keys, 8 clients', upTo(0.99)],
 ])('describes %s', (text, more) => expect(loadText({ ...load, ...more })).toBe(text));
 
-it("refuses a load by Little's law: 900 jobs of 10 ms keep nine keys and clients busy", () => {
-  expect(impossibleTexts(load)).toEqual([]);
-  expect(impossibleTexts({ ...load, rateHz: 900 })).toEqual([
-    expect.stringMatching(/^No lock can sustain 900 jobs/),
-    expect.stringMatching(
-      /^A key .* 4 keys can serve at most 400 .*\. A client .* 8 clients can serve at most 800 .* at least 10 keys and 10 clients/,
-    ),
-  ]);
-});
-
-it('refuses a load by its hottest key: of two keys, the first gets two thirds', () => {
-  expect(impossibleTexts({ ...load, rateHz: 180, keys: 2, keyChoice: 'zipf' })).toEqual([
-    expect.stringMatching(/^No lock can sustain 180 jobs/),
-    expect.stringMatching(/gets 67 % of the jobs.* at most 150 jobs/),
-  ]);
-});
-
-it.each<[Partial<LoadResult>, string]>([
-  [{}, `a sustains ${words}, and could sustain 2.5 times as many in virtual time.`],
-  [{ time: 'real', mostHz: 700 }, `a sustains ${words}, and could sustain 4.0 times as many.`],
-  [{ mostHz: null }, `a sustains ${words}.`],
-  [{ carries: null }, `Not decided: whether a sustains ${words}.`],
-])('answers for the result %j', (more, text) => expect(carryText(load, lock('a', more), [])).toBe(text));
-
-it('says so if no lock was tried', () => {
-  expect(carryText(load, undefined, [row('a')])).toBe(`No lock was tried with ${words}.`);
-  expect(loadBlocks(load, [row('a')], tuning)).toEqual([]);
-});
-
-it('gives the settings: 100 jobs per second on four keys pile up to 50 in a TTL of 2 s', () => {
-  expect(textsOf(pageOf([lock('single')], { load, tuning })).slice(1, 3)).toEqual([
-    'Set the TTL to 2s, because it outlasts a job of 20ms and a pause of 1s. Renewal is not needed, as long as no job takes longer. After a crash, nobody gets that key for 2s, and about 50 jobs pile up, which wait up to 2.30s. They occupy all clients, so jobs for other keys wait, too.',
-    'Retry after about 5ms, with jitter, and give up after 5s. In virtual time, 99 of 100 jobs then wait at most 19.0ms. In a real run of the code below, none of 1,100 jobs failed, and 99 of 100 waited at most 31.0ms.',
-  ]);
-});
-
-it.each<[RegExp, Partial<Load>, Partial<Tuning>]>([
-  [/that key for 2s\.$/m, { rateHz: 2 }, {}],
-  [/about 200 jobs pile up\.$/m, { keys: 1 }, { afterCrash: null }],
-  [/a TTL of 10s is enough\. The code below renews/, {}, { ttlMs: 50_000 }],
+it.each<[string, Partial<Load>, RegExp]>([
+  ['nothing', {}, /^$/],
   [
-    /because 1 % of the jobs take longer than 80ms.* unknown\. After/,
-    {
-      holdSpread: [
-        [0.5, 5],
-        [0.9, 20],
-        [0.99, 80],
-      ],
-    },
-    { inRealTime: tried },
+    "keys and clients, by Little's law",
+    { rateHz: 900 },
+    /4 keys can serve at most 400 .* 8 clients can serve at most 800 .* at least 10 keys and 10 clients,/,
   ],
-  [/In a real run, no job failed\.$/, {}, { inRealTime: { ...tried, waitUs: { p50: 1, p99: null } } }],
-  [/did not confirm this, because it was busy\.$/, {}, { inRealTime: { ...tried, carries: null, why: 'it was busy' } }],
-])('the settings say %s', (text, moreLoad, more) => {
-  expect(settingsTexts({ ...load, ...moreLoad }, { ...tuning, ...more }).join('\n')).toMatch(text);
+  [
+    'clients, although a key is popular',
+    { keyChoice: 'zipf', clients: 1 },
+    /1 client can .* 100 .* at least 2 clients,/,
+  ],
+  ['time on the hottest of two keys', { rateHz: 180, keys: 2, keyChoice: 'zipf' }, /67 % of the jobs.* 150 jobs/],
+])('explains a lack of %s', (_, more, text) => expect(impossibleTexts({ ...load, ...more }).join(' ')).toMatch(text));
+
+it.each<[string, RegExp, Partial<Load>, Partial<Tuning>]>([
+  ['TTL', /^2s, .* 20ms job .* 1s stall$/, {}, {}],
+  ['Retry delay', /^about 5ms.* 19\.0ms/, {}, {}],
+  ['Acquire timeout', /^5s$/, {}, {}],
+  ['Acquire timeout', /^20s$/, {}, { waitMs: 20_000 }],
+  ['Renewal', /^not needed/, upTo(1), { ttlMs: 30_000 }],
+  ['Renewal', /only 10s$/, {}, { ttlMs: 30_001 }],
+  ['Renewal', /only 10s\. .* automatically$/, {}, { ...withCode, ttlMs: 50_000 }],
+  ['Renewal', /^needed, because 5 % .* 80ms.* unknown$/, upTo(0.95), {}],
+  ['Renewal', /^needed.* automatically$/, upTo(0.95), withCode],
+  ['After a crash', /for 2s$/, { rateHz: 2.9 }, {}],
+  ['After a crash', /for 2s$/, { rateHz: 2.4, clients: 1 }, {}],
+  ['After a crash', / 2 jobs .* 2\.30s$/, { rateHz: 3 }, {}],
+  ['After a crash', / 7 jobs .* 2\.30s$/, { rateHz: 14 }, {}],
+  ['After a crash', / 8 jobs .* occupy all clients/, { rateHz: 16 }, {}],
+  ['After a crash', / 5 jobs .* 2\.30s$/, { rateHz: 3, keys: 10, keyChoice: 'hot' }, {}],
+  ['After a crash', / 200 jobs queue up$/, { keys: 1 }, { afterCrash: null }],
+  ['Final load test', /^passed .* generated lock: 0 of 1,100 jobs failed, wait p99 31\.0ms$/, {}, withCode],
+  ['Final load test', /clock: no job failed$/, {}, { inRealTime: loadResult({ waitUs: { p50: 1, p99: null } }) }],
+  [
+    'Final load test',
+    /^inconclusive, because it hung$/,
+    {},
+    { inRealTime: loadResult({ carries: null, why: 'it hung' }) },
+  ],
+  ['Final load test', /^failed, because it hung$/, {}, { inRealTime: loadResult({ carries: false, why: 'it hung' }) }],
+])('has the setting %s: %s', (label, text, moreLoad, more) => {
+  const lines = settingsLines({ ...load, ...moreLoad }, { ...tuning, ...more });
+  expect(lines.find((line) => line.label === label)?.text).toMatch(text);
 });
 
-it('has a row for each lock and each retry delay', () => {
-  const rows = [
-    lock('a', { time: 'real', isLowerBound: true }),
-    lock('b', { carries: false, mostHz: 60 }),
-    lock('c', { carries: null, mostHz: null, why: 'it hung' }),
-  ];
-  const blocks = loadBlocks(load, rows, tuning);
-  expect(blocks.flatMap(linesOf)).toEqual([
-    'under your load | sustains it | could sustain | median wait | p99 wait | time',
-    'a | yes [good] | at least 2.5x | 1.20ms | 31.0ms | real',
-    'b | no [warning] | 0.60x | 1.20ms | 31.0ms | virtual',
-    'c | not decided [warning] | - | 1.20ms | 31.0ms | virtual',
-    'Retry delays of single in virtual time',
-    '2ms | median wait 900us, p99 17.0ms, 2.4 commands per job',
-    '5ms | median wait 900us, p99 19.0ms, 2.4 commands per job',
-    'The chosen settings in real time: again',
-  ]);
-  expect(remarksOf(blocks[0])).toEqual([expect.stringContaining('Real jobs wait longer')]);
-  expect(blocks).toHaveProperty('0.columns.0.cells.0.detail.texts', [
-    expect.stringMatching(/^Tried in real/),
-    expect.stringContaining('about 250 jobs'),
-  ]);
-  expect(blocks).toHaveProperty('0.columns.0.cells.2.detail.texts', [
-    expect.stringMatching(/^Tried in virtual/),
-    'Not decided, because it hung.',
-  ]);
-  const [uneven] = loadBlocks(
-    { ...load, shape: 'random' },
-    [...rows, lock('d', { time: 'real', carries: false })],
-    undefined,
-  );
-  expect(remarksOf(uneven)).toEqual([expect.stringMatching(/^not shown here/), expect.stringMatching(/is chosen\.$/)]);
+describe('the table of the load', () => {
+  it('has a row for each tested lock, with a capacity that the keys allow', () => {
+    const rows = [
+      row('untested'),
+      lock('a', { time: 'real', isLowerBound: true }),
+      lock('b', { carries: false, mostHz: 60 }),
+      lock('c', { carries: null, mostHz: null, why: 'it hung' }),
+      lock('d', { mostHz: 700 }),
+    ];
+    const [table] = loadBlocks(load, rows, undefined);
+    expect(linesOf(table).slice(1)).toEqual([
+      'a | yes [good] | >250/s | 1.20ms | 31.0ms | wall',
+      'b | no [warning] | 60.0/s | 1.20ms | 31.0ms | simulated',
+      'c | inconclusive [warning] | - | 1.20ms | 31.0ms | simulated',
+      'd | yes [good] | 400/s | 1.20ms | 31.0ms | simulated',
+    ]);
+    expect(table).toHaveProperty('columns.0.cells.2.detail.texts.1', expect.stringContaining('it hung'));
+    expect(table).not.toHaveProperty('legend');
+    expect(loadBlocks(load, [row('untested')], tuning)).toEqual([]);
+  });
+
+  it('attributes a failure on the wall clock to this machine', () => {
+    const [table] = loadBlocks(load, [lock('a', { time: 'real', carries: false })], undefined);
+    expect(linesOf(table)[1]).toMatch(/^a \| not here \|/);
+    expect(table).toHaveProperty('legend.0.cell.text', 'not here');
+  });
+
+  it('suggests an uneven load only for an even one', () => {
+    const suggests = (more: Partial<Load>): boolean =>
+      remarksOf(loadBlocks({ ...load, ...more }, [lock('a')], undefined)[0])
+        .join()
+        .includes('--load random');
+    expect([suggests({}), suggests({ keyChoice: 'zipf' }), suggests({ shape: 'random' })]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
+
+  it('leaves the retry delays to the full report', () => {
+    const blocks = loadBlocks(load, [lock('a')], tuning);
+    expect(blocks.map(({ isDetail }) => isDetail)).toEqual([undefined, undefined, true]);
+    expect(linesOf(blocks[2]).slice(1)).toEqual([
+      '2ms | wait p50 900us, p99 17.0ms, 2.4 commands per job',
+      '5ms | wait p50 900us, p99 19.0ms, 2.4 commands per job',
+      expect.stringMatching(/: again$/),
+    ]);
+  });
 });

@@ -1,234 +1,201 @@
-import { expect, it } from 'vitest';
-import type { LockFinding, LockTest } from '../../contract/index.js';
+import { describe, expect, it } from 'vitest';
+import type { LockFindingName } from '../../contract/index.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
-import { type Cell, type Page } from '../shared/page.js';
-import { textsOf } from '../shared/lines.testing.js';
-import { printed } from '../shared/testing.js';
-import table from '../table.js';
+import { caseLinesOf, csvRowsOf, linesOf, textsOf } from '../shared/lines.testing.js';
+import type { Block, Page } from '../shared/page.js';
+import { cell, cleanSearch, event, groupsOf, loadResult, pageOf, row } from './cards.testing.js';
+import { bugBlocks, problemBlocks, warningBlocks } from './own-lock.js';
 import { scorecardPage } from './page.js';
 
-const single: ScorecardRow = {
-  strategy: 'single',
-  backend: 'redis',
-  servers: 1,
-  topology: 'single',
-  hasTokens: false,
-  hasMistake: false,
-  freeLockUs: 300,
-  cells: [],
-};
+const load = { rateHz: 100, holdMs: 10, keys: 4, clients: 8, latencyMs: [] };
+const known = row('known', [event('job throws', 'held')]);
+const own = row('own', [cell('cut', 'held'), event('job throws', 'held')], { lockTest: cleanSearch });
+const withBug = { ...own, lockTest: { ...cleanSearch, findings: [{ name: 'overlap', isMistake: true }] } } as const;
+const single = row('single', [
+  cell('restart-empty', 'BROKEN', {
+    prediction: { outcome: 'no lock', why: 'It has one server.' },
+    outageMs: 40,
+    refusedOperations: 2,
+    trials: 3,
+  }),
+  cell('pause-before-write', 'late write'),
+  cell('clock-jump', 'not decided', { why: 'it missed' }),
+  cell('cut', 'held', { outageMs: 900 }),
+  cell('slow', 'held', { why: 'by luck' }),
+  event('server dies', 'no lock'),
+]);
 
-function rowOf({ blocks }: Page, label: string): Cell[] {
-  const tables = blocks.filter((block) => block.kind === 'table');
-  return tables.flatMap(({ rows, columns }) =>
-    rows.flatMap((row, at) => (row.label === label ? columns.map(({ cells }) => cells[at]) : [])),
-  );
+function nameOf(block: Block): string {
+  if (block.kind === 'table') return [block.label, ...block.columns.map(({ title }) => title)].join(' | ');
+  return 'label' in block ? block.label : (block.title ?? 'hint');
 }
 
-function answerFor(
-  findings: readonly LockFinding[],
-  untested: LockTest['untested'] = [],
-  more: Partial<ScorecardRow> = {},
-): readonly string[] {
-  const lockTest: LockTest = { ttlMs: 1000, findings, untested, renews: false, keyParts: null, usedServers: [0] };
-  const hasMistake = findings.some(({ isMistake }) => isMistake);
-  const own: ScorecardRow = { ...single, strategy: './own.mjs', freeLockUs: 100, hasMistake, lockTest, ...more };
+const namesOf = ({ blocks }: Page): string[] => blocks.map((one) => `${nameOf(one)}${one.isDetail ? ' (detail)' : ''}`);
+const listsIn = ({ blocks }: Page): string[][] => blocks.filter(({ kind }) => kind === 'facts').map(linesOf);
+
+it('passes on the facts of the run', () => {
   const card = {
     schemaVersion: 1,
-    startedAt: '',
-    trials: 1,
+    startedAt: 'at noon',
+    trials: 3,
     partial: false,
     full: false,
-    rows: [own, single],
+    rows: [single],
   } as const;
-  return textsOf(scorecardPage(card, 0, ''));
-}
-
-it('does not call a lease in PostgreSQL immune to a clock that jumps', () => {
-  const card = { schemaVersion: 1, startedAt: '', trials: 1, partial: false, full: false } as const;
-  const rows = ['postgres', 'postgres-lease'].map((strategy) => ({
-    ...single,
-    strategy,
-    backend: 'postgres' as const,
-    ...(strategy === 'postgres' && { endsWithSession: true as const }),
-  }));
-  expect(rowOf(scorecardPage({ ...card, rows }, 0, ''), 'clock jumps')).toMatchObject([
-    { text: '-' },
-    { text: 'not tested' },
-  ]);
+  expect(scorecardPage(card, 0, 'Node 20', 'results/1')).toMatchObject({
+    startedAt: 'at noon',
+    environment: 'Node 20',
+    folder: 'results/1',
+    document: card,
+    partial: null,
+    intro: [expect.stringContaining('3 times'), expect.anything(), 'single: one Redis server.'],
+    suites: [{ name: 'single', properties: { servers: 1, trials: 3 } }],
+  });
+  expect(pageOf([], { partial: true })).toMatchObject({ partial: expect.stringContaining('interrupted'), intro: [] });
 });
 
-it('says how often a lock broke, and what was predicted', () => {
-  const cell: ScorecardRow['cells'][number] = {
-    fault: 'kill',
+it('gives CI only the faults, and a spreadsheet all cells, with their stored values', () => {
+  const page = pageOf([single]);
+  expect(caseLinesOf(page)).toEqual([
+    'failure | fault | restart-empty | BROKEN',
+    'failure | fault | pause-before-write | late write',
+    'skipped | fault | clock-jump | not decided: it missed',
+    'passed | fault | cut',
+    'passed | fault | slow',
+  ]);
+  expect(page.suites[0].summary).toMatch(/^restart-empty: TWO HOLDERS, .*, server dies: no recovery$/);
+  expect(csvRowsOf(page)[0]).toEqual({
+    lock: 'single',
+    fault: 'restart-empty',
     outcome: 'BROKEN',
-    prediction: { outcome: 'no lock', why: '' },
-    outageMs: 3000,
-    refusedOperations: 0,
-    trials: 10,
-    outcomes: { BROKEN: 3, held: 7 },
+    predicted: 'no lock',
+    outageMs: 40,
+    refusedOperations: 2,
+    trials: 3,
     why: '',
-    command: '',
-    folder: null,
-  };
-  const card = { schemaVersion: 1, startedAt: '', trials: 10, partial: false, full: false } as const;
-  const [shown] = rowOf(
-    scorecardPage({ ...card, rows: [{ ...single, cells: [{ ...cell, event: 'server dies' }] }] }, 0, ''),
-    'server dies',
-  );
-  expect(shown).toMatchObject({ text: 'HELD TWICE 3 of 10', level: 'violation', remark: 'predicted: unavailable' });
+    command: 'again',
+    event: null,
+  });
+  expect(csvRowsOf(page)[5]).toMatchObject({ outcome: 'no lock', event: 'server dies' });
 });
 
-it('a lock with a mistake comes first, and is not recommended', () => {
-  const [first, ...others] = answerFor([{ name: 'late-release', isMistake: true }]);
-  expect(first).toContain('./own.mjs: two clients held the lock at the same time [late-release]');
-  expect(others.join('\n')).toMatch(/^A lock with a mistake .*\nTo generate a lock .* --like single\n[^]*use single/);
-  expect(others.join('\n')).not.toContain('./own.mjs');
+describe('the blocks', () => {
+  const advice = 'Recommendation';
+  const unmeasured = row('a', [], { freeLockUs: null });
+  const unsafeAnyway = row('a', [cell('kill', 'BROKEN')], { hasMistake: true, breaksWithoutFault: 'again' });
+
+  it.each<[string, Parameters<typeof pageOf>, string[]]>([
+    ["a user's lock", [[own]], ['scenario | own', advice, 'fault | own']],
+    [
+      'it and a generated one',
+      [[own], { known }],
+      ['scenario | own | known', `${advice} (detail)`, 'fault | own (detail)'],
+    ],
+    ['these two after a failure', [[own], { known }, 5], ['scenario | own | known', advice, 'fault | own']],
+    ['these two with a load', [[own], { known, load }], ['scenario | own | known', advice, 'fault | own']],
+    ["a user's lock in second place", [[known, own]], [advice, 'fault | known | own']],
+    ["a user's lock without events", [[{ ...own, cells: [cell('cut', 'held')] }]], [advice, 'fault | own']],
+    ["a user's lock with a bug", [[withBug, known]], ['bug', 'hint', advice, 'fault | known']],
+    ['a lock that is unsafe without a fault', [[unsafeAnyway, known]], [advice, 'fault | known']],
+    ['one measured lock of two', [[unmeasured, known]], [advice, 'fault | a | known']],
+    ['no measured lock', [[unmeasured]], ['fault | a']],
+  ])('of %s', (_, given, names) => expect(namesOf(pageOf(...given))).toEqual(names));
+
+  it('include the load, without the locks that have a bug', () => {
+    const rows = [withBug, known].map((one) => ({ ...one, underLoad: loadResult() }));
+    expect(pageOf(rows, { load }).blocks[3]).toMatchObject({ label: 'lock', rows: [{ label: 'known' }] });
+  });
+
+  it('list all faults with a legend for --full, then unexpected results and tests without a result', () => {
+    const [all, legend, unexpected, open] = listsIn(pageOf([single], { full: true })).map((lines) => lines.slice(1));
+    expect(all).toEqual([
+      'single | TWO HOLDERS: restart-empty',
+      'single | STALE WRITE: pause-before-write',
+      'single | down: cut (0.9s)',
+      'single | ok*: slow',
+      'single | inconclusive: clock-jump',
+    ]);
+    expect(legend.map((line) => line.split(' | ')[0])).toEqual([
+      'TWO HOLDERS',
+      'STALE WRITE',
+      'down',
+      'ok*',
+      'inconclusive',
+    ]);
+    expect(unexpected).toEqual([expect.stringMatching(/TWO HOLDERS, but expected blocked\..* It has one server\.$/)]);
+    expect(open).toEqual([expect.stringMatching(/clock jumps: inconclusive\. Reason: it missed$/)]);
+  });
+
+  it('group the tests without a result by their reason', () => {
+    const [missed, absent] = [{ why: 'it missed' }, { why: 'no server' }];
+    const cells = [
+      cell('cut', 'not decided', missed),
+      cell('kill', 'not tested', absent),
+      event('job throws', 'not decided', missed),
+    ];
+    expect(listsIn(pageOf([row('a', cells)]))[0].slice(1)).toEqual([
+      'a | cut; job throws: inconclusive. Reason: it missed',
+      'a | a primary is down for 3s: not tested. Reason: no server',
+    ]);
+  });
 });
 
-it('does not show a restart in green if the lock rests on a job that stops at once', () => {
-  const lease = { ...single, backend: 'postgres' as const, cells: cellsOf({ restart: 'held' }) };
-  const cells = rowOf(
-    scorecardPage({ ...card, rows: [lease, { ...lease, endsWithSession: true }] }, 0, ''),
-    'restart with data',
-  );
-  expect(cells.map(({ text, isGood }) => [text, isGood])).toEqual([
-    ['one holder', true],
-    ['if job stops', undefined],
-  ]);
+describe('the notes', () => {
+  const alwaysIn = (...given: Parameters<typeof pageOf>) =>
+    pageOf(...given).notes?.flatMap(({ shown, text }) => (shown === 'always' ? text : []));
+
+  it('name a missing server, and a lock that is unsafe without a fault, once each', () => {
+    const missing = row('a', [cell('kill', 'not tested', { why: 'no etcd' })], { missing: 'no etcd' });
+    const rows = [missing, row('b', [], { breaksWithoutFault: 'its command' })];
+    expect(alwaysIn(rows)).toEqual([
+      'a was not tested: no etcd.',
+      expect.stringMatching(/^b .*without a fault.*its command/),
+    ]);
+    expect(listsIn(pageOf(rows))).toEqual([]);
+  });
+
+  it('give the condition of a design only together with its table', () => {
+    const hasCondition = (exitCode: number) =>
+      alwaysIn([own, row('etcd')], { known }, exitCode)?.some((text) => text.startsWith('etcd: '));
+    expect([0, 5].map(hasCondition)).toEqual([false, true]);
+  });
+
+  it('say how to see the first fault that broke a lock', () => {
+    const cells = [event('server dies', 'BROKEN'), cell('slow', 'held'), cell('cut', 'BROKEN'), cell('kill', 'BROKEN')];
+    expect(textsOf(pageOf([row('a', cells)])).filter((text) => text.includes('--explain'))).toEqual([
+      expect.stringMatching(/scorecard --explain a:cut$/),
+    ]);
+  });
 });
 
-it('leads with the event that only the lock of the user fails, and names its command', () => {
-  const [stuck, held, twice] = cellsOf({ failover: 'no lock', restart: 'held', story: 'BROKEN' });
-  const lockTest: LockTest = {
-    ttlMs: 1000,
-    findings: [],
-    untested: [],
-    renews: false,
-    keyParts: null,
-    usedServers: [0],
-  };
-  const shared = { ...twice, event: 'connection breaks' } as const;
-  const own: ScorecardRow = {
-    ...single,
-    strategy: 'own',
-    lockTest,
-    cells: [shared, { ...stuck, event: 'server dies', outageMs: 14_200, command: 'again' }],
-  };
-  const known: ScorecardRow = { ...single, cells: [shared, { ...held, event: 'server dies', outageMs: 3260 }] };
-  const page = scorecardPage({ ...card, rows: [own], known }, 0, '');
-  expect(page.answer).toEqual(['own does not work again after a server dies.']);
-  expect(rowOf(page, 'server dies').slice(0, 2)).toMatchObject([{ text: 'not within 14s' }, { text: 'after 3.3s' }]);
-  expect(textsOf(page)).toContain('To repeat "server dies": again');
-});
+describe("a user's lock", () => {
+  it('gets a hint for the servers of the first lock with a bug, whose name the diagnostic gives', () => {
+    expect(bugBlocks([known, own, { ...withBug, strategy: 'b', topology: 'quorum' }])).toMatchObject([
+      { kind: 'diagnostic', name: '[overlap] in b' },
+      { lines: [{ text: expect.stringMatching(/--like redlock$/) }] },
+    ]);
+  });
 
-it('recommends a lock that has sustained the load, and blames no design for this machine', () => {
-  const load = { clients: 8, holdMs: 2, rateHz: 300, keys: 1, latencyMs: [] };
-  const run = {
-    time: 'real',
-    mostHz: null,
-    isLowerBound: false,
-    waitUs: { p50: null, p99: null },
-    why: '',
-    command: '',
-  } as const;
-  const fenced = { ...single, hasTokens: true, cells: cellsOf({ 'pause-before-write': 'refused' }) };
-  const rows = ['etcd', 'zookeeper'].map((strategy, at) => ({
-    ...fenced,
-    strategy,
-    underLoad: { ...run, carries: at === 1 },
-  }));
-  const page = scorecardPage({ ...card, load, rows }, 0, '');
-  expect([rowOf(page, 'etcd')[0].text, rowOf(page, 'shared data')[0].text]).toEqual(['not shown here', 'zookeeper']);
-});
+  it.each<[LockFindingName, boolean]>([
+    ['no-renewal', true],
+    ['never-reconnects', true],
+    ['works-after-disconnect', true],
+    ['kept-after-failure', true],
+    ['no-stories', true],
+    ['stuck', false],
+  ])('has the warning %s only in the full report if it has a table: %s', (name, isDetail) => {
+    const lockTest = { ...cleanSearch, findings: [{ name, isMistake: false }] };
+    const placeWith = (cells: ScorecardRow['cells']) => warningBlocks([{ ...own, lockTest, cells }])[0].isDetail;
+    expect([own.cells, own.cells.slice(0, 1)].map(placeWith)).toEqual([isDetail, false]);
+  });
 
-it.each<[string, Parameters<typeof answerFor>]>([
-  ['uses other servers', [[{ name: 'other-servers', isMistake: false, servers: ['db:5432'] }]]],
-  ['was not tested completely', [[], ['dead-client']]],
-  [
-    'waits for ever',
-    [[{ name: 'story', isMistake: false, story: { number: 7, trouble: 'silent-connection', mistake: 'stuck' } }]],
-  ],
-])('a lock that %s is neither recommended nor called wrong', (_, given) => {
-  const others = answerFor(...given);
-  expect(others.join('\n')).toContain('use single');
-  expect(others.join('\n')).toMatch(/inconclusive|a call hangs/);
-});
-
-const card = { schemaVersion: 1, startedAt: '', trials: 1, partial: false, full: false } as const;
-
-function cellsOf(outcomes: Readonly<Record<string, ScorecardRow['cells'][number]['outcome']>>): ScorecardRow['cells'] {
-  const empty = {
-    prediction: null,
-    outageMs: null,
-    refusedOperations: 0,
-    trials: 1,
-    why: '',
-    command: '',
-    folder: null,
-  };
-  return Object.entries(outcomes).map(([fault, outcome]) => ({ ...empty, fault, outcome }));
-}
-
-it.each([
-  [
-    'held',
-    'not decided',
-    "use postgres-lease (a row in a PostgreSQL table; the lock's database must not fail over to an asynchronous replica; not tested: holder crashes, server dies, network splits, restart without data, clock jumps and server down for 3 s).",
-  ],
-  ['BROKEN', 'no lock', 'shared data none of these'],
-] as const)(
-  'names conditions and untested faults with a lock for shared data, if a synchronous replica is %s',
-  (synchronous, kill, text) => {
-    const cells = cellsOf({
-      kill,
-      'promote-lagging': 'BROKEN',
-      'promote-synchronous': synchronous,
-      'pause-before-write': 'refused',
-    });
-    const lease = { ...single, strategy: 'postgres-lease', backend: 'postgres', hasTokens: true, cells } as const;
-    expect(printed(table, scorecardPage({ ...card, rows: [single, lease] }, 0, '')).replace(/\s+/g, ' ')).toContain(
-      text,
-    );
-  },
-);
-
-it('tells once that a lock breaks without any fault', () => {
-  const cells = cellsOf({ kill: 'BROKEN', cut: 'BROKEN' });
-  const broken = { ...single, strategy: 'other', hasMistake: true, breaksWithoutFault: 'its command', cells };
-  const page = scorecardPage({ ...card, full: true, rows: [broken, single] }, 0, '');
-  expect(textsOf(page).filter((line) => line.startsWith('other'))).toEqual([
-    expect.stringMatching(/without any fault.*its command/),
-  ]);
-  expect(JSON.stringify(page.blocks)).not.toContain('"other');
-});
-
-it.each([
-  ['virtual', /^No lock that can be recommended sustains .* Use more keys/],
-  ['real', /^On this machine, single did not sustain/],
-] as const)('a lock that is too slow in %s time', (time, text) => {
-  const load = { clients: 8, holdMs: 2, rateHz: 300, keys: 1, latencyMs: [] };
-  const underLoad = {
-    time,
-    carries: false,
-    mostHz: 200,
-    isLowerBound: false,
-    waitUs: { p50: null, p99: null },
-    why: '',
-    command: '',
-  };
-  expect(scorecardPage({ ...card, load, rows: [{ ...single, underLoad }] }, 0, '').answer[0]).toMatch(text);
-});
-
-it('says which lock the last step has rejected, and which one it has not confirmed', () => {
-  const load = { clients: 8, holdMs: 2, rateHz: 300, keys: 1, latencyMs: [] };
-  const waitUs = { p50: null, p99: null };
-  const run = { time: 'real', mostHz: null, isLowerBound: false, waitUs, command: 'its command' } as const;
-  const failed = { ...single, confirmation: { ...run, carries: false, why: '3 of 900 jobs did not get their lock' } };
-  const open = { ...single, strategy: 'redlock', confirmation: { ...run, carries: null, why: 'nothing was measured' } };
-  const answer = (...rows: ScorecardRow[]): string => textsOf(scorecardPage({ ...card, load, rows }, 0, '')).join('\n');
-  expect(answer(failed)).toMatch(/^No lock can be recommended .*\nsingle is not recommended, because 3 of 900 jobs/);
-  expect(answer(failed, open)).toMatch(
-    /No real run has confirmed that redlock sustains[^]*duplicate work, use redlock/,
-  );
+  it('gets what was observed and a command for each problem, and the shared ones only in the full report', () => {
+    const shared = event('connection breaks', 'BROKEN', { command: 'first' });
+    const lock = { ...own, cells: [shared, event('planned switch', 'no lock', { symptom: 'READONLY' })] };
+    const blocks = problemBlocks(lock, { rows: [lock], known: row('known', [shared]), trials: 1 });
+    expect(blocks.map((block) => [block.isDetail, ...groupsOf(block).flat()])).toEqual([
+      [undefined, 'Observed | READONLY', 'Reproduce | again'],
+      [true, 'Reproduce | first'],
+    ]);
+  });
 });

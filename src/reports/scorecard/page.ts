@@ -1,25 +1,42 @@
-/** Builds the report of `lockbench scorecard`: recommendations, and a table of how each lock handles each fault. */
-import { omit } from '../../base/omit.js';
-import { exitCodes } from '../../contract/index.js';
+/** Builds the report of `lockbench scorecard`: a verdict, a recommendation, and how each lock handles each fault. */
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
-import { formatCount, formatSettingMs } from '../../base/units.js';
-import type { Scorecard } from '../../scorecard/scorecard.js';
+import { exitCodes } from '../../contract/index.js';
 import { isGood, isOpen, type ScorecardCell } from '../../scorecard/cell.js';
-import { choose } from '../../scorecard/choice.js';
-import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
-import { noted, summaryOf } from '../shared/first-screen.js';
-import { lockNotes } from '../shared/lock-findings.js';
-import { type Block, type Fact, type Page, type TestCase, type Note } from '../shared/page.js';
-import { aboutLock, brokenTexts, notesOf, rejectedTexts, adviceOf, recommendationOf } from './answers.js';
-import { isUnexpected, outcomeTexts, wordsOf, sessionNotes } from './cells.js';
-import { deathCellOf, titleOf } from '../../scorecard/events.js';
+import type { ScorecardRow } from '../../scorecard/row.js';
+import type { Scorecard } from '../../scorecard/scorecard.js';
+import { noted } from '../shared/first-screen.js';
+import type { Block, Note, Page, TestCase, TestSuite } from '../shared/page.js';
+import { aboutLock, adviceOf, notesOf, recommendationOf, rejectedTexts } from './answers.js';
+import { resultOf } from './cells.js';
 import { conditionNotes } from './conditions.js';
-import { cureTables } from './cures.js';
-import { eventTables } from './events.js';
-import { designAnswer, ownAnswer } from './first-sentence.js';
-import { carryText, impossibleTexts, loadBlocks, settingsTexts } from './load.js';
-import { groupBy } from '../shared/text.js';
+import { cureBlocks } from './cures.js';
+import { eventTables, hasEvents } from './events.js';
+import { listsOf } from './lists.js';
+import { loadBlocks } from './load.js';
+import { bugBlocks, coverageBlocks, hasBug, problemBlocks, warningBlocks } from './own-lock.js';
+import { openingOf } from './verdict.js';
+import { cellOf } from './vocabulary.js';
+
+interface Layout {
+  /** The locks that the tables show. */
+  readonly shown: readonly ScorecardRow[];
+  /** The user's lock, if it has a table of its own. */
+  readonly own: ScorecardRow | undefined;
+  /** True if only the full report compares the user's lock with other designs. */
+  readonly areDesignsDetail: boolean;
+  readonly isMeasured: boolean;
+}
+
+function layoutOf({ rows, known, load }: Scorecard, exitCode: number): Layout {
+  const shown = rows.filter((row) => !hasBug(row) && row.breaksWithoutFault === undefined);
+  return {
+    shown,
+    own: rows.slice(0, 1).find((row) => shown.includes(row) && row.lockTest && hasEvents(row)),
+    areDesignsDetail: known !== undefined && load === undefined && exitCode === exitCodes.ok,
+    isMeasured: rows.some(({ freeLockUs }) => freeLockUs !== null),
+  };
+}
 
 export function scorecardPage(
   card: Scorecard,
@@ -27,188 +44,123 @@ export function scorecardPage(
   environment: string,
   folder: string | null = null,
 ): Page {
-  const { rows, trials, partial, startedAt, load, tuning, full, known } = card;
-  const shown = rows.filter((row) => mistakesOf(row.lockTest).length === 0 && row.breaksWithoutFault === undefined);
-  const own = rows
-    .slice(0, 1)
-    .find((row) => shown.includes(row) && row.lockTest && row.cells.some(({ event }) => event));
-  const mine = own === undefined ? [] : eventTables([own, ...(known ? [known] : [])], 'own', trials);
-  // A user's lock is compared with other designs on the first screen only if that decides the exit code.
-  const isDetail = known !== undefined && load === undefined && exitCode === exitCodes.ok;
-  const designs = eventTables(shown, 'designs', trials).map((table) => ({ ...table, isDetail }));
-  const isMeasured = rows.some(({ freeLockUs }) => freeLockUs !== null);
-  const statements = [
-    ...noted('always', [...leadingTexts(card, own, shown), ...sessionNotes(isDetail ? mine : [...mine, ...designs])]),
-    ...noted(isDetail ? 'in full report' : 'always', [...timerNotes(shown), ...conditionNotes(shown)]),
-    ...noted('always', notesOf(rows, tuning?.strategy)),
-    ...noted('in full report', [...explainHint(shown), ...(isMeasured ? adviceOf(rows) : [])]),
-    ...shown.flatMap(searchNotes),
-  ];
-  const factBlocks = [
-    ['All faults', full ? shown.flatMap(allFaults) : []],
-    ['Predictions that did not come true', shown.flatMap(disagreements)],
-    ['Tests without a result', shown.flatMap(reasons)],
-  ] as const;
+  const { rows, trials, partial, startedAt } = card;
+  const layout = layoutOf(card, exitCode);
   return {
     title: 'Scorecard',
-    outcome: exitCode === exitCodes.ok ? 'passed' : 'failed',
-    ...summaryOf(statements),
-    intro:
-      shown.length === 0
-        ? []
-        : [
-            trials === 1
-              ? 'Each lock was tested once with each fault. If an expected error did not occur, the test was repeated up to two times.'
-              : `Each lock was tested ${trials} times with each fault.`,
-            ...shown.map((row) => `${row.strategy}: ${aboutLock(row)}.`),
-          ],
-    blocks: [
-      ...mine,
-      ...designs,
-      ...cureTables(shown),
-      ...(load === undefined ? [] : loadBlocks(load, shown, tuning)),
-      ...(isMeasured ? [{ ...recommendationOf(rows), isDetail }] : []),
-      ...eventTables(shown, 'further', trials),
-      ...factBlocks.flatMap(([title, facts]): readonly Block[] =>
-        facts.length === 0 ? [] : [{ kind: 'facts', title, facts }],
-      ),
-    ],
+    ...openingOf(card, exitCode, layout.shown),
+    notes: pageNotes(card, layout),
+    intro: introOf(layout.shown, trials),
+    blocks: blocksOf(card, layout),
     repeat: null,
     environment,
     startedAt,
     partial: partial ? 'The scorecard was interrupted, so some tests are missing.' : null,
     folder,
     document: card,
-    suites: rows.map((row) => ({
-      name: row.strategy,
-      summary: row.cells.map((cell) => `${cell.event ?? cell.fault}: ${wordsOf(row, cell, trials).text}`).join(', '),
-      durationMs: 0,
-      properties: { servers: row.servers, trials },
-      cases: row.cells.filter(({ event }) => event === undefined).map(testCaseOf),
-    })),
-    csvTable: {
-      columns: [
-        'lock',
-        'fault',
-        'outcome',
-        'predicted',
-        'outageMs',
-        'refusedOperations',
-        'trials',
-        'why',
-        'command',
-        'event',
-      ],
-      rows: rows.flatMap(({ strategy, cells }) =>
-        cells.map((cell) => [
-          strategy,
-          cell.fault,
-          cell.outcome,
-          cell.prediction?.outcome ?? null,
-          cell.outageMs,
-          cell.refusedOperations,
-          cell.trials,
-          cell.why,
-          cell.command,
-          cell.event ?? null,
-        ]),
-      ),
-    },
+    suites: rows.map((row) => suiteOf(row, trials)),
+    csvTable: csvTableOf(rows),
     points: [],
   };
 }
 
-function leadingTexts(
-  { rows, load, tuning, known, partial }: Scorecard,
-  own: ScorecardRow | undefined,
-  shown: readonly ScorecardRow[],
-): readonly string[] {
-  const texts = [...brokenTexts(rows), ...(load === undefined ? [] : impossibleTexts(load))];
-  if (partial) texts.push('The scorecard was interrupted, so some tests are missing.');
-  if (rows.every(({ freeLockUs }) => freeLockUs === null))
-    return texts.length > 0 ? texts : ['No lock could be measured.'];
-  if (own !== undefined) texts.push(...ownAnswer(own, known));
-  if (load !== undefined) texts.push(carryText(load, choose(rows).simplest, rows));
-  else if (own === undefined && shown.length > 0) texts.push(designAnswer(shown));
-  return [...texts, ...rejectedTexts(rows), ...(load && tuning ? settingsTexts(load, tuning) : [])];
-}
-
-/** The table shows these findings already. */
-const inTable = /^(no-renewal|never-reconnects|works-after-disconnect|kept-after-failure|no-signal|no-stories)$/;
-
-function searchNotes({ strategy, lockTest, cells }: ScorecardRow): readonly Note[] {
-  if (lockTest === undefined) return [];
-  const all = lockNotes(strategy, lockTest);
-  if (!cells.some(({ event }) => event)) return noted('always', all);
-  const findings = lockTest.findings.filter(({ name }) => !inTable.test(name));
-  const others = lockNotes(strategy, { ...omit(lockTest, 'coverage'), findings });
-  const { coverage } = lockTest;
-  const tried =
-    coverage === undefined
-      ? []
-      : [`The search tried ${formatCount(coverage.singles[0] + coverage.pairs[0])} stories with faults.`];
+function blocksOf(card: Scorecard, { shown, own, areDesignsDetail, isMeasured }: Layout): readonly Block[] {
+  const { rows, known, trials, load, tuning, full } = card;
+  const ownBlocks =
+    own === undefined ? [] : [...eventTables(known ? [own, known] : [own], 'own', trials), ...problemBlocks(own, card)];
+  const comparison = [
+    ...(isMeasured ? [recommendationOf(rows)] : []),
+    ...(load === undefined ? [] : loadBlocks(load, shown, tuning)),
+    ...eventTables(shown, 'designs', trials),
+    ...cureBlocks(shown),
+  ];
   return [
-    ...noted(
-      'in full report',
-      all.filter((text) => !others.includes(text)),
-    ),
-    ...noted('always', [...others, ...tried]),
+    ...bugBlocks(rows),
+    ...ownBlocks,
+    ...warningBlocks(rows),
+    ...coverageBlocks(rows),
+    ...(areDesignsDetail ? comparison.map((block) => ({ ...block, isDetail: true })) : comparison),
+    ...eventTables(shown, 'further', trials),
+    ...listsOf(shown, full, trials),
   ];
 }
+
+function pageNotes({ rows, tuning }: Scorecard, { shown, own, areDesignsDetail, isMeasured }: Layout): readonly Note[] {
+  const ciHint =
+    "To fail a CI job on a fault, run its benchmark command with --threshold 'outage<10s'. Two holders always give exit code 5 there.";
+  return [
+    ...noted('always', [...rejectedTexts(rows), ...notesOf(rows, tuning?.strategy), ...(own ? [ciHint] : [])]),
+    ...noted(areDesignsDetail ? 'in full report' : 'always', conditionNotes(shown)),
+    ...noted('in full report', [...explainHint(shown), ...(isMeasured ? adviceOf(rows) : [])]),
+  ];
+}
+
+function introOf(shown: readonly ScorecardRow[], trials: number): readonly string[] {
+  if (shown.length === 0) return [];
+  return [
+    trials === 1
+      ? 'Each lock was tested once with each fault. If an expected failure did not occur, the test was repeated up to twice.'
+      : `Each lock was tested ${trials} times with each fault, except on the simulated clock, where results do not vary.`,
+    'A test can show that a lock is unsafe, but cannot prove that it is safe.',
+    ...shown.map((row) => `${row.strategy}: ${aboutLock(row)}.`),
+  ];
+}
+
+/** Starts the first note that only the full report shows. */
+export const explainIntro = 'To see what happened in a test, click its cell in the HTML report, or run it again';
 
 function explainHint(rows: readonly ScorecardRow[]): readonly string[] {
   const broken = rows.flatMap(({ strategy, cells }) =>
     cells.flatMap(({ fault, outcome, event }) => (outcome === 'BROKEN' && !event ? `${strategy}:${fault}` : [])),
   );
-  return broken
-    .slice(0, 1)
-    .map(
-      (one) =>
-        `On the web page, a click on a cell shows what happened. In a terminal: ${commandLine(`scorecard --explain ${shellQuoted(one)}`)}`,
-    );
+  return broken.slice(0, 1).map((one) => `${explainIntro}: ${commandLine(`scorecard --explain ${shellQuoted(one)}`)}`);
 }
 
-/** Names the timers on which the times rest, because production usually has longer ones. */
-function timerNotes(rows: readonly ScorecardRow[]): readonly string[] {
-  const timers = rows.flatMap((row) => {
-    const timer = deathCellOf(row)?.timer;
-    return timer === undefined ? [] : `${row.strategy} ${formatSettingMs(timer.ms)}`;
-  });
-  const ttl = rows.some(({ cells }) => cells.some(({ event }) => event)) ? ['TTL 1s'] : [];
-  return ttl.length + timers.length === 0 ? [] : [`The times rest on short timers: ${[...ttl, ...timers].join(', ')}.`];
-}
-
-/** Lists a lock's faults, grouped by test outcome. There are too many faults for one table column each. */
-function allFaults({ strategy, cells }: ScorecardRow): readonly Fact[] {
-  return Object.entries(outcomeTexts).flatMap(([outcome, [word]]) => {
-    const faults = cells.flatMap((cell) => (cell.outcome === outcome && !cell.event ? cell.fault : []));
-    return faults.length === 0 ? [] : { labels: [strategy], text: `${word}: ${faults.join(', ')}` };
-  });
-}
-
-function disagreements({ strategy, cells }: ScorecardRow): readonly Fact[] {
-  return cells.filter(isUnexpected).map(({ fault, outcome, prediction }) => ({
-    labels: [strategy],
-    text: `${fault}: ${outcomeTexts[outcome][0]} instead of ${outcomeTexts[prediction!.outcome][0]}. The prediction was: ${prediction!.why}`,
-  }));
-}
-
-/** Lists a lock's tests that have no result, grouped by the reason. A lock that is `missing` has a note instead. */
-function reasons(row: ScorecardRow): readonly Fact[] {
-  const { strategy, cells, missing } = row;
-  if (missing !== undefined) return [];
-  return groupBy(cells.filter(isOpen), ({ outcome, why }) => `${outcome}. Reason: ${why}`).map(([text, of]) => ({
-    labels: [strategy],
-    text: `${of.length === cells.length ? '' : `${of.map((cell) => titleOf(row, cell)).join('; ')}: `}${text}`,
-  }));
+function suiteOf(row: ScorecardRow, trials: number): TestSuite {
+  const results = row.cells.map((cell) => `${cell.event ?? cell.fault}: ${cellOf(resultOf(row, cell, trials)).text}`);
+  return {
+    name: row.strategy,
+    summary: results.join(', '),
+    durationMs: 0,
+    properties: { servers: row.servers, trials },
+    cases: row.cells.filter(({ event }) => event === undefined).map(testCaseOf),
+  };
 }
 
 function testCaseOf(cell: ScorecardCell): TestCase {
-  const { fault, outcome, why } = cell;
+  const { fault: name, outcome, why } = cell;
+  if (isGood(cell)) return { name, group: 'fault', outcome: 'passed', message: '' };
+  const message = why === '' ? outcome : `${outcome}: ${why}`;
+  return { name, group: 'fault', outcome: isOpen(cell) ? 'skipped' : 'failure', message };
+}
+
+function csvTableOf(rows: readonly ScorecardRow[]): Page['csvTable'] {
   return {
-    name: fault,
-    group: 'fault',
-    outcome: isGood(cell) ? 'passed' : isOpen(cell) ? 'skipped' : 'failure',
-    message: isGood(cell) ? '' : [outcome, why].filter((text) => text !== '').join(': '),
+    columns: [
+      'lock',
+      'fault',
+      'outcome',
+      'predicted',
+      'outageMs',
+      'refusedOperations',
+      'trials',
+      'why',
+      'command',
+      'event',
+    ],
+    rows: rows.flatMap(({ strategy, cells }) =>
+      cells.map((cell) => [
+        strategy,
+        cell.fault,
+        cell.outcome,
+        cell.prediction?.outcome ?? null,
+        cell.outageMs,
+        cell.refusedOperations,
+        cell.trials,
+        cell.why,
+        cell.command,
+        cell.event ?? null,
+      ]),
+    ),
   };
 }
