@@ -130,7 +130,7 @@ function refuseOthers(given: RawOptions, file: string | undefined): void {
   if (others.length === 0) return;
   throw new LockbenchError(
     'BAD_ARGUMENT',
-    `lockbench scorecard does not support ${others.map((name) => `--${name}`).join(' and ')}`,
+    `the scorecard does not support ${others.map((name) => `--${name}`).join(' and ')}`,
     others.every((name) => serverOptions.includes(name))
       ? "Put lock options after the lock's name, such as --strategy redlock@nodes=3."
       : `Each scorecard column has a fixed setup. To test your own setup, run a benchmark: ${benchmarkWith(given, file)}`,

@@ -76,7 +76,8 @@ describe('the recommendation', () => {
     const others = ['b', 'c', 'd', 'e'].map((name) => row(name, [cell('kill', 'held')]));
     const alternatives = (...rows: ScorecardRow[]) => duplicateWork(...rows).filter((line) => line.startsWith('or |'));
     expect(alternatives(row('a'), ...others)).toEqual([expect.stringMatching(/^or \| b, c or d,/)]);
-    expect([alternatives(...others), alternatives(row('a'))]).toEqual([[], []]);
+    const own = { ...others[0], lockTest: cleanSearch };
+    expect([alternatives(...others), alternatives(row('a'), own)]).toEqual([[], []]);
   });
 
   it('lets synchronous replicas excuse only a promotion, and names the faults without a result', () => {

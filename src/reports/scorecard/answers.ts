@@ -64,8 +64,10 @@ function duplicateWorkLines(rows: readonly ScorecardRow[]): readonly LabelledLin
     { label: 'use', text: `${named([simplest])}: ${aboutLock(simplest)}` },
     ...codeLines(simplest),
   ];
-  if (available.length > 0 && !available.includes(simplest))
-    lines.push({ label: 'or', text: `${named(available.slice(0, mostNamed))}, to survive the loss of a server` });
+  // A user's lock may have survived only because its test added a replica.
+  const others = available.filter(({ lockTest }) => lockTest === undefined).slice(0, mostNamed);
+  if (others.length > 0 && !available.includes(simplest))
+    lines.push({ label: 'or', text: `${named(others)}, to survive the loss of a server` });
   return [...lines, ...untestedLines([simplest])];
 }
 

@@ -39,6 +39,7 @@ it.each<[string, ScorecardCell]>([
   ['inconclusive', cell('kill', 'not decided')],
   ['ok', cell('kill', 'held', { outageMs: 0 })],
   ['ok*', cell('kill', 'held')],
+  ['down <0.1s', cell('kill', 'held', { outageMs: 30 })],
   ['down 1.0s', cell('kill', 'held', { outageMs: 1040 })],
   ['ok', event('job throws', 'held')],
   ['partly down', event('network splits', 'held', { outageMs: 0 })],

@@ -44,7 +44,8 @@ function heldResult(row: ScorecardRow, cell: ScorecardCell): Result {
   const term = event && heldTerms[event.name];
   if (term !== undefined) return { term };
   if (cell.outageMs === null) return { term: 'ok*' };
-  return cell.outageMs === 0 ? { term: 'ok' } : { term: 'down', time: `${(cell.outageMs / 1000).toFixed(1)}s` };
+  if (cell.outageMs === 0) return { term: 'ok' };
+  return { term: 'down', time: cell.outageMs < 100 ? '<0.1s' : `${(cell.outageMs / 1000).toFixed(1)}s` };
 }
 
 function unavailableResult({ event, outageMs, prediction }: ScorecardCell): Result {
@@ -116,16 +117,19 @@ function explanationOf(cell: ScorecardCell, result: Result): readonly string[] {
   return [...texts, ...methodOf(cell)];
 }
 
-/** Returns what a lock shows in a row of a table, even if no test ran. */
-export function resultIn(row: ScorecardRow, event: ScorecardEvent, trials: number): Result {
+/**
+ * Returns what a lock shows in a row of a table, even if no test ran.
+ * @param isApplicable True if the row is known to apply, because another lock on the same servers has a result in it.
+ */
+export function resultIn(row: ScorecardRow, event: ScorecardEvent, trials: number, isApplicable = false): Result {
   const cell = event.cellOf(row);
   if (cell !== undefined) return resultOf(row, cell, trials);
-  return { term: event.canHappen?.(row) ? 'not tested' : 'n/a' };
+  return { term: isApplicable || event.canHappen?.(row) ? 'not tested' : 'n/a' };
 }
 
-export function cellFor(row: ScorecardRow, event: ScorecardEvent, trials: number): Cell {
+export function cellFor(row: ScorecardRow, event: ScorecardEvent, trials: number, isApplicable = false): Cell {
   const cell = event.cellOf(row);
-  const result = resultIn(row, event, trials);
+  const result = resultIn(row, event, trials, isApplicable);
   const title = `${row.strategy}: ${fullTitleOf(event)}`;
   if (cell === undefined)
     return { ...cellOf(result), detail: { title, texts: [event.text, `Result: ${meaningOf(result)}`] } };

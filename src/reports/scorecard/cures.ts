@@ -36,7 +36,8 @@ function triedIn(rows: readonly ScorecardRow[]): readonly Tried[] {
 function costOf({ row, cure }: Tried): string {
   const { name, freeLockUs, price } = cure;
   if (name === 'delayed restart') return 'that server is unavailable for that long';
-  if (name === 'synchronous replica') return 'all writes to the database stop while its only such replica is down';
+  if (name === 'synchronous replica')
+    return 'all writes to the database stop while the only synchronous replica is down';
   if (name === 'WAIT')
     return price?.outcome === 'no lock'
       ? 'nobody can acquire after a server dies'

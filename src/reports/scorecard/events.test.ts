@@ -44,7 +44,7 @@ it('counts the servers of a bare majority, if all Redlocks agree', () => {
 
 it.each<[RegExp, ScorecardRow]>([
   [/\(TTL 1s\)$/, single],
-  [/\(failure detection 250ms for a\)$/, row('a', [cell('kill', 'held', { timer: { backend: 'etcd', ms: 250 } })])],
+  [/\(failure detection 250ms\)$/, row('a', [cell('kill', 'held', { timer: { backend: 'etcd', ms: 250 } })])],
 ])('names the timers behind a downtime: %s', (timers, lock) => {
   const restarted = {
     ...lock,
@@ -58,9 +58,10 @@ it.each<[RegExp, ScorecardRow]>([
 it("has a row for each test of a user's lock, even if the generated lock skipped it", () => {
   const restart = event('server restarts', 'held', { outageMs: 0 });
   const own = row('own', [restart, cell('clock-jump', 'BROKEN'), cell('kill', 'no lock')], { lockTest: cleanSearch });
-  expect(linesOf(eventTables([own, row('known', [restart])], 'own', 1)[0]).slice(2)).toEqual([
+  expect(linesOf(eventTables([own, row('known', [restart])], 'own', 1)[1]).slice(1)).toEqual([
     'A primary restarts with data | ok [good] | ok [good]',
     "A primary's clock jumps | TWO HOLDERS [violation] | not tested [warning]",
+    'A primary is down for 3s | blocked [warning] | not tested [warning]',
   ]);
 });
 

@@ -5,7 +5,7 @@ import { deathCellOf, events, isQuorum, type ScorecardEvent } from '../../scorec
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { layOut } from '../shared/grid.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { countOf } from '../shared/text.js';
+import { countOf, groupBy, inWords } from '../shared/text.js';
 import { cellFor, resultIn } from './cells.js';
 import { legendOf } from './vocabulary.js';
 
@@ -18,10 +18,11 @@ interface Line {
 
 const locksPerTable = 4;
 const terminalColumns = 80;
+const firstServerFault = events.findIndex(({ name }) => name === 'server dies');
 
 /** The labels differ, because the HTML report makes the IDs of its popovers from them. */
 const headings: Readonly<Record<Kind, Pick<Table, 'label'> & { title: string }>> = {
-  own: { title: 'Your lock under each fault', label: 'scenario' },
+  own: { title: 'Your lock when a job or a client fails', label: 'scenario' },
   designs: { title: 'Each lock under each fault', label: 'fault' },
   further: { title: 'Other faults', label: 'other fault' },
 };
@@ -51,11 +52,7 @@ function headLines(rows: readonly ScorecardRow[], kind: Kind): readonly Line[] {
 }
 
 function eventsOf(rows: readonly ScorecardRow[], kind: Kind): readonly ScorecardEvent[] {
-  // The generated lock next to a user's lock has the same servers, but skips some of its tests.
-  if (kind === 'own')
-    return events
-      .filter((event) => !event.tables.includes('further') && event.cellOf(rows[0]) !== undefined)
-      .map((event) => ({ ...event, canHappen: () => true }));
+  if (kind === 'own') return events.filter((event) => event.cellOf(rows[0]) !== undefined);
   return events.filter(
     (event) =>
       event.tables.includes(kind) &&
@@ -78,7 +75,7 @@ function labelOf(event: ScorecardEvent, rows: readonly ScorecardRow[]): string {
 function tableOf(rows: readonly ScorecardRow[], kind: Kind, trials: number): Table {
   const eventLines = eventsOf(rows, kind).map((event): Line => ({
     label: labelOf(event, rows),
-    cellOf: (row) => cellFor(row, event, trials),
+    cellOf: (row) => cellFor(row, event, trials, kind === 'own'),
   }));
   const lines = [...headLines(rows, kind), ...eventLines];
   return {
@@ -120,10 +117,13 @@ function partsOf(rows: readonly ScorecardRow[], kind: Kind, trials: number): rea
 
 /** Names the timers that determine the downtimes, because production usually has longer ones. */
 function timersOf(rows: readonly ScorecardRow[]): string {
-  const failovers = rows.flatMap((row) => {
+  const timed = rows.flatMap((row) => {
     const timer = deathCellOf(row)?.timer;
-    return timer === undefined ? [] : `${formatSettingMs(timer.ms)} for ${row.strategy}`;
+    return timer === undefined ? [] : { lock: row.strategy, time: formatSettingMs(timer.ms) };
   });
+  const failovers = groupBy(timed, ({ time }) => time).map(([time, some]) =>
+    some.length === rows.length ? time : `${time} for ${inWords(some.map(({ lock }) => lock))}`,
+  );
   const timers = rows.some(hasEvents) ? ['TTL 1s'] : [];
   if (failovers.length > 0) timers.push(`failure detection ${failovers.join(', ')}`);
   return timers.join('; ');
@@ -144,6 +144,24 @@ function remarksOf(rows: readonly ScorecardRow[], kind: Kind, shown: readonly Sc
   return remarks;
 }
 
+/** Divides the table of a user's lock in two, because the HTML report would hide its last rows behind a scrollbar. */
+function splitAtServerFaults(table: Table, shown: readonly ScorecardEvent[]): readonly Table[] {
+  const count = shown.filter((event) => events.indexOf(event) >= firstServerFault).length;
+  const at = table.rows.length - count;
+  const slice = (from: number, to?: number): Table => ({
+    ...table,
+    rows: table.rows.slice(from, to),
+    columns: table.columns.map((column) => ({ ...column, cells: column.cells.slice(from, to) })),
+  });
+  if (count === 0) return [table];
+  return [slice(0, at), { ...slice(at), title: 'Your lock when a server fails', label: 'server fault' }];
+}
+
+function numbered(tables: readonly Table[]): readonly Table[] {
+  if (tables.length === 1) return tables;
+  return tables.map((table, at) => ({ ...table, title: `${table.title} (${at + 1} of ${tables.length})` }));
+}
+
 /** Returns one or more tables. The last one has the legend for all of them. */
 export function eventTables(rows: readonly ScorecardRow[], kind: Kind, trials: number): Table[] {
   const parts = Array.from({ length: Math.ceil(rows.length / locksPerTable) }, (_, at) =>
@@ -152,14 +170,12 @@ export function eventTables(rows: readonly ScorecardRow[], kind: Kind, trials: n
     .flat()
     .filter(({ table }) => table.rows.length > 0);
   const results = parts.flatMap((part) =>
-    eventsOf(part.rows, kind).flatMap((event) => part.rows.map((row) => resultIn(row, event, trials))),
+    eventsOf(part.rows, kind).flatMap((event) => part.rows.map((row) => resultIn(row, event, trials, kind === 'own'))),
   );
-  return parts.map(({ table }, at) => ({
-    ...table,
-    ...(parts.length > 1 && { title: `${table.title} (${at + 1} of ${parts.length})` }),
-    ...(at === parts.length - 1 && {
-      legend: legendOf(results, kind === 'further' ? '' : timersOf(rows)),
-      remarks: remarksOf(rows, kind, eventsOf(rows, kind)),
-    }),
-  }));
+  const shown = eventsOf(rows, kind);
+  const tables =
+    kind === 'own' ? splitAtServerFaults(parts[0].table, shown) : numbered(parts.map(({ table }) => table));
+  const legend = legendOf(results, kind === 'further' ? '' : timersOf(rows));
+  const remarks = remarksOf(rows, kind, shown);
+  return tables.map((table) => (table === tables.at(-1) ? { ...table, legend, remarks } : table));
 }

@@ -55,12 +55,11 @@ function faultRemarks(row: ScorecardRow): readonly string[] {
 
 function comparisonTexts(own: ScorecardRow, card: Scorecard): readonly string[] {
   const problems = problemsOf(own, card);
-  const worse = problems.filter(({ reference }) => reference === 'better').map(({ cell }) => titleOf(own, cell));
-  const shared = problems.filter(({ reference }) => reference === 'same').length;
-  const texts: string[] = [];
-  if (worse.length > 0) texts.push(`Worse than lockbench's own lock: ${worse.join('; ')}.`);
-  if (shared > 0) texts.push(`lockbench's own lock has the same problem under ${countOf(shared, 'fault')}.`);
-  return texts;
+  const intros = { better: "Worse than lockbench's own locks", same: "Same problem as lockbench's own locks" };
+  return Object.entries(intros).flatMap(([kind, intro]) => {
+    const titles = problems.filter(({ reference }) => reference === kind).map(({ cell }) => titleOf(own, cell));
+    return titles.length === 0 ? [] : `${intro}: ${titles.join('; ')}.`;
+  });
 }
 
 function untestedReasons({ lockTest }: ScorecardRow): readonly string[] {
@@ -100,12 +99,13 @@ function loadOpening({ rows, load }: Scorecard & Required<Pick<Scorecard, 'load'
   if (impossible !== undefined) return opening({ exitCode: exitCodes.threshold, subject: impossible }, reasons);
   const { simplest } = choose(rows);
   const isConclusive = simplest?.underLoad?.carries === true;
+  const unsafe = isConclusive ? unsafeCount(simplest) : 0;
   const parts = {
     exitCode,
     isConclusive,
     subject: carryText(load, simplest, rows),
     inconclusive: simplest?.confirmation?.carries === null ? ['the final load test'] : [],
-    remarks: isConclusive ? faultRemarks(simplest) : [],
+    remarks: unsafe === 0 ? [] : [`It is unsafe under ${countOf(unsafe, 'fault')}`],
   };
   return opening(parts, exitCode === exitCodes.threshold ? ['Use more keys or clients, or shorter jobs.'] : []);
 }
