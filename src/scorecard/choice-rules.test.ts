@@ -7,6 +7,8 @@ import { choose, isWorseThanSingle, needsSynchronousReplicas, untestedOf, withCo
 import type { Confirmation } from './load.js';
 import type { ScorecardRow } from './row.js';
 import { faultCell } from './events.js';
+import type { EventName } from './event-names.js';
+import { titleOfName } from './events.js';
 
 const own = row('own', [], { lockTest: cleanSearch });
 
@@ -60,6 +62,7 @@ it('takes the cell of the first fault of a situation, and never that of an event
 });
 
 it('names what was not tested by its event, its situation or its fault', () => {
+  const titlesOf = (...names: EventName[]): string[] => names.map(titleOfName);
   const cells = [
     event('planned switch', 'not decided'),
     cell('restart', 'not tested'),
@@ -67,16 +70,13 @@ it('names what was not tested by its event, its situation or its fault', () => {
     cell('kill', 'held'),
   ];
   expect(untestedOf(row('postgres-lease@a=1', cells, { backend: 'postgres' }))).toEqual([
-    'holder crashes',
-    'server dies',
-    'network splits',
-    'restart without data',
-    'clock jumps',
-    'planned switch',
-    'restart with data',
+    ...titlesOf('holder crashes', 'server dies', 'servers split', 'one copy lost', 'one clock jumps'),
+    ...titlesOf('planned switch', 'server restarts'),
     'slow',
   ]);
-  expect(untestedOf(row('a', [cell('clock-jump', 'held')], { backend: 'etcd' }))).not.toContain('clock jumps');
+  expect(untestedOf(row('a', [cell('clock-jump', 'held')], { backend: 'etcd' }))).toEqual(
+    titlesOf('holder crashes', 'server dies', 'servers split', 'one copy lost'),
+  );
 });
 
 it.each<[boolean, ...ScorecardCell['outcome'][]]>([
