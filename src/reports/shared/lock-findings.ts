@@ -9,7 +9,7 @@ import type {
   LockTest,
   LockTestPart,
 } from '../../contract/index.js';
-import { commandLine, withFullStop } from '../../base/command-line.js';
+import { commandLine } from '../../base/command-line.js';
 import { isMistakeName, mistakeRules, ruleTexts } from '../../contract/finding-names.js';
 import { formatCount, formatLease, formatMs } from '../../base/units.js';
 import { serverUseText } from '../../user-code/server-use.js';
@@ -187,13 +187,4 @@ export function lockTestSentences(test: LockTest): readonly string[] {
     ...noteTexts({ ...test, findings: findings.filter((one) => !grave.includes(one)) }),
     ...(coverage === undefined ? [] : [coverageText(coverage, grave.length > 0)]),
   ];
-}
-
-/** Returns the report's notes about a user's lock, such as the test coverage. Does not include its bugs. */
-export function lockNotes(strategy: string, test: LockTest): readonly string[] {
-  const hasMistake = test.findings.some(({ isMistake }) => isMistake);
-  const texts = hasMistake
-    ? [...ttlNotes(test.findings), ...test.findings.flatMap((one) => serverUseText(one) ?? [])]
-    : lockTestSentences(test);
-  return texts.map((text) => withFullStop(`${strategy}: ${text}`));
 }
