@@ -119,7 +119,7 @@ describe.skipIf(!runsPostgres)('a load test of calls', () => {
         file,
         '--env DATABASE_URL --operations 150 --contenders 20 --keys 50 --key-choice hot',
       );
-      expect(flat(out), err).toMatch(/^shop: the key advisory lock 1 is hot: .* Besides, calls spent .* pool of pg/);
+      expect(flat(out), err).toMatch(/^shop: the key advisory lock 1 is hot: .* in addition, calls spent .* pg pool/);
     },
   );
 
@@ -127,7 +127,7 @@ describe.skipIf(!runsPostgres)('a load test of calls', () => {
     const file = join(makeTempFolder(), 'stock.mjs');
     writeFileSync(file, stock);
     const { code, out, err } = await run(file, '--env DATABASE_URL --rate 50 --duration 3s --keys 1');
-    expect(flat(out), err).toMatch(/^stock: calls wait for each other in PostgreSQL: .*"update stock .* Besides, /);
+    expect(flat(out), err).toMatch(/^stock: calls wait for each other in PostgreSQL: .*"update stock .* in addition, /);
     expect([code, flat(out)]).toEqual([6, expect.stringMatching(/cannot sustain 50|reached only/)]);
   });
 

@@ -86,7 +86,7 @@ describe('a lock module', () => {
     const cases = 'release-after-expiry-returns-lost,release-without-answer-returns-unknown';
     const { code, out } = await bench(['conform', '--strategy', './our-lock.mjs', '--case', cases], { room }).ended;
     expect(code, out).toBe(0);
-    expect(out).toContain('2 not possible');
+    expect(out).toContain('2 skipped');
   });
 
   it('is refused with the line of its error', async () => {
@@ -129,7 +129,7 @@ describe('a lock module', () => {
 describe('Ctrl-C while a lock from a file is tested', () => {
   eachCase(
     [
-      [['--strategy', './own.mjs'], 'looking for mistakes', 'before anything was measured'],
+      [['--strategy', './own.mjs'], 'injecting faults', 'before anything was measured'],
       long([['conform', '--strategy', './own.mjs'], 'running', 'The run was interrupted']),
     ] as const,
     'ends %j without an error',

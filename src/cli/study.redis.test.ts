@@ -16,14 +16,14 @@ describe('several values for an option', () => {
     first.kill('SIGINT');
     const interrupted = await first.ended;
     expect(interrupted.code, interrupted.err).toBe(130);
-    expect(interrupted.err).toContain('To continue, run the same command again');
+    expect(interrupted.err).toContain('To resume, run the same command again');
     const before = JSON.parse(interrupted.out) as Study;
     const finished = before.runs.filter(({ result }) => result !== null);
     expect(before.partial).toBe(true);
     expect(finished).toHaveLength(1);
 
     const { code, out, err } = await bench(args, { room }).ended;
-    expect(err).toContain('continuing the interrupted study');
+    expect(err).toContain('resuming the interrupted parameter sweep');
     const after = JSON.parse(out) as Study;
     expect([code, after.exitCode, after.partial, after.seed], err).toEqual([0, 0, false, before.seed]);
     expect(after.runs).toEqual(expect.arrayContaining(finished));
