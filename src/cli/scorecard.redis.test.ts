@@ -56,7 +56,7 @@ describe('bench scorecard', () => {
     const { code, err, out } = await bench(['scorecard', './own.mjs', '--strategy', 'single', '--quiet'], { room })
       .ended;
     expect(code, err).toBe(6);
-    expect(out.replace(/\s+/g, ' ')).toContain('and not to the servers that lockbench has given to it');
+    expect(out).toMatch(/^INCONCLUSIVE [^]*\[other-servers\]/);
   });
 
   it('tests your own lock on all its servers, and shows what breaks another one', { tags: ['long'] }, async () => {

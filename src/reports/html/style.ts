@@ -15,7 +15,7 @@ const rowsAsBlocks = (
   table: string,
 ): string => `${table} tbody{display:grid;grid-template-columns:repeat(auto-fill,minmax(260px,1fr));column-gap:32px}
 ${table} thead{display:none}${table} tbody tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}${table} tbody th{display:block;border:0}
-${table} td{display:flex;justify-content:space-between;padding:3px 5px;border:0}${table} td::before{content:attr(data-title);color:var(--soft);text-align:left;padding-right:8px}${table} td:not(:has(.pill)),${table} td::before{overflow-wrap:anywhere}${table} .bar{display:none}${table} tr.heading{grid-column:1/-1}`;
+${table} td{display:flex;justify-content:space-between;padding:3px 5px;border:0}${table} td::before{content:attr(data-title);color:var(--soft);text-align:left;padding-right:8px}${table} td:not(:has(.pill)),${table} td::before{overflow-wrap:anywhere}${table} button.cell{flex:none}${table} .bar{display:none}${table} tr.heading{grid-column:1/-1}`;
 
 /** Styles of the HTML report, for light and dark screens, phones and printers. */
 export const style = `
