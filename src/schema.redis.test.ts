@@ -224,7 +224,7 @@ describe('the output of a comparison', () => {
   it('keeps the measurements after Ctrl-C, has no verdict, and matches its schema', { tags: ['long'] }, async () => {
     const running = bench('compare --baseline single --candidate single --budget 60s --format json'.split(' '));
     // A part is left out if the machine stalled during all of it, so the test waits for several parts.
-    await running.says(/part ([3-9]|\d\d+) of/);
+    await running.says(/round ([3-9]|\d\d+) of/);
     running.kill('SIGINT');
     const { code, out } = await running.ended;
     expect(code).toBe(130);

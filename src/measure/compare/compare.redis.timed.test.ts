@@ -99,7 +99,7 @@ describe('bench compare', () => {
 
   it('leaves no processes behind after SIGKILL', async () => {
     const running = bench(['compare', '--baseline', 'single', '--candidate', 'single']);
-    await running.says('part 1 of');
+    await running.says('round 1 of');
     expect(processesIn(running.room).length).toBeGreaterThanOrEqual(2);
     running.kill('SIGKILL');
     await running.ended;
@@ -121,7 +121,7 @@ describe('wrong arguments of bench compare', { timeout: 90_000 }, () => {
 
   it.each([
     [['compare', '--baseline', 'single', '--candidate', '../../../strategies/none.js'], 'cannot be loaded'],
-    [['compare', '--baseline', './a.js@git=main', '--candidate', 'single'], 'needs a repository'],
+    [['compare', '--baseline', './a.js@git=main', '--candidate', 'single'], 'requires a git repository'],
   ])('%o', async (args, words) => {
     const { code, err } = await bench([...args]).ended;
     expect([code, err]).toEqual([2, expect.stringContaining(words)]);
