@@ -94,8 +94,8 @@ describe('bench conform with a lock file', () => {
   it('finds no mistake in a correct lock, and names its limits', async () => {
     const { code, out, err } = await conform(correct, '--case', 'never-has-two-holders,refuses-a-held-lock');
     expect(code, out + err).toBe(0);
-    expect(out).toMatch(/^mine: no bugs found in 2 tests\.\n[^]*mine: no bugs found\. Tested /);
-    expect(out).toContain('mine: the lease is never renewed');
+    expect(out).toMatch(/^mine: no bugs found in 2 tests\.\n[^]*Simulation of mine: no bugs found\n +Tested /);
+    expect(out).toContain('warning [no-renewal] in mine');
     expect(out).toContain('1 skipped (1 of them');
     expect(err).toMatch(/running 3 test cases \(about /);
   });
@@ -137,7 +137,7 @@ describe('bench conform with a lock file', () => {
     [
       'expires by the clock of the client',
       lockFile(`(await redis.eval("${takeByClock}", 1, key, Date.now(), token, ttlMs)) === 1`),
-      /^mine: two clients held the lock at the same time\. .* \w's clock is \S+ (fast|slow) \[client-clocks\]/,
+      /^mine: 1 bug found\. .*bug \[client-clocks\] in mine: two clients held the lock .* > +\d+ \| .* \w's clock is \S+ (fast|slow)/,
     ],
   ])('fails if the lock %s', async (_, source, mistake) => {
     const { code, out, err } = await conform(source);

@@ -64,7 +64,9 @@ export const prepareConformance: PrepareCommand = async (args) => {
       });
       progress.end();
       const document = { ...found, ...facts, exitCode: found.partial ? interruption.exitCode() : found.exitCode };
-      return publish(reports, conformancePage(document), document.exitCode, (text) => progress.note(text));
+      return publish({ ...reports, isLive: true }, conformancePage(document), document.exitCode, (text) =>
+        progress.note(text),
+      );
     },
   };
 };

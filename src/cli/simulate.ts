@@ -79,7 +79,7 @@ export function prepareCalls(
       const { simulateCalls } = await import('../judge/calls/simulate-calls.js');
       const onNote = (text: string): void => progress.note(text);
       progress.phase(
-        `${plan.label}: ${plan.story === undefined ? 'testing interleavings of the calls' : 'replaying one test case'}`,
+        `${plan.label}: ${plan.story === undefined ? 'testing interleavings of the calls' : 'replaying one test case'}, on temporary servers`,
       );
       const simulation = await simulateCalls({
         ...plan,

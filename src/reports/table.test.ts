@@ -164,8 +164,13 @@ describe('below the table', () => {
     expect(output[at + 20]).toBe('    ... and 6 more lines. Use --format markdown to see them');
   });
 
-  it('the last line names the folder of the run, if it was stored', () => {
-    expect(lines(result([run('single')])).at(-2)).toBe('Results: results/20260302T101530Z-redlock-3735928559');
+  it('the last lines name the folder of the run, if it was stored, and the verdict', () => {
+    expect(lines(result([run('single')])).slice(-4)).toEqual([
+      'Results: results/20260302T101530Z-redlock-3735928559',
+      '',
+      'PASS (exit 0)',
+      '',
+    ]);
     expect(lines(result([run('single')], { folder: null })).join('\n')).not.toContain('Results:');
   });
 

@@ -78,6 +78,7 @@ export default {
         ...(folder === null ? [] : [`Results: ${folder}`]),
         ...(htmlFile === undefined ? [] : [`HTML report: ${htmlFile}`]),
       ],
+      exitLines(page, width, paint),
     ]);
   },
 } satisfies Reporter;
@@ -99,6 +100,11 @@ function shownIn({ status, answer, notes, intro, blocks, repeat, folder, servers
 
 function serversLine({ servers }: Page): readonly string[] {
   return servers === undefined ? [] : [`Measured on ${servers}`];
+}
+
+function exitLines({ exitLine, status, outcome }: Page, width: number, paint: Paint): readonly string[] {
+  if (exitLine === undefined || status !== undefined) return [];
+  return wrap(exitLine, width).map((line) => paint(answerInks[outcome], line));
 }
 
 function joined(parts: readonly (readonly string[])[]): string {
@@ -145,7 +151,7 @@ function briefly(
     closingLines(page, notes.length - printed.length),
   ];
   const hasScrolledAway = (page.notes ?? page.status) !== undefined && joined(parts).split('\n').length > screenLines;
-  return joined([...parts, ...(hasScrolledAway ? answer.slice(0, 1) : [])]);
+  return joined([...parts, [...(hasScrolledAway ? (answer[0] ?? []) : []), ...exitLines(page, width, paint)]]);
 }
 
 /** A warning counts its further locks after this many names. */

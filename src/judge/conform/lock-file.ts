@@ -109,10 +109,11 @@ export async function runLockFile(setup: LockFileSetup, onResult: (result: CaseR
     .finally(() => lab.close());
   const fails = test.findings.some(({ isMistake }) => isMistake);
   const verdict = fails ? 'fail' : test.untested.length > 0 ? 'undecided' : 'pass';
-  onResult(caseResult(realJobs, { verdict, fails, evidence: setup.sentencesOf(test).join('\n') }, nowMs() - startMs));
+  const evidence = setup.sentencesOf(test).join('\n');
+  onResult({ ...caseResult(realJobs, { verdict, fails, evidence }, nowMs() - startMs), lockTest: test });
   for (const one of lockFileCases.filter(({ name }) => setup.isWanted(name))) {
-    const [otherVerdict, evidence] = verdictOf(one, test, contestant);
-    onResult(caseResult(one, { verdict: otherVerdict, fails: false, evidence }, 0));
+    const [otherVerdict, reason] = verdictOf(one, test, contestant);
+    onResult(caseResult(one, { verdict: otherVerdict, fails: false, evidence: reason }, 0));
   }
 }
 

@@ -2,7 +2,7 @@
  * Types of the conformance test results. `lockbench conform --format json` prints the results in this format, so
  * changes can break the scripts of users.
  */
-import type { Claims, ClientName, BackendName, Options, Topology } from '../../contract/index.js';
+import type { Claims, ClientName, BackendName, LockTest, Options, Topology } from '../../contract/index.js';
 
 export const conformSchemaVersion = 1;
 
@@ -31,6 +31,8 @@ export interface CaseResult {
    * - needs-full-strategy: the test cannot run on an adapter
    */
   readonly reason?: 'background-error' | 'machine-busy' | 'needs-full-strategy';
+  /** The findings and coverage of the simulation. Only in the test `realJobsName` of an adapter. */
+  readonly lockTest?: LockTest;
   /** Guarantees that the test case checks, but that the lock does not claim to give. */
   readonly missingClaims: readonly (keyof Claims)[];
   readonly durationMs: number;

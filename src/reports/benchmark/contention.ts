@@ -3,7 +3,6 @@ import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { RunResult, WaitBreakdown } from '../../contract/index.js';
 import { requestsOf } from '../../measure/metrics/capacity.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { rangeText } from '../shared/text.js';
 import { runsWithoutLock, shortNamesOf } from './contestant.js';
 import { countText } from './further-tables.js';
 import { notableShare } from './waits.js';
@@ -24,10 +23,7 @@ function omittedShare(run: RunResult): number {
 function omittedRemarks(all: readonly RunResult[]): readonly string[] {
   const runs = all.filter((run) => omittedShare(run) >= notableShare);
   if (runs.length === 0) return [];
-  const share = rangeText(runs.map(omittedShare), formatPercent);
-  const hasUnsent = runs.some(({ unsent }) => unsent?.count);
-  const which = hasUnsent ? 'failed, were unfinished or were never sent' : 'failed or were unfinished';
-  return [`${shortNamesOf(runs)}: the breakdown omits the ${share} of requests that ${which}.`];
+  return [`${shortNamesOf(runs)}: the breakdown covers only successful requests, so it can differ from the mean wait.`];
 }
 
 export function contentionTables(all: readonly RunResult[]): readonly Table[] {

@@ -39,7 +39,7 @@ it('says what the waits include', () => {
     waitNotes(runs, [])
       .map(({ text }) => text)
       .join('\n');
-  expect(textOf(run('a', unsent(30)), run('b', unsent(4)))).toContain('include 34 requests');
+  expect(textOf(run('a', unsent(30)), run('b', unsent(4)))).toContain('add 34 requests');
   expect(textOf(run('a', unsent(0, 5)), fine)).toContain('counted at the request rate from before it');
   expect(textOf(run('a', few(40)), run('b', few(90)), fine)).toMatch(/^a and b: .* Use -c 90\.$/);
   expect(textOf(stuck, run('a', failing(20)))).toBe('');

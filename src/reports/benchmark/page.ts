@@ -24,7 +24,7 @@ import { partialText, safetyAnswer, summaryOfRun } from './answer.js';
 import { callsTables } from './calls.js';
 import { growthOf } from './diagnosis.js';
 import { nounOf, createFinding, runsWithoutLock, libraryOf, throughputOf, windowMs } from './contestant.js';
-import { simulatedLocks, withDiagnostics } from './simulated.js';
+import { simulatedLocks, uncheckedBugs, withDiagnostics } from './simulated.js';
 import { isCutOff } from '../shared/timeline.js';
 import {
   checkFacts,
@@ -53,6 +53,7 @@ import { mainTable, metricCell } from './main-table.js';
 import { storedWarningTexts, warningsOf } from './warnings.js';
 import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { withExportedFields } from '../../measure/metrics/exported.js';
+import { exitLine } from './exit-line.js';
 import { contentionTables } from './contention.js';
 
 /**
@@ -79,6 +80,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
     outcome: outcomeOf(exitCode, !runs.some(isSafetyInconclusive)),
     ...(failovers.length > 0 ? failoverSummary(result, failovers) : summaryOfRun(result)),
     ...(failovers.length > 0 && { failovers: failoverBars(failovers) }),
+    exitLine: exitLine(exitCode, runs),
     intro: planLines(result),
     blocks: blocksOf(result),
     repeat,
@@ -161,8 +163,8 @@ export function checkedPage(result: Result, histograms: () => readonly StoredHis
   const invalid = result.runs.flatMap(invalidityFindings);
   const findings = [...verdictFindings(result), ...invalid, ...missing, ...undecidedFindings(result)];
   return {
-    ...omit(runPage(result, histograms), 'notes', 'status'),
-    answer: safetyAnswer(result),
+    ...omit(runPage(result, histograms), 'notes', 'status', 'exitLine'),
+    answer: [...safetyAnswer(result), ...uncheckedBugs(result.runs)],
     blocks: [checks, ...findingsBlock(findings)],
   };
 }

@@ -57,7 +57,10 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
   };
   const chance = `These are ${results.length} separate runs, so small differences in speed between them may be noise.`;
   return {
-    ...runPage(all, () => renamed.flatMap(({ histograms }) => histograms())),
+    ...omit(
+      runPage(all, () => renamed.flatMap(({ histograms }) => histograms())),
+      'exitLine',
+    ),
     answer: [...failureAnswer(all.runs), ...partialAnswer(all), ...historyAnswer(originals)],
     notes: [...noted('always', [chance]), ...tableNotes(all.runs)],
     intro: results.map(({ folder, runs }, at) =>

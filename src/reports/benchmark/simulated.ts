@@ -20,10 +20,13 @@ export function simulatedLocks(runs: readonly RunResult[], isSweep = false): rea
   return groupBy(runs, nameOf).map(([strategy, [run]]) => ({ ...run, strategy }));
 }
 
-const evidenceOf = ({ verdicts }: RunResult) =>
+/** A benchmark's run, or a lock of the conformance tests, which has no verdicts. */
+export type SimulatedLock = Pick<RunResult, 'strategy' | 'lockTest'> & Partial<Pick<RunResult, 'verdicts'>>;
+
+const evidenceOf = ({ verdicts = [] }: SimulatedLock) =>
   verdicts.flatMap(({ check, verdict, evidence }) => (check === simulationCheck && verdict === 'fail' ? evidence : []));
 
-export function bugsOf(run: RunResult): readonly LockFinding[] {
+export function bugsOf(run: SimulatedLock): readonly LockFinding[] {
   if (run.lockTest !== undefined) return run.lockTest.findings.filter(({ isMistake }) => isMistake);
   return evidenceOf(run).flatMap((one) => (one.kind === 'lock-finding' ? one.finding : []));
 }
@@ -38,8 +41,18 @@ export function bugAnswer(run: RunResult): string[] {
     .map((one) => withFullStop(`${failed}: ${sentence(one)}`));
 }
 
+/** Names the bugs that `lockbench check` cannot see, because it reads only the records of the benchmark. */
+export function uncheckedBugs(runs: readonly RunResult[]): readonly string[] {
+  return simulatedLocks(runs)
+    .filter((run) => bugsOf(run).length > 0)
+    .map(
+      (run) =>
+        `${run.strategy}: the simulation before this run found ${countOf(bugsOf(run).length, 'bug')}. This check reads only the benchmark's records, so its exit code ignores the simulation.`,
+    );
+}
+
 /** Returns the results of the simulation that belong above the tables, although they change no exit code. */
-export function simulationCaveats(run: RunResult): readonly string[] {
+export function simulationCaveats(run: SimulatedLock): readonly string[] {
   const { strategy, lockTest } = run;
   if (lockTest === undefined || bugsOf(run).length > 0) return [];
   const serious = graveNotes(lockTest.findings).length;
@@ -49,7 +62,7 @@ export function simulationCaveats(run: RunResult): readonly string[] {
   return texts;
 }
 
-function leadingDiagnostics(run: RunResult): readonly Block[] {
+function leadingDiagnostics(run: SimulatedLock): readonly Block[] {
   const common = { subject: run.strategy, time: run.lockTest?.coverage?.time };
   return [
     // The short report has a trace only if no command can replay the first bug.
@@ -66,7 +79,7 @@ function leadingDiagnostics(run: RunResult): readonly Block[] {
 const affectsResults = (warning: LockFinding): boolean =>
   explainsTtl(warning) || warning.name === 'unused-servers' || warning.name === 'other-servers';
 
-function trailingBlocks(run: RunResult): readonly Block[] {
+function trailingBlocks(run: SimulatedLock): readonly Block[] {
   const { strategy, lockTest } = run;
   if (lockTest === undefined) return [];
   const { findings, coverage } = lockTest;
@@ -85,6 +98,6 @@ function trailingBlocks(run: RunResult): readonly Block[] {
 }
 
 /** Puts the bugs and serious warnings of `locks` above `tables`, and their other findings and coverage below. */
-export function withDiagnostics(locks: readonly RunResult[], tables: readonly Block[]): readonly Block[] {
+export function withDiagnostics(locks: readonly SimulatedLock[], tables: readonly Block[]): readonly Block[] {
   return [...locks.flatMap(leadingDiagnostics), ...tables, ...locks.flatMap(trailingBlocks)];
 }

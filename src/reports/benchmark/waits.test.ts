@@ -78,7 +78,7 @@ describe('the notes about waits', () => {
     ],
     [
       unsent(1, 1),
-      'The results include 1 request that blocked clients would have sent during an outage (coordinated omission correction).',
+      'To correct for coordinated omission, the results add 1 request that the clients would have sent if an outage had not blocked them.',
     ],
     [
       { load: { ...load, suggestedClients: 40 } },

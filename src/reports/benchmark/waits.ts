@@ -80,7 +80,7 @@ function unsentTexts(runs: readonly RunResult[]): readonly string[] {
         ]
       : [];
   return [
-    `The results include ${formatCount(count)} ${plural(count, 'request')} that blocked clients would have sent during an outage (coordinated omission correction).`,
+    `To correct for coordinated omission, the results add ${formatCount(count)} ${plural(count, 'request')} that the clients would have sent if an outage had not blocked them.`,
   ];
 }
 

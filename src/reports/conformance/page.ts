@@ -20,7 +20,8 @@ import {
   type Table,
   type TestCase,
 } from '../shared/page.js';
-import { inWords, plural } from '../shared/text.js';
+import { bugsOf, simulationCaveats, withDiagnostics, type SimulatedLock } from '../benchmark/simulated.js';
+import { countOf, inWords, plural } from '../shared/text.js';
 
 interface Mark {
   readonly text: string;
@@ -59,7 +60,10 @@ export function conformancePage(document: ConformDocument): Page {
     outcome: outcomeOf(exitCode, !partial && results.every((result) => count(result, 'undecided') === 0)),
     answer: [...(isLong ? [summaryOf(results)] : results.flatMap(answerOf)), ...(partial ? [interrupted] : [])],
     intro: list.length === 0 ? [] : [`Versions: ${list.join(', ')}.`],
-    blocks: isLong ? [overview(results), ...results.flatMap(failuresOf)] : [matrix(results)],
+    blocks: withDiagnostics(
+      results.map(simulatedLockOf),
+      isLong ? [overview(results), ...results.flatMap(failuresOf)] : [matrix(results)],
+    ),
     repeat: command === undefined ? null : { text: 'Repeat it with:', command },
     environment: 'Results that depend on timing may differ on another machine.',
     startedAt: null,
@@ -167,29 +171,26 @@ function summaryOf(results: readonly ContestantResult[]): string {
     : `${broken.length} of ${results.length} locks failed at least one test.`;
 }
 
-/** Returns a sentence for each bug in a user's lock. If the lock has no bugs, describes its limitations. */
-function lockFileAnswer(result: ContestantResult): string[] {
-  const textsOf = (cases: readonly CaseResult[]): string[] => [
-    ...new Set(cases.flatMap(({ evidence }) => (evidence === '' ? [] : evidence.split('\n')))),
-  ];
-  const failures = textsOf(result.cases.filter(({ verdict }) => verdict === 'fail'));
-  const limits = textsOf(result.cases.filter((one) => one.verdict === 'pass' || one.case === realJobsName));
-  const undecided = result.cases.filter(
-    (one) => (one.verdict === 'undecided' || one.verdict === 'error') && one.case !== realJobsName,
-  );
-  const texts =
-    failures.length > 0
-      ? failures
-      : [
-          `no bugs found in ${count(result, 'pass')} ${plural(count(result, 'pass'), 'test')}`,
-          ...limits,
-          ...(undecided.length === 0 ? [] : [`inconclusive: ${inWords(undecided.map((one) => one.case))}`]),
-        ];
-  return texts.map((text) => withFullStop(`${result.strategy}: ${text}`));
+function simulatedLockOf({ strategy, cases }: ContestantResult): SimulatedLock {
+  const lockTest = cases.find((one) => one.lockTest !== undefined)?.lockTest;
+  return { strategy, ...(lockTest && { lockTest }) };
 }
 
-function answerOf(result: ContestantResult): string[] {
-  if (isLockFile(result)) return lockFileAnswer(result);
+/** Counts the bugs in a user's lock, whose diagnostics follow. Without bugs, names the tests that had no result. */
+function lockFileAnswer(result: ContestantResult): readonly string[] {
+  const lock = simulatedLockOf(result);
+  const bugs = bugsOf(lock).length;
+  if (bugs > 0) return [`${result.strategy}: ${countOf(bugs, 'bug')} found.`];
+  const open = result.cases.filter(({ verdict }) => verdict === 'undecided' || verdict === 'error');
+  return [
+    `${result.strategy}: no bugs found in ${countOf(count(result, 'pass'), 'test')}.`,
+    ...simulationCaveats(lock),
+    ...(open.length === 0 ? [] : [`${result.strategy}: inconclusive: ${inWords(open.map((one) => one.case))}.`]),
+  ];
+}
+
+function answerOf(result: ContestantResult): readonly string[] {
+  if (simulatedLockOf(result).lockTest !== undefined) return lockFileAnswer(result);
   const failed = result.cases.filter(({ verdict }) => verdict === 'fail');
   const [first] = failed;
   if (first === undefined) return [];
@@ -198,9 +199,15 @@ function answerOf(result: ContestantResult): string[] {
   return [withFullStop(`${contestantName(result)} failed ${tests}. In ${where}, ${first.evidence}`)];
 }
 
+const simulationNotes: Partial<Record<CaseVerdict, string>> = {
+  fail: 'see the bugs above',
+  undecided: 'the simulation is incomplete',
+};
+
 function cellOf(one: CaseResult | undefined): MatrixCell {
   if (one === undefined) return { text: '', note: '' };
-  const note = reasonText(one);
+  // The diagnostics explain the result of the simulation.
+  const note = one.lockTest === undefined ? reasonText(one) : (simulationNotes[one.verdict] ?? '');
   // A passed test is highlighted if it has a note, because the note describes a limitation of the lock.
   const { text, level = one.verdict === 'pass' && note !== '' ? 'note' : undefined } = marks[one.verdict];
   return { text, ...(level === undefined ? {} : { level }), note };

@@ -8,8 +8,9 @@ const conditions: Readonly<Record<string, string>> = {
   'redlock-fenced': 'a server that loses its data can make the tokens go backwards, even if its restart is delayed.',
   postgres:
     "a crashed holder's advisory lock is released only once PostgreSQL notices. If the holder's machine vanishes, that can take hours.",
-  'postgres-lease': "a jump of the server's clock allows two holders. Only the fencing tokens protect the data then.",
-  etcd: 'the latency includes a new lease per acquire, while zookeeper reuses its session.',
+  'postgres-lease':
+    "the lease expires by the server's clock, so a clock jump allows two holders. Only the fencing tokens protect the data then.",
+  etcd: 'the latency includes a new lease per acquire. ZooKeeper, in contrast, reuses its session.',
 };
 
 /** Returns a note for each measured built-in lock whose results have a condition. */

@@ -78,7 +78,7 @@ describe('the status line', () => {
     const known = row('known', [dropped, event('planned switch', 'held'), event('server dies', 'not decided')]);
     expect(topOf([lock, row('single', [stale])], { known }).slice(2)).toEqual([
       expect.stringMatching(/^Worse .*: planned failover\.$/),
-      expect.stringMatching(/^Same .*: connection drops during a job; holder stalls past its TTL\.$/),
+      expect.stringMatching(/^Not specific .*: connection drops during a job; holder stalls past its TTL\.$/),
     ]);
   });
 });

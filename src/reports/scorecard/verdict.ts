@@ -55,7 +55,10 @@ function faultRemarks(row: ScorecardRow): readonly string[] {
 
 function comparisonTexts(own: ScorecardRow, card: Scorecard): readonly string[] {
   const problems = problemsOf(own, card);
-  const intros = { better: "Worse than lockbench's own locks", same: "Same problem as lockbench's own locks" };
+  const intros = {
+    better: 'Worse than the built-in lock',
+    same: 'Not specific to your lock, because a built-in lock has the same result',
+  };
   return Object.entries(intros).flatMap(([kind, intro]) => {
     const titles = problems.filter(({ reference }) => reference === kind).map(({ cell }) => titleOf(own, cell));
     return titles.length === 0 ? [] : `${intro}: ${titles.join('; ')}.`;

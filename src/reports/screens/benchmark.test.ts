@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Result } from '../../contract/index.js';
 import { currentResult } from '../../measure/record/stored-run.js';
-import { runPage } from '../benchmark/page.js';
+import { checkedPage, runPage } from '../benchmark/page.js';
 import html from '../html.js';
 import markdown from '../markdown.js';
 import { printed } from '../shared/testing.js';
@@ -40,3 +40,14 @@ it.each([table, markdown, html])(
     expect(text).not.toContain('redis.del');
   },
 );
+
+it('lockbench check says that it does not repeat a simulation that found a bug', () => {
+  const answerOf = (name: string): string => checkedPage(resultOf(name), () => []).answer.join(' ');
+  expect(answerOf('benchmark-bug')).toContain('the simulation before this run found 1 bug');
+  expect(answerOf('benchmark-default')).not.toContain('simulation');
+});
+
+it('the last line of a pass says if mutual exclusion was not tested', () => {
+  const { exitLine } = runPage({ ...resultOf('benchmark-threshold'), exitCode: 0 });
+  expect(exitLine).toBe('PASS (exit 0). Mutual exclusion was not tested.');
+});

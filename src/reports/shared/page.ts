@@ -20,6 +20,8 @@ export interface Page {
   readonly outcome: 'passed' | 'failed' | 'not valid' | 'undecided';
   /** The first line, above `answer`. A page that has one keeps its blocks in the given order. */
   readonly status?: Status;
+  /** The verdict and exit code of a page without a `status`. A terminal prints it last. */
+  readonly exitLine?: string;
   /** The main result in a few sentences. Can be empty. */
   readonly answer: readonly string[];
   /** The sentences below the tables. */

@@ -26,7 +26,7 @@ export interface StatusParts {
   readonly remarks?: readonly string[];
 }
 
-function verdictOf({ exitCode, isConclusive = true }: StatusParts): Status['verdict'] {
+export function verdictOf({ exitCode, isConclusive = true }: Omit<StatusParts, 'subject'>): Status['verdict'] {
   if (exitCode === exitCodes.ok) return isConclusive ? 'PASS' : 'INCONCLUSIVE (exit 0)';
   return exitCode === exitCodes.threshold || exitCode === exitCodes.violation ? 'FAIL' : 'INCONCLUSIVE';
 }

@@ -22,7 +22,7 @@ async function handoffAfterLongWait(stage: CostStage, seed: number): Promise<Sam
   const onEntered = (): void => void (waiting = stage.acquireOnce(waiter, name));
   const { leftMs } = await stage.job(holder, { name, jobMs, onEntered });
   const enteredMs = await waiting;
-  if (enteredMs === null) return { why: 'a waiting client gives up before a job of 6 s has ended' };
+  if (enteredMs === null) return { why: 'it needs a lock that waits for at least 6 s, and this one gives up earlier' };
   return enteredMs < leftMs ? { why: 'the lease expires during a job of 6 s' } : { ms: enteredMs - leftMs };
 }
 
