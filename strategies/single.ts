@@ -157,7 +157,7 @@ export class SingleSession implements LockSession {
 const noAnswer = {
   code: 'DOWN',
   fate: 'maybe-executed',
-  message: 'the server did not answer when the client released the lock',
+  message: 'the server did not reply to the release',
 } as const;
 
 export function standardCommands(node: RedisNode, timeoutMs: number, owner: OwnerCommands = scripted): LockCommands {

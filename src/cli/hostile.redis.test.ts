@@ -104,7 +104,7 @@ describe('a strategy file that blocks for ever at import', { timeout: 90_000 }, 
     const { code, err } = await bench(['--strategy', './hostile.mjs', '--load-timeout', '1s'], {
       room: roomWith('for (;;);'),
     }).ended;
-    expect(err).toContain('cannot be loaded: the process did not answer within 4 s');
+    expect(err).toContain('cannot be loaded: the process did not respond within 4 s');
     expect(err).toContain('--load-timeout');
     expect(code).toBe(2);
   });

@@ -214,7 +214,7 @@ export class RequestChild<Request extends Message, Answer extends Message> exten
         this.#lose(
           this.#isBlocked
             ? `the event loop of the process was blocked for more than ${limitMs / 1000} s`
-            : `the process did not answer within ${limitMs / 1000} s`,
+            : `the process did not respond within ${limitMs / 1000} s`,
         ),
       );
     };

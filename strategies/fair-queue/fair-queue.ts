@@ -30,7 +30,7 @@ const maxAbandoned = 1000;
 const handOverTrips = 2;
 const minPatienceMs = 2;
 const busy: Try = { kind: 'refused', why: 'busy' };
-const noAnswer: Failure = { code: 'TIMEOUT', fate: 'maybe-executed', message: 'too few servers answered' };
+const noAnswer: Failure = { code: 'TIMEOUT', fate: 'maybe-executed', message: 'too few servers replied' };
 
 export class FairQueue {
   readonly #servers: ServerQueues;

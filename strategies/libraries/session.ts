@@ -83,7 +83,7 @@ export class LibraryLease<L> extends Lease {
 const unanswered: Failure = {
   code: 'TIMEOUT',
   fate: 'maybe-executed',
-  message: 'the library may not have released the lock, because some servers did not answer, or refused',
+  message: 'the library may not have released the lock, because some servers did not reply, or refused',
 };
 
 export class LibrarySession<L> implements LockSession {

@@ -51,13 +51,8 @@ it.each([
   ],
   ['overruns', 'count', null, 'application tests: how often a call held a lock for longer than its TTL'],
   ['hold.p99', 'us', null, 'application tests: how long a lock is held, for the key pattern with the highest value'],
-  ['cost.acquire', 'us', null, 'adapters, on the simulated clock: time for a free lock'],
-  [
-    'growth.keys.commands',
-    'number',
-    null,
-    'adapters, on the simulated clock: commands for each job with 100,000 other keys',
-  ],
+  ['cost.acquire', 'us', null, 'adapters, on the simulated clock: uncontended acquire latency'],
+  ['growth.keys.commands', 'number', null, 'adapters, on the simulated clock: commands, 100,000 other keys'],
 ])('the metric %s has the unit %s and the field %s', (name, ...expected) => {
   const { unit, field, help } = metricNamed(name)!;
   expect([unit, field, help]).toEqual(expected);

@@ -27,6 +27,7 @@ import { longestOutage } from './outage.js';
 import { hasNoFreeRate, hasNoRate } from './run-validity.js';
 import { growthKinds, growthNames, type GrowthName } from '../../contract/growth.js';
 import { assess } from './assessment.js';
+import { costLabels, growthLabels } from '../../rules/cost-labels.js';
 
 export interface Metric {
   /** Name for the option `--threshold`. */
@@ -330,14 +331,14 @@ function holdMetric(statistic: (typeof statistics)[number]): Metric {
 }
 
 function costMetric(name: CostName): Metric {
-  const { title, unit } = costKinds[name];
-  const help = `adapters, on the simulated clock: ${title}`;
+  const { unit } = costKinds[name];
+  const help = `adapters, on the simulated clock: ${costLabels[name]}`;
   return { name, help, unit, field: null, of: ({ lockTest }) => costOrReason(name, lockTest?.costs) };
 }
 
 function growthMetric(name: GrowthName): Metric {
-  const { title, condition, unit } = growthKinds[name];
-  const help = `adapters, on the simulated clock: ${title} ${condition}`;
+  const { unit } = growthKinds[name];
+  const help = `adapters, on the simulated clock: ${growthLabels[name]}`;
   return { name, help, unit, field: null, of: ({ lockTest }) => countedOrReason(name, lockTest ?? {}) };
 }
 

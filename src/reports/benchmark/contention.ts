@@ -3,6 +3,7 @@ import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { RunResult, WaitBreakdown } from '../../contract/index.js';
 import { requestsOf } from '../../measure/metrics/capacity.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
+import { rangeText } from '../shared/text.js';
 import { runsWithoutLock, shortNamesOf } from './contestant.js';
 import { countText } from './further-tables.js';
 import { notableShare } from './waits.js';
@@ -23,7 +24,13 @@ function omittedShare(run: RunResult): number {
 function omittedRemarks(all: readonly RunResult[]): readonly string[] {
   const runs = all.filter((run) => omittedShare(run) >= notableShare);
   if (runs.length === 0) return [];
-  return [`${shortNamesOf(runs)}: the breakdown covers only successful requests, so it can differ from the mean wait.`];
+  const counts = rangeText(
+    runs.map(({ waitBreakdown }) => waitBreakdown?.requests ?? 0),
+    formatCount,
+  );
+  return [
+    `${shortNamesOf(runs)}: the breakdown covers only the ${counts} successful requests, so its sum can differ from the mean wait.`,
+  ];
 }
 
 export function contentionTables(all: readonly RunResult[]): readonly Table[] {

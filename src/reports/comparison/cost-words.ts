@@ -3,29 +3,13 @@ import { formatFigure } from '../../base/units.js';
 import { costKinds, isStallCost, type CostName } from '../../contract/index.js';
 import type { AgainstDocument, Version } from '../../measure/compare/against-document.js';
 import type { CostChange } from '../../measure/compare/cost-changes.js';
+import { costLabels } from '../../rules/cost-labels.js';
 import { acceptValue } from '../../rules/limits.js';
 import { excessText, limitOf, notCounted, shortNumber, type ChangeMark } from '../shared/changes.js';
 import { leftText } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
 import { causeOf } from './cost-causes.js';
 import { markOf, type MetricChange } from './metric-change.js';
-
-/** The titles in `costKinds` are stored in the exported charts, so the reports have their own labels. */
-const labels: Readonly<Record<CostName, string>> = {
-  'cost.roundTrips': 'round trips per uncontended acquire',
-  'cost.releaseRoundTrips': 'round trips per release',
-  'cost.acquire': 'uncontended acquire latency',
-  'cost.connections': 'new connections per acquire + release',
-  'cost.commands': 'commands per acquire + release',
-  'cost.bytes': 'bytes sent per acquire + release',
-  'cost.wait': 'wait p90, 8 clients',
-  'cost.handOver': 'handoff: release to next acquire',
-  'cost.overtaking': 'acquires that overtake a waiter',
-  'cost.waiterCommands': 'commands per second per waiter',
-  'cost.leaks': 'resources leaked per 1,000 jobs',
-  'cost.longWaitHandoff': 'handoff after a wait of 3 to 6 s',
-  'cost.splitVote': 'recovery from a split vote',
-};
 
 function costFigure(name: CostName, value: number | null): string {
   if (value === null) return notCounted;
@@ -68,7 +52,7 @@ export function costChange(change: CostChange, document: AgainstDocument): Metri
   const kind = costKinds[name];
   const row = {
     name,
-    label: labels[name],
+    label: costLabels[name],
     before: costFigure(name, baseline),
     now: costFigure(name, candidate),
     mark: costMark(change, document),

@@ -3,9 +3,10 @@ import { omit } from '../../base/omit.js';
 import { growthKinds } from '../../contract/growth.js';
 import { growthRegressionsOf, lostGrowthsOf, type AgainstDocument } from '../../measure/compare/against-document.js';
 import { growthRule, newGrowths as growthsBetween, type GrowthChange } from '../../measure/compare/growth-changes.js';
+import { growthLabels } from '../../rules/cost-labels.js';
 import { acceptValue } from '../../rules/limits.js';
 import { excessText, limitOf, risesFrom, type ChangeMark } from '../shared/changes.js';
-import { growthCauseText, growthLabels, growthText, largeText, worstGrowth } from '../shared/growth.js';
+import { growthCauseText, growthText, largeText, worstGrowth } from '../shared/growth.js';
 import type { TestCase } from '../shared/page.js';
 import type { MetricChange } from './metric-change.js';
 

@@ -24,27 +24,6 @@ function conditionOf(name: GrowthName): string {
   return growthKinds[name].condition;
 }
 
-/** Row labels, short enough for a table of 80 columns. */
-export const growthLabels: Readonly<Record<GrowthName, string>> = {
-  'growth.keys.commands': `commands, ${formatCount(largeSizes.keys)} other keys`,
-  'growth.keys.serverTime': `server time, ${formatCount(largeSizes.keys)} other keys`,
-  'growth.names.keys': `keys left by ${formatCount(largeSizes.names)} lock names`,
-  'growth.names.counters': `counters left by ${formatCount(largeSizes.names)} lock names`,
-  'growth.names.scripts': `scripts cached for ${formatCount(largeSizes.names)} lock names`,
-  'growth.names.heap': `heap growth per ${formatCount(largeSizes.names)} lock names`,
-  'growth.waiters.commands': `commands, ${largeSizes.waiters} waiting processes`,
-  'growth.waiters.idle': `handoff, ${largeSizes.waiters} waiting processes`,
-  'growth.localWaiters.commands': `commands, ${largeSizes.waiters} waiters in one process`,
-  'growth.localWaiters.idle': `handoff, ${largeSizes.waiters} waiters in one process`,
-  'growth.lateWaiter.idle': `handoff, one reply ${largeSizes.lateMs}ms late`,
-  'growth.slowServer.acquire': `acquire, one server ${largeSizes.slowMs}ms away`,
-  'growth.slowServer.release': `release, one server ${largeSizes.slowMs}ms away`,
-  'growth.quitters.wait': `wait after ${largeSizes.quitters} waiters gave up`,
-  'growth.longJob.commands': `commands/s during a ${largeSizes.jobMs / 1000}s job`,
-  'growth.released.commands': `commands/s after ${largeSizes.releases} releases`,
-  'growth.abandoned.commands': `commands/s after ${largeSizes.quitters} waiters gave up`,
-};
-
 const sendsCommands = (value: string): string => `each acquire + release sends ${value} commands`;
 const goesOnSending = (value: string): string => `their process still sends ${value} commands per second`;
 const isIdle = (value: string): string => `the lock is idle for ${value}`;

@@ -85,6 +85,7 @@ export async function findPair(lock: ModuleLock, names: readonly string[]): Prom
 
 /** Returns true if a job that is quick alone waits for the holder of another name. */
 export async function excludes(lock: ModuleLock, [held, asked]: TwoNames): Promise<boolean> {
-  if (!(await within(blockedMs / 2, runJob(lock, asked)))) throw new Error('a job alone was too slow to judge');
+  if (!(await within(blockedMs / 2, runJob(lock, asked))))
+    throw new Error('a single job was already too slow for this probe');
   return (await firstBlocked(lock, held, [asked])) !== null;
 }
