@@ -77,7 +77,7 @@ const table = [
 ];
 const page = [
   '# How costs grow',
-  'Each figure is counted in virtual time, at the large value of [its condition](../../docs/compare.md#how-costs-grow). **Bold** marks a growth. An empty cell cannot happen to the lock, and `?` could not be counted. All locks have their default options.',
+  'Each figure is counted in virtual time, at the large value of [its condition](../../docs/compare-rules.md#scaling). **Bold** marks a growth. An empty cell cannot happen to the lock, and `?` could not be counted. All locks have their default options.',
   table.join('\n'),
   `No lock grows in ${titles.filter((_, at) => isFlat[at]).join(', ')}. The command below prints those figures too.`,
 ];
