@@ -62,7 +62,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     const { code, out, err } = await bench(words, { room }).ended;
     expect(code, out + err).toBe(5);
     const [, shown] = /```text\n(FAIL[^]*?)```/.exec(readFileSync(pathOf('docs/calls.md'), 'utf8'))!;
-    for (const line of shown!.split('\n')) expect(flat(out)).toContain(flat(line));
+    for (const line of shown!.replaceAll('\n...\n', '\n').split('\n')) expect(flat(out)).toContain(flat(line));
     const [, story] = /--story (\S+)/.exec(out)!;
     const again = await bench([...words, '--story', story!, '--accept', 'race:pay'], { room }).ended;
     expect([again.code, flat(again.out)]).toEqual([0, expect.stringContaining('accepted [race] in pay')]);
