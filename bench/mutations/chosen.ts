@@ -7,12 +7,12 @@ type Mutation = readonly [name: string, file: string, right: string, wrong: stri
 
 // prettier-ignore
 const mutations: readonly Mutation[] = [
-  ['quorum: the judge counts one server', 'src/judge/stories/history', 'Math.floor(servers / 2) + 1', '1', 'stored-stories'],
-  ['owner: a cure lets everybody through', 'src/judge/findings/cure', 'isOwner ? null : elsewhere', 'null', 'judge/findings'],
-  ['overlap: never in a story', 'src/judge/stories/exclusion', 'return job.leftMs > atMs &&', 'return false &&', 'stories/judge'],
-  ['exit code: a violation passes', 'src/measure/run/conclude', 'return exitCodes.violation', 'return exitCodes.ok', 'run/conclude'],
-  ['exit code: a missed threshold passes', 'src/measure/run/conclude', 'return exitCodes.threshold', 'return exitCodes.ok', 'run/conclude'],
-  ['exit code: a mistake of simulate passes', 'src/cli/simulate', '? exitCodes.violation', '? exitCodes.ok', 'cli/calls.postgres'],
+  ['quorum: one server counts as a majority', 'src/judge/stories/history', 'Math.floor(servers / 2) + 1', '1', 'stored-stories'],
+  ['owner: a fix lets everybody through', 'src/judge/findings/cure', 'isOwner ? null : elsewhere', 'null', 'judge/findings'],
+  ['overlap: never in a test case', 'src/judge/stories/exclusion', 'return job.leftMs > atMs &&', 'return false &&', 'stories/judge'],
+  ['exit code: a violation passes', 'src/measure/metrics/assessment', 'return exitCodes.violation', 'return exitCodes.ok', 'run/conclude'],
+  ['exit code: a missed threshold passes', 'src/measure/metrics/assessment', 'return exitCodes.threshold', 'return exitCodes.ok', 'run/conclude'],
+  ['exit code: a bug in simulate passes', 'src/reports/simulation/common', 'return exitCodes.violation', 'return exitCodes.ok', 'cli/calls.postgres'],
   ['guard: every address is ours', 'src/user-code/guard/own-network', 'if (this.rules.servers.includes(address))', 'if (true)', 'guard/guard'],
   ['guard: psql is not checked', 'src/user-code/guard/inspect-program', 'if (databaseClients.includes(name))', 'if (false)', 'user-code/guard'],
   ['outcomes: missing items do not count', 'src/judge/calls/rule/difference', 'extra.length + missing.length', 'extra.length', 'calls/rule'],
