@@ -129,25 +129,25 @@ try {
   }
   const text = `# How well \`compare --against\` finds a change
 
-Each commit of a small app (\`src/plan/revisions/app.testing.ts\`) was compared with main, with no option but \`--env\`. In every second run, other programs used all cores.
-A run is right if it has the exit code and the first sentence that the commit calls for. Made by \`npm run bench:against\` on ${cpus().length} cores (${cpus()[0]?.model.trim()}), Node ${process.version}.
+Each commit of a small app (\`src/plan/revisions/app.testing.ts\`) was compared with main, with no option except \`--env\`. In every second run, other programs kept all cores busy.
+A run is right if it has the expected exit code and verdict. Measured by \`npm run bench:against\` on ${cpus().length} cores (${cpus()[0]?.model.trim()}), Node ${process.version}.
 
-| commit | exit code | right | exact part in all runs | decided in real time | first sentence |
+| commit | exit code | right | counted costs in all runs | conclusive timed comparisons | verdict |
 | --- | --: | --: | --- | --: | --- |
 ${rows.map(({ row }) => row).join('\n')}
 
-The exact part takes ${searches.toFixed(1)} times as long as one default search for mistakes (median of three turns). Both versions run at the same time.
+Without its timed part, a comparison takes ${searches.toFixed(1)} times as long as one default simulation (median of three runs). It tests both versions concurrently.
 
-## Virtual time against real time
+## Simulated clock compared with wall clock
 
-The p90 of the waiting time with ${contention.clients} clients, jobs of ${contention.holdMs} ms and pauses of about ${contention.thinkMs} ms. The real run takes 20 s on the idle machine, with \`--latency 1ms\`.
+The table shows the wait p90 with ${contention.clients} clients, a hold time of ${contention.holdMs} ms and a think time of about ${contention.thinkMs} ms. The timed run takes 20 s on the idle machine, with \`--latency 1ms\`.
 
-| lock | virtual time | real time | difference | real round trip | real job | virtual time with these | difference |
+| lock | simulated | timed | difference | timed round trip | timed job | simulated with these | difference |
 | --- | --: | --: | --: | --: | --: | --: | --: |
 ${waits.join('\n')}
 
-A real round trip also has the time of client, relay and server, and a real timer ends a job late. The lock is busy most of the time, so both make its queue much longer.
-The last columns play the load again in virtual time, with the measured lengths. \`compare\` uses virtual time to compare two versions, and not to predict your waiting time.
+A real round trip includes the processing time of client, proxy and server, and a real timer ends a job late. The lock is held most of the time, so both make its queue much longer.
+The last columns simulate the load again with the timed durations. \`compare\` uses the simulated clock to compare two versions, not to predict your wait.
 `;
   process.stdout.write(text);
   process.exitCode = rows.every(({ isRight }) => isRight) ? 0 : 1;

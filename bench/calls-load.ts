@@ -1,7 +1,7 @@
 /**
- * `npm run bench:calls-load`: measures the load test of calls itself, and writes results/published/calls-load.md. It
- * compares the split of the time with the app's own clock, the CPU time with and without the watching, and the memory of
- * a short and a long run. Needs Linux, because it reads the memory of a process from /proc.
+ * `npm run bench:calls-load`: measures the accuracy and overhead of application load tests, and writes
+ * results/published/calls-load.md. It compares the time breakdown with the app's own timers, the CPU time with and
+ * without instrumentation, and the memory of a short and a long run. Needs Linux, because it reads /proc.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -25,7 +25,7 @@ const root = join(import.meta.dirname, '..', '..');
 const calls = { redis: ['REDIS_URL'], postgres: ['DATABASE_URL'] };
 const [clients, callsOfClient, turns] = [20, 400, 5];
 
-/** Prints the CPU time for each call in microseconds. Each measurement needs a new process, because watching cannot be undone. */
+/** Prints the CPU time for each call in microseconds. Each measurement needs a new process, because instrumentation cannot be undone. */
 async function measureCpu(
   file: string,
   isWatched: boolean,
@@ -116,24 +116,34 @@ const own = readFileSync(times, 'utf8')
   .split('\n')
   .map((line) => JSON.parse(line) as Record<string, number>);
 rmSync(folder, { recursive: true });
-const rows = Object.entries(short.result.runs[0]!.calls!.calls[0]!.partsUs).map(([part, us]) => {
+const parts = Object.entries(short.result.runs[0]!.calls!.calls[0]!.partsUs).map(([part, us]) => {
   const ownMs = own.reduce((sum, row) => sum + row[part]!, 0) / own.length;
-  return `| \`${part}\` | ${(us / 1000).toFixed(2)} | ${ownMs.toFixed(2)} |`;
+  return { part, reportedMs: (us / 1000).toFixed(2), ownMs: ownMs.toFixed(2) };
 });
 const [plain, watched, ratio] = await cpuUs();
+const rows = parts.map(({ part, reportedMs, ownMs }) => `| \`${part}\` | ${reportedMs} | ${ownMs} |`);
+const largestErrorMs = Math.max(...parts.map(({ reportedMs, ownMs }) => Math.abs(Number(reportedMs) - Number(ownMs))));
 publish(
   'calls-load',
-  `# How exact and how costly a load test of calls is
+  `# Accuracy and overhead of application load tests
 
-\`test-data/calls/timed.mjs\` measures its own times. These are the averages of ${own.length} calls, in ms:
+When lockbench [load-tests an application](../../docs/load-test.md), it instruments the app's clients to show where each call spends its time. This page measures how accurate that breakdown is, and what the instrumentation costs.
 
-| part | report | the app's own clock |
+- **Accuracy:** each part of the breakdown is within ${largestErrorMs.toFixed(2)} ms of what the app measured itself.
+- **CPU time:** a call takes ${plain.toFixed(0)} µs without instrumentation, and ${watched.toFixed(0)} µs with it. The median overhead in ${turns} pairs of runs is ${(100 * (ratio - 1)).toFixed(0)} %.
+- **Memory:** lockbench and its workers peak at ${short.mb.toFixed(0)} MB in a run of 10 s, and at ${long.mb.toFixed(0)} MB in a run of 100 s.
+
+| part | reported by lockbench | measured by the app |
 | --- | --: | --: |
 ${rows.join('\n')}
 
-The peak memory of lockbench with its workers is ${short.mb.toFixed(0)} MB in a run of 10 s, and ${long.mb.toFixed(0)} MB in one of 100 s.
+## How to read the table
 
-The call of \`docs/payments.calls.mjs\` sends three requests, and does no work of its own. It takes ${plain.toFixed(0)} µs of CPU time alone, and ${watched.toFixed(0)} µs while it is watched:
-${(100 * (ratio - 1)).toFixed(0)} % more (the median of ${turns} turns).
+Each value is the mean of ${own.length} calls, in ms. \`lockWait\` is the time to acquire the lock, and \`poolWait\` the wait for a pooled database connection. \`holding\` is the time for which the call holds the lock, \`database\` the time of its queries outside the lock, and \`rest\` everything else.
+
+## Method and limits
+
+- The table and the memory come from \`test-data/calls/timed.mjs\`, an app that times each of its own steps. It gets 100 calls per second on 5 keys, at random intervals.
+- The CPU time comes from \`docs/payments.calls.mjs\`. Its call sends three requests and does no work of its own, so an app that does real work has a lower overhead in percent.
 `,
 );

@@ -1,8 +1,8 @@
 /**
  * `npm run bench:calls`: tests the apps of `test-data/calls/`, and writes results/published/calls.md. Exits with 1 if a
- * verdict is wrong. Each correct app is tested again with ten times the orders, unless `--quick` is given.
+ * verdict is wrong. Each correct app is tested again with ten times as many interleavings, unless `--quick` is given.
  *
- * Further arguments name files with calls outside this repository, as `broken=LABEL=PATH` or `correct=LABEL=PATH`. A fourth
+ * Further arguments name application tests outside this repository, as `broken=LABEL=PATH` or `correct=LABEL=PATH`. A fourth
  * part is a value for `--accept`.
  * Needs Linux, because it reads the memory of processes from /proc.
  */
@@ -55,14 +55,14 @@ async function simulated(
 }
 
 const verdictOf = ({ findings, isDecided }: Simulation): string =>
-  findings.find(({ isMistake }) => isMistake)?.name ?? (isDecided ? 'none' : 'not decided');
+  findings.find(({ isMistake }) => isMistake)?.name ?? (isDecided ? 'none' : 'inconclusive');
 
 await installPackages();
 const stored = JSON.parse(readFileSync(join(folder, 'stories.json'), 'utf8')) as Record<
   string,
   readonly string[] | undefined
 >;
-/** Some mistakes are only notes without their fault. */
+/** Returns the option for an app whose bug is only a warning unless a request fails. */
 const faultOf = (path: string): readonly string[] =>
   stored[basename(path, '.mjs')]?.[1]!.includes('error@') ? ['--fault', 'error'] : [];
 const own = ['broken', 'correct'].flatMap((kind) =>
@@ -101,22 +101,30 @@ for (const [kind, label, path, accept] of [
   rows.push(`| ${cells.join(' | ')} |`);
   console.log(rows.at(-1));
 }
+const wrong = rows.filter((row) => row.includes('(wrong)')).map((row) => `- ${row}`);
 publish(
   'calls',
-  `# Apps and the verdicts about their calls
+  `# How many race conditions application tests find
 
-${right} of ${rows.length} apps get the right verdict from \`simulate\`. Only those that need a failed request get an option for it.
+\`simulate\` ran the [application tests](../../docs/calls.md) of apps that are known to be correct or buggy. It gave the expected verdict for ${right} of ${rows.length} apps.
+lockbench's checks were developed with these apps, so the held-out results below are a better guide to what it will find in yours.
+${wrong.length === 0 ? '' : `\n${wrong.join('\n')}\n`}
+## Held-out results
 
-The first line of each file in \`test-data/calls/\` says what is right or wrong with it. These files and their labels were written by a model, and the rules were
-made with them in view, so expect misses with other apps.
+| apps | what was counted | result |
+| --- | --- | --: |
+| 71 apps that a model wrote and labelled without seeing the checks | bugs missed | 6 of 34 |
+| the same 71 apps | correct apps reported as buggy | 0 of 37 |
+| apps rebuilt from public bug reports that had not been used in development | bugs found | 2 of 6 |
 
-The ${own.length} test apps use ioredis, node-redis, pg, postgres.js, Drizzle, Knex, Kysely, Sequelize, BullMQ, node-cron, cron, redlock and redis-semaphore.
+Each count is from the first run of its apps, before any check could be adapted to them. So the table does not describe the commit below. It cannot be reproduced, because these apps are not in the repository.
 
-A fairer figure comes from 71 further apps that a model wrote and labelled without a look at the rules. At the first try, the search missed 6 of 34 mistakes, and blamed
-none of 37 correct apps. That trial cannot be repeated: the apps are not in this repository, and the rules have changed since.
-Of apps that were rebuilt from unseen public reports, the search first found 2 of 6. These apps are not in this repository either.
+## Method and limits
 
-${rows.flatMap((row) => (row.includes('(wrong)') ? `- ${row}` : [])).join('\n')}
+- The ${own.length} test apps are in \`test-data/calls/\`. The first line of each file says what is right or wrong with it. A model wrote the apps and their labels.
+- They use ioredis, node-redis, pg, postgres.js, Drizzle, Knex, Kysely, Sequelize, BullMQ, node-cron, cron, redlock and redis-semaphore.
+- Each app runs with the default options. An app whose bug needs a failed request also gets \`--fault error\`.
+- A verdict is as expected if \`simulate\` finds a bug in a buggy app, or finds none in a correct app and is not inconclusive.
 `,
   `bench:calls${isQuick ? ' -- --quick' : ''}`,
 );

@@ -222,8 +222,8 @@ async function main(): Promise<void> {
       await writeRun(folder, grants);
       const { seconds, cpuSeconds, peakMb } = await judge(folder);
       const words = [
-        `${grants.toLocaleString('en')} grants: ${seconds.toFixed(2)} s, ${cpuSeconds.toFixed(2)} s of CPU time`,
-        `${Math.round(grants / seconds).toLocaleString('en')} grants/s`,
+        `${grants.toLocaleString('en')} acquires: ${seconds.toFixed(2)} s, ${cpuSeconds.toFixed(2)} s of CPU time`,
+        `${Math.round(grants / seconds).toLocaleString('en')} acquires/s`,
         `at most ${peakMb.toFixed(0)} MB`,
         breakdownCost(folder),
         `load average ${loadavg()[0].toFixed(1)}`,

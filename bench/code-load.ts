@@ -1,6 +1,6 @@
 /**
- * `npm run bench:code`: puts the files of `lockbench init --like` under load, and freezes their server once. Writes
- * results/published/code.md, which describes the method. Exits with 1 if a result is wrong or not decided.
+ * `npm run bench:code`: puts the locks that `lockbench init --like` generates under load, and freezes their server once. Writes
+ * results/published/code.md, which describes the method. Exits with 1 if a check fails or is inconclusive.
  * With arguments, such as `single-ioredis unique-key --duration 20s --seed 2`, it only prints the table.
  */
 import { execFileSync } from 'node:child_process';
@@ -201,7 +201,7 @@ async function measure(variant: string, durationMs: number, seed: number, rateHz
   }
 }
 
-/** Returns the row of the table, and a sentence for each wrong result. */
+/** Returns the row of the table, and a sentence for each failed check. */
 function judge(run: Awaited<ReturnType<typeof measure>>) {
   const { variant, jobs, stated, most, peak, outcomes, written, usage, frozenMs, thawedMs, lastMs } = run;
   const holders = outcomes.filter(({ held }) => held && held[1] > held[0]).sort((a, b) => a.held![0] - b.held![0]);
@@ -241,17 +241,18 @@ function judge(run: Awaited<ReturnType<typeof measure>>) {
       .join(', '),
   ];
   const wrong = [
-    overlaps > 0 && `${overlaps} calls got a lock that another call held`,
+    overlaps > 0 && `${overlaps} calls acquired a lock that another call held`,
     twice > 0 && `${twice} jobs were done twice`,
-    untrue.length > 0 && `${untrue.length} answers were untrue. The first: ${untrue[0].error ?? 'the call resolved'}`,
-    Number.isNaN(stated) && 'the head of the file states no number of connections, such as "12 connections"',
+    untrue.length > 0 &&
+      `${untrue.length} results were incorrect. The first: ${untrue[0].error ?? 'the call resolved'}`,
+    Number.isNaN(stated) && 'the header of the file states no number of connections, such as "12 connections"',
     most > stated * processes && `a server had ${most} connections, above ${processes} × ${stated}`,
     blamed.length > 0 && `${blamed.length} calls failed outside the freeze. The first: ${blamed[0].error}`,
     !(recoveredMs < lastMs) && 'it had not recovered from the freeze when the load ended',
   ].flatMap((text) => (text === false ? [] : `- ${variant}: ${text}`));
   const overloaded = outside.length - blamed.length;
   const open =
-    overloaded > 0 ? [`- ${variant}: ${overloaded} calls failed outside the freeze, while the cores were full`] : [];
+    overloaded > 0 ? [`- ${variant}: ${overloaded} calls failed outside the freeze while the CPU was saturated`] : [];
   return {
     row: `| ${variant} | ${cells.join(' | ')} |`,
     wrong,
@@ -279,40 +280,47 @@ async function main(): Promise<void> {
   }
   const wrong = results.flatMap((one) => one.wrong);
   const open = results.flatMap((one) => one.open);
+  const passed =
+    'No check failed. No run had two holders, a job that was done twice or an incorrect result, and every variant recovered from the freeze.';
   const answers = [
-    ...(wrong.length > 0 ? [`**These results are wrong:**\n\n${wrong.join('\n')}`] : []),
-    ...(open.length > 0 ? [`**Not decided:**\n\n${open.join('\n')}`] : []),
+    wrong.length > 0 ? `**These checks failed:**\n\n${wrong.join('\n')}` : passed,
+    ...(open.length > 0 ? [`**Inconclusive**, and therefore repeated at half the rate:\n\n${open.join('\n')}`] : []),
   ];
-  const page = `# The code of \`init --like\` under load
+  const page = `# Generated locks under load
 
-${answers.length === 0 ? 'No result is wrong.' : answers.join('\n\n')}
+[The locks that \`lockbench init --like\` generates](../../docs/code.md) ran ${usualRateHz} jobs per second for ${durationMs / 1000} s, with some duplicate jobs. During each run, their server was frozen for ${freezeMs / 1000} s, which is longer than the TTL.
 
-| variant | jobs done | two holders | done twice | untrue answers | most connections | failed in freeze and recovery | failed outside | recovery | p50 | p99 | latest start | busy cores |
+${answers.join('\n\n')}
+
+| variant | jobs done | two holders | done twice | incorrect results | peak connections | failed in freeze and recovery | failed outside | recovery | p50 | p99 | max start delay | CPU load |
 | --- |${' --: |'.repeat(12)}
 ${results.map(({ row }) => row).join('\n')}
 
-## Method
+## How to read the table
 
-The seed is ${seed}, and the servers are ${[...new Set(results.map(({ version }) => version))].join(' and ')}. Clients and servers shared the cores, and the servers did not wait for the disk.
+- **jobs done** and **done twice** are counted after the run, from the files or rows that the jobs wrote.
+- **two holders** counts calls that acquired a lock while another call held it. A call holds the lock until its job ends or its abort signal fires.
+- **incorrect results** counts calls whose result contradicts the files or rows, such as a call that failed although it had committed. An error that reports an **unknown** outcome is correct in both cases.
+- **peak connections** is the highest count on one server, and then its limit: ${processes} processes times the number that the header of the generated file states. The count is sampled every ${sampleMs} ms unless the server is frozen. The first ${graceMs} ms after the freeze are shown separately and have no limit, because the server still counts connections that clients closed during the freeze.
+- **failed in freeze and recovery** counts calls that failed between the start of the freeze and ${recoveryLimitMs / 1000} s after its end. These failures are allowed.
+- **failed outside** counts all other failed calls, which are not allowed. Such a failure is inconclusive if the CPU was more than ${formatPercent(fullMachine, 2)} busy in the ${waitMs / 1000} s before it. The variant then gets a second row at half the rate.
+- **recovery** is the time from the end of the freeze until the allowed failures have stopped, and no more calls are pending than in the ${(100 * sampleMs) / 1000} s before the freeze.
+- **p50** and **p99** are the time from a call's scheduled start to its end. They include the job, the freeze and the failed calls.
+- **max start delay** is the longest time by which a call started late. A high value means that the machine was too busy.
+- **CPU load** is the load of the whole machine before the freeze, and in the ${freezeMs / 1000} s after it. Near 100 %, this machine limits the recovery.
 
-${processes} processes use the file as \`lockbench init\` writes it. Together they start ${usualRateHz} jobs per second on ${keys} random keys for ${durationMs / 1000} s, with a TTL of ${ttlMs / 1000} s. A job takes ${shortMs} ms, but ${longShare * 100} % take ${longMs} ms. Failed calls are not repeated. After a quarter of the time, all processes of the server are frozen for ${freezeMs / 1000} s. For Redlock, this is one of three servers.
+## Method and limits
 
-Both processes call ${duplicateShare * 100} % of the jobs at the same moment. Another ${throwingShare * 100} % have such a duplicate that throws at the end of its work, which is no failure. With Redis, a job looks for its file, works, and writes the file. With PostgreSQL, it inserts a row and works inside \`fenced()\` or \`once()\`. The key of \`once()\` is the number of the job.
-
-- **Jobs done** and **done twice** are counted in the files or rows, after the run.
-- **Two holders**: calls that got a lock while another call held it. A call holds it until its job ends or its signal is aborted.
-- **Untrue answers**: calls whose answer differs from the files or rows, such as a failed call that has committed. An error that says that the outcome is **unknown** allows both.
-- **Most connections**: the highest count on one server, read every ${sampleMs} ms unless it is frozen. The limit is ${processes} times the number in the head of the file. The first ${graceMs} ms after the freeze are shown apart and have no limit, because the server still counts connections that clients closed while it was frozen.
-- A call has **failed in freeze and recovery** if it failed between the start of the freeze and ${recoveryLimitMs / 1000} s after its end. Any other failure is a wrong result. It is not decided if the cores were more than ${formatPercent(fullMachine, 2)} busy in the ${waitMs / 1000} s before it. A second row then has half the rate.
-- **Recovery**: the time from the end of the freeze until these failures have ended, and no more calls are open than in the ${(100 * sampleMs) / 1000} s before the freeze.
-- **p50** and **p99**: the time from the intended start of a call to its end, with the work, the freeze and the failed calls.
-- **Latest start**: the longest delay of a call behind its intended start. A high value shows that the machine was too busy.
-- **Busy cores**: the load of the whole machine before the freeze, and in the ${freezeMs / 1000} s after it. With full cores, the recovery is limited by this machine.
+- ${processes} processes share the load, and use the generated file unchanged. Each job picks one of ${keys} keys at random, and the TTL is ${ttlMs / 1000} s. A job takes ${shortMs} ms, except for ${longShare * 100} % that take ${longMs} ms. Failed calls are not retried.
+- After a quarter of the run, all processes of the server are frozen. For Redlock, this is one of three servers.
+- ${duplicateShare * 100} % of the jobs are submitted by both processes at the same moment. Another ${throwingShare * 100} % have a duplicate that throws at the end of its work, on purpose, which does not count as a failure.
+- With Redis, a job checks whether its file exists, works, and writes the file. With PostgreSQL, it inserts a row and works inside \`fenced()\` or \`once()\`. The key of \`once()\` is the job's number.
+- The seed is ${seed}, and the servers are ${[...new Set(results.map(({ version }) => version))].join(' and ')}. Clients and servers shared the cores, and the servers did not sync to disk.
 `;
   const isWhole = process.argv.length === 2;
   if (isWhole) publish('code', page);
-  process.stdout.write(isWhole ? page : page.slice(0, page.indexOf('\n## Method')));
-  process.exitCode = answers.length === 0 ? 0 : 1;
+  process.stdout.write(isWhole ? page : page.slice(0, page.indexOf('\n## How to read')));
+  process.exitCode = wrong.length + open.length === 0 ? 0 : 1;
 }
 
 if (process.send === undefined) await main();

@@ -16,7 +16,7 @@ const shown = 'round=1&lock=redlock&worker=before-charge&server=none&bank=all';
 const { stories, versions } = await recordDebate();
 const page = debatePage(stories, versions);
 writeFileSync(file, page);
-console.log(`docs/debate.html: ${Object.keys(stories).length} stories, ${Math.ceil(page.length / 1024)} KB`);
+console.log(`docs/debate.html: ${Object.keys(stories).length} test cases, ${Math.ceil(page.length / 1024)} KB`);
 
 const executable = findChromium();
 if (executable === null) console.log('docs/debate.png stays as it was, because no Chromium was found');

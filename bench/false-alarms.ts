@@ -164,9 +164,9 @@ function report(trials: readonly Trial[]): string {
 The lock \`single\` was compared with itself (A/A), and with a copy that is slower by a share of a lock cycle (A/B). In an A/A
 comparison, every regression is a false alarm. In an A/B comparison, a regression is the right verdict. The 95 % interval of each share
 is in brackets (Wilson, or 3/n as the upper bound if there was none). Invalid comparisons have no verdict and are left out of the shares.
-The machine was not calibrated, so changes from 5 % on counted.
+The machine was not calibrated, so changes of 5 % or more counted.
 
-| study | budget | comparisons | invalid | regression | improvement | equivalent | inconclusive | change of p50, median | time waiting for a core, median |
+| experiment | budget | comparisons | invalid | regression | improvement | equivalent | inconclusive | change of p50, median | time waiting for a core, median |
 |${' --- |'.repeat(10)}
 ${cells.map(row).join('\n')}
 `;

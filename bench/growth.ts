@@ -1,5 +1,5 @@
-/** `npm run bench:growth`: counts how the costs of our Redis locks and of the libraries grow. Writes results/published/growth.md. */
-import { growthNames, type Growth } from '../src/contract/growth.js';
+/** `npm run bench:growth`: counts how the costs of the Redis locks and libraries scale. Writes results/published/growth.md. */
+import { growthNames, type Growth, type GrowthName } from '../src/contract/growth.js';
 import { withRunner } from '../src/judge/virtual-time/simulate.js';
 import { catalogueFor } from '../src/plan/catalogue.js';
 import type { RawOptions } from '../src/plan/options.js';
@@ -36,6 +36,26 @@ const locks: Record<string, RawOptions> = {
   ...named(libraries),
 };
 
+const meanings: Readonly<Record<GrowthName, string>> = {
+  'growth.keys.commands': 'commands per acquire and release, with 100,000 other keys on the server',
+  'growth.keys.serverTime': "the server's time per acquire and release, with 100,000 other keys",
+  'growth.names.keys': 'keys and entries that remain after 2,000 lock names were used',
+  'growth.names.counters': 'counters, such as those for fencing tokens, that remain after 2,000 lock names were used',
+  'growth.names.scripts': 'scripts that the server has cached after 2,000 lock names were used',
+  'growth.names.heap': "the client's heap after 2,000 lock names were used",
+  'growth.waiters.commands': 'commands per acquire and release, with 50 waiters in separate processes',
+  'growth.waiters.idle': 'handoff time, with 50 waiters in separate processes',
+  'growth.localWaiters.commands': 'commands per acquire and release, with 50 waiters in one process',
+  'growth.localWaiters.idle': 'handoff time, with 50 waiters in one process',
+  'growth.lateWaiter.idle': 'handoff time if one reply to a waiter is 30 ms late',
+  'growth.slowServer.acquire': 'time of an uncontended acquire if one of several servers is 500 ms away',
+  'growth.slowServer.release': 'time of a release if one of several servers is 500 ms away',
+  'growth.quitters.wait': 'wait of the next client after 10 waiters have given up',
+  'growth.longJob.commands': "the holder's commands per second during a job of 30 s",
+  'growth.released.commands': 'commands per second that continue after 50 locks were released',
+  'growth.abandoned.commands': 'commands per second that continue after 10 waiters have given up',
+};
+
 async function growthOf(raw: RawOptions): Promise<Growth> {
   const [strategy] = resolvePlan(raw, await catalogueFor(raw), 0).strategies;
   let growth!: Growth;
@@ -55,14 +75,14 @@ for (const [label, raw] of Object.entries(locks)) {
   const cells = growthNames.map((name) => {
     const figure = figures.find((one) => one.name === name);
     if (figure === undefined) return name in missing ? '?' : '';
-    // This is the only figure in real time, and depends on the machine.
+    // This value is timed, so it depends on the machine.
     if (name === 'growth.keys.serverTime') return figure.grows ? '**grows**' : 'no growth';
     return figure.grows ? `**${largeText(figure)}**` : largeText(figure);
   });
   rows.set(`\`${label}\``, cells);
   const texts = [
     ...figures.filter(({ grows }) => grows).map((figure) => growthText(figure)),
-    ...[...new Set(Object.values(missing))].map((why) => `some figures cannot be counted, because ${why}`),
+    ...[...new Set(Object.values(missing))].map((why) => `some costs cannot be counted, because ${why}`),
   ];
   console.log([line([label, ...cells]), ...texts].join('\n  '));
 }
@@ -75,10 +95,33 @@ const table = [
   shortLine('---', Array<string>(titles.length).fill('--:')),
   ...[...rows].map(([label, cells]) => shortLine(label, cells)),
 ];
-const page = [
-  '# How costs grow',
-  'Each figure is counted in virtual time, at the large value of [its condition](../../docs/compare-rules.md#scaling). **Bold** marks a growth. An empty cell cannot happen to the lock, and `?` could not be counted. All locks have their default options.',
-  table.join('\n'),
-  `No lock grows in ${titles.filter((_, at) => isFlat[at]).join(', ')}. The command below prints those figures too.`,
-];
-if (chosen.length === 0) publish('growth', page.join('\n\n'));
+const described = (at: number): string => `- \`${titles[at]}\`: ${meanings[growthNames[at]]}.`;
+
+function resultOf(at: number): string {
+  const counted = [...rows.values()].map((cells) => cells[at]).filter((cell) => cell !== '' && cell !== '?');
+  const growing = counted.filter((cell) => cell.startsWith('**'));
+  return `${described(at)} Grows for **${growing.length} of ${counted.length}** locks.`;
+}
+
+const page = `# How lock costs scale
+
+A lock that is cheap in a small test can be expensive with many waiters, many keys or one slow server. lockbench counted ${titles.length} costs of ${rows.size} Redis locks, each at a small and at a large scale. These costs grow for some locks:
+
+${titles.flatMap((_, at) => (isFlat[at] ? [] : resultOf(at))).join('\n')}
+
+${table.join('\n')}
+
+## How to read the table
+
+Each cell is the cost at the large scale. **Bold** means that it exceeds the cost at the small scale by more than [the tolerance of that metric](../../docs/compare-rules.md#scaling). A cell is empty if the condition does not apply to the lock, and \`?\` if the cost could not be counted. The \`init --like\` rows are [the generated locks](../../docs/code.md).
+
+## Costs that grow for no lock
+
+The table omits these. The command below prints their values too.
+
+${titles.flatMap((_, at) => (isFlat[at] ? described(at) : [])).join('\n')}
+
+## Method and limits
+
+All locks have their default options. The costs are counted on a simulated clock, so they do not depend on the speed of the machine. The exceptions are \`keys.serverTime\` and \`names.heap\`, which are measured.`;
+if (chosen.length === 0) publish('growth', page);

@@ -123,7 +123,7 @@ async function frames(coordinating: NodeEndpoint): Promise<string> {
 
 async function records(coordinating: NodeEndpoint): Promise<string> {
   const { resultMs } = await simulated(coordinating, 10, 1e6, '60s');
-  return `the result of 10 workers with 1 million locks each takes ${(resultMs / 1000).toFixed(1)} s after the measurement`;
+  return `the result of 10 workers with 1 million acquires each takes ${(resultMs / 1000).toFixed(1)} s after the measurement`;
 }
 
 const measurements = { clocks, witness, frames, records } as const;

@@ -98,7 +98,7 @@ async function rowOf({ name, path, options, expected }: LockFile, turn: number):
   ] as const;
   for (const [command, server] of isQuick ? [] : more) {
     const said = mistakesIn(await lockbench(server, ...others[command]));
-    if (said !== mistakes) different.push(`${command}: ${said || 'no mistake'}`);
+    if (said !== mistakes) different.push(`${command}: ${said || 'no bug'}`);
   }
   const isExpected =
     found.length === Number(expected !== null && isMistakeName(expected)) &&
@@ -140,24 +140,24 @@ try {
 const right = [...rows.values()].filter(({ isRight }) => isRight).length;
 const usual = [...rows.values()][0]?.version;
 const on = (server: typeof redis): string => (server === undefined ? `${usual}` : `${server.name} ${server.version}`);
-const agreement = ` on ${on(undefined)}, the same mistakes from \`--strategy\` on ${on(redis)}, and the same from a third command on
-${on(valkey)}. That one is \`conform\`, \`ci\` or \`scorecard\`.`;
+const agreement = `\`simulate\` ran on ${on(undefined)}. A lock counts only if two more commands report the same bugs: a benchmark on ${on(redis)}, and one of \`conform\`, \`ci\` and \`scorecard\` on ${on(valkey)}.`;
 const [broken, correct] = [lockFiles('broken'), lockFiles('correct')];
 const blamed = (some: readonly LockFile[]): number =>
   some.filter(({ name }) => Number(rows.get(name)?.row.split(' | ')[2]) > 0).length;
 const wrong = [...rows.values()].filter(({ isRight }) => !isRight);
-const text = `# Test locks and their verdicts
+const text = `# How many lock bugs \`simulate\` finds
 
-The search finds a mistake in ${blamed(broken)} of ${broken.length} broken locks, and blames ${blamed(correct) || 'none'} of ${correct.length} correct ones. For the other broken locks, we expect only a note, or
-their mistake needs a failover, a cluster or \`--fault\`.
+[\`simulate\`](../../docs/simulate.md) ran on ${locks.length} test locks that are known to be correct or broken. It found a bug in ${blamed(broken)} of ${broken.length} broken locks, and in ${blamed(correct) || 'none'} of the ${correct.length} correct ones.
 
-${right} of ${locks.length} locks get the expected verdict from \`simulate\`${isQuick ? '. Each lock ran on one of three servers, and the other commands were not run.' : agreement}
-Each lock gets the default search, and its only options are \`--env\` and \`--nodes\`.
+The other broken locks are expected to get only a warning, or their bug needs a failover, a Redis Cluster or \`--fault\`, which this run does not use. Including those, ${right} of ${locks.length} locks get the expected verdict.
+${wrong.map(({ row }) => `\n- Wrong verdict: ${row}\n`).join('')}
+## Method and limits
 
-The first line of each file in \`test-data/locks/\` says what is right or wrong with it, and names the public report if there is one. The files and their labels
-were written by a model. The rules of the judge were fitted to these locks, so expect misses and wrong explanations with other locks.
-[docs/findings.md](../../docs/findings.md) explains the names. A verdict is right only if one bug gives one finding.
-${wrong.map(({ row }) => `\n- Wrong: ${row}`).join('')}
+- **Expect missed bugs and wrong explanations with other locks.** lockbench's checks were developed with these locks, so this is a regression test and not an estimate for your lock.
+- The locks are in \`test-data/locks/\`. The first line of each file says what is right or wrong with it, and names the public bug report if there is one. A model wrote the locks and their labels.
+- A lock with a bug must get exactly one bug finding, with [the expected name](../../docs/findings.md). A correct lock must get none.
+- Each lock gets the default simulation. The only options are \`--env\` and \`--nodes\`.
+- ${isQuick ? 'Each lock ran on one of three server versions. This quick run does not check that the other commands report the same bugs.' : agreement}
 `;
 if (parts.length === 0) publish('mistakes', text, `bench:mistakes${isQuick ? ' -- --quick' : ''}`);
 else process.stdout.write(text);

@@ -90,17 +90,17 @@ await Promise.all(
 
 const rowOf = ({ name }: Lock): Row => rows.get(name)!;
 const found = (lock: Lock): string =>
-  rowOf(lock).mistakes.join(', ') || (rowOf(lock).isDecided ? 'none' : 'not decided');
+  rowOf(lock).mistakes.join(', ') || (rowOf(lock).isDecided ? 'none' : 'inconclusive');
 const table = (some: readonly Lock[], title: string): string =>
   [
-    `| lock | ${title} | found in real time | stories |`,
+    `| lock | ${title} | found on the wall clock | test cases |`,
     '| --- | --- | --- | --: |',
     ...some.map((one) => `| ${one.name} | ${one.expected ?? 'none'} | ${found(one)} | ${rowOf(one).stories} |`),
   ].join('\n');
 const ruleOf = (name: LockFindingName | null): string | null =>
   name !== null && isMistakeName(name) ? mistakeRules[name] : null;
 const wrong = locks.filter((lock) => !isRight(lock, rowOf(lock)));
-if (parts.length > 0) process.stdout.write(`${table(locks, 'mistake')}\n`);
+if (parts.length > 0) process.stdout.write(`${table(locks, 'expected bug')}\n`);
 else {
   const [correct, broken] = [true, false].map((is) => forced.filter(({ expected }) => (expected === null) === is)) as [
     Lock[],
@@ -110,23 +110,23 @@ else {
   const sameRule = caught.filter((lock) => rowOf(lock).mistakes.some((name) => ruleOf(name) === ruleOf(lock.expected)));
   const missed = broken.filter((lock) => !caught.includes(lock));
   const undecided = correct.filter((lock) => !rowOf(lock).isDecided);
-  const text = `# What the search finds in real time
+  const text = `# What \`simulate\` finds on the wall clock
 
-${atOnce} searches ran at once, so the machine was busy. The locks are in
+${atOnce} simulations ran concurrently, so the machine was busy. The locks are in
 \`test-data/locks/\` of the repository. The files and their labels were written by a model.
 
 ## PostgreSQL and other languages
 
 ${own.filter((lock) => !wrong.includes(lock)).length} of ${own.length} locks get the right verdict.
 
-${table(own, 'mistake')}
+${table(own, 'expected bug')}
 
-## Locks on one Redis, forced into real time
+## Locks on one Redis, forced onto the wall clock
 
-${correct.filter((lock) => wrong.includes(lock)).length} of ${correct.length} correct locks were blamed, and ${undecided.length} had no result. Of ${broken.length} broken locks, ${caught.length} were found, ${sameRule.length} of them by the
-same rule as in virtual time. **Only virtual time found the first ${missed.length} of this table.**
+${correct.filter((lock) => wrong.includes(lock)).length} of ${correct.length} correct locks were reported as buggy, and ${undecided.length} were inconclusive. A bug was found in ${caught.length} of ${broken.length} broken locks, in ${sameRule.length} of them by the
+same check as on the simulated clock. **The first ${missed.length} bugs in this table were found only on the simulated clock.**
 
-${table([...missed, ...caught], 'found in virtual time')}
+${table([...missed, ...caught], 'found on the simulated clock')}
 `;
   process.stdout.write(text);
   if (wrong.length === 0) rmSync(keptRows);

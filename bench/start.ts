@@ -44,7 +44,7 @@ function firstOperationMs(): number {
       (name) => name.endsWith('.chunk') && !name.includes('control'),
     );
     const { grants } = openGrants(files.map((name) => ({ name, from: join(out, name) })));
-    if (grants.count === 0) throw new Error('the run has no grants');
+    if (grants.count === 0) throw new Error('the run acquired no lock');
     let firstMs = Infinity;
     for (const { count, enterNs, acquireUs } of grants.blocks())
       for (let row = 0; row < count; row += 1) firstMs = Math.min(firstMs, enterNs[row] / 1e6 - acquireUs[row] / 1000);

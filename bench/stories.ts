@@ -53,6 +53,6 @@ for (const lock of positionals.length > 0 ? positionals : ['single', 'redlock', 
   const [first, again] = [await play(lock), await play(lock)];
   const different = first.filter((story, at) => !isDeepStrictEqual(story, again[at])).length;
   process.stdout.write(
-    `${lock}: ${times[0]![0]!.stories} stories in ${median(times.map(([own]) => own!.seconds)).toFixed(1)} s${ratio}. Played twice: ${different} of ${repeated} stories differ\n`,
+    `${lock}: ${times[0]![0]!.stories} test cases in ${median(times.map(([own]) => own!.seconds)).toFixed(1)} s${ratio}. On replay, ${different} of ${repeated} test cases differ\n`,
   );
 }

@@ -55,7 +55,7 @@ function locksOn(topology: Topology): Lock[] {
   return locks;
 }
 
-/** Also writes the lock files to `results/code/`. */
+/** Also writes the adapters to `results/code/`. */
 export function allCells(): Cell[] {
   return topologies.flatMap((topology) =>
     locksOn(topology).flatMap((lock) => failoverKinds.map((how) => ({ ...lock, topology, how }))),

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:failover`: tests which client works again after which failover. Writes results/published/failover.md.
- * After an interruption, it goes on with the missing runs of the same commit.
+ * `npm run bench:failover`: tests which clients recover from which Redis failover. Writes results/published/failover.md.
+ * After an interruption, it resumes with the missing runs of the same commit.
  */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,8 @@ import type { Outcome } from './run-cell.js';
 /** The runs mostly wait, and the page has no times. */
 const runsAtOnce = 6;
 const load = { workers: '2', contenders: '1', keys: '1', hold: '20ms', think: '40ms', ttl: '2s', warmup: '500ms' };
-const titles = { replicated: 'One hosted address', sentinel: 'Sentinel', 'redis-cluster': 'Cluster' };
+const titles = { replicated: 'Managed endpoint', sentinel: 'Sentinel', 'redis-cluster': 'Cluster' };
+const recoveryLabels = { recovered: 'recovered', 'no recovery': '**no recovery**', 'not decided': 'inconclusive' };
 
 async function run({ label, group, options, topology, how }: Cell): Promise<Outcome> {
   const folder = join(unfinished('failover'), `${topology} ${label} ${how}`.replace(/\W+/g, '-'));
@@ -46,8 +47,8 @@ const outcomes = new Map<Cell, Outcome>();
 function cellText(cell: Cell): string {
   const outcome = outcomes.get(cell);
   if (outcome === undefined) return 'the run failed';
-  const recovery = outcome.recovery === 'no recovery' ? '**no recovery**' : outcome.recovery;
-  return outcome.isHeldTwice ? `${recovery}, **held twice**` : recovery;
+  const recovery = recoveryLabels[outcome.recovery];
+  return outcome.isHeldTwice ? `${recovery}, **two holders**` : recovery;
 }
 
 async function runAll(queue: Iterable<Cell>): Promise<void> {
@@ -83,20 +84,35 @@ const queue = cells.values();
 await Promise.all(Array.from({ length: runsAtOnce }, () => runAll(queue)));
 
 const loadText = Object.entries(load).map(([name, value]) => `--${name} ${value}`);
-const page = `# Which client survives which failover
+const stuckAtEndpoint = cells.filter(
+  (cell) =>
+    cell.group === 'defaults' && cell.topology === 'replicated' && outcomes.get(cell)?.recovery === 'no recovery',
+);
+const page = `# Which clients recover from a Redis failover
 
-With the defaults of their clients, locks did not recover from ${count('defaults', 'no recovery')} failovers.
-At a hosted address that closes old connections, they recovered from ${count('closed', 'recovered')}.
-The code of \`init --like\` recovered from ${count('code', 'recovered')}. It does not support a Cluster.
+After a failover, does a running process acquire locks again without a restart? lockbench tested Redis clients and lock libraries in three deployments: behind a managed endpoint, with Sentinel, and in a Cluster.
+
+- With their clients' default settings, locks did not recover in ${count('defaults', 'no recovery')} tests. Of these failures, ${stuckAtEndpoint.length} were at a simulated managed endpoint that leaves old connections open.
+- When the managed endpoint closed its old connections, the same locks recovered in ${count('closed', 'recovered')} tests.
+- [The generated locks](../../docs/code.md) of \`init --like\` recovered in ${count('code', 'recovered')} tests. They do not support a Cluster.
+
+## How to read the tables
+
+Each cell is one test. The columns say what happens to the old primary:
+
+- **crash**: it dies, and its connections close.
+- **silent**: it becomes unresponsive, and its connections stay open.
+- **planned**: it becomes a replica, as during maintenance.
+
+**no recovery** means that a process which was running before the failover acquired no lock for at least the TTL plus 10 s. **two holders** means that two critical sections overlapped in this test. [Any failover can cause that](../../docs/failover.md#two-holders), so a cell without it does not show that the lock is safe.
 
 ${topologies.map(section).join('\n\n')}
 
-## Method
+## Method and limits
 
-- Each cell is one run of [\`--fault failover\`](../../docs/failover.md) with \`${loadText.join(' ')}\`. ${runsAtOnce} runs share the machine, so the page gives no times.
-- The rows of ioredis ${versionOf('ioredis')} and node-redis ${versionOf('redis')} have the same \`SET NX PX\` lock. \`simple-redis-mutex\` uses node-redis, and the other libraries use ioredis.
-- **No recovery**: a process from before the failover got no lock for at least the TTL plus 10 s.
-- **Held twice**: two jobs overlapped in this run. [That can happen in any cell](../../docs/failover.md#two-holders).
-- The hosted address is [a model](../../docs/failover.md#limits). It leaves old connections open, except in the rows with \`connections=closed\`.
+- Each test is one run of [\`--fault failover\`](../../docs/failover.md) with \`${loadText.join(' ')}\`.
+- The rows of ioredis ${versionOf('ioredis')} and node-redis ${versionOf('redis')} use the same \`SET NX PX\` lock. \`simple-redis-mutex\` uses node-redis, and the other libraries use ioredis.
+- The managed endpoint is [a simulation](../../docs/failover.md#limits) of one address that moves to the new primary. It leaves old connections open, except in the rows with \`connections=closed\`. Your provider may behave differently.
+- The page gives no recovery times, because ${runsAtOnce} tests shared the machine.
 `;
 if (outcomes.size === cells.length) publish('failover', page);

@@ -9,7 +9,7 @@ afterAll(removeTempFolders);
 describe.skipIf(!runsPostgres)('a generated app', () => {
   it.each([0, 1, 2, 3])('with the number %i gets the verdict of its model', async (number) => {
     const { label, verdict, message } = await judgeApp(1, number, makeTempFolder(), { stories: 30 });
-    expect(label === 'broken' ? ['mistake'] : ['question', 'no mistake'], message).toContain(verdict);
+    expect(label === 'broken' ? ['bug'] : ['question', 'no bug'], message).toContain(verdict);
   });
 
   it.each([
@@ -17,6 +17,6 @@ describe.skipIf(!runsPostgres)('a generated app', () => {
     ['an early release after a long sleep', 2029, 23],
   ])('shows %s in a short search', async (_, seed, number) => {
     const { label, verdict, message } = await judgeApp(seed, number, makeTempFolder(), { hasTime: true, stories: 25 });
-    expect([label, verdict], message).toEqual(['broken', 'mistake']);
+    expect([label, verdict], message).toEqual(['broken', 'bug']);
   });
 });

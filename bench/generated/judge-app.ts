@@ -5,7 +5,7 @@ import { seededRandom } from '../../src/base/random.js';
 import { drawApp, labelOf } from './model.js';
 import { writeApp } from './write-app.js';
 
-export const verdicts = ['mistake', 'question', 'no mistake', 'no verdict'] as const;
+export const verdicts = ['bug', 'question', 'no bug', 'no verdict'] as const;
 
 export interface Judged {
   readonly label: ReturnType<typeof labelOf>;
@@ -13,7 +13,7 @@ export interface Judged {
   readonly message: string;
 }
 
-/** Writes the app with this number into `folder`, and returns the label of the model and the verdict of the search. */
+/** Writes the app with this number into `folder`, and returns the label of the model and the verdict of `simulate`. */
 export async function judgeApp(
   seed: number,
   number: number,
@@ -29,7 +29,7 @@ export async function judgeApp(
     return {
       label,
       message,
-      verdict: isBroken ? 'mistake' : findings.some(({ isQuestion }) => isQuestion) ? 'question' : 'no mistake',
+      verdict: isBroken ? 'bug' : findings.some(({ isQuestion }) => isQuestion) ? 'question' : 'no bug',
     };
   } catch (error) {
     return { label, verdict: 'no verdict', message: String(error) };

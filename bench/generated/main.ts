@@ -1,7 +1,7 @@
 /**
- * `npm run bench:generated -- SEED [COUNT] [--time] [--stories N]`: compares the verdicts about generated apps with the labels of their model.
- * Keeps the apps in results/generated/. Judges 200 by default, and writes results/published/generated.md from 50 on.
- * With `--time`, the apps also sleep, have leases, and queue jobs. That judges 100, and writes generated-time.md.
+ * `npm run bench:generated -- SEED [COUNT] [--time] [--stories N]`: compares the verdicts about generated apps with those of a brute-force model.
+ * Keeps the apps in results/generated/. Tests 200 by default, and writes results/published/generated.md from 50 on.
+ * With `--time`, the apps also sleep, have leases, and queue jobs. That tests 100, and writes generated-time.md.
  */
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -34,8 +34,7 @@ await Promise.all(
         ...(stories !== undefined && { stories: Number(stories) }),
       });
       const { label, verdict, message } = judged;
-      const isWrong =
-        verdict === 'no verdict' || (label !== 'neither' && (label === 'broken') !== (verdict === 'mistake'));
+      const isWrong = verdict === 'no verdict' || (label !== 'neither' && (label === 'broken') !== (verdict === 'bug'));
       all.push(judged);
       writeFileSync(join(folder, `${seed}-${number}.txt`), message);
       console.error(`${seed}-${number}: ${label}, ${verdict}${isWrong ? ' (wrong)' : ''}`);
@@ -51,21 +50,32 @@ const share = (label: string, verdict: string): string => {
   const own = all.filter((one) => one.label === label);
   return `${own.filter((one) => one.verdict === verdict).length} of ${own.length}`;
 };
-const page = `# Verdicts about generated apps${hasTime ? ' with sleeps, leases and queued jobs' : ''}
+const page = `# Application tests compared with a brute-force model${hasTime ? ', with sleeps, leases and queued jobs' : ''}
 
-The search finds ${share('broken', 'mistake')} broken apps, and asks a question about ${share('correct', 'question')} correct ones.
+A generator wrote ${all.length} small apps. A brute-force model labelled each one by trying all interleavings of its calls, and \`simulate\` then ran it as an [application test](../../docs/calls.md).
 
-| label of the model | apps | mistake (exit 5) | question (exit 0) | no mistake (exit 0) | no verdict |
+\`simulate\` found a bug in ${share('broken', 'bug')} broken apps, and in ${share('correct', 'bug')} correct ones. It raised a question about ${share('correct', 'question')} correct apps.
+
+| label from the model | apps | bug (exit 5) | question (exit 0) | no bug (exit 0) | no verdict |
 | --- | --: | --: | --: | --: | --: |
 ${rows.join('\n')}
 
-${stories === undefined ? 'Each app gets the default search' : `Each search has at most ${stories} orders`}.
+## How to read the table
 
-Each app has one or two calls that lock, read, check, write and cause an effect, in a sound order or with a slip. A model plays all their orders in memory, and shares no code with the judge.
-**Broken** apps fail with two calls and two switches. **Correct** ones hold also with three calls, from any first value. The rest needs more than the search tries.
+The rows are the model's labels, and the columns are the verdicts of \`simulate\`.
 
-Each app is written out with choices that must not matter: misleading names, ten ways to store the state, three kinds of lock, six ways to refuse, an unrelated query, an audit row or counter, \`updated_at\` and UUIDs.
-The rules were made with this generator in view, and its apps change only one number, so expect more misses with real apps.
+- A **broken** app has a race condition that two concurrent calls show within two context switches.
+- A **correct** app has none, even with three concurrent calls, in any interleaving and from any initial value.
+- **neither** means that the race condition needs more calls, more context switches or another initial value. \`simulate\` is not expected to find it.
+- A **question** reports a difference between interleavings that may be harmless, and leaves the decision to you.
+- **no verdict** means that the test ended with an error.
+
+## Method and limits
+
+- Each app has one or two calls that lock, read, check, write and cause a side effect, either in a safe order or with a bug. The model runs them in memory, and shares no code with lockbench's checks.
+- The generator also varies details that must not change the verdict: misleading names, ten ways to store the state, three kinds of lock, six ways to reject a request, an unrelated query, an audit row or counter, \`updated_at\` and UUIDs.
+- ${stories === undefined ? 'Each app gets the default simulation' : `Each simulation was limited to ${stories} test cases`}.
+- **Expect more missed bugs with real apps.** The checks were developed with this generator, and its apps change only one number.
 `;
 const script = `bench:generated -- ${seed} ${all.length}${hasTime ? ' --time' : ''}${stories === undefined ? '' : ` --stories ${stories}`}`;
 if (all.length >= 50) publish(basename(folder), page, script);

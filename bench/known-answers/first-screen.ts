@@ -1,7 +1,8 @@
-/** Known answers for the figures of a default run. */
+/** Known answers for the metrics of a default run. */
 import { formatNumber } from '../../src/base/units.js';
-import { runPage } from '../../src/reports/benchmark/page.js';
 import { summaryOfRun } from '../../src/reports/benchmark/answer.js';
+import { costTables } from '../../src/reports/benchmark/further-tables.js';
+import { mainTable } from '../../src/reports/benchmark/main-table.js';
 import type { Column } from '../../src/reports/shared/page.js';
 import { atMost, factorOf, freeKeys, lockbench, medians, run, turns, warm } from './part.js';
 import type { Part, Row, Table } from './part.js';
@@ -13,14 +14,7 @@ const three = '--strategy setnx,failover,redlock';
 function threeLockRows(): readonly Row[] {
   const long = run(`--strategy redlock ${freeKeys} --warmup 5s --duration 5s`);
   const { runs } = lockbench(three);
-  return [
-    [
-      'uncontended throughput of Redlock, against a long warm run',
-      long.throughputHz!,
-      runs[2].freeKey!.throughputHz!,
-      warm,
-    ],
-  ];
+  return [['uncontended throughput of Redlock, per second', long.throughputHz!, runs[2].freeKey!.throughputHz!, warm]];
 }
 
 const oneClient = '--strategy redlock -c 1 --key-choice own --hold 0 --think 0 --duration 3s';
@@ -32,9 +26,10 @@ function freeLockRows(): readonly Row[] {
   });
 }
 
+/** Returns the columns of a default run whose first cell is an uncontended value. */
 function firstScreenColumns(): readonly Column[] {
-  const { blocks } = runPage(lockbench('--strategy single'));
-  return blocks.flatMap((block) => (block.kind === 'table' && !block.isDetail ? block.columns : []));
+  const { runs } = lockbench('--strategy single');
+  return [mainTable(runs), ...costTables(runs)].flatMap(({ columns }) => columns);
 }
 
 async function repeatTable(): Promise<Table> {
@@ -48,8 +43,8 @@ async function repeatTable(): Promise<Table> {
   const [lowHz, highHz] = [plainHz[1], plainHz[8]];
   const remark =
     'As a control, `redis-benchmark` with 8 clients ran before each of these runs. ' +
-    `Its second lowest rate was ${formatNumber(lowHz)} per second, and its second highest ${formatNumber(highHz)}. ` +
-    `So a plain program varied by a factor of ${(highHz / lowHz).toFixed(2)} on this machine.`;
+    `Its second lowest rate was ${formatNumber(lowHz)} per second, and its second highest was ${formatNumber(highHz)}. ` +
+    `So even without lockbench, throughput varied by a factor of ${(highHz / lowHz).toFixed(2)} on this machine.`;
   return { rows: repeatRows(screens), remark };
 }
 
@@ -71,35 +66,45 @@ function twinRows(): readonly Row[] {
       .join(),
   );
   return [
-    ['runs of 20 that call one faster', 3, answers.filter((text) => text.includes('times as fast')).length, atMost],
+    [
+      'runs out of 20 that report a difference',
+      3,
+      answers.filter((text) => text.includes('times as fast')).length,
+      atMost,
+    ],
   ];
 }
 
 export const firstScreenParts: Readonly<Record<string, Part>> = {
   three: {
-    title: 'Three locks',
+    title: 'A short run against a long one',
     isOwnAnswer: true,
-    method: `\`${three}\`. The long run is \`--strategy redlock ${freeKeys} --warmup 5s --duration 5s\`. Medians of ${turns.length} turns.`,
+    subject:
+      'Does a default run warm up for long enough? The measured value is from a default run of three locks, and the expected value is from a long run of Redlock alone.',
+    method: `The default run is \`${three}\`. The long run is \`--strategy redlock ${freeKeys} --warmup 5s --duration 5s\`. The values are medians of ${turns.length} runs.`,
     rows: () => medians(turns.map(threeLockRows)),
   },
   free: {
-    title: 'A free lock',
+    title: 'Uncontended acquire with one client',
     isOwnAnswer: true,
-    method: `Ten pairs. Measured is the free lock of \`npm start\`, and expected the wait p50 of \`${oneClient}\` directly after it. Times are in µs.`,
+    subject:
+      'A default run reports the median time of an uncontended acquire with one client. Does a dedicated run with one client give the same value? Each row is one pair of runs, in µs.',
+    method: `The measured value is from \`npm start\`. The expected value is the wait p50 of \`${oneClient}\`, which ran directly afterwards.`,
     rows: freeLockRows,
   },
   cpu: serverCpuPart,
   repeat: {
-    title: 'The first screen, ten times',
+    title: 'Run-to-run variation',
     isOwnAnswer: true,
-    method:
-      'Ten default runs of `single`, with their uncontended figures. Expected is the second lowest value, and measured the second highest. Times are in µs.',
+    subject:
+      'How much do identical runs differ? The table has the uncontended metrics of ten default runs of `single`, without the lowest and the highest value of each metric. Here, "expected" is the lowest of the remaining eight values, and "measured" is the highest. So the ratio is the spread between runs. Times are in µs.',
     rows: repeatTable,
   },
   twin: {
     title: 'A lock against itself',
     isOwnAnswer: true,
-    method: 'Default runs of `single` under two names.',
+    subject:
+      'Does lockbench report a difference where there is none? Each default run compares `single` with itself under another name, and the row counts the reports that call one of them faster. A few may do so by chance.',
     rows: twinRows,
   },
 };

@@ -28,7 +28,7 @@ function freezeRows(): readonly Row[] {
   const halfway = series.find(({ tMs }) => tMs > 5100)!;
   return [
     ['requests', 2000, requests!.succeeded + requests!.gaveUp + requests!.failed + requests!.open],
-    ['time without a grant, in ms', 2000, faults[0]!.longestGap!.ms],
+    ['longest time without an acquire, in ms', 2000, faults[0]!.longestGap!.ms],
     ['mean wait in ms', 200, waitUs.mean! / 1000],
     ['p90 in ms', 1000, waitUs.p90! / 1000],
     ['p99 in ms', 1900, waitUs.p99! / 1000],
@@ -73,17 +73,19 @@ function capacityRows(): readonly Row[] {
 export const loadParts: Readonly<Record<string, Part>> = {
   client: {
     title: 'One client against redis-benchmark',
-    method: `Both send one command at a time. lockbench also makes a token, and runs in Node instead of C. Medians of ${turns.length} turns.`,
+    subject:
+      'lockbench and `redis-benchmark` each send one command at a time. lockbench also generates a token and runs in Node instead of C, so it should be somewhat slower.',
+    method: `The values are medians of ${turns.length} runs.`,
     rows: plainClientRows,
   },
   queue: queuePart,
   key: {
-    title: 'The limit of a hot key',
-    method:
-      'One of 50 keys gets 90.2 % of the jobs, which take 20 ms. The formula leaves out the hand-over, so the ratio should be a little below 1.',
+    title: 'The throughput limit of a hot key',
+    subject:
+      'One of 50 keys gets 90.2 % of the jobs, and each job takes 20 ms. That key limits the total to 1 / (20 ms × 0.902) jobs per second. The formula ignores the handoff time, so the ratio should be slightly below 1.',
     rows: () => [
       [
-        'locks/s',
+        'acquires per second',
         1000 / 20 / 0.902,
         run('--strategy single-fair --keys 50 --key-choice hot --hold 20ms --think 0 --duration 30s').throughputHz!,
       ],
@@ -91,14 +93,16 @@ export const loadParts: Readonly<Record<string, Part>> = {
   },
   freeze: {
     title: 'A freeze of known length',
-    method:
-      'The server stands still from 4 s to 6 s of a run of 10 s, at 200 requests per second. Expected is that each request waits exactly until the thaw.',
+    subject:
+      'The server is frozen from 4 s to 6 s of a 10 s run, at 200 requests per second. The expected values assume that each request of those two seconds waits exactly until the server resumes. A load generator with coordinated omission would report far lower waits.',
     rows: freezeRows,
   },
   capacity: {
-    title: 'Promised capacity',
+    title: 'Reported capacity',
     isOwnAnswer: true,
-    method: `Each promise is followed by runs at 0.9 and at 1.2 times its rate. They last 20 s, or 60 s with an uneven load, where one long job can decide a shorter run. Expected is the asked rate, and measured the reached one. The first must be [sustained](../../docs/load-test.md#capacity). "Even" is one key with jobs of 10 ms, which allows 100 per second. "Uneven" is \`${realJobs}\` with 50 clients, which allows 161.`,
+    subject:
+      'The scorecard, a ramp and `--rate max` each report the highest rate that a lock can [sustain](../../docs/load-test.md#capacity). A run at 0.9 times that rate must be sustained, and a run at 1.2 times that rate must not. Here, "expected" is the requested rate, and "measured" is the rate that the run reached.',
+    method: `The "even" load is one key with jobs of 10 ms, which allows 100 jobs per second. Its runs last 20 s. The "uneven" load is \`${realJobs}\` with 50 clients, which allows 161 per second. Its runs last 60 s, because one long job can decide a shorter run.`,
     rows: capacityRows,
   },
 };

@@ -1,4 +1,4 @@
-/** A lock file must get the same figures as a full strategy, and its round trips must explain its time across a network. */
+/** An adapter must get the same metrics as a full strategy, and its round trips must explain its time across a network. */
 import type { FreeKey, RunResult } from '../../src/contract/index.js';
 import { lockbench, medians, run, turns, warm, within, type Part, type Row } from './part.js';
 
@@ -12,10 +12,10 @@ function pairRows(name: string, full: RunResult, file: RunResult): readonly Row[
     Number(file.freeKey?.[field] ?? NaN),
   ];
   return [
-    [`\`${name}\`: round trips to lock`, ...figures('acquireWaits'), within(0)],
-    [`\`${name}\`: round trips to unlock`, ...figures('releaseWaits'), within(0)],
-    [`\`${name}\`: commands for each lock`, ...figures('commandsPerGrant'), within(1)],
-    [`\`${name}\`: free locks/s`, ...figures('throughputHz'), warm],
+    [`\`${name}\`: round trips to acquire`, ...figures('acquireWaits'), within(0)],
+    [`\`${name}\`: round trips to release`, ...figures('releaseWaits'), within(0)],
+    [`\`${name}\`: commands per acquire and release`, ...figures('commandsPerGrant'), within(1)],
+    [`\`${name}\`: uncontended throughput`, ...figures('throughputHz'), warm],
   ];
 }
 
@@ -34,16 +34,17 @@ function tripsRow(name: string): Row {
 
 export const ownLockParts: Readonly<Record<string, Part>> = {
   file: {
-    title: 'A lock file against a full strategy',
+    title: 'An adapter against a full strategy',
     isOwnAnswer: true,
-    method: `\`${forms}\`. Expected is the full strategy, and measured its file. \`as-single\` uses ioredis as \`single\` does. \`like-single\` uses EVAL and the automatic pipelining of ioredis, so it has a full strategy of its own. Medians of ${turns.length} runs.`,
+    subject:
+      'Is a lock measured the same way when it is written as an adapter? The expected value is from a [full strategy](../../docs/full-strategy.md), and the measured value is from an adapter that sends the same commands.',
+    method: `The command is \`${forms}\`. \`as-single\` uses ioredis in the same way as \`single\`, and is compared with it. \`like-single\` uses \`EVAL\` and the automatic pipelining of ioredis, so it is compared with a full strategy of its own. The values are medians of ${turns.length} runs.`,
     rows: () => medians(turns.map(fileRows)),
   },
   trips: {
     title: 'Round trips against a slow network',
     isOwnAnswer: true,
-    method: `Three lock files send three commands each: one by one, with \`Promise.all\`, and in a pipeline. Expected is the time that
-\`--latency ${latencyMs}ms\` adds to a free lock, divided by ${latencyMs} ms.`,
+    subject: `Does the counted number of round trips predict the time on a slow network? Three adapters send three commands each: one after another, with \`Promise.all\`, and in a pipeline. The measured value is lockbench's count. The expected value is the time that \`--latency ${latencyMs}ms\` adds to an uncontended acquire, divided by ${latencyMs} ms.`,
     rows: () => ['three', 'three-at-once', 'three-piped'].map(tripsRow),
   },
 };

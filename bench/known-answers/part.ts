@@ -23,7 +23,10 @@ export interface Part {
   readonly title: string;
   /** True if the expected values come from lockbench itself. Such rows are shown, but not counted. */
   readonly isOwnAnswer?: true;
-  readonly method: string;
+  /** What the table compares. It stands above the table. */
+  readonly subject: string;
+  /** Further details, which stand below the table. */
+  readonly method?: string;
   rows(): readonly Row[] | Promise<readonly Row[] | Table>;
 }
 
@@ -47,7 +50,7 @@ process.once('exit', () => rmSync(out, { recursive: true }));
 
 export function lockbench<Document = Result>(command: string): Document {
   const words = [program, ...command.split(' '), '--json', '--quiet', '--out', out];
-  // The search for mistakes in a lock file changes no figure.
+  // Shortens the simulation of an adapter, which changes no measured value.
   const env = { ...process.env, BENCH_STORIES: '11' };
   const { stdout, stderr } = spawnSync(process.execPath, words, { env, encoding: 'utf8', maxBuffer: 1e9 });
   if (stdout === '') throw new Error(`${command}: ${stderr}`);
@@ -58,7 +61,7 @@ export function lockbench<Document = Result>(command: string): Document {
 
 export const run = (command: string): RunResult => lockbench(command).runs.at(-1)!;
 
-/** Returns the median of each figure over several turns. */
+/** Returns the median of each value over several turns. */
 export const medians = (all: readonly (readonly Row[])[]): readonly Row[] =>
   all[0]!.map(([what, , , tolerance], at) => [
     what,

@@ -1,4 +1,4 @@
-/** Holds the waiting time of a fair lock against the formula for a queue with random arrivals and one server. */
+/** Compares the wait for a fair lock with the formula for a queue with random arrivals and one server. */
 import { readRounds } from '../../src/measure/record/stored-run.js';
 import { lockbench, run, type Part, type Row } from './part.js';
 
@@ -38,7 +38,9 @@ function queueRows(): readonly Row[] {
 
 export const queuePart: Part = {
   title: 'A fair lock against the Pollaczek-Khinchine formula',
+  subject:
+    'A fair lock with random arrivals is a queue with one server, so queueing theory predicts its mean wait. Here, requests for `single-fair` arrive at random and hold the lock for 10 ms.',
   method:
-    'Requests for `single-fair` arrive at random, and hold it for 10 ms. Expected is λE[S²] / (2 (1 − λE[S])), plus the time of the requests that found the lock free. λ is the arrival rate. S is the time from one grant to the next while a request waits. All three come from the same run, because an error of 1 % in S changes the result by 6 % at 80 % load.',
+    'The expected wait is λE[S²] / (2 (1 − λE[S])), plus the mean acquire time of the requests that did not have to queue. λ is the arrival rate, and S is the time from one acquire to the next while a request is waiting. All inputs come from the run itself, because an error of 1 % in S changes the result by 6 % at 80 % load.',
   rows: queueRows,
 };

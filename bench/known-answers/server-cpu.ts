@@ -1,4 +1,4 @@
-/** Holds the CPU time that lockbench reports for a server against what that server says itself, in the same seconds. */
+/** Compares the CPU time that lockbench reports for a server with the server's own count for the same seconds. */
 import { spawn } from 'node:child_process';
 import { chmodSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -61,7 +61,7 @@ function rowOf(folder: string, readings: readonly Reading[]): Row {
   const inside = readings.filter(({ atMs }) => atMs >= fromMs && atMs <= untilMs);
   const [first, last] = [inside[0], inside[inside.length - 1]];
   const expectedUs = (last.cpuUs - first.cpuUs) / (last.sets - first.sets);
-  return ['µs for one lock', expectedUs, runs[0].freeKey?.busiestServerCpuUs ?? NaN];
+  return ['server CPU time per acquire and release, in µs', expectedUs, runs[0].freeKey?.busiestServerCpuUs ?? NaN];
 }
 
 async function cpuRows(): Promise<readonly Row[]> {
@@ -80,7 +80,9 @@ async function cpuRows(): Promise<readonly Row[]> {
 }
 
 export const serverCpuPart: Part = {
-  title: 'The CPU time of a server',
-  method: `Measured is the figure of a default run of \`single\`, which comes from the kernel. Expected is what that Redis says about the same seconds: \`INFO cpu\`, divided by its own count of SET. The next section shows how much the figure varies between runs. Medians of ${turns.length} turns.`,
+  title: 'Server CPU time against INFO cpu',
+  subject:
+    'lockbench reads the CPU time of a server from the kernel. The expected value is what the same Redis reports for the same seconds: the CPU time in `INFO cpu`, divided by its own count of `SET` commands.',
+  method: `The values are medians of ${turns.length} default runs of \`single\`. [Run-to-run variation](#run-to-run-variation) shows how much this metric differs between runs.`,
   rows: cpuRows,
 };

@@ -4,7 +4,7 @@ import type { RunResult } from '../../src/contract/index.js';
 import { atMost, lockbench, turns, type Part, type Row, type Tolerance } from './part.js';
 
 export type Zones = readonly [number, number, number];
-/** Returns the time of a free lock, and that after the loss of zone 1. Null if the design cannot recover. */
+/** Returns the time of an uncontended acquire, and that after the loss of zone 1. Null if the design cannot recover. */
 type Paper = (zones: Zones, isLedFromZone3: boolean) => readonly [before: number, after: number | null];
 
 const { min, max } = Math;
@@ -64,7 +64,7 @@ function rowsOf(zones: Zones, run: RunResult, near: readonly RunResult[]): reado
   // A forwarded write also costs more CPU time.
   const withSameLeader = near.filter((one) => leaderZoneOf(one) === zone);
   const ownMs = median((withSameLeader.length > 0 ? withSameLeader : near).map(afterMs));
-  const led = zone === 0 ? '' : `, led from zone ${zone}`;
+  const led = zone === 0 ? '' : `, leader in zone ${zone}`;
   return [first, [`${name}, without zone 1${led}`, after, afterMs(run) - ownMs, close]];
 }
 
@@ -95,9 +95,14 @@ function zoneRows(): readonly Row[] {
 
 export const zoneParts: Readonly<Record<string, Part>> = {
   zones: {
-    title: 'Zones against the protocols',
+    title: 'Latency across zones',
+    subject: `The protocol of each design says how many round trips an uncontended acquire needs, and so how long it takes across zones. The rows give its median in ms, before and after \`kill:zone-1\`. Each row starts with the round trips from the clients to the three zones. For a design that cannot survive without zone 1, the second row checks that no recovery is reported.
+
+- Redis needs one round trip to the primary. \`WAIT\` adds one from the primary to a replica.
+- Redlock waits for the server with the median distance.
+- etcd needs two writes (a lease and a key), and ZooKeeper needs a write and a read. A write takes the client's round trip plus one from the leader to a majority, and one more if a follower must forward it.`,
     method:
-      "The median time for a free lock in ms, before and after `kill:zone-1`. Measured is the time with zones, minus that of the same command with distances of 0. Each client has its own worker, because a ZooKeeper session answers in order. The programs' own time varies by about 1 ms, so the runs at 1 ms and at 0 take three turns, and the median counts. In these turns, etcd and ZooKeeper have 3 clients. After the loss, the runs at 0 with the same leader count, if there are any. Redis needs a round trip to its primary, and WAIT one more to a replica. Redlock waits for the median server. etcd needs two writes (a lease and a key), and ZooKeeper a write and a read. A write takes the client's round trip and one from the leader to a majority, and one more if a follower must forward it.",
+      'The measured value is the time with these distances, minus the time of the same command with distances of 0. This removes the processing time of clients and servers. For the rows without zone 1, the subtracted time comes from runs that elected the same leader, if there are any. The processing time varies by about 1 ms, so the runs at 1 ms and at 0 are made three times, and the median counts. In those runs, etcd and ZooKeeper have 3 clients. Each client has its own worker, because a ZooKeeper session replies in order.',
     rows: zoneRows,
   },
 };

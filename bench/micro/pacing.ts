@@ -74,7 +74,7 @@ export async function planning(): Promise<void> {
     bench.add('resolve the default plan', () => {
       resolvePlan({}, catalogue, 1);
     });
-    bench.add('resolve five contestants', () => {
+    bench.add('resolve five locks', () => {
       resolvePlan({ strategy: 'setnx,single,failover,redlock,redlock@quorum=all' }, catalogue, 1);
     });
   });

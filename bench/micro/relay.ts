@@ -23,7 +23,7 @@ export async function relay(host: ServerHost): Promise<void> {
     });
   for (const width of [1, 64]) {
     const [directNs, relayedNs] = await group(`PING, ${width} at a time, ioredis`, 1, (bench) => {
-      for (const [i, name] of ['direct', 'through a relay thread'].entries()) {
+      for (const [i, name] of ['direct', 'through a proxy thread'].entries()) {
         const lane = sets[i].nodes[0].shared;
         bench.add(name, async () => {
           await Promise.all(Array.from({ length: width }, () => ping(lane)));
@@ -31,7 +31,7 @@ export async function relay(host: ServerHost): Promise<void> {
       }
     });
     const addedUs = (relayedNs - directNs) / 1000;
-    process.stdout.write(`  the relay adds ${addedUs.toFixed(1)} us, ${(relayedNs / directNs).toFixed(2)}x\n`);
+    process.stdout.write(`  the proxy adds ${addedUs.toFixed(1)} us, ${(relayedNs / directNs).toFixed(2)}x\n`);
   }
   for (const set of sets) await set.close();
   await relays.close();

@@ -21,7 +21,7 @@ import { runBenchmark } from '../../src/measure/run/benchmark.js';
 import { codeFile } from '../code-files.js';
 import { originOf } from '../publish.js';
 import { compareReleases, releaseMethod } from './releases.js';
-import { limitTable, speedMethod, speedTable } from './speed-page.js';
+import { limitTable, speedIntro, speedLegend, speedMethod, speedSummary, speedTable } from './speed-page.js';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const raw = (name: string): string => fileURLToPath(new URL(`./${name}.js`, import.meta.url));
@@ -119,11 +119,11 @@ async function releaseParts(): Promise<readonly string[]> {
     tables.push((await compareReleases()) ?? '');
   }
   if (tables.length === 0) return [];
-  return [`## Releasing a lock with a Lua script or with a command\n\n${releaseMethod}\n`, ...tables];
+  return [`## Releasing with a Lua script or a native command\n\n${releaseMethod}\n`, ...tables];
 }
 
 async function main(): Promise<number> {
-  // The search for mistakes in the files of `init --like` is not the subject here.
+  // Shortens the simulation of the generated locks, because only their speed matters here.
   process.env['BENCH_STORIES'] ??= '22';
   const style = terminalStyle(process.stderr, process.env);
   const progress = createProgress(process.stderr, { ...style, quiet: false });
@@ -131,6 +131,7 @@ async function main(): Promise<number> {
   const words = values.only.split(',').filter(Boolean);
   const seed = values.seed ?? String(freshSeed());
   const parts: string[] = [];
+  const summaries: string[] = [];
   const methods = new Set<string>();
   const isPublished = !values.quick && words.length === 0;
   for (const { title, strategy, load } of chooseParts(words)) {
@@ -151,7 +152,8 @@ async function main(): Promise<number> {
       signal: interruption.signal,
     });
     const page = { ...runPage(result), title };
-    methods.add(speedMethod(result, values.contenders));
+    summaries.push(speedSummary(title, result));
+    methods.add(speedMethod(result));
     progress.end();
     process.stdout.write(
       `${title}\n\n${table.render(page, { ...terminalStyle(process.stdout, process.env), brief: true })}\n`,
@@ -170,7 +172,7 @@ async function main(): Promise<number> {
     progress.end();
   }
   if (words.length === 0 || words.includes(releases)) {
-    progress.phase('comparing releases with a Lua script and with a command of new servers');
+    progress.phase('comparing releases with a Lua script and with a native command');
     parts.push(...(await releaseParts()));
     progress.end();
   }
@@ -185,7 +187,8 @@ async function main(): Promise<number> {
   const given = process.argv.slice(2).filter((word) => !word.startsWith('--seed'));
   const command = ['bench:peers --', ...given, `--seed=${seed}`].join(' ');
   const file = join(folder, 'speed.md');
-  writeFileSync(file, [`# Speed of lock clients on Node\n\n${originOf(command)}\n`, ...methods, ...parts].join('\n'));
+  const sections = [speedIntro, ...summaries, speedLegend(values.contenders), ...parts, ...methods];
+  writeFileSync(file, `${sections.join('\n')}\n${originOf(command)}\n`);
   process.stdout.write(`Results: ${file}\n`);
   return interruption.signal.aborted ? interruption.exitCode() : exitCodes.ok;
 }

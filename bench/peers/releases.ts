@@ -17,7 +17,7 @@ const clients = 32;
 const ttlMs = 10_000;
 const limitMs = 1_000;
 
-export const releaseMethod = `Both ways are interleaved on the same server, in ${rounds} windows of ${turnMs} ms each. The ratio is the median of these pairs, with the range in which 80 % of them are.`;
+export const releaseMethod = `Newer servers have a command that deletes a key only if it has a given value, which replaces the usual release script. Both ways take turns on the same server, in ${rounds} pairs of windows of ${turnMs} ms. The ratio is the command's value divided by the script's. It is the median of the pairs, and 80 % of them are within the range in brackets.`;
 
 interface Turn {
   readonly releaseUs: number;
@@ -64,9 +64,9 @@ async function takeTurn(set: NodeSet, owner: OwnerCommands): Promise<Turn> {
 }
 
 const figures = [
-  ['time of a release (median)', 'releaseUs', 'us'],
-  [`locks taken and released by ${clients} clients`, 'cyclesPerSecond', '/s'],
-  ['CPU time of the server for each of them', 'serverUsPerCycle', 'us'],
+  ['release latency (median)', 'releaseUs', 'us'],
+  [`throughput of acquire and release with ${clients} clients`, 'cyclesPerSecond', '/s'],
+  ['server CPU time per acquire and release', 'serverUsPerCycle', 'us'],
 ] as const;
 
 /**
@@ -105,7 +105,7 @@ export async function compareReleases(): Promise<string | null> {
     return [
       `### ${name}`,
       '',
-      `| figure | Lua script | ${command} | ratio |`,
+      `| metric | Lua script | ${command} | ratio |`,
       '| --- | --: | --: | --: |',
       ...rows,
       '',

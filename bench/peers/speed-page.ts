@@ -2,14 +2,14 @@
 import { formatRate, formatUs, noFigure } from '../../src/base/units.js';
 import type { Comparison, Measurement, Result, RunResult } from '../../src/contract/index.js';
 
-/** Formats how many times slower a lock is than the fastest lock, with the confidence interval. */
+/** Formats how many times slower a lock is than the best lock, with the confidence interval. */
 function slowdown(
   { comparisons }: Pick<Result, 'comparisons'>,
   name: Measurement['name'],
   { strategy }: RunResult,
 ): string {
   const compared = comparisons.filter(({ measurement }) => measurement === name);
-  if (compared.some(({ fastest }) => fastest === strategy)) return 'fastest';
+  if (compared.some(({ fastest }) => fastest === strategy)) return 'best';
   const ratio = compared.find(({ other }) => other === strategy)?.ratio;
   return ratio === undefined || ratio === null ? noFigure : ratioText(ratio);
 }
@@ -23,9 +23,24 @@ function speedHz({ freeKey, throughputHz }: RunResult): number {
   return freeKey?.throughputHz ?? throughputHz ?? 0;
 }
 
+const fastestFirst = ({ runs }: Result): readonly RunResult[] => runs.toSorted((a, b) => speedHz(b) - speedHz(a));
+
+/** Returns the main results of one table, for the top of the page. */
+export function speedSummary(title: string, result: Result): string {
+  const bestOf = (name: Measurement['name'], what: string): readonly string[] => {
+    const best = result.comparisons.find(({ measurement }) => measurement === name)?.fastest;
+    return best === undefined ? [] : [`- \`${best}\` had the ${what} in this run.`];
+  };
+  const lines = [
+    ...bestOf('free', 'lowest uncontended wait'),
+    ...bestOf('hot', 'highest contended throughput'),
+    ...codeAgainstLibraries(fastestFirst(result)),
+  ];
+  return lines.length === 0 ? '' : `${title}:\n\n${lines.join('\n')}\n`;
+}
+
 export function speedTable(title: string, result: Result): string {
-  const runs = [...result.runs].sort((a, b) => speedHz(b) - speedHz(a));
-  const rows = runs.map((run) => [
+  const rows = fastestFirst(result).map((run) => [
     `\`${run.strategy}\``,
     formatUs(run.freeKey?.acquireUs.p50 ?? null),
     slowdown(result, 'free', run),
@@ -33,9 +48,16 @@ export function speedTable(title: string, result: Result): string {
     formatRate(run.throughputHz),
     slowdown(result, 'hot', run),
   ]);
-  const head = ['lock', 'wait p50', 'slower', 'throughput', 'contended', 'slower'];
+  const head = [
+    'lock',
+    'uncontended wait p50',
+    'wait ÷ best',
+    'uncontended throughput',
+    'contended throughput',
+    'best ÷ contended throughput',
+  ];
   const lines = [head, head.map((_, at) => (at === 0 ? ':--' : '--:')), ...rows].map((row) => `| ${row.join(' | ')} |`);
-  return [`## ${title}`, '', ...lines, '', ...codeAgainstLibraries(runs), ''].join('\n');
+  return [`## ${title}`, '', ...lines, ''].join('\n');
 }
 
 /** @param runs The fastest first. */
@@ -51,7 +73,7 @@ function codeAgainstLibraries(runs: readonly RunResult[]): readonly string[] {
     );
     if (client === undefined || library === undefined) return [];
     const times = (speedHz(code) / speedHz(library)).toFixed(2);
-    return `- On ${client}, the code of \`init --like\` takes ${times} times as many free locks per second as the fastest library, \`${library.strategy}\`.`;
+    return `- On ${client}, the generated lock has ${times} times the uncontended throughput of the fastest library, \`${library.strategy}\`.`;
   });
 }
 
@@ -67,23 +89,39 @@ export function limitTable(result: Result): string {
     ];
     return `| \`${run.strategy}\` | ${cells.join(' | ')} |`;
   });
-  return `## Five servers, 64 clients with a lock each
+  return `## Five servers, 64 clients with one key each
 
-The CPU times are for one lock and its release. The last column follows from them: the rate at which each server would use a whole core of its own.
+This table shows how far the clients are from saturating the servers. The CPU times are per acquire and release. The last column is calculated from them: it is the rate at which each server would use a whole core.
 
-| lock | throughput | slower | CPU of the client | CPU of all servers | the servers could do |
+| lock | throughput | best ÷ throughput | client CPU | CPU of all servers | calculated server capacity |
 | :-- | --: | --: | --: | --: | --: |
 ${rows.join('\n')}
 `;
 }
 
-export function speedMethod({ environment }: Result, contenders: string): string {
+export const speedIntro = `# Speed of Redis locks on Node
+
+This page compares the latency and throughput of lockbench's built-in locks, [its generated locks](../../docs/code.md) and lock libraries from npm. It says nothing about their safety.
+`;
+
+export function speedLegend(contenders: string): string {
+  return `## How to read the tables
+
+- **uncontended**: each of the ${contenders} clients has its own key. **wait p50** is the median time to acquire. The tables are sorted by uncontended throughput.
+- **contended**: the ${contenders} clients compete for one key, with a hold time of 2 ms and a think time of 10 ms.
+- The columns with **÷** say how many times slower a lock is than the best one in its table, with the 95 % confidence interval in brackets. 2.0 means twice the wait, or half the throughput. If the interval includes 1.0, the run shows no difference.
+- \`single\` and \`redlock\`, with their \`-fair\` and \`-notify\` variants, are the built-in locks. \`client=pipelined\` is lockbench's own Redis client, which sends several commands in one write.
+- \`profile=default\` is a library with the default settings of its Redis client. With \`profile=pipelined\`, it gets [the settings of the built-in locks](../../docs/strategies.md#published-libraries), and its client pipelines commands.
+- \`like-…\` is a lock that \`init --like\` generates. It is compiled beforehand, like the libraries, and also sets up the renewal of each lease.
+- \`raw\` and \`raw-fanout\` are a few lines of code without a library.
+`;
+}
+
+export function speedMethod({ environment }: Result): string {
   const { servers, node, cpu, cores } = environment;
-  return `- **wait p50** and **throughput** are uncontended, with a lock for each of the ${contenders} clients.
-- **contended**: the throughput when ${contenders} clients want the same lock. Each holds it for 2 ms and then pauses for 10 ms.
-- **slower**: how many times faster the fastest lock was, with the 95 % confidence interval. All locks are [interleaved](../../docs/method.md#interleaving-and-intervals) on the same servers.
-- \`profile=default\` is a library with the defaults of its Redis client. With \`pipelined\`, the client sends several commands in one write. \`raw\` and \`raw-fanout\` are a few lines of code without a library.
-- \`like-…\` is [the code of \`init --like\`](../../docs/code.md). It is compiled beforehand, like the libraries, and also sets up the renewal of each lock.
-- Measured on ${servers[0]?.version ?? 'Redis'}, Node ${node} and ${cores} cores (${cpu}). Clients and servers share them, so only the ratios are useful on other machines.
+  return `## Method and limits
+
+- The locks of a table take turns on the same servers, in [interleaved windows](../../docs/method.md#interleaving-and-intervals), so changes in the machine's speed affect all of them alike.
+- Measured on ${servers[0]?.version ?? 'Redis'}, Node ${node} and ${cores} cores (${cpu}). Clients and servers shared these cores, so compare the ratios rather than the absolute speeds. On a real network, the ratios will differ too.
 `;
 }

@@ -56,7 +56,7 @@ const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
     text.includes('--threshold failed'),
   'too few clients get a better number': ({ run, text }) =>
     run.load.suggestedClients === undefined || /Use -c \d/.test(text),
-  'a fault is not blamed for an earlier overload': ({ run, text }) =>
+  'an earlier overload is not attributed to a fault': ({ run, text }) =>
     !missedRateBeforeFault(run) || !text.includes(`${run.strategy}: with the`),
   'one client proves no exclusion': ({ run, cells }) => run.contenders > 1 || !cells['violations']?.startsWith('0'),
   'every request is counted once': ({ run: { requests } }) =>
@@ -73,7 +73,7 @@ function layoutRules({ runs }: Result, screen: string): Readonly<Record<string, 
     'the columns never change': /throughput +mean +p50 +p90 +p99 +max +failed +violations\n/.test(screen),
     'a violation or an invalid run leads':
       leading.length === 0 || (namesProblem && leading.some(({ strategy }) => sentence.includes(strategy))),
-    'all figures are numbers': !/\b(NaN|undefined|null|Infinity)\b|\[object|\s-\d[\d.]*(us|ms|s)\b/.test(screen),
+    'all values are numbers': !/\b(NaN|undefined|null|Infinity)\b|\[object|\s-\d[\d.]*(us|ms|s)\b/.test(screen),
   };
 }
 
