@@ -12,7 +12,7 @@ const mutations: readonly Mutation[] = [
   ['overlap: never in a test case', 'src/judge/stories/exclusion', 'return job.leftMs > atMs &&', 'return false &&', 'stories/judge'],
   ['exit code: a violation passes', 'src/measure/metrics/assessment', 'return exitCodes.violation', 'return exitCodes.ok', 'run/conclude'],
   ['exit code: a missed threshold passes', 'src/measure/metrics/assessment', 'return exitCodes.threshold', 'return exitCodes.ok', 'run/conclude'],
-  ['exit code: a bug in simulate passes', 'src/reports/simulation/common', 'return exitCodes.violation', 'return exitCodes.ok', 'cli/calls.postgres'],
+  ['exit code: a bug in simulate passes', 'src/reports/simulation/common', 'return exitCodes.violation', 'return exitCodes.ok', 'screens/simulate'],
   ['guard: every address is ours', 'src/user-code/guard/own-network', 'if (this.rules.servers.includes(address))', 'if (true)', 'guard/guard'],
   ['guard: psql is not checked', 'src/user-code/guard/inspect-program', 'if (databaseClients.includes(name))', 'if (false)', 'user-code/guard'],
   ['outcomes: missing items do not count', 'src/judge/calls/rule/difference', 'extra.length + missing.length', 'extra.length', 'calls/rule'],
