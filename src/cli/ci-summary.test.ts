@@ -38,8 +38,14 @@ it('does not count a step that compared nothing as passed', () => {
 });
 
 it('does not pass if no step has a result', () => {
-  const benchmark: StepResult = { exitCode: 0, report: { outcome: 'undecided' } };
-  expect(linesOf([nothingCompared, benchmark, benchmark])[0]).toMatch(
-    /^INCONCLUSIVE \(exit 0\) .* 0 of 3 steps passed/,
-  );
+  const conform: StepResult = { exitCode: 0, report: { outcome: 'undecided' } };
+  expect(linesOf([nothingCompared, conform, conform])[0]).toMatch(/^INCONCLUSIVE \(exit 0\) .* 0 of 3 steps passed/);
+});
+
+it('gives a benchmark the verdict of its own last line, and says that safety was not tested', () => {
+  const benchmark: StepResult = { exitCode: 0, report: { outcome: 'undecided', exitLine: 'PASS (exit 0)' } };
+  expect(linesOf([benchmark, { exitCode: 0 }, { exitCode: 0 }]).slice(0, 2)).toEqual([
+    'PASS  lockbench ci: 3 of 3 steps passed. Inconclusive: parts of a.',
+    '  PASS  a: mutual exclusion was not tested',
+  ]);
 });
