@@ -46,6 +46,6 @@ it('gives a benchmark the verdict of its own last line, and says that safety was
   const benchmark: StepResult = { exitCode: 0, report: { outcome: 'undecided', exitLine: 'PASS (exit 0)' } };
   expect(linesOf([benchmark, { exitCode: 0 }, { exitCode: 0 }]).slice(0, 2)).toEqual([
     'PASS  lockbench ci: 3 of 3 steps passed. Inconclusive: parts of a.',
-    '  PASS  a: mutual exclusion was not tested',
+    '  PASS  a: mutual exclusion is inconclusive',
   ]);
 });

@@ -38,7 +38,7 @@ function stepOf(title: string, result: StepResult | undefined): Step {
   const isUndecided = report?.outcome === 'undecided';
   // A benchmark that met its thresholds has passed, as its own last line says, even if its clients never competed.
   if (isUndecided && status === undefined && report.exitLine !== undefined)
-    return { title, verdict: 'PASS', detail: ': mutual exclusion was not tested', isPartial: true };
+    return { title, verdict: 'PASS', detail: ': mutual exclusion is inconclusive', isPartial: true };
   const isConclusive = status === undefined ? !isUndecided : status.verdict !== 'INCONCLUSIVE (exit 0)';
   const { verdict } = statusOf({ exitCode, isConclusive, subject: title });
   const exit = exitCode === exitCodes.ok ? '' : ` (exit ${exitCode}: ${exitReasons[exitCode]})`;

@@ -3,7 +3,7 @@ import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { RunResult, WaitBreakdown } from '../../contract/index.js';
 import { requestsOf } from '../../measure/metrics/capacity.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { rangeText } from '../shared/text.js';
+import { countOf } from '../shared/text.js';
 import { runsWithoutLock, shortNamesOf } from './contestant.js';
 import { countText } from './further-tables.js';
 import { notableShare } from './waits.js';
@@ -24,12 +24,10 @@ function omittedShare(run: RunResult): number {
 function omittedRemarks(all: readonly RunResult[]): readonly string[] {
   const runs = all.filter((run) => omittedShare(run) >= notableShare);
   if (runs.length === 0) return [];
-  const counts = rangeText(
-    runs.map(({ waitBreakdown }) => waitBreakdown?.requests ?? 0),
-    formatCount,
-  );
+  const requests =
+    runs.length === 1 ? countOf(runs[0].waitBreakdown?.requests ?? 0, 'successful request') : 'successful requests';
   return [
-    `${shortNamesOf(runs)}: the breakdown covers only the ${counts} successful requests, so its sum can differ from the mean wait.`,
+    `${shortNamesOf(runs)}: the breakdown covers only the ${requests}, so its sum can differ from the mean wait.`,
   ];
 }
 

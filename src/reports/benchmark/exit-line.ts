@@ -7,7 +7,9 @@ import { runsWithoutLock } from './contestant.js';
 function caveatsOf(all: readonly RunResult[]): readonly string[] {
   const runs = all.filter((run) => !runsWithoutLock(run));
   const caveats: string[] = [];
-  if (runs.some(isSafetyInconclusive)) caveats.push('Mutual exclusion was not tested.');
+  const untested = runs.filter(isSafetyInconclusive).length;
+  const where = untested === runs.length ? '' : ` in ${untested} of ${runs.length} runs`;
+  if (untested > 0) caveats.push(`Mutual exclusion was not tested${where}.`);
   if (runs.some(({ course, thresholds }) => thresholds.length === 0 && (course?.outages.length ?? 0) > 0))
     caveats.push("To fail on an outage, add --threshold 'outage<1s'.");
   return caveats;

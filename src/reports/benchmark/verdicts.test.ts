@@ -264,3 +264,9 @@ it('warns of checks without a result only if mutual exclusion is among them', ()
     'note | a,b | the availability check is inconclusive: too short',
   ]);
 });
+
+it('gives the same count of damage as the headline, and tells it from the values that were repeated afterwards', () => {
+  const shop = run('single', { resource: 'server', harm: { words: 'item sold twice', count: 1, costOnly: false } });
+  expect(failureText(shop, failed('lost-updates', 206))).toMatch(/^1 item sold twice, .* 206 values in total /);
+  expect(failureText(shop, failed('lost-updates', 1))).toMatch(/^1 item sold twice, [^.]*$/);
+});

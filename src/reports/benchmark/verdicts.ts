@@ -26,7 +26,7 @@ export function failureText(run: RunResult, { check, claimed, violations, eviden
         return `${n} ${plural(violations, 'update', 'updates')} of the protected data ${plural(violations, 'was', 'were')} lost`;
       return run.harm === null
         ? `two clients read the same value, and both changed it (${times})`
-        : `${n} ${run.harm.words}, because two clients read the same value and both changed it`;
+        : repeatedWritesText(run.harm, violations);
     case 'contiguity':
       return `a client read or wrote the protected data after the next holder had begun to use it (${times})`;
     case 'fencing-order':
@@ -165,6 +165,13 @@ export function whyDespiteExclusion(run: RunResult): string | null {
     unique: 'The storage rejected duplicates, but the data was corrupted in another way.',
   }[fencing];
   return `This happened although no two clients held the lock at the same time. ${cause} ${remedy}`;
+}
+
+/** The harm counts only the stale writes. The check also counts the values that later holders repeated after them. */
+function repeatedWritesText({ count, words }: NonNullable<RunResult['harm']>, repeated: number): string {
+  const cause = 'because two clients read the same value and both changed it';
+  if (count === 0 || count >= repeated) return `${formatCount(repeated)} ${words}, ${cause}`;
+  return `${formatCount(count)} ${words}, ${cause}. That set the data back, so ${formatCount(repeated)} values in total were written again`;
 }
 
 function harmOf(run: RunResult): Finding[] {

@@ -48,6 +48,8 @@ it('lockbench check says that it does not repeat a simulation that found a bug',
 });
 
 it('the last line of a pass says if mutual exclusion was not tested', () => {
-  const { exitLine } = runPage({ ...resultOf('benchmark-threshold'), exitCode: 0 });
-  expect(exitLine).toBe('PASS (exit 0). Mutual exclusion was not tested.');
+  const untested = { ...resultOf('benchmark-threshold'), exitCode: 0 };
+  expect(runPage(untested).exitLine).toBe('PASS (exit 0). Mutual exclusion was not tested.');
+  const mixed = { ...untested, runs: [...untested.runs, ...resultOf('benchmark-default').runs] };
+  expect(runPage(mixed).exitLine).toBe('PASS (exit 0). Mutual exclusion was not tested in 1 of 2 runs.');
 });
