@@ -51,7 +51,7 @@ function publishFaults(): void {
   const { rows } = json as Scorecard;
   const text = `# Every lock under the other faults
 
-\`lockbench scorecard --full\` on ${servers.join(', ')}. This page omits the faults that [the scorecard](scorecard.md) shows, such as a network partition. [Known locks](../../docs/known-locks.md) explains the results.
+\`lockbench scorecard --full\` on ${servers.join(', ')}. This page omits the faults that [the scorecard](scorecard.md) shows, such as a network partition. [Faults](../../docs/faults.md) describes each fault, and [Known locks](../../docs/known-locks.md) explains the results.
 
 A fault that is not listed caused no violation in this run and did not block the lock, or does not apply to it. One run can miss a bug: for example, a delayed restart can make the tokens of \`redlock-fenced\` go backwards. Tests run concurrently and share the cores, which can make a lock look _blocked_.
 

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '..', '..');
 const textOf = (document: string): string => readFileSync(join(root, document), 'utf8');
-const documents = ['.', 'docs', 'results', 'results/published', 'strategies'].flatMap((folder) =>
+const documents = ['.', 'docs', 'docs/tutorials', 'results', 'results/published', 'strategies'].flatMap((folder) =>
   readdirSync(join(root, folder))
     .filter((name) => name.endsWith('.md'))
     .map((name) => join(folder, name)),
@@ -43,7 +43,7 @@ it('the index links to every page', () => {
   expect(pages.filter((page) => !linked.includes(page))).toEqual(['docs/README.md']);
 });
 
-const claims = /## Figures\n([^]*?)\n## /
+const claims = /## What it has found\n([^]*?)\n## /
   .exec(textOf('README.md'))![1]
   .trim()
   .split(/\n(?=- )/);
@@ -58,6 +58,14 @@ it.each(claims)('the published page has the figures of: %s', (claim) => {
 
 it('the README has no command that can fetch a package', () => {
   expect(textOf('README.md').match(/(^|`)npx (?!--no-install ).*/gm)).toBeNull();
+});
+
+// npx would download a package of that name, which is not ours.
+it.each(documents.filter((page) => page.startsWith('docs')))('%s installs lockbench before it runs it', (page) => {
+  const text = textOf(page);
+  const firstRun = text.search(/^npx (lock)?bench/m);
+  const install = text.search(/install\.md|^npm install \S*lockbench/m);
+  expect(firstRun === -1 || (install !== -1 && install < firstRun)).toBe(true);
 });
 
 it('messages link only to pages and anchors that exist', () => {

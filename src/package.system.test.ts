@@ -1,12 +1,12 @@
 /** Installs lockbench in empty folders, as users do, and uses it there. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
+import { offlinePattern, pack, root, run } from './package.testing.js';
 
-const root = fileURLToPath(new URL('../../', import.meta.url));
 const home = mkdtempSync(join(tmpdir(), 'lockbench-package-'));
 const sizeLimitMb = 45;
 /** Installing from git also installs the compiler and all other development packages. */
@@ -15,11 +15,6 @@ const timeout = 300_000;
 type Skip = (condition: boolean, note: string) => void;
 
 afterAll(() => rmSync(home, { recursive: true, force: true, maxRetries: 3 }));
-
-function run(program: string, words: readonly string[], cwd: string): string {
-  const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] };
-  return execFileSync(program, words, { cwd, env, encoding: 'utf8', stdio: 'pipe' });
-}
 
 /** Installs `address` in an empty folder, and returns the folder. Skips the test if npm cannot reach its registry. */
 function install(address: string, skip: Skip): string {
@@ -30,7 +25,7 @@ function install(address: string, skip: Skip): string {
     run('npm', ['install', ...options, address], folder);
   } catch (error) {
     const { stderr = '' } = error as { readonly stderr?: string };
-    skip(/ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ETIMEDOUT/.test(stderr), 'npm cannot reach its registry');
+    skip(offlinePattern.test(stderr), 'npm cannot reach its registry');
     throw error;
   }
   return folder;
@@ -119,10 +114,7 @@ describe('after installation from a packed file', { timeout }, () => {
 
   /** Returns the project that these tests share. The first call installs the package. */
   function project(skip: Skip): string {
-    if (installed !== undefined) return installed;
-    run('npm', ['pack', '--ignore-scripts', '--pack-destination', home], root);
-    const [file = ''] = readdirSync(home).filter((name) => name.endsWith('.tgz'));
-    installed = install(join(home, file), skip);
+    installed ??= install(pack(home), skip);
     return installed;
   }
 

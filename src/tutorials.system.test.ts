@@ -1,0 +1,96 @@
+// @module-tag long
+/** Follows each tutorial in an empty folder: runs its commands with the packed file, and checks the output that it shows. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { npmEnvironment, offlinePattern, pack, root } from './package.testing.js';
+
+const tutorials = join(root, 'docs', 'tutorials');
+const home = mkdtempSync(join(tmpdir(), 'lockbench-tutorials-'));
+let packedFile = '';
+
+beforeAll(() => void (packedFile = pack(home)));
+afterAll(() => rmSync(home, { recursive: true, force: true, maxRetries: 3 }));
+
+/** The exit code of each command that tests a lock, in the order of the page. */
+const exitCodes: Readonly<Record<string, readonly number[]>> = {
+  'redlock.md': [0, 0, 0, 4],
+  'find-a-bug.md': [5, 5, 0, 0],
+  'ci.md': [4, 0],
+};
+
+interface Step {
+  readonly commands: string;
+  /** The lines of output that the page shows before its next command. */
+  readonly shown: string[];
+}
+
+function blocksOf(page: string): readonly { readonly language: string; readonly text: string }[] {
+  const blocks = readFileSync(join(tutorials, page), 'utf8').matchAll(/^```(\w+)\n([^]*?)^```/gm);
+  return [...blocks].map(([, language, text]) => ({ language, text }));
+}
+
+function stepsOf(page: string): readonly Step[] {
+  const steps: Step[] = [];
+  for (const { language, text } of blocksOf(page)) {
+    if (language === 'sh') steps.push({ commands: text, shown: [] });
+    if (language === 'text') steps.at(-1)?.shown.push(...text.split('\n').filter((line) => line.trim() !== '...'));
+  }
+  return steps;
+}
+
+/** Removes what differs between two benchmarks: measured values, missing percentiles, and column widths. */
+function withoutMeasurements(text: string): string {
+  return text
+    .replace(/-{2,}(?= |$)/gm, ' ')
+    .replace(/≥?\d[\d.,]*(?:us|ms|s|\/s| %)?|(?<= )-(?= |$)/gm, '#')
+    .replace(/\s+/g, ' ')
+    .trim();
+}
+
+/** Returns the environment of a new user, without the variables that shorten lockbench's other tests. */
+function userEnvironment(): NodeJS.ProcessEnv {
+  const [name, email] = ['test', 'test@localhost'];
+  return {
+    ...npmEnvironment(),
+    BENCH_STORIES: undefined,
+    BENCH_SKIPS_GROWTH: undefined,
+    LOCKBENCH_COMMAND: undefined,
+    GITHUB_ACTIONS: undefined,
+    GITHUB_STEP_SUMMARY: undefined,
+    GIT_CONFIG_GLOBAL: '/dev/null',
+    GIT_AUTHOR_NAME: name,
+    GIT_AUTHOR_EMAIL: email,
+    GIT_COMMITTER_NAME: name,
+    GIT_COMMITTER_EMAIL: email,
+  };
+}
+
+const pages = readdirSync(tutorials).filter((name) => name.endsWith('.md'));
+
+it.for(pages)('%s works from the packed file', (page, { skip }) => {
+  const cwd = mkdtempSync(join(home, 'project-'));
+  const expectedCodes = [...exitCodes[page]];
+  for (const { commands, shown } of stepsOf(page)) {
+    const script = commands.replace(/PATH\/TO\/\S+\.tgz/, packedFile);
+    const ended = spawnSync('sh', ['-ec', script], { cwd, env: userEnvironment(), encoding: 'utf8' });
+    const output = ended.stdout + ended.stderr;
+    skip(ended.status !== 0 && commands.includes('npm install') && offlinePattern.test(output), 'npm is offline');
+    const testsLock = /^npx lockbench/m.test(commands);
+    expect(ended.status, commands + output).toBe(testsLock ? expectedCodes.shift() : 0);
+    const printed = withoutMeasurements(output);
+    const missing = shown.filter((line) => !printed.includes(withoutMeasurements(line)));
+    expect(missing, commands + output).toEqual([]);
+  }
+  expect(expectedCodes).toEqual([]);
+});
+
+it('the tutorials show only code that their files contain', () => {
+  const files = readdirSync(tutorials).filter((name) => name.endsWith('.mjs'));
+  const sources = [...files, '../lock.mjs'].map((name) => readFileSync(join(tutorials, name), 'utf8'));
+  const shown = pages.flatMap(blocksOf).filter(({ language }) => language === 'js');
+  expect(shown).not.toEqual([]);
+  expect(shown.filter(({ text }) => !sources.some((source) => source.includes(text)))).toEqual([]);
+});
