@@ -43,10 +43,11 @@ function commandsIn(document: string): readonly string[] {
   const blocks = [...textOf(document).matchAll(/```sh\n([\s\S]*?)```/g)].map(([, code]) =>
     code.replaceAll('\\\n', ' '),
   );
-  return blocks
+  const inBlocks = blocks
     .flatMap((code) => code.split('\n'))
-    .flatMap((line) => /^npx (?:--no-install )?(?:lock)?bench ([^#]*)/.exec(line)?.[1].trim() ?? [])
-    .filter((command) => !untried.test(command));
+    .flatMap((line) => /^npx (?:--no-install )?(?:lock)?bench ([^#]*)/.exec(line)?.[1].trim() ?? []);
+  const inTables = [...textOf(document).matchAll(/\?.*\| `(--strategy [^`]+)` +\|$/gm)].map(([, options]) => options);
+  return [...inBlocks, ...inTables].filter((command) => !untried.test(command));
 }
 
 function words(command: string): string[] {
@@ -116,7 +117,7 @@ describe('the documents', () => {
     expect(named.filter((path) => !existsSync(join(root, path)))).toEqual([]);
   });
 
-  it('README.md shows a story in which its first example breaks', { tags: ['long'] }, async () => {
+  it('README.md shows the real report for its example lock', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const readme = textOf('README.md');
     writeFileSync(join(room, 'lock.mjs'), textOf('docs/lock.mjs'));
@@ -124,7 +125,7 @@ describe('the documents', () => {
     const { code, out } = await bench(words(commandsIn('README.md').find((one) => one.startsWith('simulate'))!), {
       room,
     }).ended;
-    const shown = /```text\n(our-lock[^]*?)```/.exec(readme)![1].split('\n');
+    const shown = /```text\n(FAIL[^]*?)```/.exec(readme)![1].split('\n');
     const spaced = (text: string): string => text.trim().replace(/\s+/g, ' ');
     expect([code, shown.filter((line) => !spaced(out).includes(spaced(line)))], out).toEqual([5, []]);
   });
