@@ -38,8 +38,8 @@ describe('the code of an app', () => {
     [
       ['process.exit(1);', /lock\.mjs:7: the lock calls process\.exit\(1\)/],
       ['for (const end = Date.now() + 5; Date.now() < end; );', /waits in a busy loop \(lock\.mjs:7\)/],
-      long(['while (!ok) await null;', /lock\.mjs:7: the lock runs an endless loop/]),
-      long(['for (;;);', /lock\.mjs:7: the lock runs an endless loop/]),
+      long(['while (!ok) await null;', /lock\.mjs:7: the lock is stuck in an infinite loop/]),
+      long(['for (;;);', /lock\.mjs:7: the lock is stuck in an infinite loop/]),
     ] as const,
     'is told with its line: %s',
     async (code, message) => {

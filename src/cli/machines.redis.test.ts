@@ -81,7 +81,7 @@ describe('a run with several machines', () => {
 
   eachCase(
     [
-      long(['SIGTERM', 'lockbench worker was stopped there', '2s']),
+      long(['SIGTERM', 'its lockbench worker process was stopped', '2s']),
       long(['SIGKILL', 'it sent nothing for 5 s', '10s']),
     ],
     'is not valid if a machine is lost by %s, and keeps what the others measured',
@@ -91,7 +91,7 @@ describe('a run with several machines', () => {
       await waitForLock();
       machines[0].kill(signal);
       const ended = await running.ended;
-      expect(ended.err).toMatch(new RegExp(`the machine .* is lost: ${reason}`));
+      expect(ended.err).toMatch(new RegExp(`the machine .* was lost: ${reason}`));
       expect(ended.code).toBe(6);
       const { partial, runs } = resultOf(ended);
       expect(partial).toBe(true);
@@ -125,7 +125,7 @@ describe('a run with several machines', () => {
     await running.says(/\/s.*; \S+ [\d.,]+k?\/s p50 /);
     await server.stop();
     const ended = await running.ended;
-    expect(ended.err).toContain('the coordinating Redis server is lost');
+    expect(ended.err).toContain('lost the connection to the coordinating Redis server');
     expect([ended.code, resultOf(ended).runs[0].grants > 0]).toEqual([6, true]);
     expect((await machine.ended).code).toBe(0);
   });
@@ -135,7 +135,7 @@ describe('a run with several machines', () => {
     await tested.stop();
     startWorker();
     const running = run('--strategy single --machines 1 --duration 300ms --warmup 0');
-    await Promise.race([running.says(`127.0.0.1:${port} accepts no connection`), running.ended]);
+    await Promise.race([running.says(`127.0.0.1:${port} is not accepting connections`), running.ended]);
     tested = await startRedis({ dir, name: 'tested', port });
     const ended = await running.ended;
     expect(ended.err).toContain('1 of 1 machines have joined');

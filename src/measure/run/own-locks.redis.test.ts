@@ -31,8 +31,10 @@ export default ({ urls }) => {
   it('gets whole seconds in each part of a run, and the plan names the TTL of late releases', async () => {
     const plan = await planOf({ strategy: `${strategy},single` });
     expect(plan.measurements.map(({ settings }) => settings.ttlMs ?? plan.ttlMs)).toEqual([2000, 2000, 1000]);
-    expect(describePlan(plan).join('\n')).toMatch(/too late\. Its TTL is 1s$/m);
-    expect(describePlan(await planOf({ strategy: 'single' })).join('\n')).toMatch(/too late\. Its TTL is 200ms$/m);
+    expect(describePlan(plan).join('\n')).toMatch(/^late-release phase: .* TTL 1s$/m);
+    expect(describePlan(await planOf({ strategy: 'single' })).join('\n')).toMatch(
+      /^late-release phase: .* TTL 200ms$/m,
+    );
   });
 
   it('is not blamed for a --ttl that the server refuses, and the report shows the error', async () => {
