@@ -32,11 +32,16 @@ function blocksOf(page: string): readonly { readonly language: string; readonly 
   return [...blocks].map(([, language, text]) => ({ language, text }));
 }
 
+/** Removes the `...` that marks omitted lines, or the omitted end of a line. */
+function withoutCutMark(line: string): string {
+  return line.replace(/\.\.\.$/, '');
+}
+
 function stepsOf(page: string): readonly Step[] {
   const steps: Step[] = [];
   for (const { language, text } of blocksOf(page)) {
     if (language === 'sh') steps.push({ commands: text, shown: [] });
-    if (language === 'text') steps.at(-1)?.shown.push(...text.split('\n').filter((line) => line.trim() !== '...'));
+    if (language === 'text') steps.at(-1)?.shown.push(...text.split('\n').map(withoutCutMark));
   }
   return steps;
 }
