@@ -94,7 +94,7 @@ describe.skipIf(manager === undefined || other === undefined)(
       for (const pid of pids.split('\n')) process.kill(Number(pid), 'SIGKILL');
       const { code, report } = await running;
       expect(code, report).toBe(6);
-      expect(report).toMatch(/the machine machine-2\S* is lost/);
+      expect(report).toMatch(/the machine machine-2\S* was lost/);
     });
   },
 );
