@@ -1,4 +1,5 @@
 // @module-tag long
+/** Tests real failovers. They need an idle machine, because CPU starvation makes a missing recovery inconclusive. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -30,6 +31,7 @@ it.for([
   const [stuck, twin] = await Promise.all(
     ['stuck', 'recovers'].map((name) => run(`${topology}-${name}`, topology, how)),
   );
+  expect(stuck.runs[0].failover?.wasStarved, 'the machine was too busy').toBeUndefined();
   expect(stuck.runs).toMatchObject([
     { failover: { recovery: 'no recovery', stuckProcesses: 1 }, thresholds: [{ ok: false }] },
   ]);
