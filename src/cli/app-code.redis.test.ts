@@ -36,7 +36,7 @@ export async function acquire(key, ttlMs) {
 describe('the code of an app', () => {
   eachCase(
     [
-      ['process.exit(1);', /lock\.mjs:7: the lock calls process\.exit\(1\)/],
+      ['process.exit(1);', /lock\.mjs:7: .*the lock calls process\.exit\(1\)/],
       ['for (const end = Date.now() + 5; Date.now() < end; );', /waits in a busy loop \(lock\.mjs:7\)/],
       long(['while (!ok) await null;', /lock\.mjs:7: the lock is stuck in an infinite loop/]),
       long(['for (;;);', /lock\.mjs:7: the lock is stuck in an infinite loop/]),
@@ -50,16 +50,16 @@ describe('the code of an app', () => {
   eachCase(
     [
       long(['a semaphore', lock('loading/semaphore-of-three'), 'not semaphores or shared locks']),
-      long(['the leader of a process', lock('loading/leader-of-a-process'), 'only two callers in one process']),
+      long(['the leader of a process', lock('loading/leader-of-a-process'), 'Two callers in one process']),
       long([
         'a truthy result for a busy lock',
         lockWith('return { acquired: !!ok, key, token };'),
-        'acquire returned { acquired: false }',
+        'The acquire function returned { acquired: false }',
       ]),
     ] as const,
     'gets a word about what may be intended: %s',
     async (_, path, cause) => {
-      expect((await simulateLock(path, { env, stories: 14 })).message.split('\n')[0]).toContain(cause);
+      expect((await simulateLock(path, { env, stories: 14 })).message.replace(/\s+/g, ' ')).toContain(cause);
     },
   );
 

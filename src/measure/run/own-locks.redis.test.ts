@@ -48,7 +48,7 @@ export default ({ urls }) => {
     });
     expect(result.exitCode).toBe(6);
     expect(answerOf(result).join('\n')).toMatch(
-      /refused [\d,]+ commands: ERR value is not an integer.*\n.*use --ttl 1s/,
+      /rejected [\d,]+ commands: ERR value is not an integer.*\n.*use --ttl 1s/,
     );
   });
 
@@ -64,7 +64,7 @@ export default ({ urls }) => {
     const { answer, intro } = runPage(result);
     expect(result.exitCode).toBe(0);
     expect(answer[0]).toMatch(
-      /Mutual exclusion is inconclusive: .* with a TTL of 200ms, .* ERR value is not an integer/,
+      /after lease expiry is inconclusive\. .* with a TTL of 200ms, .* ERR value is not an integer/,
     );
     expect(intro).toContain('TTL in the late-release phase: 200ms');
   });
