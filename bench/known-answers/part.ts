@@ -23,7 +23,7 @@ export interface Part {
   readonly title: string;
   /** True if the expected values come from lockbench itself. Such rows are shown, but not counted. */
   readonly isOwnAnswer?: true;
-  /** What the table compares. It stands above the table. */
+  /** The sentence above the table, which names the two values that the table compares. */
   readonly subject: string;
   /** Further details, which stand below the table. */
   readonly method?: string;
