@@ -21,7 +21,7 @@ import type { Lease } from './shared/lease.js';
 import type { OnAnswer } from './shared/releases.js';
 import { compareAndExpire } from './shared/scripts.js';
 import redlock, { RedlockSession, type RedlockOptions } from './redlock.js';
-import { checkSeveralKeys } from './shared/hash-slots.js';
+import { checkServers } from './fair-queue/check-servers.js';
 
 type FairOptions = Omit<RedlockOptions, 'fanout'>;
 
@@ -75,7 +75,7 @@ export default {
   topology: 'quorum',
   options: { quorum, nodeTimeout, driftFactor, maxExtensions },
   scripts: [...fairScripts, compareAndExpire],
-  check: checkSeveralKeys,
+  check: checkServers,
   judge,
   open: (nodes, env, options): Promise<LockSession> => Promise.resolve(new FairSession(nodes, env, options)),
 } satisfies LockStrategy<'redis', FairOptions>;

@@ -19,7 +19,7 @@ import type { Lease } from './shared/lease.js';
 import type { OnAnswer } from './shared/releases.js';
 import { compareAndExpire } from './shared/scripts.js';
 import single, { singleOptions, SingleSession, type SingleOptions } from './single.js';
-import { checkSeveralKeys } from './shared/hash-slots.js';
+import { checkServers } from './fair-queue/check-servers.js';
 
 class FairSession extends SingleSession {
   readonly #queue: FairQueue;
@@ -60,7 +60,7 @@ export default {
   topology: 'single',
   options: singleOptions,
   scripts: [...fairScripts, compareAndExpire],
-  check: checkSeveralKeys,
+  check: checkServers,
   judge: () => {
     const { claims, ttl } = single.judge();
     return { claims: { ...claims, fifo: true }, ttl };

@@ -7,6 +7,7 @@ import type { AcquireOutcome, AcquireRequest, LockStrategy, RedisNode, StrategyE
 import { acquireWithRetry } from '../src/base/retry.js';
 import { compareAndExpire, evalSha, script } from './shared/scripts.js';
 import { call } from './shared/send.js';
+import { checkPubSub } from './shared/pub-sub.js';
 import { ReleaseSubscriptions } from './shared/release-subscriptions.js';
 import { standardCommands, singleOptions, SingleSession, type SingleOptions } from './single.js';
 
@@ -79,6 +80,7 @@ export default {
   topology: 'single',
   options: singleOptions,
   scripts: [takeOrPttl, deleteAndPublish, compareAndExpire],
+  check: checkPubSub,
   judge: () => ({
     claims: { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 },
     ttl: { minMs: 1, maxMs: 86_400_000 },

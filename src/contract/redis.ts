@@ -141,12 +141,12 @@ export interface RedisNode {
   onIncarnation(listener: (incarnation: number, up: boolean) => void): () => void;
   /**
    * Subscribes to a channel, and returns a function that unsubscribes. After a lost connection, messages may be
-   * missing. `onState` is then called with 'gap'.
+   * missing. `onState` is then called with 'gap'. If the server rejects the subscription, it also gets the error reply.
    */
   subscribe(
     channel: string,
     onMessage: (payload: string) => void,
-    onState: (state: 'live' | 'gap') => void,
+    onState: (state: 'live' | 'gap', rejection?: Failure) => void,
   ): () => void;
 }
 

@@ -8,8 +8,6 @@ const maxSkipped = 1000;
 /** If all waiters have crashed, Redis deletes the queue after this time. */
 const queueExpiryMs = 60_000;
 
-export const channelPrefix = 'fair:';
-
 /**
  * Code of two Lua functions. `grant` gives the lock to the first waiter that is still connected. `tidy` deletes data
  * that is not needed when the queue is empty.
@@ -23,10 +21,10 @@ local function grant()
   for _ = 1, ${maxSkipped} do
     local place = call('ZPOPMIN', KEYS[2])[1]
     if not place then return false end
-    local token, session, ttl = string.match(place, '^(%w+):%d+:(%w+):(%d+)$')
+    local token, session, ttl = string.match(place, '^(%w+):%d+:(.+):(%d+)$')
     tidy()
     if not notListening[session] then
-      if call('PUBLISH', '${channelPrefix}' .. session, place) > 0 then
+      if call('PUBLISH', session, place) > 0 then
         call('SET', KEYS[1], token, 'PX', ttl)
         return true
       end
@@ -48,7 +46,7 @@ local function removeDeadSessions()
     if tonumber(lives[i + 1]) < time then
       call('HDEL', KEYS[3], lives[i])
       for _, place in ipairs(call('ZRANGE', KEYS[2], 0, -1)) do
-        if string.match(place, ':(%w+):%d+$') == lives[i] then call('ZREM', KEYS[2], place) end
+        if string.match(place, '^%w+:%d+:(.+):%d+$') == lives[i] then call('ZREM', KEYS[2], place) end
       end
     end
   end

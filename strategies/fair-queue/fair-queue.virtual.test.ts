@@ -4,7 +4,6 @@ import type { AcquireOutcome, Grant } from '../../src/contract/index.js';
 import type { RawOptions } from '../../src/plan/options.js';
 import { inVirtualTime, type VirtualBench } from '../../src/judge/virtual-time/virtual-bench.testing.js';
 import { granted, type VirtualClients } from '../../src/judge/virtual-time/virtual-clients.testing.js';
-import { channelPrefix } from './fair-lua.js';
 
 const ttlMs = 2_000;
 const waitMs = 60_000;
@@ -332,7 +331,7 @@ inVirtualTime('a fair queue', (open) => {
       await clients.passed(ttlMs / 4);
       const later = clients.ask(server, 'ZRANGE', 'k:queue', 0, 0);
       expect(later).not.toBe(place);
-      server.call('PUBLISH', channelPrefix + place.split(':')[2]!, place);
+      server.call('PUBLISH', place.split(':').slice(2, -1).join(':'), place);
       let told = false;
       void asked.then(() => (told = true));
       await clients.passed(promptMs);

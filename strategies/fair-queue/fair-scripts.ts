@@ -1,7 +1,8 @@
 /**
  * Lua scripts for a Redis lock with a wait queue. Each lock has three keys:
  * - a string with the holder's token
- * - a sorted set with the queue. An entry is `token:number:session:ttl`, where `session` identifies a process.
+ * - a sorted set with the queue. An entry is `token:number:session:ttl`, where `session` is the pub/sub channel of a
+ *   process.
  * - a hash with the heartbeat deadline of each waiting process
  */
 import type { Command } from '../../src/contract/index.js';

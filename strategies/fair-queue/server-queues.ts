@@ -4,7 +4,6 @@
  */
 import type { Command, Failure, OnReply, RedisNode, Reply, StrategyEnv } from '../../src/contract/index.js';
 import { renewalIntervalMs, sessionTimeoutMsFor, type LocalQueue } from './local-queue.js';
-import { channelPrefix } from './fair-lua.js';
 import { fairKeys, renewPlaces, entryStates, takeOrQueue, yieldResults, yieldToEarlier } from './fair-scripts.js';
 import type { PlaceState, Waiter } from './fair-waiter.js';
 import { evalSha } from '../shared/scripts.js';
@@ -35,8 +34,8 @@ type Refusal = readonly [ticket: number, leftMs: number, before: string];
 export class ServerQueues {
   readonly waiting = new Map<string, Waiter>();
   /**
-   * Random ID of this process. Also part of the name of the pub/sub channel on which the servers report new lock
-   * holders.
+   * The pub/sub channel on which the servers tell this process about new lock holders. It also identifies the process.
+   * It begins with the key prefix, because an ACL may allow no other channels.
    */
   readonly session: string;
   roundTripMs = 0;
@@ -50,11 +49,11 @@ export class ServerQueues {
     private readonly timeoutMs: number,
     private readonly events: ServerQueueEvents,
   ) {
-    this.session = env.token();
+    this.session = `${env.keyPrefix ?? ''}fair:${env.token()}`;
     this.#isSubscribed = nodes.map(() => false);
     this.#stops = nodes.flatMap((node, server) => [
       node.subscribe(
-        channelPrefix + this.session,
+        this.session,
         (place) => this.#onGrant(server, place),
         (state) => {
           this.#isSubscribed[server] = state === 'live';

@@ -3,7 +3,7 @@ import { PersistentConnection } from './link.js';
 import type { LinkEvents, LinkSettings } from './link.js';
 import { Pool } from './pool.js';
 import type { BorrowedConnection } from './pool.js';
-import { Subscriber } from './subscriber.js';
+import { Subscriber, type OnMessage, type OnState } from './subscriber.js';
 
 type IncarnationListener = (incarnation: number, up: boolean) => void;
 
@@ -28,7 +28,7 @@ export class ClientNode implements RedisNode {
     const openSubscriber = (events: LinkEvents): PersistentConnection =>
       new PersistentConnection({ ...settings, scripts: [], reconnect: true }, events);
     this.#pool = new Pool(settings.at.name, openBorrowed);
-    this.#subscriber = new Subscriber(openSubscriber, settings.meter);
+    this.#subscriber = new Subscriber(openSubscriber, settings.meter, (failure) => this.shared.failures.add(failure));
     this.#link = new PersistentConnection(
       { ...settings, reconnect: true },
       {
@@ -59,11 +59,7 @@ export class ClientNode implements RedisNode {
     return () => this.#listeners.delete(listener);
   }
 
-  subscribe(
-    channel: string,
-    onMessage: (payload: string) => void,
-    onState: (state: 'live' | 'gap') => void,
-  ): () => void {
+  subscribe(channel: string, onMessage: OnMessage, onState: OnState): () => void {
     return this.#subscriber.subscribe(channel, onMessage, onState);
   }
 

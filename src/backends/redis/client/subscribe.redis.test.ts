@@ -45,6 +45,17 @@ describe.each(clients)('a subscription with %s', (client) => {
     ]);
   });
 
+  test('reports and counts a rejection, and asks again for the next listener', async () => {
+    await tell(node().shared, 'ACL', 'SETUSER', 'default', 'resetchannels');
+    const a = listen('a');
+    await until(() => a.received.length > 0);
+    expect([a.received, set.failures()]).toMatchObject([['<gap>'], [{ code: 'NOPERM', count: 1 }]]);
+    await tell(node().shared, 'ACL', 'SETUSER', 'default', 'allchannels');
+    listen('a');
+    await set.answered();
+    expect(a.received).toEqual(['<gap>', '<live>']);
+  });
+
   test('reports a gap when the connection is lost, and is live again after the reconnect', async () => {
     const a = listen('a');
     await until(() => a.received.includes('<live>'));

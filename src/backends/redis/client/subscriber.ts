@@ -3,19 +3,24 @@
  * accepts no other commands. After a reconnect, subscribes to all channels again.
  */
 import { atTurnEnd } from '../../../base/event-loop-turn.js';
+import type { Failure } from '../../../contract/index.js';
+import { serverFailure } from '../../shared/failures.js';
 import type { PersistentConnection, LinkEvents } from './link.js';
 import type { RoundMeter } from '../../shared/client.js';
 import type { RawConnection } from './raw-connection.js';
 
-type OnMessage = (payload: string) => void;
-type OnState = (state: 'live' | 'gap') => void;
+export type OnMessage = (payload: string) => void;
+export type OnState = (state: 'live' | 'gap', rejection?: Failure) => void;
+
+/** Matches an error reply, which starts with a code in capitals. A client's own error about its connection does not. */
+const errorReply = /^[A-Z]{3,} /;
 
 interface Listener {
   readonly onMessage: OnMessage;
   readonly onState: OnState;
 }
 
-type ChannelState = 'off' | 'subscribing' | 'live' | 'unsubscribing';
+type ChannelState = 'off' | 'subscribing' | 'live' | 'unsubscribing' | 'rejected';
 
 interface Channel {
   readonly name: string;
@@ -31,6 +36,7 @@ export class Subscriber {
   constructor(
     private readonly openLink: (events: LinkEvents) => PersistentConnection,
     private readonly meter: RoundMeter,
+    private readonly onRejected: (failure: Failure) => void,
   ) {}
 
   subscribe(name: string, onMessage: OnMessage, onState: OnState): () => void {
@@ -39,6 +45,8 @@ export class Subscriber {
     const listener: Listener = { onMessage, onState };
     const joined = channel;
     joined.listeners.add(listener);
+    // The server's permissions may have changed since it rejected an earlier listener.
+    if (joined.state === 'rejected') joined.state = 'off';
     if (joined.state === 'live') {
       atTurnEnd(() => {
         if (joined.listeners.has(listener) && joined.state === 'live') onState('live');
@@ -57,7 +65,9 @@ export class Subscriber {
 
   /** Returns whether any subscription is still waiting for the server's confirmation. */
   isSubscribing(): boolean {
-    return [...this.#channels.values()].some(({ listeners, state }) => listeners.size > 0 && state !== 'live');
+    return [...this.#channels.values()].some(
+      ({ listeners, state }) => listeners.size > 0 && state !== 'live' && state !== 'rejected',
+    );
   }
 
   close(): void {
@@ -88,7 +98,7 @@ export class Subscriber {
   #updateSubscription(channel: Channel): void {
     const connection = this.#connection;
     const wanted = channel.listeners.size > 0;
-    if (channel.state === 'off' && !wanted) this.#channels.delete(channel.name);
+    if ((channel.state === 'off' || channel.state === 'rejected') && !wanted) this.#channels.delete(channel.name);
     if (connection === null || (channel.state !== 'off' && channel.state !== 'live')) return;
     if (channel.state === 'off' && wanted) {
       channel.state = 'subscribing';
@@ -108,8 +118,18 @@ export class Subscriber {
         if (then === 'live') for (const listener of channel.listeners) listener.onState('live');
         this.#updateSubscription(channel);
       },
-      // Ignores errors of the subscription, because all channels are subscribed again after a reconnect.
-      () => {},
+      (error: unknown) => {
+        // After a lost connection, there is nothing to report: all channels are subscribed again on the next one.
+        if (this.#connection !== connection || !(error instanceof Error) || !errorReply.test(error.message)) return;
+        this.#reject(channel, serverFailure(error.message, false));
+      },
     );
+  }
+
+  #reject(channel: Channel, failure: Failure): void {
+    channel.state = 'rejected';
+    this.onRejected(failure);
+    for (const listener of channel.listeners) listener.onState('gap', failure);
+    this.#updateSubscription(channel);
   }
 }
