@@ -202,3 +202,14 @@ it.each([
   expect([run.waitUs.count, run.fairness.starved]).toEqual([100, 1]);
   expect(grants.map(({ client }) => client)).toEqual(upTo(50).map(() => 0));
 });
+
+describe('--abort-on-fail', () => {
+  it('stops the load without a drain, so the requests that were under way stay unfinished', async () => {
+    // Two clients that take 40 ms for each acquire serve 50 requests per second, so a backlog builds up.
+    const ramp = { rate: '100..200', duration: '10min', workers: 1, contenders: 2, wait: '20s' };
+    const threshold = ['scripted-lock@script=slow:wait.max<1ms'];
+    const { run, exitCode } = await runScripted({ ...ramp, threshold, 'abort-on-fail': true }, 'slow');
+    expect(exitCode).toBe(exitCodes.threshold);
+    expect(run.requests!.open).toBeGreaterThan(run.requests!.asked / 4);
+  });
+});

@@ -119,7 +119,8 @@ export async function measure(
     const results = { overTime: watcher.end() };
     // An old primary that came back now would grant locks to the clients that still wait for it.
     if (spec.beforeHealing === undefined && failover === null) await schedule.end();
-    if (!signal.aborted) await drain(spec, shared, workerPool);
+    // After `--abort-on-fail`, the verdict is certain, and a drain would only keep an overloaded server under load.
+    if (!signal.aborted && !reachedLimit) await drain(spec, shared, workerPool);
     const stopped = await Promise.all([workerPool.stop(), failover?.lateWorker.stop() ?? []]);
     return { ...results, answers: stopped.flat() };
   });
