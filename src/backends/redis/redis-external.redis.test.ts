@@ -82,6 +82,11 @@ describe('a server without commands for administrators', { timeout: 60_000 }, ()
     expect([await call(endpoint, 'DBSIZE'), notes]).toEqual([0, []]);
   });
 
+  it('tells its eviction policy', async () => {
+    const servers = await use(single, [await start(forAdministrators, '--maxmemory-policy', 'volatile-lru')]);
+    expect(servers.servers[0]!.settings).toMatchObject({ save: 'unknown', 'maxmemory-policy': 'volatile-lru' });
+  });
+
   it('tells its version and role to a user without dangerous commands', async () => {
     const primary = await start([]);
     const replica = await start([], '--replicaof', primary.host, String(primary.port));

@@ -31,6 +31,9 @@ const adminCommands: AdminCommands = {
     const info = await serverInfoOf(admin);
     const values = await Promise.all(settingNames.map(setting));
     const settings = Object.fromEntries(settingNames.map((name, i) => [name, values[i]!]));
+    // Managed services disable CONFIG, and their default eviction policy can evict a lock.
+    if (settings['maxmemory-policy'] === 'unknown')
+      settings['maxmemory-policy'] = (await infoOf(admin, 'memory')).get('maxmemory_policy') ?? 'unknown';
     return { version: versionIn(info), mode: modeIn(info), settings };
   },
   cpuMs: async (admin) => cpuMsIn(await infoOf(admin, 'cpu')),
