@@ -171,9 +171,14 @@ services:
     image: ${BENCH_POSTGRES_IMAGE:-postgres:17-alpine}
     profiles: [postgres]
     command: [postgres, -c, fsync=off, -c, full_page_writes=off, -c, max_connections=500]
-    environment: { POSTGRES_USER: lockbench, POSTGRES_DB: postgres, POSTGRES_HOST_AUTH_METHOD: trust }
+    environment:
+      POSTGRES_USER: lockbench
+      POSTGRES_DB: postgres
+      POSTGRES_HOST_AUTH_METHOD: trust
+      # The image of PostgreSQL 18 has another default folder than earlier ones, and refuses a mount at the old one.
+      PGDATA: /pgdata/data
     ports: ['127.0.0.1:7030:5432']
-    tmpfs: /var/lib/postgresql/data
+    tmpfs: /pgdata
     healthcheck:
       test: [CMD, pg_isready, -U, lockbench, -d, postgres]
       interval: 1s

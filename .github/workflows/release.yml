@@ -19,7 +19,7 @@ jobs:
           node-version: 24
       - run: .ci/run
       - run: .ci/pack "$RUNNER_TEMP/package"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: package
           path: ${{ runner.temp }}/package/*.tgz
@@ -37,7 +37,7 @@ jobs:
         with:
           node-version: 24
           registry-url: https://registry.npmjs.org
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: package
       - run: npm publish ./lockbench-*.tgz --provenance --access public
