@@ -52,6 +52,13 @@ const sqlState = (error: unknown) =>
 /** Adds a client-side timeout. It does not cancel the statement, so the connection must be closed after a timeout. */
 const inTime = (text: string) => ({ text, query_timeout: answerMs });
 
+/**
+ * Makes this transaction's commit wait for the disk and the synchronous replicas, even if the database is configured
+ * not to. Keeps `remote_apply`, which is stricter than `on`.
+ */
+const durableCommit = `SELECT set_config('synchronous_commit',
+  CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true)`;
+
 /** Commits all that `work` writes, or nothing. The server rolls back if this process is unresponsive for `idleMs`. */
 async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, signal?: AbortSignal): Promise<T> {
   if (!(limitMs >= 1 && limitMs <= 86_400_000)) throw new RangeError(`limitMs must be 1 ms to 1 day, not ${limitMs}`);
@@ -110,6 +117,7 @@ async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, s
       SET LOCAL idle_in_transaction_session_timeout = ${Math.ceil(idleMs)};
       SET LOCAL tcp_user_timeout = ${Math.ceil(idleMs)};
       SET LOCAL tcp_keepalives_idle = 1; SET LOCAL tcp_keepalives_interval = 1;
+      ${durableCommit};
       DECLARE commit_guard CURSOR WITH HOLD FOR SELECT current_setting('the job must not send COMMIT')`;
     await client.query(inTime(begin));
     hasBegun = true;
@@ -140,4 +148,4 @@ async function transaction<T>(work: Work<T>, limitMs: number, idleMs = 10_000, s
 const createTable = (statement: string) =>
   transaction((client) => client.query(`SELECT pg_advisory_xact_lock(hashtext('create table')); ${statement}`), 30_000);
 
-export { ConfigError, closePools, createTable, inTime, pg, poolFor, sqlState, transaction, type Work };
+export { ConfigError, closePools, createTable, durableCommit, inTime, pg, poolFor, sqlState, transaction, type Work };

@@ -22,14 +22,16 @@
 // Failover: running transactions fail, and new calls reconnect. After `CommitUnknown`, read the data before you retry a
 // write.
 //
-// Safety: this database must not fail over to an asynchronous replica. If it does, two jobs can run concurrently, and
-// tokens can go backwards. A clock jump on the server also lets two jobs run, and then only `fenced` protects the data.
+// Safety: every acknowledged commit must survive a crash or a failover, or two jobs can run concurrently and tokens can
+// go backwards. See "Durability" in node_modules/lockbench/docs/code-postgres.md. A clock that jumps or drifts can also
+// let two jobs run, and then only `fenced` protects the data.
 //
-// Synchronous replication: while the only synchronous replica is down, all writes stop. Each timed-out commit then
-// leaves a connection open on the server, in addition to the 32, until the database refuses new clients. If you cancel
-// a waiting commit, it takes effect without having been replicated.
-import type { Work } from './pg.js';
-import { ConfigError, closePools, createTable, inTime, pg, poolFor, sqlState, transaction } from './pg.js';
+// Synchronous replication: this file raises `synchronous_commit` to `on` for its own transactions, so they wait while
+// the only synchronous replica is down. Each timed-out commit then leaves a connection open on the server, in addition
+// to the 32, until the database refuses new clients. If you cancel a waiting commit, it takes effect without having
+// been replicated.
+import { ConfigError, closePools, createTable, pg, poolFor, type Work } from './pg.js';
+import { durableCommit, inTime, sqlState, transaction } from './pg.js';
 
 /**
  * Creates the table. You can copy the statement into a migration instead.
@@ -41,14 +43,14 @@ export async function setup(): Promise<void> {
 }
 
 /**
- * Sends a statement and its timeouts in one message, so that they also apply behind a pooler and the server times out
+ * Sends a statement and its settings in one message, so that they also apply behind a pooler and the server times out
  * before the client does. A multi-statement message cannot have parameters, so the values are escaped.
  */
 async function ask(purpose: 'take' | 'keep', statement: string, values: unknown[]) {
   const text = statement.replace(/\$(\d)/g, (_, n) => pg.Client.prototype.escapeLiteral(String(values[n - 1])));
   const limits = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
     SET LOCAL lock_timeout = '1s'; SET LOCAL statement_timeout = '4s'`;
-  const results: unknown = await poolFor(purpose, 4).query(inTime(`${limits}; ${text}`));
+  const results: unknown = await poolFor(purpose, 4).query(inTime(`${limits}; ${durableCommit}; ${text}`));
   return (results as { rows: { fence: string | null }[] }[]).pop()?.rows[0];
 }
 

@@ -1,7 +1,9 @@
 // Runs work that must never be done twice, such as a payment. This needs no lock, because PostgreSQL rejects a second
 // row with the same key.
 //
-// Safety: jobs with different keys are not serialized. Protect a balance with FOR UPDATE or a conditional UPDATE.
+// Safety: every acknowledged commit must survive a crash or a failover, or a job can run again. See "Durability" in
+// node_modules/lockbench/docs/code-postgres.md. Jobs with different keys are not serialized, so protect a balance with
+// FOR UPDATE or a conditional UPDATE.
 //
 // Requirements: PostgreSQL 13+, directly or behind PgBouncer.
 //
@@ -16,12 +18,12 @@
 // Stalls: a process that stalls while sending a statement keeps its key and rows locked until it resumes or exits.
 //
 // Failover: running jobs fail, and new ones reconnect. After any error, including `CommitUnknown`, call `once` again
-// with the same key. A failover to an asynchronous replica can lose a key together with its writes, and the job then
-// runs again.
+// with the same key.
 //
-// Synchronous replication: while the only synchronous replica is down, all writes stop. Each timed-out commit then
-// leaves a connection open on the server, in addition to the 24, until the database refuses new clients. If you cancel
-// a waiting commit, it takes effect without having been replicated.
+// Synchronous replication: this file raises `synchronous_commit` to `on` for its own transactions, so they wait while
+// the only synchronous replica is down. Each timed-out commit then leaves a connection open on the server, in addition
+// to the 24, until the database refuses new clients. If you cancel a waiting commit, it takes effect without having
+// been replicated.
 import { closePools, createTable, transaction, type Work } from './pg.js';
 
 /**
@@ -41,7 +43,8 @@ export async function setup(): Promise<void> {
  * If another call with the same key is running, this one waits. It takes over if the other call fails, or if that
  * call's machine is unresponsive for 10 s.
  *
- * Calls to other services are not rolled back, so pass the key to them as their idempotency key.
+ * Calls to other services are not rolled back, so pass the key to them as their idempotency key. A service can forget
+ * that key, some after 24 hours, and then repeats the call.
  * @param key All keys share one table, so include the kind of work, such as `refund:42`
  * @param limitMs Timeout for waiting on another call, and also for `work`, which is then rolled back. A running
  * statement is not cancelled: it has its own timeout of the same length, and keeps its rows locked until it finishes

@@ -34,6 +34,8 @@ interface App {
 
 const designs = ['unique-key', 'postgres-lease'] as const;
 type Design = (typeof designs)[number];
+const routes = ['directly', 'behind PgBouncer'] as const;
+type Route = (typeof routes)[number];
 
 const modules = fileURLToPath(new URL('../../../node_modules', import.meta.url));
 const cleanups: (() => Promise<unknown>)[] = [];
@@ -95,6 +97,29 @@ async function newDatabase(design: Design) {
       return { network, remote };
     },
   };
+}
+
+/** Runs `use` with the server's own address, or with that of a PgBouncer in transaction mode in front of it. */
+async function through(route: Route, target: NodeEndpoint, use: (endpoint: NodeEndpoint) => Promise<void>) {
+  if (route === 'directly') return use(target);
+  const pooler = await startPgbouncer(target, ['pool_mode = transaction', 'default_pool_size = 32']);
+  try {
+    await use(pooler.endpoint);
+  } finally {
+    await pooler.close();
+  }
+}
+
+/** Records the value of `synchronous_commit` at each commit that has changed one of the tables. */
+function recordCommits(sql: pg.Client, tables: readonly string[]): Promise<unknown> {
+  const triggers = tables.map(
+    (table) => `CREATE CONSTRAINT TRIGGER record AFTER INSERT OR UPDATE ON ${table}
+      INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION record_commit()`,
+  );
+  return sql.query(`CREATE TABLE commits (changed text, setting text);
+    CREATE FUNCTION record_commit() RETURNS trigger LANGUAGE plpgsql AS
+      $$ BEGIN INSERT INTO commits VALUES (TG_TABLE_NAME, current_setting('synchronous_commit')); RETURN NULL; END $$;
+    ${triggers.join(';')}`);
 }
 
 describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipped}`, () => {
@@ -291,6 +316,45 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     expect((await sql.query('SELECT balance FROM accounts')).rows).toEqual([{ balance: 20 }, { balance: 20 }]);
   });
 
+  for (const route of routes)
+    it.skipIf(route !== 'directly' && !runsPgbouncer)(
+      `with synchronous_commit = local, nothing succeeds while the synchronous replica is down: ${route}`,
+      async ({ expect }) => {
+        const { servers, close } = await postgres();
+        const primary = servers.endpoints[0]!;
+        const sql = new pg.Client(serverUrl(primary, 'postgres'));
+        await sql.connect();
+        cleanups.push(close, () => sql.end());
+        await sql.query('SET synchronous_commit = local; ALTER DATABASE postgres SET synchronous_commit = local');
+        const requireReplica = async (name: string) => {
+          await sql.query(`ALTER SYSTEM SET synchronous_standby_names = '${name}'`);
+          await sql.query('SELECT pg_reload_conf()');
+        };
+        await through(route, primary, async (endpoint) => {
+          const start = (design: Design) =>
+            load(design, serverUrl(endpoint, 'postgres'), (one) =>
+              one.setup().then(() => inTransaction(one, 'first', nothing)),
+            );
+          const [key, lease] = await Promise.all([start('unique-key'), start('postgres-lease')]);
+          await requireReplica('absent');
+          // The checkpointer applies the setting, and reads it before it runs a checkpoint.
+          while ((await sql.query("SELECT WHERE current_setting('synchronous_standby_names') <> ''")).rowCount === 0)
+            await delay(10);
+          await sql.query('CHECKPOINT');
+          await sql.query('CREATE TABLE charges (id int)');
+          const results = await Promise.allSettled([
+            key.once('payment', charge, 1_000),
+            lease.withLock('report', 60_000, nothing, 0),
+          ]);
+          expect(results).toMatchObject([{ reason: { name: 'CommitUnknown' } }, { reason: { name: 'LockTimeout' } }]);
+          expect((await sql.query("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'")).rowCount).toBe(2);
+          await requireReplica('');
+          expect(await key.once('payment', charge)).toBe(false);
+          expect((await sql.query('SELECT FROM charges')).rowCount).toBe(1);
+        });
+      },
+    );
+
   describe.each(designs)('%s', (design) => {
     const passes = async (expect: ExpectStatic, url: string) => {
       const ended = node(['--test-reporter=tap', `dist/${design}.test.js`], { DATABASE_URL: url });
@@ -301,13 +365,35 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     it('passes its own test', async ({ expect }) => passes(expect, (await newDatabase(design)).urlAt(server)));
 
     it.skipIf(!runsPgbouncer)('passes its own test behind PgBouncer in transaction mode', async ({ expect }) => {
-      const pooler = await startPgbouncer(server, ['pool_mode = transaction', 'default_pool_size = 32']);
-      try {
-        await passes(expect, (await newDatabase(design)).urlAt(pooler.endpoint));
-      } finally {
-        await pooler.close();
-      }
+      const { urlAt } = await newDatabase(design);
+      await through('behind PgBouncer', server, (endpoint) => passes(expect, urlAt(endpoint)));
     });
+
+    for (const route of routes)
+      it.skipIf(route !== 'directly' && !runsPgbouncer)(
+        `raises synchronous_commit only for its own transactions, and keeps remote_apply: ${route}`,
+        async ({ expect }) => {
+          const { sql, database, urlAt } = await newDatabase(design);
+          const tables = ['charges', design === 'unique-key' ? 'done' : 'leases'];
+          await recordCommits(sql, tables);
+          for (const configured of ['off', 'local', 'remote_write', 'on', 'remote_apply']) {
+            await sql.query(`TRUNCATE commits; ALTER DATABASE ${database} SET synchronous_commit = ${configured}`);
+            await through(route, server, async (endpoint) => {
+              const pool = new pg.Pool({ connectionString: urlAt(endpoint), max: 1 });
+              const app = await load(design, urlAt(endpoint), (one) => {
+                one.usePool(pool);
+                return inTransaction(one, configured, charge);
+              });
+              const afterwards = await pool.query('SHOW synchronous_commit');
+              await Promise.all([app.close(), pool.end()]);
+              expect(afterwards.rows).toEqual([{ synchronous_commit: configured }]);
+            });
+            const setting = configured === 'remote_apply' ? configured : 'on';
+            const { rows } = await sql.query('SELECT DISTINCT changed, setting FROM commits ORDER BY changed');
+            expect(rows).toEqual(tables.map((changed) => ({ changed, setting })));
+          }
+        },
+      );
 
     it('says CommitUnknown if only the answer to a COMMIT is lost, and leaves a silent connection', async ({
       expect,
