@@ -55,6 +55,8 @@ function publishFaults(): void {
 
 A fault that is not listed caused no violation in this run and did not block the lock, or does not apply to it. One run can miss a bug: for example, a delayed restart can make the tokens of \`redlock-fenced\` go backwards. Tests run concurrently and share the cores, which can make a lock look _blocked_.
 
+\`client-clock-drift\` slows the clients' clocks by 10 %, so a holder outlasts its lease on the server. That can break [any lock with a TTL](../../docs/known-locks.md#clock-drift), including \`postgres-lease\`.
+
 | result | meaning |
 | :-- | :-- |
 ${legendOf(rows).join('\n')}
@@ -67,12 +69,14 @@ function publishDesigns(): void {
   const { markdown, servers } = reportOf('scorecard', '--strategy', designs);
   // The rest is advice for the person who ran the command.
   const [firstScreen] = markdown.split(`- ${explainIntro}`);
+  // The report points to the manual by its path on this machine.
+  const linked = firstScreen.replace(/`[^`\n]*\/docs\/([^`\n]+)`/g, '[$1](../../docs/$1)');
   const text = `# Which lock is safe under which fault?
 
 \`lockbench scorecard --strategy ${designs}\` on ${servers.join(', ')}.
 [The rules](../../docs/scorecard-rules.md) explain each fault and each cell. A test can show that a lock is unsafe, but cannot prove that it is safe. [The README](../../README.md) covers four more designs, and [the other faults](faults.md) also cover published libraries.
 
-${firstScreen}`;
+${linked}`;
   publish('scorecard', text);
 }
 

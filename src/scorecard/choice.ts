@@ -11,7 +11,7 @@ export interface Choice {
   readonly fast: readonly ScorecardRow[];
   /** Locks that can still be acquired while one server is down. */
   readonly available: readonly ScorecardRow[];
-  /** Locks whose fencing tokens kept shared data safe in all tests. */
+  /** Locks whose fencing tokens kept shared data safe in all tests, followed by those that need durable commits. */
   readonly fenced: readonly ScorecardRow[];
 }
 
@@ -103,6 +103,11 @@ function isUsable(row: ScorecardRow, rows: readonly ScorecardRow[]): boolean {
   );
 }
 
+/** Returns whether a lock broke in a test that promotes a replica, which is asynchronous in the scorecard's setup. */
+export function isBrokenByReplica({ fault, outcome }: ScorecardCell): boolean {
+  return outcome === 'BROKEN' && ['promote-lagging', 'failover', 'split-brain'].includes(fault);
+}
+
 function isFenced(row: ScorecardRow): boolean {
   const isAllowed = (cell: ScorecardCell): boolean => {
     if (isSafe(cell) || isOpen(cell)) return true;
@@ -127,6 +132,8 @@ export function choose(rows: readonly ScorecardRow[]): Choice {
     ...(simplest === undefined ? {} : { simplest }),
     fast,
     available: usable.filter((row) => deathCellOf(row)?.outcome === 'held'),
-    fenced: usable.filter(isFenced),
+    fenced: usable
+      .filter(isFenced)
+      .toSorted((a, b) => Number(a.backend === 'postgres') - Number(b.backend === 'postgres')),
   };
 }

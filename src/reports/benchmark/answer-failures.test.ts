@@ -73,7 +73,7 @@ describe('a lock that failed', () => {
     [{ what: '' }, twice],
     [
       { breaksClocks: true },
-      `a failed the mutual-exclusion check under a fault that its design does not tolerate: ${overlapped}${after} This design is safe only if no clock jumps. In this run, lockbench changed a clock.`,
+      `a failed the mutual-exclusion check under a fault that its design does not tolerate: ${overlapped}${after} This design is safe only if no clock jumps or drifts. In this run, lockbench changed a clock.`,
     ],
   ])('at 750 ms names the last fault before it: %j', (changes, text) => {
     const faults = [

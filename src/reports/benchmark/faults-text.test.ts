@@ -110,7 +110,7 @@ it.each<[fromMs: number, untilMs: number, ...evidence: Evidence[]]>([
 
 describe('the assumptions of a design', () => {
   const writes = 'This design is safe only if no server loses acknowledged writes. In this run, 1 server did.';
-  const clocks = 'This design is safe only if no clock jumps. In this run, lockbench changed a clock.';
+  const clocks = 'This design is safe only if no clock jumps or drifts. In this run, lockbench changed a clock.';
   const lost = ['x'];
 
   it.each<[string, Partial<FaultRecord>, string | null]>([

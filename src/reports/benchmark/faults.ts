@@ -198,7 +198,7 @@ export function brokenAssumption(run: RunResult, check: string): string | null {
         ]
       : []),
     ...(before.some(({ breaksClocks }) => breaksClocks)
-      ? ['This design is safe only if no clock jumps. In this run, lockbench changed a clock.']
+      ? ['This design is safe only if no clock jumps or drifts. In this run, lockbench changed a clock.']
       : []),
   ];
   return sentences.length === 0 ? null : sentences.join(' ');

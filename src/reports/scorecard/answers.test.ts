@@ -3,7 +3,7 @@ import type { LockTest } from '../../contract/index.js';
 import type { Confirmation } from '../../scorecard/load.js';
 import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
 import { aboutLock, adviceOf, notesOf, recommendationOf, rejectedTexts } from './answers.js';
-import { cell, cleanSearch, groupsOf, row } from './cards.testing.js';
+import { cell, cleanSearch, event, groupsOf, row } from './cards.testing.js';
 import { conditionNotes } from './conditions.js';
 import { fencingAdvice, postgresCondition } from '../shared/advice.js';
 
@@ -40,36 +40,80 @@ describe('the recommendation', () => {
     expect(lines).toContain(`requires | ${fencingAdvice}`);
   });
 
-  it.each<[string, string[], ScorecardRow[]]>([
-    ['the code that has run', ['a', 'init it'], [fenced('a', { confirmation: realRun(true, { code: 'init it' }) })]],
-    [
-      'the usual code after a run without code',
-      ['redlock', 'npx lockbench init lock.ts --like redlock', 'a or b'],
-      [fenced('a'), fenced('b'), fenced('redlock', { confirmation: realRun(true) })],
-    ],
-    [
-      'no lock with code from the fourth place',
-      ['a', 'b or c'],
-      ['a', 'b', 'c', 'redlock'].map((name) => fenced(name)),
-    ],
-    ['a lock that was too slow here, if there is no other', ['a'], [fenced('a', { underLoad: realRun(false) })]],
-    [
-      'only the locks that sustained the load',
-      ['b'],
-      [fenced('a', { underLoad: realRun(false) }), fenced('b', { underLoad: realRun(true) })],
-    ],
-  ])('for shared data has %s', (_, texts, rows) => {
-    expect(sharedData(...rows).flatMap((line) => /^(?:use|generate|or) \| (.*)/.exec(line)?.[1] ?? [])).toEqual(texts);
+  const lease = fenced('postgres-lease', { backend: 'postgres' });
+  const withCells = (lock: ScorecardRow, ...more: ScorecardRow['cells']): ScorecardRow => ({
+    ...lock,
+    cells: [...lock.cells, ...more],
+  });
+  const lagging = withCells(lease, cell('promote-lagging', 'BROKEN'), cell('promote-synchronous', 'held'));
+  const clean = (names: string): string => `otherwise | ${names}, which showed no violation`;
+  const ifDurable = 'postgres-lease, but only if its database never loses a commit';
+  const generate = 'generate | npx lockbench init lock.ts --like postgres-lease';
+  const tested = (name: string): ScorecardRow => withCells(fenced(name), cell('client-clock-drift', 'BROKEN'));
+
+  it.each([[[]], [[fenced('etcd')]], [[lagging]]])('for shared data starts with a transaction: %#', (rows) => {
+    expect(sharedData(...rows)[0]).toMatch(/^use \| a row lock or a conditional UPDATE in the same transaction/);
   });
 
-  it('adds the condition wherever it names a lock on PostgreSQL, and nowhere else', () => {
-    const withCondition = (...rows: ScorecardRow[]): string[] =>
-      recommendationOf(rows).lines.flatMap(({ label, text }) => (text?.includes(postgresCondition) ? label : []));
-    const lease = fenced('b', { backend: 'postgres' });
-    const surviving = { ...lease, cells: [...lease.cells, cell('kill', 'held')] };
-    expect(withCondition(fenced('a'))).toEqual([]);
-    expect(withCondition(lease)).toEqual(['use', 'use']);
-    expect(withCondition(fenced('a'), surviving)).toEqual(['or', 'or']);
+  it.each<[string, ScorecardRow[], unknown[]]>([
+    [
+      'the locks without a violation before one that was unsafe in the tested setup',
+      [lagging, fenced('etcd'), fenced('zookeeper')],
+      [
+        clean('etcd or zookeeper'),
+        expect.stringMatching(`^or \\| ${ifDurable}\\. The tested setup did not meet this condition`),
+        generate,
+      ],
+    ],
+    [
+      'no claim about a failover that broke nothing',
+      [withCells(lease, cell('promote-lagging', 'held'))],
+      [`otherwise | ${ifDurable}`, generate],
+    ],
+    [
+      'no claim of safety for a job that outlives its lock',
+      [withCells(fenced('own'), event('lock lost', 'BROKEN', { fault: 'story', words: 'no signal' })), fenced('a')],
+      [clean('a'), 'or | own, although a job can keep running after it has lost the lock'],
+    ],
+    [
+      'the code that has run',
+      [{ ...lease, confirmation: realRun(true, { code: 'init it' }) }],
+      [`otherwise | ${ifDurable}`, 'generate | init it'],
+    ],
+    [
+      'three locks at most, and prefers those without a condition',
+      [lagging, ...['a', 'b', 'c'].map((name) => fenced(name))],
+      [clean('a, b or c')],
+    ],
+    ['a lock that was too slow here, if there is no other', [fenced('a', { underLoad: realRun(false) })], [clean('a')]],
+    [
+      'only the locks that sustained the load',
+      [fenced('a', { underLoad: realRun(false) }), fenced('b', { underLoad: realRun(true) })],
+      [clean('b')],
+    ],
+    [
+      'no source of tokens that it has just rejected',
+      [tested('postgres-lease@timeout=1s'), row('etcd', [], { missing: 'no server', freeLockUs: null })],
+      ['otherwise | none of these locks. Take fencing tokens from etcd'],
+    ],
+    [
+      'nothing else if it has rejected every source',
+      [tested('postgres-lease'), tested('etcd')],
+      ['otherwise | none of these locks'],
+    ],
+  ])('for shared data has %s', (_, rows, lines) => {
+    expect(sharedData(...rows).filter((line) => /^(otherwise|generate|or) /.test(line))).toEqual(lines);
+  });
+
+  it('states the condition of PostgreSQL and points to the manual, wherever data depends on it', () => {
+    const needsWithCondition = (...rows: ScorecardRow[]): string[] =>
+      recommendationOf(rows)
+        .lines.filter(({ text, code }) => text?.includes(postgresCondition) && code?.endsWith('.md#durability'))
+        .map(({ heading }) => /duplicate job|shared data|payment/.exec(heading!)![0]);
+    expect(needsWithCondition(fenced('a'))).toEqual(['payment']);
+    expect(needsWithCondition(tested('postgres-lease'))).toEqual(['payment']);
+    expect(needsWithCondition(fenced('a'), lease)).toEqual(['shared data', 'payment']);
+    expect(needsWithCondition(row('a'))).toEqual(['shared data', 'payment']);
   });
 
   it('names at most three locks that survive the loss of a server, unless the simplest one does', () => {
@@ -82,14 +126,12 @@ describe('the recommendation', () => {
 
   it('lets synchronous replicas excuse only a promotion, and names the faults without a result', () => {
     const cells = [cell('promote-lagging', 'BROKEN'), cell('failover', 'BROKEN'), cell('kill', 'not decided')];
-    const lease = (...more: ScorecardRow['cells']) =>
-      fenced('postgres-lease', { backend: 'postgres', cells: [...fenced('a').cells, ...cells, ...more] });
     const synchronous = cell('promote-synchronous', 'held');
-    const lines = sharedData(fenced('etcd'), lease(synchronous));
-    expect(lines[0]).toMatch(/^use \| postgres-lease/);
+    const lines = sharedData(fenced('etcd'), withCells(lease, ...cells, synchronous));
+    expect(lines[2]).toMatch(/^or \| postgres-lease/);
     expect(lines.at(-1)).toMatch(/^caution \| postgres-lease .*: holder crashes;.* down for 3s$/);
-    for (const broken of [lease(synchronous, cell('restart', 'BROKEN')), lease(cell('promote-synchronous', 'BROKEN'))])
-      expect(sharedData(broken)[0]).toContain('none of these');
+    for (const more of [[synchronous, cell('restart', 'BROKEN')], [cell('promote-synchronous', 'BROKEN')]])
+      expect(sharedData(withCells(lease, ...cells, ...more))[1]).toContain('none of these');
   });
 
   it('generates the code of single for failover', () => {

@@ -2,20 +2,16 @@
 import { backends } from '../../backends/registry.js';
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { documentPath } from '../../base/documents.js';
-import { choose, mostNamed, untestedOf, withCode } from '../../scorecard/choice.js';
+import { choose, isBrokenByReplica, mostNamed, untestedOf, withCode } from '../../scorecard/choice.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
-import { fencingAdvice, postgresCondition } from '../shared/advice.js';
+import { fencingAdvice, postgresCondition, postgresConditionDocs } from '../shared/advice.js';
 import type { LabelledLine, LabelledLines } from '../shared/diagnostic-blocks.js';
 import { inWords } from '../shared/text.js';
+import { unsafeCount } from './first-sentence.js';
 import { reasonText } from './stored-texts.js';
 
-type Lock = Pick<ScorecardRow, 'strategy' | 'backend'>;
-
 /** The sources of fencing tokens to suggest if none of the tested locks has reliable ones. */
-const tokenSources: readonly Lock[] = [
-  { strategy: 'postgres-lease', backend: 'postgres' },
-  { strategy: 'etcd', backend: 'etcd' },
-];
+const tokenSources = ['etcd', 'postgres-lease'];
 
 /** Returns a short description of a lock, such as "5 independent Redis servers". */
 export function aboutLock({ backend, topology, servers, hasTokens, endsWithSession, lockTest }: ScorecardRow): string {
@@ -33,11 +29,8 @@ export function aboutLock({ backend, topology, servers, hasTokens, endsWithSessi
   return hasTokens && backend === 'redis' ? `${where}, with fencing tokens` : where;
 }
 
-/** Names locks as alternatives. Every recommendation uses this, so a lock on PostgreSQL never lacks its condition. */
-function named(locks: readonly Lock[]): string {
-  const names = locks.map(({ strategy, backend }) =>
-    backend === 'postgres' ? `${strategy} (${postgresCondition})` : strategy,
-  );
+function named(rows: readonly ScorecardRow[]): string {
+  const names = rows.map(({ strategy }) => strategy);
   return inWords(names, 'or');
 }
 
@@ -71,38 +64,68 @@ function duplicateWorkLines(rows: readonly ScorecardRow[]): readonly LabelledLin
   return [...lines, ...untestedLines([simplest])];
 }
 
-function sharedDataLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
+function durabilityLine(subject: string): LabelledLine {
+  return { label: 'requires', text: `${subject}, ${postgresCondition}. See`, code: postgresConditionDocs() };
+}
+
+/** Names a lock together with the unsafe results that the table shows for it. */
+function conditionalText(row: ScorecardRow): string {
+  const onCondition = `${row.strategy}, but only if its database never loses a commit`;
+  if (row.cells.some(isBrokenByReplica))
+    return `${onCondition}. The tested setup did not meet this condition: its replica was asynchronous, and the lock was unsafe`;
+  if (unsafeCount(row) > 0) return `${row.strategy}, although a job can keep running after it has lost the lock`;
+  return onCondition;
+}
+
+/** Suggests the usual sources of fencing tokens, except those that this scorecard has tested and rejected. */
+function untestedSourceLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
+  const tested = rows.filter(({ missing }) => missing === undefined).map(({ strategy }) => strategy.split('@')[0]);
+  const sources = tokenSources.filter((source) => !tested.includes(source));
+  if (sources.length === 0) return [{ label: 'otherwise', text: 'none of these locks' }];
+  return [
+    { label: 'otherwise', text: `none of these locks. Take fencing tokens from ${inWords(sources, 'or')}` },
+    { label: 'requires', text: fencingAdvice },
+    ...(sources.includes('postgres-lease') ? [durabilityLine('For postgres-lease')] : []),
+    { label: 'test them', code: commandLine(`scorecard --strategy ${sources.join()}`) },
+  ];
+}
+
+/** Names the locks that showed no violation first, and then those that need a condition. */
+function fencedLockLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
   const { fenced } = choose(rows);
   const sustained = fenced.filter(({ underLoad }) => underLoad?.carries !== false);
   const candidates = (sustained.length > 0 ? sustained : fenced).slice(0, mostNamed);
-  const best = withCode(candidates) ?? candidates.at(0);
-  const requirement = { label: 'requires', text: fencingAdvice };
-  if (best === undefined)
-    return [
-      { label: 'use', text: `none of these locks. Take fencing tokens from ${named(tokenSources)}` },
-      requirement,
-      {
-        label: 'test them',
-        code: commandLine(`scorecard --strategy ${tokenSources.map((one) => one.strategy).join()}`),
-      },
-    ];
-  const others = candidates.filter((row) => row !== best);
-  return [
-    { label: 'use', text: named([best]) },
-    ...codeLines(best),
-    ...(others.length === 0 ? [] : [{ label: 'or', text: named(others) }]),
-    requirement,
-    ...untestedLines(candidates),
-  ];
+  if (candidates.length === 0) return untestedSourceLines(rows);
+  const onPostgres = candidates.filter(({ backend }) => backend === 'postgres');
+  const clean = candidates.filter((row) => unsafeCount(row) === 0 && !onPostgres.includes(row));
+  const conditional = candidates.filter((row) => !clean.includes(row));
+  const lines: LabelledLine[] = [];
+  const offer = (text: string, locks: readonly ScorecardRow[]): void =>
+    void lines.push({ label: lines.length === 0 ? 'otherwise' : 'or', text }, ...locks.flatMap(codeLines));
+  if (clean.length > 0) offer(`${named(clean)}, which showed no violation`, clean);
+  for (const row of conditional) offer(conditionalText(row), [row]);
+  lines.push({ label: 'requires', text: fencingAdvice });
+  if (onPostgres.length > 0) lines.push(durabilityLine(`For ${named(onPostgres)}`));
+  return [...lines, ...untestedLines([...clean, ...conditional])];
+}
+
+function sharedDataLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
+  const text = 'a row lock or a conditional UPDATE in the same transaction, if the data is in one database';
+  return [{ label: 'use', text }, ...fencedLockLines(rows)];
 }
 
 function paymentLines(): readonly LabelledLine[] {
   return [
     {
       label: 'use',
-      text: "a unique constraint in the same transaction, the payment provider's idempotency key, and no asynchronous failover. A balance also needs a row lock or a conditional UPDATE",
+      text: "a unique constraint in the same transaction, and the payment provider's idempotency key. A balance also needs a row lock or a conditional UPDATE",
     },
     { label: 'generate', code: commandLine('init lock.ts --like unique-key') },
+    durabilityLine('In the database'),
+    {
+      label: 'caution',
+      text: 'Providers forget idempotency keys, some after 24 hours. A later retry can charge again.',
+    },
   ];
 }
 
@@ -128,7 +151,7 @@ export function adviceOf(rows: readonly ScorecardRow[]): readonly string[] {
     texts.push(`Before you use a published library, read ${documentPath('known-locks.md')}#libraries`);
   return [
     ...texts,
-    'A rollback cannot undo a charge at a payment provider. Send the provider an idempotency key, such as the payment ID, so that a retry after a crash charges only once.',
+    'A rollback cannot undo a charge at a payment provider. Send the provider an idempotency key, such as the payment ID.',
     'Neither key serialises different payments of one account. Protect a balance with a row lock (SELECT ... FOR UPDATE) or a conditional update (UPDATE ... WHERE balance >= amount).',
   ];
 }

@@ -5,11 +5,12 @@ const conditions: Readonly<Record<string, string>> = {
   setnx: 'the key has no expiry, so it stays set until its holder deletes it.',
   'failover-sentinel':
     'the downtime is the best case, because this client polls the sentinels ten times a second. Test your own client with --fault failover.',
+  'single-fenced': 'the tokens start again if the server loses its data, even if its restart is delayed.',
   'redlock-fenced': 'a server that loses its data can make the tokens go backwards, even if its restart is delayed.',
   postgres:
     "a crashed holder's advisory lock is released only once PostgreSQL notices. If the holder's machine vanishes, that can take hours.",
   'postgres-lease':
-    "the lease expires by the server's clock, so a clock jump allows two holders. Only the fencing tokens protect the data then.",
+    "the lease expires by the server's clock, so a clock that jumps or drifts allows two holders. Only the fencing tokens protect the data then.",
   etcd: 'the latency includes a new lease per acquire. ZooKeeper, in contrast, reuses its session.',
 };
 

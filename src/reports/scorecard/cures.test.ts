@@ -40,6 +40,7 @@ it('lists a mitigation once, and says for which lock each result holds', () => {
     [
       expect.stringMatching(/^prevents .* promoted$/),
       expect.stringMatching(/^prevents .* partition \(a\)$/),
+      expect.stringMatching(/^requires /),
       expect.stringMatching(/^cost .* down$/),
       expect.stringMatching(/^limits \| for b, .* partition$/),
     ],
@@ -60,7 +61,7 @@ it('recommends no tokens for passing a milder row', () => {
     row('a', [cell('pause-before-write', 'late write')]),
     row('redlock-fenced', cells, { hasTokens: true, topology: 'quorum', servers: 5 }),
   ];
-  expect(groupsOf(recommendationOf(rows))[1][0]).toContain('none of these');
+  expect(groupsOf(recommendationOf(rows))[1][1]).toContain('none of these');
 });
 
 it.each([
@@ -89,11 +90,16 @@ it.each([
   expect(textsAt('prevents', row('a', [], { topology, cures }))).toHaveLength(count);
 });
 
-it('recommends postgres-lease with its condition, even if no failover was tested', () => {
-  const lease = row('postgres-lease', [refused], { backend: 'postgres', hasTokens: true });
-  for (const rows of [[row('single')], [row('single'), lease]])
-    expect(groupsOf(recommendationOf(rows))[1][0]).toContain(postgresCondition);
-  expect(codeHint('postgres', 'single')[0]).toContain(postgresCondition);
+it('states the condition of PostgreSQL with the synchronous replica, and with the generated lock', () => {
+  const requirementsOf = (cure: Cure): string[] => textsAt('requires', row('a', [], { cures: [cure] }));
+  const replica: Cure = { ...fsync, name: 'synchronous replica' };
+  expect(requirementsOf(replica)).toEqual([expect.stringContaining(postgresCondition)]);
+  expect([requirementsOf(fsync), requirementsOf({ ...replica, with: broken })]).toEqual([[], []]);
+  expect(codeHint('postgres', 'single')[0]).toMatch(new RegExp(`${postgresCondition}.*\\.md#durability`));
+});
+
+it.each(['single-fenced', 'redlock-fenced'])('warns that the tokens of %s do not survive a loss of data', (name) => {
+  expect(conditionNotes([row(name)])).toEqual([expect.stringMatching(/loses its data/)]);
 });
 
 it('gives the condition of each measured design once', () => {

@@ -1,6 +1,7 @@
 /** Lists each tested mitigation once, with the locks that it helped, what it prevents, and what it costs. */
 import { appliesTo, hasHelped } from '../../scorecard/cures.js';
 import type { Cure, ScorecardRow } from '../../scorecard/row.js';
+import { postgresCondition, postgresConditionDocs } from '../shared/advice.js';
 import type { LabelledLine, LabelledLines } from '../shared/diagnostic-blocks.js';
 import { groupBy, inWords } from '../shared/text.js';
 
@@ -77,9 +78,12 @@ function mitigationLines(tried: readonly Tried[], rows: readonly ScorecardRow[])
     ...groupBy(failed, harmOf).map(([harm, some]) => `for ${inWords(locksOf(some))}, it did not prevent ${harm}`),
     ...limitsOf(name, helped, rows),
   ];
+  const needsDurability = name === 'synchronous replica' && helped.length > 0;
+  const durability = { label: 'requires', text: `A replica alone is not enough: ${postgresCondition}. See` };
   const heading = helped.length === 0 ? settings[name] : `${settings[name]} (${locksOf(helped).join(', ')})`;
   return [
     ...linesFor('prevents', helped, harmOf),
+    ...(needsDurability ? [{ ...durability, code: postgresConditionDocs() }] : []),
     ...linesFor('cost', helped, costOf),
     ...limits.map((text) => ({ label: 'limits', text })),
   ].map((line) => ({ ...line, heading }));

@@ -16,7 +16,7 @@ import { serverUseText } from '../../user-code/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { inWords } from './text.js';
 import type { BackendName, TopologyKind } from '../../contract/index.js';
-import { postgresCondition } from './advice.js';
+import { postgresCondition, postgresConditionDocs } from './advice.js';
 import { coverageText } from './coverage.js';
 
 /** Returns a line of the user's code, such as "lock.mjs:14". */
@@ -114,7 +114,7 @@ export function codeHint(backend: BackendName, topology: TopologyKind): readonly
   const onRedis: Partial<Record<TopologyKind, string>> = { quorum: 'redlock', sentinel: 'failover-sentinel' };
   const design = backend === 'postgres' ? 'postgres-lease' : (onRedis[topology] ?? 'single');
   const hasCode = backend === 'postgres' || (backend === 'redis' && topology !== 'redis-cluster');
-  const condition = backend === 'postgres' ? ` (${postgresCondition})` : '';
+  const condition = backend === 'postgres' ? ` (${postgresCondition}, see ${postgresConditionDocs()})` : '';
   return hasCode
     ? [`To generate a lock for your app${condition}: ${commandLine(`init lock.ts --like ${design}`)}`]
     : [];
