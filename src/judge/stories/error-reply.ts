@@ -5,9 +5,12 @@ import type { Request } from './history.js';
 /** Clients handle these replies themselves: an unknown script, a redirection, or an optional part of the handshake. */
 const routine =
   /^-(NOSCRIPT|MOVED|ASK|NOPROTO) |unknown (sub)?command.{0,40}['`](hello|setinfo|maint_notifications)\b/i;
+/** Clients also ignore it if an ACL denies such a part. Redis 6 names only `client`, without the subcommand. */
+const deniedHandshake = /^-NOPERM .* to run the '(info|client(\|(setinfo|maint_notifications))?)' command/i;
 const longestReply = 300;
 
-export const isUnexpectedError = (reply: string): boolean => reply.startsWith('-') && !routine.test(reply);
+export const isUnexpectedError = (reply: string): boolean =>
+  reply.startsWith('-') && !routine.test(reply) && !deniedHandshake.test(reply);
 
 /**
  * Returns the last error reply that is not routine, without passwords. Null if there is none. An error of the handshake
