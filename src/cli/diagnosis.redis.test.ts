@@ -14,6 +14,12 @@ it('prints the error reply that a lock has swallowed', async () => {
   expect(err).not.toMatch(/--nodes|not-the-password/);
 });
 
+it('names the command to which the server never replies', { tags: ['long'] }, async () => {
+  const { code, err } = await bench(['simulate', adapter('endless-script')]).ended;
+  expect(code).toBe(3);
+  expect(err).toContain('did not reply to EVAL within 30 s');
+});
+
 it('attributes an EVAL after NOSCRIPT to the client that sent the EVALSHA', async () => {
   const { code, out } = await bench(['simulate', adapter('shared-handle'), '--story', 'ttl=1000,p1@0+1250,p1@rival'])
     .ended;

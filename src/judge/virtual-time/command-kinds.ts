@@ -17,6 +17,7 @@ const patterns = {
   beginsTransaction: /^MULTI$/i,
   /** Commands that change the state of the connection, such as its database. */
   changesConnection: /^(SELECT|CLIENT)$/i,
+  mayLogIn: /^(AUTH|HELLO)$/i,
   isAboutClient: /^CLIENT$/i,
   /** Commands whose reply can contain the ID of a connection. */
   showsClient: /^(HELLO|CLIENT)$/i,
@@ -43,6 +44,11 @@ export function kindOf(words: readonly string[]): Kind {
 
 export function isSetup(words: readonly string[]): boolean {
   return kindOf(words).isSetup;
+}
+
+/** Returns whether a command is `AUTH`, or `HELLO` with the option `AUTH`. */
+export function isLogin(words: readonly string[]): boolean {
+  return kindOf(words).mayLogIn && words.some((word) => /^AUTH$/i.test(word));
 }
 
 /**

@@ -1,10 +1,12 @@
 /**
  * A synchronous connection to a real Redis server. Reads block the thread, so that no other code runs while a reply is
- * pending.
+ * pending. Every read and write has a deadline.
  */
+import { once } from 'node:events';
 import { readSync, writeSync } from 'node:fs';
 import { Socket, type SocketConnectOpts } from 'node:net';
 import { LockbenchError } from '../../contract/errors.js';
+import type { ReplyDeadline } from './reply-deadline.js';
 import { endOfReply, request, type Commands } from './resp.js';
 
 interface Handle {
@@ -41,7 +43,10 @@ export class ServerConnection {
   readonly #handle: Handle;
   readonly #fd: number;
 
-  private constructor(private readonly socket: Socket) {
+  private constructor(
+    private readonly socket: Socket,
+    private readonly deadline: ReplyDeadline,
+  ) {
     this.#handle = (socket as unknown as { readonly _handle: Handle })._handle;
     this.#fd = this.#handle.fd;
     this.#handle.setBlocking(true);
@@ -49,23 +54,21 @@ export class ServerConnection {
     this.id = Number(this.read().slice(1));
   }
 
-  static open(address: SocketConnectOpts): Promise<ServerConnection> {
-    return new Promise((resolve, reject) => {
-      // The socket is paused, so that Node.js does not consume the data that `readSync` must read.
-      const socket = connect.call(new Socket(), address).pause();
-      socket.once('error', reject);
-      socket.once('connect', () => resolve(new ServerConnection(socket.unref())));
-    });
+  static async open(address: SocketConnectOpts, deadline: ReplyDeadline): Promise<ServerConnection> {
+    // The socket is paused, so that Node.js does not consume the data that `readSync` must read.
+    const socket = connect.call(new Socket(), address).pause();
+    await once(socket, 'connect');
+    return new ServerConnection(socket.on('error', () => {}).unref(), deadline);
   }
 
   /** Connects to a Unix socket. This needs no turn of the event loop, because the system connects it at once. */
-  static openNow(folder: string, name: string): ServerConnection {
+  static openNow(folder: string, name: string, deadline: ReplyDeadline): ServerConnection {
     // The path is relative, because it is limited to about 100 characters.
     const before = process.cwd();
     process.chdir(folder);
     const socket = connect.call(new Socket(), { path: name }).pause();
     process.chdir(before);
-    return new ServerConnection(socket.on('error', () => {}).unref());
+    return new ServerConnection(socket.on('error', () => {}).unref(), deadline);
   }
 
   /** Queues a request to be sent with the next write, which saves a round trip. Its reply is discarded. */
@@ -84,14 +87,16 @@ export class ServerConnection {
 
   write(bytes: string): void {
     let rest = this.#deferred.length === 0 ? bytes : this.#deferred.join('') + bytes;
-    while (rest.length > 0) rest = rest.slice(writeSync(this.#fd, rest, null, 'latin1'));
+    this.deadline.wait(() => {
+      while (rest.length > 0) rest = rest.slice(writeSync(this.#fd, rest, null, 'latin1'));
+    });
     while (this.#deferred.pop() !== undefined) this.read();
   }
 
   /** Waits for the next reply. */
   read(): string {
     let end = endOfReply(this.#inbox, 0);
-    for (; end < 0; end = endOfReply(this.#inbox, 0)) this.#receive();
+    for (; end < 0; end = endOfReply(this.#inbox, 0)) this.deadline.wait(() => this.#receive());
     return this.#take(end);
   }
 

@@ -2,10 +2,11 @@
 import { socketName } from '../../backends/redis/redis-process.js';
 import type { StoredKey } from '../stories/history.js';
 import { withRealIds, withShownIds } from './client-list.js';
-import { kindOf } from './command-kinds.js';
+import { isLogin, kindOf } from './command-kinds.js';
 import { KnownScripts } from './known-scripts.js';
 import { notSimulated } from './refusal.js';
-import { hasReply, numberAt, request, withoutPushes, withoutReplies, type Commands } from './resp.js';
+import { ReplyDeadline } from './reply-deadline.js';
+import { hasReply, numberAt, readRequests, request, withoutPushes, withoutReplies, type Commands } from './resp.js';
 import { ServerConnection } from './server-connection.js';
 import { FarExpiries } from './server-time/far-expiries.js';
 import { preloadedClock } from './server-time/preloaded-clock.js';
@@ -93,6 +94,7 @@ export class ServerLink {
     /** The folder of the server's Unix socket. */
     private readonly folder: string,
     clockFile: VirtualServer['clockFile'],
+    private readonly deadline: ReplyDeadline,
   ) {
     this.#control = this.#connect();
     // Without compression, the reply to `DUMP` contains the token of a lock as text.
@@ -102,17 +104,19 @@ export class ServerLink {
     this.info = ask('INFO').split('\r\n').slice(1, -2);
   }
 
-  static async open({ host, port, clockFile }: VirtualServer): Promise<ServerLink> {
-    const first = await ServerConnection.open({ host, port });
+  /** @param replyLimitMs The server is killed if a reply takes longer. Default: 30 s */
+  static async open({ host, port, pid, clockFile }: VirtualServer, replyLimitMs?: number): Promise<ServerLink> {
+    const deadline = new ReplyDeadline(pid, replyLimitMs);
+    const first = await ServerConnection.open({ host, port }, deadline);
     first.write(request('CONFIG', 'GET', 'dir'));
     const [, , , , folder = ''] = first.read().split('\r\n');
     first.close();
-    return new ServerLink(Buffer.from(folder, 'latin1').toString(), clockFile);
+    return new ServerLink(Buffer.from(folder, 'latin1').toString(), clockFile, deadline);
   }
 
   /** Uses a Unix socket, because it keeps the order of messages across connections, and TCP sometimes does not. */
   #connect(): ServerConnection {
-    return ServerConnection.openNow(this.folder, socketName);
+    return ServerConnection.openNow(this.folder, socketName, this.deadline);
   }
 
   /** Sends a command to the real server without converting its times, and returns the raw reply. */
@@ -216,8 +220,10 @@ export class ServerLink {
   #stopListening(connection: ServerConnection): void {
     connection.write(request('RESET'));
     // A connection that waits for an answer, for example to BLPOP, would not execute `RESET`.
-    do this.unblock(connection);
-    while (!this.#answersSoFar(connection).endsWith('+RESET\r\n'));
+    this.deadline.wait(() => {
+      do this.unblock(connection);
+      while (!this.#answersSoFar(connection).endsWith('+RESET\r\n'));
+    });
   }
 
   /** Unblocks a connection as if its blocking command had timed out. */
@@ -254,8 +260,9 @@ export class ServerLink {
     const bytes = isSame ? original : translated.map((words) => request(...words)).join('');
     connection.shown.usedMs = this.#epochMs;
     if (!commands.every(hasFixedAnswer)) connection.settings = null;
-    const answers =
+    const send = (): readonly string[] =>
       connection.settings === null ? this.#send(connection, bytes, commands) : this.#greet(connection, bytes, commands);
+    const answers = this.deadline.wait(send, commands);
     return answers.map((answer, at) =>
       kindOf(commands[at]!).showsClient
         ? withShownIds(commands[at]!, answer, connection, this.#used, this.#epochMs)
@@ -268,8 +275,9 @@ export class ServerLink {
     const key = `${connection.settings} ${bytes}`;
     const settings = commands.filter(([name]) => /^(HELLO|CLIENT)$/i.test(name!)).map((words) => request(...words));
     connection.settings += settings.join('');
-    const known = this.#greetings.get(key);
-    if (known === undefined) this.#greetings.set(key, this.#send(connection, bytes, commands));
+    // A login is never deferred, because it cannot follow other commands in one write. See `#writeLogins`.
+    if (!this.#greetings.has(key) || commands.some(isLogin))
+      this.#greetings.set(key, this.#send(connection, bytes, commands));
     else for (const setting of settings) connection.defer(setting);
     return this.#greetings.get(key)!;
   }
@@ -290,17 +298,34 @@ export class ServerLink {
     }
     const isListening = this.#listening.has(connection);
     const question = connection.isPlain && !isListening && this.watchedDatabase === '0' ? this.#question : '';
-    this.#write(connection, bytes + question);
+    if (commands.some(isLogin)) this.#writeLogins(connection, bytes + question);
+    else this.#write(connection, bytes + question);
     if (isListening) return [this.#answersSoFar(connection)];
     const answers = commands.map(() => connection.read());
     if (question !== '') this.#readContents(connection);
     return answers;
   }
 
+  /**
+   * Sends commands among which is a login. Newer versions of Redis omit the reply to a rejected login if they have not
+   * yet sent all earlier replies on that connection. So each login waits for those.
+   */
+  #writeLogins(connection: ServerConnection, bytes: string): void {
+    this.#write(connection, '');
+    for (const words of readRequests(bytes).commands) {
+      if (isLogin(words)) this.#flushReplies();
+      connection.write(request(...words));
+    }
+  }
+
+  /** Waits until the server has sent its replies to all other connections. Two PINGs make sure of that. */
+  #flushReplies(): void {
+    this.#ask('PING');
+    this.#ask('PING');
+  }
+
   #answersSoFar(connection: ServerConnection): string {
-    // Send two PINGs to make sure that the server has flushed its replies to all other connections.
-    this.#ask('PING');
-    this.#ask('PING');
+    this.#flushReplies();
     return this.#received(connection);
   }
 
@@ -355,5 +380,6 @@ export class ServerLink {
 
   close(): void {
     for (const one of [this.#control, ...this.#spare, ...this.#used]) one.close();
+    this.deadline.close();
   }
 }

@@ -7,6 +7,7 @@ import { LockbenchError } from '../../contract/index.js';
 export interface VirtualServer {
   readonly host: string;
   readonly port: number;
+  readonly pid: number;
   /**
    * The file through which lockbench sets the server's clock. Null if the server runs without a preloaded clock
    * library.
@@ -37,7 +38,10 @@ export async function startVirtualServers(nodes: number, hasPreloadedClock = fal
   try {
     const independent = { kind: nodes === 1 ? 'single' : 'quorum', nodes, replicas: 0 } as const;
     const running = await (await hosts.hostFor('redis')).provision(independent, { clockShim: hasPreloadedClock });
-    const servers = running.controls.map(({ endpoint: { host, port }, clockFile }) => ({ host, port, clockFile }));
+    const servers = running.controls.map(({ endpoint: { host, port }, pid, clockFile }) => {
+      if (pid === null) throw new LockbenchError('INTERNAL', 'a server of the simulation has no process');
+      return { host, port, pid, clockFile };
+    });
     const redisVersion = running.servers[0]?.version ?? 'unknown';
     const version = Number(/\d+\.\d+/.exec(redisVersion)?.[0]);
     if (version < 7 && !hasPreloadedClock) {
@@ -47,7 +51,7 @@ export async function startVirtualServers(nodes: number, hasPreloadedClock = fal
     }
     return {
       servers,
-      pids: running.pids.filter((pid) => pid !== null),
+      pids: servers.map(({ pid }) => pid),
       redisVersion,
       close: () => hosts.close(),
     };

@@ -148,6 +148,11 @@ export class World {
    */
   crashed(error: unknown): boolean {
     if (this.#hasEnded) return true;
+    // No simulated process is to blame for the real server, and none can go on without it.
+    if (error instanceof LockbenchError && error.code === 'SERVER_FAILED') {
+      this.#refusal = error;
+      return true;
+    }
     const { latest } = this.time;
     if (latest === null) return false;
     // A `LockbenchError` means that the lock did something that cannot be simulated.
