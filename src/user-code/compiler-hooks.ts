@@ -1,9 +1,9 @@
 /**
- * Makes `import` and `require` load TypeScript through `project-compiler.ts`. Node.js runs `initialize`, `resolve` and
+ * Makes `import` and `require` load TypeScript through `project-compiler.ts`. Node.js can run `initialize`, `resolve` and
  * `load` in its thread for module hooks.
  */
 import { mkdirSync } from 'node:fs';
-import Module, { createRequire, register, type LoadHook, type ResolveHook } from 'node:module';
+import Module, { createRequire, type ResolveFnOutput } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import {
   compiledText,
@@ -15,6 +15,7 @@ import {
   type Project,
 } from './project-compiler.js';
 import { compiledFolder } from './compiled-folder.js';
+import { addHooks, runSteps, type LoadHook, type ResolveHook, type Steps } from './module-hooks.js';
 
 interface CommonJsModule {
   readonly filename: string | null;
@@ -35,16 +36,18 @@ function sourceOf(name: string, parent: string, error: unknown): string | undefi
   return resolveImport(project, name, parent) ?? (target && resolveImport(project, target, parent));
 }
 
-export const resolve: ResolveHook = async (name, context, next) => {
+function* find(...[name, context, next]: Parameters<ResolveHook>): Steps<ResolveFnOutput> {
   const { parentURL = '' } = context;
   try {
-    return await next(name, context);
+    return yield next(name, context);
   } catch (error) {
     const found = parentURL.startsWith('file:') ? sourceOf(name, fileURLToPath(parentURL), error) : undefined;
     if (found === undefined) throw error;
     return { url: pathToFileURL(found).href + new URL(parentURL).search, shortCircuit: true };
   }
-};
+}
+
+export const resolve: ResolveHook = (name, context, next) => runSteps(find(name, context, next));
 
 /** Returns an ES module that has the exports of a compiled CommonJS file. */
 function wrapperOf(file: string, code: string): string {
@@ -79,7 +82,7 @@ function registerHooks(file: string, given: Project): () => void {
   mkdirSync(given.folder, { recursive: true });
   initialize({ ...given, isOn: new Int32Array(new SharedArrayBuffer(4)).fill(1) });
   process.setSourceMapsEnabled(true);
-  register(import.meta.url, { data: project });
+  addHooks(import.meta.url, { initialize, resolve, load }, project);
   const [{ extensions }, endings] = [createRequire(file), ['.ts', '.cts', '.tsx']];
   for (const ending of endings)
     extensions[ending] = (module, path) =>

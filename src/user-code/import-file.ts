@@ -1,10 +1,11 @@
 /** Imports a user's JavaScript or TypeScript file: a full strategy, a lock file or a file of calls. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import Module, { createRequire, register } from 'node:module';
+import Module, { createRequire } from 'node:module';
 import { basename } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { installedPackage } from '../base/packages.js';
+import { addResolveHook, namesIn } from './resolve-hook.js';
 import { enterRevision } from './revision-folder.js';
 import { encodingOf } from '../base/small-file.js';
 import { thrownOf } from './app-errors.js';
@@ -21,7 +22,7 @@ const { cache, resolve: resolveHere } = createRequire(import.meta.url);
 const latestUrls = new Map<string, string>();
 /**
  * Names of the packages that were missing in the user's project and were loaded from lockbench's dependencies instead.
- * A module hook in another thread writes the names to this buffer.
+ * The module hook writes the names to this buffer.
  */
 const standIns = new SharedArrayBuffer(1024);
 const loadedFiles = new Set<string>();
@@ -134,55 +135,17 @@ function urlOf(file: string, isNew: boolean): string {
   return href;
 }
 
-/**
- * Registers a module resolution hook with four tasks:
- * - It notes whether any module is TypeScript.
- * - `import 'lockbench'` works in any folder.
- * - A package that the user's project lacks, such as ioredis, is taken from lockbench's installation.
- * - If a file is reloaded, the user's modules and the unshared packages that it imports are reloaded too.
- */
 function registerHook(): void {
   if (isHookRegistered) return;
   isHookRegistered = true;
-  const index = new URL('../index.js', import.meta.url).href;
-  // The hook restores `context.parentURL`, because Node.js shares one context object between all hooks.
-  const hook = `let names, sawTypeScript, unshared;
-  export const initialize = (data) => void ([names, sawTypeScript, unshared] = data);
-  const isShared = (url) => {
-    const name = ${String(packagePattern)}.exec(url)?.[1];
-    return name !== undefined && !Buffer.from(unshared).toString().split('\\0', 1)[0].split(' ').includes(name);
-  };
-  const find = async (name, context, next) => {
-    try {
-      return await next(name, context);
-    } catch (error) {
-      if (error.code !== 'ERR_MODULE_NOT_FOUND' || !/^(@|\\w)[^:]*$/.test(name)) throw error;
-      const { parentURL } = context;
-      const found = await next(name, { ...context, parentURL: ${JSON.stringify(index)} }).catch(() => null);
-      context.parentURL = parentURL;
-      if (found === null) throw error;
-      const known = Buffer.from(names).toString().replaceAll('\\0', '');
-      if (!known.split(' ').includes(name)) Buffer.from(names).write(known + name + ' ');
-      return found;
-    }
-  };
-  export async function resolve(name, context, next) {
-    if (name === 'lockbench') return { url: ${JSON.stringify(index)}, shortCircuit: true };
-    const found = await find(name, context, next);
-    if (/^file:[^?]*[.][cm]?ts([?]|$)/.test(found.url)) sawTypeScript[0] = 1;
-    const [copy] = /[?]copy=[0-9]+$/.exec(context.parentURL) ?? [];
-    const isOwn = /^file:[^?]*$/.test(found.url) && !isShared(found.url);
-    return copy !== undefined && isOwn ? { ...found, url: found.url + copy } : found;
-  }`;
-  register(dataUrl(hook), { data: [standIns, sawTypeScript, unsharedNames] });
+  addResolveHook({ standIns, sawTypeScript, unsharedNames, packagePattern });
   // A loader turns the imports of a CommonJS project into `require`, which does not ask the hook.
   around(Module, '_resolveFilename', (args, go) => (args[0] === 'lockbench' ? resolveHere('../index.js') : go(args)));
 }
 
 /** Returns the packages that the user's code has loaded from lockbench's dependencies, such as "ioredis 6.2.0". */
 export function standInPackages(): readonly string[] {
-  const names = Buffer.from(standIns).toString().replaceAll('\0', '').split(' ');
-  const packages = names.flatMap((name) => /^(?:@[^/]+\/)?[^/]+/.exec(name)?.[0] ?? []);
+  const packages = namesIn(standIns).flatMap((name) => /^(?:@[^/]+\/)?[^/]+/.exec(name)?.[0] ?? []);
   return [...new Set(packages)].map((name) => `${name} ${installedPackage(name)?.version ?? ''}`.trim());
 }
 

@@ -1,37 +1,20 @@
 /**
  * Makes new copies of a user's ES modules from their cached source. This is many times faster than an import, which
- * asks the thread of the module hooks for each file. Stack traces of these copies ignore source maps. Node.js needs the
+ * asks the module hooks for each file. Stack traces of these copies ignore source maps. Node.js needs the
  * flag `--experimental-vm-modules`.
  */
-import { createRequire, register } from 'node:module';
+import { createRequire } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import vm from 'node:vm';
 import { forgetOwnCommonJs, type UserModule } from './import-file.js';
 import { runAs } from './guard/background-work.js';
+import { addSourceHook, sourceQuery, type Source } from './source-hook.js';
 import { isShared } from './unshared-packages.js';
-
-/** The exports of the module that `hook` returns when a file is imported with `query` at the end of its URL. */
-interface Source {
-  readonly format: string;
-  readonly text: string;
-  readonly meta: ImportMeta;
-}
 
 interface OwnModule extends Source {
   /** The imports of the module: another copied file by its URL, a shared package, or a function that copies a package. */
   readonly imports: Map<string, string | vm.Module | (() => vm.Module)>;
 }
-
-const query = '?lockbench-source';
-/** The hook is registered last, so it sees the source after other hooks, such as tsx, have compiled it. */
-const hook = `export async function load(url, context, next) {
-  if (!url.endsWith('${query}')) return next(url, context);
-  const { format, source } = await next(url, context);
-  const text = typeof source === 'string' ? source : new TextDecoder().decode(source ?? undefined);
-  const fields = 'format = ' + JSON.stringify(format) + ', text = ' + JSON.stringify(text) + ', meta = import.meta';
-  return { format: 'module', source: 'export const ' + fields, shortCircuit: true };
-}`;
-let isHookRegistered = false;
 
 /**
  * Returns a function that makes a new copy of a file that was imported before. Returns null if this file, or a file of
@@ -39,8 +22,7 @@ let isHookRegistered = false;
  */
 export async function quickCopiesOf(file: string): Promise<(() => Promise<UserModule>) | null> {
   if (typeof vm.SourceTextModule !== 'function') return null;
-  if (!isHookRegistered) register(`data:text/javascript,${encodeURIComponent(hook)}`);
-  isHookRegistered = true;
+  addSourceHook();
   const modules = new Map<string, OwnModule>();
   const { href } = pathToFileURL(file);
   try {
@@ -52,7 +34,7 @@ export async function quickCopiesOf(file: string): Promise<(() => Promise<UserMo
 }
 
 async function collect(url: string, modules: Map<string, OwnModule>): Promise<void> {
-  const source = (await import(url + query)) as Source;
+  const source = (await import(url + sourceQuery)) as Source;
   if (source.format !== 'module' || /\bimport\s*\(/.test(source.text)) throw new Error(`${url} needs a real import`);
   const imports: OwnModule['imports'] = new Map();
   modules.set(url, { ...source, imports });
@@ -62,7 +44,7 @@ async function collect(url: string, modules: Map<string, OwnModule>): Promise<vo
     if (
       isOwn &&
       target.includes('/node_modules/') &&
-      ((await import(target + query)) as Source).format === 'commonjs'
+      ((await import(target + sourceQuery)) as Source).format === 'commonjs'
     ) {
       imports.set(name, await commonJsCopies(target));
       continue;

@@ -5,7 +5,7 @@
 import { packagesIn } from './user-code.js';
 
 const names = new Set<string>();
-/** The same names with spaces between them, for the module hook, which runs in another thread. */
+/** The same names with spaces between them, for the module hook, which can run in another thread. */
 export const unsharedNames = new SharedArrayBuffer(4096);
 /** Captures the name of the package to which a path or URL belongs. */
 export const packagePattern = /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/;
