@@ -1,12 +1,16 @@
 /**
- * Simulates a client machine with a wrong clock. Changes `Date` and `clientNowMs` in the current thread, but not the
- * system clock. Measurements stay correct, because lockbench takes them with the unchanged clock `nowMs`.
+ * Simulates a client machine with a wrong clock. Changes `Date`, `Temporal.Now` and `clientNowMs` in the current
+ * thread, but not the system clock. Measurements stay correct, because lockbench takes them with the unchanged clock
+ * `nowMs`.
  */
 import { after, nowMs, sleep } from './clock.js';
+import { replaceTemporalNow } from './temporal-now.js';
 
 const RealDate = Date;
 const realNow = RealDate.now.bind(RealDate);
 let offsetMs = 0;
+let isIntercepting = false;
+/** True once a fault has changed the clock. */
 let installed = false;
 
 /** Speed of the client clock. 1 is correct, and 0.9 is 10 % too slow. */
@@ -56,14 +60,30 @@ export function setClientClockRate(newRate: number): number {
   return Math.abs(wallAheadMs) < Math.abs(aheadMs) ? wallAheadMs : aheadMs;
 }
 
-function shiftedNow(): number {
-  return realNow() + offsetMs + Math.round(clientNowMs() - nowMs());
+function shift(systemMs: number): number {
+  return installed ? systemMs + offsetMs + Math.round(clientNowMs() - nowMs()) : systemMs;
 }
 
+function shiftedNow(): number {
+  return shift(realNow());
+}
+
+/**
+ * Replaces `Date.now` and the functions of `Temporal.Now`, without changing the time yet. Call it before the user's code
+ * loads, which may keep these functions in variables.
+ */
+export function interceptWallClock(): void {
+  if (isIntercepting) return;
+  isIntercepting = true;
+  RealDate.now = shiftedNow;
+  replaceTemporalNow(shift, Object.assign);
+}
+
+/** Also replaces `new Date()`. That waits for the first fault, because it makes each date slower. */
 function install(): void {
   if (installed) return;
   installed = true;
-  RealDate.now = shiftedNow;
+  interceptWallClock();
   const shifted = new Proxy(RealDate, {
     construct: (target, args, newTarget) =>
       Reflect.construct(target, args.length === 0 ? [shiftedNow()] : args, newTarget) as Date,

@@ -1,6 +1,6 @@
 /** Entry point of a child process that runs a user's lock. A separate process lets tests pause and kill the clients. */
 import { exitWithParent, sendToParentNow } from '../../user-code/child-process.js';
-import { stepWallClock } from '../../base/client-clock.js';
+import { interceptWallClock, stepWallClock } from '../../base/client-clock.js';
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
 import { watchUnseenCode } from '../../user-code/connections.js';
 import { loadLockModule, whyNoLock } from '../../user-code/lock-file.js';
@@ -72,6 +72,7 @@ function crash(error: unknown): boolean {
 
 exitWithParent(undefined, crash);
 replaceExit(crash);
+interceptWallClock();
 watchCommands((command, place) => report({ kind: 'sends', command, place }));
 watchUnseenCode(() => void (hasUnseenCode = true));
 process.on('message', (request: ToClient) => {

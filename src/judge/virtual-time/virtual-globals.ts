@@ -5,6 +5,7 @@
 import { Socket, type TcpNetConnectOpts } from 'node:net';
 import { basename } from 'node:path';
 import { addAbortSignal } from 'node:stream';
+import { replaceTemporalNow, type WallClock } from '../../base/temporal-now.js';
 import { addressIn } from '../../user-code/connections.js';
 import { ExitCall, placeIn } from '../../user-code/user-code.js';
 import { epochMs } from './network.js';
@@ -58,7 +59,7 @@ export function installVirtualGlobals(globals: Replacements, world: VirtualWorld
   installProcess(globals, world);
   installTimers(globals, time);
   const nowMs = clockOf(world);
-  installClocks(globals, nowMs, () => Math.floor(epochMs + nowMs() + (time.current?.clockAheadMs ?? 0)));
+  installClocks(globals, nowMs, () => epochMs + nowMs() + (time.current?.clockAheadMs ?? 0));
   installRandom(globals, world.time, world.random, (bytes) => bytes.set(bytes.map(() => 256 * world.tokenRandom())));
   const connect = (...args: unknown[]): unknown => {
     const address = addressIn(args);
@@ -126,9 +127,11 @@ function clockOf({ time, refuse }: VirtualWorld): () => number {
 
 /**
  * @param nowMs Returns the monotonic time.
- * @param wallMs Returns the time since 1970.
+ * @param wallClock Returns the time since 1970.
  */
-export function installClocks(globals: Replacements, nowMs: () => number, wallMs: () => number): void {
+export function installClocks(globals: Replacements, nowMs: () => number, wallClock: WallClock): void {
+  const wallMs = (): number => Math.floor(wallClock(real.wallMs()));
+  replaceTemporalNow(wallClock, (target, functions) => globals.replace(target, functions));
   const { Date: RealDate } = real;
   const VirtualDate = new Proxy(RealDate, {
     construct: (target, args, newTarget) =>

@@ -1,4 +1,5 @@
 import { guardConnections } from '../../backends/other-servers.js';
+import { interceptWallClock } from '../../base/client-clock.js';
 import { LockbenchError } from '../../contract/index.js';
 import { loadPlugin, loadStrategy } from '../../user-code/plugins.js';
 import { loadBackend } from '../../backends/open-client.js';
@@ -79,6 +80,7 @@ export class RoundRunner {
 }
 
 export async function preloadPlugins({ strategy, load, workload }: WorkerPlugins): Promise<void> {
+  if (strategy.file !== null) interceptWallClock();
   await Promise.allSettled([
     // An app may load only when its servers are ready.
     ...(strategy.calls === undefined ? [loadBackend(strategy), loadStrategy(strategy)] : []),

@@ -129,7 +129,7 @@ function install({ servers, folder }: Extract<Task, { kind: 'load' }>): void {
   installClocks(
     globals,
     () => real.nowMs() + time.nowMs,
-    () => Math.floor(real.wallMs() + aheadMs),
+    (systemMs) => systemMs + Math.floor(aheadMs),
   );
   // Assigns an HTTP request to the call that is running now. By default, the handler would run in the async context of
   // its connection, which an earlier call may have opened.
