@@ -50,12 +50,25 @@ jobs:
       - run: npm start
       - run: npm test
 
+  # From this version on, Node has Temporal, and lockbench loads users' files with synchronous hooks.
+  node-26:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
+      - run: sudo apt-get update && sudo apt-get install -y redis-server
+      - run: npm test
+      - run: LOCKBENCH_OTHER_NODE=$(command -v node) npm run test:rest -- cli/newest-node user-code/import-file cli/typescript cli/test-locks.virtual
+
   package:
     runs-on: ubuntu-latest
     timeout-minutes: 10
     strategy:
       matrix:
-        node: [20, 22, 24]
+        node: [20, 22, 24, 26]
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
