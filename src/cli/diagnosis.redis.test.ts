@@ -14,8 +14,8 @@ it('prints the error reply that a lock has swallowed', async () => {
   expect(err).not.toMatch(/--nodes|not-the-password/);
 });
 
-it('names the command to which the server never replies', { tags: ['long'] }, async () => {
-  const { code, err } = await bench(['simulate', adapter('endless-script')]).ended;
+it.for(['simulate', '--strategy'])('%s stops at a script that never ends', { tags: ['long'] }, async (command) => {
+  const { code, err } = await bench([command, adapter('endless-script')]).ended;
   expect(code).toBe(3);
   expect(err).toContain('did not reply to EVAL within 30 s');
 });

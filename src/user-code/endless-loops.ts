@@ -14,6 +14,8 @@ const limitSeconds = 8;
 const neededTraces = 3;
 const hookName = 'lockbench.endlessLoop';
 const hint = 'A loop must await something, such as a Redis reply or a timer. Otherwise, it blocks the event loop.';
+/** The hint of the error for a script to which the server has not replied. */
+export const endlessScriptHint = 'Check the Lua script for a loop that never ends.';
 
 /**
  * Two counters that are shared with the watchdog thread.
@@ -69,6 +71,7 @@ export function withoutLoopWatch<T>(work: () => Promise<T>): Promise<T> {
   return work().finally(() => (progress[1] -= 1));
 }
 
+/** Returns whether the lock is stuck in its own code or in a Lua script. It must then not run on any other server. */
 export function isEndlessLoop(error: unknown): boolean {
-  return error instanceof LockbenchError && error.hint === hint;
+  return error instanceof LockbenchError && [hint, endlessScriptHint].includes(error.hint);
 }

@@ -5,6 +5,7 @@
  */
 import { Worker } from 'node:worker_threads';
 import { LockbenchError } from '../../contract/errors.js';
+import { endlessScriptHint } from '../../user-code/endless-loops.js';
 import type { Commands } from './resp.js';
 
 /** Far above the 5 s after which Redis itself reports a script as busy. */
@@ -75,6 +76,6 @@ function noReply(commands: Commands, limitMs: number): LockbenchError {
   return new LockbenchError(
     'SERVER_FAILED',
     `the temporary Redis server did not reply to ${request} within ${limitMs / 1000} s, so lockbench stopped it`,
-    hasScript ? 'Check the Lua script for a loop that never ends.' : '',
+    hasScript ? endlessScriptHint : '',
   );
 }

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { isEndlessLoop } from '../../user-code/endless-loops.js';
 import { ReplyDeadline } from './reply-deadline.js';
 import type { Commands } from './resp.js';
 import { ServerLink } from './server-link.js';
@@ -55,6 +56,7 @@ describe('the deadline for a reply', () => {
     });
     expect(() => link.execute(link.take(), [['eval', 'while true do end', '0', 'secret']])).toThrow(failure);
     expect(() => link.keys()).toThrow(failure);
+    await expect(async () => link.keys()).rejects.toSatisfy(isEndlessLoop);
   });
 
   it.each([
