@@ -282,7 +282,8 @@ export class ServerLink {
     return this.#greetings.get(key)!;
   }
 
-  #send(connection: ServerConnection, bytes: string, commands: Commands): readonly string[] {
+  /** Records how commands that are about to be sent change the state of their connection and the server. */
+  #noteEffects(connection: ServerConnection, commands: Commands): void {
     for (const words of commands) {
       const { subscribes, blocks, changesConnection, managesFunctions } = kindOf(words);
       this.#hasFunctions ||= managesFunctions;
@@ -296,6 +297,10 @@ export class ServerLink {
       if (about === 'LIST') for (const other of this.#used) other.write('');
       connection.isPlain &&= !changesConnection || connection.settings !== null;
     }
+  }
+
+  #send(connection: ServerConnection, bytes: string, commands: Commands): readonly string[] {
+    this.#noteEffects(connection, commands);
     const isListening = this.#listening.has(connection);
     const question = connection.isPlain && !isListening && this.watchedDatabase === '0' ? this.#question : '';
     if (commands.some(isLogin)) this.#writeLogins(connection, bytes + question);
