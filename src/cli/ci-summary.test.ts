@@ -49,3 +49,16 @@ it('gives a benchmark the verdict of its own last line, and says that safety was
     '  PASS  a: mutual exclusion is inconclusive',
   ]);
 });
+
+it('counts a step with a warning as passed, but does not print a bare PASS', () => {
+  const warned: StepResult = {
+    exitCode: 0,
+    report: { outcome: 'undecided', status: { verdict: 'WARN (exit 0)', text: 'lock' } },
+  };
+  expect(linesOf([{ exitCode: 0 }, warned, { exitCode: 0 }]).slice(0, 3)).toEqual([
+    'WARN (exit 0)  lockbench ci: 3 of 3 steps passed. Warnings: b.',
+    '  PASS           a',
+    '  WARN (exit 0)  b: lock',
+  ]);
+  expect(linesOf([{ exitCode: 4 }, warned, { exitCode: 0 }])[0]).toMatch(/^FAIL .* 1 failed\. Warnings: b\.$/);
+});

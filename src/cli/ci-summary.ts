@@ -40,7 +40,8 @@ function stepOf(title: string, result: StepResult | undefined): Step {
   if (isUndecided && status === undefined && report.exitLine !== undefined)
     return { title, verdict: 'PASS', detail: ': mutual exclusion is inconclusive', isPartial: true };
   const isConclusive = status === undefined ? !isUndecided : status.verdict !== 'INCONCLUSIVE (exit 0)';
-  const { verdict } = statusOf({ exitCode, isConclusive, subject: title });
+  const hasWarning = status?.verdict === 'WARN (exit 0)';
+  const { verdict } = statusOf({ exitCode, isConclusive, hasWarning, subject: title });
   const exit = exitCode === exitCodes.ok ? '' : ` (exit ${exitCode}: ${exitReasons[exitCode]})`;
   const detail = status === undefined ? exit : `${exit}: ${status.text}`;
   return { title, verdict, detail, isPartial: verdict === 'PASS' && isUndecided };
@@ -55,10 +56,12 @@ export function concludeSteps(
   const titlesWith = (...verdicts: Step['verdict'][]): string[] =>
     steps.filter(({ verdict }) => verdicts.includes(verdict)).map(({ title }) => title);
   const exitCode = mostSeriousExitCode(results.map((one) => one.exitCode));
-  const [passed, failed] = [titlesWith('PASS').length, titlesWith('FAIL').length];
+  const warned = titlesWith('WARN (exit 0)');
+  const [passed, failed] = [titlesWith('PASS').length + warned.length, titlesWith('FAIL').length];
   const status = statusOf({
     exitCode,
     isConclusive: passed > 0,
+    hasWarning: warned.length > 0,
     subject: 'lockbench ci',
     result: `${passed} of ${countOf(steps.length, 'step')} passed${failed > 0 ? `, ${failed} failed` : ''}`,
     skipped: titlesWith('SKIPPED'),
@@ -66,6 +69,7 @@ export function concludeSteps(
       ...titlesWith('INCONCLUSIVE', 'INCONCLUSIVE (exit 0)'),
       ...steps.filter(({ isPartial }) => isPartial).map(({ title }) => `parts of ${title}`),
     ],
+    remarks: warned.length === 0 ? [] : [`Warnings: ${warned.join(', ')}`],
   });
   const width = Math.max(...steps.map(({ verdict }) => verdict.length));
   const lines = steps.map(({ verdict, title, detail }) => `  ${verdict.padEnd(width)}  ${title}${detail}`);

@@ -15,7 +15,7 @@ import { playerStyle } from './html/player-style.js';
 import { script } from './html/script.js';
 import { colourOf, style } from './html/style.js';
 import { everyFigure, filterOf, isLong, matrixOf, mostColumns, tableOf } from './html/tables.js';
-import { firstScreenOf } from './shared/first-screen.js';
+import { firstScreenOf, shownOutcomeOf } from './shared/first-screen.js';
 import { failoverChart } from './html/failover-chart.js';
 import { stackedBars } from './html/stacked-bars.js';
 import { diagnosticCard, labelledList, traceMarkup } from './html/diagnostic.js';
@@ -82,7 +82,9 @@ export default {
   },
 } satisfies Reporter;
 
-function statusMarkup({ status, outcome }: Page): Part | undefined {
+function statusMarkup(page: Page): Part | undefined {
+  const { status } = page;
+  const outcome = shownOutcomeOf(page);
   const look = { passed: 'good', failed: 'violation', 'not valid': 'warning', undecided: 'warning' }[outcome];
   return status && html`<b class="pill ${look}">${status.verdict}</b> ${prose(status.text)}`;
 }

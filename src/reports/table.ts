@@ -19,7 +19,7 @@ import {
 import { groupBy, plural, wrap } from './shared/text.js';
 import { diagnosticLines, indented, labelledLines, traceLines } from './shared/diagnostic-text.js';
 import { drawTimeline } from './shared/timeline.js';
-import { firstScreenOf } from './shared/first-screen.js';
+import { firstScreenOf, shownOutcomeOf } from './shared/first-screen.js';
 
 const leastColumns = 60;
 /** Maximum width of text in characters. Longer lines are hard to read, even on a wide terminal. */
@@ -62,7 +62,7 @@ export default {
       if (at > 0) return wrap(text, width);
       // A status stays on one line, so that `head` and `grep` show it with all its caveats.
       const lines = page.status === undefined ? wrap(text, width) : [text];
-      return lines.map((line) => paint(answerInks[page.outcome], line));
+      return lines.map((line) => paint(answerInks[shownOutcomeOf(page)], line));
     });
     const draw = (block: Block): readonly string[] => blockLines(block, width, { ...style, columns });
     if (style.brief) return briefly(page, answer, draw, width, paint);

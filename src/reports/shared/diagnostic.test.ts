@@ -29,6 +29,23 @@ it.each([
   expect(statusOf({ exitCode, isConclusive, subject: 'lock' }).verdict).toBe(verdict);
 });
 
+it.each([
+  [0, true, 'WARN (exit 0)'],
+  [0, false, 'INCONCLUSIVE (exit 0)'],
+  [4, true, 'FAIL'],
+  [6, true, 'INCONCLUSIVE'],
+])('exit code %i with a warning, conclusive %s, is %s', (exitCode, isConclusive, verdict) => {
+  expect(statusOf({ exitCode, isConclusive, hasWarning: true, subject: 'lock' }).verdict).toBe(verdict);
+});
+
+it('shows a warning in the colour of an inconclusive result', () => {
+  const status = statusOf({ exitCode: 0, hasWarning: true, subject: 'lock' });
+  const page = { ...simulationPage(failed, 0, ''), outcome: 'passed', status } as const;
+  expect(table.render(page, { ...style, colour: true })).toContain('\u001B[33mWARN (exit 0)  lock');
+  expect(html.render(page)).toContain('<b class="pill warning">WARN (exit 0)</b>');
+  expect(markdown.render(page)).toContain('**WARN (exit 0)');
+});
+
 it('names the accepted bugs and the gaps of a pass on its first line', () => {
   const findings = [{ ...bug, isMistake: false, isAccepted: true as const }];
   const coverage = { ...failed.coverage, singles: [10, 30] as const, undecided: 2, isRenewalUnseen: true as const };

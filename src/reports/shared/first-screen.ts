@@ -11,6 +11,11 @@ export function summaryOf(statements: readonly Note[]): Summary {
   return { answer: statements.slice(0, 1).map(({ text }) => text), notes: statements.slice(1) };
 }
 
+/** Returns the outcome whose colour the verdict gets. A warning looks like an inconclusive result, never like a pass. */
+export function shownOutcomeOf({ status, outcome }: Pick<Page, 'status' | 'outcome'>): Page['outcome'] {
+  return status?.verdict === 'WARN (exit 0)' ? 'undecided' : outcome;
+}
+
 export interface FirstScreen {
   /** The text above the tables. */
   readonly top: readonly string[];

@@ -4,7 +4,7 @@ import { formatCount } from '../../base/units.js';
 import { plural } from './text.js';
 
 export interface Status {
-  readonly verdict: 'PASS' | 'FAIL' | 'INCONCLUSIVE' | 'INCONCLUSIVE (exit 0)';
+  readonly verdict: 'PASS' | 'WARN (exit 0)' | 'FAIL' | 'INCONCLUSIVE' | 'INCONCLUSIVE (exit 0)';
   readonly text: string;
 }
 
@@ -12,6 +12,8 @@ export interface StatusParts {
   readonly exitCode: number;
   /** False if nothing was tested or compared. Exit code 0 is then not a pass. Default: true */
   readonly isConclusive?: boolean;
+  /** True if something went wrong that does not change the exit code. A pass then becomes a warning. Default: false */
+  readonly hasWarning?: boolean;
   /** Name of the lock or application test. */
   readonly subject: string;
   /** The result in a few words, such as "no bugs found". It precedes the counts. */
@@ -26,9 +28,12 @@ export interface StatusParts {
   readonly remarks?: readonly string[];
 }
 
-export function verdictOf({ exitCode, isConclusive = true }: Omit<StatusParts, 'subject'>): Status['verdict'] {
-  if (exitCode === exitCodes.ok) return isConclusive ? 'PASS' : 'INCONCLUSIVE (exit 0)';
-  return exitCode === exitCodes.threshold || exitCode === exitCodes.violation ? 'FAIL' : 'INCONCLUSIVE';
+export function verdictOf(parts: Omit<StatusParts, 'subject'>): Status['verdict'] {
+  const { exitCode, isConclusive = true, hasWarning = false } = parts;
+  if (exitCode === exitCodes.threshold || exitCode === exitCodes.violation) return 'FAIL';
+  if (exitCode !== exitCodes.ok) return 'INCONCLUSIVE';
+  if (!isConclusive) return 'INCONCLUSIVE (exit 0)';
+  return hasWarning ? 'WARN (exit 0)' : 'PASS';
 }
 
 export function statusOf(parts: StatusParts): Status {
