@@ -88,6 +88,12 @@ export interface Problem {
   readonly reference: 'same' | 'better' | 'unknown';
 }
 
+const bestFirst: readonly ScorecardCell['outcome'][] = ['held', 'refused', 'no lock', 'late write', 'BROKEN'];
+
+function isBetter(cell: ScorecardCell, than: ScorecardCell): boolean {
+  return !isOpen(cell) && bestFirst.indexOf(cell.outcome) < bestFirst.indexOf(than.outcome);
+}
+
 export function problemsOf(own: ScorecardRow, { known, rows }: Pick<Scorecard, 'known' | 'rows'>): readonly Problem[] {
   const references = [known, rows.find(({ strategy }) => strategy === 'single')].filter((row) => row !== undefined);
   return own.cells
@@ -96,7 +102,7 @@ export function problemsOf(own: ScorecardRow, { known, rows }: Pick<Scorecard, '
       const event = eventOf(own, cell);
       const other = references.flatMap((row) => (event ? event.cellOf(row) : faultCell(row, cell.fault)) ?? []).at(0);
       if (other?.outcome === cell.outcome) return { cell, reference: 'same' };
-      return { cell, reference: other !== undefined && isGood(other) ? 'better' : 'unknown' };
+      return { cell, reference: other !== undefined && isBetter(other, cell) ? 'better' : 'unknown' };
     });
 }
 

@@ -72,6 +72,22 @@ describe('the status line', () => {
     [/^INCONCLUSIVE \(exit 0\) {2}No lock was tested/, [row('a', [], { hasMistake: true })], { load }],
   ])('is %s', (line, ...given) => expect(topOf(...given)[0]).toMatch(line));
 
+  it.each([
+    ['no lock', 'held', true],
+    ['late write', 'refused', true],
+    ['late write', 'no lock', true],
+    ['BROKEN', 'late write', true],
+    ['no lock', 'no lock', false],
+    ['no lock', 'BROKEN', false],
+    ['no lock', 'not decided', false],
+    ['refused', 'held', false],
+  ] as const)('for the result %s, where the built-in lock has %s, warns: %s', (ours, theirs, isWarning) => {
+    const known = row('known', [event('planned switch', theirs)]);
+    const { status } = pageOf([own([held, event('planned switch', ours)])], { known });
+    expect(status?.verdict).toBe(isWarning ? 'WARN (exit 0)' : 'PASS');
+    expect(status?.text.startsWith('own: worse than the built-in lock under 1 fault,')).toBe(isWarning);
+  });
+
   it('is followed by the problems that the generated lock or single does not have', () => {
     const [dropped, stale] = [event('connection breaks', 'no lock'), cell('pause-before-write', 'late write')];
     const lock = own([dropped, stale, event('planned switch', 'no lock'), event('server dies', 'no lock')]);

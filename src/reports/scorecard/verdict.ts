@@ -89,12 +89,19 @@ function ownOpening(own: ScorecardRow, card: Scorecard, exitCode: number): Openi
     return count === 0 ? [] : [countOf(count, 'test')];
   };
   const [skipped, inconclusive] = ['not tested', 'not decided'].map(countOfOutcome);
+  const tested = { ...parts, skipped, inconclusive, remarks };
+  const comparison = comparisonTexts(own, card);
+  const worse = problemsOf(own, card).filter(({ reference }) => reference === 'better').length;
+  if (worse > 0) {
+    const result = `worse than the built-in lock under ${countOf(worse, 'fault')}, no bugs found`;
+    const answer = ['These results do not change the exit code.', ...comparison];
+    return opening({ ...tested, hasWarning: true, result }, answer, true);
+  }
   const caveat =
     remarks.length > 0
       ? 'These results do not change the exit code, so PASS does not mean that the lock is safe.'
       : 'This does not prove that the lock is safe.';
-  const answer = [caveat, ...comparisonTexts(own, card)];
-  return opening({ ...parts, result: 'no bugs found', skipped, inconclusive, remarks }, answer, remarks.length > 0);
+  return opening({ ...tested, result: 'no bugs found' }, [caveat, ...comparison], remarks.length > 0);
 }
 
 function loadOpening({ rows, load }: Scorecard & Required<Pick<Scorecard, 'load'>>, exitCode: number): Opening {
