@@ -276,8 +276,10 @@ export interface InjectedFault {
   readonly steps?: readonly (Omit<FaultStep, 'server'> & { readonly server?: FaultServer })[];
   /** Start of the fault in ms, on the clock of `FaultLab.nowMs`. Read the clock before changing anything. */
   readonly atMs: number;
-  /** The holder that the fault stalled. The stall matters only if another client acquires the lock meanwhile. */
+  /** The holder that the fault stalled. If it loses the lock, another client must acquire it during the stall. */
   readonly pausedHolder?: AffectedContender;
+  /** Becomes `FaultRecord.outlastedStallMs`. Not needed with `pausedHolder`, whose lease lockbench checks itself. */
+  readonly outlastedStallMs?: number;
   /** Resolves when the fault ends by itself. Default: the fault lasts for the planned duration. */
   readonly lasts?: Promise<void>;
   /**
@@ -393,6 +395,8 @@ export interface FaultRecord {
   readonly whyNoEffect: string | null;
   /** The reason why the run could not show two holders, although the fault has removed a held lock. */
   readonly whyUntested?: string;
+  /** The length of a stall that the user has set, if the client's lease was still valid at its end. */
+  readonly outlastedStallMs?: number;
   /** The reason why lockbench could not undo the changes of the fault. Null if there was no problem. */
   readonly whyNotHealed: string | null;
   /** True if the fault changed clocks. Some lock designs are only safe if clocks are correct. */

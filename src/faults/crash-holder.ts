@@ -1,5 +1,6 @@
 import type { Fault } from '../contract/index.js';
-import { describeHolder, eventTimeout } from './shared/held-lock.js';
+import { describeHolder } from './shared/held-lock.js';
+import { eventTimeout } from './shared/missed-event.js';
 
 export default {
   name: 'crash-holder',

@@ -3,7 +3,8 @@
  * this only after it has reconnected. Until then, a second client can get the lock.
  */
 import type { Fault, FaultServer } from '../contract/index.js';
-import { describeHolder, eventTimeout, keepHolderInside } from './shared/held-lock.js';
+import { describeHolder, keepHolderInside } from './shared/held-lock.js';
+import { eventTimeout } from './shared/missed-event.js';
 import { findHeldNode, type LockNode } from '../backends/zookeeper/zookeeper-locks.js';
 
 const attempts = 5;

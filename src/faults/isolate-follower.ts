@@ -4,7 +4,8 @@
  * their locks to other clients.
  */
 import type { AffectedContender, Fault, FaultLab, FaultLink, FaultServer } from '../contract/index.js';
-import { describeHolder, eventTimeout } from './shared/held-lock.js';
+import { describeHolder } from './shared/held-lock.js';
+import { noSuitableHolder } from './shared/missed-event.js';
 import { clientsOf, passing } from './shared/links.js';
 import { findHeldNode, hasSession, type LockNode } from '../backends/zookeeper/zookeeper-locks.js';
 
@@ -33,6 +34,7 @@ async function findHolder(lab: FaultLab, leader: FaultServer): Promise<Holder> {
   const untilMs = lab.nowMs() + lab.eventTimeoutMs;
   const action = { kind: 'keep-inside', share: leasesInside, mostMs: lab.ttlMs } as const;
   let isMoved = false;
+  let rejected = 0;
   while (lab.nowMs() < untilMs) {
     const contender = await lab.contenders.affectAt('granted', 1, action, untilMs - lab.nowMs());
     if (contender !== null && worker === `worker ${contender.worker}`) {
@@ -44,10 +46,11 @@ async function findHolder(lab: FaultLab, leader: FaultServer): Promise<Holder> {
       isMoved = true;
       await Promise.all(toLeader.map((link) => link.reset()));
     }
+    if (contender !== null) rejected += 1;
     contender?.letGo();
     await lab.sleep(retryMs);
   }
-  throw eventTimeout('granted', lab.eventTimeoutMs);
+  throw noSuitableHolder(rejected, lab.eventTimeoutMs, `was in ${worker} and connected to a follower`);
 }
 
 export default {

@@ -5,7 +5,8 @@
  * on step 3.
  */
 import type { AffectedContender, Fault, FaultLab } from '../contract/index.js';
-import { copiesOf, eventTimeout, serversWithLock } from './shared/held-lock.js';
+import { copiesOf, serversWithLock } from './shared/held-lock.js';
+import { eventTimeout } from './shared/missed-event.js';
 import { pauseMs, describePause } from './shared/pause.js';
 
 const grantShare = 0.75;
@@ -29,12 +30,13 @@ const longerThanRunMs = 86_400_000;
 /**
  * Waits until enough servers have granted the lock to the paused client. Returns false after a timeout. If the client's
  * token is unknown, a stored lock could belong to another client. The lock then counts only if it stays on the servers
- * for some time (`stayShare`).
+ * for some time (`stayShare`). A lock that appears only after the stall does not count.
  */
-async function isGranted(lab: FaultLab, caught: AffectedContender): Promise<boolean> {
+async function isGranted(lab: FaultLab, caught: AffectedContender, stallMs: number): Promise<boolean> {
   const needed = Math.max(1, copiesOf(lab) - lab.claims.toleratesDown);
-  const untilMs = lab.nowMs() + lab.ttlMs * grantShare;
-  const staysMs = caught.token === null ? lab.ttlMs * stayShare : 0;
+  const windowMs = Math.min(lab.ttlMs, stallMs);
+  const untilMs = lab.nowMs() + windowMs * grantShare;
+  const staysMs = caught.token === null ? windowMs * stayShare : 0;
   let sinceMs: number | null = null;
   while (lab.nowMs() < untilMs) {
     const isStored = (await serversWithLock(lab, caught)).length >= needed;
@@ -43,6 +45,11 @@ async function isGranted(lab: FaultLab, caught: AffectedContender): Promise<bool
     await lab.sleep(pollMs);
   }
   return false;
+}
+
+/** Returns false for a lock that never expires or ends with its session, because the TTL does not limit it. */
+function isWithinTtl({ claims, ttlMs }: FaultLab, stallMs: number): boolean {
+  return claims.expires && claims.lease !== 'session' && stallMs < ttlMs;
 }
 
 export default {
@@ -81,16 +88,21 @@ export default {
         ms,
         `after its client ${caught.name} had requested the lock on key ${caught.key}`,
       );
-      const granted = await isGranted(lab, caught);
-      const { outcome } = await caught.over;
+      const granted = await isGranted(lab, caught, ms);
+      const { outcome, stoodStillMs } = await caught.over;
       const result =
         outcome === 'answered'
           ? 'the client had read the reply before the stall'
           : `after the stall, ${resultTexts[outcome] ?? `the acquire returned "${outcome}"`}`;
-      if (granted && outcome !== 'answered')
-        return { ...strike, what: `${strike.what}; the acquire succeeded on the servers during the stall; ${result}` };
+      if (granted && outcome !== 'answered') {
+        const hit = {
+          ...strike,
+          what: `${strike.what}; the acquire succeeded on the servers during the stall; ${result}`,
+        };
+        return outcome === 'granted' && isWithinTtl(lab, stoodStillMs) ? { ...hit, outlastedStallMs: ms } : hit;
+      }
       const what = `${strike.what}; ${result}`;
-      const why = `lockbench stalled clients ${tries} times, but no acquire succeeded on the servers during a stall`;
+      const why = `lockbench stalled clients ${tries} times, but saw no acquire succeed on the servers during a stall`;
       if (over || tries === maxTries) return { ...strike, what, probe: () => Promise.resolve(why) };
     }
   },

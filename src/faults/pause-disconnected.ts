@@ -43,6 +43,7 @@ export default {
       ...pause,
       what: `${pause.what}; meanwhile, lockbench ended the PostgreSQL sessions of this worker${isReleased ? ', which released its locks' : ''}`,
       lost: isReleased && problem === null ? lab.servers : [],
+      probe: async () => problem ?? (await pause.probe()),
     };
   },
 } satisfies Fault;

@@ -4,7 +4,8 @@
  * client can get the lock.
  */
 import type { Fault } from '../contract/index.js';
-import { describeHolder, eventTimeout, keepHolderInside } from './shared/held-lock.js';
+import { describeHolder, keepHolderInside } from './shared/held-lock.js';
+import { eventTimeout } from './shared/missed-event.js';
 import { endSessionOf } from './shared/postgres-session.js';
 
 export default {

@@ -18,6 +18,7 @@ it('calls harm a late write only if the run could have shown two holders', async
 
 it.each([
   { vanished: 0, changes: { lost: ['primary'] }, outcome: 'held' },
+  { vanished: 0, changes: { outlastedStallMs: 300 }, outcome: 'not decided' },
   { vanished: 1, changes: { lost: ['primary'] }, outcome: 'not decided' },
   { vanished: 1, changes: { breaksClocks: true }, outcome: 'not decided' },
 ])('a fault with $changes that removes $vanished held locks gives $outcome', async ({ vanished, changes, outcome }) => {

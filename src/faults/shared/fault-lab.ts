@@ -4,6 +4,7 @@
 import {
   LockbenchError,
   type AffectedContender,
+  type ContenderAction,
   type Fault,
   type FaultContenders,
   type FaultLab,
@@ -64,6 +65,8 @@ export interface FaultRun {
   clients(): readonly string[];
   /** Returns the last client that the fault forced to keep its lock, or null if there was none. */
   kept(): KeptHolder | null;
+  /** Returns how many workers took turns at being watched in the latest wait for an event. 1 if they took no turns. */
+  workersInTurn(): number;
 }
 
 /** Prepares all faults that the benchmark settings list. Faults that choose servers at random get different servers. */
@@ -156,7 +159,9 @@ function newFaultRun(
   let kept: KeptHolder | null = null;
   const contenders = contendersFor(random('who is struck'));
   const stopped: string[] = [];
+  let workersInTurn = 1;
   const catchOne = async (...[event, nth, action, timeoutMs]: CatchArgs): Promise<AffectedContender | null> => {
+    workersInTurn = watchesAllWorkers(plan, action) ? 1 : plan.workers;
     const found = await catchInAnyWorker(plan, contenders, event, nth, action, timeoutMs);
     if (found === null) return null;
     // For a user's own lock, lockbench does not know the token that is stored on the servers.
@@ -214,7 +219,7 @@ function newFaultRun(
     random: random('chance'),
   };
   const clients = (): readonly string[] => (disturbs ? workers.map((worker) => `worker ${worker}`) : stopped);
-  return { lab, undo, clients, kept: () => kept };
+  return { lab, undo, clients, kept: () => kept, workersInTurn: () => workersInTurn };
 }
 
 type CatchArgs = Parameters<FaultContenders['affectAt']>;
@@ -243,13 +248,17 @@ function keepFirstHolder(
   });
 }
 
+/** Returns true for long jobs, because the only grant within the time limit can then go to any worker. */
+function watchesAllWorkers({ holdMs }: Pick<Plan, 'holdMs'>, { kind }: ContenderAction): boolean {
+  return kind === 'keep-inside' && holdMs > minWaitMs;
+}
+
 async function catchInAnyWorker(
   { workers, holdMs }: World['plan'],
   contenders: FaultContenders,
   ...[event, nth, action, eventTimeoutMs]: CatchArgs
 ): Promise<AffectedContender | null> {
-  // With long jobs, the only grant in this time can go to any worker.
-  if (action.kind === 'keep-inside' && holdMs > minWaitMs)
+  if (watchesAllWorkers({ holdMs }, action))
     return keepFirstHolder(workers, () => contenders.affectAt(event, nth, action, eventTimeoutMs));
   const waitMs = Math.max(minWaitMs, workers * holdMs);
   const attemptCount = nth === 1 ? Math.max(1, Math.min(maxWorkers, Math.floor(eventTimeoutMs / waitMs))) : 1;

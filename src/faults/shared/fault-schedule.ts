@@ -1,18 +1,13 @@
 /** Starts faults at their planned times, and undoes them afterwards. Records whether each fault had an effect. */
-import type {
-  AffectedContender,
-  Fault,
-  FaultPlan,
-  FaultRecord,
-  FaultServer,
-  InjectedFault,
-} from '../../contract/index.js';
+import type { Fault, FaultPlan, FaultRecord, FaultServer, InjectedFault } from '../../contract/index.js';
 import { delay, backgroundDelay, nowMs, sleep } from '../../base/clock.js';
 import { longestJobMs } from '../../rules/hold.js';
 import { openLabs, type PreparedFault, type FaultRun, type World, reason } from './fault-lab.js';
 import { whyTooLateToAsk } from './lost-lock.js';
+import { whyMissed } from './missed-event.js';
+import { stallResultOf } from './pause.js';
 import type { Observer } from '../../base/observer.js';
-import type { AffectedHolder, CompletedFault, FaultRecordBase } from './completed-fault.js';
+import type { CompletedFault, FaultRecordBase } from './completed-fault.js';
 
 /** Maximum time that a fault waits for its trigger event, such as the next grant, beyond one job of each worker. */
 const patienceLimitMs = 3000;
@@ -137,14 +132,15 @@ export class FaultSchedule {
         unhealthy: await this.#unhealthyServers(fault),
       };
       const retryMaxMs = this.world.strategy.retry.maxMs;
+      const { outlastedStallMs, ...lostLock } = record.effective ? await stallResultOf(strike, plan, openMs) : {};
       return {
-        record,
+        record: outlastedStallMs === undefined ? record : { ...record, outlastedStallMs },
         preparationStartMs,
         whyUntested: whyTooLateToAsk(strike, { claims: lab.claims, ttlMs: lab.ttlMs, retryMaxMs, closeMs }),
-        ...(losesLock(strike) ? { sleep: await sleepOf(strike.pausedHolder!, openMs) } : {}),
+        ...lostLock,
       };
     } catch (error) {
-      const whyNoEffect = failedBecause(reason(error));
+      const whyNoEffect = failedBecause(whyMissed(error, opened.workersInTurn()) ?? reason(error));
       const whyNotHealed = await undo.run();
       return {
         record: { ...base, whyNoEffect, whyNotHealed, unhealthy: await this.#unhealthyServers(fault) },
@@ -212,19 +208,6 @@ export class FaultSchedule {
 /** The loss of a zone without servers is a valid result: the design does not depend on that zone. */
 function inEmptyZone(zone: number): InjectedFault {
   return { what: `zone ${zone} has no server of this lock`, atMs: nowMs(), probe: () => Promise.resolve(null) };
-}
-
-/**
- * Returns whether a paused client lost its lock. A lease expires during the pause. A lock without expiry is lost only
- * if the fault also deleted it from a server.
- */
-function losesLock({ pausedHolder, lost = [] }: InjectedFault): boolean {
-  return pausedHolder !== undefined && (pausedHolder.validUntilMs !== Infinity || lost.length > 0);
-}
-
-async function sleepOf({ key, contender, atMs, over }: AffectedContender, openMs: number): Promise<AffectedHolder> {
-  const { stoodStillMs } = await over;
-  return { key: Number(key), contender, fromMs: atMs - openMs, untilMs: atMs + stoodStillMs - openMs };
 }
 
 function namesOf(servers: readonly FaultServer[]): readonly string[] {

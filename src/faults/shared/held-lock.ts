@@ -2,8 +2,9 @@
  * Selects the target servers of a fault. Waits until a client holds a lock, and then picks servers that store this
  * lock. Prefers a lock with few copies, because the loss of one server can break it.
  */
-import type { AffectedContender, FaultEvent, FaultLab, FaultServer } from '../../contract/index.js';
+import type { AffectedContender, FaultLab, FaultServer } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
+import { noSuitableHolder } from './missed-event.js';
 import { storesOwnLock } from './postgres-session.js';
 
 export interface HeldLockTarget {
@@ -44,10 +45,11 @@ export async function waitForHeldLock(lab: FaultLab): Promise<HeldLockTarget> {
   const isWorthWaiting =
     lab.topology.kind === 'redis-cluster' ||
     mastersOf(lab).length - lab.claims.toleratesDown - lab.targets.length <= lab.claims.toleratesDown;
-  for (;;) {
+  for (let rejected = 0; ; rejected += 1) {
     const leftMs = lab.holderTimeoutMs - (lab.nowMs() - startMs);
     const holder = leftMs > 0 ? await keepHolderInside(lab, leftMs) : null;
-    if (holder === null) throw eventTimeout('granted', lab.holderTimeoutMs);
+    if (holder === null)
+      throw noSuitableHolder(rejected, lab.holderTimeoutMs, 'had a valid lock that the fault could break');
     const knowing = await serversWithLock(lab, holder);
     const hitServers = chooseServers(lab, knowing);
     const why = whyNoProof(lab, knowing, hitServers);
@@ -102,19 +104,6 @@ export function keepHoldersInside({ contenders }: FaultLab, mostMs: number): () 
     holder?.letGo();
     return keeping;
   };
-}
-
-const missedEvents: Readonly<Record<FaultEvent, string>> = {
-  'acquire-sent': 'no client requested the lock',
-  granted: 'no client acquired the lock',
-  checked: 'no client checked its lease before a write',
-  'extend-sent': 'no client tried to renew its lease',
-};
-
-/** Creates the error for a fault whose trigger event did not happen `nth` times within the time limit. */
-export function eventTimeout(event: FaultEvent, limitMs: number, nth = 1): Error {
-  const missed = nth === 1 ? missedEvents[event] : `the event "${event}" happened fewer than ${nth} times`;
-  return new Error(`${missed} within ${Math.round(limitMs)} ms`);
 }
 
 /** Returns text such as "client w0.1 held the lock on key 0". */

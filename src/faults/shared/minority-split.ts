@@ -1,18 +1,21 @@
 /** A network partition of servers that decide by majority. One worker stays with the minority, which has the leader. */
 import type { AffectedContender, FaultLab, FaultServer, InjectedFault } from '../../contract/index.js';
-import { describeHolder, eventTimeout, keepHolderInside, names } from './held-lock.js';
+import { describeHolder, keepHolderInside, names } from './held-lock.js';
+import { noSuitableHolder } from './missed-event.js';
 import { clientsOf, countTouchedChunks, passing } from './links.js';
 
 async function holderIn(lab: FaultLab, worker: string): Promise<AffectedContender> {
   const untilMs = lab.nowMs() + lab.eventTimeoutMs;
+  let rejected = 0;
   while (lab.nowMs() < untilMs) {
     const holder = await keepHolderInside(lab, untilMs - lab.nowMs());
     if (holder === null) break;
     if (worker === `worker ${holder.worker}`) return holder;
+    rejected += 1;
     holder.letGo();
     await holder.over;
   }
-  throw eventTimeout('granted', lab.eventTimeoutMs);
+  throw noSuitableHolder(rejected, lab.eventTimeoutMs, `was in ${worker}`);
 }
 
 async function leaderFirst(lab: FaultLab): Promise<readonly FaultServer[]> {

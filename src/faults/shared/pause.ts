@@ -1,6 +1,7 @@
-/** Pauses a contender for longer than its lease, so that it loses its lock. */
+/** Stalls a client. By default, the stall is longer than the lease, so that the client loses its lock. */
 import type { AffectedContender, FaultEvent, FaultLab, InjectedFault } from '../../contract/index.js';
-import { eventTimeout } from './held-lock.js';
+import type { AffectedHolder } from './completed-fault.js';
+import { eventTimeout } from './missed-event.js';
 
 /**
  * A pause lasts 1.5 times the lease, and at least 500 ms longer than the lease. This gives another client time to get
@@ -49,4 +50,30 @@ export function describePause(caught: AffectedContender, ms: number, moment: str
         : `the stall lasted only ${Math.round(stoodStillMs)} ms instead of ${Math.round(ms)} ms`;
     },
   };
+}
+
+interface StallResult {
+  /** The holder that lost its lock. The stall has tested the lock only if another client acquired it meanwhile. */
+  readonly sleep?: AffectedHolder;
+  readonly outlastedStallMs?: number;
+}
+
+/**
+ * Returns whether a stalled client lost its lock, or its lease outlasted the stall. Only a stall whose length the user
+ * has set may end within the lease, because the default stall is meant to test an expired one.
+ * @param openMs Start of the measurement, on the clock of `FaultLab.nowMs`.
+ */
+export async function stallResultOf(
+  { pausedHolder, outlastedStallMs, lost = [] }: Pick<InjectedFault, 'pausedHolder' | 'outlastedStallMs' | 'lost'>,
+  { durationMs }: PausedClient['fault'],
+  openMs: number,
+): Promise<StallResult> {
+  if (pausedHolder === undefined) return outlastedStallMs === undefined ? {} : { outlastedStallMs };
+  const { key, contender, atMs, validUntilMs } = pausedHolder;
+  const isRemoved = lost.length > 0;
+  if (validUntilMs === Infinity && !isRemoved) return {};
+  const endMs = atMs + (await pausedHolder.over).stoodStillMs;
+  const hasLeaseLeft = !isRemoved && validUntilMs !== null && endMs < validUntilMs;
+  if (hasLeaseLeft && durationMs !== null) return { outlastedStallMs: durationMs };
+  return { sleep: { key: Number(key), contender, fromMs: atMs - openMs, untilMs: endMs - openMs } };
 }

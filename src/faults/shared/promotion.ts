@@ -4,7 +4,8 @@
  */
 import type { AffectedContender, FaultLab, FaultServer, Topology } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
-import { eventTimeout, keepHolderInside } from './held-lock.js';
+import { keepHolderInside } from './held-lock.js';
+import { eventTimeout } from './missed-event.js';
 
 /** Returns an error text if lockbench cannot promote a replica in this topology. Otherwise returns null. */
 export function refusePromotion({ topology: { kind } }: { readonly topology: Topology }): string | null {

@@ -3,7 +3,8 @@ import { promotePostgres } from '../../backends/postgres/postgres-replicas.js';
 import { failoverTimerMs, fullSyncDelayMs, hasSpareServer } from '../../rules/failover-runs.js';
 import type { FailoverKind } from '../../contract/failover.js';
 import type { FaultLab, FaultServer } from '../../contract/index.js';
-import { eventTimeout, keepHolderInside, serversWithLock } from './held-lock.js';
+import { keepHolderInside, serversWithLock } from './held-lock.js';
+import { eventTimeout } from './missed-event.js';
 import { offsetOf } from './promotion.js';
 import { isMaster, masterNameOf, watchPromotion } from './sentinel.js';
 

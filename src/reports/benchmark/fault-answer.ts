@@ -1,10 +1,11 @@
-/** Says which locks had an outage, or lost many requests. */
-import { formatCount, formatMs, formatPercent, formatUs } from '../../base/units.js';
+/** Says what a fault did to each lock: an outage, many lost requests, or a stall that its lease outlasted. */
+import { formatCount, formatMs, formatPercent, formatSettingMs, formatUs } from '../../base/units.js';
 import type { RunResult } from '../../contract/index.js';
+import { assess } from '../../measure/metrics/assessment.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { failedShare } from '../../measure/metrics/failed.js';
 import { inWords, plural, rangeText } from '../shared/text.js';
-import { runsWithoutLock, shortNamesOf, shownFaults } from './contestant.js';
+import { runsWithoutLock, sentencesOf, shortNamesOf, shownFaults } from './contestant.js';
 import { hasManyFailures, medianCell } from './waits.js';
 
 /** Returns the zone that all faults have hit, counted from 0. Null if there is no such zone. */
@@ -66,11 +67,26 @@ const troubles: readonly Trouble[] = [
   },
 ];
 
+/** Describes the stalls that the lease outlasted in every round. Empty unless the checks found no violation. */
+function outlastedTexts(run: RunResult): readonly string[] {
+  if (assess(run).violations !== 0) return [];
+  const texts = run.faults.flatMap(({ name, intendedMs, outlastedStallMs }) => {
+    const rounds = run.faults.filter((other) => other.name === name && other.intendedMs === intendedMs);
+    if (outlastedStallMs === undefined || rounds.some((other) => other.outlastedStallMs === undefined)) return [];
+    return `the lease outlasted the ${formatSettingMs(outlastedStallMs)} stall. This does not show that a longer stall is safe`;
+  });
+  return [...new Set(texts)];
+}
+
 export function troubleAnswer(runs: readonly RunResult[]): readonly string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));
-  return troubles.flatMap((trouble) => {
+  const troubleTexts = troubles.flatMap((trouble) => {
     const affected = locks.filter((run) => troubles.find(({ of }) => of(run) != null) === trouble);
     if (affected.length === 0) return [];
     return `${shortNamesOf(affected)} ${trouble.text(rangeText(affected.map(trouble.of), trouble.format))}.`;
   });
+  // The first sentence is the headline, so a lock that did not recover must come before good news.
+  const outlasted = sentencesOf(locks, outlastedTexts);
+  const hasDeadLock = locks.some((run) => longestOutage(run)?.untilMs === null);
+  return hasDeadLock ? [...troubleTexts, ...outlasted] : [...outlasted, ...troubleTexts];
 }

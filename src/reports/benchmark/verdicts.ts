@@ -1,4 +1,4 @@
-import type { Result, RunResult, Verdict } from '../../contract/index.js';
+import type { FaultRecord, Result, RunResult, Verdict } from '../../contract/index.js';
 import { formatCount, formatMs, formatNumber, formatPercent } from '../../base/units.js';
 import { isExclusion, isInvalid, isViolation } from '../../judge/checks/shared/run-checks.js';
 import { evidenceItemsOf, highestRate, reasonOf, sentence } from '../shared/evidence.js';
@@ -76,8 +76,11 @@ function stallText(evidence: Verdict['evidence']): string {
 export const blockedRenewalText =
   'a job ran twice, because its client blocked the event loop for longer than the TTL. The lease could not be renewed, so it expired, and the next client acquired the lock';
 
+/** Returns whether a stall can explain an expired lease. */
+const hasEndedLease = (stall: FaultRecord): boolean => stall.effective && stall.outlastedStallMs === undefined;
+
 export function hasBlockedRenewal({ claims, faults, verdicts }: RunResult): boolean {
-  const isPaused = faults.some(({ name, effective }) => name === 'pause-holder' && effective);
+  const isPaused = faults.some((fault) => fault.name === 'pause-holder' && hasEndedLease(fault));
   const isOverstayed = verdicts.some(({ check, verdict }) => check === 'overstay' && verdict === 'fail');
   return claims.lease === 'renewed' && isPaused && isOverstayed;
 }
@@ -146,7 +149,7 @@ export function whyDespiteExclusion(run: RunResult): string | null {
   if (runsWithoutLock(run) || exclusion.length === 0 || exclusion.some(({ verdict }) => verdict !== 'pass'))
     return null;
   const { holder, faults, fencing, claims } = run;
-  const pause = faults.find(({ event, effective }) => event === 'checked' && effective);
+  const pause = faults.find((fault) => fault.event === 'checked' && hasEndedLease(fault));
   const cause =
     holder === 'naive'
       ? 'A client wrote without checking its lease (--holder naive).'

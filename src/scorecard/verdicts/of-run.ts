@@ -66,6 +66,9 @@ export function outcomeOf(run: RunResult, test: Pick<Test, 'isInstant' | 'plan'>
 function outcomeOfFault(run: RunResult, test: Pick<Test, 'isInstant' | 'plan'>): Outcome | null {
   const idle = run.faults.find(({ effective }) => !effective);
   if (idle !== undefined) return ['not decided', idle.whyNoEffect ?? 'the fault had no effect'];
+  // A cell stands for a stall that is longer than the lease.
+  if (run.faults.some(({ outlastedStallMs }) => outlastedStallMs !== undefined))
+    return ['not decided', 'the lease outlasted the stall'];
   if (run.failover?.recovery === 'not decided') return ['not decided', whyRecoveryIsOpen(run.failover)];
   if (run.failover?.recovery === 'no recovery') return ['no lock', ''];
   if (run.failover === undefined && run.faults.some((fault) => isStuck(fault, test))) return ['no lock', ''];

@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest';
+import { troubleAnswer } from './fault-answer.js';
+import { failed, fault, run, undecided, type RunChanges } from './testing.js';
+import { hasBlockedRenewal } from './verdicts.js';
+
+const longStall = fault({ name: 'pause-holder' });
+const shortStall = { ...longStall, outlastedStallMs: 300 };
+
+it('says once that the lease outlasted a stall, and claims nothing about a longer one', () => {
+  const faults = [shortStall, { ...shortStall, round: 2 }];
+  expect(troubleAnswer([run('a', { faults }), run('b', { faults }), run('c', { faults: [longStall] })])).toEqual([
+    'a and b: the lease outlasted the 300ms stall. This does not show that a longer stall is safe.',
+  ]);
+});
+
+it('puts a lock that did not recover before that good news', () => {
+  const outages = [{ round: 1, fromMs: 3000, untilMs: 9000, hasEnded: false }];
+  const [first, second] = troubleAnswer([run('a', { faults: [shortStall], outages })]);
+  expect(first).toContain('did not recover');
+  expect(second).toContain('outlasted');
+});
+
+it.each<[string, RunChanges]>([
+  ['it ended in another round', { faults: [shortStall, { ...longStall, round: 2 }] }],
+  ['two clients held the lock', { verdicts: [failed('mutual-exclusion', 1)] }],
+  ['the checks have no result', { verdicts: [undecided('mutual-exclusion', '')] }],
+])('does not say that the lease outlasted a stall if %s', (_, changes) => {
+  expect(troubleAnswer([run('a', { faults: [shortStall], ...changes })])).toEqual([]);
+});
+
+it('does not attribute an expired lease to a stall that the lease outlasted', () => {
+  const overstayed = run('a', { claims: { ...run('a').claims, lease: 'renewed' }, verdicts: [failed('overstay', 1)] });
+  expect(hasBlockedRenewal({ ...overstayed, faults: [longStall] })).toBe(true);
+  expect(hasBlockedRenewal({ ...overstayed, faults: [shortStall] })).toBe(false);
+});
