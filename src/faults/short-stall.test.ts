@@ -5,7 +5,16 @@ import { assess } from '../measure/metrics/assessment.js';
 import { whyAllMissed } from './missed.testing.js';
 import { runPlan } from './testing.js';
 
-const load = { strategy: 'single', ttl: '30s', workload: 'counter', contenders: '1', warmup: '0', duration: '1s' };
+// With many keys, the client that pause-acquire stalls has usually requested a free one.
+const load = {
+  strategy: 'single',
+  keys: '100',
+  ttl: '30s',
+  workload: 'counter',
+  contenders: '1',
+  warmup: '0',
+  duration: '1s',
+};
 
 it.each(['pause-holder', 'pause-before-write', 'pause-acquire'])(
   '%s passes if the lease outlasts the stall',
