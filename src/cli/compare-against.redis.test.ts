@@ -111,7 +111,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     ]);
   });
 
-  it('finds more CPU time that a file with a relative path causes', { tags: ['long'] }, async ({ skip }) => {
+  it('finds more CPU time that a file with a relative path causes', { tags: ['long'] }, async () => {
     const app = appWith();
     app.replace('{ randomUUID }', '{ pbkdf2Sync, randomUUID }');
     app.replace('const free', "const rounds = Number((await import('node:fs')).readFileSync('rounds.txt'));\n$&");
@@ -123,8 +123,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     const { code, out, err } = await compare(app, '--ttl', '7s', '--budget', '20s', '--format', 'json');
     const document = JSON.parse(out) as AgainstDocument;
     expectSchema(document);
-    const { verdict, why, metrics } = document.realTime[0]!;
-    skip(verdict === 'invalid' && /machine|CPU/.test(why), why);
+    const { why, metrics } = document.realTime[0]!;
     expect(metrics[0]?.change?.estimate, why).toBeLessThan(-0.5);
     expect([code, document.realTime], err).toMatchObject([4, [{ keys: 'free', verdict: 'regression' }]]);
   });

@@ -11,6 +11,7 @@ import type { RunStore } from '../record/run-folder.js';
 import type { BenchmarkContext } from '../run/round-spec.js';
 import { RunClock } from '../run/run-clock.js';
 import { placeContestants, type ServersInUse } from '../run/servers-in-use.js';
+import { hasCollapsed, looksCollapsed } from './collapse.js';
 import { regressionsIn } from './conclude.js';
 import { countsOf, windowsOf } from './exact.js';
 import { measureBoth, type WorkerSetResults } from './generation.js';
@@ -22,13 +23,14 @@ import {
   designFor,
   designMs,
   longestEventMs,
+  shortestBudgetMs,
   sides,
   steadyLimitOf,
   type ComparePlan,
   type MeasurementSchedule,
   type Side,
 } from './plan.js';
-import { earlyEndOf, hasCollapsed, type EarlyEnd } from './stopping.js';
+import { hasEnoughPairs, stopReasonOf, type EarlyEnd, type StoppingRule } from './stopping.js';
 import { omit } from '../../base/omit.js';
 import { nowMs } from '../../base/clock.js';
 
@@ -86,6 +88,8 @@ export class ComparisonRun {
   readonly clientOptions: Record<Side, Readonly<Record<string, unknown>>> = { baseline: {}, candidate: {} };
   design: MeasurementSchedule = firstTest;
   earlyEnd: EarlyEnd | null = null;
+  /** The time limit in ms, if it has ended the measurement. */
+  reachedLimitMs: number | null = null;
   #violations = 0;
   readonly #startMs = nowMs();
 
@@ -103,29 +107,25 @@ export class ComparisonRun {
     const firstResults: WorkerSetResults[] = [];
     await this.#run(servers, canEndEarly ? { ...planned, generations: 1 } : firstTest, firstResults, silent);
     if (signal.aborted) return;
-    if (
-      canEndEarly &&
-      this.#hasCollapsed(firstResults[0]?.pairs) &&
-      (await this.#confirmsCollapse(servers, planned, firstResults))
-    )
-      return;
-    refuseUngranted(firstResults);
+    const mayHaveCollapsed = firstResults.some(({ pairs }) => looksCollapsed(pairs, options.floors));
+    if (!mayHaveCollapsed) refuseUngranted(firstResults);
     // With --against, the faster lock sets the length of the intervals. Otherwise, a much slower candidate would not fit
     // into the budget, and would pass as not decided.
     const acquireMs = (canEndEarly ? Math.min : Math.max)(...sides.map((side) => acquireMsOf(firstResults, side)));
     const cycleMs = acquireMs + plan.holdMs + plan.thinkMs;
     // The first test counts as a measurement if its intervals were at least half as long as the lock needs.
     const counts = canEndEarly && cyclesInWindow * cycleMs <= 2 * planned.sliceMs;
-    this.design = counts ? planned : designOf(plan, cycleMs, canEndEarly, options.budgetShares);
+    // A busy machine needs longer intervals. A collapse must not pass because they no longer fit into the budget.
+    const budgetMs = mayHaveCollapsed ? Math.max(plan.budgetMs, shortestBudgetMs(cycleMs, canEndEarly)) : plan.budgetMs;
+    this.design = counts ? planned : designOf({ ...plan, budgetMs }, cycleMs, canEndEarly, options.budgetShares);
     if (counts) this.generations.push(...firstResults);
     if (this.design.slices === 1)
       observer.note(
         'the --budget is short, so the result will be less precise. Use a larger --budget for a clearer result',
       );
     const rule = { ...options, planned: this.design.generations, seed: plan.seed };
-    const isOver = (): boolean =>
-      canEndEarly && (this.#isOverdue() || (this.earlyEnd = earlyEndOf(this.generations, rule)) !== null);
-    await this.#run(servers, this.design, this.generations, observer, isOver);
+    await this.#run(servers, this.design, this.generations, observer, () => canEndEarly && this.#stops(rule));
+    if (hasCollapsed(this.generations, options.floors, plan.seed)) return;
     if (this.generations.length < minClusters || options.calibrating || signal.aborted || this.#violations > 0) return;
     if (regressionsIn(judge(this.generations, options.floors, plan.seed)).length === 0) return;
     if (noiseOf(this.generations).tooNoisy.length > 0) return;
@@ -134,28 +134,20 @@ export class ComparisonRun {
     await this.#run(servers, secondRun, this.confirming, observer);
   }
 
-  /** Measures a candidate that has collapsed once more, with new workers. */
-  async #confirmsCollapse(
-    servers: ServersInUse,
-    design: MeasurementSchedule,
-    first: readonly WorkerSetResults[],
-  ): Promise<boolean> {
-    this.options.observer.phase('the candidate is far slower. Measuring again to confirm this');
-    const again: WorkerSetResults[] = [];
-    await this.#run(servers, { ...design, generations: 1 }, again, silent);
-    if (!this.#hasCollapsed(again[0]?.pairs)) return false;
-    this.design = design;
-    this.generations.push(...first);
-    this.confirming.push(...again);
-    return true;
+  /** Returns whether the measurement of `--against` ends here, and records why. */
+  #stops(rule: StoppingRule): boolean {
+    const reason = stopReasonOf(this.generations, rule, this.#isOverdue());
+    if (reason === 'time limit') this.reachedLimitMs = this.#limitMs();
+    else if (reason !== 'collapse') this.earlyEnd = reason;
+    return reason !== null;
   }
 
-  #hasCollapsed(pairs: WorkerSetResults['pairs'] | undefined): boolean {
-    return hasCollapsed(pairs, this.options.floors.throughput);
+  #limitMs(): number {
+    return overdueBudgets * Math.max(this.plan.budgetMs, leastBudgetMs);
   }
 
   #isOverdue(): boolean {
-    return nowMs() > this.#startMs + overdueBudgets * Math.max(this.plan.budgetMs, leastBudgetMs);
+    return this.options.floors.isStrict === true && nowMs() > this.#startMs + this.#limitMs();
   }
 
   /** Adds sets of workers to `into` until it has as many as `design` allows, or until `isOver` returns true. */
@@ -214,9 +206,7 @@ export class ComparisonRun {
               violations: this.#violations,
             });
           },
-          isEnough: (pairs) =>
-            this.options.floors.isStrict === true &&
-            (this.#hasCollapsed(pairs) || (pairs.length > 0 && this.#isOverdue())),
+          isEnough: (pairs) => hasEnoughPairs(pairs, this.options.floors, this.#isOverdue()),
           onClientOptions: (side, clientOptions) => void (this.clientOptions[side] = clientOptions),
         });
         if (measured.pairs.length > 0) into.push(measured);

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { conclude, regressionsIn, type Evidence } from './conclude.js';
 import type { WorkerSetResults } from './generation.js';
-import { noisy, pairOf, repeated, setOf, setsOf } from './steady.testing.js';
+import { pairOf, repeated, setOf, setsOf } from './steady.testing.js';
 import { evidence, plan } from './testing.js';
 
 const fewer = { locks: 800 };
@@ -41,71 +41,31 @@ describe('a second measurement', () => {
   });
 });
 
-describe('a collapse on a noisy machine', () => {
-  const floors = { throughput: 3, p50: 3, isStrict: true } as const;
-  const set = (...counts: number[]): WorkerSetResults =>
-    setOf(
-      counts.map((locks) => pairOf({ locks })),
-      noisy,
-    );
-  const collapsed = set(90, 90, 90);
-  // The empty window makes the interval too wide for a verdict.
-  const collapse = evidence([set(90, 90, 0)], { floors, confirming: [collapsed] });
-
-  it('is a confirmed regression of the throughput alone', () => {
-    const { metrics, exact, noise, ...rest } = conclude(collapse);
-    expect(rest).toEqual({
-      verdict: 'regression',
-      invalid: [],
-      confirmation: { alarmed: ['throughput'], confirmed: true, generations: 1, metrics },
-    });
-    expect(metrics.slice(0, 2).map(({ verdict }) => verdict)).toEqual(['regression', 'equivalent']);
-    expect([exact.baseline.grants, noise.stealRatio]).toEqual([6000, 0.2]);
-  });
-
-  it.each<[string, Partial<Evidence>]>([
-    ['the floors are not strict', { floors: { throughput: 3, p50: 3 } }],
-    ['an accepted cost allows it', { floors: { ...floors, throughput: 9 } }],
-    ['it has no confirmation', { generations: [collapsed, collapsed], confirming: [] }],
-    ['it did not end the first measurement', { generations: [collapsed, collapsed] }],
-    ['the confirmation has a healthy window', { confirming: [set(90, 90, 900)] }],
-    ['a server was restarted', { disturbances: { changes: ['primary was restarted'], doubts: [] } }],
-  ])('has no verdict if %s', (_, more) => {
-    expect(conclude({ ...collapse, ...more }).verdict).toBe('invalid');
-  });
-});
-
 describe('the reasons for an invalid comparison', () => {
-  const early = (count: number): string =>
-    `the comparison ended too early: it measured only ${count} parts, but needs at least 6`;
+  const early = (count: number): string => `the comparison ended after ${count} of the 6 rounds that it needs`;
 
   it.each<[string, WorkerSetResults[], Partial<Evidence>, string[]]>([
-    ['six parts', setsOf(6), {}, []],
+    ['six rounds', setsOf(6), {}, []],
     [
-      'five parts',
+      'five rounds',
       setsOf(5),
       {},
       [
-        'the machine stalled so often that only 5 parts of the comparison count, but it needs at least 6. Use a larger --budget, or a quieter machine',
+        'the machine stalled so often that the comparison has only 5 of the 6 rounds that it needs. Use a larger --budget, or a quieter machine',
       ],
     ],
     [
-      'one part',
-      setsOf(1),
-      {},
+      'five rounds and the time limit',
+      setsOf(5),
+      { reachedLimitMs: 45_000 },
       [
-        'the machine stalled so often that only 1 part of the comparison counts, but it needs at least 6. Use a larger --budget, or a quieter machine',
+        'the comparison reached its time limit of 45s after 5 of the 6 rounds that it needs. Use a larger --budget, or a quieter machine',
       ],
     ],
-    [
-      'an interruption after one part',
-      setsOf(1),
-      { interrupted: true },
-      ['the comparison ended too early: it measured only 1 part, but needs at least 6'],
-    ],
-    ['five parts and an early end', setsOf(5), { earlyEnd: 'undecidable' }, []],
+    ['six rounds and the time limit', setsOf(6), { reachedLimitMs: 45_000 }, []],
+    ['five rounds and an early end', setsOf(5), { earlyEnd: 'undecidable' }, []],
     ['an interruption', setsOf(4), { interrupted: true }, [early(4)]],
-    ['an error before the first part', [], { failure: 'it was killed' }, ['it was killed', early(0)]],
+    ['an error before the first round', [], { failure: 'it was killed' }, ['it was killed', early(0)]],
     [
       'a baseline without grants',
       repeated(6, setOf([pairOf({}, { grants: 0 })])),

@@ -2,16 +2,17 @@
  * Decides whether the candidate is slower or faster than the baseline. Uses only the stored measurements, so the result
  * can be calculated again later.
  */
-import { formatCount, formatPercent } from '../../base/units.js';
+import { formatCount, formatPercent, formatSettingMs } from '../../base/units.js';
 import type { Disturbances } from '../../backends/open-servers.js';
 import { minClusters } from '../../base/statistics.js';
+import { hasCollapsed } from './collapse.js';
 import type { Confirmation, OverallVerdict } from './document.js';
 import { countOperations, type OperationCounts, type SideCounts } from './exact.js';
 import { judge, overallVerdict, type SmallestRelevantChanges, type Metric } from './judge.js';
 import type { WorkerSetResults } from './generation.js';
 import { noiseOf, type Noise } from './noise.js';
 import { sides, type ComparePlan, type MeasurementSchedule } from './plan.js';
-import { hasCollapsed, type EarlyEnd } from './stopping.js';
+import type { EarlyEnd } from './stopping.js';
 
 export interface Evidence {
   readonly plan: ComparePlan;
@@ -23,6 +24,8 @@ export interface Evidence {
   readonly interrupted: boolean;
   /** The reason why the measurement did not use its whole budget. Default: none */
   readonly earlyEnd?: EarlyEnd | null;
+  /** The time limit in ms, if it has ended the measurement. Default: none */
+  readonly reachedLimitMs?: number | null;
   /** Message of the error that ended the comparison early. Null if there was none. */
   readonly failure: string | null;
   readonly disturbances: Disturbances;
@@ -49,12 +52,8 @@ export function conclude(evidence: Evidence): Conclusion {
   const exact = disturbance === null ? counted : withoutViolations(counted);
   const noise = noiseOf(all);
   const confirmation = confirming.length > 0 && regressionsIn(metrics).length > 0 ? confirm(metrics, evidence) : null;
-  const isCollapse =
-    floors.isStrict === true &&
-    all.length === 2 &&
-    confirming.length === 1 &&
-    all.every(({ pairs }) => hasCollapsed(pairs, floors.throughput));
-  if (isCollapse && disturbance === null) return { ...collapseOf(judge(all, floors, plan.seed)), exact, noise };
+  if (disturbance === null && hasCollapsed(all, floors, plan.seed))
+    return { ...collapseOf(all, evidence), exact, noise };
   const found = overallVerdict(metrics);
   const invalid = [
     ...(disturbance ?? []),
@@ -68,10 +67,13 @@ export function conclude(evidence: Evidence): Conclusion {
   return { verdict, invalid, metrics, exact, noise, confirmation };
 }
 
-/** No noise of the machine explains a collapse that two sets of workers have shown in all their windows. */
-function collapseOf(judged: readonly Metric[]): Omit<Conclusion, 'exact' | 'noise'> {
-  const metrics = judged.map((one): Metric => (one.name === 'throughput' ? { ...one, verdict: 'regression' } : one));
-  const confirmation = { alarmed: ['throughput'], confirmed: true, generations: 1, metrics } as const;
+/** Returns the verdict for a collapse, in which the later sets of workers have confirmed the first one. */
+function collapseOf(
+  sets: readonly WorkerSetResults[],
+  { floors, plan }: Evidence,
+): Omit<Conclusion, 'exact' | 'noise'> {
+  const metrics = judge(sets, floors, plan.seed);
+  const confirmation = { alarmed: ['throughput'], confirmed: true, generations: sets.length - 1, metrics } as const;
   return { verdict: 'regression', invalid: [], metrics, confirmation };
 }
 
@@ -124,20 +126,25 @@ function withoutViolations({ baseline, candidate, comparable }: OperationCounts)
   return { baseline: unchecked(baseline), candidate: unchecked(candidate), comparable };
 }
 
-function reasons({ generations, failure, interrupted, earlyEnd }: Evidence, exact: OperationCounts): string[] {
+/** Says why a comparison has fewer rounds, which are sets of workers, than a verdict needs. */
+function whyTooFew({ generations, failure, interrupted, reachedLimitMs }: Evidence): string {
+  const measured = `${generations.length} of the ${minClusters} rounds that it needs`;
+  if (interrupted || failure !== null) return `the comparison ended after ${measured}`;
+  const advice = 'Use a larger --budget, or a quieter machine';
+  if (reachedLimitMs != null)
+    return `the comparison reached its time limit of ${formatSettingMs(reachedLimitMs)} after ${measured}. ${advice}`;
+  // A comparison that ran to its end lacks only those rounds in which the machine stalled.
+  return `the machine stalled so often that the comparison has only ${measured}. ${advice}`;
+}
+
+function reasons(evidence: Evidence, exact: OperationCounts): string[] {
+  const { generations, failure, earlyEnd } = evidence;
   const few = generations.length < minClusters && earlyEnd == null;
-  const [parts, count] = generations.length === 1 ? ['1 part', 'counts'] : [`${generations.length} parts`, 'count'];
-  // A comparison that ran to its end lacks only those parts in which the machine stalled.
-  const whyFew =
-    interrupted || failure !== null
-      ? `the comparison ended too early: it measured only ${parts}, but needs at least ${minClusters}`
-      : `the machine stalled so often that only ${parts} of the comparison ${count}, but it needs at ` +
-        `least ${minClusters}. Use a larger --budget, or a quieter machine`;
   const ungranted = sides.filter((side) => generations.length > 0 && exact[side].grants === 0);
   return [
     ...(failure === null ? [] : [failure]),
     ...ungranted.map((side) => `no client got a lock from the ${side}`),
-    ...(few ? [whyFew] : []),
+    ...(few ? [whyTooFew(evidence)] : []),
   ];
 }
 

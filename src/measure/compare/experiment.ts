@@ -82,7 +82,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     throw error;
   }
   const { failure, servers, disturbances } = ended;
-  const { generations, confirming, design, earlyEnd, clientOptions } = comparisonRun;
+  const { generations, confirming, design, earlyEnd, reachedLimitMs, clientOptions } = comparisonRun;
   const interrupted = signal.aborted;
   const conclusion = conclude({
     plan,
@@ -92,6 +92,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     confirming,
     interrupted,
     earlyEnd,
+    reachedLimitMs,
     failure: failure?.message ?? null,
     disturbances,
   });

@@ -17,7 +17,7 @@ export interface GenerationSpec extends Omit<Turns, 'onRound' | 'contestants' | 
 export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResults> {
   const { contestants, onPair, isEnough, onClientOptions, ...turns } = spec;
   const machineNoise = watchMachine();
-  const pairs: WindowPair[] = [];
+  const timed: TimedPair[] = [];
   const waits: Record<Side, Float64Array[]> = { baseline: [], candidate: [] };
   const cycles: Record<Side, Float64Array[]> = { baseline: [], candidate: [] };
   let first: { readonly side: Side; readonly result: WindowResult; readonly isDisturbed: boolean } | null = null;
@@ -26,7 +26,7 @@ export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResult
     isComparison: true,
     contestants: sides.map((side) => contestants[side]),
     doubleGrantLimit: () => Infinity,
-    isOver: () => isEnough(pairs),
+    isOver: () => isEnough(countedPairs(timed)),
     onRound(contestant, round) {
       const side = contestant === contestants.baseline ? 'baseline' : 'candidate';
       const [reason] = round.measured.lost;
@@ -46,20 +46,42 @@ export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResult
       }
       const results = { [first.side]: first.result, [side]: result } as Record<Side, WindowResult>;
       const pair: WindowPair = { first: first.side, ...results };
-      // Discard the pair if the machine stalled during either measurement. The stall would make one lock look slower.
-      if (!isDisturbed && !first.isDisturbed) pairs.push(pair);
+      const stalled = { [first.side]: first.isDisturbed, [side]: isDisturbed } as Record<Side, boolean>;
+      timed.push({ pair, stalled });
       first = null;
       onPair(pair);
     },
   });
   const [baseline, candidate] = sides.map((side) => totalsOf(waits[side], cycles[side]));
   return {
-    pairs,
+    pairs: countedPairs(timed),
     acquireP99Us: { baseline: baseline.acquireP99Us, candidate: candidate.acquireP99Us },
     cycleP99Us: { baseline: baseline.cycleP99Us, candidate: candidate.cycleP99Us },
     totals: { baseline, candidate },
     machine: machineNoise(),
   };
+}
+
+export interface TimedPair {
+  readonly pair: WindowPair;
+  /** Whether lockbench or a worker stalled during the window of each lock. */
+  readonly stalled: Readonly<Record<Side, boolean>>;
+}
+
+/** A lock causes its own stalls if it has one in every window, and at least this many while the other lock has none. */
+const leastOwnStalls = 3;
+
+/**
+ * Discards the pairs in which the machine stalled, because that would make one lock look slower. A lock that blocks its
+ * worker looks like such a stall too, but it really is slower.
+ */
+export function countedPairs(timed: readonly TimedPair[]): readonly WindowPair[] {
+  for (const side of sides) {
+    if (!timed.every(({ stalled }) => stalled[side])) continue;
+    const own = timed.filter(({ stalled }) => stalled.baseline !== stalled.candidate);
+    if (own.length >= leastOwnStalls) return own.map(({ pair }) => pair);
+  }
+  return timed.filter(({ stalled }) => !stalled.baseline && !stalled.candidate).map(({ pair }) => pair);
 }
 
 function totalsOf(waits: readonly Float64Array[], cycles: readonly Float64Array[]): Totals {

@@ -86,9 +86,22 @@ export function designMs(design: MeasurementSchedule): number {
   return design.generations * generationMs(design);
 }
 
+type Times = Pick<MeasurementSchedule, 'sliceMs' | 'warmupMs'>;
+
+function timesFor(longestMs: number, canEndEarly: boolean, steadyLimitMs?: number): Times {
+  const { windowMs, warmupMs } = canEndEarly ? shortTimes : usualTimes;
+  return { sliceMs: Math.max(windowMs, Math.ceil(cyclesInWindow * longestMs)), warmupMs: steadyLimitMs ?? warmupMs };
+}
+
+/** Returns the shortest budget that is enough for a comparison, rounded up to whole seconds. */
+export function shortestBudgetMs(longestMs: number, canEndEarly: boolean, steadyLimitMs?: number): number {
+  const neededMs = minClusters * generationMs({ slices: 1, ...timesFor(longestMs, canEndEarly, steadyLimitMs) });
+  return Math.ceil(neededMs / 1000) * 1000;
+}
+
 /**
  * Returns the number and the length of the measurements that fit into the time budget. If the budget is too short,
- * returns the shortest budget that is enough, rounded up to whole seconds.
+ * returns the shortest budget that is enough.
  */
 export function designFor(
   budgetMs: number,
@@ -96,9 +109,7 @@ export function designFor(
   canEndEarly = false,
   steadyLimitMs?: number,
 ): MeasurementSchedule | { readonly neededMs: number } {
-  const { windowMs, ...times } = canEndEarly ? shortTimes : usualTimes;
-  const warmupMs = steadyLimitMs ?? times.warmupMs;
-  const sliceMs = Math.max(windowMs, Math.ceil(cyclesInWindow * longestMs));
+  const { sliceMs, warmupMs } = timesFor(longestMs, canEndEarly, steadyLimitMs);
   const generationsOf = (slices: number): number => Math.floor(budgetMs / generationMs({ slices, sliceMs, warmupMs }));
   const windowsOf = (generations: number): number =>
     Math.floor((budgetMs / generations - generationMs({ slices: 0, sliceMs, warmupMs })) / (2 * (sliceMs + gapMs)));
@@ -112,8 +123,7 @@ export function designFor(
   if (windowsOf(usualGenerations) >= fewWindows) return design(usualGenerations, windowsOf(usualGenerations));
   if (generationsOf(fewWindows) >= minClusters) return design(generationsOf(fewWindows), fewWindows);
   if (windowsOf(minClusters) >= 1) return design(minClusters, windowsOf(minClusters));
-  const neededMs = minClusters * generationMs({ slices: 1, sliceMs, warmupMs });
-  return { neededMs: Math.ceil(neededMs / 1000) * 1000 };
+  return { neededMs: shortestBudgetMs(longestMs, canEndEarly, steadyLimitMs) };
 }
 
 /**

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { WorkerSetResults } from './generation.js';
 import { noisy, pairOf, repeated, setOf, setsOf, type Changes } from './steady.testing.js';
-import { earlyEndOf, hasCollapsed, type EarlyEnd, type StoppingRule } from './stopping.js';
+import { earlyEndOf, type EarlyEnd, type StoppingRule } from './stopping.js';
 
 const floors = { throughput: 0.25, p50: 0.25, isStrict: true } as const;
 const wide = { floors: { ...floors, throughput: 1.5, p50: 1.5 } };
@@ -45,21 +45,4 @@ it.each<[string, EarlyEnd | null, WorkerSetResults[], Partial<StoppingRule>]>([
   ['the median is exactly at the floor', 'undecidable', setsOf(6, { acquireP50Us: 500 }), { planned: 9 }],
 ])('if %s, the early end is %s', (_, earlyEnd, measured, rule) => {
   expect(earlyEndOf(measured, { planned: 6, floors, seed: 1, inconclusiveFails: false, ...rule })).toBe(earlyEnd);
-});
-
-it.each<[Changes, number | undefined, boolean]>([
-  [{ locks: 98 }, undefined, true],
-  [{ locks: 99 }, undefined, false],
-  [{ locks: 998, windowMs: 2000 }, 0.25, true],
-  [{ locks: 999, windowMs: 2000 }, 0.25, false],
-  [{ locks: 48 }, 9, true],
-  [{ locks: 49 }, 9, false],
-])('beside 1,000 locks in 200 ms, %j with the floor %s is a collapse: %s', (candidate, floor, isCollapse) => {
-  expect(hasCollapsed(repeated(3, pairOf(candidate)), floor)).toBe(isCollapse);
-});
-
-it('a collapse needs three windows, and no healthy one', () => {
-  const empty = pairOf({ locks: 0 });
-  const pairs = [undefined, [empty, empty], [empty, empty, empty, pairOf()]];
-  expect(pairs.map((one) => hasCollapsed(one))).toEqual([false, false, false]);
 });

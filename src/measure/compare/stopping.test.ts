@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { conclude } from './conclude.js';
 import type { WorkerSetResults } from './generation.js';
-import { earlyEndOf, hasCollapsed, type StoppingRule } from './stopping.js';
+import { earlyEndOf, type StoppingRule } from './stopping.js';
 import { evidence, generationsOf, still } from './testing.js';
 
 const floors = { throughput: 0.25, p50: 0.25, isStrict: true } as const;
@@ -72,12 +72,4 @@ describe('the early end of a comparison', () => {
     const variants = [one, { ...one, pairs }, { ...one, acquireP99Us: { baseline: 100, candidate: 200 } }];
     expect(variants.map((variant) => earlyEndOf([variant], rule))).toEqual(['decided', null, null]);
   });
-});
-
-it('a collapse is a regression after one set of workers and its confirmation, also on an overloaded machine', () => {
-  const [first, second] = measured(200, noises.overloaded, 1);
-  expect(hasCollapsed(first.pairs)).toBe(true);
-  expect(hasCollapsed(first.pairs, 1000)).toBe(false);
-  expect(conclude(evidence([first], { floors, confirming: [second] })).verdict).toBe('regression');
-  expect(seeds.filter((seed) => hasCollapsed(measured(2, noises.overloaded, seed)[0].pairs))).toEqual([]);
 });

@@ -1,8 +1,9 @@
 /**
  * Decides whether the measurement of `compare --against` can end before its time budget is used up. Ending early adds
  * no false alarms, because a regression is reported only after all planned measurements and their confirmation.
- * Only a collapse is confirmed at once, because each of its windows takes seconds to drain.
+ * The only exception is in `collapse.ts`.
  */
+import { collapsedPairs, hasCollapsed, looksCollapsed } from './collapse.js';
 import { countsOf, windowsOf } from './exact.js';
 import type { WorkerSetResults } from './generation.js';
 import { decidingMetrics, judge, logOf, slowdownOf, type SmallestRelevantChanges } from './judge.js';
@@ -26,23 +27,32 @@ export interface StoppingRule {
  */
 const clearSlowdown = Math.log(2);
 
-/** A candidate has collapsed if it has less than this share of the throughput, in this many windows in a row. */
-const [collapsedShare, collapsedWindows] = [0.1, 3];
-
-/** Returns whether the candidate has collapsed in all windows of one set of workers. */
-export function hasCollapsed(pairs: WorkerSetResults['pairs'] = [], floor = 0): boolean {
-  // An accepted cost can raise the floor so far that a tenth of the throughput is allowed.
-  const share = Math.min(collapsedShare, 0.5 / (1 + floor));
-  return (
-    pairs.length >= collapsedWindows &&
-    pairs.every(
-      ({ baseline, candidate }) =>
-        (candidate.locks + 1) / candidate.windowMs < (share * baseline.locks) / baseline.windowMs,
-    )
-  );
+/**
+ * Returns whether the current set of workers needs no further windows. The windows of a collapsed lock take seconds to
+ * drain, so it gets only as many as a verdict needs, but it gets those even after the time limit.
+ */
+export function hasEnoughPairs(
+  pairs: WorkerSetResults['pairs'],
+  floors: SmallestRelevantChanges,
+  isOverdue: boolean,
+): boolean {
+  if (looksCollapsed(pairs, floors)) return pairs.length >= collapsedPairs;
+  return isOverdue && pairs.length > 0;
 }
 
-/** Returns why no further set of workers is needed. Null if the measurement must go on. */
+/** Returns why the measurement ends after these sets of workers. Null if it must go on. */
+export function stopReasonOf(
+  generations: readonly WorkerSetResults[],
+  rule: StoppingRule,
+  isOverdue: boolean,
+): EarlyEnd | 'collapse' | 'time limit' | null {
+  if (hasCollapsed(generations, rule.floors, rule.seed)) return 'collapse';
+  // The time limit must not cut off the confirmation of a collapse, because an inconclusive comparison passes.
+  if (looksCollapsed(generations.at(-1)?.pairs ?? [], rule.floors)) return null;
+  return earlyEndOf(generations, rule) ?? (isOverdue ? 'time limit' : null);
+}
+
+/** Returns why further sets of workers would not change the verdict. Null if they could. */
 export function earlyEndOf(generations: readonly WorkerSetResults[], rule: StoppingRule): EarlyEnd | null {
   const { planned, floors, seed, inconclusiveFails } = rule;
   if (generations.length === 0 || generations.length >= planned) return null;

@@ -175,7 +175,7 @@ describe('the text of a comparison', () => {
       'why there is no verdict',
       invalid,
       /^INCONCLUSIVE single/,
-      'Reason: the machine stalled so often that only 3 parts of the comparison count, but it needs at least 6. Use a larger --budget',
+      'Reason: the machine stalled so often that the comparison has only 3 of the 6 rounds that it needs. Use a larger --budget',
     ],
     ['that it was interrupted', partial, /^INCONCLUSIVE single .*: interrupted/],
     [
