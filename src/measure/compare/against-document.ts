@@ -17,7 +17,7 @@ import { type CpuChange, type JobsAtOnce, type ProbeChange } from '../../contrac
 import type { GrowthChange } from './growth-changes.js';
 import type { CostChange } from './cost-changes.js';
 import type { OverallVerdict } from './document.js';
-import type { Metric } from './judge.js';
+import { decidingMetrics, type Metric } from './judge.js';
 import type { EarlyEnd } from './stopping.js';
 import type { GateAnswer } from '../../contract/gate-answer.js';
 
@@ -173,8 +173,12 @@ export function slowerInRealTime({ realTime, accepted }: Judged): readonly RealT
   return accepted.includes(realTimeName) ? [] : realTime.filter(({ verdict }) => verdict === 'regression');
 }
 
+/** Returns the benchmarks that neither show nor rule out a slowdown. One improved metric says nothing about the others. */
 export function undecidedInRealTime({ realTime }: Judged): readonly RealTimePart[] {
-  return realTime.filter(({ verdict }) => verdict === 'inconclusive' || verdict === 'invalid');
+  return realTime.filter(({ verdict, metrics }) => {
+    if (verdict === 'improvement') return decidingMetrics(metrics).some((one) => one.verdict === 'inconclusive');
+    return verdict === 'inconclusive' || verdict === 'invalid';
+  });
 }
 
 /** Returns true if the search for mistakes was needed, but has no result. */

@@ -21,6 +21,11 @@ export function verdictOf(name: CostName, before: number | null, now: number | n
   return isRise(costKinds[name], now, before) ? 'better' : 'same';
 }
 
+/** Returns whether the mean rose beyond its limit, but the seeds vary too much to confirm that. */
+export function isUnconfirmedRise({ name, baseline, candidate, verdict, isAccepted }: CostChange): boolean {
+  return verdict === 'same' && !isAccepted && verdictOf(name, baseline, candidate) === 'worse';
+}
+
 /**
  * Returns whether the seeds of one version are above those of the other, by the Mann-Whitney U test. Ranks, because one
  * large value would hide a difference of the means. With 12 seeds each, chance does this once in 200,000 times.

@@ -10,6 +10,7 @@ import {
   type AgainstDocument,
 } from './against-document.js';
 import type { CallsAgainstDocument } from './calls/document.js';
+import { isUnconfirmedRise } from './cost-changes.js';
 
 // The names of the parts are stored in JSON, CSV and JUnit. `reports/shared/gate-words.ts` has their labels.
 type State = Exclude<keyof GateAnswer, 'verdict'>;
@@ -48,6 +49,7 @@ function costParts(document: AgainstDocument): readonly Part[] {
     ...unknown.map((one): Part =>
       one.baseline === one.candidate || isStallCost(one.name) ? [nameOf(one.name), 'leftOut'] : open(one.name),
     ),
+    ...costs.filter(isUnconfirmedRise).map(({ name }) => open(name)),
     ...(newGrowths === undefined ? [['growth', 'leftOut'] as const] : []),
     ...missing.map((name): Part => [name, lost.some((one) => one === name) ? 'notDecided' : 'leftOut']),
   ];

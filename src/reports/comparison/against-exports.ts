@@ -7,7 +7,7 @@ import {
   lostCostsOf,
   type AgainstDocument,
 } from '../../measure/compare/against-document.js';
-import type { CostChange } from '../../measure/compare/cost-changes.js';
+import { isUnconfirmedRise, type CostChange } from '../../measure/compare/cost-changes.js';
 import { sourceOf } from '../shared/diagnostic.js';
 import { lockFindingText } from '../shared/lock-findings.js';
 import type { ChartPoint, Page, TestCase } from '../shared/page.js';
@@ -36,7 +36,11 @@ function costCase(change: CostChange, document: AgainstDocument): TestCase {
   }
   const message = `${row.label}: ${row.now}`;
   if (lostCostsOf(document.exact).includes(change)) return { ...common, outcome: 'error', message };
-  return { ...common, outcome: change.verdict === 'unknown' ? 'skipped' : 'passed', message };
+  return {
+    ...common,
+    outcome: change.verdict === 'unknown' || isUnconfirmedRise(change) ? 'skipped' : 'passed',
+    message,
+  };
 }
 
 function validityCases(document: AgainstDocument): readonly TestCase[] {

@@ -41,7 +41,7 @@ import {
   revisionLines,
   thresholdText,
 } from './revision-words.js';
-import { timedRows, twoHoldersText } from './timed-words.js';
+import { timedRows, twoHoldersText, unconfirmedRemarks } from './timed-words.js';
 
 const usualTtlMs = 1000;
 /** These regressions are explained first, because they usually cause the others. */
@@ -109,7 +109,7 @@ function statusFor(document: AgainstDocument, changes: readonly MetricChange[]):
   const { strategy, revision, exact, exitCode } = document;
   const serious = graveNotes(newWarnings(document)).length;
   const unfinished = failedProbes(document).map(({ name }) => name);
-  const remarks = [...worseRemarks(changes)];
+  const remarks = [...worseRemarks(changes), ...unconfirmedRemarks(document)];
   if (unfinished.length > 0) remarks.push(`Only the new version could not finish ${inWords(unfinished)}`);
   if (failsAsInconclusive(document)) remarks.push('--inconclusive fail makes this a failure');
   return gateStatus(lockAnswer(document), {

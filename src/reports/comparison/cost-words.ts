@@ -2,7 +2,7 @@
 import { formatFigure } from '../../base/units.js';
 import { costKinds, isStallCost, type CostName } from '../../contract/index.js';
 import type { AgainstDocument, Version } from '../../measure/compare/against-document.js';
-import type { CostChange } from '../../measure/compare/cost-changes.js';
+import { isUnconfirmedRise, type CostChange } from '../../measure/compare/cost-changes.js';
 import { costLabels } from '../../rules/cost-labels.js';
 import { acceptValue } from '../../rules/limits.js';
 import { excessText, limitOf, notCounted, shortNumber, type ChangeMark } from '../shared/changes.js';
@@ -58,11 +58,15 @@ export function costChange(change: CostChange, document: AgainstDocument): Metri
     mark: costMark(change, document),
     text: changeText(change, document),
   };
-  if (verdict !== 'worse' || baseline === null || candidate === null) return row;
+  if (baseline === null || candidate === null) return row;
+  const excess = excessText(baseline, candidate, limitOf(name, kind, baseline, document.accepted), kind.unit);
+  if (isUnconfirmedRise(change))
+    return { ...row, mark: 'inconclusive', unconfirmed: `${excess}, but it varies too much to confirm` };
+  if (verdict !== 'worse') return row;
   const cause = causeOf(name, document);
   return {
     ...row,
-    excess: excessText(baseline, candidate, limitOf(name, kind, baseline, document.accepted), kind.unit),
+    excess,
     accept: acceptValue(name, kind, candidate),
     cause: cause?.text,
     source: cause?.origin,
@@ -75,6 +79,6 @@ const minor: readonly CostName[] = ['cost.acquire', 'cost.connections'];
 export function costRows(document: AgainstDocument): readonly MetricChange[] {
   return document.exact.costs
     .filter(({ baseline, candidate }) => baseline !== null || candidate !== null)
-    .filter(({ name, verdict }) => !minor.includes(name) || verdict === 'worse' || verdict === 'better')
+    .filter((one) => !minor.includes(one.name) || ['worse', 'better'].includes(one.verdict) || isUnconfirmedRise(one))
     .map((one) => costChange(one, document));
 }

@@ -167,7 +167,7 @@ it('gives the same figures to a spreadsheet', () => {
 
 it('tells the other verdicts apart', () => {
   const same = documentOf(sets(baseline), { plan: named });
-  expect(speedSentence(same)).toMatch(/about equally fast: throughput 0 %, acquire p50 0 %$/);
+  expect(speedSentence(same)).toBe('The locks differ by less than 5.0 % in throughput and 5.0 % in acquire p50');
   expect(speedSentence({ ...same, floor: { ...same.floor, isStrict: true } })).toContain('at most 5.0 % slower');
   expect(speedSentence(documentOf(sets({ ...baseline, locks: 130 }), { plan: named }))).toBe(
     'The candidate is faster: throughput +30.0 %',

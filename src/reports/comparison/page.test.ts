@@ -49,7 +49,7 @@ describe('the test suite of a comparison', () => {
       'mutual exclusion': 'skipped',
       throughput: 'passed',
       'acquire p50': 'passed',
-      'acquire p99': 'passed',
+      'acquire p99': 'skipped',
       'acquire and release p50': 'passed',
       'acquire and release p99': 'passed',
     });
@@ -66,18 +66,18 @@ describe('the test suite of a comparison', () => {
       // This metric contains the one above, so it does not fail a second time.
       'acquire and release p50': 'passed',
     });
-    expect(outcomes(unconfirmed)).toMatchObject({ throughput: 'passed', 'acquire p50': 'passed' });
+    expect(outcomes(unconfirmed)).toMatchObject({ throughput: 'skipped', 'acquire p50': 'skipped' });
     expect(outcomes({ ...calibration, verdict: 'regression' })).toMatchObject({ throughput: 'passed' });
     const { message, evidence } = throughput(regression);
     expect(message).toMatch(/^regression: -2\d % \[/);
     expect(evidence!.at(-1)).toContain('both measurements together show throughput -2');
   });
 
-  it('passes inconclusive metrics, or fails them with `--inconclusive fail`', () => {
+  it('skips inconclusive metrics, or fails them with `--inconclusive fail`', () => {
     expect(outcomes(strict(unconfirmed))).toMatchObject({
       throughput: 'failure',
       'acquire p50': 'failure',
-      'acquire p99': 'passed',
+      'acquire p99': 'skipped',
     });
     expect(outcomes(strict(equivalent))).toEqual(outcomes(equivalent));
   });

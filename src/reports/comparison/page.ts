@@ -8,16 +8,16 @@ import { sides } from '../../measure/compare/plan.js';
 import { summaryText } from '../shared/gate-words.js';
 import { outcomeOf, type Block, type ChartPoint, type Page, type TestCase } from '../shared/page.js';
 import { csvTableOf } from './columns.js';
-import { countRows, isProven, titleOf, twoLocksStatus, twoLocksTable } from './two-locks.js';
+import { countRows, isProven, timedMarkOf, titleOf, twoLocksStatus, twoLocksTable } from './two-locks.js';
 import {
   changeText,
   confirmationSentences,
-  figureText,
   labelOf,
   methodSentences,
   metricTitles,
   noiseSentence,
   speedSentence,
+  valueText,
   verdictText,
   violationSentence,
   warningTexts,
@@ -118,11 +118,12 @@ function casesOf(document: CompareDocument): readonly TestCase[] {
 
 function metricCase(document: CompareDocument, metric: Metric): TestCase {
   const isFailure = isProven(document, metric) || isOpenAndFails(document, metric);
-  const figures = sides.map((side) => `${labelOf(document, side)}: ${figureText(metric, metric[side])}`);
+  const isInconclusive = document.verdict === 'invalid' || timedMarkOf(document, metric) === 'inconclusive';
+  const figures = sides.map((side) => `${labelOf(document, side)}: ${valueText(metric, side)}`);
   return {
     name: metricTitles[metric.name],
     group: 'metric',
-    outcome: isFailure ? 'failure' : passedUnless(document.verdict === 'invalid'),
+    outcome: isFailure ? 'failure' : passedUnless(isInconclusive),
     message: metric.change === null ? verdictText(metric) : `${verdictText(metric)}: ${changeText(metric)}`,
     evidence: [...figures, ...(isFailure ? [speedSentence(document), ...confirmationSentences(document)] : [])],
   };

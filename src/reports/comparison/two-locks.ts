@@ -17,7 +17,7 @@ import {
 import type { Cell, Table } from '../shared/page.js';
 import { statusOf, type Status } from '../shared/status.js';
 import { worseRemarks } from './metric-change.js';
-import { changeText, figureText, labelOf, metricTitles, timedExcessText, warningTexts } from './words.js';
+import { changeText, labelOf, metricTitles, timedExcessText, valueText, warningTexts } from './words.js';
 
 /** Returns text such as `redlock against single`, or `single against itself`. */
 export function titleOf(document: CompareDocument): string {
@@ -32,7 +32,7 @@ export function isProven({ verdict, confirmation }: CompareDocument, { name, gat
   return together === undefined || together.verdict === 'regression';
 }
 
-function markOf(document: CompareDocument, metric: Metric): ChangeMark {
+export function timedMarkOf(document: CompareDocument, metric: Metric): ChangeMark {
   if (document.kind === 'calibrate' || !metric.gated) return 'same';
   if (isProven(document, metric)) return 'worse';
   if (document.verdict === 'invalid') return 'inconclusive';
@@ -44,10 +44,10 @@ function metricRow(document: CompareDocument, metric: Metric): ChangeRow {
   const cycleLabels: Partial<Record<Metric['name'], string>> = { cycleP50: 'cycle p50', cycleP99: 'cycle p99' };
   return {
     label: cycleLabels[metric.name] ?? metricTitles[metric.name],
-    before: figureText(metric, metric.baseline),
-    now: figureText(metric, metric.candidate),
+    before: valueText(metric, 'baseline'),
+    now: valueText(metric, 'candidate'),
     interval: changeText(metric),
-    mark: markOf(document, metric),
+    mark: timedMarkOf(document, metric),
     excess: timedExcessText(metric),
   };
 }

@@ -30,6 +30,18 @@ export function figureText({ unit }: Metric, value: number | null): string {
   return unit === 'hz' ? formatRate(value) : formatUs(value);
 }
 
+/**
+ * Returns the value of one lock. A lock without an acquire in most windows has no median throughput, so its value is
+ * estimated from the change, and marked with `~`.
+ */
+export function valueText(metric: Metric, side: Side): string {
+  const { change, [side]: value } = metric;
+  const other = side === 'baseline' ? metric.candidate : metric.baseline;
+  if (value !== null || other === null || change === null) return figureText(metric, value);
+  const ratio = 1 + change.estimate;
+  return `~${figureText(metric, side === 'baseline' ? other / ratio : other * ratio)}`;
+}
+
 function percentText(ratio: number): string {
   const text = formatPercent(Math.abs(ratio), 3);
   return ratio === 0 ? '0 %' : `${ratio < 0 ? '-' : '+'}${text}`;
@@ -45,17 +57,26 @@ export function changeText({ change }: Metric): string {
   const isFactor = change.estimate > multipleRatio;
   const [estimate, low, high] = [change.estimate, change.low, change.high].map((ratio) => {
     if (isFactor) return shortNumber(1 + ratio);
-    const percent = Math.abs(ratio) < 0.1 ? Math.round(1000 * ratio) / 10 : Math.round(100 * ratio);
+    const needsDecimal = Math.abs(ratio) < 0.1 || ratio < -0.9;
+    const percent = needsDecimal ? Math.round(1000 * ratio) / 10 : Math.round(100 * ratio);
     return `${percent > 0 ? '+' : ''}${percent}`;
   });
   return `${estimate}${isFactor ? 'x' : ' %'} [${low}, ${high}]`;
 }
 
-/** Returns text such as "Change -50.0 %, limit -20.0 %". A limit of 25 % more time is 20 % less throughput. */
-export function timedExcessText({ name, change, floor }: Metric): string | undefined {
-  if (change === null) return undefined;
-  const limit = name === 'throughput' ? 1 / (1 + floor) - 1 : floor;
-  return `Change ${percentText(change.estimate)}, limit ${percentText(limit)}`;
+/** A limit of 25 % more time is 20 % less throughput. */
+function limitText({ name, floor }: Metric): string {
+  return `limit ${percentText(name === 'throughput' ? 1 / (1 + floor) - 1 : floor)}`;
+}
+
+/** Returns text such as "Change -50.0 %, limit -20.0 %". */
+export function timedExcessText(metric: Metric): string | undefined {
+  return metric.change === null ? undefined : `Change ${percentText(metric.change.estimate)}, ${limitText(metric)}`;
+}
+
+/** Returns text such as "Change -50 % [-75, +10] (95 % CI), limit -20.0 %". */
+export function timedIntervalText(metric: Metric): string | undefined {
+  return metric.change === null ? undefined : `Change ${changeText(metric)} (95 % CI), ${limitText(metric)}`;
 }
 
 /** Returns a relative change as a factor: 0.5 becomes `1.5`. */
@@ -81,9 +102,31 @@ function changeInWords({ name, change }: Metric): string {
   return `${metricTitles[name]} ${signedPercent(change.estimate)}${change.estimate > multipleRatio ? ' as high' : ''}`;
 }
 
-function inconclusiveReason({ partial, confirmation }: CompareDocument): string {
+/** Gives the ratio of the first deciding metric that is inconclusive, because too little data does not show equality. */
+function noisyReason(document: CompareDocument): string {
+  const metric = decidingMetrics(document.metrics).find(({ verdict }) => verdict === 'inconclusive');
+  if (metric?.change == null) return 'there are too few samples. Use a larger --budget';
+  const { estimate, low, high } = metric.change;
+  const ratio =
+    `${labelOf(document, 'candidate')} had ${factorText(estimate)} times the ${metricTitles[metric.name]} of ` +
+    `${labelOf(document, 'baseline')} (95 % interval: ${factorText(low)} to ${factorText(high)})`;
+  const isDifferent = low > 0 || high < 0;
+  const doubt = isDifferent ? `tell whether the difference exceeds ${formatPercent(metric.floor, 2)}` : 'confirm it';
+  return `${ratio}, but this run is too noisy to ${doubt}. Use a larger --budget`;
+}
+
+/** Names the limits within which the confidence intervals lie. A calibration can make them wide. */
+function equivalenceText(metrics: readonly Metric[]): string {
+  const limits = decidingMetrics(metrics).map(
+    ({ name, floor }) => `${formatPercent(floor, 2)} in ${metricTitles[name]}`,
+  );
+  return `The locks differ by less than ${inWords(limits)}`;
+}
+
+function inconclusiveReason(document: CompareDocument): string {
+  const { partial, confirmation } = document;
   if (partial) return 'the comparison was interrupted before the result was clear';
-  if (confirmation === null) return 'the measurements vary too much. Try a larger --budget';
+  if (confirmation === null) return noisyReason(document);
   const alarmed = confirmation.alarmed.map((name) => metricTitles[name]).join(', ');
   return `the candidate looked slower (${alarmed}), but a second measurement did not confirm this`;
 }
@@ -102,7 +145,7 @@ export function speedSentence(document: CompareDocument): string {
     case 'equivalent':
       if (floor.isStrict === true)
         return `The candidate is at most ${formatPercent(floor.throughput, 2)} slower: ${figures}`;
-      return `Both locks are about equally fast: ${figures}`;
+      return equivalenceText(metrics);
     case 'inconclusive':
       return `Reason: ${inconclusiveReason(document)}`;
   }

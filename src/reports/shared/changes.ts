@@ -33,6 +33,8 @@ export interface ChangeRow {
   readonly interval?: string;
   /** How far a regression is beyond its limit, such as "Change +1, limit +0.5". */
   readonly excess?: string | undefined;
+  /** For an inconclusive row: the change that was measured, and how certain it is. */
+  readonly unconfirmed?: string | undefined;
   /** The value of `--accept` that allows a regression. */
   readonly accept?: string;
 }
@@ -70,7 +72,8 @@ function resultOf(rows: readonly ChangeRow[]): Cell {
   return countMarked(rows, 'unknown') === rows.length ? marks.unknown : { text: 'no regression', isGood: true };
 }
 
-function remarkOf({ mark, excess, accept }: ChangeRow): string {
+function remarkOf({ mark, excess, unconfirmed, accept }: ChangeRow): string {
+  if (mark === 'inconclusive' && unconfirmed !== undefined) return `${unconfirmed}.`;
   if (mark !== 'worse') return '';
   const parts = [
     ...(excess === undefined ? [] : [`${excess}.`]),
