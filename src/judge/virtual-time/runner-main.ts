@@ -23,6 +23,7 @@ import type { StrictRules } from '../stories/judge.js';
 import { needsLongWait, type Outcome } from '../stories/outcome.js';
 import type { StoryPlan } from '../stories/story.js';
 import { measureCosts } from './costs/costs.js';
+import { measureStalls, type Stalls } from './costs/stalls.js';
 import { findLeaks } from './costs/leaks.js';
 import { playLoad } from './costs/load.js';
 import { moduleOfDesign } from './design-module.js';
@@ -44,7 +45,7 @@ export type RunnerRequest =
   | { readonly kind: 'open'; readonly setup: RunnerSetup }
   | { readonly kind: 'play'; readonly stories: readonly StoryPlan[]; readonly options: PlayOptions }
   | { readonly kind: 'tell'; readonly story: StoryPlan; readonly options: TellOptions }
-  | { readonly kind: 'costs' | 'leaks' }
+  | { readonly kind: 'costs' | 'stalls' | 'leaks' }
   | { readonly kind: 'growth'; readonly only: readonly string[] | undefined }
   | { readonly kind: 'load'; readonly trial: LoadTrial }
   | { readonly kind: 'pay'; readonly choice: PaymentChoice };
@@ -59,6 +60,7 @@ export type RunnerAnswer =
   | { readonly kind: 'played'; readonly outcomes: readonly Outcome[]; readonly isFull: boolean }
   | { readonly kind: 'told'; readonly telling: Telling }
   | { readonly kind: 'costs'; readonly costs: Costs }
+  | { readonly kind: 'stalls'; readonly stalls: Stalls }
   | { readonly kind: 'growth'; readonly growth: Growth }
   | { readonly kind: 'leaks'; readonly leaks: readonly Leak[] | string }
   | { readonly kind: 'loaded'; readonly figures: LoadFigures | string }
@@ -140,6 +142,9 @@ async function answer(request: RunnerRequest): Promise<RunnerAnswer> {
     case 'costs':
       await runner!.prepareQuickLoad();
       return { kind: 'costs', costs: await measureCosts(runner!.costSetup) };
+    case 'stalls':
+      await runner!.prepareQuickLoad();
+      return { kind: 'stalls', stalls: await measureStalls(runner!.costSetup) };
     case 'leaks':
       return { kind: 'leaks', leaks: await findLeaks(runner!.costSetup, false) };
     case 'load':

@@ -23,6 +23,7 @@ import type { RunnerAnswer, RunnerRequest } from './runner-main.js';
 import { shareCore } from './shared-core.js';
 import { startVirtualServers, type VirtualServers } from './virtual-servers.js';
 import { virtualUrls } from './world.js';
+import type { Stalls } from './costs/stalls.js';
 import type { Growth } from '../../contract/growth.js';
 
 /**
@@ -213,6 +214,11 @@ export class VirtualRunner implements Runner {
   /** Measures the lock's round trips, commands and waiting times. */
   costs(): Promise<Costs> {
     return this.#first.inNewProcess(async (child) => (await child.ask({ kind: 'costs' }, limitMs(), 'costs')).costs);
+  }
+
+  /** Measures only the two costs of stalls, which takes a fraction of the time of `costs`. */
+  async stalls(): Promise<Stalls> {
+    return (await (await this.#first.process()).ask({ kind: 'stalls' }, limitMs(), 'stalls')).stalls;
   }
 
   /** Counts how the lock's costs grow. */

@@ -2,6 +2,8 @@
 import type { CostName, Costs } from '../../../contract/index.js';
 import { CostStage, roundTripMs, usualTtlMs, type CostSetup } from './cost-stage.js';
 
+export type Stalls = Pick<Costs, 'values' | 'skipped'>;
+
 /** The length of one stall in ms, or the reason why there is none to measure. */
 type Sample = { readonly ms: number; readonly hasOpenCalls?: boolean } | { readonly why: string };
 type Script = (stage: CostStage, seed: number) => Promise<Sample>;
@@ -66,7 +68,7 @@ async function sample(setup: CostSetup, script: Script): Promise<readonly number
   return valuesUs;
 }
 
-export async function measureStalls(setup: CostSetup): Promise<Pick<Costs, 'values' | 'skipped'>> {
+export async function measureStalls(setup: CostSetup): Promise<Stalls> {
   const values: Partial<Record<CostName, readonly number[]>> = {};
   const skipped: Partial<Record<CostName, string>> = {};
   // The simulated processes of such a lock would share a connection, so its waits would mean nothing.
