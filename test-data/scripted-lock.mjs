@@ -8,6 +8,8 @@ const scripts = {
   slow: (key, grant, sleep) => sleep(40).then(grant),
   // Answers only when the run cancels the request.
   silent: (key, grant, sleep) => sleep(600_000).then(grant),
+  // Gives up after 2.5 s, which is longer than the short drain.
+  'times-out': (key, grant, sleep) => sleep(2500).then(() => refusal('busy')),
   'busy-on-odd': (key, grant) => (key % 2 === 1 ? refusal('busy') : grant()),
   'down-on-odd': (key, grant) => (key % 2 === 1 ? refusal('unreachable') : grant()),
   'throws-on-odd': (key, grant) => (key % 2 === 1 ? Promise.reject(new Error('scripted')) : grant()),

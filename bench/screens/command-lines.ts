@@ -31,7 +31,9 @@ const dimensions: readonly (readonly [chance: number, choices: readonly string[]
   ],
   [0.65, ['--keys 1', '--keys 20', '--keys 1000 --key-choice zipf', '--key-choice own']],
   [0.5, each('--fault', 'kill@1s kill@1s+500ms freeze@1s+500ms delay@1s+1s,by=20ms cut@1s+500ms crash-holder@1s')],
-  [0.45, each('--hold', '0ms 10ms 2ms..20ms p50=3ms,p99=40ms')],
+  [0.45, each('--hold', '0ms 10ms 50ms 300ms 2ms..20ms p50=3ms,p99=40ms')],
+  [0.4, ['--think 0']],
+  [0.25, each('--wait', '200ms 1s')],
   [0.35, ['--latency 2ms', '--latency 20ms', '--zones 1ms,5ms,10ms']],
   [0.35, each('--threshold', 'violations==0 wait.p90<2s wait.p99<500ms throughput>10 errors==0 failed==0 outage<1s')],
   [0.25, each('--workload', 'counter payments')],
@@ -48,7 +50,8 @@ const conflicts = [
   [/--client/, /etcd|postgres|-v\d|semaphore|mutex|\.mjs/],
   [/--nodes/, /--strategy (?!\S*(redlock|etcd))/],
   [/--redis/, /etcd|postgres|failover|mutex|--zones|kill|freeze/],
-  [/--fault/, /-n 100/],
+  [/--think/, /--rate|arrival-rate/],
+  [/--fault|300ms/, /-n 100/],
   [/crash-holder/, /-c 1\b/],
 ] as const;
 

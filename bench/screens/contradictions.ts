@@ -3,8 +3,10 @@ import { formatMs } from '../../src/base/units.js';
 import type { Result, RunResult } from '../../src/contract/index.js';
 import { isViolation } from '../../src/judge/checks/shared/run-checks.js';
 import { failedShare } from '../../src/measure/metrics/failed.js';
+import { hasUnderstatedWaits } from '../../src/measure/metrics/open-requests.js';
 import { longestOutage } from '../../src/measure/metrics/outage.js';
 import { invalidity, missedRateBeforeFault } from '../../src/measure/metrics/run-validity.js';
+import { partsOfMeanWait } from '../../src/reports/benchmark/contention.js';
 import { runsWithoutLock } from '../../src/reports/benchmark/contestant.js';
 import { mainTables, runPage } from '../../src/reports/benchmark/page.js';
 import table from '../../src/reports/table.js';
@@ -28,6 +30,24 @@ function isSaid({ run, text }: Reading, words: string): boolean {
   return names.split(/,? and |, /).includes(run.strategy);
 }
 
+/**
+ * Returns the mean wait in ms that Little's law gives for a closed loop, from the options and the number of requests.
+ * Null if the clients' other times are not known well enough.
+ */
+function expectedWaitMs(run: RunResult): number | null {
+  const { load, faults, workload, contenders, durationMs, attempts, grants, holdMs, thinkMs, latencyUs } = run;
+  if (load.targetHz !== null || faults.length > 0 || workload !== 'hold' || attempts === 0) return null;
+  const jobMs = holdMs + (latencyUs.release.mean ?? 0) / 1000;
+  return (contenders * durationMs - grants * jobMs) / attempts - thinkMs;
+}
+
+/** Returns whether the mean wait is far below Little's law. The margins allow for late timers and a few cut jobs. */
+function isMeanTooLow(run: RunResult): boolean {
+  const expectedMs = expectedWaitMs(run);
+  const marginMs = 5 + 0.25 * (run.holdMs + run.thinkMs);
+  return expectedMs !== null && (run.waitUs.mean ?? 0) / 1000 < 0.45 * expectedMs - marginMs;
+}
+
 const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
   'the table shows the outage': ({ run, cells }) => {
     const outage = longestOutage(run);
@@ -49,6 +69,20 @@ const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
     (run.faults.at(0)?.failedShare?.during ?? 0) < 0.5 || !/\d/.test(cells['during fault'] ?? ''),
   'an unfinished wait is a lower bound': ({ run, cells }) =>
     (run.waitUs.atLeast ?? []).every((name) => !/^\d/.test(cells[name] ?? '')),
+  "a mean that contradicts Little's law is marked": ({ run, text }) =>
+    !isMeanTooLow(run) || (hasUnderstatedWaits(run) && text.includes('only lower bounds')),
+  "a mean that agrees with Little's law is not marked": ({ run }) =>
+    !hasUnderstatedWaits(run) || (run.waitUs.mean ?? 0) / 1000 < 0.6 * (expectedWaitMs(run) ?? Infinity),
+  'the parts of the wait add up to its mean': ({ run }) => {
+    const parts = partsOfMeanWait(run);
+    const meanUs = run.waitUs.mean ?? 0;
+    const sumUs = parts === null ? meanUs : Object.values(parts).reduce((sum, us) => sum + us);
+    return Math.abs(sumUs - meanUs) <= 2 + 0.01 * meanUs;
+  },
+  'a bare PASS has no failures': ({ run, text }) =>
+    !text.endsWith('PASS (exit 0) ') ||
+    (failedShare(run) ?? 0) < 0.01 ||
+    run.thresholds.some(({ metric }) => metric === 'failed'),
   'added requests are named': ({ run, text }) => !run.unsent?.count || text.includes('would have sent'),
   'a threshold that misses failures points to them': ({ run, text }) =>
     !failedShare(run) ||

@@ -8,7 +8,7 @@ import { countOf } from '../reports/shared/text.js';
 export interface StepResult {
   readonly exitCode: number;
   /** Missing if the step ended without a report, or if its exit code says everything. */
-  readonly report?: Pick<Page, 'status' | 'outcome' | 'exitLine'> | undefined;
+  readonly report?: Pick<Page, 'status' | 'outcome' | 'exitLine' | 'exitWarning'> | undefined;
 }
 
 const exitReasons: Readonly<Record<number, string>> = {
@@ -36,6 +36,8 @@ function stepOf(title: string, result: StepResult | undefined): Step {
   const { exitCode, report } = result;
   const status = report?.status;
   const isUndecided = report?.outcome === 'undecided';
+  if (status === undefined && report?.exitWarning !== undefined)
+    return { title, verdict: 'WARN (exit 0)', detail: `: ${report.exitWarning}`, isPartial: isUndecided };
   // A benchmark that met its thresholds has passed, as its own last line says, even if its clients never competed.
   if (isUndecided && status === undefined && report.exitLine !== undefined)
     return { title, verdict: 'PASS', detail: ': mutual exclusion is inconclusive', isPartial: true };

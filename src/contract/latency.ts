@@ -9,6 +9,6 @@ export interface LatencySummary {
   readonly p99: number | null;
   readonly p999: number | null;
   readonly max: number | null;
-  /** The statistics that are only lower bounds, because the end of the run has cut waits short. Missing if there is none. */
+  /** The statistics that are only lower bounds, because requests were unfinished or starved. Missing if there is none. */
   readonly atLeast?: readonly ('mean' | 'p50' | 'p90' | 'p95' | 'p99' | 'p999' | 'max')[];
 }

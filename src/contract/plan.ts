@@ -267,4 +267,6 @@ export interface ThresholdResult extends Omit<ThresholdPlan, 'strategy'> {
   readonly ok: boolean;
   /** The reason why there is no measured value. Empty if there is one. */
   readonly why: string;
+  /** True if the measured value meets the limit, but the requests that were still waiting could exceed it. */
+  readonly isUnconfirmed?: true;
 }

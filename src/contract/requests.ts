@@ -14,6 +14,25 @@ export interface Requests {
   readonly overdue?: number;
 }
 
+/**
+ * Checks the reported waits against Little's law. They cover only requests that began in the measurement, so they miss
+ * a client that starves from the warm-up on.
+ */
+export interface WaitCheck {
+  /** Total time in ms that all requests waited during the measurement, whenever they began. */
+  readonly waitingMs: number;
+  /** Sum of the reported waits, in ms. In a long run, it is close to `waitingMs`. */
+  readonly reportedMs: number;
+  /** The part of `reportedMs` that belongs to unfinished requests. */
+  readonly unfinishedMs: number;
+  /** Number of warm-up requests that waited for at least a quarter of their round. */
+  readonly carriedOver: number;
+  /** True if the reported waits explain less than half of `waitingMs`, because of such requests. */
+  readonly isUnderstated: boolean;
+  /** A `--duration` in ms that outlasts `--wait` three times. Missing unless the waits are understated and it is longer. */
+  readonly suggestedDurationMs?: number;
+}
+
 /** The requests that a closed loop would have sent during outages, had it kept its earlier rate. */
 export interface UnsentRequests {
   readonly count: number;

@@ -11,7 +11,7 @@ import type { Options } from './options.js';
 import type { Claims, ClientName, BackendName, Persistence, Topology } from './design.js';
 import type { FaultRecord } from './fault.js';
 import type { FailureCode } from './redis.js';
-import type { Bottleneck, MeasuredOutage, Requests, SeriesPoint, CutOffClients, UnsentRequests } from './requests.js';
+import type { Bottleneck, MeasuredOutage, Requests, SeriesPoint, CutOffClients, UnsentRequests, WaitCheck } from './requests.js';
 import type {
   Fencing,
   Hold,
@@ -246,6 +246,10 @@ export interface RunResult extends Hold {
   readonly unsent?: UnsentRequests;
   /** Number of warm-up requests that waited through a whole round. They count only in `waitUs.max`. Missing if 0. */
   readonly starvedRequests?: number;
+  /** The part of `starvedRequests` that never acquired the lock. They count as unfinished. Missing if 0. */
+  readonly unservedRequests?: number;
+  /** Missing in older results. */
+  readonly waitCheck?: WaitCheck;
   readonly cutOff?: CutOffClients;
   /** Number of jobs that had to stop because their lease expired. Missing if there were none. */
   readonly cutShortJobs?: number;
@@ -275,7 +279,10 @@ export interface RunResult extends Hold {
   readonly throughputHz: number | null;
   /** Handoffs per second from one client to another. Null if `throughputHz` is null. */
   readonly handoffHz: number | null;
-  /** Null if the commands were not counted, for example because the lock has its own connections. */
+  /**
+   * Commands per acquire and release during the measurement, including retries. Null if they were not counted, for
+   * example because the lock has its own connections.
+   */
   readonly commandsPerGrant: number | null;
   readonly roundTripsPerGrant: number | null;
   readonly fairness: {

@@ -193,7 +193,7 @@ function breakdownSections({ blocks }: Page): readonly Part[] {
     const parts = block.columns.filter(({ isStacked }) => isStacked);
     if (parts.length === 0) return [];
     const title = 'Where the mean wait went';
-    const chart = section(title, stackedBars(title, block.rows, parts), 'Successful requests only. Shorter is better.');
+    const chart = section(title, stackedBars(title, block.rows, parts), 'Shorter is better.');
     return [isLong(block) ? folded(title, [chart]) : chart];
   });
 }

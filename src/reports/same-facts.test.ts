@@ -95,7 +95,7 @@ it('does not call a lock without grants equally fast', () => {
   const runs = [at(160), at(40), at(0)];
   const comparisons = comparisonsOf(runs, [{ name: 'hot', windows: 3, generations: 1, windowMs: 1000, settings: {} }]);
   expect(answerOf(result(runs, { comparisons })).join()).toMatch(
-    /\d to \d.* as at40; there are too few samples to compare at160 and at0/,
+    /as at40 .*there are too few samples to compare at160 and at0/,
   );
 });
 

@@ -102,9 +102,10 @@ function serversLine({ servers }: Page): readonly string[] {
   return servers === undefined ? [] : [`Measured on ${servers}`];
 }
 
-function exitLines({ exitLine, status, outcome }: Page, width: number, paint: Paint): readonly string[] {
+function exitLines(page: Page, width: number, paint: Paint): readonly string[] {
+  const { exitLine, status } = page;
   if (exitLine === undefined || status !== undefined) return [];
-  return wrap(exitLine, width).map((line) => paint(answerInks[outcome], line));
+  return wrap(exitLine, width).map((line) => paint(answerInks[shownOutcomeOf(page)], line));
 }
 
 function joined(parts: readonly (readonly string[])[]): string {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { planOf } from '../measure/run/testing.js';
-import { drainLimitMs } from './drain.js';
+import { drainOf } from './drain.js';
 
 it.each([
   [{}, 'hot', 2000],
@@ -12,5 +12,18 @@ it.each([
   [{ fault: 'kill', threshold: 'failed<1%' }, 'chosen', 2000],
 ] as const)('with %o, the phase %s drains for up to %i ms, and compare for 2 s', async (options, phase, ms) => {
   const plan = await planOf({ strategy: 'single', ...options });
-  expect([drainLimitMs(plan, phase), drainLimitMs(plan, phase, true)]).toEqual([ms, 2000]);
+  expect(drainOf(plan, phase).limitMs).toBe(ms);
+  expect(drainOf(plan, phase, true)).toEqual({ limitMs: 2000, includesWarmup: false });
 });
+
+it.each([
+  [{}, 'hot', false],
+  [{ threshold: 'failed<1%' }, 'hot', true],
+  [{ keys: '1' }, 'chosen', true],
+  [{ fault: 'kill' }, 'chosen', false],
+] as const)(
+  'with %o, the drain of the phase %s waits for requests from the warm-up: %s',
+  async (options, phase, does) => {
+    expect(drainOf(await planOf({ strategy: 'single', ...options }), phase).includesWarmup).toBe(does);
+  },
+);

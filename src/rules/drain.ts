@@ -7,17 +7,25 @@ export const shortDrainMs = 2000;
 const timeoutMarginMs = 1000;
 const longestDrainMs = 30_000;
 
+type DrainSettings = Pick<Plan, 'waitMs' | 'ttlMs' | 'faults' | 'thresholds'>;
+
+export interface Drain {
+  readonly limitMs: number;
+  /** True if the drain also waits for requests that began in the warm-up. */
+  readonly includesWarmup: boolean;
+}
+
 /**
- * Returns the longest drain in ms. For a custom load or a threshold it outlasts `--wait`, because a short run could
- * otherwise never see a timeout. A fault ends with the measurement, so a longer drain would measure healthy servers.
+ * Chooses the drain. For a custom load or a threshold it outlasts `--wait`, because a short run could otherwise never
+ * see a timeout. A fault ends with the measurement, so a longer drain would measure healthy servers.
  */
-export function drainLimitMs(
-  { waitMs, ttlMs, faults, thresholds }: Pick<Plan, 'waitMs' | 'ttlMs' | 'faults' | 'thresholds'>,
+export function drainOf(
+  { waitMs, ttlMs, faults, thresholds }: DrainSettings,
   measurement: Measurement['name'],
   isComparison = false,
-): number {
+): Drain {
   const usualMs = Math.min(shortDrainMs, waitMs + ttlMs);
   const needsAllRequests = measurement === 'chosen' || (measurement === 'hot' && thresholds.length > 0);
-  if (!needsAllRequests || faults.length > 0 || isComparison) return usualMs;
-  return Math.max(usualMs, Math.min(longestDrainMs, waitMs + timeoutMarginMs));
+  if (!needsAllRequests || faults.length > 0 || isComparison) return { limitMs: usualMs, includesWarmup: false };
+  return { limitMs: Math.max(usualMs, Math.min(longestDrainMs, waitMs + timeoutMarginMs)), includesWarmup: true };
 }

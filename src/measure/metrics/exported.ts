@@ -3,6 +3,7 @@ import type { RunAssessment, RunResult } from '../../contract/index.js';
 import { assess } from './assessment.js';
 import { sharesOf } from './failed.js';
 import { metrics, valueOf } from './metrics.js';
+import { lacksOpenRequests } from './open-requests.js';
 import { longestOutage } from './outage.js';
 
 const hasNeverRecovered = (run: RunResult): boolean => longestOutage(run)?.untilMs === null;
@@ -10,7 +11,7 @@ const hasNeverRecovered = (run: RunResult): boolean => longestOutage(run)?.until
 /** Returns whether the value of a metric, such as `wait.p99`, is only a lower bound. */
 export function isMetricLowerBound(metric: string, run: RunResult): boolean {
   if (metric === 'outage') return hasNeverRecovered(run);
-  return run.waitUs.atLeast?.some((statistic) => metric === `wait.${statistic}`) === true;
+  return lacksOpenRequests(metric, run);
 }
 
 export function exportedAssessment(run: RunResult): RunAssessment {

@@ -1,4 +1,5 @@
 import type { LatencySummary, RunResult } from '../../contract/index.js';
+import { formatPercent } from '../../base/units.js';
 import { requestsOf } from './capacity.js';
 
 /**
@@ -13,23 +14,32 @@ export function failedShare(run: RunResult): number | null {
   return finished === 0 ? null : (lost + unsent.failed) / finished;
 }
 
-/** Returns shares of all requests, finished or not. Null without a request. */
+/**
+ * Returns shares of all requests, finished or not. Null without a request. A warm-up request that starved through the
+ * measurement counts as open.
+ */
 export function sharesOf(run: RunResult): Record<'open' | 'cutShort', number | null> {
   const { asked, open } = requestsOf(run);
   const unsent = run.unsent ?? { count: 0, failed: 0, open: 0, surplus: 0 };
-  const all = asked + unsent.count - unsent.surplus;
+  const unserved = run.unservedRequests ?? 0;
+  const all = asked + unsent.count - unsent.surplus + unserved;
   const share = (count: number): number | null => (all === 0 ? null : count / all);
   return {
-    open: share(open + unsent.open),
+    open: share(open + unsent.open + unserved),
     cutShort: share(run.cutShortJobs ?? 0),
   };
+}
+
+/** Names both denominators, as in "63 % unfinished; of the rest, 65 % failed". */
+export function sharesText(open: number, failed: number): string {
+  return `${formatPercent(open)} unfinished; of the rest, ${formatPercent(failed)} failed`;
 }
 
 const sharesAbove = { mean: 0, p50: 0.5, p90: 0.1, p95: 0.05, p99: 0.01, p999: 0.001, max: 0 } as const;
 
 /**
  * Marks the statistics that rest on unfinished waits: the mean, the maximum, and each percentile that lies among them.
- * @param openShare The share of all waits that the end of the run has cut short.
+ * @param openShare The share of all waits that were cut short, or that the statistics lack.
  */
 export function withLowerBounds(waits: LatencySummary, openShare: number): LatencySummary {
   const names = Object.keys(sharesAbove) as (keyof typeof sharesAbove)[];

@@ -26,6 +26,7 @@ import { failedShare } from './failed.js';
 import { longestOutage } from './outage.js';
 import { hasNoFreeRate, hasNoRate } from './run-validity.js';
 import { growthKinds, growthNames, type GrowthName } from '../../contract/growth.js';
+import { perMeasuredCycle } from '../record/traffic.js';
 import { assess } from './assessment.js';
 import { costLabels, growthLabels } from '../../rules/cost-labels.js';
 
@@ -282,16 +283,19 @@ function perGrant(what: 'commands' | 'roundTrips', help: string): Metric {
       const grants = sum(rounds, ({ history }) => history.counters.grants);
       // If records are missing, for example because a worker died, the command count is incomplete and is not used.
       const counts = rounds.map((round) => (round.history.lost.length === 0 ? round[what] : null));
-      return sentPerGrant(counts, grants);
+      const overall = sentPerGrant(counts, grants);
+      const measured = rounds.flatMap((round) => round.measuredTraffic ?? []);
+      return overall === null || measured.length < rounds.length ? overall : perMeasuredCycle(what, measured, overall);
     },
     // Treat 0 as "not counted", because result files of earlier versions stored 0 in that case.
     of: (run) => run[name] || whyNotCounted(run),
   };
 }
 
-function whyNotCounted({ topology, grants, verdicts }: RunResult): string {
+function whyNotCounted({ topology, grants, grantsInWindow, verdicts }: RunResult): string {
   if (topology.kind === 'none') return 'this strategy uses no servers';
   if (grants === 0) return nobodyGotIt;
+  if (grantsInWindow === 0) return 'no acquire finished within the measured time. Use a longer --duration';
   const isIncomplete = verdicts.some(({ evidence }) =>
     evidence.some((one) => one.kind === 'reason' && one.what === 'records-missing'),
   );

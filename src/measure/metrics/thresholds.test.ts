@@ -188,9 +188,9 @@ describe('a threshold on a lock that has not recovered', () => {
     expect(judged(threshold('outage', '<', 1000), stuck)).toMatchObject({ observed: 500_000, ok: false, why: '' });
   });
 
-  it('takes a wait as it is, unless it was cut short after a fault', () => {
+  it('takes a wait as it is, unless it was cut short', () => {
     const one = threshold('wait.max', '<', 100);
-    expect(judged(one, { ...stuck, faults: [] }).ok).toBe(true);
+    expect(judged(one, { ...stuck, faults: [] })).toMatchObject({ ok: false, isUnconfirmed: true });
     expect(judged(one, { ...stuck, waitUs: latency(10, null, 90) }).ok).toBe(true);
   });
 

@@ -4,12 +4,13 @@
  */
 import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
 import { omit } from '../../base/omit.js';
-import { formatMs, formatPercent } from '../../base/units.js';
+import { formatMs } from '../../base/units.js';
 import { longestOutage } from './outage.js';
 import { metricNamed, neededSamples, valueOrReason } from './metrics.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 import { whyRecoveryIsOpen } from './failover-symptom.js';
-import { sharesOf } from './failed.js';
+import { sharesOf, withLowerBounds } from './failed.js';
+import { whyUnconfirmed, worstCaseOf } from './open-requests.js';
 
 /** Returns the thresholds for one strategy. The baseline `none` (no lock) gets only the thresholds that name it. */
 export function thresholdsFor(
@@ -30,9 +31,10 @@ function runOfCall(run: RunResult, call: string): RunResult | null {
     errors = 0,
   } = run.calls?.calls.find(({ name }) => name === call) ?? {};
   if (responseUs === undefined || !requests?.asked) return null;
-  const latencies = { waitUs: responseUs, latencyUs: { ...run.latencyUs, response: responseUs } };
+  const response = withLowerBounds(responseUs, requests.open / requests.asked);
+  const latencies = { waitUs: response, latencyUs: { ...run.latencyUs, response } };
   const counts = { attempts: requests.asked, grants: requests.succeeded, errors: { errors } };
-  return { ...omit(run, 'unsent'), ...latencies, ...counts, requests, throughputHz };
+  return { ...omit(run, 'unsent', 'waitCheck', 'unservedRequests'), ...latencies, ...counts, requests, throughputHz };
 }
 
 /** Returns the share of a threshold's requests that were still open at the end. */
@@ -41,15 +43,13 @@ export function openShareFor({ call }: Pick<ThresholdPlan, 'call'>, run: RunResu
   return (scope && sharesOf(scope).open) ?? 0;
 }
 
-/** From this share of open requests, a threshold on `failed` must hold even if they all fail. */
-const decisiveOpenShare = 0.1;
-
-/** Returns why the open requests could exceed a limit on `failed`. Null if they are too few for that. */
-function whyTooManyOpen(threshold: ThresholdPlan, run: RunResult, failed: number | null): string | null {
-  if (threshold.metric !== 'failed' || failed === null) return null;
-  const open = openShareFor(threshold, run);
-  if (open < decisiveOpenShare || holds(threshold, failed * (1 - open) + open)) return null;
-  return `${formatPercent(open)} of requests were unfinished at the end, and would exceed the limit if they failed. Of the others, ${formatPercent(failed)} failed`;
+/** Returns why the open requests could make a threshold fail that the observed value meets. Null if they cannot. */
+function whyNotConfirmed(threshold: ThresholdPlan, run: RunResult, observed: number | null): string | null {
+  const scope = threshold.call === undefined ? run : runOfCall(run, threshold.call);
+  if (scope === null || observed === null) return null;
+  return holds(threshold, worstCaseOf(threshold.metric, observed, scope))
+    ? null
+    : whyUnconfirmed(threshold.metric, scope);
 }
 
 function valueFor({ metric: name, call }: Pick<ThresholdPlan, 'metric' | 'call'>, run: RunResult): number | string {
@@ -80,12 +80,14 @@ function whyUnbounded({ metric, operator }: ThresholdPlan, run: RunResult): stri
 export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
   const judged = judgeFigure(threshold, valueFor(threshold, run));
   if (!judged.ok && judged.observed !== null) return judged;
-  const why = whyUnbounded(threshold, run) ?? whyTooManyOpen(threshold, run, judged.observed);
+  const why = whyUnbounded(threshold, run);
   if (why !== null) return judgeFigure(threshold, why);
   // With a rising request rate, the overall value can pass although the last seconds were too slow. In that case, use
   // the value from the moment of the failure.
   const limit = run.course?.limits.find((one) => one.threshold === threshold.text);
-  return limit === undefined ? judged : judgeFigure(threshold, limit.observed);
+  if (limit !== undefined) return judgeFigure(threshold, limit.observed);
+  const whyOpen = whyNotConfirmed(threshold, run, judged.observed);
+  return whyOpen === null ? judged : { ...judgeFigure(threshold, whyOpen), isUnconfirmed: true };
 }
 
 /**

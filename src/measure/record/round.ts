@@ -45,6 +45,8 @@ export interface Round {
   readonly unsent?: UnsentRequests;
   /** The warm-up requests that waited through the whole round, and the longest wait if they are included. */
   readonly starvedRequests?: { readonly count: number; readonly longestWaitUs: number };
+  /** Missing in results of older versions. */
+  readonly waiting?: RoundWaiting;
   readonly cutOff?: CutOffClients;
   /** Number of jobs that had to stop because their lease ended. Missing if there were none. */
   readonly cutShortJobs?: number;
@@ -64,6 +66,8 @@ export interface Round {
   /** Number of commands that the lock sent to the servers. Null if they were not counted. */
   readonly commands: number | null;
   readonly roundTrips: number | null;
+  /** The part of `commands` and `roundTrips` that was sent during the measurement. Missing in older results. */
+  readonly measuredTraffic?: MeasuredTraffic;
   readonly errors: Readonly<Record<string, number>>;
   readonly nodeFailures: readonly NodeFailure[];
   /** Missing if the records cannot support it. */
@@ -81,6 +85,24 @@ export interface Round {
   readonly incidents: readonly string[];
   readonly clientOptions: Readonly<Record<string, unknown>>;
   readonly interrupted: boolean;
+}
+
+/** The sums of the workers' live counters of the same names. See `liveIndex`. */
+export interface RoundWaiting {
+  readonly waitingNs: number;
+  readonly unfinishedWaitNs: number;
+  readonly carriedOver: number;
+  readonly unservedFromWarmup: number;
+  readonly unfinishedFromWarmup: number;
+}
+
+export interface MeasuredTraffic {
+  readonly commands: number;
+  readonly roundTrips: number;
+  /** Number of acquire and release cycles. An acquire or a release on its own counts as half of one. */
+  readonly cycles: number;
+  /** Number of cycles whose commands may lie partly outside the measurement. */
+  readonly cutCycles: number;
 }
 
 export type Histograms = Readonly<Record<LatencyName, Float64Array>>;

@@ -85,8 +85,20 @@ export const liveIndex = {
   holding: 6,
   /** Index of the number of clients that wait for their release. */
   releasing: 7,
+  /** Index of a counter: requests from the warm-up that have no answer yet. */
+  pendingFromWarmup: 8,
+  /** Index of the total time in ns that requests waited during the measurement, whenever they began. */
+  waitingNs: 9,
+  /** Index of the total time in ns that the measured requests had waited when they were recorded as unfinished. */
+  unfinishedWaitNs: 10,
+  /** Index of a counter: requests from the warm-up that waited for at least a quarter of the measurement. */
+  carriedOver: 11,
+  /** Index of a counter: requests from the warm-up that waited through the measurement, and never acquired the lock. */
+  unservedFromWarmup: 12,
+  /** Index of a counter: the part of `unservedFromWarmup` that was still waiting after the drain. */
+  unfinishedFromWarmup: 13,
 } as const;
-const liveLength = 8;
+const liveLength = Object.keys(liveIndex).length;
 
 const doubleBytes = 8;
 const wordBytes = 4;

@@ -22,6 +22,7 @@ import { requestsIn } from '../record/request-series.js';
 import { withOutages } from './outages/account.js';
 import { GrantGaps } from './outages/grant-gaps.js';
 import { exactMaxNs, sampleCount } from '../record/histogram.js';
+import { trafficBetween } from '../record/traffic.js';
 import { WaitSplitter } from './wait-breakdown.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
@@ -107,6 +108,13 @@ export function collect(
     measured: sumCounters(columns.map((worker) => worker.measured)),
     requests: requestsIn(logs.flatMap(({ slots }) => slots)),
     ...starvedRequestsIn(recorded),
+    waiting: {
+      waitingNs: live(liveIndex.waitingNs),
+      unfinishedWaitNs: live(liveIndex.unfinishedWaitNs),
+      carriedOver: live(liveIndex.carriedOver),
+      unservedFromWarmup: live(liveIndex.unservedFromWarmup),
+      unfinishedFromWarmup: live(liveIndex.unfinishedFromWarmup),
+    },
     grantsInWindow: live(liveIndex.grantsInWindow),
     startedInWindow: live(liveIndex.startedInWindow),
     handoffs: handoffs.count,
@@ -117,6 +125,7 @@ export function collect(
     ),
     commands: sent('commands'),
     roundTrips: sent('roundTrips'),
+    ...measuredTrafficOf(reports, spec.plan.keys),
     errors: mergeErrors(reports),
     nodeFailures,
     backlog: {
@@ -150,6 +159,11 @@ export function collect(
     histograms,
     machines: machineRounds(spec.plan, columns),
   };
+}
+
+function measuredTrafficOf(reports: readonly WorkerReport[], keys: number): Pick<Round, 'measuredTraffic'> {
+  const [start, end] = [0, 1].map((edge) => reports.flatMap(({ traffic }) => traffic?.at(edge) ?? []));
+  return end.length < reports.length ? {} : { measuredTraffic: trafficBetween(start, end, keys) };
 }
 
 function starvedRequestsIn({ wait, response }: Histograms): Pick<Round, 'starvedRequests'> {

@@ -213,3 +213,12 @@ describe('--abort-on-fail', () => {
     expect(run.requests!.open).toBeGreaterThan(run.requests!.asked / 4);
   });
 });
+
+describe('the drain of a custom load', () => {
+  it('waits for requests from the warm-up, also beyond the short drain', async () => {
+    const { run } = await runScripted({ workers: 1, contenders: 3, warmup: '300ms', duration: '100ms' }, 'times-out');
+    // A worker that starts late begins its requests in the measurement instead.
+    expect((run.unservedRequests ?? 0) + run.requests!.gaveUp).toBe(3);
+    expect(run.waitUs.max).toBeGreaterThanOrEqual(2_490_000);
+  });
+});

@@ -15,7 +15,7 @@ import { attemptsOf, isUnanswered, sumCounters } from '../record/counters.js';
 import type { FailoverWatch } from './failover/failover-watch.js';
 import type { FailoverRecords } from './failover/recovery-verdict.js';
 import { StarvationWatch, type Period } from '../../base/starvation.js';
-import { drainLimitMs } from '../../rules/drain.js';
+import { drainOf } from '../../rules/drain.js';
 import { ConnectionWatch } from './live/connection-watch.js';
 
 const pollMs = 20;
@@ -195,13 +195,14 @@ async function drain(spec: RoundSpec, shared: SharedBuffers, workerPool: WorkerP
   const { window } = controlOf(shared);
   const columns = shared.workers.map(workerColumns);
   const closeNs = window[windowIndex.closeNs];
+  const { limitMs, includesWarmup } = drainOf(spec.plan, spec.measurement, spec.isComparison);
+  const hasRequests = (live: Float64Array): boolean =>
+    live[liveIndex.pending] > 0 ||
+    (includesWarmup && live[liveIndex.pendingFromWarmup] > 0) ||
+    (open && live[liveIndex.lastIntendedNs] < closeNs);
   // Do not wait for crashed workers, because their operations never end.
-  const busy = (): boolean =>
-    columns.some(
-      ({ live }, worker) =>
-        workerPool.works(worker) && (live[liveIndex.pending] > 0 || (open && live[liveIndex.lastIntendedNs] < closeNs)),
-    );
-  const untilNs = nowNs() + drainLimitMs(spec.plan, spec.measurement, spec.isComparison) * 1e6;
+  const busy = (): boolean => columns.some(({ live }, worker) => workerPool.works(worker) && hasRequests(live));
+  const untilNs = nowNs() + limitMs * 1e6;
   const isOver = (): boolean => nowNs() >= untilNs || workerPool.allWorkersEnded || spec.signal.aborted;
   while ((!workerPool.hasCountersUpTo(closeNs) || busy()) && !isOver()) await delay(1);
 }

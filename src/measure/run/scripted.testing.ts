@@ -10,7 +10,7 @@ import { allRows } from '../record/testing.js';
 import { runBenchmark } from './benchmark.js';
 
 const file = fileURLToPath(new URL('../../../../test-data/scripted-lock.mjs', import.meta.url));
-const scripts = ['grants', 'slow', 'silent', 'busy-on-odd', 'down-on-odd', 'throws-on-odd'];
+const scripts = ['grants', 'slow', 'silent', 'times-out', 'busy-on-odd', 'down-on-odd', 'throws-on-odd'];
 const catalogue = await openCatalogue({ strategy: scripts.map((script) => `${file}@script=${script}`).join() });
 
 export function scriptedPlan(options: RawOptions, script = 'grants', seed = 7): Plan {

@@ -1,6 +1,5 @@
 import { isAbsolute, relative } from 'node:path';
 import {
-  latencyNames,
   type Counters,
   type FreeKey,
   type Harm,
@@ -32,6 +31,7 @@ import { failureTimerOf } from '../../backends/registry.js';
 import { zonesOf } from '../../rules/zones.js';
 import { rolesOf, sentinelRolesOf } from '../../servers/roles.js';
 import { worstFailover } from './failover/recovery-verdict.js';
+import { waitsOf } from './waits.js';
 import { combineBreakdowns } from './wait-breakdown.js';
 
 export interface JudgedRound {
@@ -64,11 +64,6 @@ export function summarise(
   const counters = Object.fromEntries(
     counterNames.map((name) => [name, sum(rounds, ({ round }) => round.measured[name])]),
   ) as Round['measured'];
-  const latency = Object.fromEntries(latencyNames.map((name) => [name, summariseLatency(histograms[name])])) as Record<
-    (typeof latencyNames)[number],
-    ReturnType<typeof summariseLatency>
-  >;
-  const { wait: _, ...latencyUs } = latency;
   const repeats = rounds.map(repeatResult);
   const durationMs = sum(rounds, ({ round }) => windowMs(round));
   const shown =
@@ -138,11 +133,12 @@ export function summarise(
     claims: strategy.claims,
     unreachable: [...new Set(rounds.flatMap(({ round }) => round.history.unreachable))],
     fairness: fairness(rounds, plan.rateHz !== null),
-    ...accountOf(
+    ...accountOf(rounds.map(({ round }) => round)),
+    ...waitsOf(
+      plan,
       rounds.map(({ round }) => round),
-      histograms.wait,
+      histograms,
     ),
-    latencyUs,
     ...contentionOf(rounds.map(({ round }) => round)),
     backlog: {
       peak: Math.max(0, ...rounds.map(({ round }) => round.backlog.peak)),

@@ -64,7 +64,7 @@ it('has no result if the waits reach back beyond the buffer, or if a round has n
   expect(combineBreakdowns([split(queue) ?? undefined, undefined])).toBeNull();
 });
 
-it('weights rounds by their successful requests, and says that the others are left out', async () => {
+it('weights rounds by their successful requests, and gives the others a part of their own', async () => {
   const contended = [
     { worker: 0, at: -10, wait: 0, hold: 22 },
     { worker: 1, at: 0, wait: 30 },
@@ -80,7 +80,7 @@ it('weights rounds by their successful requests, and says that the others are le
     noJobUs: 5000,
     notSentUs: 0,
   });
-  expect(contentionTables(result.runs)[0].remarks.at(-1)).toContain('only the 3 successful requests');
+  expect(contentionTables(result.runs)[0].remarks.at(-1)).toContain('other: requests that failed');
   const { columns, rows } = csvTableOf(result);
   expect(rows[0].slice(columns.indexOf('waitQueuedUs')).slice(0, 4)).toEqual([4000, 2000, 5000, 0]);
 });

@@ -148,8 +148,8 @@ describe('a granted request', () => {
 
 describe('the measurement', () => {
   it.each([
-    { plannedMs: 96, open: true, expected: {} },
-    { plannedMs: 99, open: true, expected: { startedInWindow: 1 } },
+    { plannedMs: 96, open: true, expected: { pendingFromWarmup: 1 } },
+    { plannedMs: 99, open: true, expected: { startedInWindow: 1, pendingFromWarmup: 1 } },
     { plannedMs: 99, open: false, expected: { startedInWindow: 1, pending: 1 } },
     { plannedMs: 100, open: true, expected: { startedInWindow: 1, pending: 1 } },
     { plannedMs: 10_099, open: true, expected: { pending: 1 } },

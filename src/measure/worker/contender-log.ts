@@ -50,6 +50,8 @@ export class ContenderLog {
     flags: 0,
   };
   #stage: Stage = 'outside';
+  /** Index of the live counter of pending requests that includes the current one. Null if there is none. */
+  #pendingAt: number | null = null;
   #intendedNs = 0;
   #startNs = 0;
   #leftNs = 0;
@@ -93,7 +95,9 @@ export class ContenderLog {
     this.#stage = 'acquiring';
     tally.count(at.attempts, measured);
     if (tally.inWindow(startNs)) columns.live[liveIndex.startedInWindow] += 1;
-    if (measured) columns.live[liveIndex.pending] += 1;
+    if (measured) this.#pendingAt = liveIndex.pending;
+    else this.#pendingAt = tally.isInWarmup(this.#intendedNs) ? liveIndex.pendingFromWarmup : null;
+    if (this.#pendingAt !== null) columns.live[this.#pendingAt] += 1;
   }
 
   /** Records the result of an acquire call. Returns the current time, in ns. */
@@ -101,7 +105,6 @@ export class ContenderLog {
     const { tally, columns } = this.targets;
     const { row, measured } = this;
     const endNs = nowNs();
-    if (measured) columns.live[liveIndex.pending] -= 1;
     tally.count(at.tries, measured, outcome.tries);
     this.#recordAcquire(endNs, indexOf(outcome));
     row.acquireNs = endNs - this.#startNs;
@@ -119,9 +122,8 @@ export class ContenderLog {
   }
 
   threw(error: unknown): void {
-    const { tally, columns } = this.targets;
+    const { tally } = this.targets;
     const endNs = nowNs();
-    if (this.measured) columns.live[liveIndex.pending] -= 1;
     tally.error(error, at.errors, this.measured);
     // Record the duration although the request failed, because the client has waited for the lock.
     this.#recordAcquire(endNs, outcomeIndex.failed);
@@ -201,7 +203,6 @@ export class ContenderLog {
       case 'outside':
         return;
       case 'acquiring':
-        if (this.measured) columns.live[liveIndex.pending] -= 1;
         row.acquireNs = endNs - this.#startNs;
         this.#recordAcquire(endNs, outcomeIndex.open);
         this.#recordUnknown(endNs);
@@ -229,9 +230,12 @@ export class ContenderLog {
   }
 
   #recordAcquire(endNs: number, outcome: OutcomeIndex): void {
-    const { tally, waits } = this.targets;
+    const { tally, waits, columns } = this.targets;
     const { call, hasGivenUp } = this.#request!;
-    tally.requests.add(call, this.#intendedNs, endNs, hasGivenUp ? outcomeIndex.gaveUp : outcome, this.measured);
+    const counted = hasGivenUp ? outcomeIndex.gaveUp : outcome;
+    if (this.#pendingAt !== null) columns.live[this.#pendingAt] -= 1;
+    tally.requests.add(call, this.#intendedNs, endNs, counted, this.measured);
+    tally.waited(this.#intendedNs, endNs, counted);
     tally.acquireEnded(this.id, this.#intendedNs, this.#startNs, endNs, this.measured, this.open);
     if (outcome !== outcomeIndex.succeeded) tally.notGranted(this.row.key, this.#startNs, endNs);
     waits.attempt(this.id, this.row.key, this.#startNs, endNs, outcome === outcomeIndex.succeeded);

@@ -19,6 +19,7 @@ import {
 import { readConflicts } from '../record/cell.js';
 import type { Row } from '../record/chunks.js';
 import { at } from '../record/counters.js';
+import { omit } from '../../base/omit.js';
 import { exactSumNs } from '../record/histogram.js';
 import { outcomeIndex } from '../record/request-log.js';
 import { allocateShared, controlOf, liveIndex, windowIndex } from '../record/shared.js';
@@ -106,7 +107,7 @@ export async function openRecords(settings: Partial<Plan> = {}) {
     rows,
     counts: () => withoutZeros(at, (index) => columns.measured[index]),
     countsWithWarmup: () => withoutZeros(at, (index) => columns.all[index]),
-    live: () => withoutZeros(liveIndex, (index) => columns.live[index]),
+    live: () => withoutZeros(omit(liveIndex, 'waitingNs', 'unfinishedWaitNs'), (index) => columns.live[index]),
     latencySums: () => withoutZeros({ ...columns.histograms, cycle: columns.cycles }, (one) => exactSumNs(one) / 1e6),
     outcomes(): Record<string, number> {
       const [{ slots }] = tally.requests.list();

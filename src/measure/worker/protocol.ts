@@ -12,6 +12,7 @@ import type {
 } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { CallsTally } from '../calls/session.js';
+import type { TrafficSample } from '../record/traffic.js';
 import type { Frame } from '../record/frame.js';
 import type { SharedBuffers } from '../record/shared.js';
 import type { ResourceAddress } from '../workloads/resource/frames.js';
@@ -141,6 +142,8 @@ export interface WorkerReport {
   /** Number of commands that the lock sent to the servers. Null if lockbench cannot observe the lock's connections. */
   readonly commands: number | null;
   readonly roundTrips: number | null;
+  /** The traffic at the start and at the end of the measurement. Fewer samples if the worker missed them. */
+  readonly traffic?: readonly TrafficSample[];
   /** The round trips of a free lock. Only the first worker counts them, in its first round. */
   readonly trips?: TripCounts;
   /** Number of updates of the protected data that the clients counted as successful, for each lock. */

@@ -5,7 +5,7 @@ import { at } from '../record/counters.js';
 import { FailureLog } from '../record/failure-log.js';
 import { recordNs } from '../record/histogram.js';
 import { controlIndex, liveIndex, windowIndex, type Control, type WorkerColumns } from '../record/shared.js';
-import { outcomeIndex, RequestLog, slotMsOf } from '../record/request-log.js';
+import { outcomeIndex, RequestLog, slotMsOf, type OutcomeIndex } from '../record/request-log.js';
 import type { CallMix, CallRequest } from '../calls/mix.js';
 
 export interface ErrorSample {
@@ -18,6 +18,9 @@ export interface ErrorSample {
 export type ReleaseKind = ReleaseOutcome['kind'] | 'error';
 
 const lockRequest: CallRequest = { call: 0, hasGivenUp: false };
+
+/** A request from the warm-up counts as carried over if it waits for this share of the measurement. */
+const carriedOverShare = 0.25;
 
 export class Tally {
   readonly requests: RequestLog;
@@ -51,6 +54,28 @@ export class Tally {
   waitedThrough(intendedNs: number, endNs: number): boolean {
     const { window } = this.control;
     return intendedNs < window[windowIndex.openNs] && endNs >= window[windowIndex.closeNs];
+  }
+
+  isInWarmup(ns: number): boolean {
+    return this.isMeasured && ns < this.control.window[windowIndex.openNs];
+  }
+
+  /** Adds the part of a request's wait that lies within the measurement, for the check against Little's law. */
+  waited(intendedNs: number, endNs: number, outcome: OutcomeIndex): void {
+    const { live } = this.columns;
+    const openNs = this.control.window[windowIndex.openNs];
+    const closeNs = this.control.window[windowIndex.closeNs];
+    const insideNs = Math.min(endNs, closeNs) - Math.max(intendedNs, openNs);
+    if (!this.isMeasured || !(insideNs > 0)) return;
+    live[liveIndex.waitingNs] += insideNs;
+    if (intendedNs >= openNs) {
+      if (outcome === outcomeIndex.open) live[liveIndex.unfinishedWaitNs] += endNs - intendedNs;
+      return;
+    }
+    if (insideNs >= carriedOverShare * (closeNs - openNs)) live[liveIndex.carriedOver] += 1;
+    if (endNs < closeNs || outcome === outcomeIndex.succeeded) return;
+    live[liveIndex.unservedFromWarmup] += 1;
+    if (outcome === outcomeIndex.open) live[liveIndex.unfinishedFromWarmup] += 1;
   }
 
   count(counter: number, measured: boolean, by = 1): void {
@@ -114,6 +139,7 @@ export class Tally {
       counters[at.cancelled] += 1;
     }
     this.requests.add(this.nextRequest(true).call, intendedNs, nowNs(), outcomeIndex.open, true);
+    this.waited(intendedNs, nowNs(), outcomeIndex.open);
     const { wait, response, sendDelay } = this.columns.histograms;
     for (const histogram of [wait, response, sendDelay]) recordNs(histogram, nowNs() - intendedNs);
   }

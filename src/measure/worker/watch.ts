@@ -51,11 +51,13 @@ export function isBlockedSince(ms: number): boolean {
  * Measures how busy this thread is, until the returned function is called.
  * @param pacerThread ID of the timer thread that starts operations at a fixed rate. Null if there is none.
  * @param onBusy Called ten times per second with the total time in ms for which the event loop was busy.
+ * @param onEdge Called when the measurement has begun, and again when it has ended.
  */
 export function watchThread(
   window: Float64Array,
   pacerThread: number | null,
   onBusy: (ms: number) => void,
+  onEdge: () => void = () => {},
 ): () => ThreadUsage {
   const sample = (): Sample => ({
     loop: performance.eventLoopUtilization(),
@@ -85,9 +87,13 @@ export function watchThread(
       opened = true;
       begin = sample();
       delays.enable();
+      onEdge();
     }
-    if (now >= window[windowIndex.closeNs]) end = sample();
-    else stopChecking = after(checkEveryMs, check);
+    if (now < window[windowIndex.closeNs]) stopChecking = after(checkEveryMs, check);
+    else {
+      end = sample();
+      onEdge();
+    }
   };
   check();
   return () => {

@@ -17,6 +17,7 @@ import type { Tally } from './tally.js';
 import { Triggers } from './triggers.js';
 import { watchThread, type ThreadUsage } from './watch.js';
 import { countRoundTrips } from './count-round-trips.js';
+import { sampleTraffic, type TrafficSample } from '../record/traffic.js';
 import { probeOwnKeys } from './own-key-probe.js';
 
 /**
@@ -32,6 +33,8 @@ export class WorkerRound {
   readonly #ending = new CancelSource();
   readonly #cancel = new CancelSource();
   readonly #contenders: Contender[] = [];
+  /** The traffic at the start and at the end of the measurement. */
+  readonly #traffic: TrafficSample[] = [];
   #stillWaiting = 0;
   #pacer: Pacer | null = null;
   #schedule: OpenSchedule | null = null;
@@ -55,6 +58,7 @@ export class WorkerRound {
         return;
       case 'stop':
         triggers?.disarmAll();
+        if (this.#traffic.length === 1) this.#sampleTraffic();
         this.#ending.cancel();
         this.#cancel.cancel();
         return;
@@ -177,14 +181,20 @@ export class WorkerRound {
       const nextKey = keyChooser(plan.keyChoice, plan.keys, id, randomOf(task, `keys ${i}`));
       this.#contenders.push(new Contender(context, id, { arrivals, open: shape.open, until }, nextKey));
     }
-    this.#takeThreadUsage = watchThread(context.control.window, this.#pacer?.threadId ?? null, (busyMs) => {
+    const onBusy = (busyMs: number): void => {
       const { live } = context.columns;
       live[liveIndex.busyMs] = busyMs;
       live[liveIndex.failedCommands] = this.#takeUsage!().nodeFailures.reduce((sum, { count }) => sum + count, 0);
-    });
+    };
+    const onEdge = (): void => this.#sampleTraffic();
+    this.#takeThreadUsage = watchThread(context.control.window, this.#pacer?.threadId ?? null, onBusy, onEdge);
     if (task.probesOwnKeys) void probeOwnKeys(context, index, this.port);
     await this.#waitForContenders(context.tally);
     return (untilMs) => oneSchedule?.missed(untilMs) ?? [];
+  }
+
+  #sampleTraffic(): void {
+    if (this.#traffic.length < 2) this.#traffic.push(sampleTraffic(this.#context!.columns, this.#takeUsage!()));
   }
 
   /** Waits until all clients have ended, up to a time limit. A faulty strategy may never answer some clients. */
@@ -221,6 +231,7 @@ export class WorkerRound {
   #report(context: WorkerContext): Pick<WorkerReport, Exclude<keyof WorkerReport, FinalFields>> {
     return {
       ...this.#takeUsage!(),
+      traffic: this.#traffic,
       stillWaiting: this.#stillWaiting,
       requests: context.tally.requests.list(),
       errors: context.tally.errors,
@@ -251,6 +262,8 @@ export class WorkerRound {
     const context = this.#context!;
     context.session.signalProcesses?.('SIGKILL');
     const threadUsage = this.#takeThreadUsage!();
+    // A worker that crashes in the warm-up gets two equal samples.
+    while (this.#traffic.length < 2) this.#sampleTraffic();
     for (const contender of this.#contenders) contender.abandon();
     const end = context.writer.closeNow();
     const report = { ...this.#report(context), ...threadUsage, unsettled: 0, ...end, ...this.#saveTrace(end) };

@@ -41,6 +41,7 @@ import {
   invalidityFindings,
   whyDespiteExclusion,
 } from './verdicts.js';
+import { understatedAnswer, unconfirmedText } from './starvation.js';
 import { waitNotes } from './waits.js';
 import { shareZones, zoneSettingTexts } from './zones.js';
 import { fencingAdvice } from '../shared/advice.js';
@@ -71,6 +72,7 @@ export function summaryOfRun(result: Result, isStudy = false): Summary {
     ...runs.flatMap(refusalAnswer),
     ...simulated.flatMap(simulationCaveats),
     ...troubleAnswer(sound),
+    ...understatedAnswer(runs),
     ...runs.flatMap(lateAnswer),
     ...failureAnswer(broken.filter(runsWithoutLock)),
   ];
@@ -122,7 +124,11 @@ function untriedAnswer(runs: readonly RunResult[]): readonly string[] {
 function callsTexts(run: RunResult): readonly string[] {
   if (run.calls === undefined) return [];
   const missed = missedFaults(run.faults).map((reason) => `${run.strategy}: ${sentence(reason)}.`);
-  return [...callsAnswer(run, [...missed, ...thresholdAnswer([run])]), ...waitNotes([run], []).map(({ text }) => text)];
+  return [
+    ...callsAnswer(run, [...missed, ...thresholdAnswer([run])]),
+    ...understatedAnswer([run]),
+    ...waitNotes([run], []).map(({ text }) => text),
+  ];
 }
 
 export function partialText({ endedEarly, exitCode, runs }: Result): string {
@@ -259,6 +265,8 @@ export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   const texts = [...new Set(failed.map(({ threshold }) => threshold.text))];
   if (failed.every(({ run, threshold }) => lacksSamples(threshold, run)))
     return [`Too few samples for ${inWords(texts)}, so ${plural(texts.length, 'it counts', 'they count')} as failed.`];
+  if (failed.every(({ threshold }) => threshold.isUnconfirmed))
+    return [`${unconfirmedText(failed.map(({ run }) => run))}.`];
   const [{ run, threshold }] = failed;
   const value = failed.length === 1 && threshold.observed !== null ? ` (measured ${measuredText(threshold, run)})` : '';
   const which = texts.length > 2 ? '' : `: ${inWords(texts)}${value}`;

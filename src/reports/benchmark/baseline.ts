@@ -12,6 +12,7 @@ import type { Status } from '../shared/status.js';
 import { inWords } from '../shared/text.js';
 import { baselineLimits } from './baseline-limits.js';
 import { throughputOf } from './contestant.js';
+import { metricCell } from './main-table.js';
 import { countText } from './further-tables.js';
 import { changeText, labels, shortCommit, shownCounts } from './history.js';
 
@@ -47,7 +48,7 @@ function tableOf(baseline: StoredBaseline, run: RunResult): Table {
   const { counts, times } = baseline;
   const timed = [
     ['uncontended acquire p50', formatUs(times.freeLockUs), formatUs(run.freeKey?.acquireUs.p50 ?? null)],
-    ['mean wait', formatUs(times.meanWaitUs), formatUs(run.waitUs.mean)],
+    ['mean wait', formatUs(times.meanWaitUs), metricCell('wait.mean', run).text],
     ['throughput', formatRate(times.throughputHz), formatRate(throughputOf(run))],
   ];
   const groups = [

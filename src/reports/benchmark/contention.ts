@@ -1,34 +1,33 @@
 /** Shows where the wait went under the contended or custom load, and what that load cost the servers. */
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { RunResult, WaitBreakdown } from '../../contract/index.js';
-import { requestsOf } from '../../measure/metrics/capacity.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { countOf } from '../shared/text.js';
-import { runsWithoutLock, shortNamesOf } from './contestant.js';
+import { runsWithoutLock } from './contestant.js';
 import { countText } from './further-tables.js';
-import { notableShare } from './waits.js';
 
-const partHeads: readonly (readonly [part: keyof WaitBreakdown, title: string])[] = [
+type Part = Exclude<keyof WaitBreakdown, 'requests'> | 'otherUs';
+
+const partHeads: readonly (readonly [part: Part, title: string])[] = [
   ['queuedUs', 'queued'],
   ['overtakenUs', 'overtaken'],
   ['noJobUs', 'no job running'],
   ['notSentUs', 'not sent'],
+  ['otherUs', 'other'],
 ];
 
-/** Returns the share of requests that the breakdown omits, because they did not succeed. */
-function omittedShare(run: RunResult): number {
-  const all = requestsOf(run).asked + (run.unsent?.count ?? 0);
-  return 1 - (run.waitBreakdown?.requests ?? all) / all;
-}
-
-function omittedRemarks(all: readonly RunResult[]): readonly string[] {
-  const runs = all.filter((run) => omittedShare(run) >= notableShare);
-  if (runs.length === 0) return [];
-  const requests =
-    runs.length === 1 ? countOf(runs[0].waitBreakdown?.requests ?? 0, 'successful request') : 'successful requests';
-  return [
-    `${shortNamesOf(runs)}: the breakdown covers only the ${requests}, so its sum can differ from the mean wait.`,
-  ];
+/**
+ * Splits the mean wait of the main table. The stored breakdown covers only the successful requests, so its parts are
+ * weighted with their share, and the rest of the mean belongs to the other requests.
+ */
+export function partsOfMeanWait({ waitBreakdown, waitUs, unsent }: RunResult): Record<Part, number> | null {
+  if (waitBreakdown === undefined || waitUs.mean === null) return null;
+  const share = Math.min(1, waitBreakdown.requests / (waitUs.count + (unsent?.count ?? 0)));
+  const queuedUs = share * waitBreakdown.queuedUs;
+  const overtakenUs = share * waitBreakdown.overtakenUs;
+  const noJobUs = share * waitBreakdown.noJobUs;
+  const notSentUs = share * waitBreakdown.notSentUs;
+  const otherUs = share === 1 ? 0 : Math.max(0, waitUs.mean - queuedUs - overtakenUs - noJobUs - notSentUs);
+  return { queuedUs, overtakenUs, noJobUs, notSentUs, otherUs };
 }
 
 export function contentionTables(all: readonly RunResult[]): readonly Table[] {
@@ -38,13 +37,16 @@ export function contentionTables(all: readonly RunResult[]): readonly Table[] {
     runs.map((run) => numberCell(of(run) ?? null, format));
   const hasRate = runs.some(({ load }) => load.targetHz !== null);
   const hasBreakdown = runs.some(({ waitBreakdown }) => waitBreakdown !== undefined);
+  const hasOthers = runs.some((run) => (partsOfMeanWait(run)?.otherUs ?? 0) > 0);
   const parts = partHeads
-    .filter(([part]) => hasBreakdown && (hasRate || part !== 'notSentUs'))
+    .filter(([part]) => hasBreakdown && (hasRate || part !== 'notSentUs') && (hasOthers || part !== 'otherUs'))
     .map(([part, title]): Column => ({
       title,
+      // Five parts fit into 80 columns only with a shorter heading.
+      ...(part === 'noJobUs' && hasRate && hasOthers && { head: ['', 'no job'] }),
       group: 'where the mean wait went',
       isStacked: true,
-      cells: cellsOf(({ waitBreakdown }) => waitBreakdown?.[part]),
+      cells: cellsOf((run) => partsOfMeanWait(run)?.[part]),
     }));
   const group = 'busiest server';
   const columns: Column[] = [
@@ -73,7 +75,7 @@ export function contentionTables(all: readonly RunResult[]): readonly Table[] {
     'queued, overtaken: waiting behind an earlier request, or behind a later one.',
     'no job running: retry delays, round trips, or a key that was not released.',
     ...(hasRate ? ['not sent: the request was due, but no client had sent it yet.'] : []),
-    ...omittedRemarks(runs),
+    ...(hasOthers ? ['other: requests that failed, were unfinished, or were added for an outage.'] : []),
   ];
   const rows = runs.map(({ strategy }) => ({ label: strategy }));
   return [{ kind: 'table', isLeading: true, label: 'under load', rows, columns, remarks: hasBreakdown ? remarks : [] }];

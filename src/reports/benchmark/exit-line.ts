@@ -1,22 +1,117 @@
 /** The last line of a benchmark in a terminal. It says whether a CI job passes, which the tables do not show. */
+import { formatPercent } from '../../base/units.js';
 import { exitCodes, type RunResult } from '../../contract/index.js';
 import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
+import { exportedAssessment } from '../../measure/metrics/exported.js';
+import { failedShare } from '../../measure/metrics/failed.js';
+import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
+import type { Page } from '../shared/page.js';
 import { verdictOf } from '../shared/status.js';
-import { runsWithoutLock } from './contestant.js';
+import { rangeText } from '../shared/text.js';
+import { runsWithoutLock, shortNamesOf } from './contestant.js';
+import { durationAdvice, unconfirmedText } from './starvation.js';
+import { notableShare } from './waits.js';
+import { starvedClients } from './warnings.js';
 
-function caveatsOf(all: readonly RunResult[]): readonly string[] {
-  const runs = all.filter((run) => !runsWithoutLock(run));
-  const caveats: string[] = [];
-  const untested = runs.filter(isSafetyInconclusive).length;
-  const where = untested === runs.length ? '' : ` in ${untested} of ${runs.length} runs`;
-  if (untested > 0) caveats.push(`Mutual exclusion was not tested${where}.`);
-  if (runs.some(({ course, thresholds }) => thresholds.length === 0 && (course?.outages.length ?? 0) > 0))
-    caveats.push("To fail on an outage, add --threshold 'outage<1s'.");
-  return caveats;
+/** Something that went wrong, but changes the exit code only if a threshold says so. */
+interface Trouble {
+  /** A threshold on this metric decides whether the trouble is acceptable. */
+  readonly metric: string;
+  /** A threshold that fails on this trouble. Missing if there is none. */
+  readonly threshold?: string;
+  applies(run: RunResult): boolean;
+  text(runs: readonly RunResult[]): string;
 }
 
-export function exitLine(exitCode: number, runs: readonly RunResult[]): string {
+const uncontendedFailures = ({ freeKey }: RunResult): number => freeKey?.failedShare ?? 0;
+
+const troubles: readonly Trouble[] = [
+  {
+    metric: 'outage',
+    threshold: 'outage<1s',
+    applies: (run) => exportedAssessment(run).neverRecovered,
+    text: (runs) => `${shortNamesOf(runs)} did not recover`,
+  },
+  {
+    metric: 'failed',
+    threshold: 'failed<1%',
+    applies: (run) => (failedShare(run) ?? 0) >= notableShare,
+    text: (runs) => `${rangeText(runs.map(failedShare), formatPercent)} of requests failed`,
+  },
+  {
+    metric: 'uncontended.failed',
+    threshold: 'uncontended.failed<1%',
+    applies: (run) => uncontendedFailures(run) >= notableShare,
+    text: (runs) => `${rangeText(runs.map(uncontendedFailures), formatPercent)} of uncontended requests failed`,
+  },
+  {
+    metric: 'starved',
+    threshold: 'starved==0',
+    applies: (run) => starvedClients(run) > 0,
+    text: (runs) =>
+      `${rangeText(runs.map(starvedClients))} of ${rangeText(runs.map(({ contenders }) => contenders))} clients never acquired the lock`,
+  },
+  {
+    metric: 'starved',
+    applies: (run) => hasUnderstatedWaits(run) && starvedClients(run) === 0,
+    text: () => `the waits are only lower bounds, because clients starved`,
+  },
+];
+
+const hasThreshold = ({ thresholds }: RunResult, metric: string): boolean =>
+  thresholds.some((one) => one.metric === metric && one.call === undefined);
+
+/** Returns what went wrong without a threshold that allows it, and how to fail on it. Null if nothing did. */
+function warningOf(runs: readonly RunResult[]): { readonly facts: string; readonly advice: readonly string[] } | null {
+  const facts: string[] = [];
+  const options: string[] = [];
+  for (const { metric, threshold, applies, text } of troubles) {
+    const affected = runs.filter((run) => applies(run) && !hasThreshold(run, metric));
+    if (affected.length === 0) continue;
+    const needsNames = runs.length > 1 && metric !== 'outage';
+    facts.push(needsNames ? `${text(affected)} (${shortNamesOf(affected)})` : text(affected));
+    if (threshold !== undefined) options.push(`--threshold '${threshold}'`);
+  }
+  if (facts.length === 0) return null;
+  return { facts: facts.join('; '), advice: options.length === 0 ? [] : [`To fail on that, add ${options.join(' ')}`] };
+}
+
+function untestedTexts(runs: readonly RunResult[]): readonly string[] {
+  const untested = runs.filter(isSafetyInconclusive).length;
+  const where = untested === runs.length ? '' : ` in ${untested} of ${runs.length} runs`;
+  return untested === 0 ? [] : [`Mutual exclusion was not tested${where}`];
+}
+
+function outageTexts(runs: readonly RunResult[]): readonly string[] {
+  const hasOutage = runs.some((run) => (run.course?.outages.length ?? 0) > 0 && !hasThreshold(run, 'outage'));
+  return hasOutage ? ["To fail on an outage, add --threshold 'outage<1s'"] : [];
+}
+
+const inSentences = (texts: readonly string[]): string => `${texts.join('. ')}.`;
+
+/** Returns the end of the line for a run that fails only because open requests could exceed its thresholds. */
+function unconfirmedEnding(runs: readonly RunResult[]): string {
+  const failed = runs.filter(({ thresholds }) => thresholds.some(({ ok }) => !ok));
+  const areUnconfirmed = failed.every(({ thresholds }) => thresholds.every((one) => one.ok || one.isUnconfirmed));
+  if (failed.length === 0 || !areUnconfirmed) return '';
+  return `: ${inSentences([unconfirmedText(failed), ...durationAdvice(failed)])}`;
+}
+
+/** @param overloadsOnPurpose True for a search for the highest rate, in which failed requests are expected. */
+export function exitLineOf(
+  exitCode: number,
+  all: readonly RunResult[],
+  overloadsOnPurpose = false,
+): Pick<Page, 'exitLine' | 'exitWarning'> {
+  const runs = all.filter((run) => !runsWithoutLock(run));
   const verdict = `${verdictOf({ exitCode })} (exit ${exitCode})`;
-  const caveats = exitCode === exitCodes.ok ? caveatsOf(runs) : [];
-  return caveats.length === 0 ? verdict : `${verdict}. ${caveats.join(' ')}`;
+  if (exitCode === exitCodes.threshold) return { exitLine: verdict + unconfirmedEnding(all) };
+  if (exitCode !== exitCodes.ok) return { exitLine: verdict };
+  const warning = overloadsOnPurpose ? null : warningOf(runs);
+  if (warning !== null) {
+    const sentences = inSentences([warning.facts, ...warning.advice, ...untestedTexts(runs)]);
+    return { exitLine: `${verdictOf({ exitCode, hasWarning: true })}: ${sentences}`, exitWarning: warning.facts };
+  }
+  const caveats = [...untestedTexts(runs), ...outageTexts(runs)];
+  return { exitLine: caveats.length === 0 ? verdict : inSentences([verdict, ...caveats]) };
 }

@@ -16,7 +16,7 @@ import {
   formatUs,
 } from '../../base/units.js';
 import { isInvalid, isViolation, isExclusion } from '../../judge/checks/shared/run-checks.js';
-import { failedShare } from '../../measure/metrics/failed.js';
+import { failedShare, sharesText } from '../../measure/metrics/failed.js';
 import type { Fact } from '../shared/page.js';
 import { groupBy, plural } from '../shared/text.js';
 import { libraryOf, roundsWord, timesText } from './contestant.js';
@@ -232,6 +232,7 @@ export function thresholdText(threshold: ThresholdResult, run?: RunResult): stri
   const { observed, ok, why } = threshold;
   if (run !== undefined && isUndecided(threshold, run))
     return `inconclusive, because this run ${ok ? 'could not have shown a violation' : 'cannot be trusted'}`;
+  if (threshold.isUnconfirmed) return `cannot be confirmed, because ${why}`;
   if (observed === null) return `failed, because ${why}`;
   const value = measuredText(threshold, run) + openText(threshold, run);
   if (!ok) return `${value}, failed`;
@@ -240,7 +241,8 @@ export function thresholdText(threshold: ThresholdResult, run?: RunResult): stri
 
 function openText(threshold: ThresholdResult, run: RunResult | undefined): string {
   if (threshold.metric !== 'failed' || run === undefined) return '';
-  return ` (${formatPercent(openShareFor(threshold, run))} unfinished)`;
+  const open = openShareFor(threshold, run);
+  return open === 0 ? ' (0 % unfinished)' : ` (${sharesText(open, threshold.observed ?? 0)})`;
 }
 
 /** Points to the metric `failed`, because requests can fail quickly and without an error. */

@@ -20,6 +20,8 @@ function runOf(run: RunResult): unknown {
       'metrics',
       'assessment',
       'starvedRequests',
+      'unservedRequests',
+      'waitCheck',
       'waitBreakdown',
       'serverLoad',
       'design',

@@ -29,8 +29,8 @@ export function metricCell(name: string, run: RunResult): Cell {
   const metric = metricNamed(name);
   if (metric === undefined) throw new Error(`there is no metric ${name}`);
   const cell = numberCell(valueOf(metric, run), (value) => formatFigure(value, metric.unit));
-  if (name.endsWith('failed') && (cell.value ?? 0) >= notableShare) return { ...cell, level: 'warning' };
-  return isMetricLowerBound(name, run) ? atLeast(cell) : cell;
+  const shown = isMetricLowerBound(name, run) ? atLeast(cell) : cell;
+  return name.endsWith('failed') && (cell.value ?? 0) >= notableShare ? { ...shown, level: 'warning' } : shown;
 }
 
 const isAboutOverlaps = (verdict: Verdict): boolean => isExclusion(verdict) || verdict.check === 'overstay';

@@ -53,7 +53,7 @@ import { mainTable, metricCell } from './main-table.js';
 import { storedWarningTexts, warningsOf } from './warnings.js';
 import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { withExportedFields } from '../../measure/metrics/exported.js';
-import { exitLine } from './exit-line.js';
+import { exitLineOf } from './exit-line.js';
 import { contentionTables } from './contention.js';
 
 /**
@@ -80,7 +80,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
     outcome: outcomeOf(exitCode, !runs.some(isSafetyInconclusive)),
     ...(failovers.length > 0 ? failoverSummary(result, failovers) : summaryOfRun(result)),
     ...(failovers.length > 0 && { failovers: failoverBars(failovers) }),
-    exitLine: exitLine(exitCode, runs),
+    ...exitLineOf(exitCode, runs),
     intro: planLines(result),
     blocks: blocksOf(result),
     repeat,
@@ -163,7 +163,7 @@ export function checkedPage(result: Result, histograms: () => readonly StoredHis
   const invalid = result.runs.flatMap(invalidityFindings);
   const findings = [...verdictFindings(result), ...invalid, ...missing, ...undecidedFindings(result)];
   return {
-    ...omit(runPage(result, histograms), 'notes', 'status', 'exitLine'),
+    ...omit(runPage(result, histograms), 'notes', 'status', 'exitLine', 'exitWarning'),
     answer: [...safetyAnswer(result), ...uncheckedBugs(result.runs)],
     blocks: [checks, ...findingsBlock(findings)],
   };

@@ -60,6 +60,7 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
     ...omit(
       runPage(all, () => renamed.flatMap(({ histograms }) => histograms())),
       'exitLine',
+      'exitWarning',
     ),
     answer: [...failureAnswer(all.runs), ...partialAnswer(all), ...historyAnswer(originals)],
     notes: [...noted('always', [chance]), ...tableNotes(all.runs)],

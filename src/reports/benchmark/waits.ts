@@ -1,7 +1,8 @@
 /** The columns and notes about waits. A failure is no quick success, and an unfinished wait is only a lower bound. */
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { FaultRecord, RunResult } from '../../contract/index.js';
-import { failedShare, sharesOf } from '../../measure/metrics/failed.js';
+import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
+import { failedShare, sharesOf, sharesText } from '../../measure/metrics/failed.js';
 import { noted } from '../shared/first-screen.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
 import { plural } from '../shared/text.js';
@@ -47,6 +48,16 @@ export function medianColumns(runs: readonly RunResult[]): readonly Column[] {
   return known.length < 2 ? [] : known.slice(0, 2);
 }
 
+/** Explains the column, and names the denominators of `unfinished` and `failed` with the worst run as the example. */
+function unfinishedMeaning(runs: readonly RunResult[]): string {
+  const openShare = (run: RunResult): number => sharesOf(run).open ?? 0;
+  const worst = runs.toSorted((one, other) => openShare(other) - openShare(one)).at(0);
+  const meaning = 'unfinished: requests that were still waiting at the end';
+  const failed = worst && failedShare(worst);
+  if (!worst || !failed) return `${meaning}.`;
+  return `${meaning} (${runs.length > 1 ? `${worst.strategy}: ` : ''}${sharesText(openShare(worst), failed)}).`;
+}
+
 /** Returns a column for unfinished requests if they are many, and one for jobs that their lease has cut short. */
 export function lossColumns(runs: readonly RunResult[]): readonly Column[] {
   const cellsOf = (kind: keyof ReturnType<typeof sharesOf>, warnsFrom: number): Cell[] =>
@@ -57,7 +68,7 @@ export function lossColumns(runs: readonly RunResult[]): readonly Column[] {
   const columns: Column[] = [
     {
       title: 'unfinished',
-      meaning: 'unfinished: requests that were still waiting when the run ended.',
+      meaning: unfinishedMeaning(runs),
       cells: cellsOf('open', distortingShare),
     },
     {
@@ -85,8 +96,9 @@ function unsentTexts(runs: readonly RunResult[]): readonly string[] {
 }
 
 function starvedTexts(runs: readonly RunResult[]): readonly string[] {
-  return sentencesOf(runs, ({ starvedRequests: count = 0, repeats, calls }) => {
-    if (count === 0 || calls !== undefined) return [];
+  return sentencesOf(runs, (run) => {
+    const { starvedRequests: count = 0, repeats, calls } = run;
+    if (count === 0 || calls !== undefined || hasUnderstatedWaits(run)) return [];
     const period = repeats.length > 1 ? 'a whole round' : 'the whole measurement';
     return [
       `${formatCount(count)} warm-up ${plural(count, 'request')} kept waiting for ${period}. Only the max wait includes ${plural(count, 'it', 'them')}`,
@@ -115,6 +127,6 @@ export function waitNotes(runs: readonly RunResult[], columns: readonly Column[]
     );
   if (hasWaits && runs.some(hasManyFailures))
     texts.push('The waits include failed requests, so fast failures can make them look short.');
-  if (hasBounds) texts.push('≥: a lower bound, because it includes requests that were unfinished at the end.');
+  if (hasBounds) texts.push('≥: a lower bound, because some requests were still waiting at the end.');
   return noted('always', texts);
 }

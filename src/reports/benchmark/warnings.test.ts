@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { defaultRetry, type Comparison, type Resources } from '../../contract/index.js';
 import table from '../table.js';
 import { runPage } from './page.js';
@@ -73,24 +73,31 @@ it('a warning about several locks has the range of their numbers, and the number
   ]);
 });
 
-it('a ratio is told only with an interval above 1.05, and never at a given rate or with a fault', () => {
-  const against = (other: string, low: number): Comparison => ({
+describe('the speed of several locks', () => {
+  const against = (other: string, low: number, estimate: number, high: number): Comparison => ({
     measurement: 'chosen',
     fastest: 'a',
     other,
-    ratio: { low, estimate: 2, high: 3 },
+    ratio: { low, estimate, high },
   });
-  const comparisons = [against('b', 1.5), against('c', 1.05)];
-  const told = (changes: RunChanges) =>
-    speedAnswer(
-      result(
-        ['a', 'b', 'c'].map((name) => run(name, changes)),
-        { comparisons },
-      ),
-    );
-  expect(told({}).slice(0, 2)).toEqual([
-    'Throughput: a is 1.5 to 3.0 times as fast as b; a and c do not differ significantly.',
-    expect.stringContaining('For the maximum throughput'),
-  ]);
-  expect([told({ load }), told({ faults: [fault()] })]).toEqual([[], []]);
+  const told = (comparisons: Comparison[], changes: RunChanges = {}) => {
+    const runs = ['a', 'b', 'c'].map((name) => run(name, changes));
+    return speedAnswer(result(runs, { comparisons }));
+  };
+
+  it.each([
+    [1.5, 2, 3, 'a is 2.0 times as fast as b (95 % interval: 1.5 to 3.0)'],
+    [0.91, 1, 1.1, 'a and b are within 10 % of each other'],
+    [0.9, 1, 1.1, 'a was 1.00 times as fast as b (95 % interval: 0.90 to 1.10), but this run is too noisy'],
+    [1, 1.05, 1.11, 'a was 1.05 times as fast as b (95 % interval: 1.00 to 1.11), but this run is too noisy'],
+    [1.05, 2.1, 4, 'a was 2.1 times as fast as b (95 % interval: 1.1 to 4.0), but this run is too noisy'],
+  ])('with a ratio from %d over %d to %d is told as: %s', (low, estimate, high, text) => {
+    expect(told([against('b', low, estimate, high)])[0]).toContain(`Throughput: ${text}`);
+  });
+
+  it('is not ranked at a given rate or with a fault', () => {
+    const comparisons = [against('b', 1.5, 2, 3)];
+    expect(told(comparisons)[1]).toContain('For the maximum throughput');
+    expect([told(comparisons, { load }), told(comparisons, { faults: [fault()] })]).toEqual([[], []]);
+  });
 });

@@ -129,7 +129,7 @@ const ofLocks: readonly Warning[] = [
     details: ({ unheld }) => (unheld === null ? [] : [`key ${unheld.key}, with up to ${unheld.waiting} waiting`]),
   },
   {
-    applies: (run) => showsFairness(run) && (run.fairness.starved ?? 0) > 0,
+    applies: (run) => starvedClients(run) > 0,
     text: (range) =>
       `${range((run) => run.fairness.starved)} of ${range((run) => run.contenders)} clients never acquired the lock`,
   },
@@ -182,6 +182,10 @@ function unheldShare(run: RunResult): number {
 function showsFairness(run: RunResult): boolean {
   const { contenders, grants, load } = run;
   return !runsWithoutLock(run) && contenders > 1 && grants >= (load.targetHz === null ? 1 : 5 * contenders);
+}
+
+export function starvedClients(run: RunResult): number {
+  return run.calls === undefined && showsFairness(run) ? (run.fairness.starved ?? 0) : 0;
 }
 
 const hasUnequalShares = ({ fairness: { jain } }: RunResult): boolean => jain !== null && jain < limits.jain;

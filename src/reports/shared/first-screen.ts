@@ -12,8 +12,9 @@ export function summaryOf(statements: readonly Note[]): Summary {
 }
 
 /** Returns the outcome whose colour the verdict gets. A warning looks like an inconclusive result, never like a pass. */
-export function shownOutcomeOf({ status, outcome }: Pick<Page, 'status' | 'outcome'>): Page['outcome'] {
-  return status?.verdict === 'WARN (exit 0)' ? 'undecided' : outcome;
+export function shownOutcomeOf(page: Pick<Page, 'status' | 'outcome' | 'exitWarning'>): Page['outcome'] {
+  const hasWarning = page.status?.verdict === 'WARN (exit 0)' || page.exitWarning !== undefined;
+  return hasWarning ? 'undecided' : page.outcome;
 }
 
 export interface FirstScreen {

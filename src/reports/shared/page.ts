@@ -22,6 +22,8 @@ export interface Page {
   readonly status?: Status;
   /** The verdict and exit code of a page without a `status`. A terminal prints it last. */
   readonly exitLine?: string;
+  /** What went wrong although the exit code is 0. `exitLine` then starts with WARN. */
+  readonly exitWarning?: string;
   /** The main result in a few sentences. Can be empty. */
   readonly answer: readonly string[];
   /** The sentences below the tables. */

@@ -1,5 +1,6 @@
 /** Builds the charts for a series of benchmarks. Each chart has one of the varied options on the x-axis. */
 import type { RunResult } from '../../contract/index.js';
+import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
 import { settingsText, type Study } from '../../measure/studies/study.js';
 import { throughputOf } from '../benchmark/contestant.js';
 import type { Trend, TrendCurve } from '../shared/page.js';
@@ -60,7 +61,7 @@ export function trendsOf(study: Study): readonly Trend[] {
               detail,
               points: validOnly(found).flatMap((run, x) => {
                 const [value, median] = [run?.waitUs[percentile] ?? null, run?.waitUs.p50 ?? null];
-                if (value === null || median === null) return [];
+                if (run === null || value === null || median === null || hasUnderstatedWaits(run)) return [];
                 return curves.length > medianLimit ? { x, value } : { x, value, median };
               }),
             })),

@@ -1,5 +1,6 @@
 /** Finds the load at which waiting times begin to rise sharply. The code calls this point the bend of the curve. */
 import type { RunResult } from '../../contract/index.js';
+import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
 import { rateReached } from '../../measure/metrics/run-validity.js';
 import type { Study } from '../../measure/studies/study.js';
 import { isValid, resultsOf } from './measured.js';
@@ -15,12 +16,14 @@ export function highPercentile(study: Study): 'p99' | 'p90' {
 
 /**
  * Returns the runs that can be plotted as waiting time against load. Drops invalid runs, with one exception: a run that
- * did not reach its `--rate` is kept, because it shows the lock's limit.
+ * did not reach its `--rate` is kept, because it shows the lock's limit. Understated waits are dropped, because they
+ * would make a starving lock look fast.
  */
 export function runsWith(percentile: 'p99' | 'p90', found: readonly (RunResult | null)[]): readonly RunResult[] {
   return found
     .flatMap((run) => run ?? [])
-    .filter((run) => loadHz(run) !== null && run.waitUs[percentile] !== null && (isValid(run) || !rateReached(run)));
+    .filter((run) => loadHz(run) !== null && run.waitUs[percentile] !== null && !hasUnderstatedWaits(run))
+    .filter((run) => isValid(run) || !rateReached(run));
 }
 
 /** Returns the measured request rate. For a run without `--rate`, returns the throughput instead. */

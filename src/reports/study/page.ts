@@ -7,7 +7,7 @@ import { shellQuoted } from '../../base/shell-text.js';
 import { rateRangeOf } from '../../measure/studies/rate-search.js';
 import { mapResults, settingsText, type Study } from '../../measure/studies/study.js';
 import { csvTableOf } from '../benchmark/columns.js';
-import { exitLine } from '../benchmark/exit-line.js';
+import { exitLineOf } from '../benchmark/exit-line.js';
 import { runPage } from '../benchmark/page.js';
 import { runsWithoutLock } from '../benchmark/contestant.js';
 import { noted } from '../shared/first-screen.js';
@@ -34,9 +34,10 @@ export function studyPage(study: Study): Page {
   return {
     title: study.thresholds === undefined ? 'Parameter sweep' : 'Highest rate',
     outcome: outcomeOf(exitCode, isDecided),
-    exitLine: exitLine(
+    ...exitLineOf(
       exitCode,
-      results.flatMap(({ result }) => result.runs),
+      results.flatMap(({ settings, result }) => withSettings(result, settings).runs),
+      study.thresholds !== undefined,
     ),
     ...report,
     notes: [...(report.notes ?? []), ...noted('always', repeatRemark(study))],

@@ -4,9 +4,10 @@ import { faultOf, historyOf, type Step } from '../../../judge/checks/testing.js'
 import { run, series } from '../../../reports/benchmark/testing.js';
 import type { FailedSpan } from '../../record/failure-log.js';
 import { emptyHistogram, exactSumNs, recordManyNs } from '../../record/histogram.js';
-import type { Histograms, Round } from '../../record/round.js';
+import { mergeHistograms, type Histograms, type Round } from '../../record/round.js';
 import type { FailoverRecords } from '../failover/recovery-verdict.js';
 import type { MeasuredRound } from '../measure.js';
+import { waitsOf } from '../waits.js';
 import { accountOf, withOutages } from './account.js';
 import { GrantGaps } from './grant-gaps.js';
 import { logOf } from './slots.testing.js';
@@ -165,7 +166,11 @@ describe('the unsent requests of a round', () => {
 describe('all rounds together', () => {
   const waits = histogramOf([1000, 1]);
   const nothing = { count: 0, failed: 0, open: 0, surplus: 0 };
-  const combine = (...rounds: Partial<Round>[]) => accountOf(rounds as Round[], waits);
+  const histograms = { ...mergeHistograms([]), wait: waits };
+  const combine = (...rounds: Partial<Round>[]) => ({
+    ...accountOf(rounds as Round[]),
+    ...waitsOf({ waitMs: 5000, durationMs: 3000 }, rounds as Round[], histograms),
+  });
   const withOpen = (open: number) => ({ asked: open, succeeded: 0, gaveUp: 0, failed: 0, open });
   const backlogs = (...all: number[]) => all.map((backlog) => ({ planned: { backlog } }) as SeriesPoint);
   const unrecovered = [outage(0, 500), outage(1000, 3000, false)];

@@ -1,8 +1,6 @@
 /** Adds the outages of a round to its figures, and the requests that a closed loop did not send in them. */
-import type { LatencySummary, MeasuredOutage, RunResult, UnsentRequests } from '../../../contract/index.js';
+import type { MeasuredOutage, RunResult, UnsentRequests } from '../../../contract/index.js';
 import { lengthOf } from '../../../rules/outages.js';
-import { withLowerBounds } from '../../metrics/failed.js';
-import { summariseLatency } from '../../record/hdr.js';
 import { addHistogram, quantileNs } from '../../record/histogram.js';
 import { slotMsOf } from '../../record/request-log.js';
 import { withMedians, withQuantiles } from '../../record/request-series.js';
@@ -82,46 +80,21 @@ export function withOutages(
   };
 }
 
-/**
- * Returns the number of waits that the end of a round has cut short. lockbench then ends its faults, so a request that
- * has waited until then can succeed only through this help.
- */
-function cutShortIn({ outages = [], series, requests, unsent }: Round): number {
-  const hasRecovered = outages.every(({ hasEnded }) => hasEnded);
-  const waiting = hasRecovered ? requests?.open : series.at(-1)?.planned?.backlog;
-  return (waiting ?? 0) + (unsent?.open ?? 0);
-}
-
 function totalUnsent(parts: readonly Pick<Round, 'unsent'>[]): UnsentRequests {
   const total = (name: keyof UnsentRequests): number =>
     parts.reduce((sum, { unsent }) => sum + (unsent?.[name] ?? 0), 0);
   return { count: total('count'), failed: total('failed'), open: total('open'), surplus: total('surplus') };
 }
 
-/** Raises the maximum to the wait of a starved request. It is a lower bound, because the drain does not wait for it. */
-function withLongestWait(waits: LatencySummary, longestUs: number): LatencySummary {
-  if (longestUs <= Math.ceil(waits.max ?? 0)) return waits;
-  return { ...waits, max: longestUs, atLeast: waits.atLeast ?? ['max'] };
-}
-
-/** Combines the outages and the waits of all rounds. */
-export function accountOf(
-  rounds: readonly Round[],
-  waits: Float64Array,
-): Pick<RunResult, 'waitUs' | 'outages' | 'unsent' | 'cutOff' | 'cutShortJobs' | 'starvedRequests'> {
+/** Combines the outages of all rounds, and their effects. */
+export function accountOf(rounds: readonly Round[]): Pick<RunResult, 'outages' | 'unsent' | 'cutOff' | 'cutShortJobs'> {
   const unsent = totalUnsent(rounds);
   const cutOff = rounds
     .flatMap((round) => round.cutOff ?? [])
     .sort((one, other) => other.ms - one.ms)
     .at(0);
   const cutShortJobs = rounds.reduce((sum, round) => sum + (round.cutShortJobs ?? 0), 0);
-  const summary = summariseLatency(waits, unsent.count);
-  const cutShort = rounds.reduce((sum, round) => sum + cutShortIn(round), 0);
-  const measured = withLowerBounds(summary, cutShort / Math.max(1, summary.count + unsent.count));
-  const starved = rounds.flatMap((round) => round.starvedRequests ?? []);
   return {
-    waitUs: withLongestWait(measured, Math.max(0, ...starved.map(({ longestWaitUs }) => longestWaitUs))),
-    ...(starved.length > 0 && { starvedRequests: starved.reduce((sum, { count }) => sum + count, 0) }),
     outages: rounds.flatMap(({ outages = [] }) => outages),
     ...(unsent.count + unsent.surplus > 0 && { unsent }),
     ...(cutOff && { cutOff }),

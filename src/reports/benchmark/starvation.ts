@@ -1,0 +1,42 @@
+/** The sentences about requests that waited so long that the measured waits do not show them. */
+import { formatSettingMs, formatUs } from '../../base/units.js';
+import type { RunResult } from '../../contract/index.js';
+import { requestsOf } from '../../measure/metrics/capacity.js';
+import { hasUnderstatedWaits, stillWaitingText } from '../../measure/metrics/open-requests.js';
+import { inWords, rangeText } from '../shared/text.js';
+import { shortNamesOf } from './contestant.js';
+
+/** Returns the mean wait by Little's law: all waiting time, divided by the requests that began in that time. */
+function impliedMeanUs(run: RunResult): number | null {
+  const requests = requestsOf(run).asked + (run.unsent?.count ?? 0);
+  return requests === 0 || run.waitCheck === undefined ? null : (1000 * run.waitCheck.waitingMs) / requests;
+}
+
+/** Says how long to run, in a sentence without its full stop. Empty if a longer run would not help. */
+export function durationAdvice(runs: readonly RunResult[]): readonly string[] {
+  const durationMs = Math.max(0, ...runs.map(({ waitCheck }) => waitCheck?.suggestedDurationMs ?? 0));
+  if (durationMs === 0) return [];
+  const option = `--duration ${formatSettingMs(durationMs)}`;
+  // Locks that take turns get short rounds however long the run is.
+  return [
+    runs.some(({ repeats }) => repeats.length > 1) ? `Measure one lock at a time, with ${option}` : `Use ${option}`,
+  ];
+}
+
+export function understatedAnswer(all: readonly RunResult[]): readonly string[] {
+  const runs = all.filter(hasUnderstatedWaits);
+  if (runs.length === 0) return [];
+  const who = runs.length === 1 ? stillWaitingText(runs[0]) : 'clients were still waiting from the warm-up';
+  const sentences = [`${shortNamesOf(runs)}: the waits are only lower bounds, because ${who}`];
+  const means = runs.flatMap((run) => impliedMeanUs(run) ?? []);
+  if (means.length === runs.length) sentences.push(`By Little's law, the mean is about ${rangeText(means, formatUs)}`);
+  return [`${[...sentences, ...durationAdvice(runs)].join('. ')}.`];
+}
+
+/** Names the thresholds that open requests could still exceed, in a sentence without its full stop. */
+export function unconfirmedText(runs: readonly RunResult[]): string {
+  const texts = runs.flatMap(({ thresholds }) => thresholds.flatMap((one) => (one.isUnconfirmed ? one.text : [])));
+  const reasons = [...new Set(runs.map(stillWaitingText))];
+  const reason = reasons.length === 1 ? reasons[0] : 'requests were still waiting';
+  return `${inWords([...new Set(texts)])} cannot be confirmed, because ${reason}`;
+}
