@@ -27,6 +27,9 @@ export interface WaitCheck {
   readonly unfinishedMs: number;
   /** Number of warm-up requests that waited for at least a quarter of their round. */
   readonly carriedOver: number;
+  /** The total and the longest wait of those requests, in ms. An unfinished one counts as lasting until `--wait`. */
+  readonly carriedOverMs: number;
+  readonly longestCarriedOverMs: number;
   /** True if the reported waits explain less than half of `waitingMs`, because of such requests. */
   readonly isUnderstated: boolean;
   /** A `--duration` in ms that outlasts `--wait` three times. Missing unless the waits are understated and it is longer. */

@@ -43,6 +43,15 @@ describe('seven clients that starve from the warm-up on', () => {
     expect(await passes(starving, ...generous)).toEqual([true, true, true, true]);
   });
 
+  it('count with their true wait if they acquire the lock in the drain, or else until --wait', async () => {
+    const served = others({ at: -300, wait: 2350 }, 1);
+    // (40 * 1 ms + 2,350 ms) / 41 = 58.3 ms
+    const limits = ['wait.mean<58ms', 'wait.mean<59ms', 'response.max<2349ms', 'response.max<2351ms'];
+    expect(await passes(served, ...limits)).toEqual([false, true, false, true]);
+    const unfinished = others({ at: -300, wait: 2350, refusal: 'cancelled' }, 1);
+    expect(await passes(unfinished, 'wait.mean<122ms', 'wait.mean<123ms', 'wait.max<5s')).toEqual([false, true, false]);
+  });
+
   it('end the run with exit code 4, and say why', async () => {
     const result = await resultOf(starving, { threshold: 'wait.mean<50ms' });
     expect([result.exitCode, runPage(result).exitLine]).toEqual([

@@ -1,6 +1,6 @@
 /** What the requests that were still waiting at the end of a run could add to its metrics. */
 import type { LatencySummary, RunResult } from '../../contract/index.js';
-import { formatCount, formatSettingMs } from '../../base/units.js';
+import { formatCount, formatMs } from '../../base/units.js';
 import { requestsOf } from './capacity.js';
 import { failedShare, sharesOf, sharesText } from './failed.js';
 
@@ -32,7 +32,15 @@ function worstMeanUs(metric: string, { count }: LatencySummary, meanUs: number, 
   const open = requestsOf(run).open + (added?.open ?? 0);
   const remainingMs = Math.max(0, open * run.waitMs - (run.waitCheck?.unfinishedMs ?? 0));
   const unmeasured = unmeasuredIn(run);
-  return (meanUs * all + 1000 * (remainingMs + unmeasured * run.waitMs)) / (all + unmeasured);
+  const unmeasuredMs = unmeasured === 0 ? 0 : (run.waitCheck?.carriedOverMs ?? 0);
+  return (meanUs * all + 1000 * (remainingMs + unmeasuredMs)) / (all + unmeasured);
+}
+
+/** Returns the longest wait that is missing in the statistics. The drain may have seen those from the warm-up end. */
+function longestMissingMs(run: RunResult): number {
+  const carriedOverMs = run.waitCheck?.longestCarriedOverMs ?? 0;
+  const hasOnlyWarmup = hasUnderstatedWaits(run) && requestsOf(run).open + (run.unsent?.open ?? 0) === 0;
+  return hasOnlyWarmup ? carriedOverMs : Math.max(carriedOverMs, run.waitMs);
 }
 
 /** Returns the value that a metric would have if each open request lasted until `--wait`, and then failed. */
@@ -43,8 +51,9 @@ export function worstCaseOf(metric: string, observed: number, run: RunResult): n
   }
   const summary = boundedSummaryOf(metric, run);
   if (summary === undefined) return observed;
-  // A percentile is a lower bound only if it lies among the open requests.
-  return Math.max(observed, metric.endsWith('.mean') ? worstMeanUs(metric, summary, observed, run) : 1000 * run.waitMs);
+  if (metric.endsWith('.mean')) return Math.max(observed, worstMeanUs(metric, summary, observed, run));
+  // A percentile is a lower bound only if it lies among the missing waits.
+  return Math.max(observed, 1000 * longestMissingMs(run));
 }
 
 /** Says how many requests were open, as in "7 of 8 clients were still waiting". */
@@ -62,5 +71,5 @@ export function stillWaitingText(run: RunResult): string {
 export function whyUnconfirmed(metric: string, run: RunResult): string {
   if (metric === 'failed')
     return `the unfinished requests could still fail (${sharesText(sharesOf(run).open ?? 0, failedShare(run) ?? 0)})`;
-  return `${stillWaitingText(run)}, and a wait can last up to ${formatSettingMs(run.waitMs)} (--wait)`;
+  return `${stillWaitingText(run)}, for up to ${formatMs(longestMissingMs(run))}`;
 }

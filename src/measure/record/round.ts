@@ -87,11 +87,13 @@ export interface Round {
   readonly interrupted: boolean;
 }
 
-/** The sums of the workers' live counters of the same names. See `liveIndex`. */
+/** The workers' live counters of the same names, combined. See `liveIndex`. */
 export interface RoundWaiting {
   readonly waitingNs: number;
   readonly unfinishedWaitNs: number;
   readonly carriedOver: number;
+  readonly carriedOverNs: number;
+  readonly longestCarriedOverNs: number;
   readonly unservedFromWarmup: number;
   readonly unfinishedFromWarmup: number;
 }

@@ -97,6 +97,9 @@ export const liveIndex = {
   unservedFromWarmup: 12,
   /** Index of a counter: the part of `unservedFromWarmup` that was still waiting after the drain. */
   unfinishedFromWarmup: 13,
+  /** Indexes of the total and the longest wait in ns of the `carriedOver` requests. Unfinished ones last until `--wait`. */
+  carriedOverNs: 14,
+  longestCarriedOverNs: 15,
 } as const;
 const liveLength = Object.keys(liveIndex).length;
 

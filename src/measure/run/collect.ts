@@ -112,6 +112,8 @@ export function collect(
       waitingNs: live(liveIndex.waitingNs),
       unfinishedWaitNs: live(liveIndex.unfinishedWaitNs),
       carriedOver: live(liveIndex.carriedOver),
+      carriedOverNs: live(liveIndex.carriedOverNs),
+      longestCarriedOverNs: Math.max(...columns.map((worker) => worker.live[liveIndex.longestCarriedOverNs])),
       unservedFromWarmup: live(liveIndex.unservedFromWarmup),
       unfinishedFromWarmup: live(liveIndex.unfinishedFromWarmup),
     },

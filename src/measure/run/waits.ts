@@ -9,7 +9,7 @@ import { summariseLatency } from '../record/hdr.js';
 import { exactSumNs } from '../record/histogram.js';
 import { windowMs, type Histograms, type Round, type RoundWaiting } from '../record/round.js';
 
-type Settings = Pick<Plan, 'waitMs' | 'durationMs'>;
+type Settings = Pick<Plan, 'waitMs' | 'durationMs' | 'operations'>;
 type Waits = Pick<RunResult, 'waitUs' | 'latencyUs' | 'waitCheck' | 'starvedRequests' | 'unservedRequests'>;
 
 /** The waits are understated if the reported requests explain less than this share of all waiting. */
@@ -20,10 +20,10 @@ const timeoutsPerRound = 3;
 const totalOf = (rounds: readonly Round[], name: keyof RoundWaiting): number =>
   sum(rounds, ({ waiting }) => waiting?.[name] ?? 0);
 
-/** Returns a `--duration` for one lock on its own. Null if the rounds were that long already. */
-function neededDurationMs({ waitMs, durationMs }: Settings, rounds: readonly Round[]): number | null {
+/** Returns a `--duration` for one lock on its own. Null if the rounds were that long, or `--operations` ends them. */
+function neededDurationMs({ waitMs, durationMs, operations }: Settings, rounds: readonly Round[]): number | null {
   const neededMs = timeoutsPerRound * waitMs;
-  if (rounds.every((round) => windowMs(round) >= neededMs)) return null;
+  if (operations !== null || rounds.every((round) => windowMs(round) >= neededMs)) return null;
   // Without a threshold, a default run gives its contended phase only a part of the duration.
   const measuredShare = rounds[0].measurement === 'hot' ? Math.min(1, sum(rounds, windowMs) / durationMs) : 1;
   return 1000 * Math.ceil(Math.round(neededMs / measuredShare) / 1000);
@@ -41,6 +41,8 @@ function checkWaits(plan: Settings, rounds: readonly Round[], waits: Float64Arra
     reportedMs,
     unfinishedMs: totalOf(rounds, 'unfinishedWaitNs') / 1e6,
     carriedOver,
+    carriedOverMs: totalOf(rounds, 'carriedOverNs') / 1e6,
+    longestCarriedOverMs: Math.max(0, ...rounds.map(({ waiting }) => waiting?.longestCarriedOverNs ?? 0)) / 1e6,
     isUnderstated,
     ...(suggestedDurationMs !== null && { suggestedDurationMs }),
   };

@@ -29,7 +29,7 @@ export class Tally {
   readonly errorSamples = new Map<string, ErrorSample>();
 
   constructor(
-    private readonly plan: Pick<Plan, 'contenders' | 'operations' | 'machines' | 'durationMs' | 'faults'>,
+    private readonly plan: Pick<Plan, 'contenders' | 'operations' | 'machines' | 'durationMs' | 'faults' | 'waitMs'>,
     private readonly columns: WorkerColumns,
     private readonly control: Control,
     private readonly mix: CallMix | null = null,
@@ -72,7 +72,11 @@ export class Tally {
       if (outcome === outcomeIndex.open) live[liveIndex.unfinishedWaitNs] += endNs - intendedNs;
       return;
     }
-    if (insideNs >= carriedOverShare * (closeNs - openNs)) live[liveIndex.carriedOver] += 1;
+    if (insideNs < carriedOverShare * (closeNs - openNs)) return;
+    const wholeNs = Math.max(endNs - intendedNs, outcome === outcomeIndex.open ? this.plan.waitMs * 1e6 : 0);
+    live[liveIndex.carriedOver] += 1;
+    live[liveIndex.carriedOverNs] += wholeNs;
+    live[liveIndex.longestCarriedOverNs] = Math.max(live[liveIndex.longestCarriedOverNs], wholeNs);
     if (endNs < closeNs || outcome === outcomeIndex.succeeded) return;
     live[liveIndex.unservedFromWarmup] += 1;
     if (outcome === outcomeIndex.open) live[liveIndex.unfinishedFromWarmup] += 1;

@@ -54,7 +54,7 @@ const troubles: readonly Trouble[] = [
   {
     metric: 'starved',
     applies: (run) => hasUnderstatedWaits(run) && starvedClients(run) === 0,
-    text: () => `the waits are only lower bounds, because clients starved`,
+    text: () => `the waits are only lower bounds`,
   },
 ];
 

@@ -14,6 +14,7 @@ function impliedMeanUs(run: RunResult): number | null {
 
 /** Says how long to run, in a sentence without its full stop. Empty if a longer run would not help. */
 export function durationAdvice(runs: readonly RunResult[]): readonly string[] {
+  if (runs.some((run) => hasUnderstatedWaits(run) && run.operations !== null)) return ['Use more --operations'];
   const durationMs = Math.max(0, ...runs.map(({ waitCheck }) => waitCheck?.suggestedDurationMs ?? 0));
   if (durationMs === 0) return [];
   const option = `--duration ${formatSettingMs(durationMs)}`;

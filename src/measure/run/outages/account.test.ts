@@ -169,7 +169,7 @@ describe('all rounds together', () => {
   const histograms = { ...mergeHistograms([]), wait: waits };
   const combine = (...rounds: Partial<Round>[]) => ({
     ...accountOf(rounds as Round[]),
-    ...waitsOf({ waitMs: 5000, durationMs: 3000 }, rounds as Round[], histograms),
+    ...waitsOf({ waitMs: 5000, durationMs: 3000, operations: null }, rounds as Round[], histograms),
   });
   const withOpen = (open: number) => ({ asked: open, succeeded: 0, gaveUp: 0, failed: 0, open });
   const backlogs = (...all: number[]) => all.map((backlog) => ({ planned: { backlog } }) as SeriesPoint);
