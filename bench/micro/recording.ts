@@ -23,7 +23,11 @@ export async function recording(): Promise<void> {
   const control = controlOf(shared);
   control.window[windowIndex.closeNs] = Infinity;
   const columns = workerColumns(shared.workers[0]);
-  const tally = new Tally({ contenders: 1, operations: null, durationMs: 60_000, faults: [] }, columns, control);
+  const tally = new Tally(
+    { contenders: 1, operations: null, durationMs: 60_000, faults: [], waitMs: 5000 },
+    columns,
+    control,
+  );
   const cells = new ConflictDetector(shared, true);
   const waits = new WaitLog();
   const lease = new Lease('key', 'token', nowMs() + ttlMs, nowMs());

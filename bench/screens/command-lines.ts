@@ -7,7 +7,9 @@ export const ownServers = 'OWN';
 const each = (option: string, values: string): string[] => values.split(' ').map((value) => `${option} ${value}`);
 
 /** A command line has at most one choice of each dimension. */
-const dimensions: readonly (readonly [chance: number, choices: readonly string[]])[] = [
+type Dimensions = readonly (readonly [chance: number, choices: readonly string[]])[];
+
+const anyRun: Dimensions = [
   [
     1,
     [
@@ -31,9 +33,7 @@ const dimensions: readonly (readonly [chance: number, choices: readonly string[]
   ],
   [0.65, ['--keys 1', '--keys 20', '--keys 1000 --key-choice zipf', '--key-choice own']],
   [0.5, each('--fault', 'kill@1s kill@1s+500ms freeze@1s+500ms delay@1s+1s,by=20ms cut@1s+500ms crash-holder@1s')],
-  [0.45, each('--hold', '0ms 10ms 50ms 300ms 2ms..20ms p50=3ms,p99=40ms')],
-  [0.4, ['--think 0']],
-  [0.25, each('--wait', '200ms 1s')],
+  [0.45, each('--hold', '0ms 10ms 2ms..20ms p50=3ms,p99=40ms')],
   [0.35, ['--latency 2ms', '--latency 20ms', '--zones 1ms,5ms,10ms']],
   [0.35, each('--threshold', 'violations==0 wait.p90<2s wait.p99<500ms throughput>10 errors==0 failed==0 outage<1s')],
   [0.25, each('--workload', 'counter payments')],
@@ -45,20 +45,36 @@ const dimensions: readonly (readonly [chance: number, choices: readonly string[]
   [0.1, each('--scenario', 'hot-key arrival-rate')],
 ];
 
+/** Closed loops without faults, in which clients can starve. Little's law gives their mean wait. */
+const closedLoop: Dimensions = [
+  [
+    1,
+    each(
+      '--strategy',
+      'single single-fair single-notify redlock redlock-v5 postgres single,redlock setnx,single-fenced',
+    ),
+  ],
+  [0.7, each('-c', '2 3 24 64')],
+  [0.8, ['--keys 1', '--keys 1', '--keys 4']],
+  [0.8, each('--hold', '0ms 10ms 50ms 300ms')],
+  [0.6, ['--think 0']],
+  [0.4, each('--wait', '200ms 1s')],
+  [0.4, each('--threshold', 'wait.mean<50ms failed<1% wait.max<4s')],
+];
+
 /** A command line that matches both patterns of a pair makes no sense. */
 const conflicts = [
   [/--client/, /etcd|postgres|-v\d|semaphore|mutex|\.mjs/],
   [/--nodes/, /--strategy (?!\S*(redlock|etcd))/],
   [/--redis/, /etcd|postgres|failover|mutex|--zones|kill|freeze/],
-  [/--think/, /--rate|arrival-rate/],
-  [/--fault|300ms/, /-n 100/],
+  [/--fault/, /-n 100/],
   [/crash-holder/, /-c 1\b/],
 ] as const;
 
 const mostChoices = 7;
 const candidatesPerLine = 200;
 
-function drawChoices(random: Random): readonly string[] {
+function drawChoices(dimensions: Dimensions, random: Random): readonly string[] {
   for (;;) {
     const given = dimensions.filter(([chance]) => random() < chance);
     const choices = given.map(([, all]) => all[Math.floor(random() * all.length)]);
@@ -78,12 +94,14 @@ function withTimes(line: string): string {
 }
 
 /** Returns the words of each command line. A higher `count` only adds lines. */
-export function commandLines(seed: number, count: number): readonly (readonly string[])[] {
+export function commandLines(seed: number, count: number, isClosedLoop = false): readonly (readonly string[])[] {
   const random = seededRandom(seed);
   const covered = new Set<string>();
   const newPairs = (choices: readonly string[]): number => pairsOf(choices).filter((pair) => !covered.has(pair)).length;
   return Array.from({ length: count }, (_, at) => {
-    const candidates = Array.from({ length: candidatesPerLine }, () => drawChoices(random));
+    const candidates = Array.from({ length: candidatesPerLine }, () =>
+      drawChoices(isClosedLoop ? closedLoop : anyRun, random),
+    );
     const best = candidates.reduce((one, other) => (newPairs(other) > newPairs(one) ? other : one));
     for (const pair of pairsOf(best)) covered.add(pair);
     return `${withTimes(best.join(' '))} --warmup 300ms --seed ${at + 1}`.split(' ');

@@ -2,6 +2,7 @@
  * Runs generated command lines, and checks that the terminal, CSV, JSON and thresholds of each run agree.
  * `npm run bench:screens -- --seed 7 --count 40 --out FOLDER` saves each screen as `FOLDER/NUMBER.txt`.
  * `--only 3,17` runs some of the lines, and `--list` only prints them.
+ * `--closed-loop` draws only loads in which clients can starve.
  * `--recheck` makes the screens again from the stored results.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -17,6 +18,7 @@ const { values } = parseArgs({
     count: { type: 'string', default: '40' },
     out: { type: 'string' },
     only: { type: 'string' },
+    'closed-loop': { type: 'boolean' },
     list: { type: 'boolean' },
     recheck: { type: 'boolean' },
   },
@@ -24,7 +26,8 @@ const { values } = parseArgs({
 const out = resolve(values.out ?? `results/screens-${values.seed}`);
 const only = values.only?.split(',').map(Number);
 
-for (const [at, words] of commandLines(Number(values.seed), Number(values.count)).entries()) {
+const lines = commandLines(Number(values.seed), Number(values.count), values['closed-loop']);
+for (const [at, words] of lines.entries()) {
   if (only !== undefined && !only.includes(at + 1)) continue;
   const number = String(at + 1).padStart(2, '0');
   const line = `${number} ${words.map((word) => shellQuoted(word)).join(' ')}`;
