@@ -63,7 +63,7 @@ const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
     /did not recover|failed the \S+ check/.test(text),
   'the table shows the failed requests': ({ run, cells }) => {
     const percent = 100 * (failedShare(run) ?? 0);
-    return Math.abs((parseFloat(cells['failed'] ?? '') || 0) - percent) <= 0.05 * percent;
+    return Math.abs((parseFloat(cells['failed']?.replace('≥', '') ?? '') || 0) - percent) <= 0.05 * percent;
   },
   'a median of failures is no speed': ({ run, cells }) =>
     (run.faults.at(0)?.failedShare?.during ?? 0) < 0.5 || !/\d/.test(cells['during fault'] ?? ''),

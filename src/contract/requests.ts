@@ -30,6 +30,8 @@ export interface WaitCheck {
   /** The total and the longest wait of those requests, in ms. An unfinished one counts as lasting until `--wait`. */
   readonly carriedOverMs: number;
   readonly longestCarriedOverMs: number;
+  /** Number of those requests that were still waiting after the drain. */
+  readonly unfinishedCarriedOver: number;
   /** True if the reported waits explain less than half of `waitingMs`, because of such requests. */
   readonly isUnderstated: boolean;
   /** A `--duration` in ms that outlasts `--wait` three times. Missing unless the waits are understated and it is longer. */

@@ -20,8 +20,10 @@ function boundedSummaryOf(metric: string, { waitUs, latencyUs }: RunResult): Lat
 
 /** Returns whether open requests make a latency or the share of failures a lower bound. */
 export function lacksOpenRequests(metric: string, run: RunResult): boolean {
-  if (metric === 'failed') return hasUnderstatedWaits(run) && run.unservedRequests !== undefined;
-  return boundedSummaryOf(metric, run) !== undefined;
+  if (metric !== 'failed') return boundedSummaryOf(metric, run) !== undefined;
+  // An unfinished request could still succeed, and would then lower the share.
+  const haveFailed = run.unservedRequests !== undefined && run.waitCheck?.unfinishedCarriedOver === 0;
+  return hasUnderstatedWaits(run) && haveFailed;
 }
 
 const unmeasuredIn = ({ waitCheck }: RunResult): number => (waitCheck?.isUnderstated ? waitCheck.carriedOver : 0);

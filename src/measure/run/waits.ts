@@ -43,6 +43,7 @@ function checkWaits(plan: Settings, rounds: readonly Round[], waits: Float64Arra
     carriedOver,
     carriedOverMs: totalOf(rounds, 'carriedOverNs') / 1e6,
     longestCarriedOverMs: Math.max(0, ...rounds.map(({ waiting }) => waiting?.longestCarriedOverNs ?? 0)) / 1e6,
+    unfinishedCarriedOver: totalOf(rounds, 'unfinishedFromWarmup'),
     isUnderstated,
     ...(suggestedDurationMs !== null && { suggestedDurationMs }),
   };

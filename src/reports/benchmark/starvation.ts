@@ -6,10 +6,14 @@ import { hasUnderstatedWaits, stillWaitingText } from '../../measure/metrics/ope
 import { inWords, rangeText } from '../shared/text.js';
 import { shortNamesOf } from './contestant.js';
 
-/** Returns the mean wait by Little's law: all waiting time, divided by the requests that began in that time. */
+/**
+ * Returns the mean wait by Little's law: all waiting time, divided by the requests that began in that time. Null if it
+ * exceeds the longest wait, because the run then had too few requests for that law.
+ */
 function impliedMeanUs(run: RunResult): number | null {
-  const requests = requestsOf(run).asked + (run.unsent?.count ?? 0);
-  return requests === 0 || run.waitCheck === undefined ? null : (1000 * run.waitCheck.waitingMs) / requests;
+  if (run.waitCheck === undefined) return null;
+  const meanMs = run.waitCheck.waitingMs / (requestsOf(run).asked + (run.unsent?.count ?? 0));
+  return meanMs <= run.waitCheck.longestCarriedOverMs ? 1000 * meanMs : null;
 }
 
 /** Says how long to run, in a sentence without its full stop. Empty if a longer run would not help. */

@@ -114,6 +114,7 @@ function statusFor(document: AgainstDocument, changes: readonly MetricChange[]):
   if (failsAsInconclusive(document)) remarks.push('--inconclusive fail makes this a failure');
   return gateStatus(lockAnswer(document), {
     exitCode,
+    hasWarning: unconfirmedRemarks(document).length > 0,
     subject: `${strategy} against ${revision.name}`,
     result: document.isIdentical ? identicalResult : undefined,
     counts: {

@@ -58,6 +58,7 @@ describe('--against', () => {
 
   it('shows a slowdown that the time limit left unconfirmed', () => {
     const page = pageOf([setOf(repeated(4, pairOf({ locks: 0, acquireP50Us: null })))], { reachedLimitMs: 45_000 });
+    expect(page.status?.verdict).toBe('WARN (exit 0)');
     expect(page.status?.text).toContain('The uncontended benchmark looks slower (throughput -100 %), but that is not');
     expect(rowsOf(page).at(-1)).toBe('throughput, uncontended | 5,000/s | ~2.50/s | inconclusive [warning]');
     expect(excessesOf(page)).toEqual([

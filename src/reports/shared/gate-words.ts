@@ -39,7 +39,10 @@ function labelsOf(parts: readonly string[], ownLabels?: ReadonlyMap<string, stri
   ];
 }
 
-export interface GateParts extends Pick<StatusParts, 'exitCode' | 'subject' | 'result' | 'counts' | 'remarks'> {
+export interface GateParts extends Pick<
+  StatusParts,
+  'exitCode' | 'subject' | 'result' | 'counts' | 'remarks' | 'hasWarning'
+> {
   /** Labels for the parts that only this comparison has. */
   readonly labels?: ReadonlyMap<string, string>;
 }
