@@ -137,3 +137,16 @@ describe('failed requests', () => {
     expect(await lineWith('failed<5%')).toBe('PASS (exit 0)');
   });
 });
+
+it('counts the commands per acquire between the start and the end of the measurement', async () => {
+  const idle = { roundTrips: 0, acquiring: 0, holding: 0, releasing: 0 };
+  const traffic = [
+    { ...idle, commands: 20, acquires: 0, releases: 0 },
+    { ...idle, commands: 420, acquires: 40, releases: 40 },
+  ];
+  const plan = await planOf({ strategy: 'single', workers: 1, contenders: 1, keys: 1 });
+  const { runs } = await resultOfRecords(plan, [
+    { ms: 2000, requests: winner, reports: [{ commands: 4000, traffic }] },
+  ]);
+  expect(runs[0].commandsPerGrant).toBe(10);
+});
