@@ -58,11 +58,7 @@ class KeySubscription {
    * @param again True if the client has waited before. It then goes to the front of the queue.
    */
   sleep(again: boolean, delayMs: number, leftMs: number, cancel: Cancel): Promise<boolean> {
-    this.#unsubscribe ??= this.node.subscribe(
-      this.channel,
-      () => this.signal(),
-      (state) => this.#onStateChange(state === 'live'),
-    );
+    this.#unsubscribe ??= this.#subscribe();
     return new Promise((resolve) => {
       let stops: (() => void)[] = [];
       const wake = (isWoken: boolean): void => {
@@ -92,9 +88,25 @@ class KeySubscription {
     this.#unsubscribe?.();
   }
 
-  #onStateChange(isActive: boolean): void {
-    this.#isActive = isActive;
-    if (isActive) this.signal();
+  #subscribe(): () => void {
+    const unsubscribe = this.node.subscribe(
+      this.channel,
+      () => this.signal(),
+      (state) => {
+        this.#isActive = state === 'live';
+        this.#onConnectionChange();
+      },
+    );
+    const stopWatching = this.node.onIncarnation(() => this.#onConnectionChange());
+    return () => {
+      unsubscribe();
+      stopWatching();
+    };
+  }
+
+  /** Wakes a client once both connections are back, because it may have missed a release. An earlier attempt would fail. */
+  #onConnectionChange(): void {
+    if (this.#isActive && this.node.shared.up) this.signal();
     else this.#setTimer();
   }
 
