@@ -1,4 +1,5 @@
 /** Simulates a remote machine with many workers. They send plausible results, but acquire no locks. */
+import { noErrors } from '../src/measure/record/error-kinds.js';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -55,7 +56,10 @@ const report: WorkerReport = {
   unsettled: 0,
   stillWaiting: 0,
   nodeFailures: [],
-  errorSamples: [],
+  errorTable: noErrors,
+  logLines: noErrors,
+  remarks: [],
+  lostToOthers: [],
 };
 
 /** Acts as a remote machine for one benchmark run. Notifies the parent thread when the measurement has ended. */

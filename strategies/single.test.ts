@@ -105,7 +105,7 @@ describe('an attempt at 100 ms with a TTL of 1000 ms', () => {
 });
 
 describe('a release', () => {
-  const message = 'the server did not reply to the release';
+  const message = 'the server did not confirm the release';
 
   it.each([
     [1, { kind: 'released' }],

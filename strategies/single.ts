@@ -87,7 +87,10 @@ export class SingleSession implements LockSession {
     const startMs = this.env.nowMs();
     const validUntilMs = this.variation.expires ? startMs + ttlMs : Infinity;
     const { failure, reply } = await this.variation.take(key, token, ttlMs);
-    if (failure?.fate === 'not-executed') return { kind: 'refused', why: 'unreachable' };
+    if (failure?.fate === 'not-executed') {
+      this.env.onFailure?.('acquire', failure);
+      return { kind: 'refused', why: 'unreachable' };
+    }
     if (failure !== null) {
       this.#undo(key, token, startMs, validUntilMs);
       return { kind: 'unknown', failure };
@@ -157,7 +160,7 @@ export class SingleSession implements LockSession {
 const noAnswer = {
   code: 'DOWN',
   fate: 'maybe-executed',
-  message: 'the server did not reply to the release',
+  message: 'the server did not confirm the release',
 } as const;
 
 export function standardCommands(node: RedisNode, timeoutMs: number, owner: OwnerCommands = scripted): LockCommands {

@@ -70,6 +70,7 @@ export async function acquireWithRetry(
     const delayMs = env.retry.delayMs(tries, env.random);
     const leftMs = deadlineMs - env.nowMs();
     if (delayMs === null || leftMs <= 0) return { ...outcome, tries };
+    if (outcome.kind === 'unknown') env.onFailure?.('acquire', outcome.failure);
     await pause(delayMs, leftMs, outcome);
   }
 }

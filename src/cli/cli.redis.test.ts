@@ -327,7 +327,7 @@ describe('bench', () => {
     const ended = await bench(['--strategy', './odd.mjs', '--format', 'json', ...short], { room }).ended;
     expect(ended.code).toBe(6);
     expect(ended.err).toContain('hello');
-    expect(json(ended).runs[0].incidents.join(' ')).toContain('the lock threw Error: boom');
+    expect(json(ended).runs[0].errorTable?.kinds).toMatchObject([{ during: 'acquire', message: 'Error: boom' }]);
   });
 
   it('moves all files of a run to another folder if the disk is full', { tags: ['long'] }, (test) =>

@@ -3,6 +3,7 @@ import { describePlan } from '../plan/describe.js';
 import { variedOptions } from '../plan/study.js';
 import { runBenchmark, type BenchmarkOptions } from '../measure/run/benchmark.js';
 import { expectedMs } from '../measure/run/run-clock.js';
+import type { LogLines } from '../reports/benchmark/errors.js';
 import { textOption, type Args } from './args.js';
 import { withMachines } from './machines.js';
 import { createPlan } from './make-plan.js';
@@ -32,6 +33,7 @@ export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['ame
       const takes = wholeMs === null ? [] : [`this takes about ${Math.ceil(wholeMs / 1000)} s`];
       progress.header([...describePlan(plan), ...takes]);
       warnings.forEach(note);
+      let logLines: LogLines | undefined;
       const result = await withMachines(args, { plan, external }, progress, interruption, (machines) =>
         runBenchmark(plan, {
           out: textOption(args, 'out'),
@@ -40,6 +42,7 @@ export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['ame
           external,
           machines,
           amend,
+          onLogLines: (lines) => void (logLines = lines),
           warnings: planned.unused,
           interruptedExitCode: () => interruption.exitCode(),
         }),
@@ -52,7 +55,8 @@ export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['ame
       ]);
       const page = runPage(result, () => readHistograms(result.folder ?? '.'));
       onReport?.(page);
-      return saveAndPublish(reports, page, result.exitCode, note);
+      const terminalBlocks = runPage(result, undefined, logLines).blocks;
+      return saveAndPublish({ ...reports, terminalBlocks }, page, result.exitCode, note);
     },
   };
 }

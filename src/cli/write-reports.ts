@@ -25,6 +25,8 @@ export interface Reports {
   readonly brief: boolean;
   /** True if the run has just tested the files on disk, so the terminal may show code frames. Default: false */
   readonly isLive?: boolean;
+  /** Replaces the page's blocks in the terminal only. These may quote the logs of the user's code. */
+  readonly terminalBlocks?: Page['blocks'];
 }
 
 interface ReportFile {
@@ -94,14 +96,15 @@ function isFolder(path: string): boolean {
  * Writes all reports. Returns `exitCode`, or an error code if the command succeeded but a report could not be written.
  */
 export async function publish(
-  { printed, files, brief, isLive }: Reports,
+  { printed, files, brief, isLive, terminalBlocks }: Reports,
   page: Page,
   exitCode: number,
   onNote: (text: string) => void,
 ): Promise<number> {
   const areWritten = files.map((file) => writeReport(file, page, onNote)).every((isWritten) => isWritten);
   await reportToGithub(page, printed.name === 'github', onNote);
-  const text = printed.render(page, {
+  const shown = printed.name === 'table' && terminalBlocks !== undefined ? { ...page, blocks: terminalBlocks } : page;
+  const text = printed.render(shown, {
     ...terminalStyle(process.stdout, process.env),
     brief,
     ...(isLive && { readSource }),

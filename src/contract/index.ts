@@ -25,6 +25,7 @@ export * from './debate.js';
 export * from './payment.js';
 export * from './scene.js';
 export * from './simulation.js';
+export type * from './error-table.js';
 export type * from './requests.js';
 export * from './assessment.js';
 export * from './wait-breakdown.js';

@@ -5,13 +5,22 @@
 import type { StoredBaseline } from './baseline.js';
 import type { CallsLoad } from './calls-load.js';
 import type { Verdict } from './check.js';
+import type { ErrorTable } from './error-table.js';
 import type { LatencySummary } from './latency.js';
 import type { LockTest } from './lock-test.js';
 import type { Options } from './options.js';
 import type { Claims, ClientName, BackendName, Persistence, Topology } from './design.js';
 import type { FaultRecord } from './fault.js';
 import type { FailureCode } from './redis.js';
-import type { Bottleneck, MeasuredOutage, Requests, SeriesPoint, CutOffClients, UnsentRequests, WaitCheck } from './requests.js';
+import type {
+  Bottleneck,
+  MeasuredOutage,
+  Requests,
+  SeriesPoint,
+  CutOffClients,
+  UnsentRequests,
+  WaitCheck,
+} from './requests.js';
 import type {
   Fencing,
   Hold,
@@ -271,6 +280,8 @@ export interface RunResult extends Hold {
   readonly unknown: number | null;
   readonly errors: Readonly<Record<string, number>>;
   readonly nodeFailures: readonly NodeFailure[];
+  /** Every error, including those that were retried or ignored. Missing in older results. */
+  readonly errorTable?: ErrorTable;
 
   readonly claims: Claims;
   readonly unreachable: readonly string[];

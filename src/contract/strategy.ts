@@ -49,6 +49,8 @@ export interface StrategyEnv {
   /** Returns a unique token of 32 hexadecimal digits. */
   token(): string;
   readonly retry: RetryPolicy;
+  /** Adds an error to the report's table that the result of its operation does not show, for example after a retry. */
+  onFailure?(during: 'acquire' | 'release' | 'extend', failure: Failure): void;
   /** Number of clients that will use the session at the same time. Default: 1 */
   readonly clients?: number;
   /** Prefix of all lock names in this session. Missing in simulations and conformance tests. */

@@ -1,5 +1,6 @@
 import { allPrintable, painter, type TextStyle, type Paint } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
+import { withoutDetails, withWrappedColumn } from './shared/fit-table.js';
 import { inks, layOut } from './shared/grid.js';
 import {
   levels,
@@ -172,7 +173,7 @@ function blockLines(block: Block, width: number, style: ReportStyle): readonly s
   const paint = painter(style.colour);
   switch (block.kind) {
     case 'table':
-      return tableLines(block, style.columns, paint);
+      return tableLines(withWrappedColumn(style.brief ? withoutDetails(block) : block, width), style.columns, paint);
     case 'matrix':
       return matrixLines(block, width, paint);
     case 'timeline':

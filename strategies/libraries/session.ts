@@ -111,8 +111,9 @@ export class LibrarySession<L> implements LockSession {
       if (request.cancel.cancelled) return { kind: 'cancelled', tries: 1 };
       const failure = servers.failureOf(error);
       if (failure === null) throw error;
-      if (failure.fate === 'not-executed') return { kind: 'refused', why: 'unreachable', tries: 1 };
-      return { kind: 'unknown', failure, tries: 1 };
+      if (failure.fate === 'maybe-executed') return { kind: 'unknown', failure, tries: 1 };
+      env.onFailure?.('acquire', failure);
+      return { kind: 'refused', why: 'unreachable', tries: 1 };
     }
     if (result.kind === 'lost') {
       if (request.cancel.cancelled) return { kind: 'cancelled', tries: result.tries };
@@ -167,7 +168,9 @@ export class LibrarySession<L> implements LockSession {
     try {
       result = await this.#track(this.peer.extend!(lease, ttlMs));
     } catch (error) {
-      if (this.servers.failureOf(error) === null) throw error;
+      const failure = this.servers.failureOf(error);
+      if (failure === null) throw error;
+      this.env.onFailure?.('extend', failure);
       return { kind: 'unknown' };
     }
     if (result === 'refused') return { kind: 'refused' };

@@ -208,7 +208,8 @@ export class ModuleSession implements LockSession {
     let isExtended: unknown;
     try {
       isExtended = await this.#call(this.lock.extend!(lease.lock, ttlMs));
-    } catch {
+    } catch (error) {
+      this.env.onFailure?.('extend', failureOf(error));
       return { kind: 'unknown' };
     }
     if (!isExtended) {

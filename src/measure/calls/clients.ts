@@ -43,11 +43,27 @@ function wrap(target: Foreign, name: string, wrapper: Wrapper, outside?: (args: 
   };
 }
 
+/** Called with the name of a call and the message, if a server rejects one of the call's commands. */
+export type OnErrorReply = (call: string, message: string) => void;
+
+let onErrorReply: OnErrorReply = () => {};
+
+/** Reports an error if it is a reply of Redis or PostgreSQL. Clients answer NOSCRIPT by sending the whole script. */
+function reportReply(call: Stopwatch | undefined, error: unknown): void {
+  if (call === undefined || !(error instanceof Error) || error.message.startsWith('NOSCRIPT')) return;
+  const isReply = /^(ReplyError|ErrorReply|SimpleError|BlobError)$/.test(error.constructor.name) || 'severity' in error;
+  if (isReply) onErrorReply(call.name, error.message);
+}
+
 function whenSettled(promise: Promise<unknown>, onReply: OnReply): void {
+  const call = currentCall.getStore();
   void Promise.prototype.then.call(
     promise,
     (reply) => onReply(reply ?? null),
-    () => onReply(undefined),
+    (error: unknown) => {
+      reportReply(call, error);
+      onReply(undefined);
+    },
   );
 }
 
@@ -57,6 +73,7 @@ function timed(args: Foreign[], go: () => Foreign, call: Stopwatch, onReply: OnR
   const callback = args[at] as (...results: unknown[]) => void;
   if (at >= 0)
     args[at] = (...results: unknown[]) => {
+      reportReply(call, results[0]);
       onReply(results[0] ? undefined : results[1]);
       currentCall.run(call, callback, ...results);
     };
@@ -98,7 +115,12 @@ function followRequests(): (call: Stopwatch) => void {
 }
 
 /** Call this after the app has loaded. `forget` must get each call that has ended. */
-export async function watchClients(file: string, locks: Locks): Promise<Seen & { forget(call: Stopwatch): void }> {
+export async function watchClients(
+  file: string,
+  locks: Locks,
+  onError: OnErrorReply = () => {},
+): Promise<Seen & { forget(call: Stopwatch): void }> {
+  onErrorReply = onError;
   const seen: Omit<Seen, 'unfit'> = { clients: new Set(), pools: new Map() };
   const require = createRequire(file);
   const unfit = new Set<string>();

@@ -8,7 +8,7 @@ import { plainData } from '../../user-code/calls-file.js';
 import { effect, handleEffects } from '../../user-code/effect.js';
 import type { AcquireOutcome, Calls, CallsRun, LockSession, SessionFigures } from '../../contract/index.js';
 import { emptyHistogram, recordNs } from '../record/histogram.js';
-import { watchClients, type Seen } from './clients.js';
+import { watchClients, type OnErrorReply, type Seen } from './clients.js';
 import { loadApp, type AppSource } from './load-app.js';
 import { Locks } from './locks.js';
 import { currentCall, Stopwatch } from './stopwatch.js';
@@ -53,6 +53,7 @@ export interface SessionSetup {
   readonly callers: number[];
   /** True if the requests come at even intervals. Default: false */
   readonly isEven?: boolean;
+  readonly onErrorReply?: OnErrorReply;
   random(): number;
   isMeasured(ns: number): boolean;
 }
@@ -137,7 +138,7 @@ export class CallsSession implements LockSession, CallMix {
     const locks = new Locks(setup.run.locks);
     const url = setup.callers.includes(0) ? setup.run.urls.postgres : undefined;
     const sessions = url === undefined ? null : await watchSessions(url, () => setup.isMeasured(nowNs()));
-    clients = await watchClients(setup.app.file, locks);
+    clients = await watchClients(setup.app.file, locks, setup.onErrorReply);
     return new CallsSession(setup, file, locks, clients, sessions);
   }
 

@@ -52,19 +52,22 @@ export function sentPerGrant(counts: readonly (number | null)[], grants: number)
   return total === null || grants === 0 ? null : total / grants;
 }
 
-export function mergeNodeFailures(parts: readonly (readonly NodeFailure[])[]): NodeFailure[] {
-  const merged = new Map<string, NodeFailure>();
-  for (const one of parts.flat()) {
-    const name = `${one.node} ${one.code}`;
-    merged.set(name, { ...one, count: one.count + (merged.get(name)?.count ?? 0) });
-  }
-  return [...merged.values()];
+function merged(failures: readonly NodeFailure[], nameOf: (one: NodeFailure) => string): NodeFailure[] {
+  const all = new Map<string, NodeFailure>();
+  for (const one of failures) all.set(nameOf(one), { ...one, count: one.count + (all.get(nameOf(one))?.count ?? 0) });
+  return [...all.values()];
 }
 
-/** Compares two lists of failure counts. Returns only the failures that happened after `before`. */
+/** Returns one entry for each server and code. */
+export function mergeNodeFailures(parts: readonly (readonly NodeFailure[])[]): NodeFailure[] {
+  return merged(parts.flat(), ({ node, code }) => `${node} ${code}`);
+}
+
+/** Compares two lists of failure counts. Returns the failures that happened after `before`, by their message. */
 export function nodeFailuresSince(before: readonly NodeFailure[], now: readonly NodeFailure[]): NodeFailure[] {
   const negative = before.map((one) => ({ ...one, count: -one.count }));
-  return mergeNodeFailures([negative, now]).filter(({ count }) => count > 0);
+  const nameOf = ({ node, code, message = '' }: NodeFailure): string => `${node} ${code} ${message}`;
+  return merged([...negative, ...now], nameOf).filter(({ count }) => count > 0);
 }
 
 const unanswered: ReadonlySet<FailureCode> = new Set(['TIMEOUT', 'DOWN', 'RESET']);

@@ -7,6 +7,7 @@ import {
   type Backlog,
   type Counters,
   type Course,
+  type ErrorTable,
   type History,
   type LatencyName,
   type MeasuredOutage,
@@ -70,6 +71,8 @@ export interface Round {
   readonly measuredTraffic?: MeasuredTraffic;
   readonly errors: Readonly<Record<string, number>>;
   readonly nodeFailures: readonly NodeFailure[];
+  /** Missing in results of older versions. */
+  readonly errorTable?: ErrorTable;
   /** Missing if the records cannot support it. */
   readonly waitBreakdown?: WaitBreakdown;
   readonly serverLoad?: ServerLoad;

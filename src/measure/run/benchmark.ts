@@ -8,6 +8,7 @@ import {
   exitCodes,
   type Addresses,
   type Environment,
+  type ErrorTable,
   type LoadShape,
   type Plan,
   type Result,
@@ -26,6 +27,7 @@ import { ServerHosts } from '../../backends/open-servers.js';
 import { unlessForbidden } from '../../servers/admin-commands.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { faultsOf, refuseForeignServers } from '../../faults/shared/fault-needs.js';
+import { mergeErrorTables, noErrors } from '../record/error-kinds.js';
 import type { RoundData } from '../record/round.js';
 import { RunStore } from '../record/run-folder.js';
 import type { Machines } from '../machines/machines.js';
@@ -72,6 +74,8 @@ export interface BenchmarkOptions extends RunOptions {
   readonly searches?: boolean;
   /** Changes the result before it is stored. */
   readonly amend?: Ending['amend'];
+  /** Gets what each lock wrote to stderr, by its label. The result omits it, because logs can contain secrets. */
+  readonly onLogLines?: (lines: ReadonlyMap<string, ErrorTable>) => void;
 }
 
 /**
@@ -122,6 +126,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
     await hosts.close();
   }
   if (existsSync(store.logFile)) observer.note(`the output of your ${subject.noun} is in ${store.logFile}`);
+  options.onLogLines?.(benchmark.logLines);
   // Writes the plan again, because the folder may have been renamed or deleted since the start.
   store.writeJson('plan.json', planWithEarlierNames(given));
   const { conclude } = await lateModules();
@@ -157,6 +162,7 @@ class Benchmark {
   readonly judged = new Map<string, JudgedRound[]>();
   readonly free = new Map<string, UncontendedResults>();
   readonly warmups = new Map<string, NonNullable<RunResult['warmup']>>();
+  readonly logLines = new Map<string, ErrorTable>();
   readonly serversOf = new Map<string, Environment['servers']>();
   /** Versions of the client libraries, by library name. Example: `{ ioredis: '5.4.1' }` */
   readonly clients: Record<string, string> = {};
@@ -250,6 +256,8 @@ class Benchmark {
           onLightLoad: ({ strategy }, histogram) => this.free.get(strategy.label)?.lightLoads.push(histogram),
           onRound: ({ strategy }, round) => {
             this.#reachedLimit ||= round.measured.reachedLimit;
+            // Locks rightly complain in the late-release phase.
+            if (round.spec.measurement !== 'late') this.#addLogLines(strategy, round);
             if (round.spec.historyFolder !== null) rounds.get(strategy.label)!.push(round);
             else this.#addFree(strategy, (repeat - 1) * plan.generations + generation, round);
           },
@@ -268,12 +276,18 @@ class Benchmark {
     }
   }
 
+  #addLogLines({ label }: StrategyPlan, { measured }: MeasuredRound): void {
+    const tables = measured.reports.map((report) => report.logLines);
+    this.logLines.set(label, mergeErrorTables([this.logLines.get(label) ?? noErrors, ...tables]));
+  }
+
   #addFree({ label }: StrategyPlan, generation: number, round: MeasuredRound): void {
     const window = windowOf(round);
     if (this.context.signal.aborted && (window.result.locks === 0 || window.result.windowMs < leastFreeMs)) return;
     const free = this.free.get(label) ?? new UncontendedResults();
     this.free.set(label, free);
     free.add(generation, window, round.incidents);
+    free.errorTables.push(round.errorTable);
   }
 
   /**

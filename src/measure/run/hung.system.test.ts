@@ -40,9 +40,7 @@ it('counts an acquire that never settles as unknown, and still gets a report fro
   await run.close();
   expect(run.incidents).toEqual([]);
   expect(reports[0]).toMatchObject({ errors: { HUNG: 1 } });
-  expect((reports[0] as { errorSamples: readonly { text: string }[] }).errorSamples[0].text).toContain(
-    'a client could not finish',
-  );
+  expect((reports[0] as { remarks: readonly string[] }).remarks[0]).toContain('a client could not finish');
   expect(counters.unknown).toBe(1);
   expect(counters.grants).toBeGreaterThan(2);
   expect(verdictOf(accounting, historyOf([], { counters, rows: grantsInMemory(rows) }))).toMatchObject({

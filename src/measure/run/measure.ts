@@ -1,6 +1,6 @@
 import { delay, nowNs } from '../../base/clock.js';
 import { standstillLimitMs, StandstillWatch } from '../../base/standstill.js';
-import type { History, Plan } from '../../contract/index.js';
+import type { ErrorTable, History, Plan } from '../../contract/index.js';
 import { controlOf, liveIndex, windowIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import type { Round } from '../record/round.js';
 import type { WorkerReport } from '../worker/protocol.js';
@@ -55,6 +55,8 @@ export interface MeasuredRound extends Pick<Round, 'incidents' | 'clientOptions'
   readonly spec: RoundSpec;
   readonly shared: SharedBuffers;
   readonly measured: Measured;
+  /** The errors of all workers, including those that an unhandled rejection has ended. */
+  readonly errorTable: ErrorTable;
 }
 
 export async function measure(
@@ -217,18 +219,13 @@ function whyLost(answers: readonly (WorkerReport | string)[]): string[] {
 }
 
 export function remarks(reports: readonly WorkerReport[]): string[] {
-  // The figures of calls have their own errors, and the calls that have not ended.
-  const samples = reports.flatMap(({ errorSamples }) => errorSamples);
-  if (reports.some(({ calls }) => calls !== undefined))
-    return [...new Set(samples.flatMap(({ text, isThrown }) => (isThrown ? [] : text)))];
+  const own = [...new Set(reports.flatMap((report) => report.remarks))];
+  // The figures of calls have the calls that have not ended.
+  if (reports.some(({ calls }) => calls !== undefined)) return own;
   const total = (what: 'unsettled' | 'stillWaiting'): number => reports.reduce((sum, report) => sum + report[what], 0);
   const [unsettled, waiting] = [total('unsettled'), total('stillWaiting')];
   const isSilent = reports.some(({ nodeFailures }) => nodeFailures.some(isUnanswered));
   const releases = `${unsettled === 1 ? 'a release' : `${unsettled} releases`} did not finish${isSilent ? ', because the servers did not reply' : ' in time'}`;
   const waiters = `${waiting === 1 ? 'a client was' : `${waiting} clients were`} still waiting for the lock when lockbench stopped. This lock has its own way of waiting, which lockbench cannot cancel`;
-  return [
-    ...(unsettled > 0 ? [releases] : []),
-    ...(waiting > 0 ? [waiters] : []),
-    ...new Set(samples.map(({ text }) => text)),
-  ];
+  return [...(unsettled > 0 ? [releases] : []), ...(waiting > 0 ? [waiters] : []), ...own];
 }

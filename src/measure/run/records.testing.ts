@@ -9,6 +9,7 @@ import { onTestFinished } from 'vitest';
 import { Lease } from '../../../strategies/shared/lease.js';
 import type { AcquireOutcome, LoadShape, Plan, Result, Workload } from '../../contract/index.js';
 import { loadPlugin } from '../../user-code/plugins.js';
+import { mergeErrorTables, noErrors } from '../record/error-kinds.js';
 import { slotMsOf } from '../record/request-log.js';
 import { withRequests } from '../record/request-series.js';
 import { chunkFile } from '../record/run-folder.js';
@@ -35,6 +36,10 @@ export interface WrittenRequest {
   readonly key?: number;
   /** Default: the client gets the lock */
   readonly refusal?: 'busy' | 'too-late' | 'unreachable' | 'cancelled' | 'no reply';
+  /** The acquire throws this error. Default: none */
+  readonly error?: unknown;
+  /** The servers replied to the request that threw. Default: false */
+  readonly wasAnswered?: boolean;
   /** The lease has expired when the acquire returns. Default: false */
   readonly isLateGrant?: boolean;
   /** The client's number among all clients. Default: `worker` */
@@ -60,11 +65,17 @@ type Step = readonly [ms: number, action: () => unknown];
 
 function stepsOf(request: WrittenRequest, context: WorkerContext): Step[] {
   const { worker, wait, hold = 0, release = 0, key = 0, refusal, contender = worker } = request;
-  const log = new ContenderLog(context, contender, false, true);
+  const log = new ContenderLog(
+    { ...context, wasAnsweredSince: () => request.wasAnswered === true },
+    contender,
+    false,
+    true,
+  );
   const startMs = openMs + request.at;
   const enterMs = startMs + wait;
   const begin: Step = [startMs, () => log.begins(key, startMs * 1e6)];
   const answer = (outcome: AcquireOutcome): Step => [enterMs, () => log.answered(outcome)];
+  if (request.error !== undefined) return [begin, [enterMs, () => log.threw(request.error)]];
   if (refusal === 'cancelled') return [begin, answer({ kind: refusal, tries: 1 })];
   if (refusal === 'no reply') return [begin, [enterMs, () => log.abandon()]];
   if (refusal !== undefined) return [begin, answer({ kind: 'refused', why: refusal, tries: 4 })];
@@ -95,7 +106,10 @@ async function reportOf(
     commands: null,
     roundTrips: null,
     nodeFailures: [],
-    errorSamples: [],
+    errorTable: tally.errorLog.table(more.nodeFailures),
+    logLines: noErrors,
+    remarks: [],
+    lostToOthers: tally.lostToOthers,
     eventLoopUtilisation: 0,
     eventLoopDelayUsP99: null,
     eventLoopDelayMsMax: 0,
@@ -147,6 +161,7 @@ async function record(context: BenchmarkContext, written: WrittenRound, round: n
     spec: spec as RoundSpec,
     shared,
     incidents: [],
+    errorTable: mergeErrorTables(reports.map(({ errorTable }) => errorTable)),
     clientOptions: {},
     series: withRequests(seriesOf(written, slotMsOf(plan)), logs, slotMsOf(plan)),
     ...(course && { course }),

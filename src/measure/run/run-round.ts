@@ -4,6 +4,7 @@
  */
 import { CancelSource } from '../../base/cancel.js';
 import { nowNs } from '../../base/clock.js';
+import type { ErrorTable } from '../../contract/index.js';
 import { startsNewProcess } from '../../rules/failover-runs.js';
 import { attemptsOf, sumCounters } from '../record/counters.js';
 import {
@@ -14,6 +15,7 @@ import {
   workerColumns,
   type SharedBuffers,
 } from '../record/shared.js';
+import { mergeErrorTables } from '../record/error-kinds.js';
 import { chunkFile } from '../record/run-folder.js';
 import { traceFile } from '../record/trace.js';
 import { startResource, type ResourceProcess } from '../workloads/resource/start.js';
@@ -70,6 +72,10 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
   const lateWorker = hasFailover(spec) ? new LateWorker(tasks[plan.workers], addIncident) : null;
   const failover =
     lateWorker && new FailoverWatch(plan, workerPool, lateWorker, startsNewProcess(spec.strategy.topology));
+  const lastErrors: ErrorTable[] = [];
+  workerPool.listen((_, message) => {
+    if (message?.kind === 'last-errors') lastErrors.push(message.errorTable);
+  });
   let schedule: FaultSchedule | null = null;
   try {
     schedule = scheduleOf(spec, shared, serverLinks, workerPool, failover);
@@ -94,12 +100,17 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
       incidents.push(text);
       spec.observer.note(`${spec.strategy.label}: ${text}`);
     }
+    const errorTable = mergeErrorTables([...measured.reports.map((report) => report.errorTable), ...lastErrors]);
+    // A comparison has no table of errors.
+    const thrown = spec.isComparison ? errorTable.kinds.find(({ source }) => source === 'thrown') : undefined;
+    if (thrown !== undefined) spec.observer.note(`${spec.strategy.label}: the lock threw ${thrown.message}`);
     const logs = measured.reports.flatMap(({ requests }) => requests);
     return {
       spec,
       shared: withLateWorker,
       measured: { ...measured, lost: [...measured.lost, ...lost] },
       incidents,
+      errorTable,
       clientOptions,
       ...(afterFault && { afterFault }),
       series: withRequests(series, logs, slotMsOf(plan)),

@@ -1,6 +1,7 @@
 import { isAbsolute, relative } from 'node:path';
 import {
   type Counters,
+  type ErrorTable,
   type FreeKey,
   type Harm,
   type Plan,
@@ -31,6 +32,8 @@ import { failureTimerOf } from '../../backends/registry.js';
 import { zonesOf } from '../../rules/zones.js';
 import { rolesOf, sentinelRolesOf } from '../../servers/roles.js';
 import { worstFailover } from './failover/recovery-verdict.js';
+import { noErrors } from '../record/error-kinds.js';
+import { errorTableOf } from './error-table.js';
 import { waitsOf } from './waits.js';
 import { combineBreakdowns } from './wait-breakdown.js';
 
@@ -130,6 +133,14 @@ export function summarise(
         ({ nodeFailures }) => nodeFailures.filter((one) => !isUnanswered(one)),
       ),
     ]),
+    errorTable: errorTableOf(
+      [
+        ...rounds.map(({ round }) => round.errorTable ?? noErrors),
+        ...(free?.errorTables ?? []),
+        ...late.map(repliesIn),
+      ],
+      strategy.topology,
+    ),
     claims: strategy.claims,
     unreachable: [...new Set(rounds.flatMap(({ round }) => round.history.unreachable))],
     fairness: fairness(rounds, plan.rateHz !== null),
@@ -192,6 +203,11 @@ export function summarise(
     }),
     thresholds: [],
   };
+}
+
+/** Returns only the error replies of a round. In the late-release phase, a correct lock may throw when it releases. */
+function repliesIn({ round }: JudgedRound): ErrorTable {
+  return { kinds: round.errorTable?.kinds.filter(({ source }) => source === 'reply') ?? [], otherCount: 0 };
 }
 
 function contentionOf(rounds: readonly Round[]): Pick<RunResult, 'waitBreakdown' | 'serverLoad'> {
@@ -282,10 +298,10 @@ function joinedSeries(all: readonly Round['series'][]): Pick<RunResult, 'joinedS
 function lateHoldersOf(rounds: readonly JudgedRound[], ttlMs: number): RunResult['lateHolders'] {
   const grants = sum(rounds, ({ round }) => round.history.counters.grants);
   const refusal = rounds.flatMap(({ round }) => round.nodeFailures).find(({ message }) => message !== undefined);
-  const error =
-    refusal === undefined
-      ? rounds.flatMap(({ round }) => round.incidents).at(-1)
-      : `the server replied ${refusal.message}`;
+  const thrown = rounds.flatMap(({ round }) => round.errorTable?.kinds ?? []).find(({ source }) => source === 'thrown');
+  let error = rounds.flatMap(({ round }) => round.incidents).at(-1);
+  if (thrown !== undefined) error = `the lock threw ${thrown.message}`;
+  if (refusal !== undefined) error = `the server replied ${refusal.message}`;
   const violations = sum(
     rounds.filter(({ round }) => isJudged(round)),
     violationsOf,

@@ -1,4 +1,4 @@
-import type { FreeKey, NodeFailure, Requests } from '../../contract/index.js';
+import type { ErrorTable, FreeKey, NodeFailure, Requests } from '../../contract/index.js';
 import { sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
 import { mergedHistogram, quantileNs } from '../record/histogram.js';
 import { mergeHistograms, type Histograms } from '../record/round.js';
@@ -134,6 +134,7 @@ export class UncontendedResults {
   windows: { readonly generation: number; readonly result: WindowResult }[] = [];
   histograms: Histograms = mergeHistograms([]);
   readonly incidents: string[] = [];
+  readonly errorTables: ErrorTable[] = [];
   readonly costs: WindowCosts[] = [];
   #succeeded = 0;
   #failed = 0;

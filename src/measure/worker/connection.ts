@@ -23,6 +23,7 @@ import { nodeFailuresSince } from '../record/counters.js';
 import { controlOf, windowIndex } from '../record/shared.js';
 import type { CallsTally } from '../calls/session.js';
 import { serverUrl } from '../../backends/registry.js';
+import { currentErrors } from './error-log.js';
 import { logInto } from './lock-log.js';
 import { LockTraffic } from './lock-traffic.js';
 import { TraceRecorder } from './trace-recorder.js';
@@ -53,6 +54,11 @@ export interface Connection {
   isFailedCommand(error: unknown): boolean;
   /** Returns whether a connection that the user's lock code opened has broken within the last second. */
   hasJustBroken(): boolean;
+  /**
+   * Returns whether enough servers to grant the lock have replied without an error since a time in ns. Missing if
+   * lockbench cannot tell.
+   */
+  readonly wasAnsweredSince?: (ns: number) => boolean;
   meter(): () => Usage;
   /**
    * Waits until all pending releases have finished, up to a timeout. Returns the number of releases still pending.
@@ -110,6 +116,9 @@ export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<
     clientOptions: clientOptionsOf(task, opened, design, session),
     isFailedCommand: (error) => opened.name === 'library' && opened.client.failureOf(error) !== null,
     hasJustBroken: () => nowMs() < brokenMs + justBrokenMs,
+    wasAnsweredSince: (ns) =>
+      traffic?.wasAnsweredSince(ns, strategy.topology.kind === 'quorum') ??
+      (opened.meter.commands > 0 && opened.isUp() && failures().length === 0),
     useFirstServer: () => opened.useFirstServer?.(),
     meter() {
       const meter = traffic ?? opened.meter;
@@ -163,6 +172,7 @@ async function connectCalls(task: WorkerTask): Promise<Connection> {
     callers: Array.from({ length: plan.contenders }, (_, at) => (plan.contenders - 1 - at) * plan.workers + index),
     random: randomOf(task, 'calls'),
     isEven: plan.load === 'rate',
+    onErrorReply: (call, message) => currentErrors.log.reply(call, message),
     isMeasured: (ns) => ns >= window[windowIndex.openNs] && ns < window[windowIndex.closeNs],
   });
   return {

@@ -7,6 +7,7 @@ import { nowNs } from '../../base/clock.js';
 import type { ConflictDetector } from '../record/cell.js';
 import type { Row } from '../record/chunks.js';
 import { at } from '../record/counters.js';
+import { tooFewServers } from '../record/error-kinds.js';
 import { recordNs } from '../record/histogram.js';
 import { liveIndex, type WorkerColumns } from '../record/shared.js';
 import type { WaitLog } from '../record/waits.js';
@@ -28,6 +29,7 @@ export interface LogTargets {
   readonly tally: Tally;
   readonly waits: WaitLog;
   readonly writer: WorkerContext['writer'];
+  readonly wasAnsweredSince?: WorkerContext['wasAnsweredSince'];
 }
 
 type Stage = 'outside' | 'acquiring' | 'inside' | 'releasing';
@@ -122,9 +124,8 @@ export class ContenderLog {
   }
 
   threw(error: unknown): void {
-    const { tally } = this.targets;
     const endNs = nowNs();
-    tally.error(error, at.errors, this.measured);
+    this.#recordError(error);
     // Record the duration although the request failed, because the client has waited for the lock.
     this.#recordAcquire(endNs, outcomeIndex.failed);
     this.#stage = 'outside';
@@ -257,10 +258,21 @@ export class ContenderLog {
     const { tally } = this.targets;
     if (outcome.kind === 'unknown') {
       const { code, cause } = outcome.failure;
-      if (cause !== undefined) return tally.error(cause, at.errors, this.measured);
+      if (cause !== undefined) return this.#recordError(cause);
       tally.failed(code);
+      tally.errorLog.failed('acquire', outcome.failure);
       this.#recordUnknown(endNs);
-    } else tally.count(outcome.kind === 'cancelled' ? at.cancelled : refusals[outcome.why], this.measured);
+    } else if (outcome.kind === 'cancelled') tally.count(at.cancelled, this.measured);
+    else {
+      tally.count(refusals[outcome.why], this.measured);
+      if (outcome.why !== 'busy') tally.errorLog.failed('acquire', refusalErrors[outcome.why]);
+    }
+  }
+
+  #recordError(error: unknown): void {
+    const { tally, wasAnsweredSince } = this.targets;
+    tally.error(tally.operationOf(this.#request!), error, at.errors, this.measured);
+    if (this.measured && wasAnsweredSince?.(this.#startNs) === true) tally.lostToOther(this.#intendedNs);
   }
 
   #recordUnknown(endNs: number): void {
@@ -281,6 +293,10 @@ function indexOf(outcome: AcquireOutcome): OutcomeIndex {
 }
 
 const refusals = { busy: at.busy, 'too-late': at.tooLate, unreachable: at.unreachable } as const;
+const refusalErrors = {
+  'too-late': { code: 'tooLate', message: 'the lease expired before enough servers had replied' },
+  unreachable: { code: tooFewServers, message: 'too few servers were available' },
+};
 
 /**
  * Returns whether the lease had already expired when the client got the lock. If possible, uses the time of the lock's

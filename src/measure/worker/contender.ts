@@ -120,7 +120,7 @@ export class Contender {
       // updates that other clients make in the meantime.
       expectedUpdates[section.key] += updates;
     } catch (error) {
-      tally.error(error, null, log.measured);
+      tally.error('job', error, null, log.measured);
     }
     if (section.stopExtending !== null && (await section.stopExtending())) log.row.flags |= rowFlags.extended;
     if (this.#isAbandoned) return this.#giveBack(section.grant);
@@ -134,7 +134,7 @@ export class Contender {
       kind = tally.released(released, log.measured);
     } catch (error) {
       if (this.#isAbandoned) return;
-      tally.error(error, at.releaseErrors, log.measured);
+      tally.error('release', error, at.releaseErrors, log.measured);
     }
     this.#recordRelease(section, kind);
   }
@@ -255,17 +255,22 @@ function keepExtending(context: WorkerContext, holding: Holding, everyMs: number
         if (measured) recordNs(columns.histograms.extend, tookMs * 1e6);
         tally.count(outcome?.kind === 'extended' ? at.extended : at.extendFailed, measured);
         if (outcome?.kind === 'extended') cells.extend(key, contender, outcome.validUntilMs * 1e6);
-        if (outcome?.kind === 'lost') row.flags |= rowFlags.lost;
+        if (outcome?.kind === 'lost') {
+          row.flags |= rowFlags.lost;
+          tally.errorLog.failed('extend', lostLease);
+        }
         recorder?.step(nowNs(), String(key), grant.token, extensionWords[outcome?.kind ?? 'error']);
       },
       onLeaseExpired: () => {
         row.flags |= rowFlags.lost;
         recorder?.step(nowNs(), String(key), grant.token, 'lease over');
       },
-      onError: (error) => tally.error(error, null, measured),
+      onError: (error) => tally.error('extend', error, null, measured),
     },
   );
 }
+
+const lostLease = { code: 'lost', message: 'the lease was not renewed, because the lock reported it as lost' };
 
 const extensionWords = {
   extended: 'extended',

@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { hideSecrets } from '../../base/passwords.js';
 import { printable } from '../../base/terminal-text.js';
+import { currentErrors } from './error-log.js';
 
 /** Maximum size of the logged output per worker. A lock that logs every attempt can write megabytes per second. */
 const mostBytes = 1e6;
@@ -16,12 +17,13 @@ export function printError(line: string): void {
 
 type Log = (chunk: string | NodeJS.ArrayBufferView) => number;
 
+const bufferOf = (view: NodeJS.ArrayBufferView): Buffer => Buffer.from(view.buffer, view.byteOffset, view.byteLength);
+
 /** Returns a function that appends to a file, up to `mostBytes`. That function returns the size of its chunk. */
 export function logWriter(path: string): Log {
   let bytes = 0;
   return (chunk) => {
-    const data =
-      typeof chunk === 'string' ? Buffer.from(chunk) : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
+    const data = typeof chunk === 'string' ? Buffer.from(chunk) : bufferOf(chunk);
     if (bytes < mostBytes) {
       bytes += data.length;
       const end = bytes < mostBytes ? '' : '\nFurther output of this worker is omitted.\n';
@@ -35,6 +37,10 @@ export function logWriter(path: string): Log {
   };
 }
 
+function countLines(chunk: string | NodeJS.ArrayBufferView): void {
+  currentErrors.log.logged(typeof chunk === 'string' ? chunk : bufferOf(chunk).toString());
+}
+
 let logFile: string | null = null;
 let log: Log;
 
@@ -46,11 +52,12 @@ export function logInto(file: string): void {
     if (typeof done === 'function') process.nextTick(done, ...results);
   };
   for (const stream of [process.stdout, process.stderr])
-    stream.write = (chunk: string | Uint8Array, ...rest: readonly unknown[]) => (
-      log(chunk),
-      callBack(rest.at(-1)),
-      true
-    );
+    stream.write = (chunk: string | Uint8Array, ...rest: readonly unknown[]) => {
+      log(chunk);
+      if (stream === process.stderr) countLines(chunk);
+      callBack(rest.at(-1));
+      return true;
+    };
   // Also intercept `fs.write` and `fs.writeSync`, because loggers such as pino write directly to file descriptor 1 or
   // 2.
   for (const name of ['write', 'writeSync'] as const) {
@@ -59,6 +66,7 @@ export function logInto(file: string): void {
       apply(_, self, args: [number, string, ...unknown[]]) {
         if (args[0] !== 1 && args[0] !== 2) return write.apply(self, args);
         const length = log(args[1]);
+        if (args[0] === 2) countLines(args[1]);
         callBack(args.at(-1), null, length, args[1]);
         return length;
       },

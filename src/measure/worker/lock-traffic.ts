@@ -11,6 +11,7 @@ import { errorsIn, statementsIn } from '../../backends/postgres/postgres-wire.js
 import { FailureCounts } from '../../backends/shared/failure-counts.js';
 import { serverFailure } from '../../backends/shared/failures.js';
 import { addressOf, socketsOfLockbench, watchConnections } from '../../user-code/connections.js';
+import { nowNs } from '../../base/clock.js';
 import { hideSecrets } from '../../base/passwords.js';
 
 /** An error reply is a line such as `-ERR syntax error`. */
@@ -28,6 +29,13 @@ const busyCodes = /^(23505|23P01|55P03|57014|40...)$/;
 /** The beginning of a command in the Redis protocol. */
 const commandStart = /(?:^|\r\n)\*\d+\r\n\$\d+\r\n/g;
 
+/** The latest events on the connections to one server, as times in ns. */
+interface ServerTimes {
+  sentNs: number;
+  repliedNs: number;
+  failedNs: number;
+}
+
 export class LockTraffic implements Meter {
   commands = 0;
   /**
@@ -38,6 +46,7 @@ export class LockTraffic implements Meter {
   onBreak = (): void => {};
   #isStopped = false;
   readonly #failures: readonly FailureCounts[];
+  readonly #times: readonly ServerTimes[];
   /** The last data that was sent, and the index of the receiving server. Reset to null when a reply arrives. */
   #last: { readonly text: string; readonly node: number } | null = null;
 
@@ -48,6 +57,7 @@ export class LockTraffic implements Meter {
   ) {
     const addresses = endpoints.map(addressOf);
     this.#failures = endpoints.map(() => new FailureCounts());
+    this.#times = endpoints.map(() => ({ sentNs: 0, repliedNs: 0, failedNs: 0 }));
     watchConnections((address, socket) => {
       if (addresses.includes(address)) this.#watch(socket, addresses.indexOf(address));
       return true;
@@ -64,6 +74,23 @@ export class LockTraffic implements Meter {
   }
 
   /**
+   * Returns whether enough servers to grant the lock have replied without an error since `ns`. That is a majority of a
+   * quorum, and otherwise every server that the lock uses.
+   */
+  wasAnsweredSince(ns: number, isQuorum: boolean): boolean {
+    const hasReplied = ({ repliedNs, failedNs }: ServerTimes): boolean => repliedNs > ns && failedNs < ns;
+    const replying = this.#times.filter(hasReplied).length;
+    if (isQuorum) return replying > this.#times.length / 2;
+    const used = this.#times.filter(({ sentNs, repliedNs, failedNs }) => sentNs > ns || failedNs > repliedNs);
+    return replying > 0 && used.every(hasReplied);
+  }
+
+  #onBroken(node: number): void {
+    this.#times[node].failedNs = nowNs();
+    this.onBreak();
+  }
+
+  /**
    * Observes the traffic of a socket. Wraps `socket.push`, because a `data` listener would consume data that the client
    * has not read yet.
    */
@@ -72,11 +99,11 @@ export class LockTraffic implements Meter {
     const isCounted = (): boolean => !this.#isStopped && !socketsOfLockbench.has(socket);
     socket.push = (chunk: unknown, encoding) => {
       this.#last = null;
-      if (chunk === null && !socket.writableEnded) this.onBreak();
+      if (chunk === null && !socket.writableEnded) this.#onBroken(node);
       if (Buffer.isBuffer(chunk) && !this.#isStopped) this.#read(chunk, node);
       return prototype.push.call(socket, chunk, encoding);
     };
-    (socket as EventEmitter).once(errorMonitor, () => this.onBreak());
+    (socket as EventEmitter).once(errorMonitor, () => this.#onBroken(node));
     socket._write = (chunk: Buffer | string, encoding, done) => {
       if (isCounted()) this.#wrote(chunk.toString('latin1'), node);
       prototype._write.call(socket, chunk, encoding, done);
@@ -91,17 +118,24 @@ export class LockTraffic implements Meter {
    * Counts the error replies in the received data. Successful Redis replies are not parsed, to keep the overhead low.
    */
   #read(chunk: Buffer, node: number): void {
-    const add = (message: string): void => this.#failures[node].add(serverFailure(hideSecrets(message), false));
+    const times = this.#times[node];
+    times.repliedNs = nowNs();
+    const add = (message: string): void => {
+      const failure = serverFailure(hideSecrets(message), false);
+      if (failure.code !== 'NOSCRIPT') times.failedNs = times.repliedNs;
+      this.#failures[node].add(failure);
+    };
     if (this.backend === 'redis' && (chunk[0] === minus || chunk.includes(lineWithMinus)))
       for (const [, message] of chunk.toString().matchAll(errorReply)) if (!expected.test(message)) add(message);
     for (const { isFatal, code, message } of this.backend === 'postgres' ? errorsIn(chunk) : [])
-      if (isFatal) this.onBreak();
+      if (isFatal) this.#onBroken(node);
       else if (!busyCodes.test(code)) add(`ERR ${message}`);
   }
 
   #wrote(text: string, node: number): void {
     const count = this.backend === 'postgres' ? statementsIn(text) : (text.match(commandStart)?.length ?? 0);
     this.commands += count;
+    this.#times[node].sentNs = nowNs();
     if (count > 0 && (this.#last?.text !== text || this.#last.node === node)) this.roundTrips += 1;
     this.#last = { text, node };
   }

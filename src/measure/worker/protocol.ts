@@ -2,6 +2,7 @@ import type {
   Backlog,
   ContenderAction,
   ErrorData,
+  ErrorTable,
   FaultEvent,
   FreeKey,
   Measurement,
@@ -19,7 +20,6 @@ import type { ResourceAddress } from '../workloads/resource/frames.js';
 import type { FailedSpan } from '../record/failure-log.js';
 import type { LoggedRequests } from '../record/request-log.js';
 import type { UnsentRequests } from './open-schedule.js';
-import type { ErrorSample } from './tally.js';
 import type { Period } from '../../base/starvation.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
@@ -116,6 +116,8 @@ export type FromWorker =
   | Probed
   | { readonly kind: 'ready'; readonly clientOptions: Readonly<Record<string, unknown>> }
   | { readonly kind: 'failed'; readonly error: ErrorData }
+  /** The errors of a worker that an unhandled rejection is about to end. Its report will be lost. */
+  | { readonly kind: 'last-errors'; readonly errorTable: ErrorTable }
   | { readonly kind: 'frame'; readonly frame: Frame }
   | { readonly kind: 'done'; readonly report: WorkerReport; readonly figures: Frame | null }
   | { readonly kind: 'caught'; readonly id: number; readonly hit: FaultTarget }
@@ -174,7 +176,13 @@ export interface WorkerReport {
    */
   readonly stillWaiting: number;
   readonly nodeFailures: readonly NodeFailure[];
-  readonly errorSamples: readonly ErrorSample[];
+  readonly errorTable: ErrorTable;
+  /** What the user's code wrote to stderr. It can contain secrets, so it is never stored. */
+  readonly logLines: ErrorTable;
+  /** Sentences about unhandled errors and hanging clients. */
+  readonly remarks: readonly string[];
+  /** See `Tally.lostToOthers`. */
+  readonly lostToOthers: readonly number[];
   /** Missing for a lock. */
   readonly calls?: CallsTally;
 }

@@ -42,7 +42,7 @@ export class RoundRunner {
     const isOfApp = this.#task?.strategy.calls !== undefined && !(error instanceof LockbenchError);
     const isOfLock = this.#task?.strategy.calls === undefined && this.#task?.strategy.backend === 'postgres';
     if (!(isOfApp || isOfLock) || this.#connection?.hasJustBroken() !== true) return false;
-    this.#work?.notHandled(error instanceof Error ? error : new Error(String(error)), false);
+    this.#work?.notHandled(error, false);
     return true;
   }
 
@@ -53,8 +53,9 @@ export class RoundRunner {
     // Catch failed commands that the lock library does not handle. Otherwise, Node.js would end this worker and its
     // results would be lost.
     process.on('unhandledRejection', (error) => {
-      if (!connection.isFailedCommand(error)) throw error;
-      this.#work?.notHandled(error as Error, true);
+      if (connection.isFailedCommand(error)) return this.#work?.notHandled(error, true);
+      this.#work?.reportFatal(error);
+      throw error;
     });
     this.#connection = connection;
     return connection;

@@ -72,21 +72,23 @@ it('counts an unknown release by its cause, or else by its code', async () => {
   expect(tally.errors).toEqual({ TIMEOUT: 1, TypeError: 1 });
 });
 
-it('counts errors by name, and keeps the first message of each without its password', async () => {
+it('counts errors by name, and keeps each message without its password', async () => {
   const { tally, counts } = await openRecords();
-  tally.error(new TypeError('first'), at.errors, true);
-  tally.error(new TypeError('second'), null, true);
-  tally.error('redis://me:secret@localhost', at.errors, false);
+  tally.error('acquire', new TypeError('first'), at.errors, true);
+  tally.error('release', new TypeError('second'), null, true);
+  tally.error('acquire', 'redis://me:secret@localhost', at.errors, false);
   expect(counts()).toEqual({ errors: 1 });
   expect(tally.errors).toEqual({ TypeError: 2, Error: 1 });
-  expect(tally.errorSamples.get('TypeError')).toEqual({ text: 'the lock threw TypeError: first', isThrown: true });
-  expect(tally.errorSamples.get('Error')?.text).toContain('localhost');
-  expect(tally.errorSamples.get('Error')?.text).not.toContain('secret');
+  expect(tally.errorLog.table().kinds.map(({ during, message }) => `${during} ${message}`)).toEqual([
+    'acquire TypeError: first',
+    'release TypeError: second',
+    'acquire redis://me:***@localhost',
+  ]);
 });
 
 it('counts each client that hangs', async () => {
   const { tally } = await openRecords();
   tally.hung(3, 5000);
   expect(tally.errors).toEqual({ HUNG: 3 });
-  expect(tally.errorSamples.get('HUNG')?.text).toMatch(/^3 clients could not finish.* 5 s /);
+  expect(tally.remarks.get('HUNG')).toMatch(/^3 clients could not finish.* 5 s /);
 });

@@ -1,4 +1,3 @@
-import { hideSecrets } from '../../base/passwords.js';
 import type { Plan, ReleaseOutcome } from '../../contract/index.js';
 import { nowNs } from '../../base/clock.js';
 import { at } from '../record/counters.js';
@@ -6,16 +5,19 @@ import { FailureLog } from '../record/failure-log.js';
 import { recordNs } from '../record/histogram.js';
 import { controlIndex, liveIndex, windowIndex, type Control, type WorkerColumns } from '../record/shared.js';
 import { outcomeIndex, RequestLog, slotMsOf, type OutcomeIndex } from '../record/request-log.js';
+import { ErrorLog } from './error-log.js';
 import type { CallMix, CallRequest } from '../calls/mix.js';
-
-export interface ErrorSample {
-  readonly text: string;
-  /** True for an error that an operation threw. False for an unhandled error or a hanging client. */
-  readonly isThrown: boolean;
-}
 
 /** Result of a release. `error` means that the lock strategy threw an error. */
 export type ReleaseKind = ReleaseOutcome['kind'] | 'error';
+
+const unhandledTexts = {
+  app: 'the app has an unhandled error, which would crash its process',
+  command:
+    'a command failed, and the library does not handle this error. This would crash your process, unless it listens for "unhandledRejection"',
+  connection:
+    'a connection broke, and the lock does not handle this error. This would crash your process. Listen for "error" on the pool and on each client',
+};
 
 const lockRequest: CallRequest = { call: 0, hasGivenUp: false };
 
@@ -26,7 +28,10 @@ export class Tally {
   readonly requests: RequestLog;
   readonly failures = new FailureLog();
   readonly errors: Record<string, number> = {};
-  readonly errorSamples = new Map<string, ErrorSample>();
+  /** Sentences about problems that no row of the table of errors explains, by their kind. */
+  readonly remarks = new Map<string, string>();
+  /** For each time slot: requests that threw although enough servers replied to them without an error. */
+  readonly lostToOthers: number[] = [];
 
   constructor(
     private readonly plan: Pick<Plan, 'contenders' | 'operations' | 'machines' | 'durationMs' | 'faults' | 'waitMs'>,
@@ -34,6 +39,7 @@ export class Tally {
     private readonly control: Control,
     private readonly mix: CallMix | null = null,
     private readonly isMeasured = true,
+    readonly errorLog = new ErrorLog(''),
   ) {
     this.requests = new RequestLog(slotMsOf(plan), control.window, mix?.names);
   }
@@ -129,8 +135,11 @@ export class Tally {
     const { kind } = outcome;
     if (kind === 'unknown') {
       const { code, cause } = outcome.failure;
-      if (cause === undefined) this.failed(code);
-      else this.error(cause, null, measured);
+      if (cause !== undefined) this.error('release', cause, null, measured);
+      else {
+        this.failed(code);
+        this.errorLog.failed('release', outcome.failure);
+      }
     }
     this.count(kind === 'released' ? at.released : kind === 'lost' ? at.releaseLost : at.releaseUnknown, measured);
     return kind;
@@ -148,23 +157,27 @@ export class Tally {
     for (const histogram of [wait, response, sendDelay]) recordNs(histogram, nowNs() - intendedNs);
   }
 
-  error(error: unknown, counter: number | null, measured: boolean): void {
+  /** @param during The operation that threw, such as `acquire`. */
+  error(during: string, error: unknown, counter: number | null, measured: boolean): void {
     if (counter !== null) this.count(counter, measured);
-    const name = error instanceof Error ? error.name : 'Error';
-    this.failed(name);
-    if (this.errorSamples.has(name)) return;
-    const message = error instanceof Error ? `${name}: ${error.message}` : String(error);
-    this.errorSamples.set(name, { text: `the lock threw ${hideSecrets(message)}`, isThrown: true });
+    this.failed(error instanceof Error ? error.name : 'Error');
+    this.errorLog.thrown(during, error);
   }
 
-  notHandled({ message }: Error, source: 'command' | 'connection' | 'app'): void {
-    const text = hideSecrets(message);
-    const texts = {
-      app: `the app has an unhandled error (${text}), which would crash its process`,
-      command: `a command failed, and the library does not handle this error (${text}). This would crash your process, unless it listens for "unhandledRejection"`,
-      connection: `a connection broke, and the lock does not handle this error (${text}). This would crash your process. Listen for "error" on the pool and on each client`,
-    };
-    this.errorSamples.set('not handled', { text: texts[source], isThrown: false });
+  /** Returns the name of a request's operation in the table of errors. */
+  operationOf({ call }: CallRequest): string {
+    return this.mix?.names[call] ?? 'acquire';
+  }
+
+  lostToOther(intendedNs: number): void {
+    const slot = Math.floor((intendedNs - this.control.window[windowIndex.openNs]) / 1e6 / slotMsOf(this.plan));
+    while (this.lostToOthers.length <= slot) this.lostToOthers.push(0);
+    this.lostToOthers[slot] += 1;
+  }
+
+  notHandled(error: unknown, source: 'command' | 'connection' | 'app'): void {
+    this.errorLog.thrown(null, error, 'unhandled');
+    this.remarks.set('not handled', unhandledTexts[source]);
   }
 
   /** Records clients that hang: their call to the lock has not returned within `afterMs` after the end of the run. */
@@ -172,7 +185,7 @@ export class Tally {
     for (let i = 0; i < contenders; i += 1) this.failed('HUNG');
     const who = contenders === 1 ? 'a client' : `${contenders} clients`;
     const text = `${who} could not finish, because a lock operation had not returned ${afterMs / 1000} s after the end of the run`;
-    this.errorSamples.set('HUNG', { text, isThrown: false });
+    this.remarks.set('HUNG', text);
   }
 
   failed(code: string): void {

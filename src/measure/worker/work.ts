@@ -90,11 +90,19 @@ export class WorkerRound {
   }
 
   /** Records an error that the lock did not handle: a rejected command or a broken connection. */
-  notHandled(error: Error, isRejection: boolean): void {
+  notHandled(error: unknown, isRejection: boolean): void {
     this.#context?.tally.notHandled(
       error,
       this.task.strategy.calls !== undefined ? 'app' : isRejection ? 'command' : 'connection',
     );
+  }
+
+  /** Sends the errors so far, because `error` will end this worker. */
+  reportFatal(error: unknown): void {
+    if (this.#context === null) return;
+    const { errorLog } = this.#context.tally;
+    errorLog.thrown(null, error, 'unhandled');
+    this.port.sendNow({ kind: 'last-errors', errorTable: errorLog.table(this.#takeUsage!().nodeFailures) });
   }
 
   async run(connecting: Promise<Connection>): Promise<void> {
@@ -118,6 +126,7 @@ export class WorkerRound {
         recorder,
         ending: this.#ending,
         cancel: this.#cancel,
+        wasAnsweredSince: connection.wasAnsweredSince,
       },
       () => this.#contenders.reduce((ns, contender) => Math.min(ns, contender.openNs), nowNs()),
       connection.mix,
@@ -229,8 +238,10 @@ export class WorkerRound {
   }
 
   #report(context: WorkerContext): Pick<WorkerReport, Exclude<keyof WorkerReport, FinalFields>> {
+    const usage = this.#takeUsage!();
+    const { errorLog, remarks, lostToOthers } = context.tally;
     return {
-      ...this.#takeUsage!(),
+      ...usage,
       traffic: this.#traffic,
       stillWaiting: this.#stillWaiting,
       requests: context.tally.requests.list(),
@@ -238,7 +249,10 @@ export class WorkerRound {
       expectedUpdates: context.expectedUpdates,
       failures: context.tally.failures.list(),
       waits: context.waits.list(),
-      errorSamples: [...context.tally.errorSamples.values()],
+      errorTable: errorLog.table(usage.nodeFailures),
+      logLines: errorLog.logLines(),
+      remarks: [...remarks.values()],
+      lostToOthers,
     };
   }
 

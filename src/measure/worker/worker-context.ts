@@ -23,6 +23,7 @@ import { WaitLog } from '../record/waits.js';
 import type { TraceRecorder } from './trace-recorder.js';
 import { keyNames } from '../../rules/keys.js';
 import type { WorkerTask } from './protocol.js';
+import { currentErrors, ErrorLog } from './error-log.js';
 import { Tally } from './tally.js';
 import type { Triggers } from './triggers.js';
 import { MemoryResource } from '../workloads/resource/memory.js';
@@ -55,9 +56,14 @@ export interface WorkerContext {
   readonly ending: Cancel;
   /** Signals that clients must stop waiting for the lock, and end their work inside the lock early. */
   readonly cancel: Cancel;
+  /** See `Connection.wasAnsweredSince`. */
+  readonly wasAnsweredSince?: ((ns: number) => boolean) | undefined;
 }
 
-type Parts = Pick<WorkerContext, 'session' | 'resource' | 'triggers' | 'recorder' | 'ending' | 'cancel'>;
+type Parts = Pick<
+  WorkerContext,
+  'session' | 'resource' | 'triggers' | 'recorder' | 'ending' | 'cancel' | 'wasAnsweredSince'
+>;
 
 export async function openWorkerContext(
   task: WorkerTask,
@@ -71,6 +77,7 @@ export async function openWorkerContext(
   const control = controlOf(shared);
   const random = randomOf(task, 'jobs');
   const { session, resource, triggers, recorder, ending, cancel } = parts;
+  currentErrors.log = new ErrorLog(plan.keyPrefix);
   // List the fields explicitly, because objects that are created with the spread syntax (`...`) can be slower in V8.
   return {
     plan,
@@ -80,6 +87,7 @@ export async function openWorkerContext(
     recorder,
     ending,
     cancel,
+    wasAnsweredSince: parts.wasAnsweredSince,
     nameOf: keyNames(plan.keyPrefix),
     nextJobMs: plan.holdSpread === undefined ? null : () => jobMsAt(plan, random()),
     request: { ttlMs, waitMs, cancel },
@@ -87,7 +95,7 @@ export async function openWorkerContext(
     cells: new ConflictDetector(shared, plan.holder === 'guarded'),
     columns,
     control,
-    tally: new Tally(plan, columns, control, mix, task.isLate !== true),
+    tally: new Tally(plan, columns, control, mix, task.isLate !== true, currentErrors.log),
     waits: new WaitLog(),
     writer: task.historyFile === null ? noHistory : await HistoryWriter.open(task.historyFile, index, lowestOpenNs),
     maxExtensions: typeof task.strategy.options['maxExtensions'] === 'number' ? Infinity : plan.maxExtensions,
@@ -128,6 +136,7 @@ export function realEnv(task: WorkerTask): StrategyEnv {
     random: randomOf(task, 'strategy'),
     token: tokenSource(),
     retry: retryPolicy(task.strategy.retry),
+    onFailure: (during, failure) => currentErrors.log.failed(during, failure),
     clients: task.plan.contenders + (task.strategy.failover === undefined ? 0 : 1),
     keyPrefix: task.plan.keyPrefix,
     ...(leaseKey === undefined ? {} : claims.lease === 'session' ? { hasNoLease: true } : { leaseKey }),

@@ -23,13 +23,6 @@ it('describes a lock that was held too long, or not released', () => {
   ]);
 });
 
-it('counts errors among all calls that were asked for, and shortens a long message', () => {
-  const requests = { asked: 1200, succeeded: 1199, gaveUp: 0, failed: 1, open: 0 };
-  expect(problemsOf({ calls: [call('pay', {}, { errors: 1, requests, firstError: 'x'.repeat(201) })] })).toEqual([
-    `shop: 1 of 1,200 calls of pay threw an error, such as "${'x'.repeat(200)}".`,
-  ]);
-});
-
 describe('waiting calls', () => {
   const kinds = {
     hot: 'is hot',

@@ -146,15 +146,16 @@ it.each<[string, Partial<CallsLoad>, ...string[]]>([
     'is exhausted',
     'calls wait for each other',
   ],
-  [
-    'errors',
-    { calls: [throws('a', 1), throws('b', 9), throws('c', 3), throws('d', 5)] },
-    '9 of 1,000 calls of b threw an error, such as "boom"',
-    'calls of d',
-    'calls of c',
-  ],
 ])('names the problems of an app with %s', (_, load, ...texts) => {
   expect(textsOf(pageOf(load)).slice(0, -1)).toEqual(texts.map((text): unknown => expect.stringContaining(text)));
+});
+
+it('lists the errors of each call in the table of errors, the most frequent first', () => {
+  const { blocks } = pageOf({ calls: [throws('a', 1), throws('b', 9)] });
+  expect(blocks.find((block) => block.kind === 'table' && block.label === 'count')).toMatchObject({
+    rows: [{ label: '9' }, { label: '1' }],
+    columns: [{ cells: [{ text: 'b' }, { text: 'a' }] }, { cells: [{ text: 'boom' }, { text: 'boom' }] }, {}],
+  });
 });
 
 it('puts a failed check first', () => {
@@ -169,7 +170,7 @@ it('puts a failed check first', () => {
 it('gives no speed without a call', () => {
   const load = { calls: [call('pay', {}, { timeUs: nothingMeasured })] };
   expect(textsOf(pageOf(load))).toEqual(['shop: no call was measured. Use a longer --duration.']);
-  expect(textsOf(pageOf(load, { incidents: ['it crashed'] }))[0]).toContain('The warnings below');
+  expect(textsOf(pageOf(load, { incidents: ['it crashed'] }))[0]).toContain('warnings below');
 });
 
 it('names only the calls that a fault has hit, and draws the slowest first', () => {

@@ -17,7 +17,6 @@ const notableUs = 2000;
 const hotRatio = 0.5;
 /** Waiting in PostgreSQL is named from this share of the connections in use, and from half a connection on average. */
 const blockedShare = 0.3;
-const mostNamedErrors = 3;
 
 const partTitles: Readonly<Record<keyof CallParts, readonly [top: string, bottom: string, words: string]>> = {
   lockWait: ['lock', 'wait', 'waiting for a lock'],
@@ -106,17 +105,6 @@ function waitTexts(load: CallsLoad): readonly string[] {
   ];
 }
 
-function errorTexts({ calls }: CallsLoad): readonly string[] {
-  return calls
-    .filter(({ errors }) => errors > 0)
-    .sort((a, b) => b.errors - a.errors)
-    .slice(0, mostNamedErrors)
-    .map(
-      ({ name, errors, requests, timeUs, firstError }) =>
-        `${formatCount(errors)} of ${formatCount(requests?.asked ?? timeUs.count)} calls of ${name} threw an error, such as "${firstError!.slice(0, 200)}"`,
-    );
-}
-
 /** Returns the highest statistic for which all of these times have enough samples. */
 function highestKnown(all: readonly LatencySummary[]): 'p99' | 'p90' | 'max' {
   return (['p99', 'p90'] as const).find((name) => all.every((one) => one.count === 0 || one[name] !== null)) ?? 'max';
@@ -143,7 +131,7 @@ export function callsAnswer(run: RunResult, others: readonly string[]): readonly
   const load = run.calls!;
   if (countOf(load) === 0)
     return [
-      `${strategy}: no call was measured. ${run.incidents.length > 0 ? 'The warnings below say why' : 'Use a longer --duration'}.`,
+      `${strategy}: no call was measured. ${run.incidents.length + (run.errorTable?.kinds.length ?? 0) > 0 ? 'The errors and warnings below say why' : 'Use a longer --duration'}.`,
     ];
   const texts = (is: (verdict: RunResult['verdicts'][number]) => boolean): string[] =>
     verdicts.filter(is).map(({ evidence }) => sentence(evidence[0]!).replace(/\.$/, ''));
@@ -155,7 +143,6 @@ export function callsAnswer(run: RunResult, others: readonly string[]): readonly
     ...faultTexts(run),
     ...waitTexts(load),
     ...lostRequestsText(run),
-    ...errorTexts(load),
   ];
   const prefixed = (text: string): string => `${strategy}: ${text}.`;
   const isChecked = verdicts.some(({ verdict }) => verdict === 'pass');

@@ -232,7 +232,6 @@ describe('a result', () => {
     expect(said(of).slice(1, 5)).toEqual([
       'warning redlock: server 1 went away',
       'warning redlock: 900 of 2000 arrivals per second were served',
-      'warning redlock: 1,207 lock operations failed (DOWN, TIMEOUT)',
     ]);
   });
 

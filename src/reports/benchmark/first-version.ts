@@ -22,6 +22,7 @@ function runOf(run: RunResult): unknown {
       'starvedRequests',
       'unservedRequests',
       'waitCheck',
+      'errorTable',
       'waitBreakdown',
       'serverLoad',
       'design',

@@ -104,7 +104,7 @@ it('draws only the faults and outages of the round that it shows', () => {
     fairness: { jain: 1, starved: 0, grantsOf: [4, 9] },
   });
   const page = runPage(result([eventful, plain]));
-  expect(page.blocks.slice(2)).toMatchObject([
+  expect(page.blocks.filter((block) => !('label' in block && block.label === 'count')).slice(2)).toMatchObject([
     {
       kind: 'table',
       isDetail: true,

@@ -53,14 +53,19 @@ import { mainTable, metricCell } from './main-table.js';
 import { storedWarningTexts, warningsOf } from './warnings.js';
 import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { withExportedFields } from '../../measure/metrics/exported.js';
+import { errorTables, type LogLines } from './errors.js';
 import { exitLineOf } from './exit-line.js';
 import { contentionTables } from './contention.js';
 
 /**
  * Creates the report of a run. `histograms` reads the recorded latencies from files, and is called only by formats that
- * need them.
+ * need them. Pass `logLines` only for a page that a terminal prints, because logs can contain secrets.
  */
-export function runPage(result: Result, histograms: () => readonly StoredHistograms[] = () => []): Page {
+export function runPage(
+  result: Result,
+  histograms: () => readonly StoredHistograms[] = () => [],
+  logLines?: LogLines,
+): Page {
   const { runs, environment, exitCode, folder, seed } = result;
   const { cores, cpu, os, node, commit } = environment;
   const repeat =
@@ -82,7 +87,7 @@ export function runPage(result: Result, histograms: () => readonly StoredHistogr
     ...(failovers.length > 0 && { failovers: failoverBars(failovers) }),
     ...exitLineOf(exitCode, runs),
     intro: planLines(result),
-    blocks: blocksOf(result),
+    blocks: blocksOf(result, logLines),
     repeat,
     ...(servers === '' ? {} : { servers }),
     environment: `${servers === '' ? '' : `${servers}, `}${cores} cores, ${cpu}, ${os}, Node ${node}${commit === null ? '' : `, commit ${commit}`}.`,
@@ -197,7 +202,7 @@ export function mainTables({ runs, baseline }: Result): readonly Table[] {
   return [mainTable(runs), ...troubleTables(runs), ...contentionTables(runs), ...(baseline ? [] : costTables(runs))];
 }
 
-function blocksOf(result: Result): readonly Block[] {
+function blocksOf(result: Result, logLines?: LogLines): readonly Block[] {
   const { runs } = result;
   if (runs.length === 0) return findingsOf(result);
   const facts = (title: string, found: Facts['facts']): Facts[] =>
@@ -208,7 +213,7 @@ function blocksOf(result: Result): readonly Block[] {
     ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls, runs[0]!)))
     : [...mainTables(result), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }];
   return [
-    ...withDiagnostics(simulatedLocks(runs), tables),
+    ...withDiagnostics(simulatedLocks(runs), [...tables, ...errorTables(runs, logLines)]),
     ...(withFaults.length === 0
       ? []
       : [

@@ -27,11 +27,6 @@ const kinds: [words: string, applies: RunChanges, nearly: RunChanges][] = [
   ['warm-up', { warmup: { longestMs: 1, count: 1, unsteady: 1 } }, { warmup: { longestMs: 1, count: 1, unsteady: 0 } }],
   ['started 101us behind schedule', late(101), late(100)],
   ['at the end', { ...quorum, unreachable: ['master 1'] }, { ...quorum, unreachable: ['master 1'], faults: [fault()] }],
-  ['1 lock operation failed (HUNG)', { errors: { HUNG: 1 } }, { errors: { HUNG: 0 } }],
-  ['1 command got no reply (TIMEOUT)', { nodeFailures: [{ node: 0, code: 'TIMEOUT', count: 1 }] }, {}],
-  ['2 acquires got no reply', { unknown: 2 }, { unknown: 0 }],
-  ['3 acquires failed', { refused: { busy: 0, tooLate: 0, unreachable: 3 } }, {}],
-  ['rejected 1 command (ERR)', { nodeFailures: [{ node: 0, code: 'ERR', count: 1 }] }, {}],
   ['dropped 1 release', { backlog: { peak: 9, dropped: 1 } }, { backlog: { peak: 9, dropped: 0 } }],
   ['no job was running', { unheld }, { unheld, faults: [fault()] }],
   [

@@ -5,11 +5,9 @@ import { assess } from '../../measure/metrics/assessment.js';
 import { serversWaitForEachOther } from '../../measure/metrics/free-lock.js';
 import { hasLostTooManyServers, rateReached } from '../../measure/metrics/run-validity.js';
 import { invalidityWarnings } from '../../measure/metrics/invalidity-warnings.js';
-import { isUnanswered } from '../../measure/record/counters.js';
-import { sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { groupBy, inWords, plural, rangeText } from '../shared/text.js';
-import { createFinding, isRamp, runsWithoutLock, timesText, windowMs } from './contestant.js';
+import { createFinding, isRamp, runsWithoutLock, windowMs } from './contestant.js';
 
 /** Formats one value of all affected runs, such as "3" or "3 to 5". */
 type Range = (of: (run: RunResult) => number | null | undefined, format?: (value: number | null) => string) => string;
@@ -37,12 +35,7 @@ const limits = {
 };
 
 const percent = (ratio: number | null): string => formatPercent(ratio, 2);
-const total = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count, 0);
 const distinct = (names: readonly string[]): string[] => [...new Set(names)];
-const errorsOf = ({ errors }: RunResult) => Object.entries(errors).filter(([, count]) => count > 0);
-const refusalsOf = ({ nodeFailures }: RunResult) => nodeFailures.filter((one) => !isUnanswered(one));
-const missingRepliesOf = ({ nodeFailures }: RunResult) => nodeFailures.filter(isUnanswered);
-const codesOf = (failures: RunResult['nodeFailures']): string => distinct(failures.map(({ code }) => code)).join(', ');
 
 /** Formats a count of all affected runs with its noun, such as "1 command" or "3 to 5 commands". */
 function counted(runs: readonly RunResult[], of: (run: RunResult) => number, noun: string): string {
@@ -88,35 +81,6 @@ const ofLocks: readonly Warning[] = [
   {
     applies: ({ resources }) => resources.limitedBy === 'generator',
     text: () => 'a load generator thread was saturated, so the servers may be able to handle more',
-  },
-  {
-    applies: (run) => errorsOf(run).length > 0,
-    text: (_, runs) =>
-      `${counted(runs, (run) => total(Object.values(run.errors)), 'lock operation')} failed (${distinct(runs.flatMap(errorsOf).map(([code]) => code)).join(', ')})`,
-    details: (run) => errorsOf(run).map(([code, count]) => `${code} ${timesText(count)}`),
-  },
-  {
-    applies: (run) => missingRepliesOf(run).length > 0,
-    text: (_, runs) =>
-      `${counted(runs, (run) => total(missingRepliesOf(run).map(({ count }) => count)), 'command')} got no reply (${codesOf(runs.flatMap(missingRepliesOf))})`,
-    details: (run) =>
-      missingRepliesOf(run).map(({ node, code, count }) => `server ${node + 1}: ${code} ${timesText(count)}`),
-  },
-  {
-    applies: ({ unknown }) => Boolean(unknown),
-    text: (_, runs) =>
-      `${counted(runs, (run) => run.unknown ?? 0, 'acquire')} got no reply, and may have set the key anyway`,
-  },
-  {
-    applies: ({ refused }) => Boolean(refused.unreachable),
-    text: (_, runs) =>
-      `${counted(runs, (run) => run.refused.unreachable ?? 0, 'acquire')} failed, because too few servers replied`,
-  },
-  {
-    applies: (run) => refusalsOf(run).length > 0,
-    text: (_, runs) =>
-      `the servers rejected ${counted(runs, (run) => total(refusalsOf(run).map(({ count }) => count)), 'command')} (${codesOf(runs.flatMap(refusalsOf))})`,
-    details: (run) => refusalsOf(run).map(sentence),
   },
   {
     applies: ({ backlog }) => backlog.dropped > 0,

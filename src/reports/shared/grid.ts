@@ -40,7 +40,9 @@ export function layOut(
     return { lines: [...left, '', ...right], leftOut };
   }
   const freeWidth = width - totalWidth(shown);
-  const corner = title.length <= freeWidth && indent === '' ? title : '';
+  // Below headings, the labels are names, which need no title. Those of a table with wrapped text are counts.
+  const needsTitle = indent === '' || columns.some(({ isWrapped }) => isWrapped);
+  const corner = needsTitle && indent.length + title.length <= freeWidth ? indent + title : '';
   const labelWidth = Math.max(corner.length, ...labels.filter((length) => length <= freeWidth));
   const [top, bottom] = heads(shown);
   const lines = [' '.repeat(labelWidth) + top, corner.padEnd(labelWidth) + bottom]

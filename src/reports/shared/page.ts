@@ -186,6 +186,8 @@ interface Row {
   readonly headingResult?: Cell;
   /** True if two compared versions differ in this row. Default: false */
   readonly hasChanged?: boolean;
+  /** True if the short report omits this row. Default: false */
+  readonly isDetail?: boolean;
   readonly remark?: string;
   /** Explains the label in a few words. Only the HTML report shows it. */
   readonly about?: string;
@@ -201,6 +203,8 @@ export interface Column {
   readonly isStacked?: boolean;
   /** True for a column of text. Default: false */
   readonly isLeftAligned?: boolean;
+  /** True if a terminal wraps the text of this column to fit its width. Default: false */
+  readonly isWrapped?: boolean;
   /** A shorter title in two lines, for terminals. */
   readonly head?: readonly [top: string, bottom: string];
   /** If the table is too wide, the columns with the lowest rank are dropped first. Default: never dropped */

@@ -3,6 +3,7 @@ import type { Result, RunResult } from '../../contract/index.js';
 import type { Study } from '../../measure/studies/study.js';
 import { failureAnswer, summaryOfRun, tableNotes } from '../benchmark/answer.js';
 import { hasPassed } from '../benchmark/contestant.js';
+import { errorTables } from '../benchmark/errors.js';
 import { thresholdFacts } from '../benchmark/facts.js';
 import { failoverSummary } from '../benchmark/failover-answer.js';
 import { failoverRuns } from '../benchmark/failover-table.js';
@@ -75,7 +76,7 @@ export function reportOfRows(study: Study): Pick<Page, 'answer' | 'notes' | 'blo
   };
   const tables = runs[0].calls === undefined ? mainTables(all) : [callsTable(runs)];
   const labelled = tables.map((table) => withShortLabels(table, study, runs));
-  const blocks: Block[] = [...withDiagnostics(simulatedLocks(runs, true), labelled)];
+  const blocks: Block[] = [...withDiagnostics(simulatedLocks(runs, true), [...labelled, ...errorTables(runs)])];
   const facts = thresholdFacts(all);
   // The search for the highest rate overloads the lock on purpose.
   const isDetail = study.thresholds !== undefined;

@@ -9,7 +9,7 @@ import { logOf } from './slots.testing.js';
 const [openNs] = historyOf([]).windowNs;
 const windowNs = [openNs, openNs + 6000e6] as const;
 const reportOf = (more: Partial<WorkerReport> = {}) =>
-  ({ requests: [], failures: [], eventLoopDelayMsMax: 0, ...more }) as WorkerReport;
+  ({ requests: [], failures: [], lostToOthers: [], eventLoopDelayMsMax: 0, ...more }) as WorkerReport;
 const span = (fromMs: number, untilMs: number) => ({ fromMs, untilMs });
 const time = (fromMs: number, untilMs: number, hasEnded = true) => ({ round: 3, fromMs, untilMs, hasEnded });
 const cut = (changes: Partial<FaultRecord> = {}): Partial<CutOffFacts> => ({

@@ -70,3 +70,15 @@ it.each([
   });
   expect(cutOff?.ms).toBe(ms);
 });
+
+it.each([
+  ['is starved, and not cut off, if the servers replied', () => true, undefined],
+  ['is starved, even if a few of its commands were rejected', (at: number) => at % 10 > 0, undefined],
+  ['is cut off if the servers did not reply', () => false, 1],
+])('a worker whose acquires throw %s', async (_, wasAnswered, clients) => {
+  const failing = requestsOf(1, false).map((one, at): WrittenRequest =>
+    at >= 100 && at < 400 ? { ...one, error: new Error('busy'), wasAnswered: wasAnswered(at) } : one,
+  );
+  const { cutOff } = await runOf([], { requests: [...requestsOf(0, false), ...failing] });
+  expect(cutOff?.clients).toBe(clients);
+});

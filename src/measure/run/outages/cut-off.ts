@@ -30,10 +30,21 @@ export function hasLoopRun({ eventLoopDelayMsMax }: WorkerReport, span: Span): b
   return (eventLoopDelayMsMax ?? Infinity) < lengthOf(span) / 2;
 }
 
-/** Returns whether requests that began within this time ended with an error, or without an answer. */
-export function hasFailedIn({ requests }: WorkerReport, { fromMs, untilMs }: Span, slotMs: number): boolean {
-  const inside = requests.flatMap(({ slots }) => slots.slice(Math.ceil(fromMs / slotMs), Math.floor(untilMs / slotMs)));
-  return requestsIn(inside).failed > 0;
+/** Counts the requests that began within this time, and ended with an error or without an answer. */
+function failuresIn({ requests, lostToOthers }: WorkerReport, { fromMs, untilMs }: Span, slotMs: number) {
+  const [first, end] = [Math.ceil(fromMs / slotMs), Math.floor(untilMs / slotMs)];
+  const all = requestsIn(requests.flatMap(({ slots }) => slots.slice(first, end))).failed;
+  return { all, lostToOthers: lostToOthers.slice(first, end).reduce((sum, count) => sum + count, 0) };
+}
+
+export function hasFailedIn(report: WorkerReport, span: Span, slotMs: number): boolean {
+  return failuresIn(report, span, slotMs).all > 0;
+}
+
+/** Returns whether most failures were due to the servers. Many locks also throw if another client holds the lock. */
+function hasLostServersIn(report: WorkerReport, span: Span, slotMs: number): boolean {
+  const { all, lostToOthers } = failuresIn(report, span, slotMs);
+  return lostToOthers < all / 2;
 }
 
 /** These faults keep all answers of a server from a worker. */
@@ -78,7 +89,7 @@ export function findCutOffs(
     const report = reports[worker];
     const blocked = blockedTimes(worker, gaps.length, facts);
     const proven = (part: MeasuredOutage): MeasuredOutage[] => {
-      if (hasFailedIn(report, part, slotMs)) return [part];
+      if (hasLostServersIn(report, part, slotMs)) return [part];
       return blocked.map((span) => ({
         ...part,
         ...overlapOf(part, span),

@@ -1,0 +1,60 @@
+/** Records the errors of one worker in one round, for the report's table of errors. */
+import { inspect } from 'node:util';
+import type { ErrorTable, Failure, NodeFailure } from '../../contract/index.js';
+import { placeIn, placeText } from '../../user-code/user-code.js';
+import { ErrorKinds, kindOfCommands, mergeErrorTables, redactor } from '../record/error-kinds.js';
+
+/** Describes any thrown value, even one that cannot be converted to a string. */
+function textOf(error: unknown): string {
+  if (error instanceof AggregateError && error.message === '' && error.errors.length > 0)
+    return `${error.name}: ${textOf(error.errors[0])}`;
+  if (error instanceof Error) return error.message === '' ? error.name : `${error.name}: ${error.message}`;
+  return typeof error === 'string' ? error : inspect(error, { breakLength: Infinity, depth: 1 });
+}
+
+export class ErrorLog {
+  readonly #kinds = new ErrorKinds();
+  readonly #logLines = new ErrorKinds();
+  readonly #redact: (message: string) => string;
+
+  constructor(keyPrefix: string) {
+    this.#redact = redactor(keyPrefix);
+  }
+
+  thrown(during: string | null, error: unknown, source: 'thrown' | 'unhandled' = 'thrown'): void {
+    const place = placeIn(error);
+    const message = this.#redact(textOf(error));
+    this.#kinds.add({ count: 1, source, during, message, ...(place !== null && { place: placeText(place) }) });
+  }
+
+  failed(during: string, failure: Pick<Failure, 'message' | 'cause'> & { readonly code: string }): void {
+    const { code, message, cause } = failure;
+    if (cause !== undefined) return this.thrown(during, cause);
+    this.#kinds.add({ count: 1, source: 'failed', during, code, message: this.#redact(message) });
+  }
+
+  /** Records an error reply to a command of an application's call. */
+  reply(during: string, message: string): void {
+    this.#kinds.add({ count: 1, source: 'reply', during, message: this.#redact(message) });
+  }
+
+  /** Records what the user's code wrote to stderr. Skips indented lines and braces, such as those of a stack trace. */
+  logged(text: string): void {
+    for (const line of text.split('\n'))
+      if (/^[^\s}\])]/.test(line))
+        this.#logLines.add({ count: 1, source: 'thrown', during: null, message: this.#redact(line) });
+  }
+
+  /** @param failedCommands The commands that got an error reply or none, with one entry for each kind of message. */
+  table(failedCommands: readonly NodeFailure[] = []): ErrorTable {
+    const kinds = failedCommands.map(kindOfCommands).map((kind) => ({ ...kind, message: this.#redact(kind.message) }));
+    return mergeErrorTables([this.#kinds.table(), { kinds, otherCount: 0 }]);
+  }
+
+  logLines(): ErrorTable {
+    return this.#logLines.table();
+  }
+}
+
+/** The log of the round that this thread is running. A lock's session and the console outlive a round. */
+export const currentErrors = { log: new ErrorLog('') };

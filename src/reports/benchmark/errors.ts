@@ -1,0 +1,95 @@
+/** The table of errors, with one row for each kind. */
+import { formatCount, noFigure } from '../../base/units.js';
+import type { ErrorKind, ErrorTable, RunResult } from '../../contract/index.js';
+import { kindOfCommands } from '../../measure/record/error-kinds.js';
+import type { Table } from '../shared/page.js';
+import { countOf, inWords, plural } from '../shared/text.js';
+
+/** What the user's code wrote to stderr, by the label of its lock. */
+export type LogLines = ReadonlyMap<string, ErrorTable>;
+
+const mostLogLines = 3;
+/** The short report shows this many kinds for each lock. */
+const mostBriefKinds = 8;
+const mostNamedServers = 3;
+
+interface ErrorRow {
+  readonly lock: string;
+  readonly count: number;
+  readonly during: string | null;
+  readonly message: string;
+  readonly where: string;
+  readonly isDetail?: boolean;
+}
+
+/** Returns the errors of a run. Results of older versions have only counts by code, and the servers' replies. */
+function tableOf({ errorTable, errors, nodeFailures, calls }: RunResult): ErrorTable {
+  if (errorTable !== undefined) return errorTable;
+  const thrown = (during: string | null, message: string, count: number): ErrorKind => {
+    return { count, source: 'thrown', during, message };
+  };
+  const operations =
+    calls?.calls.map((call) => thrown(call.name, call.firstError ?? '', call.errors)) ??
+    Object.entries(errors).map(([code, count]) => thrown(null, code, count));
+  const kinds = [...operations, ...nodeFailures.map(kindOfCommands)].filter(({ count }) => count > 0);
+  return { kinds: kinds.sort((a, b) => b.count - a.count), otherCount: 0 };
+}
+
+const replyCodes = /^(ERR|NOPERM|READONLY|LOADING|BUSY|OOM|MISCONF|NOREPLICAS)$/;
+
+function whereOf({ source, place, servers = [], code = '' }: ErrorKind, { nodes, backend }: RunResult): string {
+  if (source === 'unhandled') return place === undefined ? 'unhandled' : `${place}, unhandled`;
+  if (place !== undefined) return place;
+  if (servers.length > mostNamedServers) return countOf(servers.length, 'server');
+  if (servers.length > 0 && (nodes > 1 || source === 'no-reply'))
+    return `${plural(servers.length, 'server')} ${inWords(servers.map((at) => String(at + 1)))}`;
+  return source === 'reply' || (backend === 'redis' && replyCodes.test(code)) ? 'server reply' : noFigure;
+}
+
+function rowsOf(run: RunResult, logLines: LogLines): readonly ErrorRow[] {
+  const lock = run.strategy;
+  const { kinds, otherCount } = tableOf(run);
+  const rows = kinds.map((kind, at) => ({ ...kind, lock, where: whereOf(kind, run), isDetail: at >= mostBriefKinds }));
+  const others = { lock, count: otherCount, during: null, message: 'errors of other kinds', where: noFigure };
+  const logged = logLines.get(lock)?.kinds.slice(0, mostLogLines) ?? [];
+  return [...rows, ...(otherCount > 0 ? [others] : []), ...logged.map((kind) => ({ ...kind, lock, where: 'stderr' }))];
+}
+
+function remarksOf(runs: readonly RunResult[]): readonly string[] {
+  const hasLostReplies = (run: RunResult): boolean =>
+    tableOf(run).kinds.some(({ during, code }) => during === 'acquire' && (code === 'TIMEOUT' || code === 'RESET'));
+  return [
+    'The counts include retries, the warm-up and the drain.',
+    ...(runs.some(hasLostReplies) ? ['An acquire that got no reply may have set the key anyway.'] : []),
+  ];
+}
+
+/** Returns the table, or nothing if no lock had an error. */
+export function errorTables(runs: readonly RunResult[], logLines: LogLines = new Map()): readonly Table[] {
+  const rows = runs.flatMap((run) => rowsOf(run, logLines));
+  if (rows.length === 0) return [];
+  const hasOneLock = new Set(rows.map(({ lock }) => lock)).size === 1;
+  const column = (title: string, of: (row: ErrorRow) => string) => {
+    return { title, isLeftAligned: true, cells: rows.map((row) => ({ text: of(row) })) };
+  };
+  return [
+    {
+      kind: 'table',
+      title: hasOneLock ? `Errors (${rows[0].lock})` : 'Errors',
+      label: 'count',
+      isLeading: true,
+      isWide: true,
+      rows: rows.map(({ lock, count, isDetail }) => ({
+        label: formatCount(count),
+        ...(!hasOneLock && { heading: lock }),
+        ...(isDetail && { isDetail }),
+      })),
+      columns: [
+        column('during', ({ during }) => during ?? noFigure),
+        { ...column('error', ({ message }) => message), isWrapped: true },
+        column('where', ({ where }) => where),
+      ],
+      remarks: remarksOf(runs),
+    },
+  ];
+}
