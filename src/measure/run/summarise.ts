@@ -133,14 +133,7 @@ export function summarise(
         ({ nodeFailures }) => nodeFailures.filter((one) => !isUnanswered(one)),
       ),
     ]),
-    errorTable: errorTableOf(
-      [
-        ...rounds.map(({ round }) => round.errorTable ?? noErrors),
-        ...(free?.errorTables ?? []),
-        ...late.map(repliesIn),
-      ],
-      strategy.topology,
-    ),
+    errorTable: errorTableOf(errorTablesOf(all, free), strategy.topology),
     claims: strategy.claims,
     unreachable: [...new Set(rounds.flatMap(({ round }) => round.history.unreachable))],
     fairness: fairness(rounds, plan.rateHz !== null),
@@ -205,9 +198,14 @@ export function summarise(
   };
 }
 
-/** Returns only the error replies of a round. In the late-release phase, a correct lock may throw when it releases. */
-function repliesIn({ round }: JudgedRound): ErrorTable {
-  return { kinds: round.errorTable?.kinds.filter(({ source }) => source === 'reply') ?? [], otherCount: 0 };
+/** Returns the errors of all phases. In the late-release phase, a correct lock may throw, so only replies count. */
+function errorTablesOf(rounds: readonly JudgedRound[], free: UncontendedResults | null): readonly ErrorTable[] {
+  const tables = rounds.map(({ round: { measurement, errorTable = noErrors } }) =>
+    measurement === 'late'
+      ? { kinds: errorTable.kinds.filter(({ source }) => source === 'reply'), otherCount: 0 }
+      : errorTable,
+  );
+  return [...tables, ...(free?.errorTables ?? [])];
 }
 
 function contentionOf(rounds: readonly Round[]): Pick<RunResult, 'waitBreakdown' | 'serverLoad'> {

@@ -84,7 +84,8 @@ function untestedTexts(runs: readonly RunResult[]): readonly string[] {
 
 function outageTexts(runs: readonly RunResult[]): readonly string[] {
   const hasOutage = runs.some((run) => (run.course?.outages.length ?? 0) > 0 && !hasThreshold(run, 'outage'));
-  return hasOutage ? ["To fail on an outage, add --threshold 'outage<1s'"] : [];
+  if (hasOutage) return ["To fail on an outage, add --threshold 'outage<1s'"];
+  return runs.some(({ cutOff }) => cutOff !== undefined) ? ['Some clients were cut off from the servers'] : [];
 }
 
 const inSentences = (texts: readonly string[]): string => `${texts.join('. ')}.`;
