@@ -2,6 +2,7 @@
 import { formatMs } from '../../src/base/units.js';
 import type { Result, RunResult } from '../../src/contract/index.js';
 import { isViolation } from '../../src/judge/checks/shared/run-checks.js';
+import { assess } from '../../src/measure/metrics/assessment.js';
 import { failedShare } from '../../src/measure/metrics/failed.js';
 import { hasUnderstatedWaits } from '../../src/measure/metrics/open-requests.js';
 import { longestOutage } from '../../src/measure/metrics/outage.js';
@@ -9,6 +10,7 @@ import { invalidity, missedRateBeforeFault } from '../../src/measure/metrics/run
 import { partsOfMeanWait } from '../../src/reports/benchmark/contention.js';
 import { runsWithoutLock } from '../../src/reports/benchmark/contestant.js';
 import { mainTables, runPage } from '../../src/reports/benchmark/page.js';
+import { simulationCheck } from '../../src/reports/benchmark/simulated.js';
 import table from '../../src/reports/table.js';
 
 export const screenColumns = 80;
@@ -58,9 +60,7 @@ const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
   '"did not recover" is true': (reading) =>
     !isSaid(reading, 'did not recover') || longestOutage(reading.run)?.untilMs === null,
   'a lock that did not recover gets a sentence': ({ run, text }) =>
-    run.faults.length === 0 ||
-    longestOutage(run)?.untilMs !== null ||
-    /did not recover|failed the \S+ check/.test(text),
+    run.faults.length === 0 || longestOutage(run)?.untilMs !== null || /did not recover|violation \[/.test(text),
   'the table shows the failed requests': ({ run, cells }) => {
     const percent = 100 * (failedShare(run) ?? 0);
     return Math.abs((parseFloat(cells['failed']?.replace('≥', '') ?? '') || 0) - percent) <= 0.05 * percent;
@@ -92,6 +92,8 @@ const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
     run.load.suggestedClients === undefined || /Use -c \d/.test(text),
   'an earlier overload is not attributed to a fault': ({ run, text }) =>
     !missedRateBeforeFault(run) || !text.includes(`${run.strategy}: with the`),
+  'each failed check is named': ({ run, text }) =>
+    assess(run).failures.every(({ check }) => check === simulationCheck || text.includes(`[${check}]`)),
   'one client proves no exclusion': ({ run, cells }) => run.contenders > 1 || !cells['violations']?.startsWith('0'),
   'every request is counted once': ({ run: { requests } }) =>
     requests === undefined || requests.asked === requests.succeeded + requests.gaveUp + requests.failed + requests.open,

@@ -65,7 +65,7 @@ describe('bench ci', () => {
       const { code, out, err } = await ci({ run: { ...run[0], strategy: 'single-del' } }, ['--duration', '5s']).ended;
       expect(code, err).toBe(5);
       // The cause is named only if a third client took the deleted lock, which depends on its retry delay.
-      expect(out.replace(/\s+/g, ' ')).toMatch(/A release must check that|failed the validity-honoured check/);
+      expect(out.replace(/\s+/g, ' ')).toMatch(/A release must check that|violation \[validity-honoured]/);
     },
   );
 

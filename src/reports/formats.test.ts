@@ -152,14 +152,14 @@ describe('markdown', () => {
     expect(rows[2]).toContain('| 2 rounds: throughput 2,900..3,200/s |');
   });
 
-  it('has findings with evidence, verdicts and thresholds', () => {
+  it('has violations with evidence, verdicts and thresholds', () => {
     const evidence = ['key 0: *two* inside', '  +0.1 s  w0.0 enters'];
     const text = rendered(
       markdown,
       result([run('single', { verdicts: [failed('mutual-exclusion', 3, evidence)], thresholds })]),
     );
-    expect(text).toContain('- **VIOLATION** `single`: two clients held the lock at the same time (3 times in 31,204');
-    expect(text).toContain('  ```text\n  key 0: *two* inside\n    +0.1 s  w0.0 enters\n  ```');
+    expect(text).toContain('### violation \\[mutual-exclusion\\]: two clients held the lock at the same time');
+    expect(text).toContain('\nkey 0: *two* inside\n  +0.1 s  w0.0 enters\n```');
     expect(text).toContain('- `single`: FAILED: mutual-exclusion (3 times)');
     expect(text).toContain(
       '- `single`: ✗ acquire.p99\\<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, failed',

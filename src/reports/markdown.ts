@@ -109,11 +109,18 @@ function labelledList(lines: readonly LabelledLine[]): readonly string[] {
   });
 }
 
+function titledTrace(trace: NonNullable<Diagnostic['trace']>): readonly string[] {
+  const block = codeBlock(traceLines(trace, timelineWidth));
+  if (trace.kind !== 'evidence') return [escaped(trace.title), '', ...block];
+  // Evidence can take a screen for each run, and would push the tables out of sight.
+  return [`<details><summary>${trace.title}</summary>`, '', ...block, '', '</details>'];
+}
+
 function diagnosticLines({ label, name, summary, place, explanation, trace, actions }: Diagnostic): readonly string[] {
   const parts = [
     place === undefined ? [] : [code(place)],
     labelledList(explanation),
-    trace === undefined ? [] : [escaped(trace.title), '', ...codeBlock(traceLines(trace, timelineWidth))],
+    trace === undefined ? [] : titledTrace(trace),
     labelledList(actions),
   ];
   return [

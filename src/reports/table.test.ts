@@ -92,7 +92,7 @@ describe('the table', () => {
 
   it.each([
     ['two clients held the lock at the same time', [failed('mutual-exclusion', 3), failed('overstay', 1)]],
-    ['failed the overstay check because of a client', [failed('overstay', 1)]],
+    ['a client kept working after its lease had expired', [failed('overstay', 1)]],
     ['the run is inconclusive, because the clock jumped', [undecided('assumptions', 'the clock jumped')]],
   ])('begins with the failure: %s', (words, verdicts) => {
     expect(lines(result([run('single', { verdicts })]))[0]).toContain(words);
@@ -161,7 +161,7 @@ describe('below the table', () => {
     const output = lines(result([run('single', { verdicts: [failed('mutual-exclusion', 1, evidence)] })]));
     const at = output.indexOf('    key 0: two inside');
     expect(output[at + 1]).toBe('      +0.0 s  step 0');
-    expect(output[at + 20]).toBe('    ... and 6 more lines. Use --format markdown to see them');
+    expect(output[at + 12]).toBe('    The JSON result has 14 more.');
   });
 
   it('the last lines name the folder of the run, if it was stored, and the verdict', () => {

@@ -1,47 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import type { Evidence, FaultRecord, RunResult, ThresholdResult } from '../../contract/index.js';
-import { failureAnswer, furtherFailures, safetyAnswer, thresholdAnswer } from './answer.js';
-import {
-  control,
-  failed,
-  fault,
-  freeKey,
-  latency,
-  passed,
-  result,
-  run,
-  series,
-  undecided,
-  type RunChanges,
-} from './testing.js';
-import { fencingAdvice as fencing } from '../shared/advice.js';
+import type { Evidence, RunResult, ThresholdResult } from '../../contract/index.js';
+import { failureAnswer, safetyAnswer, thresholdAnswer } from './answer.js';
+import { control, failed, freeKey, latency, passed, result, run, undecided, type RunChanges } from './testing.js';
 
-const said = (changes: RunChanges): readonly string[] =>
-  failureAnswer([run('a', changes)]).filter((text) => !furtherFailures(run('a', changes)).includes(text));
-const overlapped = 'two clients held the lock at the same time (3 times).';
-const twice = `a failed the mutual-exclusion check: ${overlapped}`;
+const said = (changes: RunChanges): readonly string[] => failureAnswer([run('a', changes)]);
+const twice = 'a: two clients held the lock at the same time (3 times).';
 
 const verdicts = [failed('mutual-exclusion', 3)];
 
 describe('a lock that failed', () => {
-  const checks = [
-    ['mutual-exclusion', 'at the same time (2 times)'],
-    ['mutual-exclusion-recheck', 'at the same time (2 times)'],
-    ['granted-in-time', 'its lease had already expired'],
-    ['deadlock-freedom', 'failed the deadlock-freedom check'],
-    ['availability', 'enough servers were running'],
-    ['validity-honoured', 'the lock disappeared'],
-    ['fencing-order', 'token did not increase'],
-    ['lost-lease-signalled', 'was not notified'],
-    ['keys-left', '9 keys of the lock remained'],
-  ];
-
-  it.each(checks)('is blamed for %s rather than for a less serious check', (name, words) => {
-    const all = checks.map(([check], at) => failed(check, at + 1));
-    const failures = all.slice(all.findIndex(({ check }) => check === name)).toReversed();
-    expect(said({ verdicts: failures })).toEqual([expect.stringContaining(words)]);
-  });
-
   it('gets the stored sentence for each bug of an older result, but none for what was not tested', () => {
     const evidence: Evidence[] = [
       { kind: 'text', text: 'one' },
@@ -51,6 +18,7 @@ describe('a lock that failed', () => {
     expect(said({ verdicts: [...verdicts, { ...failed('real-jobs', 2), evidence }] })).toEqual([
       'a failed the simulation that runs before the benchmark: one.',
       'a failed the simulation that runs before the benchmark: two.',
+      twice,
     ]);
   });
 
@@ -59,85 +27,6 @@ describe('a lock that failed', () => {
       twice,
       'With no lock (none), jobs overlapped, as expected.',
     ]);
-  });
-
-  const after = ' This happened after the fault kill: x died.';
-  const earlier = ' This happened after the fault cut: y was cut off.';
-
-  it.each<[Partial<FaultRecord>, string]>([
-    [{}, `${twice}${after}`],
-    [{ startedMs: 751 }, `${twice}${earlier}`],
-    [{ startedMs: null }, `${twice}${earlier}`],
-    [{ effective: false }, `${twice}${earlier}`],
-    [{ round: 2 }, `${twice}${earlier}`],
-    [{ what: '' }, twice],
-    [
-      { breaksClocks: true },
-      `a failed the mutual-exclusion check under a fault that its design does not tolerate: ${overlapped}${after} This design is safe only if no clock jumps or drifts. In this run, lockbench changed a clock.`,
-    ],
-  ])('at 750 ms names the last fault before it: %j', (changes, text) => {
-    const faults = [
-      fault({ startedMs: 100, what: 'y was cut off' }),
-      fault({ name: 'kill', startedMs: 750, what: 'x died', ...changes }),
-    ];
-    expect(said({ verdicts, faults, series: series([9, 9], { 1: 3 }) })).toEqual([text]);
-  });
-
-  it('names a late release only if the records show one', () => {
-    const overlap = {
-      kind: 'overlap',
-      key: 0,
-      atMs: 1,
-      entering: 'x',
-      inside: 'y',
-      moreEntered: 0,
-      diagram: null,
-    } as const;
-    const plain = { ...overlap, wrongReleaser: null };
-    const stolen = [
-      passed('accounting'),
-      { ...verdicts[0], evidence: [plain, { ...overlap, wrongReleaser: { contender: 'z', lateMs: 4 } }] },
-    ];
-    const cause = (remark: string): string =>
-      `${twice} Cause: a client released the lock after its lease had expired${remark}, which deleted the next holder's lock. A release must check that the client still owns the lock.`;
-    expect(said({ verdicts: [{ ...verdicts[0], evidence: [plain] }] })).toEqual([twice]);
-    expect(said({ verdicts: stolen })).toEqual([cause('')]);
-    expect(said({ verdicts: stolen, lateHolders: { grants: 4 } })).toEqual([
-      cause(' (lockbench tests this on purpose)'),
-    ]);
-  });
-});
-
-describe('a holder that worked on after its lease', () => {
-  const late = (check = 'overstay', damage = ''): string =>
-    `a failed the ${check} check because of a client, not the lock: the client kept working after its lease had expired and the next client had acquired the lock${damage}.`;
-  const excuse = fencing;
-  const overstay = [failed('lost-updates', 1), failed('overstay', 1)];
-  const faults = [fault({ name: 'pause-holder', what: 'w0.1 stood still' })];
-
-  it.each<[RunChanges, string]>([
-    [{ verdicts: overstay }, `${late()} ${excuse}`],
-    [
-      { verdicts: overstay, faults },
-      `${late()} This happened after the fault pause-holder: w0.1 stood still. ${excuse}`,
-    ],
-    [
-      {
-        verdicts: [passed('mutual-exclusion'), failed('lost-updates', 7)],
-        harm: { words: 'units oversold', count: 1200, costOnly: false },
-      },
-      `${late('lost-updates', ' (1,200 units oversold)')} ${excuse}`,
-    ],
-    [
-      { verdicts: [failed('lost-updates', 7)] },
-      'a failed the lost-updates check: the protected data was corrupted. The records do not show whether the lock or a client caused this.',
-    ],
-  ])('is named if the records prove it: case %#', (changes, text) => expect(said(changes)).toEqual([text]));
-
-  it('is explained by a blocked event loop if the lock renews its lease', () => {
-    const [text] = said({ verdicts: overstay, faults, claims: { ...run('').claims, lease: 'renewed' } });
-    expect(text).toMatch(/^a failed the overstay check .*: a job ran twice, because its client blocked the event loop/);
-    expect(text).toContain(`acquired the lock. ${fencing}`);
   });
 });
 
@@ -200,11 +89,4 @@ describe('the sentence about two holders', () => {
   ])('says only what the runs can show: case %#', (runs, ...texts) =>
     expect(safetyAnswer(result(runs))).toEqual(texts),
   );
-});
-
-it('names each check that counts as a violation once', () => {
-  const checks = ['mutual-exclusion', 'keys-left', 'lost-updates'];
-  const verdicts = [...checks, 'mutual-exclusion-recheck'].map((check) => failed(check, 2));
-  const text = failureAnswer([run('a', { verdicts })]).join(' ');
-  expect(checks.map((check) => text.split(check).length - 1)).toEqual([1, 1, 1]);
 });

@@ -72,9 +72,9 @@ describe('the first lines of a report', () => {
   });
 
   it.each([
-    [1000, 'This happened after the fault kill'],
-    [2500, 'During this time, the fault kill began'],
-    [9000, null],
+    [1000, 'kill at 1.00s'],
+    [2500, 'kill at 2.50s'],
+    [9000, undefined],
   ])('say whether an outage from 2 s to 8 s began before a fault at %d ms', (startedMs, words) => {
     const stall: Evidence = {
       kind: 'stall',
@@ -86,10 +86,10 @@ describe('the first lines of a report', () => {
       leaseMs: null,
     };
     const verdicts = [{ ...failed('deadlock-freedom', 1), evidence: [stall] }];
-    const text = answer('single', { verdicts, faults: [fault({ name: 'kill', startedMs })] });
-    expect(text).toContain('no client acquired the lock for 6.00s');
-    if (words === null) expect(text.split('\n')[0]).not.toContain('the fault kill');
-    else expect(text).toContain(words);
+    const page = runPage(result([run('single', { verdicts, faults: [fault({ name: 'kill', what: '', startedMs })] })]));
+    expect(page.answer[0]).toContain('(no acquire from 2.00s to 8.00s)');
+    const lines = page.blocks.flatMap((block) => (block.kind === 'diagnostic' ? block.explanation : []));
+    expect(lines.find(({ label }) => label === 'Fault')?.text).toBe(words);
   });
 
   it('tell how fencing tokens protected the data, but not if other late writes damaged it', () => {

@@ -1,5 +1,5 @@
 /** The sentences of a run: what went wrong stands above the tables, and the notes below them. */
-import { exitCodes, type Result, type RunResult, type Verdict } from '../../contract/index.js';
+import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatCount, formatPercent, formatSettingMs, formatUs } from '../../base/units.js';
 import { isExclusion, missedFaults } from '../../judge/checks/shared/run-checks.js';
@@ -14,41 +14,31 @@ import type { Note } from '../shared/page.js';
 import { groupBy, inWords, plural, rangeText } from '../shared/text.js';
 import { callsAnswer } from './calls.js';
 import {
-  lateViolationsOf,
   cleanGrants,
-  damageOf,
   detectionPowerOf,
   hasFaults,
   namesOf,
   runsWithoutLock,
   sentencesOf,
   shortNamesOf,
-  timesText,
 } from './contestant.js';
 import { loadAnswer, rampDetails } from './diagnosis.js';
 import { troubleAnswer } from './fault-answer.js';
-import { brokenAssumption, timeOfFailure } from './faults.js';
 import { mainTable } from './main-table.js';
 import { outageNotes } from './outages.js';
 import { overlapWithoutLock, refusalAnswer, uniqueKeyAnswer } from './refusals.js';
 import { faultTexts, lostRequestsText } from './requests.js';
 import { scorecardWords } from './same-locks.js';
 import { speedAnswer } from './speed.js';
-import {
-  blockedRenewalText,
-  failureText,
-  hasBlockedRenewal,
-  invalidityFindings,
-  whyDespiteExclusion,
-} from './verdicts.js';
+import { invalidityFindings } from './verdicts.js';
+import { violationAnswer } from './violations.js';
 import { understatedAnswer, unconfirmedText } from './starvation.js';
 import { waitNotes } from './waits.js';
 import { shareZones, zoneSettingTexts } from './zones.js';
-import { fencingAdvice } from '../shared/advice.js';
 import { assess, hasFailed, isSafetyInconclusive, type WhyUntested } from '../../measure/metrics/assessment.js';
 import { isUndecided, measuredText } from './facts.js';
 import { lacksSamples } from '../../measure/metrics/thresholds.js';
-import { bugAnswer, bugsOf, simulatedLocks, simulationCaveats, simulationCheck } from './simulated.js';
+import { bugAnswer, bugsOf, simulatedLocks, simulationCaveats } from './simulated.js';
 
 /**
  * In the answer, a violation comes first, and then a run that cannot be trusted. It is empty if nothing went wrong.
@@ -159,24 +149,16 @@ export function safetyAnswer({ runs }: Result): readonly string[] {
   return [...failureAnswer(runs), ...cleanAnswer(runs), ...controlAnswer(runs)];
 }
 
-/** Returns a sentence for each lock that failed, and for each run that is not valid. */
+/** Says what failed, and then which runs are not valid. The diagnostics below these sentences have the details. */
 export function failureAnswer(runs: readonly RunResult[]): readonly string[] {
-  return [...runs.filter((run) => !runsWithoutLock(run)), ...runs.filter(runsWithoutLock)].flatMap((run) => [
-    ...failureOf(run),
-    ...furtherFailures(run),
-  ]);
+  const locks = runs.filter((run) => !runsWithoutLock(run));
+  return [
+    ...locks.flatMap(bugAnswer),
+    ...violationAnswer(locks),
+    ...locks.filter((run) => !hasFailed(run)).flatMap(invalidAnswer),
+    ...runs.filter(runsWithoutLock).flatMap((run) => (hasFailed(run) ? overlapWithoutLock(run) : invalidAnswer(run))),
+  ];
 }
-
-/** Returns a sentence for each failed check after the most serious one. */
-export function furtherFailures(run: RunResult): readonly string[] {
-  if (runsWithoutLock(run)) return [];
-  return assess(run)
-    .failures.slice(1)
-    .map((one) => `${run.strategy} also failed the ${one.check} check: ${failureText(run, one)}.`);
-}
-
-/** These checks can fail although the lock kept its promise. */
-const dataChecks = new Set(['overstay', 'lost-updates', 'contiguity']);
 
 /** Names the violations that an invalid run saw, and cannot attribute to the lock. */
 function ignoredTexts(run: RunResult): string[] {
@@ -191,67 +173,12 @@ function ignoredTexts(run: RunResult): string[] {
     );
 }
 
-function phaseText(run: RunResult): string {
-  const isOnlyLate = lateViolationsOf(run) > 0 && run.repeats.every(({ violations }) => violations === 0);
-  return isOnlyLate ? ', in the late-release phase' : '';
-}
-
-/** Returns a sentence that says why the lock or the run failed, or an empty array if there was no failure. */
-function failureOf(run: RunResult): string[] {
-  const { strategy } = run;
-  const violated = assess(run).failures;
-  if (violated.length === 0)
-    return invalidityFindings(run)
-      .slice(0, 1)
-      .map(({ text }) => `${strategy}: ${text.replace(/\.$/, '')}.`)
-      .concat(ignoredTexts(run));
-  if (runsWithoutLock(run)) return [overlapWithoutLock(run)];
-  const [verdict] = violated;
-  if (verdict.check === simulationCheck) return bugAnswer(run);
-  return [dataChecks.has(verdict.check) ? dataFailure(run, verdict) : lockFailure(run, verdict)];
-}
-
-function lockFailure(run: RunResult, verdict: Verdict): string {
-  const { check, claimed, violations } = verdict;
-  const failure = isExclusion(verdict)
-    ? `two clients held the lock at the same time (${timesText(violations)}${phaseText(run)})`
-    : failureText(run, verdict);
-  const failed = `${run.strategy} failed the ${check} check`;
-  const assumption = brokenAssumption(run, check);
-  if (assumption !== null)
-    return `${failed} under a fault that its design does not tolerate: ${failure}.${causeOf(run, check)} ${assumption}`;
-  return `${failed}${claimed ? '' : ', which its design does not guarantee'}: ${failure}.${causeOf(run, check)}`;
-}
-
-function dataFailure(run: RunResult, { check }: Verdict): string {
-  const byHolder = (name: string): string =>
-    `${run.strategy} failed the ${name} check because of a client, not the lock`;
-  if (hasBlockedRenewal(run)) return `${byHolder('overstay')}: ${blockedRenewalText}. ${fencingAdvice}`;
-  if (check !== 'overstay' && whyDespiteExclusion(run) === null)
-    return `${run.strategy} failed the ${check} check: the protected data was corrupted. The records do not show whether the lock or a client caused this.`;
-  const damage = damageOf(run);
-  const count = damage === null ? '' : ` (${formatCount(damage.count)} ${damage.words})`;
-  return `${byHolder(check)}: the client kept working after its lease had expired and the next client had acquired the lock${count}.${causeOf(run, 'overstay')} ${fencingAdvice}`;
-}
-
-function causeOf(run: RunResult, check: string): string {
-  const { verdicts, faults, seriesRound, lateHolders } = run;
-  const isStolen = verdicts.some(({ evidence }) =>
-    evidence.some((one) => one.kind === 'overlap' && one.wrongReleaser != null),
-  );
-  if (isStolen)
-    return (
-      ` Cause: a client released the lock after its lease had expired${lateHolders === null ? '' : ' (lockbench tests this on purpose)'}, which deleted the next holder's lock.` +
-      ' A release must check that the client still owns the lock.'
-    );
-  const { fromMs, untilMs } = timeOfFailure(run, check);
-  const fault = faults.findLast(
-    ({ effective, round, startedMs }) => effective && round === seriesRound && (startedMs ?? Infinity) <= untilMs,
-  );
-  if (fault === undefined || fault.what === '') return '';
-  return fault.startedMs! <= fromMs
-    ? ` This happened after the fault ${fault.name}: ${fault.what}.`
-    : ` During this time, the fault ${fault.name} began: ${fault.what}.`;
+/** Says why a run is not valid. Empty if it is valid. */
+function invalidAnswer(run: RunResult): readonly string[] {
+  return invalidityFindings(run)
+    .slice(0, 1)
+    .map(({ text }) => `${run.strategy}: ${text.replace(/\.$/, '')}.`)
+    .concat(ignoredTexts(run));
 }
 
 export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {

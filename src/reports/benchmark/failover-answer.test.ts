@@ -47,7 +47,12 @@ it('does not pass a run that was too short', () => {
 
 it('names two holders first', () => {
   const runs = [after('silent', stuck), { ...after('planned'), verdicts: [failed('mutual-exclusion', 93)] }];
-  expect(runPage(result(runs)).answer[0]).toMatch(
-    /^ours failed .*: two clients held .* a planned switchover \(93 times\)/,
-  );
+  const { answer, blocks } = runPage(result(runs));
+  expect(answer[0]).toBe('ours (planned): two clients held the lock at the same time (93 times).');
+  expect(blocks[0]).toMatchObject({
+    explanation: expect.arrayContaining([
+      { label: 'Design', text: 'This lock does not guarantee mutual exclusion in a failover.' },
+    ]),
+    actions: [{ code: expect.stringContaining('failover.md#two-holders') }],
+  });
 });

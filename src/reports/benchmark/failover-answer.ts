@@ -14,9 +14,9 @@ import type { Result } from '../../contract/index.js';
 import { isExclusion } from '../../judge/checks/shared/run-checks.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import { groupBy, inWords } from '../shared/text.js';
-import { failureAnswer, furtherFailures, partialAnswer, tableNotes, thresholdAnswer } from './answer.js';
-import { runsWithoutLock, timesText, wasHit } from './contestant.js';
-import { doubleGrantsOf, failoverTitles, isOneLock, type RunInFailover } from './failover-table.js';
+import { failureAnswer, partialAnswer, tableNotes, thresholdAnswer } from './answer.js';
+import { runsWithoutLock, wasHit } from './contestant.js';
+import { failoverTitles, isOneLock, type RunInFailover } from './failover-table.js';
 import { simulatedLocks, simulationCaveats, simulationCheck } from './simulated.js';
 import { timerText } from './outages.js';
 import { symptomOf } from '../../measure/metrics/failover-symptom.js';
@@ -55,13 +55,6 @@ function recoveryText(runs: Runs): string {
     )}${stuck.every(({ topology }) => hasSpareServer(topology)) ? ', although the servers did' : ''}.`;
   const open = having('not decided', runs);
   return `Inconclusive: this run cannot tell whether ${subjectOf(open)} can recover from ${failoversText(open, runs)}.`;
-}
-
-function twoHoldersText(run: RunInFailover): string {
-  const { lock, how } = run.failover;
-  const isByDesign = run.topology.replicas > 0 && run.claims.toleratesLoss === 0;
-  const qualifier = isByDesign ? ', which its design does not guarantee in a failover' : '';
-  return `${lock} failed the mutual-exclusion check${qualifier}: two clients held the lock at the same time in the run with ${events[how]} (${timesText(doubleGrantsOf(run))}).`;
 }
 
 function observationsOf(run: RunInFailover): readonly string[] {
@@ -145,7 +138,7 @@ function withoutSearch(run: RunInFailover): RunInFailover {
 
 export function failoverSummary(result: Result, runs: Runs): Summary {
   const answer = [
-    ...runs.filter(hasTwoHolders).flatMap((run) => [twoHoldersText(run), ...furtherFailures(withoutSearch(run))]),
+    ...failureAnswer(runs.filter(hasTwoHolders).map(withoutSearch)),
     ...otherFailures(runs),
     ...partialAnswer(result),
     ...(having('recovered', runs).length === runs.length ? thresholdAnswer(runs) : [recoveryText(runs)]),

@@ -26,8 +26,7 @@ const stayOpen = 'Old connections stay open. If your provider closes them, use f
 const hosted = `The managed endpoint is simulated. It moves to the new primary after 3s (LOCK@downAfter), or immediately in a planned switchover. ${stayOpen}`;
 const timer = 'The failure detection timeout is 1.2s (LOCK@downAfter; the Redis default is 30s).';
 const twice = { verdicts: [passed('mutual-exclusion-recheck'), failed('mutual-exclusion', 3)] };
-const twoHolders = (event: string): unknown =>
-  expect.stringMatching(`^ours failed the mutual-exclusion check.* in the run with ${event} \\(3 times\\)`);
+const twoHolders = (how: string): string => `ours (${how}): two clients held the lock at the same time (3 times).`;
 const powerless = { detectionPower: { grants: 9, violationsPer1000: 0 } };
 const open = { recovery: 'not decided', watchedMs: 4000 } as const;
 const nodeFailures = [{ node: 0, code: 'READONLY', count: 1 }] as const;
@@ -109,14 +108,14 @@ it.each<[string, RunInFailover[], ...unknown[]]>([
   [
     'Sentinel with a lock file',
     [switched({ how: 'planned' }, { ...sentinel, ...twice, design: 'failover-sentinel', file: 'lock.mjs' })],
-    twoHolders('a planned switchover'),
+    twoHolders('planned'),
     'After a planned switchover, Sentinel leaves two primaries for about 10s.',
     replica,
   ],
   [
     'two holders in a Redis Cluster',
     [switched({ how: 'planned' }, { ...twice, topology: { kind: 'redis-cluster', nodes: 3, replicas: 3 } })],
-    twoHolders('a planned switchover'),
+    twoHolders('planned'),
     replica,
   ],
   [
@@ -133,7 +132,7 @@ it.each<[string, RunInFailover[], ...unknown[]]>([
   [
     'two holders although jobs rarely overlap',
     [switched({}, { ...quorum, ...powerless }), switched({ how: 'silent' }, { ...quorum, ...twice })],
-    twoHolders('an unresponsive primary'),
+    twoHolders('silent'),
     containing('Mutual exclusion is inconclusive: at this load'),
   ],
   ['no control run', [switched({}, { ...quorum, detectionPower: null })]],

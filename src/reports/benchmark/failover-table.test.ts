@@ -18,15 +18,16 @@ it('has a row and two bars for each kind of failover', () => {
       control(1),
     ]),
   );
-  expect(linesOf(page.blocks[0]).map((line) => line.split(' | ').at(-1))).toEqual([
+  const tables = page.blocks.filter(({ kind }) => kind === 'table');
+  expect(linesOf(tables[0]).map((line) => line.split(' | ').at(-1))).toEqual([
     'violations',
     '0 of 31,204',
     'inconclusive [warning]',
-    '9 of 31,204 [violation]',
+    '3 of 31,204 [violation]',
     '1 of 13,047 [violation]',
   ]);
   expect(
-    linesOf(page.blocks[1])
+    linesOf(tables[1])
       .slice(0, 4)
       .map((line) => line.split(' | ', 3).join(' | ')),
   ).toEqual([

@@ -2,10 +2,8 @@
 import { formatMs, noFigure } from '../../base/units.js';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { RunResult } from '../../contract/index.js';
-import { isExclusion } from '../../judge/checks/shared/run-checks.js';
 import { numberCell, type Cell, type FailoverBars, type Column } from '../shared/page.js';
 import { runsWithoutLock } from './contestant.js';
-import { assess } from '../../measure/metrics/assessment.js';
 
 export type RunInFailover = RunResult & { readonly failover: FailoverResult };
 
@@ -30,10 +28,6 @@ export function isOneLock(runs: readonly RunInFailover[]): boolean {
 
 function labelsOf(runs: readonly RunInFailover[]): string[] {
   return runs.map(({ strategy, failover }) => (isOneLock(runs) ? failoverTitles[failover.how] : strategy));
-}
-
-export function doubleGrantsOf(run: RunResult): number {
-  return assess(run).failures.find(isExclusion)?.violations ?? 0;
 }
 
 function readyCell({ failover: { serversReadyMs } }: RunInFailover): Cell {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { troubleAnswer } from './fault-answer.js';
+import { hasBlockedRenewal } from './incidents.js';
 import { failed, fault, run, undecided, type RunChanges } from './testing.js';
-import { hasBlockedRenewal } from './verdicts.js';
 
 const longStall = fault({ name: 'pause-holder' });
 const shortStall = { ...longStall, outlastedStallMs: 300 };

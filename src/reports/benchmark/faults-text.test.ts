@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Evidence, FaultRecord } from '../../contract/index.js';
-import { brokenAssumption, faultFacts, faultFindings, timeOfFailure } from './faults.js';
-import { failed, fault, result, run, series, type RunChanges } from './testing.js';
+import { faultFacts, faultFindings, faultsBefore, timeOfFailure } from './faults.js';
+import { brokenAssumption } from './incident-causes.js';
+import { failed, fault, result, round, run, series, type RunChanges } from './testing.js';
 
 /** Creates a fault from 2 s to 6 s, of which nothing else is known. */
 const plain = (more: Partial<FaultRecord> = {}): FaultRecord =>
@@ -94,23 +95,39 @@ const violating = series([9, 9, 9], { 1: 1, 2: 1 });
 const lease = { kind: 'lease', what: 'granted-late', key: 0, contender: 'w0.0', atMs: 900, leaseLeftMs: null } as const;
 const stall = { kind: 'stall', key: 0, serversDown: [], toleratesDown: 0, leaseMs: null } as const;
 
-it.each<[fromMs: number, untilMs: number, ...evidence: Evidence[]]>([
-  [750, 750],
-  [750, 750, { ...lease, what: 'vanished' }],
-  [900, 900, lease],
-  [600, 900, { kind: 'text', text: 'late' }, { ...lease, waitedMs: 300 }, { ...lease, atMs: 950 }],
-  [100, 400, lease, { ...stall, fromMs: 100, untilMs: 400 }],
-])('finds that a check failed from %d to %d ms: case %#', (fromMs, untilMs, ...evidence) => {
+it.each<[atMs: number, ...evidence: Evidence[]]>([
+  [750],
+  [900, lease],
+  [900, { kind: 'text', text: 'late' }, { ...lease, atMs: 950 }, lease],
+  [400, { ...stall, fromMs: 100, untilMs: 400 }],
+])('finds that a check first failed at %d ms: case %#', (atMs, ...evidence) => {
   const verdicts = [
     { ...failed('other', 1), evidence: [{ ...stall, fromMs: 1, untilMs: 2 }] },
     { ...failed('this', 1), evidence },
   ];
-  expect(timeOfFailure(run('a', { verdicts, series: violating }), 'this')).toMatchObject({ fromMs, untilMs });
+  expect(timeOfFailure(run('a', { verdicts, series: violating }), 'this')).toBe(atMs);
+});
+
+it('takes the time of a failure from the shown round if there are several', () => {
+  const verdicts = [{ ...failed('this', 1), evidence: [lease] }];
+  const repeats = [round(1, 100), round(2, 100)];
+  expect(timeOfFailure(run('a', { verdicts, series: violating, repeats }), 'this')).toBe(750);
+});
+
+it.each<[number, Partial<FaultRecord>]>([
+  [1, { clients: ['w0.0', 'w1.0'] }],
+  [0, { clients: ['w0.1', 'w1.0'] }],
+  [0, { clients: ['w0.0'] }],
+  [0, { clients: ['w0.0', 'w1.0'], intendedMs: 901 }],
+])('counts %d faults before a late acquire if the last stall came after it: %j', (count, changes) => {
+  const faults = [plain({ intendedMs: 0, startedMs: 905, ...changes })];
+  const verdicts = [{ ...failed('granted-in-time', 1), evidence: [lease] }];
+  expect(faultsBefore(run('a', { verdicts, faults }), 'granted-in-time')).toHaveLength(count);
 });
 
 describe('the assumptions of a design', () => {
-  const writes = 'This design is safe only if no server loses acknowledged writes. In this run, 1 server did.';
-  const clocks = 'This design is safe only if no clock jumps or drifts. In this run, lockbench changed a clock.';
+  const writes = 'Safe only if no server loses acknowledged writes. In this run, 1 server did.';
+  const clocks = 'Safe only if no clock jumps or drifts. In this run, lockbench changed a clock.';
   const lost = ['x'];
 
   it.each<[string, Partial<FaultRecord>, string | null]>([
@@ -141,7 +158,7 @@ describe('the assumptions of a design', () => {
   it('count the losses of all faults', () => {
     const faults = [plain({ lost }), plain({ lost: ['y', 'z'] })];
     expect(brokenAssumption(run('a', { faults, claims: { ...run('').claims, toleratesLoss: 2 } }), 'overstay')).toBe(
-      'This design is safe only if at most 2 servers lose acknowledged writes. In this run, 3 servers did.',
+      'Safe only if at most 2 servers lose acknowledged writes. In this run, 3 servers did.',
     );
   });
 });

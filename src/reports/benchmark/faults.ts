@@ -1,8 +1,8 @@
-import type { FaultEvent, FaultRecord, Result, RunResult } from '../../contract/index.js';
-import { formatCount, formatMs } from '../../base/units.js';
+import type { Evidence, FaultEvent, FaultRecord, Result, RunResult } from '../../contract/index.js';
+import { formatMs } from '../../base/units.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import type { Fact, Finding } from '../shared/page.js';
-import { inWords, plural, rangeText } from '../shared/text.js';
+import { inWords, rangeText } from '../shared/text.js';
 import { faultName, createFinding, roundsWord, windowMs } from './contestant.js';
 
 const events: Readonly<Record<FaultEvent, string>> = {
@@ -154,52 +154,37 @@ function inRounds(found: readonly FaultRecord[], all: Repeated, run: RunResult):
   return all.length < 2 ? '' : ` in ${found.length} of ${all.length} ${roundsWord(run)}`;
 }
 
-/**
- * Returns the time at which a check failed, in ms since the start of the measurement. For an outage, the result is a
- * time range. For other failures, `fromMs` equals `untilMs`.
- */
-export function timeOfFailure(
-  { verdicts, series }: RunResult,
-  check: string,
-): { readonly fromMs: number; readonly untilMs: number } {
-  const evidence = verdicts.find((one) => one.check === check)?.evidence ?? [];
-  const [stall] = evidence.flatMap((one) => (one.kind === 'stall' ? one : []));
-  if (stall !== undefined) return stall;
-  const late = evidence.flatMap((one) => (one.kind === 'lease' && one.what === 'granted-late' ? one : [])).at(0);
-  if (late !== undefined) return { fromMs: late.atMs - (late.waitedMs ?? 0), untilMs: late.atMs };
-  const fromMs = Math.min(...series.flatMap(({ violationMs }) => violationMs ?? []));
-  return { fromMs, untilMs: fromMs };
+function evidenceOf({ verdicts }: RunResult, check: string): readonly Evidence[] {
+  return verdicts.find((one) => one.check === check)?.evidence ?? [];
+}
+
+function timeOf(evidence: Evidence): number | undefined {
+  if (evidence.kind === 'stall') return evidence.untilMs;
+  if (evidence.kind === 'resource') return evidence.operation.atMs;
+  return 'atMs' in evidence ? evidence.atMs : undefined;
 }
 
 /**
- * Explains a failure that the lock's design allows. For example, a lock may assume that servers never lose data, and a
- * fault may break that assumption. Returns null if no assumption was broken before the failure.
+ * Returns when a check first failed, in ms since the start of the measurement. For a stuck lock, that is the end of the
+ * wait. Infinity if the time is unknown.
  */
-export function brokenAssumption(run: RunResult, check: string): string | null {
-  // Lost writes and wrong clocks explain why a lock is held twice, but not why nobody gets it.
-  if (check === 'availability' || check === 'deadlock-freedom') return null;
-  const { faults, claims, seriesRound } = run;
-  const brokenMs = timeOfFailure(run, check).untilMs;
-  const before = faults.filter(
-    ({ effective, round, startedMs }) =>
-      effective && round === seriesRound && startedMs !== null && startedMs <= brokenMs,
+export function timeOfFailure(run: RunResult, check: string): number {
+  // With several rounds, the evidence can be from another round than the faults and the series.
+  const evidence = run.repeats.length > 1 ? [] : evidenceOf(run, check);
+  const timesMs = evidence.flatMap((one) => timeOf(one) ?? []);
+  return Math.min(...(timesMs.length > 0 ? timesMs : run.series.flatMap(({ violationMs }) => violationMs ?? [])));
+}
+
+/** Returns the faults that had begun when a check first failed, in the round that the report shows. */
+export function faultsBefore(run: RunResult, check: string): readonly FaultRecord[] {
+  const failedMs = timeOfFailure(run, check);
+  const lateClients = evidenceOf(run, check).flatMap((one) =>
+    one.kind === 'lease' && one.what === 'granted-late' ? one.contender : [],
   );
-  const losses = before.flatMap((fault) => [...fault.lost, ...(check === 'fencing-order' ? fault.emptied : [])]);
-  const lost = new Set(losses).size;
-  const { toleratesLoss } = claims;
-  const mayLose =
-    toleratesLoss === 0
-      ? 'no server loses'
-      : `at most ${plural(toleratesLoss, '1 server loses', `${toleratesLoss} servers lose`)}`;
-  const sentences = [
-    ...(lost > toleratesLoss
-      ? [
-          `This design is safe only if ${mayLose} acknowledged writes. In this run, ${formatCount(lost)} ${plural(lost, 'server')} did.`,
-        ]
-      : []),
-    ...(before.some(({ breaksClocks }) => breaksClocks)
-      ? ['This design is safe only if no clock jumps or drifts. In this run, lockbench changed a clock.']
-      : []),
-  ];
-  return sentences.length === 0 ? null : sentences.join(' ');
+  return run.faults.filter(({ effective, round, startedMs, intendedMs, clients }) => {
+    if (!effective || round !== run.seriesRound || startedMs === null) return false;
+    // A fault that stalls several clients in turn records only the start of its last stall.
+    const isAboutClient = clients.length > 1 && lateClients.some((client) => clients.includes(client));
+    return (isAboutClient ? intendedMs : startedMs) <= failedMs;
+  });
 }

@@ -84,12 +84,20 @@ it.each<[RunChanges, ...string[]]>([
 });
 
 const clean = passed('mutual-exclusion');
+const harm = { words: 'item sold twice', count: 1, costOnly: false };
 const excused = { ...undecided('overstay', ''), evidence: [{ kind: 'overlap' }] } as unknown as Verdict;
 
 it.each<[string, RunChanges]>([
   ['0 of 31,204', {}],
   ['107 of 31,204', { verdicts: [clean, failed('overstay', 107, [], false)] }],
-  ['3', { verdicts: [clean, failed('keys-left', 3)] }],
+  ['3 leaked keys', { verdicts: [clean, failed('keys-left', 3)] }],
+  ['1 stale write', { harm, verdicts: [clean, failed('lost-updates', 128), failed('contiguity', 2)] }],
+  ['1 lost update', { harm, verdicts: [clean, failed('lost-updates', 128)] }],
+  ['2 late accesses', { verdicts: [clean, failed('contiguity', 2)] }],
+  ['1 of 31,204', { harm, verdicts: [failed('mutual-exclusion', 1), failed('lost-updates', 128)] }],
+  ['1 stuck lock', { verdicts: [clean, failed('deadlock-freedom', 1), failed('keys-left', 3)] }],
+  ['2 bugs', { verdicts: [clean, failed('real-jobs', 2)] }],
+  ['1 of 31,204', { verdicts: [failed('mutual-exclusion', 1), failed('real-jobs', 2)] }],
   ['5 harmless', { verdicts: [{ ...failed('mutual-exclusion', 5), isHarmless: true }] }],
   ['inconclusive', { verdicts: [clean, excused] }],
   ['inconclusive', { contenders: 1 }],
@@ -97,6 +105,22 @@ it.each<[string, RunChanges]>([
   ['-', { verdicts: [] }],
 ])('shows violations as %s: case %#', (text, changes) => {
   expect(mainTable([run('a', changes)]).columns.at(-1)?.cells[0].text).toBe(text);
+});
+
+it('explains "of N" and "overlapping holders" only if a cell counts those', () => {
+  const leaky = run('a', { verdicts: [clean, failed('keys-left', 3)] });
+  expect(mainTable([leaky]).remarks).toEqual(['wait: time to acquire, including retries.']);
+  expect(mainTable([leaky, run('b')]).remarks).toEqual([
+    expect.stringMatching(/violations: overlapping holders, unless named\.$/),
+    expect.stringMatching(/^of N/),
+  ]);
+});
+
+it('keeps the violations of the late-release phase apart from those of the main load', () => {
+  const verdicts = [failed('mutual-exclusion', 3), failed('keys-left', 4)];
+  const repeats = [{ ...round(1, 100), violations: 4 }];
+  const { columns } = mainTable([run('a', { verdicts, repeats, lateHolders: { grants: 40, violations: 3 } })]);
+  expect(columns.at(-1)?.cells.map(({ text }) => text)).toEqual(['4 leaked keys', '3 of 40']);
 });
 
 it('marks a lower bound, and says how many samples a missing percentile needs', () => {

@@ -1,13 +1,16 @@
-/** The first table of every run. Its columns never change, and each one shows the metric of its name. */
+/**
+ * The first table of every run. Its columns never change, and each one shows the metric of its name. Only `violations`
+ * can differ from its metric, because it counts the most serious incident.
+ */
 import { formatCount, formatFigure, noFigure } from '../../base/units.js';
-import type { RunResult, Verdict } from '../../contract/index.js';
-import { isExclusion } from '../../judge/checks/shared/run-checks.js';
+import type { RunResult } from '../../contract/index.js';
 import { endedBeforeMetrics, metricNamed, neededSamples, valueOf } from '../../measure/metrics/metrics.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { countOf, groupBy, inWords, rangeText } from '../shared/text.js';
 import { isRamp, lateViolationsOf } from './contestant.js';
+import { countOfIncident, namedCount } from './failed-checks.js';
+import { violationsOf, type Incident } from './incidents.js';
 import { lateHeading, loadHeading, retryHeading, uncontendedHeading } from './loads.js';
-import { simulationCheck } from './simulated.js';
 import { atLeast, notableShare } from './waits.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { sum } from '../../measure/metrics/capacity.js';
@@ -19,7 +22,7 @@ interface Load {
   readonly phase: 'uncontended' | 'main' | 'late';
 }
 
-const legend = 'wait: time to acquire, including retries. violations: overlapping holders.';
+const waitRemark = 'wait: time to acquire, including retries.';
 const rateRemark = "With --rate, the wait counts from a request's scheduled start.";
 const checkedRemark = 'of N: successful acquires that were checked, including warm-up and drain.';
 const percentiles = ['p50', 'p90', 'p99'];
@@ -33,7 +36,12 @@ export function metricCell(name: string, run: RunResult): Cell {
   return name.endsWith('failed') && (cell.value ?? 0) >= notableShare ? { ...shown, level: 'warning' } : shown;
 }
 
-const isAboutOverlaps = (verdict: Verdict): boolean => isExclusion(verdict) || verdict.check === 'overstay';
+/** The content of a cell of the column "violations". */
+interface Violations {
+  readonly cell: Cell;
+  /** `named`: the cell says what it counts. `none`: it has no count. */
+  readonly counts: 'overlaps' | 'named' | 'none';
+}
 
 /** Returns the violations and the checked acquires of one row. The late-release phase has a row only if it failed. */
 function countsOf({ run, phase }: Load): readonly [violations: number, checked: number] {
@@ -45,40 +53,35 @@ function countsOf({ run, phase }: Load): readonly [violations: number, checked: 
   return [sum(run.repeats, (round) => round.violations), checkedAcquires - lateAcquires];
 }
 
-function violationsCell(load: Load): Cell {
-  const { run, phase } = load;
-  const { failures, whyUntested } = assess(run);
-  if (phase === 'uncontended' || whyUntested === 'not-checked') return { text: noFigure };
-  if (whyUntested !== null) return notDecided;
-  const [value, checked] = countsOf(load);
-  const ofChecked = `${formatCount(value)} of ${formatCount(checked)}`;
-  if (value === 0) return { value, text: ofChecked };
-  if (failures.length === 0) return { value, text: `${formatCount(value)} harmless` };
-  const check = otherCheckOf(load);
-  if (check === undefined) return { value, text: ofChecked, level: 'violation' };
-  return { value, text: check === simulationCheck ? countOf(value, 'bug') : formatCount(value), level: 'violation' };
+/** Returns the most serious incident of a row. The main row skips those that the late-release phase can account for. */
+function incidentOf({ run, phase }: Load): Incident | undefined {
+  const incidents = violationsOf(run);
+  const late = phase === 'late' ? 0 : lateViolationsOf(run);
+  return incidents.find(({ main }) => main.violations > late) ?? incidents.at(-1);
 }
 
-/** Returns the check whose count a row shows, if it counts bugs, keys or stalls, which are no share of the acquires. */
-function otherCheckOf(load: Load): string | undefined {
-  const { failures } = assess(load.run);
-  const [value] = countsOf(load);
-  const highest = failures.filter(({ violations }) => violations >= value);
-  if (load.phase === 'uncontended' || value === 0 || highest.some(isAboutOverlaps)) return undefined;
-  return (highest.at(0) ?? failures.at(0))?.check;
+function violationsIn(load: Load): Violations {
+  const { failures, whyUntested } = assess(load.run);
+  if (load.phase === 'uncontended' || whyUntested === 'not-checked')
+    return { cell: { text: noFigure }, counts: 'none' };
+  if (whyUntested !== null) return { cell: notDecided, counts: 'none' };
+  const [highest, checked] = countsOf(load);
+  const ofChecked = (count: number): string => `${formatCount(count)} of ${formatCount(checked)}`;
+  if (highest === 0) return { cell: { value: 0, text: ofChecked(0) }, counts: 'overlaps' };
+  if (failures.length === 0)
+    return { cell: { value: highest, text: `${formatCount(highest)} harmless` }, counts: 'overlaps' };
+  const incident = incidentOf(load);
+  const value = incident === undefined ? highest : Math.min(highest, countOfIncident(incident));
+  const named = incident === undefined ? countOf(value, 'bug') : namedCount(incident, value);
+  return {
+    cell: { value, text: named ?? ofChecked(value), level: 'violation' },
+    counts: named === null ? 'overlaps' : 'named',
+  };
 }
 
-/** Explains what the cells of the column "violations" count. */
-function violationRemarks(loads: readonly Load[]): readonly string[] {
-  const counted = loads.filter(({ run, phase }) => phase !== 'uncontended' && assess(run).whyUntested === null);
-  const sources = new Set(counted.map(otherCheckOf));
-  const checks = [...sources].flatMap((check) => (check === undefined || check === simulationCheck ? [] : check));
-  return [
-    ...(sources.has(undefined) ? [checkedRemark] : []),
-    ...(checks.length === 0
-      ? []
-      : [`Without "of N", violations counts failures of the ${inWords(checks, 'or')} check.`]),
-  ];
+function legendOf(kinds: ReadonlySet<Violations['counts']>): string {
+  if (!kinds.has('named')) return `${waitRemark} violations: overlapping holders.`;
+  return kinds.has('overlaps') ? `${waitRemark} violations: overlapping holders, unless named.` : waitRemark;
 }
 
 function cellOf({ run, phase }: Load, metric: string): Cell {
@@ -116,11 +119,13 @@ export function mainTable(runs: readonly RunResult[]): Table {
   ];
   const loads = groupBy(all, ({ heading }) => heading).flatMap(([, of]) => of);
   const cellsOf = (name: string): Cell[] => loads.map((load) => cellOf(load, name));
+  const violations = loads.map(violationsIn);
+  const kinds = new Set(violations.map(({ counts }) => counts));
   const columns: Column[] = [
     { title: 'throughput', hasBars: true, cells: cellsOf('throughput') },
     ...['mean', ...percentiles, 'max'].map((title) => ({ title, group: 'wait', cells: cellsOf(`wait.${title}`) })),
     { title: 'failed', cells: cellsOf('failed') },
-    { title: 'violations', cells: loads.map(violationsCell) },
+    { title: 'violations', cells: violations.map(({ cell }) => cell) },
   ];
   return {
     kind: 'table',
@@ -129,9 +134,9 @@ export function mainTable(runs: readonly RunResult[]): Table {
     rows: loads.map(({ run, heading }) => ({ label: run.strategy, heading })),
     columns,
     remarks: [
-      legend,
+      legendOf(kinds),
       ...(runs.some(({ load }) => load.targetHz !== null) ? [rateRemark] : []),
-      ...violationRemarks(loads),
+      ...(kinds.has('overlaps') ? [checkedRemark] : []),
       ...missingPercentiles(loads),
       ...(runs.some(isRamp) ? ['These values combine all rates of the ramp.'] : []),
     ],

@@ -77,29 +77,17 @@ describe('the sections', () => {
     expect(firstTitles(result(runs, { baseline }))).toEqual(['throughput']);
   });
 
-  it('list the findings by their level, and mark those that the answer tells', () => {
+  it('list the findings by their level, without repeating a violation', () => {
     const changes = { verdicts: [failed('mutual-exclusion', 1)], incidents: ['a restart'] };
     const findings = findingsOf(result([run('a', { ...changes, orphans: { count: 1, longestMs: 5 } })]));
-    expect(findings.map(({ level }) => level)).toEqual(['violation', 'warning', 'note']);
-    expect(findings.slice(0, 2).map(({ isInAnswer }) => isInAnswer)).toEqual([true, undefined]);
-  });
-
-  it('leave a failed check that is no violation to the warnings', () => {
-    const keysLeft = failed('keys-left', 2, [], false);
-    const broken = run('b', { verdicts: [failed('mutual-exclusion', 1), keysLeft] });
-    const findings = findingsOf(result([run('a', { verdicts: [keysLeft] }), broken]));
-    expect(findings.map(({ level, labels, isInAnswer }) => [level, ...labels, isInAnswer])).toEqual([
-      ['violation', 'b', true],
-      ['warning', 'a', false],
-      ['warning', 'b', false],
-    ]);
+    expect(findings.map(({ level }) => level)).toEqual(['warning', 'note']);
   });
 
   it('of checked records have failures, then doubts, then checks without a result', () => {
     const verdicts = [undecided('overstay', 'it hung'), failed('accounting', 1, ['a gap']), failed('own', 1)];
     const { blocks } = checkedPage(result([run('a', { verdicts })], { warnings: ['a file is missing'] }), () => []);
+    expect(blocks[0]).toMatchObject({ kind: 'diagnostic', name: '[own]' });
     expect(blocks.find((block) => block.kind === 'findings')?.findings.map(({ text }) => text)).toEqual([
-      'the own check failed (1 time). The lock should have prevented this.',
       'the run is inconclusive, because a gap',
       'a file is missing',
       'the overstay check is inconclusive: it hung',

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
-import type { Evidence, LockFinding, ThresholdResult } from '../../contract/index.js';
+import type { LockFinding, ThresholdResult } from '../../contract/index.js';
 import { cleanSearch } from '../scorecard/cards.testing.js';
 import { caseLinesOf, csvRowsOf, textsOf } from '../shared/lines.testing.js';
 import { checkedPage, runPage } from './page.js';
 import { control, failed, fault, passed, result, round, run, series, undecided, type RunChanges } from './testing.js';
+import type { Block } from '../shared/page.js';
 
 const limit = (text: string, ok: boolean, observed: number | null = 7) =>
   ({ text, ok, observed, metric: 'grants', unit: 'count', why: '' }) as ThresholdResult;
@@ -38,10 +39,10 @@ it('fails in CI only what sets the exit code', () => {
   const page = runPage(result([eventful]));
   expect(caseLinesOf(page)).toEqual([
     'passed | check | mutual-exclusion',
-    'failure | check | lost-updates | 5 updates of the protected data were lost',
-    'skipped | check | keys-left | not guaranteed by this lock: 1 key of the lock remained on the servers after all clients had released it',
+    'failure | check | lost-updates | an update of the protected data was lost (5 times)',
+    'skipped | check | keys-left | not guaranteed by this lock: keys remained after all clients had released the lock (1 key)',
     'skipped | check | overstay | inconclusive: it hung',
-    'error | check | accounting | the results of this run cannot be trusted, because its records contradict each other',
+    'error | check | accounting | the results cannot be trusted, because the records contradict each other',
     'passed | threshold | x | 7 (200 requests/s, 16 clients, 1 key)',
     'failure | threshold | y | 7, failed (200 requests/s, 16 clients, 1 key)',
     'passed | threshold | z | 7 (200 requests/s, 16 clients, 1 key)',
@@ -104,7 +105,9 @@ it('draws only the faults and outages of the round that it shows', () => {
     fairness: { jain: 1, starved: 0, grantsOf: [4, 9] },
   });
   const page = runPage(result([eventful, plain]));
-  expect(page.blocks.filter((block) => !('label' in block && block.label === 'count')).slice(2)).toMatchObject([
+  const isShown = (block: Block): boolean =>
+    block.kind !== 'diagnostic' && !('label' in block && block.label === 'count');
+  expect(page.blocks.filter(isShown).slice(2)).toMatchObject([
     {
       kind: 'table',
       isDetail: true,
@@ -155,56 +158,11 @@ it('says nothing about speed if only the records are checked', () => {
 });
 
 const bug: LockFinding = { name: 'late-release', isMistake: true, text: 'A deleted the lock of B' };
-const stolen: Evidence = {
-  kind: 'overlap',
-  key: 0,
-  atMs: 5,
-  entering: 'B',
-  inside: 'C',
-  moreEntered: 0,
-  wrongReleaser: { contender: 'A', lateMs: 2 },
-  diagram: null,
-};
-const lateGrant: Evidence = {
-  kind: 'lease',
-  what: 'granted-late',
-  key: 0,
-  contender: 'A',
-  atMs: 3000,
-  leaseLeftMs: -1,
-  waitedMs: 2001,
-};
-const paused = { verdicts: [failed('overstay', 1)], faults: [fault({ name: 'pause-holder', what: 'A stood still' })] };
-
 it.each<[RegExp, RunChanges]>([
   [
-    /^a failed the mutual-exclusion check: .* Cause: .* expired \(lockbench tests this on purpose\), which deleted/m,
-    {
-      lateHolders: { grants: 3 },
-      verdicts: [failed('keys-left', 1), { ...failed('mutual-exclusion', 1), evidence: [stolen] }],
-    },
+    /^a: two clients held the lock at the same time \(1 time\)\.\na: keys remained/,
+    { verdicts: [failed('keys-left', 1), failed('mutual-exclusion', 1)] },
   ],
-  [
-    /^a failed .* tolerate: two clients .*\(1 time\)\. This happened after the fault cut: .* changed a clock\./,
-    { verdicts: [failed('mutual-exclusion-recheck', 1)], faults: [fault({ breaksClocks: true })] },
-  ],
-  [
-    /^a failed .* had already expired .* longer than the TTL\. During this time, the fault cut began/,
-    { verdicts: [{ ...failed('granted-in-time', 1), evidence: [lateGrant] }], faults: [fault()] },
-  ],
-  [
-    /^a failed .* not the lock: .*\(3 updates lost\).* A stood still/,
-    { ...paused, harm: { words: 'updates lost', count: 3, costOnly: false } },
-  ],
-  [
-    /^a failed .*: a job ran twice, because its client blocked the event loop/,
-    { ...paused, claims: { ...run('a').claims, lease: 'renewed' } },
-  ],
-  [
-    /^a failed the contiguity check because of a client/,
-    { verdicts: [passed('mutual-exclusion'), failed('contiguity', 1)] },
-  ],
-  [/^a failed the contiguity check: the protected data was corrupted/, { verdicts: [failed('contiguity', 1)] }],
   [
     /^a failed the simulation that runs before the benchmark: 1 bug \[late-release]\.\nTo generate a lock/,
     {

@@ -43,7 +43,9 @@ import { baselineCases, withBaselineAnswer } from './baseline.js';
 import { machinesOf } from './machines.js';
 import { csvTableOf } from './columns.js';
 import { refusalFindings } from './refusals.js';
-import { cleanFindings, failureText, invalidityFindings, undecidedFindings, verdictFindings } from './verdicts.js';
+import { failureText } from './failed-checks.js';
+import { cleanFindings, harmFindings, invalidityFindings, undecidedFindings } from './verdicts.js';
+import { withViolations } from './violations.js';
 import { shareZones, zoneMapOf } from './zones.js';
 import { failoverSummary } from './failover-answer.js';
 import { failoverBars, failoverRuns } from './failover-table.js';
@@ -166,11 +168,11 @@ export function checkedPage(result: Result, histograms: () => readonly StoredHis
   const checks: Facts = { kind: 'facts', title: 'Checks', facts: checkFacts(result) };
   const missing = storedWarningTexts(result).map((text) => createFinding('warning', null, text));
   const invalid = result.runs.flatMap(invalidityFindings);
-  const findings = [...verdictFindings(result), ...invalid, ...missing, ...undecidedFindings(result)];
+  const findings = [...result.runs.flatMap(harmFindings), ...invalid, ...missing, ...undecidedFindings(result)];
   return {
     ...omit(runPage(result, histograms), 'notes', 'status', 'exitLine', 'exitWarning'),
     answer: [...safetyAnswer(result), ...uncheckedBugs(result.runs)],
-    blocks: [checks, ...findingsBlock(findings)],
+    blocks: [...withViolations(result.runs, [checks]), ...findingsBlock(findings)],
   };
 }
 
@@ -213,7 +215,7 @@ function blocksOf(result: Result, logLines?: LogLines): readonly Block[] {
     ? runs.flatMap(({ calls }) => (calls === undefined ? [] : callsTables(calls, runs[0]!)))
     : [...mainTables(result), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }];
   return [
-    ...withDiagnostics(simulatedLocks(runs), [...tables, ...errorTables(runs, logLines)]),
+    ...withDiagnostics(simulatedLocks(runs), withViolations(runs, [...tables, ...errorTables(runs, logLines)])),
     ...(withFaults.length === 0
       ? []
       : [
@@ -236,7 +238,7 @@ function blocksOf(result: Result, logLines?: LogLines): readonly Block[] {
 export function findingsOf(result: Result): Block[] {
   if (hasCalls(result.runs)) return findingsBlock(warningsOf(result));
   const all = [
-    ...[...verdictFindings(result), ...refusalFindings(result.runs)].map((one) => ({
+    ...[...result.runs.flatMap(harmFindings), ...refusalFindings(result.runs)].map((one) => ({
       ...one,
       isInAnswer: one.level !== 'warning',
     })),

@@ -72,8 +72,8 @@ it('tells a failure once, and always prints that the runs were separate', () => 
   const broken = run('b', { verdicts: [failed('mutual-exclusion', 2)], clientOptions: { processRoundTripUs: 90 } });
   const page = pageOf(result([run('a')]), result([broken], { exitCode: 5 }));
   expect(textsOf(page)).toEqual(
-    [/^b failed /, /^These are 2 separate/, /^b: this lock runs in a separate/, /^Control run/].map((text): unknown =>
-      expect.stringMatching(text),
+    [/^b: two clients /, /^These are 2 separate/, /^b: this lock runs in a separate/, /^Control run/].map(
+      (text): unknown => expect.stringMatching(text),
     ),
   );
   expect(page.notes?.map(({ shown }) => shown)).toEqual(['always', 'always', 'always']);

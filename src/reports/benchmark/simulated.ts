@@ -1,6 +1,7 @@
 /** Reports what the simulation found in a user's lock before the benchmark measured it. */
 import { withFullStop } from '../../base/command-line.js';
 import type { LockFinding, RunResult } from '../../contract/index.js';
+import { isViolation } from '../../judge/checks/shared/run-checks.js';
 import { coverageLines } from '../shared/coverage.js';
 import { diagnosticOf } from '../shared/diagnostic.js';
 import { sentence } from '../shared/evidence.js';
@@ -31,8 +32,12 @@ export function bugsOf(run: SimulatedLock): readonly LockFinding[] {
   return evidenceOf(run).flatMap((one) => (one.kind === 'lock-finding' ? one.finding : []));
 }
 
-/** Names the bugs, whose diagnostics follow. A result that has stored only sentences gets those instead. */
+/**
+ * Names the bugs, whose diagnostics follow. A result that has stored only sentences gets those instead. Empty unless the
+ * check of the simulation failed.
+ */
 export function bugAnswer(run: RunResult): string[] {
+  if (!run.verdicts.some((one) => one.check === simulationCheck && isViolation(one))) return [];
   const names = bugsOf(run).map((bug) => diagnosticOf(bug).name);
   const failed = `${run.strategy} failed the simulation that runs before the benchmark`;
   if (names.length > 0) return [`${failed}: ${countOf(names.length, 'bug')} ${[...new Set(names)].join(' ')}.`];

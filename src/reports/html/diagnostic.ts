@@ -1,5 +1,14 @@
 /** Renders diagnostics, labelled lines and traces in the HTML report. */
-import { lineGroups, type Diagnostic, type LabelledLine, type Lanes, type Trace } from '../shared/diagnostic-blocks.js';
+import {
+  lineGroups,
+  type Diagnostic,
+  type EvidencePart,
+  type LabelledLine,
+  type Lanes,
+  type RecordedEvidence,
+  type Trace,
+} from '../shared/diagnostic-blocks.js';
+import { drawOperations } from './lanes.js';
 import { html, nothing, prose, type Markup } from './markup.js';
 
 export function labelledList(all: readonly LabelledLine[]): Markup {
@@ -43,7 +52,26 @@ export function traceMarkup(trace: Trace | Lanes): Markup {
   return html`<div class="player" data-scene="${JSON.stringify(trace.scene)}">${list}</div>`;
 }
 
-function foldableTrace(trace: Trace | Lanes): Markup {
+function evidenceMarkup({ heading, items }: EvidencePart): Markup {
+  return html`<p>${prose(heading)}</p>
+    ${items.map((one) => (typeof one === 'string' ? html`<p class="evidence">${one}</p>` : drawOperations(one)))}`;
+}
+
+/** Shows the first part, whose diagram is that of the incident itself, and folds the others. */
+function foldableEvidence({ title, parts: [first, ...others] }: RecordedEvidence): Markup {
+  const more = html`<details>
+    <summary>More evidence</summary>
+    ${others.map(evidenceMarkup)}
+  </details>`;
+  return html`<details open>
+      <summary>${title}</summary>
+      ${evidenceMarkup(first)}
+    </details>
+    ${others.length === 0 ? nothing : more}`;
+}
+
+function foldableTrace(trace: Trace | Lanes | RecordedEvidence): Markup {
+  if (trace.kind === 'evidence') return foldableEvidence(trace);
   const content = html`<summary>${trace.title}</summary>
     ${traceMarkup(trace)}`;
   return trace.isDetail ? html`<details>${content}</details>` : html`<details open>${content}</details>`;

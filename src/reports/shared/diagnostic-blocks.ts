@@ -1,5 +1,5 @@
 /** The blocks of a report that explain a finding: the diagnostic, and its labelled lines and trace. */
-import type { Scene } from '../../contract/index.js';
+import type { Diagram, Scene } from '../../contract/index.js';
 
 export interface AnyBlock {
   /**
@@ -51,7 +51,30 @@ export interface Lanes extends AnyBlock {
   }[];
 }
 
-/** One bug or warning. It holds no source code, so that no report format can leak any. */
+export type EvidenceItem = string | DiagramItem;
+
+export interface DiagramItem {
+  readonly diagram: Diagram;
+  /** Explains the last event of the diagram. */
+  readonly caption: string | null;
+  /** True if the diagram shows how the data was protected. Default: false */
+  readonly isGood?: boolean;
+}
+
+/** What one check saw in one run. */
+export interface EvidencePart {
+  readonly heading: string;
+  readonly items: readonly EvidenceItem[];
+}
+
+/** What the checks of a benchmark recorded about a violation. It takes the place of a trace. */
+export interface RecordedEvidence extends AnyBlock {
+  readonly kind: 'evidence';
+  readonly title: string;
+  readonly parts: readonly EvidencePart[];
+}
+
+/** One bug, violation or warning. It holds no source code, so that no report format can leak any. */
 export interface Diagnostic extends AnyBlock {
   readonly kind: 'diagnostic';
   readonly level: 'violation' | 'warning';
@@ -66,7 +89,7 @@ export interface Diagnostic extends AnyBlock {
   readonly source?: { readonly file: string; readonly line: number } | undefined;
   /** The lines above the trace, such as Cause, Trigger and Fix. */
   readonly explanation: readonly LabelledLine[];
-  readonly trace?: Trace | Lanes | undefined;
+  readonly trace?: Trace | Lanes | RecordedEvidence | undefined;
   /** The lines below the trace, such as Replay and Docs. */
   readonly actions: readonly LabelledLine[];
 }

@@ -1,7 +1,15 @@
 /** Lays out diagnostics, labelled lines and traces as plain text. */
 import { painter } from '../../base/terminal-text.js';
 import { codeFrame } from './code-frame.js';
-import { lineGroups, type Diagnostic, type LabelledLine, type Lanes, type Trace } from './diagnostic-blocks.js';
+import {
+  lineGroups,
+  type Diagnostic,
+  type LabelledLine,
+  type Lanes,
+  type RecordedEvidence,
+  type Trace,
+} from './diagnostic-blocks.js';
+import { linesOf } from './diagram.js';
 import { laneLines } from './lanes.js';
 import type { ReportStyle } from './page.js';
 import { wrap } from './text.js';
@@ -38,8 +46,26 @@ export function labelledLines(
 /** A long file name must leave this many columns for the event beside it. */
 const leastEventWidth = 44;
 
+/** Wraps a line of evidence. Unlike `wrap`, keeps the spaces that align the columns of a diagram. */
+function fitted(line: string, width: number): readonly string[] {
+  if (stringWidth(line) <= width) return [line];
+  const indent = line.length - line.trimStart().length;
+  const end = line.lastIndexOf(' ', width);
+  if (indent === 0 || end <= indent) return wrap(line, width, ' '.repeat(indent), indent + 2);
+  return [line.slice(0, end).trimEnd(), ...wrap(line.slice(end), width, ' '.repeat(indent + 2))];
+}
+
+function evidenceLines({ parts }: RecordedEvidence, width: number): readonly string[] {
+  return parts.flatMap(({ heading, items }, at) => [
+    ...(at > 0 ? [''] : []),
+    ...wrap(heading, width, '', 2),
+    ...linesOf(items).flatMap((line) => fitted(line, width)),
+  ]);
+}
+
 /** Returns the events of a trace, without its title. */
-export function traceLines(trace: Trace | Lanes, width: number): readonly string[] {
+export function traceLines(trace: Trace | Lanes | RecordedEvidence, width: number): readonly string[] {
+  if (trace.kind === 'evidence') return evidenceLines(trace, width);
   if (trace.kind === 'lanes') return laneLines(trace, width);
   const timeWidth = widest(trace.events.map(({ time }) => time));
   const besidePlace = Math.max(leastEventWidth, width - widest(trace.events.map(({ place }) => place)) - 2);

@@ -1,4 +1,5 @@
 /** Turns the parts of a page into plain lines, so that a test can state a whole table. */
+import type { RecordedEvidence } from './diagnostic-blocks.js';
 import { fullTitleOf, type Block, type Cell, type Page } from './page.js';
 
 function cellText({ text, level, isGood }: Cell): string {
@@ -7,7 +8,7 @@ function cellText({ text, level, isGood }: Cell): string {
 }
 
 /** Returns the head and the rows of a table, or the title and the texts of a list. */
-export function linesOf(block: Block): string[] {
+export function linesOf(block: Block | RecordedEvidence): string[] {
   if (block.kind === 'facts')
     return [block.title, ...block.facts.map(({ labels, text }) => [...labels, text].join(' | '))];
   if (block.kind === 'trace') return [block.title, ...block.events.map(({ time, text }) => `${time}  ${text}`)];

@@ -4,7 +4,6 @@
  */
 import {
   exitCodes,
-  type Diagram,
   type FaultRecord,
   type Outage,
   type RampLimit,
@@ -12,7 +11,7 @@ import {
   type SeriesPoint,
   type StoredHistograms,
 } from '../../contract/index.js';
-import type { AnyBlock, Diagnostic, LabelledLines, Lanes, Trace } from './diagnostic-blocks.js';
+import type { AnyBlock, Diagnostic, EvidenceItem, LabelledLines, Lanes, Trace } from './diagnostic-blocks.js';
 import type { Status } from './status.js';
 
 export interface Page {
@@ -292,15 +291,7 @@ export interface Finding extends Fact {
   readonly isInAnswer?: boolean;
 }
 
-export type EvidenceItem = string | DiagramItem;
-
-export interface DiagramItem {
-  readonly diagram: Diagram;
-  /** Explains the last event of the diagram. */
-  readonly caption: string | null;
-  /** True if the diagram shows how the data was protected. Default: false */
-  readonly isGood?: boolean;
-}
+export type { DiagramItem, EvidenceItem } from './diagnostic-blocks.js';
 
 export interface TestSuite {
   readonly name: string;

@@ -64,7 +64,8 @@ describe('the report of a study', () => {
       runs: [{ ...first, result: { ...first.result!, exitCode: 5 } }, ...others],
     });
     expect(page.outcome).toBe('failed');
-    expect(page.answer[0]).toMatch(/^setnx --ttl 50ms failed .*: two clients held/);
+    expect(page.answer[0]).toMatch(/^setnx --ttl 50ms: two clients held/);
+    expect(page.blocks[0]).toMatchObject({ kind: 'diagnostic', name: '[mutual-exclusion]' });
     expect(printed(table, page)).toMatch(/^ {2}setnx --ttl 50ms .* 3 of 31,204$/m);
   });
 

@@ -11,6 +11,7 @@ import { metricCell } from '../benchmark/main-table.js';
 import { outageColumns } from '../benchmark/outages.js';
 import { findingsOf, mainTables } from '../benchmark/page.js';
 import { simulatedLocks, withDiagnostics } from '../benchmark/simulated.js';
+import { withViolations } from '../benchmark/violations.js';
 import { lossColumns } from '../benchmark/waits.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import type { Block, Page, Table } from '../shared/page.js';
@@ -76,7 +77,8 @@ export function reportOfRows(study: Study): Pick<Page, 'answer' | 'notes' | 'blo
   };
   const tables = runs[0].calls === undefined ? mainTables(all) : [callsTable(runs)];
   const labelled = tables.map((table) => withShortLabels(table, study, runs));
-  const blocks: Block[] = [...withDiagnostics(simulatedLocks(runs, true), [...labelled, ...errorTables(runs)])];
+  const explained = withViolations(runs, [...labelled, ...errorTables(runs)]);
+  const blocks: Block[] = [...withDiagnostics(simulatedLocks(runs, true), explained)];
   const facts = thresholdFacts(all);
   // The search for the highest rate overloads the lock on purpose.
   const isDetail = study.thresholds !== undefined;
