@@ -7,12 +7,14 @@ import { fencingAdvice } from '../shared/advice.js';
 import type { Diagnostic } from '../shared/diagnostic-blocks.js';
 import { traceLines } from '../shared/diagnostic-text.js';
 import table from '../table.js';
+import { switched } from './failover-runs.testing.js';
 import { checkedPage, runPage } from './page.js';
 import {
   control,
   failed,
   fault,
   passed,
+  replicated,
   result,
   resultWithFaults,
   round,
@@ -340,6 +342,20 @@ describe('runs that had the same incident', () => {
 it('keeps the columns of a diagram whose line is too long', () => {
   const [{ trace }] = diagnosticsOf(run('a', { verdicts: [failed('own', 1, ['  +1 s  |     B acquires the lock'])] }));
   expect(traceLines(trace!, 26).slice(-2)).toEqual(['  +1 s  |     B acquires', '    the lock']);
+});
+
+describe('two holders in a failover', () => {
+  const at = (atMs: number): RunChanges => ({ ...replicated, verdicts: [seen(twice, { ...overlap, atMs })] });
+
+  it('have a diagnostic for each kind of failover', () => {
+    expect(diagnosticsOf(switched({ how: 'crash' }, at(3000)), switched({ how: 'planned' }, at(3000)))).toHaveLength(2);
+  });
+
+  it('are not attributed to the design if the failover came later', () => {
+    expect(linesOf(diagnosticsOf(switched({}, at(1000)))[0]).slice(2)).toEqual([
+      'Design: The lock should have prevented this.',
+    ]);
+  });
 });
 
 it('counts the evidence that it does not print', () => {
