@@ -125,7 +125,7 @@ describe('bench', () => {
     );
     expect(code).toBe(5);
     expect(out.replace(/\s+/g, ' ')).toContain(
-      'a client released the lock after its lease had expired, which deleted the next holder',
+      'Cause A client released the lock after its lease had expired, which deleted the next holder',
     );
   });
 
