@@ -1,5 +1,8 @@
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
+import type { Simulation } from '../contract/index.js';
+import { locksFolder } from './locks.testing.js';
 import { bench, removeTempFolders } from './testing.js';
 
 afterAll(removeTempFolders);
@@ -25,4 +28,25 @@ it('attributes an EVAL after NOSCRIPT to the client that sent the EVALSHA', asyn
     .ended;
   expect(code).toBe(5);
   expect(out).toMatch(/A sent EVAL /);
+});
+
+it('names the write that makes a release throw, and no fix that leaves the throw', async () => {
+  const replay = ['simulate', join(locksFolder, 'broken/data-under-lock-key.mjs'), '--env', 'REDIS_URL'];
+  const findings = async (...more: string[]): Promise<unknown> => {
+    const { out } = await bench([...replay, '--story', 'ttl=1000,p1@0+400', '--format', 'json', ...more]).ended;
+    const told = (JSON.parse(out) as Simulation).findings.filter(({ story }) => story !== undefined);
+    return told.map(({ name, isMistake, place, cure }) => [name, isMistake, place, cure]);
+  };
+  const place = 'data-under-lock-key.mjs:11';
+  expect(await findings()).toEqual([['call-fails', true, place, undefined]]);
+  expect(await findings('--accept', 'call-fails')).toEqual([
+    ['never-expires', true, place, undefined],
+    ['call-fails', false, place, undefined],
+  ]);
+});
+
+it('suggests --nodes if the lock takes one server for three', async () => {
+  const { code, err } = await bench(['simulate', adapter('three-servers')]).ended;
+  expect(code).toBe(2);
+  expect(err).toMatch(/SET the-lock .* → OK.*\n.*SET the-lock .* → nil[^]*add --nodes 3/);
 });

@@ -33,6 +33,7 @@ export const mistakeRules = {
   'renewal-too-rare': 'renewal-too-rare',
   'fence-not-growing': 'fence-not-growing',
   'fence-expires': 'fence-not-growing',
+  'call-fails': 'call-fails',
   'never-expires': 'never-expires',
   'row-never-expires': 'never-expires',
   'lease-grows': 'never-expires',
@@ -55,6 +56,8 @@ export const noteNames = [
   'stuck',
   'blocks-itself',
   'never-reconnects',
+  'call-fails-on-wall-clock',
+  'extension-limit',
   'release-fails',
   'release-without-effect',
   'kept-after-job',
@@ -85,6 +88,7 @@ export const ruleTexts = {
   'granted-late': 'an acquire succeeded although its lease had already expired',
   'renewal-stops': 'a running job lost its lock despite automatic renewal',
   'fence-not-growing': 'a fencing token was not larger than an earlier one',
+  'call-fails': 'a call of the lock fails although no fault was injected',
   'never-expires': 'an unreleased lock stays held far longer than its TTL',
   'renewal-goes-on': 'the lock keeps being renewed although no job is running',
   'never-returns': 'a call never returns although the server is responsive',
@@ -99,6 +103,7 @@ export const ruleTexts = {
   'blocks-itself': 'keys left by failed acquires block the lock until they expire',
   'lost-wake-up': 'a waiting client missed the release of the lock',
   'slow-recovery': 'after a fault, an acquire failed although nobody held the lock',
+  'extension-limit': 'the lock limits how often or for how long a lease can be renewed',
   'unusual-name': 'a long lock name with spaces, quotes and line breaks cannot be acquired',
 } as const;
 export type LockRule = keyof typeof ruleTexts;

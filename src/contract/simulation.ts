@@ -81,6 +81,7 @@ export type Trouble = (typeof troubles | typeof severeTroubles)[number] | 'serve
  * - wrong-unit: the lock uses the TTL as seconds
  * - lost-script: nobody acquires the lock any more after a server has forgotten its scripts
  * - never-expires: the lock stays forever, although nobody holds it
+ * - call-fails: `extend`, `release` or `withLock` failed without a fault, early in a lease
  */
 export type StoryMistake =
   | 'overlap'
@@ -98,7 +99,8 @@ export type StoryMistake =
   | 'wrong-unit'
   | 'lost-script'
   | 'blocks-itself'
-  | 'never-expires';
+  | 'never-expires'
+  | 'call-fails';
 
 /**
  * The reason why two clients held the lock at the same time.

@@ -5,11 +5,12 @@ import { firstSendOf } from '../stories/exclusion.js';
 import { hasFailed, requestsOf, type History, type Job, type Request } from '../stories/history.js';
 import { leaseOf } from '../stories/lease.js';
 import { lockNames, type StoryPlan } from '../stories/story.js';
-import type { Cause, Violation } from '../stories/violation.js';
+import { isFailedCall, type Cause, type Violation } from '../stories/violation.js';
 import { commonToken, differentKeys, usesUnwatchedKey } from './identity.js';
-import { effects, faultText, placeText, senderOf, sentText, shortTokens, whoIn } from './words.js';
+import { effects, faultText, placeText, senderOf, sentByText, sentText, shortTokens, whoIn } from './words.js';
 import type { Condition } from './condition.js';
 import { bothReadText, ranTwiceText } from './request-order.js';
+import { describeFailedCall } from './failed-call-text.js';
 import { explained, type Explained, type Sentence } from './explanation.js';
 
 /** The results of replays with similar stories. */
@@ -32,6 +33,7 @@ export function describe(
   { contrast, condition }: Replayed,
 ): Explained {
   const { rule, job, ms } = violation;
+  if (isFailedCall(violation)) return describeFailedCall(history, violation, condition && conditionTexts[condition]);
   const [summary, ...facts] =
     rule === 'kept-after-job'
       ? keptFacts(history, job!, ms!)
@@ -61,15 +63,11 @@ export function needsContrast({ rule, cause, request, job, ms }: Violation): boo
   return rule === 'kept-after-job' ? request === undefined : /^(renewal-goes-on|never-returns|locked-out)$/.test(rule);
 }
 
-function sent(history: History, request: Request): string {
-  return `${request.sender.client === null ? '' : 'client '}${senderOf(history, request)} sent ${sentText(request)}`;
-}
-
 function factsOf(history: History, violation: Violation): readonly Sentence[] {
   const { rule, clients, request, job, ms, error } = violation;
   const [client = 'A client', other] = clients;
   const time = formatMs(ms ?? 0);
-  const last = request && `The last command: ${sent(history, request)}`;
+  const last = request && `The last command: ${sentByText(history, request)}`;
   switch (rule) {
     case 'overlap':
     case 'foreign-write':
@@ -89,25 +87,25 @@ function factsOf(history: History, violation: Violation): readonly Sentence[] {
       );
       return [
         `${client} received token ${job!.fence}, ${formatMs(job!.enteredMs - earlier.enteredMs)} after ${other} had received ${earlier.fence}`,
-        sourcesOf(job!).length === 0 ? 'No server reply contains this token' : source && sent(history, source),
+        sourcesOf(job!).length === 0 ? 'No server reply contains this token' : source && sentByText(history, source),
       ];
     }
     case 'never-expires':
       if (history.agings.some(({ row }) => row?.isOld) && job === undefined && ms !== Infinity)
         return [`${client} still could not acquire after lockbench had aged the row by four years`, last];
-      if (ms === Infinity) return [request && `${sent(history, request)}, which left the key without an expiry`];
+      if (ms === Infinity) return [request && `${sentByText(history, request)}, which left the key without an expiry`];
       return [
-        `${request === undefined ? 'The lease was' : `${sent(history, request)}, and the key then expired only after`} ${time}, although the TTL is ${formatMs(history.ttlMs)}`,
+        `${request === undefined ? 'The lease was' : `${sentByText(history, request)}, and the key then expired only after`} ${time}, although the TTL is ${formatMs(history.ttlMs)}`,
       ];
     case 'renewal-goes-on':
       return [
-        `${time} after the last job, ${request ? `${sent(history, request)}, which renewed it` : 'it was still being renewed'}`,
+        `${time} after the last job, ${request ? `${sentByText(history, request)}, which renewed it` : 'it was still being renewed'}`,
       ];
     case 'never-returns':
       return [
         request === undefined
           ? `${client}'s call was still pending ${time} after its job`
-          : `${time} after ${client}'s job, ${sent(history, request)}, as it had done before`,
+          : `${time} after ${client}'s job, ${sentByText(history, request)}, as it had done before`,
       ];
     case 'locked-out':
       return [
@@ -122,7 +120,7 @@ function factsOf(history: History, violation: Violation): readonly Sentence[] {
       return [`${client} did not acquire the lock until ${time} after it became available`, last];
     case 'no-signal':
     case 'blocks-itself':
-      return [request && sent(history, request)];
+      return [request && sentByText(history, request)];
     default:
       return [];
   }
@@ -139,7 +137,7 @@ function exclusionFacts(history: History, violation: Violation): readonly Senten
   const keys = later && earlier && differentKeys(history, earlier, later);
   const different = keys && `they used different keys for one lock: ${keys.map(shortTokens).join(' and ')}`;
   if (cause?.kind === 'not-taken' && request !== undefined && different !== undefined)
-    return [different, sent(history, request)];
+    return [different, sentByText(history, request)];
   const token = commonToken(history, violation);
   const same = token !== undefined && `Both had the same token: ${shortTokens(token)}`;
   if (cause !== undefined) return [causeText(history, cause, request, ms ?? 0), same, answer];
@@ -175,7 +173,7 @@ function causeText(history: History, cause: Cause, request: Request | undefined,
     case 'server-lost':
       return `a server lost ${client}'s lock before its lease had expired`;
     case 'released-beside':
-      return `While ${client} held the lock, ${request === undefined ? 'an earlier job ended' : `${sent(history, request)} after its own job`}`;
+      return `While ${client} held the lock, ${request === undefined ? 'an earlier job ended' : `${sentByText(history, request)} after its own job`}`;
     case 'shared-session':
       return `${client} acquired the advisory lock in a PostgreSQL session that already held it${from}`;
     case 'no-transaction':
@@ -198,7 +196,7 @@ function changeText(
       state.atMs < job.enteredMs
         ? 'before its job started'
         : `${formatMs(state.atMs - job.enteredMs)} after its job had started`;
-    return `${sent(history, request)} ${when}, which ${verb} its own lock${shortened}`;
+    return `${sentByText(history, request)} ${when}, which ${verb} its own lock${shortened}`;
   }
   const own = history.jobs.findLast(
     ({ call, enteredMs }) => call.client === request.sender.client && enteredMs < state.atMs,
@@ -208,7 +206,7 @@ function changeText(
   const when =
     firstSendOf(history, request) !== request ? ' a second time' : isLate ? ' after its lease had expired' : '';
   const isShared = state.change === 'overwritten' && state.takenBy === null;
-  return `${sent(history, request)}${when}, which ${isShared ? `wrote to the key while ${client} held the lock` : `${verb} ${client}'s lock${shortened}`}`;
+  return `${sentByText(history, request)}${when}, which ${isShared ? `wrote to the key while ${client} held the lock` : `${verb} ${client}'s lock${shortened}`}`;
 }
 
 function renewalFacts(history: History, job: Job, { request, ms }: Violation): readonly Sentence[] {
@@ -221,7 +219,7 @@ function renewalFacts(history: History, job: Job, { request, ms }: Violation): r
     return [`The lock renews every ${formatMs(ms)}, but the lease lasts ${formatMs(history.facts.leaseMs)}`];
   if (request === undefined) return [waited];
   return [
-    `${sent(history, request)}, ${hasFailed(request) ? 'and no later renewal came in time' : 'which did not renew the lease'}`,
+    `${sentByText(history, request)}, ${hasFailed(request) ? 'and no later renewal came in time' : 'which did not renew the lease'}`,
   ];
 }
 
@@ -230,8 +228,8 @@ function lockedOutBy(history: History, request: Request): string {
     ({ call }) => call.process === request.process && call.calledMs <= request.atMs,
   );
   return isOfWaiter || history.facts.endsWithConnection !== true
-    ? sent(history, request)
-    : `${sent(history, request)}, and its session kept the lock`;
+    ? sentByText(history, request)
+    : `${sentByText(history, request)}, and its session kept the lock`;
 }
 
 /** Returns a sentence about the last command that the process of a waiting client has sent. */

@@ -20,10 +20,11 @@ interface Bug {
 }
 
 function toldOf({ name, command, line }: Bug, story: StoryPlan): ToldFinding {
+  const isFailedCall = name === 'call-fails';
   return {
-    rule: 'overlap',
+    rule: isFailedCall ? name : 'overlap',
     name,
-    kind: 'deleted releases',
+    kind: isFailedCall ? 'release-fails' : 'deleted releases',
     signature: command,
     cause: 'changed',
     cure: { kind: 'owner-check', signature: command, place: { file: 'lock.mjs', line } },
@@ -110,4 +111,26 @@ it('an accepted finding hides no other one', async () => {
   const accepted = [release.name];
   expect((await search([release], { accepted })).hasMistake).toBe(false);
   expect((await search([release, renewal], { accepted })).hasMistake).toBe(true);
+});
+
+it.each([[[]], [['call-fails']]])(
+  'names no cure that leaves a failed call in its story (accepted: %j)',
+  async (accepted) => {
+    const { all } = await search(
+      [
+        { ...release, curedAt: 7 },
+        { ...renewal, name: 'call-fails', fault: release.fault },
+      ],
+      { accepted },
+    );
+    expect(all.map(({ name, cure }) => [name, cure])).toEqual([
+      ['late-release', undefined],
+      ['call-fails', undefined],
+    ]);
+  },
+);
+
+it('a failed call is part of a finding about the command that took its lock away', async () => {
+  const { all } = await search([release, { ...release, name: 'call-fails', fault: 'crash-holder' }]);
+  expect(all.map(({ name }) => name)).toEqual(['late-release']);
 });

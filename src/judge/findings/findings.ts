@@ -105,6 +105,7 @@ function isSameBug(one: ToldFinding, other: ToldFinding, isCompared: boolean): b
   const both = [one, other];
   if (one.finding.isMistake !== other.finding.isMistake) return false;
   if (followsFromToken(one, other) || followsFromToken(other, one)) return true;
+  if (both.some(({ rule }) => rule === 'call-fails')) return one.kind === other.kind || isSameCommand(one, other);
   if (both.some(isThin)) return both.every(({ rule }) => rule === 'overlap' || rule === 'foreign-write');
   const blamesCommand = ({ cause, cure }: ToldFinding): boolean => cause === 'changed' || cure !== null;
   if (isCompared && !both.some(blamesCommand) && one.finding.isMistake)
@@ -162,7 +163,10 @@ export class Findings {
   /** Plays one story without shortening it, and adds its findings to the list. */
   async tellOne(story: StoryPlan): Promise<Telling> {
     const telling = await this.teller.tell(story, { isProof: true, hasContrast: true });
-    for (const told of telling.findings) this.#entries.push({ told, stories: [story] });
+    for (const told of telling.findings) {
+      const same = this.#entryOf(told);
+      if (same === undefined || this.#replaces(told, same.told)) this.#add(told, same).stories.push(story);
+    }
     return telling;
   }
 
@@ -285,15 +289,15 @@ export class Findings {
     const passes = async (
       entries: readonly Entry[],
       stories: readonly StoryPlan[],
-      mayBeOpen = false,
+      isPlot = false,
     ): Promise<boolean> => {
       const outcomes = await this.teller.play(stories, {
         cures: entries.map(({ told }) => told.cure!),
         isImpatient: false,
       });
-      return outcomes.every(
-        ({ suspects, isUndecided }) => !suspects.some((one) => this.#isMistake(one)) && (mayBeOpen || !isUndecided),
-      );
+      // A test case in which a call still fails is not fixed, even if the user accepts that failure.
+      const remains = (one: Suspect): boolean => this.#isMistake(one) || (!isPlot && one.rule === 'call-fails');
+      return outcomes.every(({ suspects, isUndecided }) => !suspects.some(remains) && (isPlot || !isUndecided));
     };
     const prove = async (entries: readonly Entry[]): Promise<boolean> => {
       const failed = [...new Set(entries.flatMap(({ stories }) => stories))];

@@ -7,7 +7,7 @@ import { seededRandom, type Random } from '../../base/random.js';
 import { LockbenchError, type Coverage, type LockFinding, type Story, type Trouble } from '../../contract/index.js';
 import { Findings, type FindingsOptions, type Suspicion, type Teller } from './findings.js';
 import { faultsAt, faultsFor, singlesOf, withFault, type Candidate, type PlayedPlot } from '../stories/enumerate.js';
-import { hasMistake, type Outcome } from '../stories/outcome.js';
+import { hasBlockingMistake, type Outcome } from '../stories/outcome.js';
 import { plotsFor, randomStory, type Plot } from '../stories/plots.js';
 import type { FaultPlan, StoryPlan } from '../stories/story.js';
 
@@ -169,7 +169,8 @@ export class Search {
     this.#allSingles = all.length;
     const playSingles = (some: readonly Candidate[]): Promise<void> =>
       this.#play('singles', some, (candidate, outcome) => {
-        if (outcome.hasAllFaults && !hasMistake(outcome)) this.#firsts.push({ candidate, steps: outcome.steps });
+        if (outcome.hasAllFaults && !hasBlockingMistake(outcome))
+          this.#firsts.push({ candidate, steps: outcome.steps });
       });
     const first = runner.time === 'virtual' ? usualSample / 2 : all.length;
     await playSingles(all.slice(0, first));
@@ -244,7 +245,7 @@ export class Search {
         this.runner.facts.renewal !== null || plot.story.clients.every(({ jobMs }) => jobMs < plot.story.ttlMs);
       if (hasCrash(outcome) && isCalm && isWithinLease && plot.targets.length > 0) this.#crashesEarly = true;
       // Inject no faults into a story that already fails, because every variant would show the same bug.
-      if (!hasMistake(outcome)) this.#plots.push({ ...plot, steps: outcome.steps });
+      if (!hasBlockingMistake(outcome)) this.#plots.push({ ...plot, steps: outcome.steps });
     });
   }
 

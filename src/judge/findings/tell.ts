@@ -9,6 +9,7 @@ import { hasFailed, takenSpans, type History, type Job, type KeyState, type Requ
 import type { Verdict } from '../stories/judge.js';
 import { leaseOf } from '../stories/lease.js';
 import type { Violation } from '../stories/violation.js';
+import { failureText } from './failed-call-text.js';
 import { usesUnwatchedKey } from './identity.js';
 import { effects, faultText, namesIn, displayText, senderOf, whoIn } from './words.js';
 
@@ -138,7 +139,7 @@ function requestEvents(
 ): readonly Told[] {
   const { sender, executedMs, atMs, server } = request;
   const change = changes.get(request);
-  const isCause = request === violation?.request;
+  const isCause = request === violation?.request || request === violation?.lastChange?.request;
   // With several servers, the client sends each command to all of them. Show only the request that caused the bug.
   const isSeveral = history.facts.servers > 1;
   if (isSeveral && !isCause) return [];
@@ -207,14 +208,17 @@ function jobEvents(history: History, job: Job, violation: Violation | null): rea
       atMs: next.enteredMs + 1e-6,
       text: `${client} is still working, although its lease has expired`,
     },
-    !hasDied &&
-      !job.isAborted && {
-        kind: job.hasFailed ? 'trouble' : 'client',
-        atMs: leftMs,
-        text: `${client} finishes its job${job.hasFailed ? ' with an error' : ''}`,
-      },
+    !hasDied && !job.isAborted && endEvent(job, job === violation?.job),
   ];
   return events.filter((one) => one !== false);
+}
+
+/** Returns the event with which a job stopped working. A job also stops when it calls an `extend` that then fails. */
+function endEvent({ call: { client }, leftMs: atMs, hasFailed: isFailure, failure }: Job, isBlamed: boolean): Told {
+  const isKey = isBlamed && failure !== null;
+  if (failure?.operation === 'extend') return { kind: 'client', atMs, text: `${client} calls extend`, isKey };
+  const text = `${client} finishes its job${isFailure ? ' with an error' : ''}`;
+  return { kind: isFailure ? 'trouble' : 'client', atMs, text, isKey };
 }
 
 function conclusionOf({ rule, clients: [first = 'Nobody', second], ms = 0, job }: Violation): string {
@@ -224,6 +228,9 @@ function conclusionOf({ rule, clients: [first = 'Nobody', second], ms = 0, job }
       return `${first === second ? `two jobs of ${first}` : `${second} and ${first}`} both hold the lock`;
     case 'foreign-write':
       return `${first} is still working, and its lease is valid`;
+    case 'call-fails':
+    case 'extension-limit':
+      return `${first}'s ${failureText(job!.failure!)}`;
     case 'granted-late':
       return `${first}'s lease has already expired`;
     case 'late-write':

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { faultKinds } from '../stories/faults.js';
 import { parseStory, storyText, type StoryPlan } from '../stories/story.js';
-import { Written } from '../stories/written.testing.js';
+import { failed, Written } from '../stories/written.testing.js';
 import { nearStories } from './contrast.js';
 import { changeOf } from './cure.js';
 import { tellingOf, type ToldFinding } from './telling.js';
@@ -45,6 +45,43 @@ describe('a finding', () => {
     expect(found.finding).toMatchObject({ name, place, isMistake: true });
     expect(found.finding.text).toMatch(sentence);
     expect(found.cure?.kind).toBe(cure);
+  });
+});
+
+describe('a failed call', () => {
+  const holder = (): Written => new Written().holds('A', 10, 400, failed('release', 400));
+  const releases = (written: Written): Written => written.sends('A', 401, 'EVAL script 1 the-lock token-A', ':0');
+  const overwritten = (): Written => holder().sends('A', 50, 'SET the-lock data', '+OK', ['data', 1050]);
+
+  it('shows its command, the last change of the key, and its error', async () => {
+    const [{ finding }] = await told(releases(holder()));
+    expect(finding.place).toBe('lock.mjs:9');
+    expect(finding.explanation).toEqual({
+      summary: 'release throws, although no fault was injected',
+      observed:
+        'A called release 390ms after the server had granted or renewed its lease of 1.00s. ' +
+        'It then sent EVAL … 1 the-lock token-A → 0 (lock.mjs:1). ' +
+        'The last change of the key: client A sent SET the-lock token-A → OK (lock.mjs:3), which created it. ' +
+        'The error was: Error: not held (lock.mjs:9)',
+    });
+    expect(finding.story?.events?.at(-1)?.text).toBe("A's release throws");
+  });
+
+  it.each([
+    [releases(overwritten()), "Client A sent SET the-lock data → OK (lock.mjs:3), which overwrote A's lock"],
+    [releases(holder().deletes('A', 50)), "Client A sent DEL the-lock → 1 (lock.mjs:7), which deleted A's lock"],
+    [
+      releases(holder().extends('A', 50, 'A', 1)),
+      "Client A sent PEXPIRE the-lock → 1 (lock.mjs:5), and A's lock then expired after only 1.00ms",
+    ],
+    // The call has not asked the server, or has succeeded there.
+    [overwritten(), undefined],
+    [overwritten().deletes('A', 401), undefined],
+    // A renewal has replaced the token, and the call has sent the new one.
+    [overwritten().sends('A', 401, 'EVAL the-lock data', '-ERR script'), undefined],
+  ])('has a cause only if it asked in vain for a lock that was gone (%#)', async (written, cause) => {
+    const [{ finding }] = await told(written);
+    expect([finding.name, finding.explanation?.cause]).toEqual(['call-fails', cause]);
   });
 });
 

@@ -2,12 +2,13 @@
 import { relative } from 'node:path';
 import { isMistakeName, mistakeRules } from '../../contract/finding-names.js';
 import type { LockFinding, LockFindingName, Story, Trouble } from '../../contract/index.js';
+import type { Place } from '../../user-code/user-code.js';
 import { faultKinds } from '../stories/faults.js';
 import type { History } from '../stories/history.js';
 import { judge, type StrictRules } from '../stories/judge.js';
 import { hasNoResult, suspectOf, type Suspect } from '../stories/outcome.js';
 import { storyText, type StoryPlan } from '../stories/story.js';
-import type { Violation } from '../stories/violation.js';
+import { isFailedCall, type Violation } from '../stories/violation.js';
 import { provenCondition } from './condition.js';
 import { contrastOf, nearStories } from './contrast.js';
 import { cureFor, type CurePlan } from './cure.js';
@@ -76,7 +77,7 @@ export async function tellingOf(plan: StoryPlan, history: History, setup: Tellin
   for (const violation of verdict.violations) {
     const { rule, name, ms, request, error, cause } = violation;
     if (findings.some((one) => one.rule === rule)) continue;
-    const place = request?.sender.place ?? error?.place ?? null;
+    const place = placeOf(violation);
     const suspect = suspectOf(history, violation);
     const finding: LockFinding = {
       name,
@@ -101,6 +102,14 @@ export async function tellingOf(plan: StoryPlan, history: History, setup: Tellin
     isUndecided: findings.length === 0 && hasNoResult(history),
     times: timesOf(history),
   };
+}
+
+/** Returns the line to show for a violation. For a failed call without a known cause, that is the line of its error. */
+function placeOf(violation: Violation): Place | null {
+  const { request, error, cause } = violation;
+  const errorPlace = error?.place ?? null;
+  if (isFailedCall(violation) && cause === undefined && errorPlace !== null) return errorPlace;
+  return request?.sender.place ?? errorPlace;
 }
 
 async function replay(plan: StoryPlan, history: History, violation: Violation, setup: TellingSetup): Promise<Replayed> {

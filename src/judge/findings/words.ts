@@ -2,15 +2,22 @@
 import { basename } from 'node:path';
 import { hideSecrets } from '../../base/passwords.js';
 import { formatMs } from '../../base/units.js';
-import type { Place } from '../../user-code/user-code.js';
+import type { LockError, Place } from '../../user-code/user-code.js';
 import { faultKinds } from '../stories/faults.js';
 import type { History, Request } from '../stories/history.js';
 
 const maxCommandLength = 80;
 const maxStatementLength = 110;
+const maxErrorLength = 300;
 
 export function placeText(place: Place): string {
   return `${basename(place.file)}:${place.line}`;
+}
+
+/** Formats an error as one line without a full stop, followed by its source line. */
+export function errorText({ text, place }: LockError): string {
+  const line = shortened(text.trim().replaceAll(/\s+/g, ' ').replace(/\.$/, ''), maxErrorLength);
+  return place === null ? line : `${line} (${placeText(place)})`;
 }
 
 /** Formats a request and its reply, for example as "del the-lock → 1". */
@@ -89,6 +96,11 @@ export function senderOf(history: History, { process, sender, atMs }: Request): 
   const [first, ...others] = namesIn(history, process, atMs);
   const client = sender.client ?? (open.length === 1 && others.length === 0 && !isOutside ? open[0].client : null);
   return client ?? (first === undefined ? 'a new process' : `${first}'s process`);
+}
+
+/** Formats a request with its sender, for example as "client A sent DEL the-lock → 1 (lock.mjs:11)". */
+export function sentByText(history: History, request: Request): string {
+  return `${request.sender.client === null ? '' : 'client '}${senderOf(history, request)} sent ${sentText(request)}`;
 }
 
 export function faultText(history: History, { kind, process, server, forMs }: History['faults'][number]): string {

@@ -31,7 +31,7 @@ export async function withEnvHint(error: unknown, lock: LockSource, isVirtual = 
   if (cure !== null) return hinted(cure);
   if (servers.length > 0) return hinted(`${adviceFor(servers)}.`);
   const isProgram = file!.startsWith('exec:');
-  return env.length === 0 && (isFailing || isProgram) ? hinted(`${error.hint}\n${adviceFor([])}.`) : error;
+  return env.length === 0 && (isFailing || isProgram) ? hinted(`${error.hint}\n${adviceFor([])}.`.trim()) : error;
 }
 
 /**

@@ -200,7 +200,7 @@ function withAdvice(error: unknown, { backend }: StrategyPlan, others: readonly 
   return backend === 'postgres' && /(relation|function|schema) .* does not exist/.test(error.message)
     ? changed(
         error.message,
-        'Create the tables of your app with --sql FILE, or export a setup function from your adapter.',
+        `${error.hint}\nCreate the tables of your app with --sql FILE, or export a setup function from your adapter.`.trim(),
       )
     : error;
 }

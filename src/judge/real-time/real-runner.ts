@@ -7,6 +7,7 @@ import type { LockbenchError } from '../../contract/index.js';
 import { keptText } from '../findings/describe.js';
 import type { TellOptions } from '../findings/findings.js';
 import { tellingOf, type Telling } from '../findings/telling.js';
+import { refuseUnusable } from '../findings/unusable-lock.js';
 import { Director, processesOf } from '../stories/director.js';
 import { knowsExtend, learn, listedAfterMs, longestRealLeaseMs, type Learned, type Probe } from '../stories/facts.js';
 import { faultKinds } from '../stories/faults.js';
@@ -94,6 +95,7 @@ export class RealRunner implements Runner {
     const prober = {
       isVirtual: false,
       keptText,
+      refuseUnusable: (history: History) => refuseUnusable(history, this.#hasRelays),
       probe: (story: StoryPlan, facts: LockFacts) => this.#probe(story, facts),
     };
     const isProgram = this.setup.strategy.file!.startsWith('exec:');

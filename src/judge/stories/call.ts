@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import { delay, nowMs, wallClock } from '../../base/clock.js';
 import { errorOf, type LockError } from '../../user-code/user-code.js';
 import type { HandleLock, ModuleLock } from '../../contract/index.js';
+import type { FailedCall } from './history.js';
 
 export interface CallOrder {
   readonly name: string;
@@ -28,6 +29,7 @@ export type CallEvent = { readonly atMs: number } & (
   | { readonly kind: 'extending'; readonly job: number }
   | { readonly kind: 'extended'; readonly job: number; readonly reportedMs: number }
   | { readonly kind: 'left'; readonly job: number; readonly hasFailed: boolean; readonly isAborted: boolean }
+  | { readonly kind: 'failed'; readonly job: number; readonly failure: FailedCall }
   | { readonly kind: 'returned'; readonly error: LockError | null }
 );
 
@@ -37,6 +39,9 @@ const longestTimerMs = 2 ** 31 - 1;
 class JobFailure extends Error {
   override readonly message = 'this job fails on purpose, because lockbench tests what the lock does then';
 }
+
+/** Thrown by the `extend` of a strategy whose design allows no further renewal. That is not a failure. */
+export class ExtensionRefused extends Error {}
 
 interface Held {
   readonly fence?: unknown;
@@ -87,6 +92,26 @@ export async function runCall(
   report: (event: CallEvent) => void,
 ): Promise<void> {
   let jobs = 0;
+  /** Time at which the latest job succeeded. Null while it runs, and if it has failed. */
+  let succeededMs = null as number | null;
+  const reportFailure = (failure: Omit<FailedCall, 'atMs'>): void => {
+    const atMs = nowMs();
+    report({ kind: 'failed', atMs, job: jobs - 1, failure: { ...failure, atMs } });
+  };
+  /** Reports an error of `extend` or `release`, and a falsy result of `extend`. What `release` returns means nothing. */
+  const watched = async (operation: 'extend' | 'release', call: () => unknown): Promise<unknown> => {
+    const calledMs = nowMs();
+    try {
+      const result = await call();
+      if (operation === 'extend' && !result)
+        reportFailure({ operation, calledMs, result: inspect(result), error: null });
+      return result;
+    } catch (thrown) {
+      if (thrown instanceof ExtensionRefused) return false;
+      reportFailure({ operation, calledMs, result: null, error: errorOf(thrown) });
+      throw thrown;
+    }
+  };
   /**
    * Runs the job while the lock is held.
    * @param given The arguments that `withLock` passes to the job, or the result of `acquire`.
@@ -94,6 +119,7 @@ export async function runCall(
   const work = async (given: readonly unknown[], extend?: HandleLock['extend']): Promise<void> => {
     const [held] = given;
     const job = jobs++;
+    succeededMs = null;
     const lost = ends === undefined ? lossOf(given) : Promise.race([lossOf(given), ends.then(() => 'lost')]);
     let reportedMs = reportedEndMs(held);
     let isAborted = false;
@@ -111,7 +137,7 @@ export async function runCall(
       leftMs = isAborted ? 0 : leftMs - ms;
       if (leftMs === 0 || extend === undefined) continue;
       report({ kind: 'extending', atMs: nowMs(), job });
-      if (!(await extend.call(lock, held, ttlMs))) return;
+      if (!(await watched('extend', () => extend.call(lock, held, ttlMs)))) return;
       // Most locks do not update `expiresAt` in `extend`, so use the value only if it has increased.
       const isNew = reportedEndMs(held) > reportedMs + 2;
       reportedMs = reportedEndMs(held);
@@ -119,16 +145,20 @@ export async function runCall(
     }
     report({ kind: 'left', atMs: nowMs(), job, hasFailed: fails, isAborted });
     if (fails) throw new JobFailure();
+    succeededMs = nowMs();
   };
   let error: LockError | null = null;
   try {
     if ('withLock' in lock) await lock.withLock(name, ttlMs, (...given: unknown[]) => work(given));
     else {
       const held = await lock.acquire(name, ttlMs, waitMs);
-      if (held) await work([held], extendAfterMs === null ? undefined : lock.extend).finally(() => lock.release(held));
+      const release = (): Promise<unknown> => watched('release', () => lock.release(held));
+      if (held) await work([held], extendAfterMs === null ? undefined : lock.extend).finally(release);
     }
   } catch (thrown) {
     if (!(thrown instanceof JobFailure)) error = errorOf(thrown);
   }
+  if ('withLock' in lock && error !== null && succeededMs !== null)
+    reportFailure({ operation: 'withLock', calledMs: succeededMs, result: null, error });
   report({ kind: 'returned', atMs: nowMs(), error });
 }

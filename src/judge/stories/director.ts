@@ -346,13 +346,7 @@ export class Director implements StageListener {
       // Make the job longer if its process will be killed, so that the job cannot finish first.
       jobMs: end === 'dies' ? jobMs + leaseMs : jobMs,
       fails: end === 'fails',
-      // The `early` interval is chosen so that no `extend` call coincides with the expiry of the first lease.
-      extendAfterMs:
-        plan.extends === undefined
-          ? null
-          : plan.extends === 'early'
-            ? 0.4 * this.story.ttlMs
-            : this.story.ttlMs - lastMomentMs,
+      extendAfterMs: plan.extendEveryMs ?? extendIntervalMs(plan, this.story.ttlMs),
     };
     this.stage.call(process, name, lock, order, (event) => {
       if (!this.isOver && !this.#dead.has(process)) this.#heard(client, call, jobs, event);
@@ -361,6 +355,7 @@ export class Director implements StageListener {
 
   #heard(client: Client, call: Call, jobs: Job[], event: CallEvent): void {
     const { atMs } = event;
+    if (event.kind === 'failed') return void (jobs[event.job].failure ??= event.failure);
     if (event.kind === 'returned') {
       Object.assign(call, { returnedMs: atMs, error: event.error });
       // Remove stopped jobs here, because a job sends no `left` event after a failed `extend`.
@@ -377,6 +372,7 @@ export class Director implements StageListener {
         doubtful: event.doubtful,
         reportedMs: event.reportedMs,
         extensions: [],
+        failure: null,
       };
       jobs[event.job] = job;
       this.#entered(client, job);
@@ -518,6 +514,12 @@ export class Director implements StageListener {
     // After the idle timeout, run the check without delay. Otherwise each retry would postpone the end of the test.
     this.#stopWatch = this.#after(this.idleMs >= patienceOf(history) ? 0 : tailMs, check);
   }
+}
+
+/** Returns null if the client never extends. No `early` call coincides with the expiry of the first lease. */
+function extendIntervalMs(plan: ClientPlan, ttlMs: number): number | null {
+  if (plan.extends === undefined) return null;
+  return plan.extends === 'early' ? 0.4 * ttlMs : ttlMs - lastMomentMs;
 }
 
 function clientOf(role: Client['role'], plan: ClientPlan): Client {

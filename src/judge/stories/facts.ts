@@ -2,7 +2,8 @@
  * Observes a lock in a few short trial runs, to learn its lease time, its Redis key and whether it renews itself. The
  * timing of all later stories is based on these facts.
  */
-import { LockbenchError, type LockFinding, type LockTest } from '../../contract/index.js';
+import type { LockFinding, LockTest } from '../../contract/index.js';
+import { lowExtensionLimit, type RunJob } from './extension-limit.js';
 import { longMs } from './faults.js';
 import {
   latest,
@@ -18,7 +19,6 @@ import { leaseFromOutside } from './outside-lease.js';
 import { longTtlMs } from './plots.js';
 import { codeOf } from './recorder.js';
 import type { ClientPlan, StoryPlan } from './story.js';
-import { lastErrorReply } from './error-reply.js';
 
 /** Result of a trial run that only observes how the lock works. */
 export interface Probe {
@@ -33,6 +33,8 @@ export interface Probe {
 export interface Prober {
   readonly isVirtual: boolean;
   probe(story: StoryPlan, facts: LockFacts): Promise<Probe>;
+  /** Throws if the first trial run shows that the lock does not work at all. */
+  refuseUnusable(history: History): void;
   /** Describes a lock that stays taken for `ms` after its job has ended. */
   keptText(history: History, job: Job, ms: number): Pick<LockFinding, 'text' | 'explanation'>;
 }
@@ -80,7 +82,7 @@ export function probeStory(ttlMs: number, ...clients: readonly Partial<ClientPla
 export async function learn(prober: Prober, shape: LockShape): Promise<Learned> {
   const guess = firstGuess(shape);
   const first = await prober.probe(probeStory(usualTtlMs, {}), guess);
-  refuseUnusable(first.history);
+  prober.refuseUnusable(first.history);
   let lease = await leaseOf(prober, guess, usualTtlMs, first);
   const notes: LockFinding[] = [];
   const note = (name: LockFinding['name'], ms?: number): void =>
@@ -164,7 +166,16 @@ export async function learn(prober: Prober, shape: LockShape): Promise<Learned> 
   const [holder, waiter] = (await prober.probe(probeStory(facts.ttlMs, {}, { atMs: probeJobMs / 2 }), facts)).history
     .jobs;
   const handOverMs = waiter === undefined ? 0 : Math.round(Math.max(0, waiter.enteredMs - holder!.leftMs));
-  return { facts: { ...facts, renewal }, notes, keyParts, standingSuffixes, handOverMs, isRenewalUnseen: isSkipped };
+  facts = { ...facts, renewal, extensionLimit: await extensionLimitOf(prober, facts) };
+  return { facts, notes, keyParts, standingSuffixes, handOverMs, isRenewalUnseen: isSkipped };
+}
+
+/** Looks for a low limit on extensions. The wall clock skips this, because a failed call is only a warning there. */
+async function extensionLimitOf(prober: Prober, facts: LockFacts): Promise<number | undefined> {
+  if (!prober.isVirtual || !facts.canExtend) return undefined;
+  const run: RunJob = async (ttlMs, client) =>
+    (await prober.probe(probeStory(ttlMs, client), facts)).history.jobs.at(0);
+  return lowExtensionLimit(run, facts);
 }
 
 /** A lock that ignores the TTL has the note `fixed-lease` instead. */
@@ -179,40 +190,6 @@ export async function knowsExtend(prober: Prober, { facts }: Learned): Promise<b
   const isSent = ({ calledMs, returnedMs }: Job['extensions'][number]): boolean =>
     requestsOf(history, 1, calledMs, returnedMs).length > 0 || history.keys.some(({ change }) => change === 'extended');
   return history.jobs[0]?.extensions.some(isSent) ?? false;
-}
-
-function refuseUnusable({ calls, jobs, deaths, facts, requests, handshakeError }: History): void {
-  const reply = jobs.length === 0 ? lastErrorReply(requests, handshakeError) : null;
-  const refuse = (what: string, guess: string): never => {
-    const crash = deaths[0]?.error;
-    const advice = crash == null || calls.length === 0 ? guess : 'A lock must not end the process without a fault.';
-    const hint = reply === null ? advice : `The lock was never acquired. The server's last error reply was: ${reply}`;
-    const error = crash ?? calls.findLast((call) => call.error !== null)?.error;
-    if (error == null) throw new LockbenchError('BAD_PLUGIN', what, hint);
-    const place = error.place === null ? '' : `${error.place.file}:${error.place.line}: `;
-    const event = crash == null ? 'the lock threw an error: ' : 'the process crashed: ';
-    throw new LockbenchError('BAD_PLUGIN', `${place}${calls.length === 0 ? '' : event}${error.text}`, hint);
-  };
-  const [acquire, release] = facts.runsJobs ? ['withLock', 'withLock'] : ['acquire', 'release'];
-  const servers = 'If the lock needs more servers, add --nodes or --topology.';
-  if (jobs.length > 0) {
-    if (jobs[0]!.call.returnedMs < Infinity || deaths.length > 0) return;
-    refuse(`${release} did not return after the end of the job`, 'Check that the release always returns.');
-  }
-  if (calls.length === 0 || calls[0]!.returnedMs === Infinity)
-    refuse(
-      `${calls.length === 0 ? "the adapter's function" : acquire} did not return, although nobody held the lock`,
-      `Check that the lock connects to the servers that lockbench provides. ${servers}`,
-    );
-  if (facts.runsJobs)
-    refuse(
-      'withLock returned without calling its third argument, although nobody held the lock',
-      `lockbench calls withLock(name, ttlMs, job), which must run the job. If yours has other parameters, wrap it in such a function. ${servers}`,
-    );
-  refuse(
-    'acquire returned nothing, although nobody held the lock',
-    `On success, acquire must return the lock. ${servers}`,
-  );
 }
 
 interface Lease {

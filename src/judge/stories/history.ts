@@ -30,6 +30,8 @@ export interface LockFacts {
    */
   readonly renewal: { readonly everyMs: number; readonly requests: readonly string[]; readonly lastsMs: number } | null;
   readonly canExtend: boolean;
+  /** Number of extensions that the lock allows for a job. Missing unless a trial run has found a limit of 1 or 2. */
+  readonly extensionLimit?: number | undefined;
   /** True if the lock has a `withLock` method that runs a callback, instead of `acquire` and `release`. */
   readonly runsJobs: boolean;
   readonly usesScripts: boolean;
@@ -63,6 +65,17 @@ export interface Call {
   error: LockError | null;
 }
 
+/** A falsy `extend`, or a throw from `extend`, from `release`, or from `withLock` after its job has succeeded. */
+export interface FailedCall {
+  readonly operation: 'extend' | 'release' | 'withLock';
+  /** Time at which the call began. For `withLock`, the time at which its job ended. */
+  readonly calledMs: number;
+  readonly atMs: number;
+  /** The falsy result as text. Null if the call threw `error`. */
+  readonly result: string | null;
+  readonly error: LockError | null;
+}
+
 export interface Job {
   readonly call: Call;
   readonly enteredMs: number;
@@ -78,6 +91,8 @@ export interface Job {
   readonly reportedMs: number;
   /** The calls of `extend` that have succeeded. */
   readonly extensions: { readonly calledMs: number; readonly returnedMs: number; readonly reportedMs: number }[];
+  /** The first call for this job that failed. Null if there was none. */
+  failure: FailedCall | null;
 }
 
 /** The effect of an injected fault on one request. For example, `hold-answer` delays the reply. */
@@ -86,7 +101,7 @@ export type Fate = 'refuse' | 'lose-command' | 'lose-answer' | 'go-silent' | 'di
 export interface Sender {
   readonly client: string | null;
   readonly place: Place | null;
-  /** Identifies the TCP connection that carried the request. Only set in real-time tests. */
+  /** Identifies the TCP connection that carried the request. Missing if a fault has dropped the request. */
   readonly connection?: number;
 }
 
@@ -115,6 +130,8 @@ export interface KeyState {
   readonly server: number;
   /** Time at which the key expires. Equal to `atMs` if it was deleted. */
   readonly endMs: number;
+  /** The content of the key. Null if it was deleted. */
+  readonly value: string | null;
   readonly change: 'taken' | 'overwritten' | 'extended' | 'shortened' | 'deleted';
   /** The request that changed the key. Null if the server changed the key itself, or if the request is unknown. */
   readonly request: Request | null;

@@ -4,6 +4,7 @@
  */
 import type { LockFindingName, LockRule } from '../../contract/index.js';
 import { foreignWrites, overlaps } from './exclusion.js';
+import { failedCalls } from './failed-calls.js';
 import { impairmentsOf, knowsWriters, requestsOf, statesOn, type History, type Job } from './history.js';
 import { isValidAt, leaseOf, type Leases } from './lease.js';
 import { blockedForEver, endlessCalls, notesOf } from './progress.js';
@@ -21,7 +22,8 @@ export interface StrictRules {
 export interface Verdict {
   /**
    * Contains the first bug, or all warnings if there is no bug. Later bugs are omitted, because they may be
-   * consequences of the first.
+   * consequences of the first. A failed call is listed in addition unless a bug came before it, because it hides no
+   * other problem.
    */
   readonly violations: readonly Violation[];
   /** Pairs of an expired job and the next lock holder. A fencing token would block the write of the expired job. */
@@ -57,8 +59,13 @@ export function judge(history: History, strict: StrictRules = {}): Verdict {
     request?.signature === first!.request!.signature &&
     request.process === first!.request!.process;
   const gravest = (first?.rule === 'foreign-write' ? mistakes.find(isConsequence) : undefined) ?? first;
+  const failures = failedCalls(untouched)
+    .filter(({ atMs }) => atMs < (first?.atMs ?? Infinity))
+    .toSorted((a, b) => a.atMs - b.atMs);
+  const failure = failures.filter(({ rule }) => rule === 'call-fails').slice(0, 1);
+  const limit = failures.filter(({ rule }) => rule === 'extension-limit').slice(0, 1);
   return {
-    violations: gravest === undefined ? notesOf(history, leases) : [gravest],
+    violations: gravest === undefined ? [...failure, ...notesOf(history, leases), ...limit] : [gravest, ...failure],
     refusals: late.filter(([{ fence }]) => fence !== null),
   };
 }

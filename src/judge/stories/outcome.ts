@@ -45,12 +45,20 @@ export function hasMistake({ suspects }: Pick<Outcome, 'suspects'>): boolean {
   return suspects.some(({ name }) => isMistakeName(name));
 }
 
+/** Returns whether a story has a bug after which further faults would show nothing new. A failed call is no such bug. */
+export function hasBlockingMistake({ suspects }: Outcome): boolean {
+  return hasMistake({ suspects: suspects.filter(({ rule }) => rule !== 'call-fails') });
+}
+
 /** Returns whether only a long wait shows that a rule is broken. After one such violation, stories skip the wait. */
 export function needsLongWait({ rule }: { readonly rule?: LockRule }): boolean {
   return /^(locked-out|never-returns|never-expires|renewal-goes-on)$/.test(rule ?? '');
 }
 
-export function suspectOf(history: History, { rule, name, cause, request }: Violation): Suspect {
+export function suspectOf(history: History, { rule, name, cause, request, job }: Violation): Suspect {
+  // The last request of a failed call is no suspect. Only a command that took the lock away is.
+  if (rule === 'call-fails')
+    return { rule, name, kind: `${job!.failure!.operation}-fails`, signature: cause ? request!.signature : '' };
   const kindOf = (): string => {
     if (cause?.kind === 'changed') return `${cause.state.change} ${roleOf(history, request!)}`;
     return cause?.kind === 'not-taken' ? `${cause.kind} ${name}` : (cause?.kind ?? rule);

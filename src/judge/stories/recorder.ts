@@ -98,7 +98,8 @@ export class KeyRecorder {
     if (value === null ? leftMs <= toleranceMs : isSame) return null;
     const hasExisted = leftMs > (value === oldValue ? 0 : toleranceMs);
     const isOwnValue =
-      value === oldValue || (request !== null && request.process === before?.owner && endMs > before.endMs);
+      value === oldValue ||
+      (request !== null && request.process === before?.owner && endMs > before.endMs + toleranceMs);
     const change =
       value === null
         ? 'deleted'
@@ -116,7 +117,8 @@ export class KeyRecorder {
     const isShared = change === 'overwritten' && (hasToken || !last.take?.tokens.length);
     const takenBy = hasExisted && !isShared ? last.take : null;
     last.value = value;
-    last.state = { atMs, lock, server, endMs: value === null ? atMs : endMs, change, request, owner, takenBy, tokens };
+    const untilMs = value === null ? atMs : endMs;
+    last.state = { atMs, lock, server, endMs: untilMs, value, change, request, owner, takenBy, tokens };
     if (change !== 'extended' && change !== 'shortened') {
       // Decides whether the sender owns the key. If the value has no token from the request, the sender may have handed
       // the lock over to another client. With several servers, such a hand-over can even create the key.

@@ -16,6 +16,8 @@ export interface ClientPlan {
   readonly end?: 'fails' | 'dies';
   /** When the job calls `extend`: early in each lease, or just before the lease expires. Default: never */
   readonly extends?: 'early' | 'late';
+  /** Interval in ms at which the job calls `extend`. Only for trial runs, because `storyText` omits it. */
+  readonly extendEveryMs?: number;
   /** True if the client gives up after one call. Default: false */
   readonly once?: boolean;
 }

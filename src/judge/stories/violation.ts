@@ -36,4 +36,11 @@ export interface Violation {
   readonly job?: Job | undefined;
   readonly cause?: Cause;
   readonly error?: LockError | null;
+  /** For a failed call, the last change of the lock's key before that call or by it. */
+  readonly lastChange?: KeyState | undefined;
+}
+
+/** Returns whether a violation is about the failed call of its job, `job.failure`. */
+export function isFailedCall({ rule }: Violation): boolean {
+  return rule === 'call-fails' || rule === 'extension-limit';
 }

@@ -1,11 +1,21 @@
 import { firstGuess } from './facts.js';
-import type { Call, History, Impairment, Job, LockFacts, Request } from './history.js';
+import type { Call, FailedCall, History, Impairment, Job, LockFacts, Request } from './history.js';
 import { KeyRecorder } from './recorder.js';
 
 type Client = 'A' | 'B' | 'C';
 const processOf = (client: Client): number => ' ABC'.indexOf(client);
 /** The source line of each command. */
 const lines: Readonly<Record<string, number>> = { SET: 3, PEXPIRE: 5, DEL: 7 };
+
+/** Returns the field of a job whose `extend` has returned false, or whose other call has thrown. */
+export function failed(
+  operation: FailedCall['operation'],
+  calledMs: number,
+  atMs = calledMs + 2,
+): { failure: FailedCall } {
+  const error = operation === 'extend' ? null : { text: 'Error: not held.', place: { file: 'lock.mjs', line: 9 } };
+  return { failure: { operation, calledMs, atMs, result: error === null ? 'false' : null, error } };
+}
 
 /** Builds a history on one server, with a TTL of 1,000 ms. Each client has its own process. Give events in their order. */
 export class Written {
@@ -86,6 +96,7 @@ export class Written {
       doubtful: null,
       reportedMs: Infinity,
       extensions: [],
+      failure: null,
     };
     this.history.jobs.push({ ...usual, ...more, call, enteredMs, leftMs });
     return this;

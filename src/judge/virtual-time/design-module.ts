@@ -6,6 +6,7 @@ import { freshSeed, seededRandom, tokenSource } from '../../base/random.js';
 import { retryPolicy } from '../../base/retry.js';
 import { loadBackend, openBackend } from '../../backends/open-client.js';
 import type { Grant, LockFacts, LockModule, StrategyEnv, StrategyPlan } from '../../contract/index.js';
+import { ExtensionRefused } from '../stories/call.js';
 
 const settings = { connectTimeoutMs: 1_000, readyWaitMs: 5_000, clientName: 'simulation' } as const;
 
@@ -41,9 +42,13 @@ export async function moduleOfDesign(plan: StrategyPlan): Promise<LockModule> {
       retry: retryPolicy(plan.retry),
     };
     const session = await design.open(client, env, plan.options);
-    // Checks the expiry before extending, because some libraries do not report that the lock was lost.
-    const extend = async ({ grant }: Held, ttlMs: number): Promise<boolean> =>
-      nowMs() < grant.validUntilMs && (await session.extend!(grant, ttlMs)).kind === 'extended';
+    const extend = async ({ grant }: Held, ttlMs: number): Promise<boolean> => {
+      // Checks the expiry before extending, because some libraries do not report that the lock was lost.
+      if (nowMs() >= grant.validUntilMs) return false;
+      const { kind } = await session.extend!(grant, ttlMs);
+      if (kind === 'refused') throw new ExtensionRefused();
+      return kind === 'extended';
+    };
     return {
       async acquire(key, ttlMs, waitMs) {
         const outcome = await session.acquire(key, { ttlMs, waitMs, cancel: noCancel });

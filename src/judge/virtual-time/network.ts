@@ -257,7 +257,9 @@ export class Network implements SocketNetwork {
     const { commands, bytes: used } = readRequests(arrived);
     socket.unread = arrived.slice(used);
     if (commands.length === 0) return;
-    const interference = this.interfere(socket.owner, commands, sender, false) ?? { fate: null };
+    const interference = this.interfere(socket.owner, commands, { ...sender, connection: socket.number }, false) ?? {
+      fate: null,
+    };
     const { fate, forMs = 0 } = interference;
     const execute = (): void => this.#execute(socket, commands, arrived.slice(0, used), interference);
     if (fate === 'lose-command') return socket.fail('read ECONNRESET', 'ECONNRESET');

@@ -43,8 +43,9 @@ export async function oldMistakesOf(
     await withRunner({ strategy: now.strategy, signal }, async (runner) => {
       for (const mistake of open())
         for (const other of alike(mistake)) {
-          const [told] = (await runner.tell(planOf(other), {})).findings;
-          if (told?.kind === mistake.kind && told?.finding.place === mistake.place) old.add(mistake);
+          const { findings } = await runner.tell(planOf(other), {});
+          if (findings.some(({ kind, finding }) => kind === mistake.kind && finding.place === mistake.place))
+            old.add(mistake);
         }
     });
   return mistakes.filter((one) => old.has(one));

@@ -10,6 +10,7 @@ import { changeOf, type CurePlan } from '../findings/cure.js';
 import { keptText } from '../findings/describe.js';
 import type { PlayOptions as Asked, TellOptions } from '../findings/findings.js';
 import { tellingOf, type Telling } from '../findings/telling.js';
+import { refuseUnusable } from '../findings/unusable-lock.js';
 import { Director } from '../stories/director.js';
 import { firstGuess, learn, listedAfterMs, probeStory, type Learned, type Probe } from '../stories/facts.js';
 import { requestsOf, type History, type LockFacts, type Waiter } from '../stories/history.js';
@@ -148,7 +149,12 @@ export class StoryRunner {
     const database = this.options.servers[0]!.database;
     for (const link of this.options.servers) link.watchedDatabase = database;
     const learned = await learn(
-      { isVirtual: true, keptText, probe: (story, facts) => this.#probe(story, facts) },
+      {
+        isVirtual: true,
+        keptText,
+        refuseUnusable: (history) => refuseUnusable(history, true),
+        probe: (story, facts) => this.#probe(story, facts),
+      },
       {
         servers: topology.nodes,
         mayBeDown: isQuorum ? claims.toleratesDown : 0,

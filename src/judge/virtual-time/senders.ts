@@ -61,7 +61,7 @@ export class Senders {
    * is used. The recorded sender is less reliable, because two clients can send equal commands.
    */
   of(process: number, words: readonly string[], atSocket: Sender): Sender {
-    return atSocket.client === null ? (this.#senders.get(keyOf(process, words)) ?? atSocket) : atSocket;
+    return atSocket.client === null ? { ...atSocket, ...this.#senders.get(keyOf(process, words)) } : atSocket;
   }
 
   static stop(): void {

@@ -31,6 +31,8 @@ function bytesOf(chunk: Chunk, encoding: BufferEncoding): string {
   return isAscii ? chunk : Buffer.from(chunk, encoding).toString('latin1');
 }
 
+let opened = 0;
+
 export class SimSocket extends Duplex {
   connecting = true;
   readonly remoteAddress = '127.0.0.1';
@@ -38,6 +40,8 @@ export class SimSocket extends Duplex {
   readonly localAddress = '127.0.0.1';
   readonly localPort = 1;
   readonly remotePort: number;
+  /** Tells this connection apart from all others. */
+  readonly number = (opened += 1);
   readonly owner: SimProcess;
   /** The client and the source line that opened the connection, if known. */
   readonly opener: Sender;

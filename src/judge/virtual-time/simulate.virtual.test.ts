@@ -115,10 +115,6 @@ describe('a simulation', () => {
       long(['a timeout of its socket', { options: '{ socketTimeout: 700 }' }]),
       long(['the method extend', { extend: renew }]),
       long([
-        'an extension that gives the lock up, and says so later',
-        { extend: `${free}.then(() => sleep(400, false))` },
-      ]),
-      long([
         'a client at the top of its module that waits by itself',
         {
           top: 'const tries = 40;',
@@ -473,6 +469,12 @@ export default async () => {
     },
     { tags: ['long'] },
   );
+
+  it('finds no second holder if an extension gives the lock up, and says so later', { tags: ['long'] }, async () => {
+    const { findings, message } = await play({ extend: `${free}.then(() => sleep(400, false))` });
+    const bugs = findings.filter(({ isMistake }) => isMistake).map(({ name }) => name);
+    expect(bugs, message).toEqual(['call-fails']);
+  });
 
   it('does not pass a lock that nobody gets', { tags: ['long'] }, async () => {
     await expect(play(before('redis.sett()'))).rejects.toThrow(/:5: the lock threw an error: .* not a function/);
