@@ -26,7 +26,7 @@ describe('the track record in virtual time', () => {
     const [, check, lock, option, value] =
       /Detected\s+by\s+`(.+?)`[^]*`npx lockbench simulate (\S+) --(\S+) (\S+)`/.exec(section)!;
     const { found, findings, message } = await simulateLock(lock!, {
-      [option!]: option === 'fault' ? value : Number(value),
+      [option!]: option === 'nodes' ? Number(value) : value,
     });
     // An error in code that both takes and releases the lock gives a finding for each of the two commands.
     const names = [found?.mistake, ...findings.flatMap(({ name, isMistake }) => (isMistake ? name : []))];
