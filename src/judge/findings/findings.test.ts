@@ -17,9 +17,11 @@ interface Bug {
   readonly curedAt?: number;
   /** True if it needs the state of earlier stories. */
   readonly isFlaky?: true;
+  /** Replaces fields of the finding. */
+  readonly differs?: Partial<ToldFinding>;
 }
 
-function toldOf({ name, command, line }: Bug, story: StoryPlan): ToldFinding {
+function toldOf({ name, command, line, differs }: Bug, story: StoryPlan): ToldFinding {
   const isFailedCall = name === 'call-fails';
   return {
     rule: isFailedCall ? name : 'overlap',
@@ -29,6 +31,7 @@ function toldOf({ name, command, line }: Bug, story: StoryPlan): ToldFinding {
     cause: 'changed',
     cure: { kind: 'owner-check', signature: command, place: { file: 'lock.mjs', line } },
     finding: { name, isMistake: true, place: `lock.mjs:${line}`, story: { text: storyText(story) } as Story },
+    ...differs,
   };
 }
 
@@ -134,3 +137,16 @@ it('a failed call is part of a finding about the command that took its lock away
   const { all } = await search([release, { ...release, name: 'call-fails', fault: 'crash-holder' }]);
   expect(all.map(({ name }) => name)).toEqual(['late-release']);
 });
+
+it.each([
+  ['foreign-write', false, ['call-fails']],
+  ['foreign-write', true, ['late-release', 'call-fails']],
+  ['overlap', false, ['late-release', 'call-fails']],
+] as const)(
+  '%s under a fault does not hide a failed call at the same line (compared: %s)',
+  async (rule, isCompared, names) => {
+    const rare: Bug = { ...release, differs: { rule, hasFault: true } };
+    const { all } = await search([rare, { ...release, name: 'call-fails', fault: 'crash-holder' }], { isCompared });
+    expect(all.map(({ name }) => name)).toEqual(names);
+  },
+);

@@ -105,7 +105,12 @@ function isSameBug(one: ToldFinding, other: ToldFinding, isCompared: boolean): b
   const both = [one, other];
   if (one.finding.isMistake !== other.finding.isMistake) return false;
   if (followsFromToken(one, other) || followsFromToken(other, one)) return true;
-  if (both.some(({ rule }) => rule === 'call-fails')) return one.kind === other.kind || isSameCommand(one, other);
+  if (both.some(({ rule }) => rule === 'call-fails')) {
+    // A call that always fails must not hide two holders or a new bug, and a rare fault must not hide that call.
+    const needsOwnFinding = ({ hasFault, rule }: ToldFinding): boolean =>
+      hasFault === true && (isCompared || rule === 'overlap');
+    return one.kind === other.kind || (isSameCommand(one, other) && !both.some(needsOwnFinding));
+  }
   if (both.some(isThin)) return both.every(({ rule }) => rule === 'overlap' || rule === 'foreign-write');
   const blamesCommand = ({ cause, cure }: ToldFinding): boolean => cause === 'changed' || cure !== null;
   if (isCompared && !both.some(blamesCommand) && one.finding.isMistake)
@@ -231,6 +236,10 @@ export class Findings {
   #replaces(told: ToldFinding, known: ToldFinding): boolean {
     if (this.#isMistake(told) !== this.#isMistake(known)) return this.#isMistake(known);
     if (followsFromToken(told, known) || followsFromToken(known, told)) return followsFromToken(told, known);
+    const both = [told, known];
+    // Of two symptoms of one command, show the one that the user sees in normal operation.
+    if (both.some(({ rule }) => rule === 'call-fails') && both.some(({ hasFault }) => hasFault === true))
+      return told.rule === 'call-fails';
     return isThin(told) === isThin(known) ? rankOf(told) < rankOf(known) : isThin(known);
   }
 

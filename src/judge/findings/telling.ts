@@ -26,6 +26,8 @@ export interface ToldFinding extends Suspect {
   readonly cure: CurePlan | null;
   /** True if all clients of the story are in one process. */
   readonly isOneProcess?: boolean;
+  /** True if the test case injects a fault. */
+  readonly hasFault?: boolean;
 }
 
 /** The detailed account of one test run, for the report. */
@@ -94,7 +96,14 @@ export async function tellingOf(plan: StoryPlan, history: History, setup: Tellin
       story: storyOf(violation),
     };
     const isOneProcess = new Set([...plan.clients.map(({ process }) => process), ...plan.rivals]).size === 1;
-    findings.push({ ...suspect, finding, cause: cause?.kind ?? null, cure: cureFor(history, violation), isOneProcess });
+    findings.push({
+      ...suspect,
+      finding,
+      cause: cause?.kind ?? null,
+      cure: cureFor(history, violation),
+      isOneProcess,
+      hasFault: plan.faults.length > 0,
+    });
   }
   return {
     story: storyOf(null),
