@@ -37,7 +37,9 @@ async function collect(url: string, modules: Map<string, OwnModule>): Promise<vo
   const source = (await import(url + sourceQuery)) as Source;
   if (source.format !== 'module' || /\bimport\s*\(/.test(source.text)) throw new Error(`${url} needs a real import`);
   const imports: OwnModule['imports'] = new Map();
-  modules.set(url, { ...source, imports });
+  // An inline source map is longer than its code, and would be scanned for each copy.
+  const text = source.text.replace(/\n\/\/# sourceMappingURL=data:[\w/;,=+-]+\s*$/, '');
+  modules.set(url, { ...source, text, imports });
   for (const name of new vm.SourceTextModule(source.text).dependencySpecifiers) {
     const target = source.meta.resolve(name);
     const isOwn = name !== 'lockbench' && /^file:[^?]*$/.test(target) && !isShared(target);

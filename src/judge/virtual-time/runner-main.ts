@@ -77,6 +77,15 @@ interface PackageFile {
  */
 const mostGrowth = 150e6;
 
+const v8Flags = [
+  // The objects of a simulation are short-lived, so they must not start in the old generation.
+  '--no-allocation-site-pretenuring',
+  // Each copy of the lock's module adds a cache entry with the same hash, so lookups become slower and slower.
+  '--no-compilation-cache',
+  // In a process that lives for seconds, inlining costs more compiler time than it saves.
+  '--no-turbo-inlining',
+];
+
 let runner: StoryRunner | null = null;
 let firstBytes: number | null = null;
 
@@ -98,9 +107,8 @@ async function open({ strategy, servers, strict, known }: RunnerSetup): Promise<
     },
   });
   const opened = { kind: 'opened', known: await runner.prepare(known), clients: clientVersions() } as const;
-  // Stops V8 from allocating objects directly in the old generation, because the objects of a simulation are
-  // short-lived. Setting this flag earlier would slow down imports.
-  setFlagsFromString('--no-allocation-site-pretenuring');
+  // Setting these flags earlier would slow down imports, because any V8 flag disables Node's code cache.
+  for (const flag of v8Flags) setFlagsFromString(flag);
   return opened;
 }
 

@@ -101,8 +101,11 @@ export function strictRulesOf({ troubles = [], story }: Pick<SimulationRequest, 
 async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean): Promise<Simulated> {
   const { strategy, signal, forMs, pairs } = request;
   const strict = strictRulesOf(request);
-  // A short search does not pay for a second process. In a comparison, the other version has the second core.
-  const isShort = request.story !== undefined || (request.stories ?? Infinity) < 100 || request.isCompared === true;
+  // A short search does not pay for a second process, least of all if it ends at its first bug.
+  // In a comparison, the other version has the second core.
+  const mostForOne = request.isUnread === true ? 200 : 100;
+  const isShort =
+    request.story !== undefined || (request.stories ?? Infinity) < mostForOne || request.isCompared === true;
   const cores = forMs !== undefined || pairs === 'all' ? availableParallelism() : isShort ? 1 : usualCores;
   let runner: VirtualRunner | null = null;
   let search: Search | null = null;
