@@ -64,9 +64,12 @@ const closingLine: Reporter = {
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number =>
-      [/\/test-[^/]+$/, /\/(faults|api)\/|(conform|package)[^/]+$/, /\/cli\/|\.virtual\./, /./].findIndex((kind) =>
-        kind.test(moduleId),
-      );
+      [
+        /\/(test-|load-arithmetic)[^/]+$/,
+        /\/(faults|api)\/|(conform|package)[^/]+$/,
+        /\/cli\/|\.virtual\./,
+        /./,
+      ].findIndex((kind) => kind.test(moduleId));
     return (await super.sort(files)).sort((one, other) => rank(one) - rank(other));
   }
 }
@@ -107,8 +110,8 @@ export default defineConfig({
     // These timeouts only catch hanging tests. They must be generous enough for slow machines.
     testTimeout: 180_000,
     hookTimeout: 90_000,
-    // Tests with servers wait for about a third of their time.
-    maxWorkers: Math.min(8, availableParallelism() + Number(!isQuick)),
+    // Tests with servers or workers wait for about a third of their time.
+    maxWorkers: Math.min(8, availableParallelism() + 1),
     sequence: { sequencer: LongestFirst },
     projects: [
       // These test files share one process. Starting a process for each file would add a minute to the test run.
