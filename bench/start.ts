@@ -1,24 +1,37 @@
 /**
  * `npm run bench:start`: measures how long `bench` takes to start, compared with an empty Node program. Also measures
  * the time until the first lock operation of a run. `--pairs` sets the number of measurements.
+ *
+ * - `--estimates`: instead checks the durations that commands announce. Exits with 1 if one is more than 25 % off.
+ * - `--against OTHER-CLONE`: instead times whole commands against another built clone, and publishes the result.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { cpus, loadavg, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { nowMs } from '../src/base/clock.js';
 import { freshSeed, seededRandom } from '../src/base/random.js';
 import { openGrants } from '../src/measure/record/grant-files.js';
 import { clusteredBootstrap, minClusters, median } from '../src/base/statistics.js';
+import { checkEstimates } from './estimates.js';
+import { publishTimes } from './timed-commands.js';
 
+const root = fileURLToPath(new URL('../../', import.meta.url));
 const program = fileURLToPath(new URL('../../src/bin.mjs', import.meta.url));
 /** Options for a short run, because only its start is measured. */
 const run = ['--strategy', 'redlock', '--nodes', '5', '--warmup', '0', '--duration', '100ms', '--quiet'];
 
-const { values } = parseArgs({ options: { pairs: { type: 'string', default: '30' } } });
-const pairs = Number(values.pairs);
+const { values } = parseArgs({
+  options: { pairs: { type: 'string' }, estimates: { type: 'boolean' }, against: { type: 'string' } },
+});
+if (values.estimates === true) process.exit(checkEstimates(root) ? 0 : 1);
+if (values.against !== undefined) {
+  publishTimes(root, resolve(values.against), Number(values.pairs ?? 3));
+  process.exit(0);
+}
+const pairs = Number(values.pairs ?? 30);
 if (!Number.isInteger(pairs) || pairs < minClusters)
   throw new Error(`--pairs: got ${values.pairs}, expected a whole number from ${minClusters}`);
 

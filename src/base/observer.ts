@@ -9,6 +9,10 @@ export interface Tick {
   readonly elapsedMs: number;
   /** Planned duration of the run in ms. Null if the run has no fixed duration. */
   readonly totalMs: number | null;
+  /** True if `totalMs` is too uncertain to show, for example during an automatic warm-up. Default: false */
+  readonly isRough?: boolean;
+  /** Finished share of the planned work, from 0 to 1. Default: `elapsedMs / totalMs` */
+  readonly doneShare?: number;
   readonly done?: number;
   readonly total?: number;
   readonly grants: number;

@@ -53,7 +53,7 @@ describe('progress on a terminal', () => {
     const stream = new FakeStream(100);
     createProgress(asStream(stream), live).tick(tick());
     expect(stream.screen).toEqual([
-      'redlock  ##########.............. 4.0s of 10.0s, 6.0s left  1,240/s, p99 12.3ms  0 violations',
+      'redlock  ##########.............. 40 % overall, about 6 s left  1,240/s, p99 12.3ms  0 violations',
     ]);
   });
 
@@ -70,16 +70,16 @@ describe('progress on a terminal', () => {
   it('always shows the violations, even on a narrow terminal', () => {
     const stream = new FakeStream(56);
     createProgress(asStream(stream), live).tick(tick({ violations: 3 }));
-    expect(stream.screen).toEqual(['redlock  #####........ 6.0s left  1,240/s  3 violations']);
+    expect(stream.screen).toEqual(['redlock  ####...... 40 % overall  1,240/s  3 violations']);
   });
 
   it('estimates the remaining time of a run with --operations', () => {
     const stream = new FakeStream(120);
     const progress = createProgress(asStream(stream), live);
     progress.tick(tick({ totalMs: null, done: 0, total: 5000 }));
-    expect(stream.screen[0]).toContain('0 of 5,000, ? left');
+    expect(stream.screen[0]).toContain('0 of 5,000  1,240/s');
     progress.tick(tick({ totalMs: null, done: 1000, total: 5000 }));
-    expect(stream.screen[0]).toContain('1,000 of 5,000, 16.0s left');
+    expect(stream.screen[0]).toContain('1,000 of 5,000, about 16 s left');
   });
 
   it('redraws the line if the width of the terminal changes', () => {
@@ -128,12 +128,19 @@ describe('progress in a log', () => {
       progress.tick(tick({ elapsedMs, totalMs: 13_000 }));
     progress.end();
     expect(stream.lines.map((line) => line.split(',')[0])).toEqual([
-      'redlock: 2.0s of 13.0s',
-      'redlock: 7.0s of 13.0s',
-      'redlock: 12.0s of 13.0s',
+      'redlock: 15 % overall',
+      'redlock: 53 % overall',
+      'redlock: 92 % overall',
     ]);
-    expect(stream.lines[0]).toBe('redlock: 2.0s of 13.0s, 11.0s left, 1,240/s, p99 12.3ms, 0 violations');
+    expect(stream.lines[0]).toBe('redlock: 15 % overall, about 11 s left, 1,240/s, p99 12.3ms, 0 violations');
     expect(stream.text).not.toMatch(/[\r\u001b]/); // eslint-disable-line no-control-regex
+  });
+
+  it('omits a rough estimate, and the values that do not exist yet', () => {
+    const stream = new FakeStream();
+    const unknown = { isRough: true, p50Us: null, p99Us: null, violations: null };
+    createProgress(asStream(stream), logged).tick(tick({ label: 'redlock, warm-up', doneShare: 0.12, ...unknown }));
+    expect(stream.lines).toEqual(['redlock, warm-up: 12 % overall, 1,240/s']);
   });
 
   it('starts its interval again in each round, but not for each contestant', () => {

@@ -4,6 +4,8 @@
  */
 import type { Observer, Tick } from '../base/observer.js';
 import { sanitizeForTerminal, painter, printable, type TextStyle } from '../base/terminal-text.js';
+import { exactly, rangeText, type TimeRange } from '../base/time-range.js';
+import { countOf } from '../reports/shared/text.js';
 import { formatCount, formatMs, formatRate, formatUs } from '../base/units.js';
 
 export interface Progress extends Required<Observer> {
@@ -29,6 +31,10 @@ export function createProgress(stream: NodeJS.WriteStream, options: ProgressOpti
   listenForErrors(stream);
   if (options.quiet) return quietProgress(stream);
   return options.live ? liveProgress(stream, options.colour) : lineProgress(stream);
+}
+
+export function estimateLines(time: TimeRange | null): readonly string[] {
+  return time === null ? [] : [`this takes ${rangeText(time)}`];
 }
 
 function quietProgress(stream: NodeJS.WriteStream): Progress {
@@ -144,15 +150,21 @@ const barLeast = 6;
 /** Maximum number of machines in the progress line. The report shows all of them. */
 const machineLimit = 8;
 
+const listed = (...texts: readonly string[]): string => texts.filter((text) => text !== '').join(', ');
+
+const percentileText = (name: string, us: number | null): string => (us === null ? '' : `${name} ${formatUs(us)}`);
+
 function tickText(state: Tick): string {
-  return `${printable(state.label)}: ${timeText(state)}, ${rateText(state)}, ${errorsText(state)}${violationsText(state)}${machinesText(state)}`;
+  return `${printable(state.label)}: ${listed(timeText(state), rateText(state), findingsText(state))}${machinesText(state)}`;
 }
 
 /** Returns the speed of each machine, such as `; app-1 210/s p50 1.2ms, app-2 95/s p50 21ms`. Empty for a local run. */
 function machinesText({ machines = [] }: Tick): string {
   const texts = machines
     .slice(0, machineLimit)
-    .map(({ name, rateHz, p50Us }) => `${printable(name)} ${formatRate(rateHz)} p50 ${formatUs(p50Us)}`);
+    .map(({ name, rateHz, p50Us }) =>
+      `${printable(name)} ${formatRate(rateHz)} ${percentileText('p50', p50Us)}`.trimEnd(),
+    );
   const more = machines.length > machineLimit ? [`${machines.length - machineLimit} more machines`] : [];
   return texts.length === 0 ? '' : `; ${[...texts, ...more].join(', ')}`;
 }
@@ -162,15 +174,16 @@ function machinesText({ machines = [] }: Tick): string {
  */
 function tickPieces(state: Tick, columns: number): readonly Piece[] {
   const label = printable(state.label);
-  const name = label.length > labelLimit ? `${label.slice(0, labelLimit - 3)}...` : label;
-  const found = violationsText(state);
+  // The end of the label names the phase.
+  const name =
+    label.length > labelLimit ? `${label.slice(0, labelLimit / 2 - 3)}...${label.slice(-labelLimit / 2)}` : label;
+  const found = findingsText(state);
   const long = ` ${timeText(state)}  ${rateText(state)}  `;
-  const short = ` ${remainingText(state)}  ${formatRate(state.rateHz)}  `;
-  const medium = ` ${remainingText(state)}  ${rateText(state)}  `;
-  const errors = errorsText(state);
+  const short = ` ${doneText(state)}  ${formatRate(state.rateHz)}  `;
+  const medium = ` ${doneText(state)}  ${rateText(state)}  `;
   const { recentHz = [] } = state;
-  const roomBeside = (text: string): number => columns - name.length - text.length - errors.length - found.length;
-  // If space is short, drops the elapsed time to make room for the throughput sparkline.
+  const roomBeside = (text: string): number => columns - name.length - text.length - found.length;
+  // If space is short, drops the remaining time to make room for the throughput sparkline.
   const wanted =
     recentHz.length < 2 ? [long] : [long, medium].filter((text) => text === medium || roomBeside(text) > barLimit);
   const figures = wanted.find((text) => roomBeside(text) >= 0) ?? short;
@@ -181,8 +194,7 @@ function tickPieces(state: Tick, columns: number): readonly Piece[] {
     { text: name, ink: 'bold' },
     ...(freeColumns < barLeast ? [] : [{ text: `  ${drawing()}`, ink: 'green' as const }]),
     { text: figures },
-    ...(errors === '' ? [] : [{ text: errors, ink: 'red' as const }]),
-    state.violations ? { text: found, ink: 'red' } : { text: found },
+    state.violations || state.errors ? { text: found, ink: 'red' } : { text: found },
     { text: machinesText(state), ink: 'dim' },
   ];
 }
@@ -194,25 +206,29 @@ function bar(ratio: number | null, width: number): string {
 }
 
 /** Returns the finished share of the run, from 0 to 1. Returns null if the total length is unknown. */
-function doneRatio({ elapsedMs, totalMs, done, total }: Tick): number | null {
+function doneRatio({ elapsedMs, totalMs, doneShare, done, total }: Tick): number | null {
+  if (doneShare !== undefined) return doneShare;
   const ratio = totalMs !== null ? elapsedMs / totalMs : done !== undefined && total ? done / total : NaN;
   return Number.isNaN(ratio) ? null : Math.min(1, Math.max(0, ratio));
 }
 
-/** Returns text such as `4.0s of 10.0s, 6.0s left`. */
+/** Returns text such as `40 % overall, about 6 s left`. */
 function timeText(state: Tick): string {
-  const { elapsedMs, totalMs, done, total } = state;
-  if (totalMs !== null) return `${seconds(elapsedMs)} of ${seconds(totalMs)}, ${remainingText(state)}`;
-  if (done === undefined || total === undefined) return seconds(elapsedMs);
-  return `${seconds(elapsedMs)}, ${formatCount(done)} of ${formatCount(total)}, ${remainingText(state)}`;
+  return listed(doneText(state), remainingText(state));
 }
 
-/** Returns text such as `6.0s left`, or `? left` if the remaining time is unknown. */
-function remainingText(state: Tick): string {
-  const { elapsedMs, totalMs } = state;
+function doneText(state: Tick): string {
+  const { elapsedMs, done, total } = state;
+  if (done !== undefined && total !== undefined) return `${formatCount(done)} of ${formatCount(total)}`;
   const ratio = doneRatio(state);
-  if (totalMs !== null) return `${seconds(Math.max(0, totalMs - elapsedMs))} left`;
-  return ratio === null || ratio === 0 ? '? left' : `${seconds((elapsedMs * (1 - ratio)) / ratio)} left`;
+  return ratio === null ? `${seconds(elapsedMs)} so far` : `${Math.floor(100 * ratio)} % overall`;
+}
+
+/** Returns text such as `about 6 s left`. Empty if there is no reliable estimate. */
+function remainingText(state: Tick): string {
+  const { elapsedMs, totalMs, isRough } = state;
+  const wholeMs = totalMs ?? elapsedMs / (doneRatio(state) ?? 0);
+  return isRough === true || !Number.isFinite(wholeMs) ? '' : `${rangeText(exactly(wholeMs - elapsedMs))} left`;
 }
 
 /** Returns text such as `4.0s`. Whole numbers keep their decimal place, so that the rest of the line does not move. */
@@ -221,16 +237,11 @@ function seconds(ms: number): string {
 }
 
 /** Returns the rate, the median, and the highest percentile that has enough samples. */
-function rateText({ rateHz, wantedHz, p50Us, p90Us = null, p99Us, outageMs }: Tick): string {
+function rateText({ rateHz, wantedHz, p50Us = null, p90Us = null, p99Us, outageMs }: Tick): string {
   // The latencies of the last seconds would be those from before the outage.
   if (outageMs !== undefined) return `outage for ${seconds(outageMs)}`;
   const rate = `${formatRate(rateHz)}${wantedHz === undefined ? '' : ` of ${formatCount(wantedHz)}`}`;
-  const high = p99Us === null && p90Us !== null ? `p90 ${formatUs(p90Us)}` : `p99 ${formatUs(p99Us)}`;
-  return `${rate}, ${p50Us === undefined ? '' : `p50 ${formatUs(p50Us)}, `}${high}`;
-}
-
-function errorsText({ errors = 0 }: Tick): string {
-  return errors === 0 ? '' : `${formatCount(errors)} ${errors === 1 ? 'error' : 'errors'}, `;
+  return listed(rate, percentileText('p50', p50Us), percentileText('p99', p99Us) || percentileText('p90', p90Us));
 }
 
 function curve(ratesHz: readonly number[], width: number): string {
@@ -239,10 +250,10 @@ function curve(ratesHz: readonly number[], width: number): string {
   return shown.map((hz) => (hz === 0 ? '·' : '▁▂▃▄▅▆▇█'[Math.ceil((8 * hz) / topHz) - 1])).join('');
 }
 
-function violationsText({ violations, hasCalls }: Tick): string {
-  if (hasCalls === true) return 'measured per call';
-  if (violations === null) return 'not checked yet';
-  return `${formatCount(violations)} ${violations === 1 ? 'violation' : 'violations'}`;
+/** Returns the errors, if there are any, and the violations, if they are known. */
+function findingsText({ errors = 0, violations, hasCalls }: Tick): string {
+  const isChecked = violations !== null && hasCalls !== true;
+  return listed(errors === 0 ? '' : countOf(errors, 'error'), isChecked ? countOf(violations, 'violation') : '');
 }
 
 /** Cuts the progress line to the width of the terminal, because a line that wraps cannot be overwritten. */

@@ -2,7 +2,8 @@ import { planInFirstVersion, planWithEarlierNames } from '../base/earlier-names.
 import { describePlan } from '../plan/describe.js';
 import { variedOptions } from '../plan/study.js';
 import { runBenchmark, type BenchmarkOptions } from '../measure/run/benchmark.js';
-import { expectedMs } from '../measure/run/run-clock.js';
+import { estimateLines } from './progress.js';
+import { expectedTime } from '../measure/run/expected-time.js';
 import type { LogLines } from '../reports/benchmark/errors.js';
 import { textOption, type Args } from './args.js';
 import { withMachines } from './machines.js';
@@ -29,9 +30,7 @@ export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['ame
     dispose: () => {},
     async run(progress, interruption, onReport) {
       const note = (text: string): void => progress.note(text);
-      const wholeMs = expectedMs(plan);
-      const takes = wholeMs === null ? [] : [`this takes about ${Math.ceil(wholeMs / 1000)} s`];
-      progress.header([...describePlan(plan), ...takes]);
+      progress.header([...describePlan(plan), ...estimateLines(expectedTime([plan]))]);
       warnings.forEach(note);
       let logLines: LogLines | undefined;
       const result = await withMachines(args, { plan, external }, progress, interruption, (machines) =>

@@ -85,7 +85,7 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
         faults: catalogue.faults,
         resolve: (options) => resolvePlan({ ...options, ...(isOwn(options['strategy']) ? own : {}) }, catalogue, seed),
         writeCode: (design, settings) => writeCode(store.where, design, settings, seed),
-        out,
+        out: store.where,
         file: finished,
         startedAt,
         observer: progress,

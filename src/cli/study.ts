@@ -10,6 +10,8 @@ import { studyPage } from '../reports/study/page.js';
 import { firstHz, neededDurationMs, rateSearch } from '../measure/studies/rate-search.js';
 import { allRuns, findUnfinished, runStudy, type PlannedStudy, type Study } from '../measure/studies/study.js';
 import { textOption, type Args } from './args.js';
+import { estimateLines } from './progress.js';
+import { expectedTime } from '../measure/run/expected-time.js';
 import { withMachines } from './machines.js';
 import { createPlan, type PlannedRun } from './make-plan.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
@@ -102,7 +104,12 @@ async function prepare(
     dispose: () => {},
     async run(progress, interruption) {
       const note = (text: string): void => progress.note(text);
-      progress.header([`seed ${study.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`, description]);
+      const expected = unfinished === null ? expectedTime(study.next(new Map())?.openPlans ?? []) : null;
+      progress.header([
+        `seed ${study.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`,
+        description,
+        ...estimateLines(expected),
+      ]);
       warnings.forEach(note);
       if (unfinished !== null) note(`resuming the interrupted parameter sweep in ${unfinished.folder}`);
       const result = await withMachines(args, planned[0], progress, interruption, (machines) =>

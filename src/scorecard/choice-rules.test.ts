@@ -8,7 +8,7 @@ import type { Confirmation } from './load.js';
 import type { ScorecardRow } from './row.js';
 import { faultCell } from './events.js';
 import type { EventName } from './event-names.js';
-import { titleOfName } from './events.js';
+import { events } from './events.js';
 
 const own = row('own', [], { lockTest: cleanSearch });
 
@@ -62,7 +62,7 @@ it('takes the cell of the first fault of a situation, and never that of an event
 });
 
 it('names what was not tested by its event, its situation or its fault', () => {
-  const titlesOf = (...names: EventName[]): string[] => names.map(titleOfName);
+  const titlesOf = (...names: EventName[]) => names.map((name) => events.find((one) => one.name === name)?.title);
   const cells = [
     event('planned switch', 'not decided'),
     cell('restart', 'not tested'),

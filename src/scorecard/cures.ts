@@ -1,6 +1,6 @@
 /** Tries the usual cures: the same event without the cure and with it, its price, and an event that it cannot help. */
 import type { StrategyPlan } from '../contract/index.js';
-import { isSafe, type ScorecardCell } from './cell.js';
+import { interrupted, isSafe, type ScorecardCell } from './cell.js';
 import { faultCell, serverSplit, type EventRun } from './events.js';
 import type { Cure, ScorecardRow } from './row.js';
 import { isSimulated } from './simulated-cell.js';
@@ -9,20 +9,16 @@ import { eventTestOf, optionsFor, testOf, testsOf, type Planner, type Test } fro
 export interface CureTools extends Planner {
   measure(test: Test): Promise<ScorecardCell>;
   measureInRealTime(test: Test): Promise<ScorecardCell>;
+  /** Waits for the result of a cell whose test may not have run yet. */
+  resultOf(cell: ScorecardCell | undefined): Promise<ScorecardCell> | undefined;
 }
 
-export interface CureTrial {
-  readonly name: Cure['name'];
-  readonly isSimulated: boolean;
-  run(): Promise<Cure | null>;
-}
-
-type Measure = () => Promise<ScorecardCell | undefined> | ScorecardCell | undefined;
+type Measured = Promise<ScorecardCell> | undefined;
+type Measure = () => Measured;
 
 interface CurePlan extends Pick<Cure, 'name' | 'against'> {
-  readonly isSimulated?: boolean;
   readonly without: Measure;
-  readonly with: Measure;
+  readonly with: (without: ScorecardCell) => Measured;
   readonly price?: Measure;
   readonly limit?: Measure;
 }
@@ -41,11 +37,11 @@ export function appliesTo({ topology }: ScorecardRow, name: Cure['name']): boole
 async function tryCure(plan: CurePlan): Promise<Cure | null> {
   const without = await plan.without();
   if (without?.outcome !== 'BROKEN') return null;
-  const cured = await plan.with();
+  const cured = await plan.with(without);
   if (cured === undefined) return null;
   const cure = { name: plan.name, against: plan.against, without, with: cured };
   if (!hasHelped(cure)) return cure;
-  const [limit, price] = [await plan.limit?.(), await plan.price?.()];
+  const [limit, price] = await Promise.all([plan.limit?.(), plan.price?.()]);
   return { ...cure, ...(price && { price }), ...(limit && { limit }) };
 }
 
@@ -85,10 +81,9 @@ function delayedRestart(row: ScorecardRow, design: StrategyPlan, tools: CureTool
     {
       name: 'delayed restart',
       against: 'lost data',
-      isSimulated: true,
-      without: () => faultCell(row, 'restart-empty'),
-      with: byFault(row.strategy, 'delayed-restart', tools, faultCell(row, 'restart-empty')?.trials),
-      limit: () => faultCell(row, 'clock-jump'),
+      without: () => tools.resultOf(faultCell(row, 'restart-empty')),
+      with: ({ trials }) => byFault(row.strategy, 'delayed-restart', tools, trials)(),
+      limit: () => tools.resultOf(faultCell(row, 'clock-jump')),
     },
   ];
 }
@@ -101,8 +96,8 @@ function waitForReplicas(row: ScorecardRow, design: StrategyPlan, tools: CureToo
     {
       name: 'WAIT',
       against: 'a lagging replica',
-      without: () => without,
-      with: byFault(lock, without.fault, tools, without.trials),
+      without: () => tools.resultOf(without),
+      with: ({ fault, trials }) => byFault(lock, fault, tools, trials)(),
       price: byEvent(lock, { event: 'server dies', options: { fault: 'failover@500ms,how=crash' } }, tools),
       limit: byFault(lock, 'restart-empty', tools),
     },
@@ -116,33 +111,38 @@ function synchronousReplica(row: ScorecardRow, tools: CureTools): readonly CureP
     {
       name,
       against: 'a lagging replica',
-      without: () => faultCell(row, 'promote-lagging'),
-      with: () => faultCell(row, 'promote-synchronous'),
+      without: () => tools.resultOf(faultCell(row, 'promote-lagging')),
+      with: () => tools.resultOf(faultCell(row, 'promote-synchronous')),
     },
     {
       name,
       against: 'a split',
-      without: () => row.cells.find(({ event }) => event === 'servers split'),
+      without: () => tools.resultOf(row.cells.find(({ event }) => event === 'servers split')),
       with: byEvent(row.strategy, { event: 'servers split', options }, tools),
     },
   ];
 }
 
-function plansFor(row: ScorecardRow, tools: CureTools): readonly CurePlan[] {
-  const [design] = tools.resolve({ strategy: row.strategy }).strategies;
+type ToolsFor = (name: Cure['name']) => CureTools;
+
+function plansFor(row: ScorecardRow, design: StrategyPlan, toolsFor: ToolsFor): readonly CurePlan[] {
   const isDesign = design.env === undefined && design.library === null;
   if (!isDesign || row.missing !== undefined || row.breaksWithoutFault !== undefined) return [];
-  if (row.backend === 'postgres') return synchronousReplica(row, tools);
+  if (row.backend === 'postgres') return synchronousReplica(row, toolsFor('synchronous replica'));
   if (row.backend !== 'redis') return [];
-  return [fsync(row, design, tools), ...delayedRestart(row, design, tools), ...waitForReplicas(row, design, tools)];
+  return [
+    fsync(row, design, toolsFor('fsync')),
+    ...delayedRestart(row, design, toolsFor('delayed restart')),
+    ...waitForReplicas(row, design, toolsFor('WAIT')),
+  ];
 }
 
-export function cureTrialsOf(row: ScorecardRow, tools: CureTools): readonly CureTrial[] {
-  return plansFor(row, tools)
-    .filter(({ name }) => appliesTo(row, name))
-    .map((plan) => ({
-      name: plan.name,
-      isSimulated: plan.isSimulated === true,
-      run: () => tryCure(plan),
-    }));
+/** Tests each mitigation of a lock as soon as its fault has broken the lock. */
+export async function tryCures(row: ScorecardRow, design: StrategyPlan, toolsFor: ToolsFor): Promise<readonly Cure[]> {
+  const plans = plansFor(row, design, toolsFor).filter(({ name }) => appliesTo(row, name));
+  const cures = await Promise.all(plans.map(tryCure));
+  // Half of an interrupted trial would read as a mitigation that does not help, or that has no cost.
+  return cures
+    .filter((cure) => cure !== null)
+    .filter((cure) => ![cure.with, cure.price, cure.limit].some((cell) => cell?.why === interrupted));
 }

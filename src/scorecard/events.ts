@@ -261,12 +261,6 @@ export function fullTitleOf(event: ScorecardEvent): string {
   return event.isCondition && above ? `${above.title} (${event.title})` : event.title;
 }
 
-/** Returns the title of a test for the progress line. Both kinds of partition have the same title there. */
-export function titleOfName(name: EventName): string {
-  const rowName = name === 'network splits' ? 'servers split' : name;
-  return events.find((event) => event.name === rowName)?.title ?? name;
-}
-
 export const eventOf = (row: ScorecardRow, cell: ScorecardCell) => events.find((one) => one.cellOf(row) === cell);
 
 export function titleOf(row: ScorecardRow, cell: ScorecardCell): string {

@@ -21,14 +21,26 @@ interface Options {
 
 /** The servers and workers of so many locks run at once. */
 const mostInterleaved = 8;
+/** Limit in ms for the warm-up of a built-in Redis lock. Users' code and the JVM of ZooKeeper can need longer. */
+const quickWarmupMs = 750;
 
 async function measureTogether(
   { strategies, resolve, out, signal }: Options,
   setUp: RunOptions,
 ): Promise<readonly FreeLock[]> {
-  const plan = resolve({ ...setUp, strategy: strategies, duration: '3s' });
-  const measurements = plan.measurements.filter(({ name }) => name === 'free');
-  const { runs } = await runBenchmark({ ...plan, measurements }, { out, signal, control: false });
+  // Eight clients warm up one worker much sooner than a single client would.
+  const plan = resolve({ ...setUp, strategy: strategies, duration: '3s', workers: 1, contenders: 8 });
+  const isQuick = plan.strategies.every(({ file, backend }) => file === null && backend === 'redis');
+  // This window only shows how long one cycle takes. The value comes from the single client that follows it.
+  const windowMs = isQuick ? 150 : 600;
+  const measurements = plan.measurements
+    .filter(({ name }) => name === 'free')
+    .map((one) => ({ ...one, windows: 1, windowMs }));
+  const folderName = plan.persistence === 'always' ? 'uncontended-fsync' : 'uncontended';
+  const { runs } = await runBenchmark(
+    { ...plan, measurements, ...(isQuick && { steadyLimitMs: quickWarmupMs }) },
+    { out, signal, control: false, folderName },
+  );
   return plan.strategies.map(({ label }) => {
     const { freeLockUs = null, lockTest } = runs.find((run) => run.strategy === label) ?? {};
     return { strategy: label, freeLockUs, ...(lockTest && { lockTest }) };

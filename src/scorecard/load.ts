@@ -1,4 +1,5 @@
 /** Tests locks under the workload that the user describes, and chooses a TTL and a retry delay. */
+import { basename } from 'node:path';
 import { availableParallelism } from 'node:os';
 import { commandLine } from '../base/command-line.js';
 import { holdOption, longestJobMs } from '../rules/hold.js';
@@ -235,7 +236,15 @@ async function inRealTime(strategy: string, options: LoadOptions, settings: Lock
   const run = async (more: Record<string, string>): Promise<RunResult | undefined> =>
     signal.aborted
       ? undefined
-      : (await runBenchmark(resolve({ ...usual, ...more }), { out, signal, lockTests, control: false })).runs[0];
+      : (
+          await runBenchmark(resolve({ ...usual, ...more }), {
+            out,
+            signal,
+            lockTests,
+            control: false,
+            folderName: `${basename(strategy)}-load${'fault' in more ? '-with-fault' : ''}`,
+          })
+        ).runs[0];
   try {
     // A 99th percentile needs about 1,000 jobs. Run long enough for that, but between 3 and 10 seconds.
     const seconds = Math.ceil(Math.min(10, Math.max(3, 1_100 / load.rateHz, load.holdMs / 50)));
@@ -300,7 +309,16 @@ export async function confirm(strategy: string, options: LoadOptions, settings: 
     const all = { ...code?.options, ...paceOf(load), ...(code === null ? usual : omit(usual, 'retry')), duration };
     if (code !== null) known = { ...known, code: code.command, command: commandOf(code.file, all) };
     const plan = (code ?? options).resolve({ ...all, strategy: code?.file ?? strategy, warmup: '500ms' });
-    const [run] = (await runBenchmark(plan, { out, signal, lockTests, control: false, searches: false })).runs;
+    const [run] = (
+      await runBenchmark(plan, {
+        out,
+        signal,
+        lockTests,
+        control: false,
+        searches: false,
+        folderName: `${basename(strategy)}-final-load`,
+      })
+    ).runs;
     if (run === undefined || signal.aborted) return { ...known, why: 'nothing was measured' };
     return { ...known, ...judgeLastRun(run) };
   } catch (error) {

@@ -4,6 +4,7 @@ import { commandLine } from '../base/command-line.js';
 import { median } from '../base/statistics.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import type { LockTests } from '../measure/run/own-locks.js';
+import { isFailover } from '../rules/failover-runs.js';
 import type { Test } from './tests.js';
 import { searchFault } from './simulated-cell.js';
 import { brokenAnyway, emptyCell, interrupted, isGood, reasonOf, type ScorecardCell } from './cell.js';
@@ -120,9 +121,25 @@ function merge(trials: readonly ScorecardCell[]): ScorecardCell {
   };
 }
 
+/** Names the folder of a run by its lock and fault, such as `redlock-power-loss-fsync`. */
+export function folderNameOf({ plan, fault }: Pick<Test, 'plan' | 'fault'>): string {
+  const [{ label, backend }] = plan.strategies;
+  const how = plan.faults.find(isFailover)?.options['how'];
+  const words = [label, plan.faults.length === 0 ? 'no-fault' : fault];
+  if (how !== undefined) words.push(String(how));
+  if (backend === 'redis' && plan.persistence === 'always') words.push('fsync');
+  return words.join('-');
+}
+
 async function tryOnce(test: Test, { signal, out, lockTests }: CellOptions): Promise<ScorecardCell> {
   try {
-    const { runs, folder } = await runBenchmark(test.plan, { out, signal, lockTests, control: false });
+    const { runs, folder } = await runBenchmark(test.plan, {
+      out,
+      signal,
+      lockTests,
+      control: false,
+      folderName: folderNameOf(test),
+    });
     const [run] = runs;
     if (run === undefined) return emptyCell(test, 'nothing was measured');
     return { ...emptyCell(test, ''), ...verdictOf({ run, test }), folder };

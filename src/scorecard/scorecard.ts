@@ -2,22 +2,21 @@
 import { type Fault, type Load, type LockTest } from '../contract/index.js';
 import { silent, type Observer } from '../base/observer.js';
 import { claimsOf, lockTestsOf } from '../measure/run/own-locks.js';
-import { stepsAlone } from './alone.js';
+import { repeatedAlone } from './alone.js';
 import { confirmChoice } from './last-step.js';
 import { tryLoad, type LoadOptions, type LoadResult, type Tuning } from './load.js';
 import { mistakesOf, type ScorecardRow } from './row.js';
-import { isSimulated } from './simulated-cell.js';
-import { runSteps, type Step } from '../measure/studies/steps.js';
+import { withHeartbeat } from '../base/heartbeat.js';
 import { FinishedTests, keyOf } from './finished-tests.js';
 import { measureFreeLocks } from './free-locks.js';
 import { brokenAnyway, emptyCell, interrupted, type ScorecardCell } from './cell.js';
-import { titleOfName } from './events.js';
+import { titleOf } from './events.js';
 import { measureCell } from './measure-cell.js';
-import { lanesOf } from './lanes.js';
+import { Schedule } from './schedule.js';
 import { setUpOf, type Resolve } from './set-up.js';
 import { cellsOfSearch, playEvents } from './story-cells.js';
 import { eventTestsOf, judgedFaults, testsOf, type Test } from './tests.js';
-import { withCures } from './with-cures.js';
+import { testCures, withFsyncCost } from './with-cures.js';
 
 export interface Scorecard {
   readonly schemaVersion: 1;
@@ -49,6 +48,7 @@ export interface ScorecardOptions extends Pick<LoadOptions, 'writeCode'> {
   resolve: Resolve;
   readonly trials: number;
   readonly load: Load | null;
+  /** The scorecard's own folder. Each run gets a folder inside it. */
   readonly out: string;
   /** File that stores finished tests, so that an interrupted run can resume. Null if results are not stored. */
   readonly file: string | null;
@@ -57,9 +57,12 @@ export interface ScorecardOptions extends Pick<LoadOptions, 'writeCode'> {
   readonly signal: AbortSignal;
 }
 
-export async function runScorecard(options: ScorecardOptions): Promise<Scorecard> {
+export function runScorecard(options: ScorecardOptions): Promise<Scorecard> {
+  return withHeartbeat(options.observer ?? silent, (observer) => testLocks(options, observer));
+}
+
+async function testLocks(options: ScorecardOptions, observer: Observer): Promise<Scorecard> {
   const { strategies, faults, resolve, signal, file, trials, load } = options;
-  const observer = options.observer ?? silent;
   const finished = new FinishedTests(file);
   const choices = choicesOf(options);
   if (strategies.length > 0) observer.phase('measuring the uncontended acquire time of each lock');
@@ -102,33 +105,9 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
   }
   const withoutFault = (strategy: string): string | undefined =>
     [...cells].find(([test, cell]) => test.strategy === strategy && cell.breaksWithoutFault)?.[1].command;
-  const stepOf = (test: Test): Step<ScorecardCell> => ({
-    title: `${test.strategy}, ${test.event === undefined ? test.fault : titleOfName(test.event)}`,
-    total: tests.length,
-    expectedMs: null,
-    run: async () =>
-      withoutFault(test.strategy) === undefined
-        ? measureCell(test, { ...options, lockTests })
-        : emptyCell(test, brokenAnyway),
-    keep(cell) {
-      cells.set(test, cell);
-      // Do not store a test that could not run, so that a resumed run tries it again.
-      if (cell.outcome !== 'not tested') finished.keep(keyOf(test), cell);
-    },
-  });
-  const open = [...events, ...judged].filter((test) => !cells.has(test));
-  const isInVirtualTime = ({ plan, fault, event }: Test): boolean =>
-    event === undefined && isSimulated(plan.strategies[0]!, fault);
-  await runSteps(lanesOf(open, isInVirtualTime, stepOf), { finished: cells.size, observer, signal });
-  const repeats = events.flatMap((test) => stepsAlone(cells.get(test), stepOf(test)));
-  await runSteps([repeats], { finished: cells.size, observer, signal });
+  const placeholders = tests.map((test) => cells.get(test) ?? emptyCell(test, interrupted));
   const played = new Map<string, readonly ScorecardCell[]>();
-  for (const [strategy, { lockTest }] of measured) {
-    if (!options.withEvents.includes(strategy) || mistakesOf(lockTest).length > 0) continue;
-    if (lockTest !== undefined) observer.phase(`testing ${strategy} with precisely timed faults`);
-    played.set(strategy, await playEvents(resolve({ strategy }), lockTest, signal));
-  }
-  const plain = strategies.map((strategy): ScorecardRow => {
+  const rowOf = (strategy: string): ScorecardRow => {
     const [design] = resolve({ strategy }).strategies;
     const { topology, claims, backend } = design;
     const used = resolve({ strategy, ...setUpOf(design) });
@@ -152,11 +131,44 @@ export async function runScorecard(options: ScorecardOptions): Promise<Scorecard
       ...(loaded === undefined ? {} : { underLoad: loaded }),
       cells: tests
         .filter((test) => test.strategy === strategy)
-        .map((test) => cells.get(test) ?? emptyCell(test, interrupted))
+        .map((test) => cells.get(test) ?? placeholders[tests.indexOf(test)])
         .concat(searched(strategy), played.get(strategy) ?? []),
     };
-  });
-  const tested = await withCures(plain, { ...options, lockTests, observer }, finished);
+  };
+  const planned = strategies.map(rowOf);
+  const schedule = new Schedule(observer, signal);
+  const run = (test: Test, remark = ''): Promise<ScorecardCell> => {
+    const rowTitle = titleOf(planned[strategies.indexOf(test.strategy)], placeholders[tests.indexOf(test)]);
+    return schedule.run({
+      test,
+      title: `${test.strategy}, ${rowTitle}${remark}`,
+      run: async () =>
+        withoutFault(test.strategy) === undefined
+          ? measureCell(test, { ...options, lockTests })
+          : emptyCell(test, brokenAnyway),
+    });
+  };
+  const keep = (test: Test, cell: ScorecardCell): ScorecardCell => {
+    if (cell === cells.get(test)) return cell;
+    cells.set(test, cell);
+    // Do not store a test that could not run, so that a resumed run tries it again.
+    if (cell.outcome !== 'not tested') finished.keep(keyOf(test), cell);
+    return cell;
+  };
+  const results = tests.map(async (test) => cells.get(test) ?? keep(test, await run(test)));
+  const resultOf = (cell: ScorecardCell | undefined) => cell && results[placeholders.indexOf(cell)];
+  const tools = { ...options, lockTests, observer, schedule, finished, resultOf };
+  const curing = planned.map(async (row) => (options.withEvents.includes(row.strategy) ? testCures(row, tools) : []));
+  const [cures] = await Promise.all([Promise.all(curing), ...results]);
+  for (const [test, cell] of cells) keep(test, await repeatedAlone(cell, () => run(test, ', repeated on its own')));
+  for (const [strategy, { lockTest }] of measured) {
+    if (!options.withEvents.includes(strategy) || mistakesOf(lockTest).length > 0) continue;
+    if (lockTest !== undefined) observer.phase(`testing ${strategy} with precisely timed faults`);
+    played.set(strategy, await playEvents(resolve({ strategy }), lockTest, signal));
+  }
+  const withCures = (row: ScorecardRow, at: number): ScorecardRow =>
+    cures[at].length === 0 || row.breaksWithoutFault !== undefined ? row : { ...row, cures: cures[at] };
+  const tested = await withFsyncCost(strategies.map(rowOf).map(withCures), tools);
   const { rows, tuning } =
     load === null
       ? { rows: tested, tuning: null }

@@ -1,61 +1,50 @@
-/** Runs the trials of all cures, and measures what fsync costs. */
+/** Schedules the tests of all mitigations, and measures what fsync costs. */
 import type { Observer } from '../base/observer.js';
-import { runSteps, type Step } from '../measure/studies/steps.js';
 import type { ScorecardCell } from './cell.js';
-import { cureTrialsOf, hasHelped } from './cures.js';
+import { hasHelped, tryCures, type CureTools } from './cures.js';
 import { keyOf, type FinishedTests } from './finished-tests.js';
 import { measureFreeLocks } from './free-locks.js';
-import { lanesOf } from './lanes.js';
 import { measureCell, repeatTest, type CellOptions } from './measure-cell.js';
 import type { Cure, ScorecardRow } from './row.js';
+import type { Schedule } from './schedule.js';
 import type { Planner, Test } from './tests.js';
 
-interface Options extends Planner, CellOptions {
-  readonly withEvents: readonly string[];
+interface Options extends Planner, CellOptions, Pick<CureTools, 'resultOf'> {
   readonly observer: Observer;
+  readonly schedule: Schedule;
+  readonly finished: FinishedTests;
+}
+
+/** @param row Its cells can be placeholders, whose results `options.resultOf` supplies. */
+export function testCures(row: ScorecardRow, options: Options): Promise<readonly Cure[]> {
+  const { schedule, finished } = options;
+  const measure = async (name: Cure['name'], test: Test, isTimed: boolean): Promise<ScorecardCell> => {
+    const key = `cure: ${keyOf(test)}`;
+    const title = `${row.strategy}, mitigation: ${name}`;
+    const run = (): Promise<ScorecardCell> => (isTimed ? repeatTest : measureCell)(test, options);
+    const cell =
+      finished.find<ScorecardCell>(key) ?? (await schedule.run({ test, title, isTimed, isUrgent: true, run }));
+    if (cell.outcome !== 'not tested') finished.keep(key, cell);
+    return cell;
+  };
+  const [design] = options.resolve({ strategy: row.strategy }).strategies;
+  return tryCures(row, design, (name) => ({
+    ...options,
+    measure: (test) => measure(name, test, false),
+    measureInRealTime: (test) => measure(name, test, true),
+  }));
 }
 
 const isFsync = (cure: Cure): boolean => cure.name === 'fsync' && hasHelped(cure);
 
-export async function withCures(
-  rows: readonly ScorecardRow[],
-  options: Options,
-  finished: FinishedTests,
-): Promise<readonly ScorecardRow[]> {
-  const { withEvents, observer, signal } = options;
-  const stored = (measure: typeof measureCell) => async (test: Test) => {
-    const key = `cure: ${keyOf(test)}`;
-    const cell = finished.find<ScorecardCell>(key) ?? (await measure(test, options));
-    if (!signal.aborted && cell.outcome !== 'not tested') finished.keep(key, cell);
-    return cell;
-  };
-  const tools = { ...options, measure: stored(measureCell), measureInRealTime: stored(repeatTest) };
-  const trials = rows
-    .filter(({ strategy }) => withEvents.includes(strategy))
-    .flatMap((row) => cureTrialsOf(row, tools).map((trial) => ({ ...trial, row })));
-  const results = new Map<unknown, Cure | null>();
-  const stepOf = (trial: (typeof trials)[number]): Step<Cure | null> => ({
-    title: `${trial.row.strategy}, mitigation: ${trial.name}`,
-    total: trials.length,
-    expectedMs: null,
-    run: () => trial.run(),
-    keep: (cure) => void results.set(trial, cure),
-  });
-  await runSteps(
-    lanesOf(trials, ({ isSimulated }) => isSimulated, stepOf),
-    { finished: 0, observer, signal },
-  );
-  const curesOf = (row: ScorecardRow) =>
-    trials.filter((one) => one.row === row).flatMap((one) => results.get(one) ?? []);
-  const strategies = rows.filter((row) => curesOf(row).some(isFsync)).map(({ strategy }) => strategy);
-  if (strategies.length > 0) observer.phase('measuring the uncontended acquire time with fsync');
-  const { measured } = await measureFreeLocks({ ...options, strategies }, finished, {
-    persistence: 'always',
-    warmup: '1s',
-  });
+/** Adds the uncontended acquire time to each fsync that has helped. No other test may run meanwhile. */
+export async function withFsyncCost(rows: readonly ScorecardRow[], options: Options): Promise<readonly ScorecardRow[]> {
+  const strategies = rows.filter(({ cures }) => cures?.some(isFsync)).map(({ strategy }) => strategy);
+  if (strategies.length > 0) options.observer.phase('measuring the uncontended acquire time with fsync');
+  const { measured } = await measureFreeLocks({ ...options, strategies }, options.finished, { persistence: 'always' });
   return rows.map((row) => {
     const freeLockUs = measured.get(row.strategy)?.freeLockUs;
-    const cures = curesOf(row).map((cure) => (isFsync(cure) && freeLockUs ? { ...cure, freeLockUs } : cure));
-    return cures.length === 0 ? row : { ...row, cures };
+    if (!freeLockUs || row.cures === undefined) return row;
+    return { ...row, cures: row.cures.map((cure) => (isFsync(cure) ? { ...cure, freeLockUs } : cure)) };
   });
 }

@@ -21,12 +21,13 @@ import { RealRunner, type RealSetup } from '../real-time/real-runner.js';
 import type { StoredLocks } from '../real-time/stored-locks.js';
 import { createTables } from './tables.js';
 import { backends } from '../../backends/registry.js';
+import type { TimeRange } from '../../base/time-range.js';
 
-const usualMs = { virtual: 5_000, real: 50_000 } as const;
-
-/** Returns the typical duration in ms of the bug search for a lock. Zero if the lock is not a user's lock module. */
-export function lockTestMs(strategy: StrategyPlan): number {
-  return strategy.env === undefined ? 0 : usualMs[whyRealTime(strategy) === null ? 'virtual' : 'real'];
+/** Returns how long the bug search takes. It is short if it soon finds a bug, and long for a lock that polls often. */
+export function lockTestTime(strategy: StrategyPlan): TimeRange {
+  if (strategy.env === undefined) return [0, 0];
+  const isSimulated = whyRealTime(strategy) === null && !['sentinel', 'redis-cluster'].includes(strategy.topology.kind);
+  return isSimulated ? [3000, 30_000] : [10_000, 90_000];
 }
 
 /** Returns why the lock cannot run in simulated time. Null if no reason is known in advance. */
@@ -77,7 +78,7 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
       // Only the first sentence of the message fits into the note.
       [reason] = error.message.split(/\.(?: (?=[A-Z])|$)/);
     }
-  onPhase?.(strategy.failover === undefined ? realTimePhase : 'injecting faults on the wall clock');
+  onPhase?.(realTimePhase);
   const search = other === undefined && mayBeInDrill(request) ? testOnOwnServers : testInRealTime;
   const { test } = await search(request, { isCompared, ...(stories === null ? {} : { stories }) });
   signal.throwIfAborted();
@@ -137,7 +138,7 @@ type RealOptions = Partial<
   Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'kinds' | 'asked' | 'onProgress' | 'isCompared'>
 >;
 
-export const realTimePhase = `injecting faults on the wall clock (about ${usualMs.real / 1000} s)`;
+export const realTimePhase = 'injecting faults on the wall clock, which can take over a minute';
 
 export async function testInRealTime(
   request: RealSetup,

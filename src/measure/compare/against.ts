@@ -39,7 +39,7 @@ import type { ComparePlan } from './plan.js';
 import { allowanceOf } from './allowance.js';
 import { runProbes, type Probed } from './probes/probes.js';
 import { lockAnswer } from './gate-answer.js';
-import { withHeartbeat } from './heartbeat.js';
+import { withHeartbeat } from '../../base/heartbeat.js';
 
 export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'external' | 'budgetShares'> {
   readonly keys: RealTimePart['keys'];

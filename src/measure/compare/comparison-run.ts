@@ -195,11 +195,14 @@ export class ComparisonRun {
           onPair: (pair) => {
             this.#violations += pair.candidate.violations;
             pairsLeft -= 1;
-            const { elapsedMs } = clock.now();
+            const { elapsedMs } = clock;
             observer.tick({
               label: `round ${generation + 1} of ${design.generations}`,
               elapsedMs,
               totalMs: elapsedMs + (designMs(design) * pairsLeft) / (generations * windows),
+              doneShare: 1 - pairsLeft / (generations * windows),
+              // With --against, the measurement ends as soon as its verdict is clear.
+              isRough: this.options.floors.isStrict === true,
               grants: pair.candidate.locks,
               rateHz: (pair.candidate.locks * 1000) / pair.candidate.windowMs,
               p99Us: null,

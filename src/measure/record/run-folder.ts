@@ -5,6 +5,8 @@ import { LockbenchError, type Plan } from '../../contract/index.js';
 import { newTempFolder } from '../../base/temp-folder.js';
 import { writeWholeFile } from '../../base/whole-file.js';
 
+const mostParentRaces = 10;
+
 export class RunStore {
   #where: string;
   #state: 'complete' | 'moved' | 'incomplete' = 'complete';
@@ -36,15 +38,27 @@ export class RunStore {
    */
   static named(out: string, what: string, startedAt: Date, onProblem: (text: string) => void): RunStore {
     const utc = startedAt.toISOString().replace(/[-:]/g, '').replace(/\.\d+/, '');
-    const name = `${utc}-${plainName(what)}`;
-    for (let n = 0; n < 100; n += 1) {
+    return RunStore.#first(out, `${utc}-${plainName(what)}`, onProblem);
+  }
+
+  /** Creates the folder of one run inside the folder of its command. */
+  static inside(out: string, what: string, onProblem: (text: string) => void): RunStore {
+    return RunStore.#first(out, plainName(what), onProblem);
+  }
+
+  /** Creates a folder with this name. Appends a number if the name is taken. */
+  static #first(out: string, name: string, onProblem: (text: string) => void): RunStore {
+    for (let n = 0; ; n += 1) {
       const folder = join(out, n === 0 ? name : `${name}-${n}`);
+      let hasParent = false;
       try {
         makeFolder(out);
+        hasParent = true;
         mkdirSync(folder);
         return new RunStore(folder, onProblem);
       } catch (cause) {
-        if ((cause as NodeJS.ErrnoException).code === 'EEXIST') continue;
+        // Another run can have created `out` a moment ago. A broken link in its place fails in the same way.
+        if ((cause as NodeJS.ErrnoException).code === 'EEXIST' && (hasParent || n < mostParentRaces)) continue;
         throw new LockbenchError(
           'NOT_WRITABLE',
           `lockbench cannot write to the results folder ${out}: ${(cause as Error).message}`,
@@ -53,11 +67,6 @@ export class RunStore {
         );
       }
     }
-    throw new LockbenchError(
-      'NOT_WRITABLE',
-      `lockbench cannot create a folder for this run, because ${out} already contains 100 runs from the same second`,
-      'Wait a second and try again, or choose another folder with --out DIR.',
-    );
   }
 
   /** Opens an existing results folder, to continue the measurement that is stored there. */

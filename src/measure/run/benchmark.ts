@@ -18,6 +18,7 @@ import {
 } from '../../contract/index.js';
 import { wallClock, yieldTurn } from '../../base/clock.js';
 import { faultWithTarget, planWithEarlierNames } from '../../base/earlier-names.js';
+import { withHeartbeat } from '../../base/heartbeat.js';
 import { silent, type Observer } from '../../base/observer.js';
 import { loadPlugin } from '../../user-code/plugins.js';
 import { seededRandom, shuffled } from '../../base/random.js';
@@ -72,6 +73,8 @@ export interface BenchmarkOptions extends RunOptions {
   readonly control?: boolean;
   /** Whether to search a lock file for mistakes before it is measured. Default: true */
   readonly searches?: boolean;
+  /** Name of the run's folder in `out`. Default: its start time, lock and seed */
+  readonly folderName?: string;
   /** Changes the result before it is stored. */
   readonly amend?: Ending['amend'];
   /** Gets what each lock wrote to stderr, by its label. The result omits it, because logs can contain secrets. */
@@ -90,7 +93,9 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
     warnings.push(text);
     observer.note(text);
   };
-  const store = RunStore.create(options.out, given, startedAt, warn);
+  const { out, folderName } = options;
+  const store =
+    folderName === undefined ? RunStore.create(out, given, startedAt, warn) : RunStore.inside(out, folderName, warn);
   store.writeJson('plan.json', planWithEarlierNames(given));
   const keys = keysOfRun(given.strategies, given.keyPrefix);
   const context: BenchmarkContext = {
@@ -225,13 +230,17 @@ class Benchmark {
       contestants = placed;
       if (signal.aborted) return;
       const prepared = await this.subject.prepare(placed[0], servers);
-      if (this.searches) this.lockTests = await testOwnLocks(plan, placed, this.lockTests, observer, signal);
+      if (this.searches)
+        this.lockTests = await withHeartbeat(observer, (beating) =>
+          testOwnLocks(plan, placed, this.lockTests, beating, signal),
+        );
       contestants = placed.map((one) => ({
         ...one,
         strategy: { ...withTest(one.strategy, this.lockTests), ...prepared },
       }));
       const isLong = plan.operations === null && plan.durationMs >= longRunMs;
       if (isLong) observer.event?.(`writing per-second metrics to ${this.context.store.where}/seconds.csv`);
+      this.#clock.finished('setup');
       observer.phase(`${labels}: measuring`);
       for (let generation = 0; generation < plan.generations && !signal.aborted; generation += 1) {
         const started = startedWorkers;

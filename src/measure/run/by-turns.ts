@@ -2,8 +2,9 @@
  * Measures several locks alternately, for a short time each. If the machine becomes slower for a while, all locks are
  * affected equally.
  */
-import type { Measurement, Plan, StrategyPlan } from '../../contract/index.js';
+import type { StrategyPlan } from '../../contract/index.js';
 import { nowMs } from '../../base/clock.js';
+import type { Observer } from '../../base/observer.js';
 import { seededRandom, shuffled } from '../../base/random.js';
 import { freeLoadOf, planFor, type BenchmarkContext, type RoundSpec } from './round-spec.js';
 import type { RunningServers } from '../../backends/open-servers.js';
@@ -12,7 +13,7 @@ import { killWorkers, endWorkers, startWorkers, type StartedWorker } from '../wo
 import type { RunClock } from './run-clock.js';
 import type { MeasuredRound } from './measure.js';
 import { runRound } from './run-round.js';
-import { isSteady, sampleEveryMs } from './steady-state.js';
+import { isSteady, sampleEveryMs, warmupMs } from './steady-state.js';
 import closed from '../worker/load/closed.js';
 import { freeKeySettings } from '../../rules/keys.js';
 import { omit } from '../../base/omit.js';
@@ -52,19 +53,15 @@ export interface Turns extends BenchmarkContext, Pick<RoundSpec, 'isComparison'>
   onWarmup?(contestant: Contestant, ms: number, isSteady: boolean): void;
 }
 
-/** Maximum warm-up time in ms for workers that have already run a measurement. */
-const shortWarmupMs = 100;
 /** An open loop can have many clients that are mostly idle. At full speed, they would overload the servers. */
 const openWarmupContenders = 16;
 
-function warmupMs(plan: Plan, due: readonly Measurement[], measurement: Measurement, window: number): number {
-  // Across zones, the clients need many round trips to fill a queue.
-  if (plan.zonesMs !== undefined) return plan.warmupMs;
-  if (window > 0) return measurement.name === 'free' ? 0 : Math.min(plan.warmupMs, shortWarmupMs);
-  if (plan.steadyLimitMs === undefined)
-    return measurement === due[0] ? plan.warmupMs : Math.min(plan.warmupMs, shortWarmupMs);
-  // The code is warm already, but the queue at a contended lock must still form.
-  return { free: 0, late: shortWarmupMs, hot: plan.warmupMs, chosen: plan.warmupMs }[measurement.name];
+/** Reports a finished window, which may have been too short for a tick of its own. */
+function showRate(observer: Observer, round: MeasuredRound): void {
+  const { locks, windowMs } = windowOf(round).result;
+  if (windowMs <= 0) return;
+  const figures = { grants: locks, rateHz: (1000 * locks) / windowMs, p50Us: null, p99Us: null, violations: null };
+  observer.tick({ label: round.spec.strategy.label, elapsedMs: windowMs, totalMs: null, ...figures });
 }
 
 /**
@@ -100,17 +97,16 @@ async function warmUp(turns: Turns, contestant: Contestant, startedWorkers: read
     historyFolder: null,
     doubleGrantLimit: Infinity,
   };
+  const warming = clock.observe(observer, 'warmup');
   const samples = [{ atMs: 0, locks: 0 }];
   while (!isSteady(samples) && nowMs() < startMs + plan.steadyLimitMs && !turns.signal.aborted) {
-    const { locks, windowMs } = windowOf(await runRound(spec)).result;
+    const round = await runRound(spec);
+    const { locks, windowMs } = windowOf(round).result;
     const last = samples.at(-1)!;
     samples.push({ atMs: last.atMs + windowMs, locks: last.locks + locks / plan.workers });
-    const figures = { grants: locks, rateHz: (1000 * locks) / windowMs, p50Us: null, p99Us: null, violations: null };
-    clock
-      .observe(observer, 'warmup', plan.operations)
-      .tick({ label: strategy.label, elapsedMs: nowMs() - startMs, totalMs: null, ...figures });
+    showRate(warming, round);
   }
-  clock.finished('warmup', nowMs() - startMs);
+  clock.finished('warmup');
   turns.onWarmup?.(contestant, nowMs() - startMs, isSteady(samples));
 }
 
@@ -125,6 +121,7 @@ async function addLightLoads(turns: Turns, rounds: ReadonlyMap<Contestant, Measu
     for (const [contestant, round] of shuffled([...rounds], random))
       times.set(contestant, await measureLightLoad(round, times.get(contestant) ?? null, left === 1));
   }
+  turns.clock.finished('light');
   for (const [contestant, histogram] of times) if (histogram !== null) turns.onLightLoad(contestant, histogram);
 }
 
@@ -152,11 +149,10 @@ export async function runGeneration(turns: Turns): Promise<void> {
           const contestant = contestants[at];
           const { strategy, servers, serverLinks, keyPrefix } = contestant;
           const own = planFor(plan, measurement.name, strategy);
-          const startMs = nowMs();
           const spec: RoundSpec = {
             ...turns,
             ...(measurement.name === 'free' && freeLoadOf(plan)),
-            observer: clock.observe(observer, measurement.name, plan.operations),
+            observer: clock.observe(observer, measurement.name),
             plan: {
               ...own,
               // The measurement `late` gets its own key prefix. Clients of the previous measurement may still be
@@ -179,7 +175,8 @@ export async function runGeneration(turns: Turns): Promise<void> {
             doubleGrantLimit: turns.doubleGrantLimit(strategy),
           };
           const measured = await runRound(withFailover(withAfterFault(spec)));
-          clock.finished(measurement.name, nowMs() - startMs);
+          if (measurement.name === 'free' && turns.isComparison !== true) showRate(spec.observer, measured);
+          clock.finished(measurement.name);
           turns.onRound(contestant, measured);
           lastRounds.set(contestant, measured);
           if (measurement.leastSamples !== undefined) samples[at] += sampleCount(windowOf(measured).histograms.service);

@@ -11,11 +11,13 @@ import { packageVersion } from '../../base/packages.js';
 import type { Environment } from '../../contract/index.js';
 
 const packageRoot = fileURLToPath(new URL('../../../../', import.meta.url));
+/** Read only once, because git blocks the thread that also times the faults of concurrent runs. */
+let ownCommit: string | null = null;
 
 export function environment(servers: Environment['servers'], clients: Environment['clients']): Environment {
   return {
     lockbench: packageVersion(),
-    commit: commit(),
+    commit: (ownCommit ??= commit()),
     ...projectCommit(),
     node: process.version,
     os: `${osType()} ${release()}`,

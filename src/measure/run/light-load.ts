@@ -8,8 +8,10 @@ import { runRound } from './run-round.js';
 import { windowOf } from './window.js';
 import type { Plan } from '../../contract/index.js';
 import { mergedHistogram } from '../record/histogram.js';
+import { repeated, type TimeRange } from '../../base/time-range.js';
 
 const windowMs = 150;
+const longestWindowMs = 500;
 /** After the full load, the first windows with one client are slower, so they do not count. */
 const warmupTurns = 4;
 /** The measured windows of all locks together, and the fewest for each lock. */
@@ -21,6 +23,14 @@ export function lightTurns({ zonesMs, durationMs }: Plan, locks: number): { warm
   const most = Math.floor(durationMs / 4 / windowMs);
   const measured = Math.min(most, Math.max(leastTurns, Math.ceil(allTurns / locks)));
   return { warmup: Math.min(most, warmupTurns), measured: Math.max(1, measured) };
+}
+
+/** Returns the time for all windows of one set of workers. With `--latency`, a median can need more and longer ones. */
+export function lightLoadTime(plan: Plan, locks: number): TimeRange {
+  if (plan.zonesMs !== undefined) return [0, 2000 * locks];
+  const { warmup, measured } = lightTurns(plan, locks);
+  const mostMs = plan.latencyMs.some((ms) => ms > 0) ? longestWindowMs : windowMs;
+  return repeated([windowMs + 25, mostMs + 50], (warmup + measured) * locks);
 }
 
 /**
@@ -41,7 +51,7 @@ export async function measureLightLoad(
   // A lock that is kept after its job is not free when the same client asks again.
   if (result.locks === 0 || strategy.isKeptAfterJob === true) return null;
   const cycleMs = (result.windowMs * plan.workers * plan.contenders) / result.locks;
-  const durationMs = Math.min(500, Math.max(windowMs, 5 * cycleMs));
+  const durationMs = Math.min(longestWindowMs, Math.max(windowMs, 5 * cycleMs));
   const measureOneClient = async (): Promise<Float64Array | null> => {
     if (signal.aborted) return null;
     const light = await runRound({

@@ -1,4 +1,4 @@
-import { delay, nowNs } from '../../base/clock.js';
+import { after, delay, nowNs } from '../../base/clock.js';
 import { standstillLimitMs, StandstillWatch } from '../../base/standstill.js';
 import type { ErrorTable, History, Plan } from '../../contract/index.js';
 import { controlOf, liveIndex, windowIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
@@ -19,6 +19,8 @@ import { drainOf } from '../../rules/drain.js';
 import { ConnectionWatch } from './live/connection-watch.js';
 
 const pollMs = 20;
+/** A drain that takes longer than this, in ms, shows in the progress. */
+const silentDrainMs = 2500;
 /** Extra time in ms that is added to the warm-up, so that all workers are running when the measurement begins. */
 const openingMs = 20;
 /** Extra warm-up time in ms for remote workers. It is longer, because the start message takes longer to reach them. */
@@ -206,7 +208,10 @@ async function drain(spec: RoundSpec, shared: SharedBuffers, workerPool: WorkerP
   const busy = (): boolean => columns.some(({ live }, worker) => workerPool.works(worker) && hasRequests(live));
   const untilNs = nowNs() + limitMs * 1e6;
   const isOver = (): boolean => nowNs() >= untilNs || workerPool.allWorkersEnded || spec.signal.aborted;
+  const announce = (): void => spec.observer.phase(`${spec.strategy.label}: waiting for the last requests to finish`);
+  const cancel = after(silentDrainMs, announce);
   while ((!workerPool.hasCountersUpTo(closeNs) || busy()) && !isOver()) await delay(1);
+  cancel();
 }
 
 function whyLost(answers: readonly (WorkerReport | string)[]): string[] {

@@ -1,13 +1,13 @@
-/** Estimates how long a run still takes. */
+/** Tracks how much of a run is done, and how long the rest takes. */
 import type { Measurement, Plan } from '../../contract/index.js';
 import { nowMs } from '../../base/clock.js';
 import type { Observer, Tick } from '../../base/observer.js';
-import { lockTestMs } from '../../judge/own-lock/lock-test.js';
-import { runsOfPlan } from '../../rules/failover-runs.js';
+import { isNarrow, middleOf, repeated, sumOfRanges } from '../../base/time-range.js';
+import { partsOf, type RunPart } from './expected-time.js';
 
-type Name = Measurement['name'] | 'warmup';
+type Phase = Measurement['name'] | 'warmup';
 
-const measurementTitles: Readonly<Record<Name, string>> = {
+const phaseTitles: Readonly<Record<Phase, string>> = {
   warmup: 'warm-up',
   free: 'uncontended',
   hot: 'contended',
@@ -15,94 +15,49 @@ const measurementTitles: Readonly<Record<Name, string>> = {
   chosen: '',
 };
 
-/**
- * Estimated overhead of one measurement in ms: the warm-up, and the wait for all clients to finish. Real durations
- * replace the estimate once they are known.
- */
-const usualExtraMs: Readonly<Record<Name, number>> = { warmup: 0, free: 40, hot: 600, late: 500, chosen: 1000 };
-/** Estimated time in ms to start one set of workers. */
-const usualStartMs = 500;
-const usualWarmupMs = 2000;
-/**
- * Estimated fixed overhead of a run in ms: starting the servers, the control run without a lock, and writing the
- * results.
- */
-const usualRestMs = 2000;
-
-/** Estimates how long a run takes, in ms. Null if it ends after a number of locks (`--operations`). */
-export function expectedMs({
-  measurements,
-  strategies,
-  repeat,
-  generations,
-  operations,
-  faults,
-  steadyLimitMs = 0,
-}: Plan): number | null {
-  if (operations !== null) return null;
-  const each = measurements.map((one) => (one.windowMs + usualExtraMs[one.name]) * one.windows * one.generations);
-  const lockMs = each.reduce(
-    (sum, ms) => sum + ms,
-    generations * (usualStartMs + Math.min(usualWarmupMs, steadyLimitMs)),
-  );
-  const testMs = Math.max(...strategies.map(lockTestMs));
-  return usualRestMs + testMs + lockMs * runsOfPlan({ strategies, faults }).length * repeat;
-}
-
-interface Progress {
-  readonly windowMs: number;
-  readonly count: number;
-  done: number;
-  tookMs: number;
-}
-
 export class RunClock {
   readonly #startMs = nowMs();
-  readonly #progress: ReadonlyMap<Name, Progress>;
+  readonly #parts: readonly (RunPart & { left: number })[];
 
-  constructor(plan: Plan) {
-    const { measurements, strategies, repeat, steadyLimitMs = 0 } = plan;
-    const warmup = {
-      name: 'warmup',
-      windowMs: Math.min(usualWarmupMs, steadyLimitMs),
-      windows: 1,
-      generations: plan.generations,
-    } as const;
-    this.#progress = new Map(
-      [warmup, ...measurements].map(({ name, windowMs, windows, generations }) => [
-        name,
-        { windowMs, count: windows * generations * strategies.length * repeat, done: 0, tookMs: 0 },
-      ]),
-    );
+  constructor(private readonly plan: Plan) {
+    this.#parts = partsOf(plan).map((part) => ({ ...part, left: part.count }));
   }
 
-  finished(name: Name, tookMs: number): void {
-    const progress = this.#progress.get(name)!;
-    progress.done += 1;
-    progress.tookMs += tookMs;
+  get elapsedMs(): number {
+    return nowMs() - this.#startMs;
   }
 
-  /**
-   * Returns the elapsed time and the estimated total time of the run.
-   * @param partMs Time since the current measurement began.
-   */
-  now(partMs = 0): Pick<Tick, 'elapsedMs' | 'totalMs'> {
-    const elapsedMs = nowMs() - this.#startMs;
-    let leftMs = -partMs;
-    for (const [name, { windowMs, count, done, tookMs }] of this.#progress)
-      leftMs += Math.max(0, count - done) * (done > 0 ? tookMs / done : windowMs + usualExtraMs[name]);
-    return { elapsedMs, totalMs: elapsedMs + Math.max(0, leftMs) };
+  finished(name: RunPart['name']): void {
+    for (const part of this.#parts) if (part.name === name) part.left = Math.max(0, part.left - 1);
   }
 
-  observe(observer: Observer, measurement: Name, operations: number | null): Observer {
-    const title = measurementTitles[measurement];
+  /** @param partMs Time since the current part of this phase began. */
+  #progress(phase: Phase, partMs: number): Pick<Tick, 'elapsedMs' | 'totalMs' | 'doneShare' | 'isRough'> {
+    const { elapsedMs } = this;
+    const whole = sumOfRanges(this.#parts.map(({ each, count }) => repeated(each, count)));
+    const open = sumOfRanges(this.#parts.map(({ each, left }) => repeated(each, left)));
+    const [leastMs, mostMs] = this.#parts.find(({ name, left }) => name === phase && left > 0)?.each ?? [0, 0];
+    const left = sumOfRanges([open, [-Math.min(partMs, leastMs), -Math.min(partMs, mostMs)]]);
+    return {
+      elapsedMs,
+      totalMs: elapsedMs + middleOf(left),
+      doneShare: 1 - middleOf(left) / middleOf(whole),
+      isRough: !isNarrow(left) || this.plan.abortOnFail,
+    };
+  }
+
+  /** Returns an observer that adds the phase and the progress of the whole run to each tick. */
+  observe(observer: Observer, phase: Phase): Observer {
+    const title = phaseTitles[phase];
+    const startMs = nowMs();
     return {
       ...observer,
       tick: (tick) =>
         observer.tick({
           ...tick,
           label: title === '' ? tick.label : `${tick.label}, ${title}`,
-          ...(operations === null ? this.now(tick.elapsedMs) : {}),
+          ...(phase === 'warmup' && { elapsedMs: nowMs() - startMs }),
+          ...(this.plan.operations === null && this.#progress(phase, nowMs() - startMs)),
         }),
     };
   }

@@ -64,7 +64,8 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
     const sinceMs = (nowNs() - window[windowIndex.openNs]) / 1e6;
     const when = `${(Math.abs(sinceMs) / 1000).toFixed(1)} s ${sinceMs < 0 ? 'before' : 'after'} the start`;
     incidents.push(Number.isFinite(sinceMs) ? `${when}: ${text}` : text);
-    spec.observer[planned ? 'event' : 'note']?.(`${spec.strategy.label}: ${text}`);
+    // The fault schedule announces what lockbench does on purpose.
+    if (!planned) spec.observer.note(`${spec.strategy.label}: ${text}`);
   };
   const stopListening = servers.onIncident(addIncident);
   const tasks = tasksOf(spec, withLateWorker, resource);

@@ -2,6 +2,7 @@
  * Decides when new workers are warm. V8 optimises a function after some thousand calls, and until then a lock is two to
  * three times slower. As in BenchmarkDotNet, the warm-up ends when the speed has stopped rising.
  */
+import type { Measurement, Plan } from '../../contract/index.js';
 
 export interface WarmupSample {
   readonly atMs: number;
@@ -26,4 +27,18 @@ export function isSteady(samples: readonly WarmupSample[]): boolean {
     .slice(span)
     .map(({ locks, atMs }, at) => (locks - samples[at].locks) / (atMs - samples[at].atMs));
   return rates.at(-1)! <= toleratedRise * Math.max(...rates.slice(0, -span));
+}
+
+/** Maximum warm-up time in ms for workers that have already run a measurement. */
+const shortWarmupMs = 100;
+
+/** Returns how long the clients run before one window of a measurement opens. */
+export function warmupMs(plan: Plan, due: readonly Measurement[], measurement: Measurement, window: number): number {
+  // Across zones, the clients need many round trips to fill a queue.
+  if (plan.zonesMs !== undefined) return plan.warmupMs;
+  if (window > 0) return measurement.name === 'free' ? 0 : Math.min(plan.warmupMs, shortWarmupMs);
+  if (plan.steadyLimitMs === undefined)
+    return measurement === due[0] ? plan.warmupMs : Math.min(plan.warmupMs, shortWarmupMs);
+  // The code is warm already, but the queue at a contended lock must still form.
+  return { free: 0, late: shortWarmupMs, hot: plan.warmupMs, chosen: plan.warmupMs }[measurement.name];
 }

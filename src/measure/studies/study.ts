@@ -21,7 +21,7 @@ import { readTextFile } from '../../base/small-file.js';
 import { RunStore } from '../record/run-folder.js';
 import { runBenchmark, type RunOptions } from '../run/benchmark.js';
 import { lockTestsOf } from '../run/own-locks.js';
-import { expectedMs } from '../run/run-clock.js';
+import { expectedTime } from '../run/expected-time.js';
 import { runSteps, type Step } from './steps.js';
 
 export interface StudyRun {
@@ -59,6 +59,8 @@ export interface StudyStep {
   readonly plan: Plan;
   /** Number of runs that follow. Null if this is not known yet. */
   readonly later: number | null;
+  /** The plans of this run and of all that follow. Missing if they depend on the results. */
+  readonly openPlans?: readonly Plan[];
 }
 
 export interface PlannedStudy extends Pick<Study, 'id' | 'seed' | 'thresholds'> {
@@ -126,7 +128,9 @@ export function allRuns(
     name: options.map(({ name }) => name).join('-'),
     next: (finished) => {
       const [next, ...later] = order.filter(({ settings }) => !finished.has(settingsText(settings)));
-      return next === undefined ? null : { ...next, later: later.length };
+      return next === undefined
+        ? null
+        : { ...next, later: later.length, openPlans: [next, ...later].map(({ plan }) => plan) };
     },
     content: (finished) => ({
       options,
@@ -209,7 +213,7 @@ export async function runStudy(
       yield {
         title,
         total: step.later === null ? null : finished.size + 1 + step.later,
-        expectedMs: expectedMs(step.plan),
+        timeLeft: expectedTime(step.openPlans ?? [], finished.size > 0),
         run: (runObserver) => measure(step, runObserver),
         keep(run) {
           finished.set(title, run);
@@ -218,7 +222,7 @@ export async function runStudy(
       };
     }
   }
-  await runSteps([steps()], { finished: finished.size, observer, signal });
+  await runSteps(steps(), { finished: finished.size, observer, signal });
   if (failure !== null && [...finished.values()].every(({ result }) => result === null)) {
     store.discard();
     throw failure;
