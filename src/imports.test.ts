@@ -165,7 +165,7 @@ const everything = ['src', 'strategies', 'bench'].flatMap(sourcesBelow);
 /** Tests may import anything. */
 const sources = everything.filter(
   ({ path }) =>
-    /^(src|strategies|bench\/scenarios)\/.*(?<!\b(test|testing))\.ts$/.test(path) && path !== 'src/index.ts',
+    /^(src|strategies|bench\/scenarios)\/.*(?<![./](test|testing))\.ts$/.test(path) && path !== 'src/index.ts',
 );
 const code = (text: string): string => text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/\/\/.*$/gm, '');
 const isIn = (path: string, place: string): boolean => path === place || path.startsWith(`${place}/`);

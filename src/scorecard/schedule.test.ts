@@ -75,7 +75,7 @@ it.each([
 it('repeats the last phase while nothing else is printed', async () => {
   const phases: string[] = [];
   let finish = (): void => {};
-  const observer = { ...silent, phase: (text: string) => void (phases.push(text) === 3 && finish()) };
+  const observer = { ...silent, phase: (text: string) => phases.push(text) === 3 && finish() };
   await withHeartbeat(
     observer,
     (beating) =>
