@@ -9,7 +9,7 @@ billDollars call callGroup choiceKey compareAndDelete compareAndExpire costKinds
 effect errorCodes errorData evalSha everyMsFor exitCodes fairScripts faultEvents fenceSuffix fromErrorData isBreak
 keepAlive latencyNames letGo mostSeriousExitCode noCancel openCatalogue planSchemaVersion raiseFence raising
 resolvePlan resourceOps resultSchemaVersion retryPolicy rowFlags runBenchmark script send sendToAll sentinelCount
-setIfAbsent severeTroubles simulate takeAndMint taking thresholdOperators troubles withSource`;
+setIfAbsent severeTroubles simulate singleRedisLock takeAndMint taking thresholdOperators troubles withSource`;
 
 const types = `
 AcquireOutcome AcquireRequest Addresses AffectedContender Answer Arrivals BackendClients BackendName Backlog
@@ -36,7 +36,7 @@ SimulateOptions SimulatedLock Simulation SqlAnswer SqlFailure SqlLoan SqlRow Sql
 StallEvidence StoredHistograms Story StoryEvent StoryMistake StrategyEnv StrategyPlan Strike Tally TextEvidence
 ThresholdOperator ThresholdPlan ThresholdResult Tick Topology TopologyKind TraceStep Trouble Try TtlRules
 UntestedEvidence VariedOption Verdict Visit Wait WorkerTrouble Workload Znode Zones ZookeeperAnswer ZookeeperEnsemble
-ZookeeperFailure ZookeeperRefusal ZookeeperSession`;
+ZookeeperFailure ZookeeperRefusal ZookeeperSession StrategyDefinition`;
 
 const sorted = (text: string): string[] => text.trim().split(/\s+/).sort();
 

@@ -23,10 +23,11 @@ export {
   compareAndDelete,
   compareAndExpire,
   script,
+  singleRedisLock,
 } from './api/strategy-tools.js';
 export * from './api/earlier/deprecated.js';
 export { openCatalogue, resolvePlan, runBenchmark, type BenchmarkOptions } from './api/benchmark.js';
-export type { LockStrategy } from './api/earlier/strategy.js';
+export type { LockSession, LockStrategy, StrategyEnv } from './api/earlier/strategy.js';
 export { simulateLock as simulate, type SimulateOptions, type SimulatedLock } from './api/simulate.js';
 export { effect } from './user-code/effect.js';
 export type { RawOptions } from './plan/options.js';
@@ -154,7 +155,6 @@ export {
   type LockModule,
   type LockRule,
   type LockServers,
-  type LockSession,
   type LockSettings,
   type LockTest,
   type LockTestPart,
@@ -226,7 +226,7 @@ export {
   type Story,
   type StoryEvent,
   type StoryMistake,
-  type StrategyEnv,
+  type StrategyDefinition,
   type StrategyPlan,
   type TextEvidence,
   type ThresholdOperator,

@@ -59,7 +59,7 @@ describe('plug-ins', () => {
 describe.each(strategies.map((strategy) => [strategy.name, strategy] as const))('strategy %s', (_, strategy) => {
   it('accepts its default options on its topology', () => {
     const defaults = Object.fromEntries(Object.entries(strategy.options).map(([key, field]) => [key, field.default]));
-    expect(strategy.judge(defaults, topologies[strategy.topology])).toHaveProperty('claims');
+    expect(strategy.guarantees(defaults, topologies[strategy.topology])).toHaveProperty('claims');
   });
 
   it.each(Object.entries(strategy.options))('has a valid default for %s', (__, field) => {

@@ -18,7 +18,7 @@ function contestant(strategy: LockStrategy, client: ClientName, settings: Option
   const defaults = Object.entries(strategy.options).map(([key, field]) => [key, field.default] as const);
   const options = { ...Object.fromEntries(defaults), ...settings };
   const topology = topologies[strategy.topology];
-  const judgement = strategy.judge(options, topology);
+  const judgement = strategy.guarantees(options, topology);
   if ('refused' in judgement) throw new Error(judgement.refused);
   const text = Object.entries(settings).map(([key, value]) => `@${key}=${value}`);
   const { name, backend } = strategy;

@@ -153,7 +153,7 @@ export default {
       help: 'maximum number of renewals per lease',
     },
   },
-  judge: (_, { nodes }) => ({
+  guarantees: (_, { nodes }) => ({
     claims: {
       exclusion: true,
       expires: true,

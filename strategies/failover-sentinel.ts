@@ -26,7 +26,7 @@ export default {
   topology: 'sentinel',
   options: failoverOptions,
   scripts: failoverScripts,
-  judge(options, topology) {
+  guarantees(options, topology) {
     const toleratesDown = Math.max(0, topology.replicas - replicasNeeded(options, topology));
     return judgeFailover(options, topology, { toleratesDown, ...(toleratesDown > 0 ? { recoversMs } : {}) });
   },

@@ -15,11 +15,18 @@ import type {
   StrategyEnv,
   Topology,
 } from '../src/contract/index.js';
+import { defaultTtlRules } from '../src/contract/strategy.js';
 import { noCancel } from '../src/base/cancel.js';
 import { ownerCommands, releaseOptions, type ReleaseOptions } from './shared/owner-commands.js';
 import { compareAndDelete, compareAndExpire, setIfAbsent, withSource } from './shared/scripts.js';
 import { call, callGroup, type Answer } from './shared/send.js';
-import { standardCommands, singleOptions, SingleSession, type SingleOptions, type LockCommands } from './single.js';
+import {
+  standardCommands,
+  singleOptions,
+  SingleSession,
+  type SingleOptions,
+  type LockCommands,
+} from './shared/single-session.js';
 
 export interface FailoverOptions extends SingleOptions, ReleaseOptions {
   readonly waitReplicas: string;
@@ -110,7 +117,7 @@ export function judgeFailover(options: FailoverOptions, topology: Topology, more
     ? {
         refused: `waitReplicas=${needed} needs at least ${needed} replicas; add --replicas ${needed}`,
       }
-    : { claims: { ...claims, ...more }, ttl: { minMs: 1, maxMs: 86_400_000 } };
+    : { claims: { ...claims, ...more }, ttl: defaultTtlRules };
 }
 
 export async function openFailover(
@@ -139,6 +146,6 @@ export default {
   topology: 'replicated',
   options: failoverOptions,
   scripts: failoverScripts,
-  judge: (options, topology) => judgeFailover(options, topology),
+  guarantees: (options, topology) => judgeFailover(options, topology),
   open: openFailover,
 } satisfies LockStrategy<'redis', FailoverOptions>;

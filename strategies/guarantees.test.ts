@@ -11,11 +11,14 @@ const ttl = { minMs: 1, maxMs: dayMs };
 const claims = { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 };
 
 it('single tolerates no failure of its server', () => {
-  expect(single.judge()).toEqual({ claims, ttl });
+  expect(single.guarantees()).toEqual({ claims, ttl });
 });
 
 it('setnx promises neither an expiry nor a check of the owner', () => {
-  expect(setnx.judge()).toEqual({ claims: { ...claims, expires: false, ownerRelease: false }, ttl });
+  expect(setnx.guarantees({ timeout: 1, maxExtensions: 0 }, { kind: 'single', nodes: 1, replicas: 0 })).toEqual({
+    claims: { ...claims, expires: false, ownerRelease: false },
+    ttl,
+  });
 });
 
 describe('failover with two replicas', () => {
@@ -23,11 +26,11 @@ describe('failover with two replicas', () => {
   const waitingFor = (waitReplicas: string) => ({ timeout: 500, maxExtensions: 10, waitTimeout: 100, waitReplicas });
 
   it.each(['0', '1', '2', 'all'])('promises no more than a single server with waitReplicas=%s', (count) => {
-    expect(failover.judge(waitingFor(count), topology)).toEqual({ claims, ttl });
+    expect(failover.guarantees(waitingFor(count), topology)).toEqual({ claims, ttl });
   });
 
   it('cannot wait for three replicas', () => {
-    expect(failover.judge(waitingFor('3'), topology)).toEqual({
+    expect(failover.guarantees(waitingFor('3'), topology)).toEqual({
       refused: 'waitReplicas=3 needs at least 3 replicas; add --replicas 3',
     });
   });
@@ -42,8 +45,8 @@ describe('failover with two replicas', () => {
 
 describe('redlock', () => {
   const usual = { quorum: 'majority', fanout: 'parallel', nodeTimeout: 50, driftFactor: 0.01, maxExtensions: 10 };
-  const judge = (nodes: number, changes: Partial<RedlockOptions>) =>
-    redlock.judge({ ...usual, ...changes }, { kind: 'quorum', nodes, replicas: 0 });
+  const guarantees = (nodes: number, changes: Partial<RedlockOptions>) =>
+    redlock.guarantees({ ...usual, ...changes }, { kind: 'quorum', nodes, replicas: 0 });
 
   it.each([
     { nodes: 1, quorum: 'majority', exclusion: true, toleratesDown: 0, toleratesLoss: 0 },
@@ -54,11 +57,11 @@ describe('redlock', () => {
     { nodes: 4, quorum: '2', exclusion: false, toleratesDown: 2, toleratesLoss: 0 },
     { nodes: 5, quorum: '2', exclusion: false, toleratesDown: 3, toleratesLoss: 0 },
   ])('is safe while two quorums share a server with data ($quorum of $nodes)', ({ nodes, quorum, ...expected }) => {
-    expect(judge(nodes, { quorum })).toHaveProperty('claims', { ...claims, ...expected });
+    expect(guarantees(nodes, { quorum })).toHaveProperty('claims', { ...claims, ...expected });
   });
 
   it('refuses a quorum above the number of servers', () => {
-    expect(judge(5, { quorum: '6' })).toEqual({ refused: 'quorum=6 needs at least 6 nodes; add --nodes 6' });
+    expect(guarantees(5, { quorum: '6' })).toEqual({ refused: 'quorum=6 needs at least 6 nodes; add --nodes 6' });
   });
 
   it.each([
@@ -68,7 +71,7 @@ describe('redlock', () => {
   ])(
     'needs a TTL of $minMs ms to have 1 ms left after a timeout and the reserve for drift',
     ({ minMs, ...changes }) => {
-      expect(judge(5, changes)).toHaveProperty('ttl', { minMs, maxMs: dayMs });
+      expect(guarantees(5, changes)).toHaveProperty('ttl', { minMs, maxMs: dayMs });
     },
   );
 });

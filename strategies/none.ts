@@ -1,5 +1,6 @@
 /** No lock at all. Measures the overhead of lockbench, and shows that lockbench detects a missing lock. */
 import type { LockStrategy } from '../src/contract/index.js';
+import { defaultTtlRules } from '../src/contract/strategy.js';
 import { Lease } from './shared/lease.js';
 
 export default {
@@ -8,9 +9,9 @@ export default {
   backend: 'redis',
   topology: 'none',
   options: {},
-  judge: () => ({
+  guarantees: () => ({
     claims: { exclusion: false, expires: true, ownerRelease: false, toleratesDown: 0, toleratesLoss: 0 },
-    ttl: { minMs: 1, maxMs: 86_400_000 },
+    ttl: defaultTtlRules,
   }),
   open: (_, env) =>
     Promise.resolve({

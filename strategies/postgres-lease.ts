@@ -18,6 +18,7 @@ import type {
   SqlValue,
   StrategyEnv,
 } from '../src/contract/index.js';
+import { defaultTtlRules } from '../src/contract/strategy.js';
 import { CancelSource } from '../src/base/cancel.js';
 import { acquireWithRetry, type Try } from '../src/base/retry.js';
 import { Lease, letGo } from './shared/lease.js';
@@ -189,7 +190,7 @@ export default {
       help: 'maximum number of renewals per lease',
     },
   },
-  judge: () => ({
+  guarantees: () => ({
     claims: {
       exclusion: true,
       expires: true,
@@ -199,7 +200,7 @@ export default {
       fences: true,
       needsNoSession: true,
     },
-    ttl: { minMs: 1, maxMs: 86_400_000 },
+    ttl: defaultTtlRules,
   }),
   async open(server, env, options) {
     const session = new LeaseSession(server, env, options);

@@ -18,6 +18,7 @@ import type {
   SqlServer,
   StrategyEnv,
 } from '../src/contract/index.js';
+import { defaultTtlRules } from '../src/contract/strategy.js';
 import { Lease } from './shared/lease.js';
 import { acquireWithRetry, type Try } from '../src/base/retry.js';
 
@@ -191,7 +192,7 @@ export default {
       help: 'how clients wait for the lock. "queue": in a queue on the server; "poll": by retrying',
     },
   },
-  judge: () => ({
+  guarantees: () => ({
     claims: {
       exclusion: true,
       expires: true,
@@ -201,7 +202,7 @@ export default {
       lease: 'session',
       volatile: true,
     },
-    ttl: { minMs: 1, maxMs: 86_400_000 },
+    ttl: defaultTtlRules,
   }),
   open: (server, env, options) => Promise.resolve(new PostgresSession(server, env, options)),
 } satisfies LockStrategy<'postgres', PostgresOptions>;

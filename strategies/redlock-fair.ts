@@ -60,8 +60,8 @@ class FairSession extends RedlockSession {
  * Returns the lock's guarantees: those of Redlock, plus first-come-first-served order (`fifo`). The order is not
  * guaranteed if the quorum is smaller than a majority, because two clients can then hold the lock.
  */
-function judge(options: FairOptions, topology: Topology): Judgement {
-  const judgement = redlock.judge({ ...options, fanout: 'parallel' }, topology);
+function guarantees(options: FairOptions, topology: Topology): Judgement {
+  const judgement = redlock.guarantees({ ...options, fanout: 'parallel' }, topology);
   if ('refused' in judgement) return judgement;
   return { ...judgement, claims: { ...judgement.claims, fifo: judgement.claims.exclusion } };
 }
@@ -76,6 +76,6 @@ export default {
   options: { quorum, nodeTimeout, driftFactor, maxExtensions },
   scripts: [...fairScripts, compareAndExpire],
   check: checkServers,
-  judge,
+  guarantees,
   open: (nodes, env, options): Promise<LockSession> => Promise.resolve(new FairSession(nodes, env, options)),
 } satisfies LockStrategy<'redis', FairOptions>;

@@ -29,8 +29,8 @@ class FencedSession extends RedlockSession {
  * Returns the lock's guarantees: those of Redlock, plus fencing tokens.
  * Doubles `nodeTimeout` in the calculation, because getting this lock can take two round trips.
  */
-function judge(options: RedlockOptions, topology: Topology): Judgement {
-  const judgement = redlock.judge({ ...options, nodeTimeout: 2 * options.nodeTimeout }, topology);
+function guarantees(options: RedlockOptions, topology: Topology): Judgement {
+  const judgement = redlock.guarantees({ ...options, nodeTimeout: 2 * options.nodeTimeout }, topology);
   if ('refused' in judgement) return judgement;
   return { ...judgement, claims: { ...judgement.claims, fences: judgement.claims.exclusion } };
 }
@@ -44,7 +44,7 @@ export default {
   scripts: [takeWithFence, raiseFence, compareAndDelete, compareAndExpire],
   check: checkSeveralKeys,
   redisKeys: { standingSuffixes: [fenceSuffix] },
-  judge,
+  guarantees,
   open: async (nodes, env, options): Promise<LockSession> =>
     new FencedSession(nodes, env, options, await ownerCommands(nodes, options, options.nodeTimeout, env)),
 } satisfies LockStrategy<'redis', RedlockOptions & ReleaseOptions>;

@@ -169,7 +169,7 @@ function quorumOf(options: RedlockOptions, nodes: number): number {
  * Returns the lock's guarantees for the given servers. Example: with 5 servers and a quorum of 3, any two quorums share
  * a server. Two clients can hold the lock only if that server loses its data.
  */
-function judge(options: RedlockOptions, topology: Topology): Judgement {
+function guarantees(options: RedlockOptions, topology: Topology): Judgement {
   const quorum = quorumOf(options, topology.nodes);
   if (quorum > topology.nodes)
     return {
@@ -232,7 +232,7 @@ export default {
     ...releaseOptions,
   },
   scripts: [compareAndDelete, compareAndExpire],
-  judge,
+  guarantees,
   open: async (nodes, env, options) =>
     new RedlockSession(nodes, env, options, await ownerCommands(nodes, options, options.nodeTimeout, env)),
 } satisfies LockStrategy<'redis', RedlockOptions & ReleaseOptions>;

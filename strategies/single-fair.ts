@@ -18,7 +18,8 @@ import { fairScripts } from './fair-queue/fair-scripts.js';
 import type { Lease } from './shared/lease.js';
 import type { OnAnswer } from './shared/releases.js';
 import { compareAndExpire } from './shared/scripts.js';
-import single, { singleOptions, SingleSession, type SingleOptions } from './single.js';
+import single from './single.js';
+import { singleOptions, SingleSession, type SingleOptions } from './shared/single-session.js';
 import { checkServers } from './fair-queue/check-servers.js';
 
 class FairSession extends SingleSession {
@@ -61,8 +62,8 @@ export default {
   options: singleOptions,
   scripts: [...fairScripts, compareAndExpire],
   check: checkServers,
-  judge: () => {
-    const { claims, ttl } = single.judge();
+  guarantees: () => {
+    const { claims, ttl } = single.guarantees();
     return { claims: { ...claims, fifo: true }, ttl };
   },
   open: (nodes, env, options): Promise<LockSession> => Promise.resolve(new FairSession(nodes[0], env, options)),

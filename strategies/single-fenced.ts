@@ -3,32 +3,19 @@
  * numbers to reject late writes from a previous holder.
  * Source: Kleppmann, "How to do distributed locking", section "Making the lock safe with fencing".
  */
-import type { LockStrategy } from '../src/contract/index.js';
-import { fenceSuffix, takeWithFence, takeWithFenceCommand } from './shared/fences.js';
-import { compareAndDelete, compareAndExpire } from './shared/scripts.js';
-import { call } from './shared/send.js';
-import { standardCommands, singleOptions, SingleSession, type SingleOptions } from './single.js';
+import { fenceSuffix, takeWithFenceCommand } from './shared/fences.js';
 import { checkSeveralKeys } from './shared/hash-slots.js';
+import { compareAndDelete, compareAndExpire, evalSha } from './shared/scripts.js';
+import { singleRedisLock } from './shared/single-redis-lock.js';
 
-export default {
+export default singleRedisLock({
   name: 'single-fenced',
   help: 'like single, but each acquire also returns a fencing token',
-  backend: 'redis',
-  topology: 'single',
-  options: singleOptions,
-  scripts: [takeWithFence, compareAndDelete, compareAndExpire],
+  guarantees: { exclusion: true, expires: true, ownerRelease: true },
+  acquire: takeWithFenceCommand,
+  fenceOf: (reply) => BigInt(Number(reply)),
+  release: (key, token) => evalSha(compareAndDelete, key, token),
+  extend: (key, token, ttlMs) => evalSha(compareAndExpire, key, token, ttlMs),
   check: checkSeveralKeys,
   redisKeys: { standingSuffixes: [fenceSuffix] },
-  judge: () => ({
-    claims: { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0, fences: true },
-    ttl: { minMs: 1, maxMs: 86_400_000 },
-  }),
-  open: ([node], env, options) =>
-    Promise.resolve(
-      new SingleSession(node, env, options, {
-        ...standardCommands(node, options.timeout),
-        take: (key, token, ttlMs) => call(node.shared, takeWithFenceCommand(key, token, ttlMs), options.timeout),
-        fenceOf: (reply) => BigInt(Number(reply)),
-      }),
-    ),
-} satisfies LockStrategy<'redis', SingleOptions>;
+});

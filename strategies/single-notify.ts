@@ -4,12 +4,13 @@
  * documentation, "Redis Pub/Sub", section "Delivery semantics".
  */
 import type { AcquireOutcome, AcquireRequest, LockStrategy, RedisNode, StrategyEnv } from '../src/contract/index.js';
+import { defaultTtlRules } from '../src/contract/strategy.js';
 import { acquireWithRetry } from '../src/base/retry.js';
 import { compareAndExpire, evalSha, script } from './shared/scripts.js';
 import { call } from './shared/send.js';
 import { checkPubSub } from './shared/pub-sub.js';
 import { ReleaseSubscriptions } from './shared/release-subscriptions.js';
-import { standardCommands, singleOptions, SingleSession, type SingleOptions } from './single.js';
+import { standardCommands, singleOptions, SingleSession, type SingleOptions } from './shared/single-session.js';
 
 /** Takes the lock and returns OK. If the lock is busy, returns its remaining TTL in ms. */
 const takeOrPttl = script(
@@ -81,9 +82,9 @@ export default {
   options: singleOptions,
   scripts: [takeOrPttl, deleteAndPublish, compareAndExpire],
   check: checkPubSub,
-  judge: () => ({
+  guarantees: () => ({
     claims: { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 },
-    ttl: { minMs: 1, maxMs: 86_400_000 },
+    ttl: defaultTtlRules,
   }),
   open: (nodes, env, options) => Promise.resolve(new NotifySession(nodes[0], env, options)),
 } satisfies LockStrategy<'redis', SingleOptions>;

@@ -16,7 +16,8 @@ import {
 } from './shared/manual.testing.js';
 import { scripted } from './shared/owner-commands.js';
 import { setIfAbsent } from './shared/scripts.js';
-import single, { SingleSession, standardCommands, type LockCommands } from './single.js';
+import single from './single.js';
+import { SingleSession, standardCommands, type LockCommands } from './shared/single-session.js';
 
 const options = { timeout: 50, maxExtensions: 2 };
 const take = setIfAbsent('lock', 'token1', 1000);
@@ -203,7 +204,7 @@ it('single tests the native commands of its server, and then uses them', async (
 describe('setnx', () => {
   const setIfFree = { name: 'SETNX', args: ['lock', 'token1'] };
   beforeEach(async () => {
-    session = await setnx.open([node], env, { timeout: 70 });
+    session = (await setnx.open([node], env, { ...options, timeout: 70 })) as SingleSession;
   });
 
   it('grants a lease without an end, however late the reply is', async () => {

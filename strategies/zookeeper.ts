@@ -299,7 +299,7 @@ function failedTry(failure: ZookeeperFailure): Try {
   return failure.fate === 'not-executed' ? unreachable : { kind: 'unknown', failure };
 }
 
-function judge(_: ZookeeperOptions, { nodes }: Topology): ReturnType<LockStrategy['judge']> {
+function guarantees(_: ZookeeperOptions, { nodes }: Topology): ReturnType<LockStrategy['guarantees']> {
   const minority = Math.ceil(nodes / 2) - 1;
   return {
     claims: {
@@ -332,6 +332,6 @@ export default {
       help: 'timeout of each request to ZooKeeper',
     },
   },
-  judge,
+  guarantees,
   open: (ensemble, env, options) => Promise.resolve(new ZookeeperLocks(ensemble, env, options)),
 } satisfies LockStrategy<'zookeeper', ZookeeperOptions>;

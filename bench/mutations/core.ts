@@ -8,7 +8,13 @@ export interface Scope {
 }
 
 const coreFiles: Scope['parts'] = {
-  'SETNX, failover and Redlock': ['strategies/setnx', 'strategies/single', 'strategies/failover', 'strategies/redlock'],
+  'SETNX, failover and Redlock': [
+    'strategies/setnx',
+    'strategies/single',
+    'strategies/shared/single-session',
+    'strategies/failover',
+    'strategies/redlock',
+  ],
   'their shared files': [
     'strategies/shared/lease',
     'strategies/shared/owner-commands',

@@ -10,6 +10,6 @@ export default {
   topology: 'quorum',
   clients: ['ioredis', 'node-redis'],
   options: peerOptions(500),
-  judge: judgeQuorum({ honoursWaitTime: false }),
+  guarantees: judgeQuorum({ honoursWaitTime: false }),
   open: openRaw,
 } satisfies LockStrategy<'library', PeerOptions>;

@@ -10,6 +10,6 @@ export default {
   topology: 'single',
   clients: ['ioredis', 'node-redis'],
   options: peerOptions(500),
-  judge: judgeSingle({ honoursWaitTime: false }),
+  guarantees: judgeSingle({ honoursWaitTime: false }),
   open: openRaw,
 } satisfies LockStrategy<'library', PeerOptions>;

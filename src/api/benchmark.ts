@@ -5,6 +5,7 @@ import {
   planSchemaVersion,
   type Addresses,
   type Endpoint,
+  type AdapterStrategy,
   type LockStrategy,
   type Plan,
   type PortName,
@@ -26,6 +27,14 @@ import {
   runBenchmark as runCurrentBenchmark,
   type BenchmarkOptions as CurrentOptions,
 } from '../measure/run/benchmark.js';
+import type { StrategyDescription } from '../plan/strategy-file.js';
+import { withGuarantees, withJudge, type WithJudge } from './earlier/strategy.js';
+
+type OwnFile = NonNullable<ReturnType<CurrentCatalogue['files']['get']>>;
+
+function mapFiles<T>(files: CurrentCatalogue['files'], convert: (strategy: StrategyDescription) => T) {
+  return new Map([...files].map(([path, own]) => [path, { ...own, strategy: convert(own.strategy) }]));
+}
 
 /** Adds the field `engine`, which is the name that earlier versions used for `backend`. */
 interface WithEngine {
@@ -33,7 +42,8 @@ interface WithEngine {
 }
 
 export interface Catalogue extends CurrentCatalogue {
-  readonly strategies: readonly (LockStrategy & WithEngine)[];
+  readonly strategies: readonly (WithJudge<AdapterStrategy> & WithEngine)[];
+  readonly files: ReadonlyMap<string, OwnFile & { readonly strategy: WithJudge<StrategyDescription> }>;
   /** Errors for locks whose package is not installed. The key is the name of the lock. */
   readonly missing: ReadonlyMap<string, LockbenchError>;
 }
@@ -71,7 +81,12 @@ export async function openCatalogue(given: RawOptions | readonly string[] = {}):
     const error = missingLibrary(strategy);
     if (error !== null) missing.set(strategy.name, error);
   }
-  return { ...catalogue, files, missing, strategies: catalogue.strategies.map(withEngine) };
+  return {
+    ...catalogue,
+    files: mapFiles(files, withJudge),
+    missing,
+    strategies: catalogue.strategies.map(withJudge).map(withEngine),
+  };
 }
 
 type CurrentArguments = readonly [seed: number, external?: Addresses];
@@ -82,9 +97,14 @@ export function resolvePlan(raw: RawOptions, catalogue: CurrentCatalogue, ...res
 export function resolvePlan(raw: RawOptions, catalogue: CurrentCatalogue, ...rest: EarlierArguments): EarlierPlan;
 export function resolvePlan(
   raw: RawOptions,
-  catalogue: CurrentCatalogue,
+  given: CurrentCatalogue,
   ...rest: CurrentArguments | EarlierArguments
 ): Plan | EarlierPlan {
+  const catalogue = {
+    ...given,
+    strategies: given.strategies.map(withGuarantees),
+    files: mapFiles(given.files, withGuarantees),
+  };
   if (!isList(rest[0])) return resolveCurrentPlan(raw, catalogue, checkSeed(rest[0]), rest[1] as Addresses);
   const [redis, seed, addresses] = rest as EarlierArguments;
   const plan = resolveCurrentPlan(raw, catalogue, checkSeed(seed), addressesOf(redis, addresses));

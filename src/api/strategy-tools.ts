@@ -5,3 +5,4 @@ export { evalSha, setIfAbsent, withSource } from '../../strategies/shared/script
 export { ballot, call, callGroup, send, sendToAll, type Answer, type Tally } from '../../strategies/shared/send.js';
 export { Releases } from './earlier/helpers.js';
 export { compareAndDelete, compareAndExpire, script } from './earlier/scripts.js';
+export { singleRedisLock } from '../../strategies/shared/single-redis-lock.js';

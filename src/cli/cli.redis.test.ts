@@ -283,7 +283,7 @@ describe('bench', () => {
     [
       [
         "import single from 'X'; export default { ...single, judge: () => 'yes', name: 'odd' };",
-        'judge() of the strategy odd returned',
+        'odd.mjs is not a valid strategy: judge() returned',
       ],
       [
         "import single from 'X'; export default { ...single, judge() { throw new Error('boom'); }, name: 'odd' };",
@@ -292,6 +292,10 @@ describe('bench', () => {
       [
         "import single from 'X'; export default { ...single, open() { throw new Error('boom'); }, name: 'odd' };",
         'open() of the strategy odd failed: Error: boom',
+      ],
+      [
+        "import single from 'X'; export default { ...single, open: () => ({ acquire: () => true, release() {} }) };",
+        'odd.mjs is not a valid strategy: acquire() returned true',
       ],
       long([
         "import single from 'X'; export default { ...single, open: () => new Promise(() => {}), name: 'odd' };",

@@ -29,3 +29,4 @@ export type * from './error-table.js';
 export type * from './requests.js';
 export * from './assessment.js';
 export * from './wait-breakdown.js';
+export type * from './adapter-strategy.js';

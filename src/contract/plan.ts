@@ -6,7 +6,7 @@ import type { CallsRun } from './calls.js';
 import type { Claims, ClientName, Endpoint, BackendName, Persistence, RedisKeys, Topology } from './design.js';
 import type { FaultPlan } from './fault.js';
 import type { Options } from './options.js';
-import type { StrategyEnv } from './strategy.js';
+import type { AdapterEnv } from './adapter-strategy.js';
 import type { FailoverRun } from './failover.js';
 
 export const planSchemaVersion = 2;
@@ -110,8 +110,8 @@ export interface StrategyPlan {
   readonly claims: Claims;
   readonly leastTtlMs: number;
   readonly redisKeys: RedisKeys;
-  /** Prefix and suffix of the lock's Redis key. See `StrategyEnv.leaseKey`. Only set during a run, and never stored. */
-  readonly leaseKey?: StrategyEnv['leaseKey'];
+  /** Prefix and suffix of the lock's Redis key. See `AdapterEnv.leaseKey`. Only set during a run, and never stored. */
+  readonly leaseKey?: AdapterEnv['leaseKey'];
   /** Handoff time of a user's lock in ms, until the next waiting client acquires it. Only set during a run. */
   readonly handOverMs?: number;
   /** True if a user's lock stays held after its release. Only set during a run. */

@@ -1,6 +1,6 @@
 /**
  * The interface of a lock design, which is one implementation of a distributed lock. Each design is one file whose
- * default export has the type `LockStrategy`.
+ * default export is a `StrategyDefinition`. The loader completes it to a `LockStrategy`, which the built-in ones are.
  */
 import type { Cancel, Failure, RedisNode, ScriptDecl } from './redis.js';
 import type { EtcdCluster } from './etcd.js';
@@ -14,6 +14,9 @@ export interface TtlRules {
   readonly minMs: number;
   readonly maxMs: number;
 }
+
+/** The TTLs that a strategy accepts unless it says otherwise: from 1 ms to one day. */
+export const defaultTtlRules: TtlRules = { minMs: 1, maxMs: 86_400_000 };
 
 export interface BackendClients extends Record<BackendName, unknown> {
   readonly redis: readonly RedisNode[];
@@ -55,15 +58,6 @@ export interface StrategyEnv {
   readonly clients?: number;
   /** Prefix of all lock names in this session. Missing in simulations and conformance tests. */
   readonly keyPrefix?: string;
-  /**
-   * Prefix and suffix of the Redis key of a user's lock. The key is prefix + lock name + suffix. lockbench reads the
-   * expiry of this key to find out when the lease ends.
-   * - null: the lock has no such key
-   * - missing: the lock does not renew its own lease
-   */
-  readonly leaseKey?: readonly [before: string, after: string] | null;
-  /** True if a user's lock has no TTL and is released when the holder's connection closes. Missing otherwise. */
-  readonly hasNoLease?: true;
 }
 
 export interface LockStrategy<P extends PortName = PortName, O = Options> {
@@ -86,15 +80,13 @@ export interface LockStrategy<P extends PortName = PortName, O = Options> {
    * package, such as "python3-redis". Default: none
    */
   readonly library?: string;
-  /** True if this object wraps a user's own lock (a `LockModule`), which opens its own connections to the servers. */
-  readonly isModule?: true;
   /** Redis keys that the design uses in addition to the names of its locks. Default: none */
   readonly redisKeys?: RedisKeys;
   /**
    * Returns the guarantees of the lock with these options and servers. If the lock cannot use the servers, returns the
    * reason instead. Must have no side effects.
    */
-  judge(options: O, topology: Topology): Judgement;
+  guarantees(options: O, topology: Topology): Judgement;
   open(backend: BackendClients[P], env: StrategyEnv, options: O): Promise<LockSession>;
   /**
    * Called before a run. Rejects if the lock cannot be used. All keys that this method creates must begin with
@@ -104,6 +96,24 @@ export interface LockStrategy<P extends PortName = PortName, O = Options> {
 }
 
 export type Judgement = { readonly claims: Claims; readonly ttl: TtlRules } | { readonly refused: string };
+
+/** A session as its author writes it. By default, it has no background work to wait for, to count or to stop. */
+export type SessionDefinition = Pick<LockSession, 'acquire' | 'release'> & Partial<LockSession>;
+
+/** A strategy as its author writes it. By default, it has the name of its file, and no options. */
+export interface StrategyDefinition<P extends PortName = PortName, O = Options> extends Omit<
+  Partial<LockStrategy<P, O>>,
+  'guarantees' | 'open'
+> {
+  readonly backend: LockStrategy<P, O>['backend'];
+  readonly topology: TopologyKind;
+  /** Returns what the lock guarantees with these options and servers, or why it cannot use them. */
+  guarantees(
+    options: O,
+    topology: Topology,
+  ): { readonly claims: Claims; readonly ttl?: TtlRules } | { readonly refused: string };
+  open(backend: BackendClients[P], env: StrategyEnv, options: O): SessionDefinition | Promise<SessionDefinition>;
+}
 
 export interface AcquireRequest {
   readonly ttlMs: number;
@@ -127,16 +137,6 @@ export interface LockSession {
    * can take very long if a server is frozen.
    */
   quiesce(): Promise<void>;
-  /**
-   * Sends a signal to the separate processes that run the lock's code. When a fault stalls or kills a client, it must
-   * also stall or kill these processes. Missing if the lock's code runs inside the worker.
-   */
-  signalProcesses?(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void;
-  /**
-   * Marks all held locks as lost. lockbench calls this method when a connection breaks. It applies only to locks that
-   * are tied to a connection.
-   */
-  loseLocks?(): void;
   /** Name, version and options of the Redis client, for the report. Default: the values of lockbench's own client */
   readonly clientOptions?: Readonly<Record<string, unknown>>;
   /** True if the lock opens its own connections to the servers. Its commands are then counted there. Default: false */

@@ -4,7 +4,7 @@ import {
   type BackendName,
   type Fault,
   type LoadShape,
-  type LockStrategy,
+  type AdapterStrategy,
   type StrategyPlan,
   type Workload,
 } from '../contract/index.js';
@@ -29,7 +29,7 @@ interface OwnFile extends Pick<StrategyPlan, 'revision'> {
 }
 
 export interface Catalogue {
-  readonly strategies: readonly LockStrategy[];
+  readonly strategies: readonly AdapterStrategy[];
   /** The user's own locks, by file path and optional git revision, such as `./lock.mjs@git=main`. */
   readonly files: ReadonlyMap<string, OwnFile>;
   /** The files with the calls of an app, by their path as the user has typed it. */
@@ -90,7 +90,7 @@ async function loadCatalogue(
     files.set(key, await withProtocol(await describe(same, options), options));
   }
   const [strategies, workloads, shapes, faults] = await Promise.all([
-    plugins<LockStrategy>('strategy'),
+    plugins<AdapterStrategy>('strategy'),
     plugins<Workload>('workload'),
     plugins<LoadShape>('load shape'),
     plugins<Fault>('fault'),

@@ -1,5 +1,5 @@
-import { LockbenchError, type LockStrategy } from '../contract/index.js';
-import { documentPath } from '../base/documents.js';
+import type { LockStrategy } from '../contract/index.js';
+import { InvalidStrategy } from '../user-code/invalid-strategy.js';
 import { parseField, showDefault } from './read-options.js';
 import { backendNames } from '../backends/registry.js';
 
@@ -19,22 +19,18 @@ const topologyKinds: readonly string[] = [
  */
 export function checkStrategy(path: string, strategy: LockStrategy): LockStrategy {
   const wrong = [
-    typeof strategy.judge === 'function' ? '' : 'judge must be a function',
+    typeof strategy.guarantees === 'function' ? '' : 'guarantees must be a function',
     typeof strategy.open === 'function' ? '' : 'open must be a function',
     topologyKinds.includes(strategy.topology) ? '' : `topology must be one of ${topologyKinds.join(', ')}`,
     backendNames.includes(strategy.backend) ? '' : `backend must be one of ${backendNames.join(', ')}`,
     typeof strategy.options === 'object' && strategy.options !== null ? '' : 'options must be an object',
   ].filter((text) => text !== '');
   for (const [key, field] of Object.entries(strategy.options ?? {})) {
-    if (!['integer', 'number', 'duration', 'boolean', 'choice'].includes(field.kind))
-      wrong.push(`the option ${key} has the unknown kind ${JSON.stringify(field.kind)}`);
+    if (!['integer', 'number', 'duration', 'boolean', 'choice'].includes(field?.kind))
+      wrong.push(`the option ${key} has the unknown kind ${JSON.stringify(field?.kind)}`);
     else if (!('value' in parseField(field, showDefault(field))))
       wrong.push(`the default of the option ${key} is not an allowed value`);
   }
   if (wrong.length === 0) return strategy;
-  throw new LockbenchError(
-    'BAD_PLUGIN',
-    `${path} is not a valid strategy: ${wrong.join('; ')}`,
-    `See ${documentPath('own-lock.md')}.`,
-  );
+  throw new InvalidStrategy(path, wrong.join('; '));
 }

@@ -19,7 +19,7 @@ export function backendOfModule(given: GivenOptions, spoken: BackendName | null 
 }
 
 export function moduleOn(backend: BackendName, module: StrategyDescription): StrategyDescription {
-  const judged: StrategyDescription = { ...module, judge: (_, topology) => moduleJudgement(topology) };
+  const judged: StrategyDescription = { ...module, guarantees: (_, topology) => moduleJudgement(topology) };
   const [topology, ...topologies] = backends[backend].ownLockTopologies ?? [];
   if (topology === undefined) return judged;
   const { library: _, ...others } = judged;

@@ -3,10 +3,8 @@ import { mistakeRules, noteNames } from '../contract/finding-names.js';
 import {
   costKinds,
   type CostKind,
-  LockbenchError,
   sentinelCount,
   type Addresses,
-  type Judgement,
   type Options,
   type OptionValue,
   type RetryPlan,
@@ -208,7 +206,7 @@ function resolveStrategy(
   if (usual === null) return null;
   const raisedMs = raisedTimeouts(text, strategy, farthestMs);
   const options = { ...usual, ...raisedMs };
-  const judgement = callJudge(strategy, options, topology);
+  const judgement = strategy.guarantees(options, topology);
   const label = strategyText({ ...text, name: strategy.name });
   if ('refused' in judgement) {
     problems.refuse('--strategy', label, judgement.refused);
@@ -333,32 +331,6 @@ export function settingsOf(
     fencing: options.fencing ?? defaultValues.fencing,
     client: 'client' in client ? client.client : null,
   };
-}
-
-/**
- * Calls `strategy.judge()`, which returns the lock's guarantees for the given options and servers. Adds the lock's name
- * to errors, because the function may be user code.
- */
-export function callJudge(strategy: StrategyDescription, options: Options, topology: Topology): Judgement {
-  const pluginError = (what: string): LockbenchError =>
-    new LockbenchError(
-      'BAD_PLUGIN',
-      `the function judge() of the strategy ${strategy.name} ${what}`,
-      'judge() must return an object with the fields claims and ttl, or with the field refused.',
-    );
-  let judgement: Judgement;
-  try {
-    judgement = strategy.judge(options, topology);
-  } catch (error) {
-    throw pluginError(`threw ${error instanceof Error ? `${error.name}: ${error.message}` : String(error)}`);
-  }
-  if (
-    typeof judgement === 'object' &&
-    judgement !== null &&
-    ('refused' in judgement || ('claims' in judgement && 'ttl' in judgement))
-  )
-    return judgement;
-  throw pluginError(`returned ${JSON.stringify(judgement)}`);
 }
 
 /**

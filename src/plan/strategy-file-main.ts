@@ -13,7 +13,7 @@ import { checkStrategy } from './check-strategy.js';
 import { backendOfModule } from './module-backend.js';
 import { Problems } from './problems.js';
 import type { GivenOptions } from './read-options.js';
-import { callJudge, settingsOf } from './resolve-strategies.js';
+import { settingsOf } from './resolve-strategies.js';
 import { argumentsOf, type DescribeAnswer, type DescribeRequest } from './strategy-file.js';
 import { serverUrl } from '../backends/registry.js';
 import { ThrownOnImport } from '../user-code/lock-file.js';
@@ -53,13 +53,13 @@ async function loadUnconnected(file: string, given: GivenOptions): Promise<LockS
 
 async function describe({ path, file, texts, given }: DescribeRequest): Promise<DescribeAnswer> {
   const strategy = checkStrategy(path, await loadUnconnected(file, given));
-  const { judge: _, open: __, scripts: ___, ...facts } = strategy;
+  const { guarantees: _, open: __, scripts: ___, ...facts } = strategy;
   const judgements = texts.flatMap((text) => {
     // Ignores invalid settings here, because `resolvePlan` reports them later.
     const { options, topology } = settingsOf(text, given, strategy, new Problems());
     return options === null
       ? []
-      : [{ of: argumentsOf(options, topology), judgement: callJudge(strategy, options, topology) }];
+      : [{ of: argumentsOf(options, topology), judgement: strategy.guarantees(options, topology) }];
   });
   // Converts to JSON and back to remove functions, because functions cannot be sent to another process.
   return JSON.parse(JSON.stringify({ kind: 'described', facts, judged: judgements })) as DescribeAnswer;

@@ -6,7 +6,7 @@ import {
   LockbenchError,
   type ErrorData,
   type Judgement,
-  type LockStrategy,
+  type AdapterStrategy,
   type Options,
   type Topology,
 } from '../contract/index.js';
@@ -18,7 +18,7 @@ import type { GivenOptions } from './read-options.js';
 import type { StrategyText } from './strategy-text.js';
 import { compiledFolder } from '../user-code/compiled-folder.js';
 
-export type StrategyDescription = Omit<LockStrategy, 'open' | 'scripts'>;
+export type StrategyDescription = Omit<AdapterStrategy, 'open' | 'scripts'>;
 
 export interface DescribeRequest {
   readonly kind: 'describe';
@@ -34,8 +34,8 @@ export type DescribeAnswer = Description | { readonly kind: 'described'; readonl
 
 interface Description {
   readonly kind: 'described';
-  readonly facts: Omit<StrategyDescription, 'judge'>;
-  /** Cached results of the lock's `judge()` function. The field `of` is the cache key: the arguments as JSON. */
+  readonly facts: Omit<StrategyDescription, 'guarantees'>;
+  /** Cached results of the lock's `guarantees()` function. The field `of` is the cache key: the arguments as JSON. */
   readonly judged: readonly { readonly of: string; readonly judgement: Judgement }[];
 }
 
@@ -48,7 +48,7 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
     new LockbenchError(
       'BAD_PLUGIN',
       `the strategy ${path} cannot be loaded: ${reason}`,
-      `The file must not exit or block the process when it is imported, or when its function judge() is called. ${slowLoadHint}`,
+      `The file must not exit or block the process when it is imported, or when its function guarantees() is called. ${slowLoadHint}`,
     );
   const { tsconfigWithMetadata } = await import('../user-code/project-compiler.js');
   if (tsconfigWithMetadata(order.file) !== null) compiledFolder();
@@ -70,12 +70,12 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
     const { facts, judged } = answer;
     return {
       ...facts,
-      judge(options, topology) {
+      guarantees(options, topology) {
         const found = judged.find(({ of }) => of === argumentsOf(options, topology));
         if (found !== undefined) return found.judgement;
         throw new LockbenchError(
           'INTERNAL',
-          `there is no stored result of judge() of ${path} for the arguments ${argumentsOf(options, topology)}`,
+          `there is no stored result of guarantees() of ${path} for the arguments ${argumentsOf(options, topology)}`,
         );
       },
     };

@@ -9,6 +9,7 @@ import {
 } from '../contract/index.js';
 import { after } from '../base/clock.js';
 import { documentPath } from '../base/documents.js';
+import { IncompleteDescription, InvalidStrategy } from './invalid-strategy.js';
 import { withoutLoopWatch } from './endless-loops.js';
 import { loadLimitMs } from './load-limit.js';
 import { readTextFile } from '../base/small-file.js';
@@ -49,6 +50,7 @@ export async function importPlugin(kind: string, file: string, isNew = false): P
   try {
     module = await withoutLoopWatch(() => withinMs(loadLimitMs(), importFile(file, isNew)));
   } catch (cause) {
+    if (cause instanceof IncompleteDescription) throw new InvalidStrategy(file, cause.message);
     const {
       reason,
       hint,
@@ -119,7 +121,7 @@ export function lockModuleOf(exported: unknown, file: string): LockModule | null
       ? () => ({ withLock: exported }) as unknown as ModuleLock
       : (servers) => runAs('setup', () => (exported as LockModule)(servers));
   if (isLock(exported) && (typeof exported === 'function' || !('open' in exported))) return () => exported;
-  if (isObject(exported) && ['judge', 'open', 'topology'].some((field) => field in exported)) return null;
+  if (isObject(exported) && ['guarantees', 'judge', 'open', 'topology'].some((field) => field in exported)) return null;
   throw new LockbenchError(
     'BAD_PLUGIN',
     `${file}: ${whyNoLock(exported, 'the file exports')}`,

@@ -8,10 +8,11 @@ import {
   LockbenchError,
   type BackendName,
   type LockModule,
-  type LockStrategy,
+  type AdapterStrategy,
   type StrategyPlan,
 } from '../contract/index.js';
 import { importPlugin, lockModuleIn, lockModuleOf, nameOfFile } from './lock-file.js';
+import { completeStrategy, type UserStrategy } from './user-strategy.js';
 
 export interface Named {
   readonly name: string;
@@ -104,7 +105,7 @@ export async function loadPluginFile<T extends Named>(kind: PluginKind, file: st
   const plugin = await importPlugin(kind, file);
   if (kind !== 'strategy') return named(kind, basename(file), plugin as T);
   const module = lockModuleOf(plugin, file);
-  if (module === null) return named(kind, basename(file), await inCurrentForm(plugin as T));
+  if (module === null) return completeStrategy(await inCurrentForm(plugin as UserStrategy), file) as Named as T;
   return (await strategyOf(file, module)) as Named as T;
 }
 
@@ -112,15 +113,15 @@ export async function strategyOf(
   file: string,
   module: LockModule,
   backend: BackendName = 'redis',
-): Promise<LockStrategy> {
+): Promise<AdapterStrategy> {
   const modules = (await import(lockModules)) as {
-    strategyOf(name: string, module: LockModule, backend: BackendName): LockStrategy;
+    strategyOf(name: string, module: LockModule, backend: BackendName): AdapterStrategy;
   };
   return modules.strategyOf(nameOfFile(file), module, backend);
 }
 
 /** Adapts a lock from an earlier lockbench version to the current interface. Such locks have the field `engine`. */
-async function inCurrentForm<T extends Named>(strategy: T): Promise<T> {
+async function inCurrentForm<T extends object>(strategy: T): Promise<T> {
   if (!('engine' in strategy) || 'backend' in strategy) return strategy;
   const { fromEarlierStrategy } = (await import(earlierStrategies)) as { fromEarlierStrategy(strategy: T): T };
   return fromEarlierStrategy(strategy);
@@ -129,7 +130,7 @@ async function inCurrentForm<T extends Named>(strategy: T): Promise<T> {
 export type StrategySource = Pick<StrategyPlan, 'name' | 'file' | 'env' | 'topology' | 'backend'>;
 
 /** Loads a lock implementation. The file of a user's `LockModule` is imported only later, when `open` is called. */
-export function loadStrategy({ name, file, env, topology, backend }: StrategySource): Promise<LockStrategy> {
+export function loadStrategy({ name, file, env, topology, backend }: StrategySource): Promise<AdapterStrategy> {
   if (file === null) return loadPlugin('strategy', name);
   return env === undefined
     ? loadPluginFile('strategy', file)

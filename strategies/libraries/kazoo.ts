@@ -16,7 +16,7 @@ export default {
   topology: 'cluster',
   library,
   options: {},
-  judge: (_, { nodes }) => ({
+  guarantees: (_, { nodes }) => ({
     claims: {
       exclusion: true,
       expires: true,

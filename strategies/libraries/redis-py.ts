@@ -14,7 +14,7 @@ export default {
   library,
   clients: [],
   options: {},
-  judge: () => ({
+  guarantees: () => ({
     claims: { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 },
     ttl: { minMs: 10, maxMs: 86_400_000 },
   }),

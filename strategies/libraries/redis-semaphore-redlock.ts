@@ -17,7 +17,7 @@ export default {
   clients: ['ioredis'],
   options: peerOptions(quorumTimeoutMs),
   redisKeys: { prefix: 'mutex:' },
-  judge: judgeQuorum((options) => (isTuned(options) ? {} : { lease: 'renewed' })),
+  guarantees: judgeQuorum((options) => (isTuned(options) ? {} : { lease: 'renewed' })),
   async open(servers, env, options) {
     const library = await importPackage<Library>('redis-semaphore');
     return openRedisSemaphore(

@@ -148,6 +148,6 @@ export default {
   library: 'redlock-universal',
   clients: ['ioredis', 'node-redis'],
   options: peerOptions(quorumTimeoutMs),
-  judge: judgeQuorum({ honoursWaitTime: false }),
+  guarantees: judgeQuorum({ honoursWaitTime: false }),
   open,
 } satisfies LockStrategy<'library', PeerOptions>;

@@ -140,6 +140,6 @@ export default {
   // The library needs the API of node-redis 3. Among current clients, only ioredis is compatible with it.
   clients: ['ioredis'],
   options: peerOptions(quorumTimeoutMs),
-  judge: judgeQuorum({ honoursWaitTime: false }),
+  guarantees: judgeQuorum({ honoursWaitTime: false }),
   open,
 } satisfies LockStrategy<'library', PeerOptions>;

@@ -21,7 +21,7 @@ export default {
   library: 'redlock-v5',
   clients: ['ioredis'],
   options: redlock5Options,
-  judge: judgeRedlock5,
+  guarantees: judgeRedlock5,
   async open(servers, env, options) {
     const library = await importPackage<{ readonly default: RedlockConstructor }>('redlock-v5');
     return openRedlock5(servers, env, options, library.default);

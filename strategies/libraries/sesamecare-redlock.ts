@@ -21,7 +21,7 @@ export default {
   library: '@sesamecare-oss/redlock',
   clients: ['ioredis'],
   options: redlock5Options,
-  judge: judgeRedlock5,
+  guarantees: judgeRedlock5,
   async open(servers, env, options) {
     const library = await importPackage<{ readonly Redlock: RedlockConstructor }>('@sesamecare-oss/redlock');
     return openRedlock5(servers, env, options, library.Redlock);

@@ -173,6 +173,6 @@ export default {
   clients: ['node-redis'],
   options: peerOptions(500),
   redisKeys: { prefix: '@simple-redis-mutex:lock-', sharedKeys: ['@simple-redis-mutex:fencing-tokens'] },
-  judge: judgeSingle({ fences: true, honoursWaitTime: false }),
+  guarantees: judgeSingle({ fences: true, honoursWaitTime: false }),
   open,
 } satisfies LockStrategy<'library', PeerOptions>;

@@ -15,10 +15,10 @@ import type {
   LibraryServers,
   LockFacts,
   LockModule,
-  LockSession,
-  LockStrategy,
+  AdapterSession,
+  AdapterStrategy,
   ReleaseOutcome,
-  StrategyEnv,
+  AdapterEnv,
 } from '../../src/contract/index.js';
 import { monotonicMs } from '../../src/base/client-clock.js';
 import { moduleJudgement, whyNoLock } from '../../src/user-code/lock-file.js';
@@ -60,7 +60,11 @@ interface Redis {
   pttl(key: string): Promise<number>;
 }
 
-export function strategyOf(name: string, module: LockModule, backend: BackendName = 'redis'): LockStrategy<'library'> {
+export function strategyOf(
+  name: string,
+  module: LockModule,
+  backend: BackendName = 'redis',
+): AdapterStrategy<'library'> {
   const openLock = async ({ endpoints }: LibraryServers): Promise<HandleLock> => {
     const lock = await module(lockServersAt(endpoints, backend));
     const wrong = whyNoLock(lock);
@@ -77,8 +81,8 @@ export function strategyOf(name: string, module: LockModule, backend: BackendNam
     topology: 'single',
     topologies: ['quorum', 'replicated', 'sentinel', 'redis-cluster'],
     options: {},
-    judge: (_, topology) => moduleJudgement(topology),
-    async open(servers, env) {
+    guarantees: (_, topology) => moduleJudgement(topology),
+    async open(servers, env: AdapterEnv) {
       const lock = await openLock(servers);
       if (isProgram(lock)) await lock.start(env.clients ?? 1, `${env.keyPrefix ?? ''}start-${env.token()}`);
       if (env.leaseKey === undefined) return new ModuleSession(lock, env);
@@ -132,9 +136,9 @@ class ModuleLease extends Lease {
   }
 }
 
-export class ModuleSession implements LockSession {
+export class ModuleSession implements AdapterSession {
   readonly extend?: (grant: Grant, ttlMs: number) => Promise<ExtendOutcome>;
-  readonly signalProcesses?: NonNullable<LockSession['signalProcesses']>;
+  readonly signalProcesses?: NonNullable<AdapterSession['signalProcesses']>;
   readonly clientOptions: Readonly<Record<string, unknown>>;
   readonly hasOwnConnections = true;
   readonly #calls = new Set<Promise<unknown>>();
@@ -143,7 +147,7 @@ export class ModuleSession implements LockSession {
 
   constructor(
     private readonly lock: HandleLock | ProgramLock,
-    private readonly env: StrategyEnv,
+    private readonly env: AdapterEnv,
     clientOptions: Readonly<Record<string, unknown>> = {},
     /** Tracks when a self-renewing lease ends. Missing if the lock does not extend its lease by itself. */
     private readonly leases?: RenewedLeases,

@@ -19,7 +19,11 @@ export interface Release {
    * another client.
    */
   readonly untilMs: number;
+  /** True if the command checks the owner. Default: true for a script or a conditional delete */
+  readonly isRepeatable?: boolean | undefined;
 }
+
+const canRepeat = ({ command, isRepeatable }: Release): boolean => isRepeatable ?? checksOwner(command);
 
 /** Called with the reply of a server, or with undefined if the server did not reply. */
 export type OnAnswer = (reply: Reply | undefined) => void;
@@ -95,7 +99,7 @@ export class Releases {
           if (isRepeated) return 'settled';
           isRepeated = true;
         }
-        if (!checksOwner(command) && untilMs <= this.env.nowMs()) return 'settled';
+        if (!canRepeat(release) && untilMs <= this.env.nowMs()) return 'settled';
         incarnation = connection.connectionNumber;
         failure = await new Promise((resolve) => send(connection, command, this.timeoutMs, resolve));
       }
@@ -107,8 +111,8 @@ export class Releases {
    * Returns true if a failed release must be sent again. A plain DEL is sent again only if the server has certainly not
    * executed it, because a second DEL could delete the lock of another client.
    */
-  #isDue({ command, sinceMs }: Release, node: RedisNode, failure: Failure): boolean {
-    if (failure.code === 'DOWN' && (this.#downSinceMs.get(node) ?? Infinity) <= sinceMs) return false;
-    return checksOwner(command) || failure.fate === 'not-executed';
+  #isDue(release: Release, node: RedisNode, failure: Failure): boolean {
+    if (failure.code === 'DOWN' && (this.#downSinceMs.get(node) ?? Infinity) <= release.sinceMs) return false;
+    return canRepeat(release) || failure.fate === 'not-executed';
   }
 }

@@ -3,7 +3,7 @@
  * lockbench polls the expiry of the lock's Redis key.
  */
 import { noCancel } from '../../src/base/cancel.js';
-import type { StrategyEnv } from '../../src/contract/index.js';
+import type { AdapterEnv } from '../../src/contract/index.js';
 import type { Lease } from './lease.js';
 
 /** Number of times per TTL that the expiry of the lock's Redis key is polled. */
@@ -18,7 +18,7 @@ export class RenewedLeases {
    *   key is missing or has no expiry.
    */
   constructor(
-    private readonly env: StrategyEnv,
+    private readonly env: AdapterEnv,
     private readonly expiresInMs: (key: string) => Promise<readonly number[]>,
   ) {}
 

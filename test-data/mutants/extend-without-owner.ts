@@ -6,7 +6,8 @@ import type { LockStrategy } from '../../src/contract/index.js';
 import type { Lease } from '../../strategies/shared/lease.js';
 import { call } from '../../strategies/shared/send.js';
 import { replaced } from './intercept.testing.js';
-import single, { type SingleOptions } from '../../strategies/single.js';
+import single from '../../strategies/single.js';
+import { type SingleOptions } from '../../strategies/shared/single-session.js';
 
 export default {
   ...single,

@@ -5,7 +5,7 @@
 import type { LockStrategy, ScriptDecl } from '../../src/contract/index.js';
 import { script } from '../../strategies/shared/scripts.js';
 import { intercepted } from './intercept.testing.js';
-import type { SingleOptions } from '../../strategies/single.js';
+import type { SingleOptions } from '../../strategies/shared/single-session.js';
 import singleFair from '../../strategies/single-fair.js';
 
 function reversed({ name, lua, keys }: ScriptDecl): ScriptDecl {

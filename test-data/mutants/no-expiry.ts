@@ -4,7 +4,8 @@
  */
 import type { Command, LockStrategy } from '../../src/contract/index.js';
 import { intercepted } from './intercept.testing.js';
-import single, { type SingleOptions } from '../../strategies/single.js';
+import single from '../../strategies/single.js';
+import { type SingleOptions } from '../../strategies/shared/single-session.js';
 
 function withoutExpiry(command: Command): Command {
   return command.name === 'SET' ? { name: 'SET', args: [...command.args.slice(0, 2), 'NX'] } : command;

@@ -5,7 +5,7 @@
 import type { LockStrategy } from '../../src/contract/index.js';
 import { Lease } from '../../strategies/shared/lease.js';
 import { replaced } from './intercept.testing.js';
-import type { SingleOptions } from '../../strategies/single.js';
+import type { SingleOptions } from '../../strategies/shared/single-session.js';
 import singleFair from '../../strategies/single-fair.js';
 
 export default {

@@ -6,16 +6,42 @@ import type {
   BackendClients,
   Claims,
   Judgement,
-  LockSession,
+  AdapterEnv,
+  LockSession as CurrentSession,
   LockStrategy as CurrentStrategy,
   Options,
   PortName,
-  StrategyEnv,
+  StrategyEnv as CurrentEnv,
   Topology,
   TtlRules,
 } from '../../contract/index.js';
 import { currentClaims } from '../../base/earlier-names.js';
 import { withBothNames } from './redis-node.js';
+
+export interface StrategyEnv extends CurrentEnv {
+  /** @deprecated Only lockbench's own wrapper for adapters uses this. */
+  readonly leaseKey?: Exclude<AdapterEnv['leaseKey'], undefined>;
+  /** @deprecated Only lockbench's own wrapper for adapters uses this. */
+  readonly hasNoLease?: true;
+}
+
+export interface LockSession extends CurrentSession {
+  /** @deprecated Only lockbench's own wrapper for adapters uses this. */
+  signalProcesses?(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void;
+  /** @deprecated Only lockbench's own wrapper for adapters uses this. */
+  loseLocks?(): void;
+}
+
+export interface StrategyWithJudge<P extends PortName = PortName, O = Options> extends Omit<
+  CurrentStrategy<P, O>,
+  'guarantees' | 'open'
+> {
+  /** @deprecated Only lockbench's own wrapper for adapters uses this. */
+  readonly isModule?: true;
+  /** The older name of `StrategyDefinition.guarantees`. */
+  judge(options: O, topology: Topology): Judgement;
+  open(backend: BackendClients[P], env: StrategyEnv, options: O): Promise<LockSession>;
+}
 
 type EarlierJudgement =
   | { readonly claims: Claims & { readonly waitsAsAsked?: boolean }; readonly ttl: TtlRules }
@@ -35,10 +61,11 @@ export interface EarlierStrategy<P extends PortName = PortName, O = Options> ext
   open(engine: BackendClients[P], env: StrategyEnv, options: O): Promise<LockSession>;
 }
 
+/** A strategy with `judge` and a complete session. For a new one, use `StrategyDefinition`, which needs less. */
 export type LockStrategy<P extends PortName = PortName, O = Options> =
-  (CurrentStrategy<P, O> & { readonly engine?: never }) | EarlierStrategy<P, O>;
+  (StrategyWithJudge<P, O> & { readonly engine?: never }) | EarlierStrategy<P, O>;
 
-export function fromEarlierStrategy(strategy: EarlierStrategy): CurrentStrategy {
+export function fromEarlierStrategy(strategy: EarlierStrategy): StrategyWithJudge {
   const { engine, library = 'ioredis', standingSuffixes, ...same } = strategy;
   const prefix = strategy.redisKey?.('');
   return {
@@ -64,4 +91,23 @@ export function fromEarlierStrategy(strategy: EarlierStrategy): CurrentStrategy 
 
 function fromEarlierJudgement(judgement: EarlierJudgement): Judgement {
   return 'claims' in judgement ? { ...judgement, claims: currentClaims(judgement.claims) } : judgement;
+}
+
+type Described = Pick<CurrentStrategy, 'guarantees'>;
+export type WithJudge<T> = T & Pick<StrategyWithJudge, 'judge'>;
+
+/** Adds the older name of `guarantees`. It follows a copy of the strategy that overrides `guarantees`. */
+export function withJudge<T extends Described>(strategy: T): WithJudge<T> {
+  return {
+    ...strategy,
+    judge(this: Partial<Described> | undefined, options: Options, topology: Topology) {
+      return this?.guarantees?.(options, topology) ?? strategy.guarantees(options, topology);
+    },
+  };
+}
+
+/** Prefers `judge`, because an older program can have put a strategy of its own into the catalogue. */
+export function withGuarantees<T extends object>(strategy: T): T {
+  const { judge } = strategy as Partial<StrategyWithJudge>;
+  return judge === undefined ? strategy : { ...strategy, guarantees: judge.bind(strategy) };
 }

@@ -2,6 +2,7 @@
  * Wraps the lock under test. The wrapper adds a timeout to each call and validates the result. A lock that hangs or
  * throws therefore fails only the current test case.
  */
+import { InvalidStrategy } from '../../user-code/invalid-strategy.js';
 import {
   LockbenchError,
   type AcquireOutcome,
@@ -199,6 +200,8 @@ async function checkedCall<T>(call: string, limitMs: number, ask: () => Promise<
     return await within(promise, limitMs, late);
   } catch (error) {
     if (error instanceof Violation) throw error;
+    // Without a session, nothing can be tested. A malformed result fails the test that saw it.
+    if (error instanceof InvalidStrategy) throw call === 'open' ? error : new Violation(error.message);
     throw new Violation(`${call}() threw ${error instanceof Error ? `${error.name}: ${error.message}` : shown(error)}`);
   }
 }

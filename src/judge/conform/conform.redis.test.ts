@@ -20,7 +20,7 @@ async function contestantOf(file: string, name: string): Promise<Contestant> {
   const quorum = strategy.topology === 'quorum';
   const nodes = strategy.topology === 'none' ? 0 : quorum ? 5 : 1;
   const topology: Topology = { kind: strategy.topology, nodes, replicas: 0 };
-  const judgement = strategy.judge(options, topology);
+  const judgement = strategy.guarantees(options, topology);
   if ('refused' in judgement) throw new Error(judgement.refused);
   const retry = { kind: 'fixed', minMs: 1, maxMs: 1, limit: null } as const;
   const { claims } = judgement;

@@ -1,3 +1,4 @@
+import { InvalidStrategy } from '../../user-code/invalid-strategy.js';
 import { hideSecrets } from '../../base/passwords.js';
 import { delay, nowMs } from '../../base/clock.js';
 import { StandstillWatch } from '../../base/standstill.js';
@@ -111,6 +112,7 @@ async function attemptCase(
     const late = (): Error => new Error(`the test did not finish within ${limits.caseMs / 1000} s`);
     await standstill.during(() => within(one.run(world), limits.caseMs, late));
   } catch (error) {
+    if (error instanceof InvalidStrategy) throw error;
     found = resultOf(error);
   } finally {
     stalledMs = standstill.look();

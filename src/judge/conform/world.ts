@@ -81,7 +81,7 @@ export function createWorld(
       return other;
     },
     claimsWith(nodes) {
-      const judgement = strategy.judge(options, { ...topology, nodes });
+      const judgement = strategy.guarantees(options, { ...topology, nodes });
       return 'refused' in judgement || masters.length < nodes
         ? null
         : claimsWithoutFailover(judgement.claims, topology);
@@ -150,7 +150,7 @@ function optionsFor(options: Options, wanted: OpenOptions): Options {
 }
 
 function minTtlMs(strategy: LockStrategy, options: Options, topology: Topology): number {
-  const judgement = strategy.judge(options, topology);
+  const judgement = strategy.guarantees(options, topology);
   return 'refused' in judgement ? 0 : judgement.ttl.minMs;
 }
 

@@ -1,4 +1,5 @@
 /** Wraps a built-in lock or a lock library in the `LockModule` interface, so that the simulator can run it. */
+import { InvalidStrategy } from '../../user-code/invalid-strategy.js';
 import { noCancel } from '../../base/cancel.js';
 import { after, nowMs, sleep, wallClock } from '../../base/clock.js';
 import { loadStrategy } from '../../user-code/plugins.js';
@@ -24,6 +25,14 @@ function heldOf(grant: Grant): Held {
   };
 }
 
+/** Ends the simulation if a strategy breaks its interface. The caller would report that as a bug of the lock. */
+function refuseIfInvalid<T>(result: Promise<T>): Promise<T> {
+  void Promise.resolve(result).catch((error: unknown) => {
+    if (error instanceof InvalidStrategy) throw error;
+  });
+  return result;
+}
+
 export async function moduleOfDesign(plan: StrategyPlan): Promise<LockModule> {
   const design = await loadStrategy(plan);
   await loadBackend(plan);
@@ -41,7 +50,7 @@ export async function moduleOfDesign(plan: StrategyPlan): Promise<LockModule> {
       token: tokenSource(),
       retry: retryPolicy(plan.retry),
     };
-    const session = await design.open(client, env, plan.options);
+    const session = await refuseIfInvalid(design.open(client, env, plan.options));
     const extend = async ({ grant }: Held, ttlMs: number): Promise<boolean> => {
       // Checks the expiry before extending, because some libraries do not report that the lock was lost.
       if (nowMs() >= grant.validUntilMs) return false;
@@ -54,7 +63,7 @@ export async function moduleOfDesign(plan: StrategyPlan): Promise<LockModule> {
         const outcome = await session.acquire(key, { ttlMs, waitMs, cancel: noCancel });
         return outcome.kind === 'granted' ? heldOf(outcome.grant) : null;
       },
-      release: (held) => session.release((held as Held).grant),
+      release: (held) => refuseIfInvalid(session.release((held as Held).grant)),
       ...(session.extend === undefined ? {} : { extend }),
     };
   };

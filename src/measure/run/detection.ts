@@ -33,7 +33,7 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
   if (parts.plan.strategies.every((strategy) => strategy.name === 'none')) return null;
   const none = await loadPlugin<LockStrategy>('strategy', 'none');
   const topology = { kind: 'none', nodes: 0, replicas: 0 } as const;
-  const judgement = none.judge({}, topology);
+  const judgement = none.guarantees({}, topology);
   if ('refused' in judgement) return null;
   const strategy: StrategyPlan = {
     ...omit(first, 'env'),

@@ -5,8 +5,8 @@
 import {
   LockbenchError,
   type BackendClients,
-  type LockSession,
-  type LockStrategy,
+  type AdapterSession,
+  type AdapterStrategy,
   type NodeFailure,
   type PortName,
 } from '../../contract/index.js';
@@ -46,7 +46,7 @@ const justBrokenMs = 1000;
 type Usage = Pick<WorkerReport, 'commands' | 'roundTrips' | 'nodeFailures' | 'backlog'>;
 
 export interface Connection {
-  readonly session: LockSession;
+  readonly session: AdapterSession;
   /** Records the commands that the lock strategy sends to Redis. Null in runs without faults. */
   readonly recorder: TraceRecorder | null;
   readonly clientOptions: Readonly<Record<string, unknown>>;
@@ -77,7 +77,7 @@ export interface Connection {
  * Connects to the servers and opens the lock.
  * @param loaded The lock implementation, if the caller has already loaded it.
  */
-export async function connect(task: WorkerTask, loaded?: LockStrategy): Promise<Connection> {
+export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promise<Connection> {
   const { plan, strategy, endpoints, index, traceFile } = task;
   if (strategy.calls !== undefined) return connectCalls(task);
   watchWrites();
@@ -206,10 +206,10 @@ function watchLockFile({ logFile }: WorkerTask): void {
  * name of the strategy.
  */
 async function openSession(
-  design: LockStrategy,
+  design: AdapterStrategy,
   task: WorkerTask,
   client: BackendClients[PortName],
-): Promise<LockSession> {
+): Promise<AdapterSession> {
   const { label, options } = task.strategy;
   const openError = (what: string, cause?: unknown): LockbenchError =>
     new LockbenchError(
@@ -245,8 +245,8 @@ function recordedClient(opened: BackendClient, recorder: TraceRecorder | null): 
 function clientOptionsOf(
   { endpoints, strategy }: WorkerTask,
   { options }: BackendClient,
-  { library }: LockStrategy,
-  session: LockSession,
+  { library }: AdapterStrategy,
+  session: AdapterSession,
 ): Readonly<Record<string, unknown>> {
   // The timeout of a command is an option of the lock strategy, not of the client library.
   const commandTimeoutMs = strategy.options.nodeTimeout ?? strategy.options.timeout ?? null;
@@ -254,7 +254,11 @@ function clientOptionsOf(
   return session.clientOptions ?? { ...options, ...publishedPackage(library), connectTimeoutMs, commandTimeoutMs };
 }
 
-async function checkStrategy(design: LockStrategy, task: WorkerTask, client: BackendClients[PortName]): Promise<void> {
+async function checkStrategy(
+  design: AdapterStrategy,
+  task: WorkerTask,
+  client: BackendClients[PortName],
+): Promise<void> {
   try {
     await design.check?.(client, realEnv(task), task.plan.keyPrefix);
   } catch (error) {

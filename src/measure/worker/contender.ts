@@ -2,6 +2,7 @@
  * A contender is a client that asks for the lock again and again. Only the method `run` uses `await`, because each
  * additional promise would slow down the measured operations.
  */
+import { InvalidStrategy } from '../../user-code/invalid-strategy.js';
 import {
   rowFlags,
   type AcquireOutcome,
@@ -83,6 +84,7 @@ export class Contender {
         outcome = await this.#acquire(intendedMs * 1e6);
       } catch (error) {
         if (this.#isAbandoned) return;
+        if (error instanceof InvalidStrategy) throw error;
         log.threw(error);
         if (triggers.active) triggers.ended('acquire', this.id, 'error');
         // Let other tasks run first. Otherwise, a strategy that always fails immediately would block the event loop.
@@ -134,6 +136,7 @@ export class Contender {
       kind = tally.released(released, log.measured);
     } catch (error) {
       if (this.#isAbandoned) return;
+      if (error instanceof InvalidStrategy) throw error;
       tally.error('release', error, at.releaseErrors, log.measured);
     }
     this.#recordRelease(section, kind);

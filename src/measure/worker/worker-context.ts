@@ -2,9 +2,9 @@
 import type {
   AcquireRequest,
   Cancel,
-  LockSession,
+  AdapterSession,
   Plan,
-  StrategyEnv,
+  AdapterEnv,
   LoadSpec,
   Workload,
   LockbenchError,
@@ -36,7 +36,7 @@ export interface WorkerContext {
   /** Returns the length of the next job in ms. Null if all jobs have the same length. */
   readonly nextJobMs: (() => number) | null;
   readonly request: AcquireRequest;
-  readonly session: LockSession;
+  readonly session: AdapterSession;
   readonly workload: Workload;
   readonly resource: WorkerResource;
   readonly cells: ConflictDetector;
@@ -127,7 +127,7 @@ export function loadSpec(task: WorkerTask, startMs: number, purpose: string): Lo
   return { ...spec, rampHz: (atMs) => wantedHz(plan, atMs - openMs, atMs - openMs)! };
 }
 
-export function realEnv(task: WorkerTask): StrategyEnv {
+export function realEnv(task: WorkerTask): AdapterEnv {
   const { leaseKey, claims } = task.strategy;
   return {
     nowMs,

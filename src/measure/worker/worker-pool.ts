@@ -38,7 +38,7 @@ export class WorkerPool {
   readonly #workers: readonly RunningWorker[];
   readonly #listeners = new Set<WorkerListener>();
   #isReady = false;
-  /** Set if the user's lock tried to connect to a server that is not allowed. This error ends the whole run. */
+  /** The first error of a worker that ends the whole run. */
   #refusal: LockbenchError | null = null;
 
   constructor(
@@ -153,8 +153,9 @@ export class WorkerPool {
       if (running.finished) return;
       onFailed(new LockbenchError('WORKER_LOST', `worker ${task.index} failed: ${reason}`));
       finish(reason);
-      // During startup, `ready()` already throws this error, so do not report it a second time.
-      if (this.#isReady) this.onIncident(`worker ${task.index} failed: ${reason}`);
+      // An error during startup, or of an invalid strategy, is thrown. Do not report it a second time.
+      if (this.#isReady && this.#refusal?.code !== 'BAD_PLUGIN')
+        this.onIncident(`worker ${task.index} failed: ${reason}`);
     };
     const onMessage = (message: FromWorker): void => {
       if (running.finished) return;
@@ -177,7 +178,7 @@ export class WorkerPool {
           return;
         case 'failed':
           onFailed(fromErrorData(message.error));
-          if (message.error.code === 'OTHER_SERVER') this.#refusal ??= fromErrorData(message.error);
+          if (endsWholeRun(message.error, task)) this.#refusal ??= fromErrorData(message.error);
           lose(hideSecrets(message.error.message));
       }
     };
@@ -193,4 +194,9 @@ export class WorkerPool {
     running.ready.catch(() => {});
     return running;
   }
+}
+
+/** Returns true if the lock tried to reach a server that is not allowed, or if a strategy breaks its interface. */
+function endsWholeRun({ code }: { readonly code: string }, { strategy }: WorkerTask): boolean {
+  return code === 'OTHER_SERVER' || (code === 'BAD_PLUGIN' && strategy.env === undefined);
 }

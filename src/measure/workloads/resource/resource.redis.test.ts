@@ -33,7 +33,8 @@ const verdict = ({ verdicts }: RunResult, check: string): Verdict['verdict'] | u
 function fencing(name: string, token: string): string {
   const file = (path: string): string => JSON.stringify(new URL(`../../../../${path}.js`, import.meta.url).href);
   return `
-    import single, { standardCommands, SingleSession } from ${file('strategies/single')};
+    import single from ${file('strategies/single')};
+    import { standardCommands, SingleSession } from ${file('strategies/shared/single-session')};
     import { evalSha, script } from ${file('strategies/shared/scripts')};
     import { call } from ${file('strategies/shared/send')};
     const take = script('take-with-token', \`
@@ -43,8 +44,8 @@ function fencing(name: string, token: string): string {
       ...single,
       name: ${JSON.stringify(name)},
       scripts: [...single.scripts, take],
-      judge(options, topology) {
-        const judgement = single.judge(options, topology);
+      guarantees(options, topology) {
+        const judgement = single.guarantees(options, topology);
         return { ...judgement, claims: { ...judgement.claims, fences: true } };
       },
       async open([node], env, options) {

@@ -1,0 +1,69 @@
+import { expect, it } from 'vitest';
+import { Lease } from '../../strategies/shared/lease.js';
+import { ManualEnv, oneAttempt } from '../../strategies/shared/manual.testing.js';
+import { withGuarantees, withJudge } from '../api/earlier/strategy.js';
+import { completeStrategy, type UserStrategy } from './user-strategy.js';
+
+const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
+const claims = { exclusion: true };
+const grant = new Lease('lock', 'token', 1000, 0);
+const least = { acquire: async () => ({ kind: 'granted', grant }), release: async () => ({ kind: 'released' }) };
+const complete = (fields: object) => completeStrategy(fields as UserStrategy, 'locks/mine.mjs');
+const open = (session: unknown) => complete({ open: () => session }).open([], new ManualEnv(), {});
+
+it.each(['guarantees', 'judge'])('gives a strategy with %s its name, options and TTL range', (method) => {
+  const strategy = complete({ [method]: () => ({ claims, ttl: { minMs: 50 } }) });
+  expect(strategy).toMatchObject({ name: 'mine', options: {} });
+  expect(strategy.guarantees({}, topology)).toEqual({ claims, ttl: { minMs: 50, maxMs: 86_400_000 } });
+});
+
+it.each(['guarantees', 'judge'])('lets a copy of a strategy from the catalogue override %s', (method) => {
+  const copy = { ...withJudge(complete({ guarantees: () => ({ claims }) })), [method]: () => ({ refused: 'no' }) };
+  for (const strategy of [complete(copy), withGuarantees(copy)])
+    expect(strategy.guarantees({}, topology)).toEqual({ refused: 'no' });
+});
+
+it.each([undefined, claims, { claims: { exclusive: true } }])('rejects the guarantees %j', (result) => {
+  expect(() => complete({ guarantees: () => result }).guarantees({}, topology)).toThrow(/mine.mjs .* claims.exclusion/);
+});
+
+it('supplies the methods that a session lacks', async () => {
+  const session = await open(Object.freeze(least));
+  await Promise.all([session.quiesce(), session.close()]);
+  expect(session.backlog()).toEqual({ pending: 0, peak: 0, dropped: 0 });
+  expect(session).not.toHaveProperty('extend');
+});
+
+it('calls the methods of a class on its instance', async () => {
+  class Session {
+    #pending = 0;
+    acquire = least.acquire;
+    release() {
+      this.#pending += 1;
+      return least.release();
+    }
+    backlog() {
+      return { pending: this.#pending };
+    }
+  }
+  const session = await open(new Session());
+  await session.release(grant);
+  await session.release(grant);
+  expect(session.backlog().pending).toBe(2);
+});
+
+it.each([
+  ['no acquire() and no release()', undefined],
+  ['has no release()', { acquire: least.acquire }],
+  ['acquire() returned true', { ...least, acquire: () => true }],
+  ['needs validUntilMs', { ...least, acquire: () => ({ kind: 'granted', grant: {} }) }],
+  ['release() returned 1', { ...least, release: () => 1 }],
+])('names the file, and says: %s', async (text, opened) => {
+  const use = async (): Promise<void> => {
+    const session = await open(opened);
+    await session.acquire('lock', oneAttempt(1000));
+    await session.release(grant);
+  };
+  await expect(use()).rejects.toMatchObject({ code: 'BAD_PLUGIN', message: expect.stringContaining(text) });
+  await expect(use()).rejects.toThrow('locks/mine.mjs is not a valid strategy');
+});

@@ -1,0 +1,115 @@
+/** Completes a strategy from a user's file with defaults, and checks what its functions return. */
+import { inspect } from 'node:util';
+import {
+  defaultTtlRules,
+  type AcquireOutcome,
+  type AdapterSession,
+  type LockStrategy,
+  type StrategyDefinition,
+} from '../contract/index.js';
+import { InvalidStrategy } from './invalid-strategy.js';
+import { nameOfFile } from './lock-file.js';
+
+/** `judge` is the older name of `guarantees`. */
+export type UserStrategy = StrategyDefinition & { readonly judge?: StrategyDefinition['guarantees'] };
+
+const shown = (value: unknown): string => inspect(value, { depth: 0, breakLength: Infinity, maxStringLength: 60 });
+
+/** Returns the fields of any value. A primitive, null and undefined have none. */
+const fieldsOf = (value: unknown): Record<string, unknown> => Object(value) as Record<string, unknown>;
+
+/** A missing function stays missing, so that `checkStrategy` can list it with all other problems. */
+export function completeStrategy(strategy: UserStrategy, file: string): LockStrategy {
+  const { help = '', options = {}, scripts } = strategy;
+  // An older program can copy a built-in strategy, and override only `judge`.
+  const method = strategy.judge === undefined ? 'guarantees' : 'judge';
+  const open: LockStrategy['open'] = async (...given) => completeSession(await strategy.open(...given), file);
+  return {
+    ...strategy,
+    name: nameOfFile(file),
+    help,
+    options,
+    ...(scripts && { scripts }),
+    ...(strategy.check && { check: strategy.check.bind(strategy) }),
+    ...(typeof strategy[method] === 'function' && { guarantees: checkedGuarantees(strategy, method, file) }),
+    ...(typeof strategy.open === 'function' && { open }),
+  } as LockStrategy;
+}
+
+function checkedGuarantees(
+  strategy: UserStrategy,
+  method: 'guarantees' | 'judge',
+  file: string,
+): LockStrategy['guarantees'] {
+  return (options, topology) => {
+    let result;
+    try {
+      result = strategy[method]?.(options, topology);
+    } catch (error) {
+      throw new InvalidStrategy(file, `${method}() threw ${String(error)}`);
+    }
+    if (typeof result === 'object' && result !== null) {
+      if ('refused' in result) return result;
+      // Without this claim, two holders would silently be no violation.
+      if (fieldsOf(result.claims)['exclusion'] !== undefined)
+        return { ...result, ttl: { ...defaultTtlRules, ...result.ttl } };
+    }
+    throw new InvalidStrategy(
+      file,
+      `${method}() returned ${shown(result)}, which has neither claims.exclusion nor refused`,
+    );
+  };
+}
+
+function checkKind(result: unknown, method: string, kinds: readonly string[], file: string): void {
+  if (kinds.includes(String(fieldsOf(result)['kind']))) return;
+  throw new InvalidStrategy(
+    file,
+    `${method}() returned ${shown(result)}, but must return an object whose kind is one of ${kinds.join(', ')}`,
+  );
+}
+
+function checkAcquire(outcome: AcquireOutcome, file: string): void {
+  checkKind(outcome, 'acquire', ['granted', 'refused', 'cancelled', 'unknown'], file);
+  if (outcome.kind !== 'granted') return;
+  const { validUntilMs, onLost } = fieldsOf(outcome.grant);
+  if (typeof validUntilMs === 'number' && typeof onLost === 'function') return;
+  throw new InvalidStrategy(
+    file,
+    `acquire() returned the grant ${shown(outcome.grant)}, which needs validUntilMs and onLost(). Use new Lease()`,
+  );
+}
+
+function completeSession(opened: unknown, file: string): AdapterSession {
+  const missing = ['acquire', 'release'].filter((method) => typeof fieldsOf(opened)[method] !== 'function');
+  if (missing.length > 0)
+    throw new InvalidStrategy(
+      file,
+      `open() returned ${shown(opened)}, which has no ${missing.map((name) => `${name}()`).join(' and no ')}`,
+    );
+  const own = opened as Pick<AdapterSession, 'acquire' | 'release'> & Partial<AdapterSession>;
+  // The checks remove themselves after the first success, so that they add nothing to the measured latency.
+  const session: AdapterSession = {
+    async acquire(key, request) {
+      const outcome = await own.acquire(key, request);
+      checkAcquire(outcome, file);
+      if (outcome.kind === 'granted') session.acquire = (...given) => own.acquire(...given);
+      return outcome;
+    },
+    async release(grant) {
+      const outcome = await own.release(grant);
+      checkKind(outcome, 'release', ['released', 'lost', 'unknown'], file);
+      session.release = (later) => own.release(later);
+      return outcome;
+    },
+    ...(own.extend && { extend: own.extend.bind(own) }),
+    ...(own.clientOptions && { clientOptions: own.clientOptions }),
+    hasOwnConnections: own.hasOwnConnections ?? false,
+    signalProcesses: (signal) => own.signalProcesses?.(signal),
+    loseLocks: () => own.loseLocks?.(),
+    quiesce: async () => own.quiesce?.(),
+    backlog: () => own.backlog?.() ?? { pending: 0, peak: 0, dropped: 0 },
+    close: async () => own.close?.(),
+  };
+  return session;
+}
