@@ -3,12 +3,12 @@ import { formatUs } from '../src/base/units.js';
 import type { RunResult } from '../src/contract/index.js';
 import { longestOutage } from '../src/measure/metrics/outage.js';
 import { tableNotes } from '../src/reports/benchmark/answer.js';
-import { mainTables } from '../src/reports/benchmark/page.js';
 import { zoneSettingTexts } from '../src/reports/benchmark/zones.js';
 import { layOut } from '../src/reports/shared/grid.js';
 import { lockbench } from './known-answers/part.js';
 import { commandFor, far } from './known-answers/zones.js';
 import { publish } from './publish.js';
+import { mainTables } from '../src/reports/benchmark/lock-page.js';
 
 const result = lockbench(commandFor(far));
 const { runs } = result;

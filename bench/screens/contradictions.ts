@@ -9,9 +9,10 @@ import { longestOutage } from '../../src/measure/metrics/outage.js';
 import { invalidity, missedRateBeforeFault } from '../../src/measure/metrics/run-validity.js';
 import { partsOfMeanWait } from '../../src/reports/benchmark/contention.js';
 import { runsWithoutLock } from '../../src/reports/benchmark/contestant.js';
-import { mainTables, runPage } from '../../src/reports/benchmark/page.js';
+import { runPage } from '../../src/reports/benchmark/page.js';
 import { simulationCheck } from '../../src/reports/benchmark/simulated.js';
 import table from '../../src/reports/table.js';
+import { mainTables } from '../../src/reports/benchmark/lock-page.js';
 
 export const screenColumns = 80;
 

@@ -2,8 +2,9 @@
 import { formatCount, formatFigure, formatPercent } from '../../src/base/units.js';
 import { exitCodes, type Result, type RunResult } from '../../src/contract/index.js';
 import { metricNamed, metrics } from '../../src/measure/metrics/metrics.js';
-import { mainTables, runPage } from '../../src/reports/benchmark/page.js';
+import { runPage } from '../../src/reports/benchmark/page.js';
 import type { Field, TestSuite } from '../../src/reports/shared/page.js';
+import { mainTables } from '../../src/reports/benchmark/lock-page.js';
 
 /** One lock's result in each format. */
 interface Formats {

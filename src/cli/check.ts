@@ -23,6 +23,7 @@ import { chooseReports, noteOnStderr, publish } from './write-reports.js';
 import { progressFor } from './step.js';
 import { runsOfPlan } from '../rules/failover-runs.js';
 import { exitCodeOf } from '../measure/metrics/assessment.js';
+import { subjectOf } from '../rules/subject.js';
 
 const progressEveryMs = 2000;
 
@@ -30,7 +31,7 @@ export async function checkCommand(args: Args): Promise<number> {
   const folder = runFolder(args, 'check');
   const reports = await chooseReports(args, true);
   const plan = readStored(join(folder, 'plan.json'), parseStoredPlan);
-  if (plan.strategies[0]!.calls !== undefined)
+  if (subjectOf(plan.strategies[0]).hasOwnCheck)
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `${folder} is an application load test, so it has no lock history to check`,

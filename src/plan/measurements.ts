@@ -10,6 +10,7 @@ import type { Measurement, Plan } from '../contract/index.js';
 import { thresholdTimeMs, withUncontendedSamples } from './threshold-time.js';
 import type { GivenOptions } from './read-options.js';
 import { zonesThinkMs } from '../rules/zones.js';
+import { subjectOf } from '../rules/subject.js';
 
 export type Settings = Omit<Plan, 'measurements' | 'generations'>;
 type Measured = Pick<Plan, 'measurements' | 'generations'>;
@@ -104,7 +105,7 @@ const steadyLimitOf = (durationMs: number): number => Math.min(longestWarmupMs, 
 function withUsualWarmup(plan: Plan, isDefault: boolean): Plan {
   const { external, faults, strategies, measurements, durationMs } = plan;
   // The automatic warm-up runs at full speed. It must not surprise the user's servers, or change the data of an app.
-  const mayRunFree = (isDefault || Object.keys(external).length === 0) && strategies[0].calls === undefined;
+  const mayRunFree = (isDefault || Object.keys(external).length === 0) && !subjectOf(strategies[0]).keepsData;
   return {
     ...plan,
     ...((isDefault || measurements[0].windows > 1) && { warmupMs: shortWarmupMs }),

@@ -19,6 +19,7 @@ import { firstScreenOf, shownOutcomeOf } from './shared/first-screen.js';
 import { failoverChart } from './html/failover-chart.js';
 import { stackedBars } from './html/stacked-bars.js';
 import { diagnosticCard, labelledList, traceMarkup } from './html/diagnostic.js';
+import { lockSubject } from '../rules/subject.js';
 
 export default {
   name: 'html',
@@ -110,7 +111,7 @@ function orderedCharts(page: Page, labels: readonly string[]): readonly Part[] {
     ...calmCharts(page, labels),
   ];
   // The curve of a ramp against its rate, and a chart of several locks, say more than one lock over time.
-  const hasSeveralLocks = page.hasCalls !== true && (page.overTime?.length ?? 0) > 1;
+  const hasSeveralLocks = labels.length > 1 && (page.overTime?.length ?? 0) > 1;
   const isTimeLast = timelines.length > 0 ? page.trends !== undefined : hasSeveralLocks;
   const others = chartsOf(page, labels);
   return [
@@ -225,7 +226,7 @@ function overTimeSection(one: Timeline['contestants'][number], labels: readonly 
     one.faults.length === 0 ? '' : 'Yellow marks the fault.',
     (one.outages ?? []).length === 0
       ? ''
-      : `Red marks an outage, in which ${one.hasCalls === true ? 'no call succeeded' : 'no client acquired the lock'}.`,
+      : `Red marks an outage, in which ${(one.subject ?? lockSubject).words.outage}.`,
     one.isJoined === true ? 'The rounds are shown back to back, without the gaps between them.' : '',
   ];
   return section(
@@ -236,14 +237,14 @@ function overTimeSection(one: Timeline['contestants'][number], labels: readonly 
 }
 
 /** Draws the timelines of runs that had no faults or outages. Only the first is expanded, because they look alike. */
-function calmCharts({ overTime = [], hasCalls }: Page, labels: readonly string[]): readonly Part[] {
+function calmCharts({ overTime = [], subject = lockSubject }: Page, labels: readonly string[]): readonly Part[] {
   const [first, ...more] = overTime.map((one) => overTimeSection(one, labels));
-  const title = `The other ${plural(more.length, hasCalls === true ? 'call' : 'lock')} over time`;
+  const title = `The other ${plural(more.length, subject.words.part)} over time`;
   return [first ?? nothing, folded(title, more)];
 }
 
 function chartsOf(
-  { histograms, shares = [], trends = [], hasCalls }: Page,
+  { histograms, shares = [], trends = [], subject = lockSubject }: Page,
   labels: readonly string[],
 ): readonly Part[] {
   if (trends.length > 0) {
@@ -266,7 +267,7 @@ function chartsOf(
   const stored = histograms?.() ?? [];
   const latencies = (
     [
-      [hasCalls === true ? 'How long calls take' : 'How long clients wait for the lock', 'wait'],
+      [subject.words.latencyChart, 'wait'],
       stored.some(({ freeKey }) => freeKey !== undefined)
         ? (['How long an uncontended acquire takes', 'freeKey'] as const)
         : (['How long the successful attempt takes', 'acquire'] as const),

@@ -13,6 +13,7 @@ import {
 import { isExclusion, isInvalid, isViolation, letsJobsOverlap } from '../../judge/checks/shared/run-checks.js';
 import { startsNewProcess } from '../../rules/failover-runs.js';
 import { invalidity } from './run-validity.js';
+import { subjectOf } from '../../rules/subject.js';
 
 /** Why "no violations" would say nothing about the lock. */
 export type WhyUntested =
@@ -69,8 +70,9 @@ function failuresOf({ verdicts }: RunResult): readonly Verdict[] {
 const hasObservation = ({ verdict, evidence }: Verdict): boolean => verdict === 'undecided' && evidence.length > 1;
 
 /** Returns why the checks have no count that can be trusted. Null if they have one. */
-function whyUncounted({ verdicts, faults, calls }: RunResult): WhyUntested | null {
-  const safety = verdicts.filter((one) => (calls === undefined ? isExclusion(one) : one.check === 'check'));
+function whyUncounted(run: RunResult): WhyUntested | null {
+  const { verdicts, faults } = run;
+  const safety = verdicts.filter(subjectOf(run).hasOwnCheck ? ({ check }) => check === 'check' : isExclusion);
   if (verdicts.some((one) => isInvalid(one) && one.verdict === 'fail')) return 'disturbed';
   if (safety.length === 0) return 'not-checked';
   const hasMissedFault = faults.some(({ effective }) => !effective);
@@ -79,8 +81,8 @@ function whyUncounted({ verdicts, faults, calls }: RunResult): WhyUntested | nul
 
 /** Returns why the run could not have shown a broken lock. Null if it could. */
 function whyUndetectable(run: RunResult): WhyUntested | null {
-  const { topology, contenders, keyChoice, detectionPower, verdicts, failover, calls } = run;
-  if (calls !== undefined) return null;
+  const { topology, contenders, keyChoice, detectionPower, verdicts, failover } = run;
+  if (subjectOf(run).hasOwnCheck) return null;
   if (topology.kind === 'none') return 'no-lock';
   if (contenders === 1) return 'one-client';
   if (keyChoice === 'own') return 'own-keys';

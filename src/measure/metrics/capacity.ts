@@ -6,6 +6,7 @@
  */
 import { hottestShare } from '../../rules/keys.js';
 import type { KeyChoice, PlannedRequests, Requests, RunResult, SeriesPoint } from '../../contract/index.js';
+import { subjectOf } from '../../rules/subject.js';
 
 export const toleratedLoss = 0.01;
 /** A backlog counts as growing from this share of the new requests, and from this number. Less can be chance. */
@@ -77,19 +78,21 @@ export function keyLimitOf(run: RunResult): number {
 
 /** Returns the highest rate that the load itself allows: keys ÷ hold, or clients ÷ (hold + pause). */
 export function ceilingOf(run: RunResult): { readonly hz: number; readonly of: 'keys' | 'clients' } {
-  const { calls, contenders, holdMs, thinkMs, load, keyChoice } = run;
+  const { contenders, holdMs, thinkMs, load, keyChoice } = run;
   const keysHz = keyLimitOf(run);
   const jobMs = keysHz === Infinity ? 0 : holdMs;
-  const clientsHz =
-    calls === undefined ? (1000 * contenders) / (jobMs + (load.targetHz === null ? thinkMs : 0)) : Infinity;
+  const clientsHz = subjectOf(run).recordsHolders
+    ? (1000 * contenders) / (jobMs + (load.targetHz === null ? thinkMs : 0))
+    : Infinity;
   // More clients cannot help a rate that the keys rule out.
   const isKeys = keyChoice !== 'own' && keysHz <= Math.max(clientsHz, load.targetHz ?? 0);
   return isKeys ? { hz: keysHz, of: 'keys' } : { hz: clientsHz, of: 'clients' };
 }
 
 /** Returns true if waiting clients have asked for the lock again. A user's lock shows this only in its commands. */
-function hasPolled({ claims, calls, tries, attempts, commandsPerGrant, topology }: RunResult): boolean {
-  if (claims.fifo === true || calls !== undefined) return false;
+function hasPolled(run: RunResult): boolean {
+  const { claims, tries, attempts, commandsPerGrant, topology } = run;
+  if (claims.fifo === true || !subjectOf(run).recordsHolders) return false;
   return tries > attempts || (commandsPerGrant ?? 0) > commandsPerNode * topology.nodes;
 }
 

@@ -29,6 +29,7 @@ import { growthKinds, growthNames, type GrowthName } from '../../contract/growth
 import { perMeasuredCycle } from '../record/traffic.js';
 import { assess } from './assessment.js';
 import { costLabels, growthLabels } from '../../rules/cost-labels.js';
+import { subjectOf } from '../../rules/subject.js';
 
 export interface Metric {
   /** Name for the option `--threshold`. */
@@ -94,7 +95,7 @@ const onlyForLocks = /^(handoffs|jain|starved|unknown|refused|acquire|release|ex
 function unlessCalls(metric: Metric): Metric {
   const why = 'this metric is only for locks. For calls, use response, throughput, errors or overruns';
   return onlyForLocks.test(metric.name)
-    ? { ...metric, of: (run) => (run.calls === undefined ? metric.of(run) : why) }
+    ? { ...metric, of: (run) => (subjectOf(run).recordsHolders ? metric.of(run) : why) }
     : metric;
 }
 
@@ -435,7 +436,5 @@ function violations(run: RunResult): number | string {
   const { violations: count, whyUntested } = assess(run);
   if (count !== null) return count;
   if (whyUntested !== 'not-checked') return 'the safety checks of this run are inconclusive';
-  return run.calls === undefined
-    ? 'this run did not check whether two clients held the lock at the same time'
-    : 'no check() of the application test has run';
+  return subjectOf(run).words.unchecked;
 }

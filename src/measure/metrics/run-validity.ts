@@ -12,6 +12,7 @@ import {
   standingQueueOf,
   type Overload,
 } from './capacity.js';
+import { subjectOf } from '../../rules/subject.js';
 
 /** The planned request rate counts as reached if the measured rate is at least this share of the planned rate. */
 const reachedShare = 0.99;
@@ -148,7 +149,7 @@ function missedRate(run: RunResult): Evidence[] {
     return [
       {
         kind: 'text',
-        text: `the ${run.calls === undefined ? 'requests' : 'calls'} arrived faster than they completed`,
+        text: `the ${subjectOf(run).words.request}s arrived faster than they completed`,
       },
     ];
   return [

@@ -42,7 +42,7 @@ import { planFor, type BenchmarkContext } from './round-spec.js';
 import { RunClock } from './run-clock.js';
 import { withoutUnusedServers } from './unused-servers.js';
 import { placeContestants, provisionAll, type ServersInUse } from './servers-in-use.js';
-import { subjectOf, type Subject } from './subject.js';
+import { stepsOf, type SubjectSteps } from './subject-steps.js';
 import { windowOf, UncontendedResults } from './window.js';
 import type { JudgedRound } from './summarise.js';
 import { lockLabelOf, runsOfPlan } from '../../rules/failover-runs.js';
@@ -111,7 +111,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
   const { servers: kind, image, persistence } = given;
   const external = options.external ?? given.external;
   const hosts = new ServerHosts({ kind, image, persistence, ...keys, note: warn, external, clients: given });
-  const subject = subjectOf(context);
+  const subject = stepsOf(context);
   const benchmark = new Benchmark(context, hosts, subject, options.lockTests ?? new Map(), options.searches ?? true);
   let failure: LockbenchError | null = null;
   try {
@@ -141,7 +141,7 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
     amend: options.amend,
     failure,
     endedEarly: benchmark.endedEarly,
-    control: (options.control ?? true) && subject.hasControl,
+    control: (options.control ?? true) && subject.recordsHolders,
     interruptedExitCode: options.interruptedExitCode?.() ?? exitCodes.interrupted,
   });
 }
@@ -179,7 +179,7 @@ class Benchmark {
   constructor(
     private readonly context: BenchmarkContext,
     private readonly hosts: ServerHosts,
-    private readonly subject: Subject,
+    private readonly subject: SubjectSteps,
     public lockTests: LockTests,
     private readonly searches: boolean,
   ) {
@@ -325,7 +325,7 @@ class Benchmark {
         },
       }));
       const found =
-        strategy.topology.kind === 'none' || !this.subject.countsKeysLeft || failovers.length > 0
+        strategy.topology.kind === 'none' || this.subject.keepsData || failovers.length > 0
           ? null
           : await unlessForbidden(servers.keysLeft(keyPrefix));
       const keysLeft = found === null ? null : leftoverKeys(found, strategy.redisKeys);

@@ -24,6 +24,7 @@ import { GrantGaps } from './outages/grant-gaps.js';
 import { exactMaxNs, sampleCount } from '../record/histogram.js';
 import { trafficBetween } from '../record/traffic.js';
 import { WaitSplitter } from './wait-breakdown.js';
+import { subjectOf } from '../../rules/subject.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
@@ -78,8 +79,9 @@ export function collect(
   const cutShort = new CutShortJobs();
   const splitter = new WaitSplitter(read.rows, spec.plan.workers * spec.plan.contenders);
   readRows(read, [...recoveries, gaps, workerGaps, cutShort, handoffs, orphans, unheld, series, splitter]);
-  // An application takes its locks itself, and on several machines the job times include messages to a central clock.
-  const hasJobTimes = spec.strategy.calls === undefined && spec.plan.machines === undefined && read.lost.length === 0;
+  const { recordsHolders } = subjectOf(spec.strategy);
+  // On several machines the job times include messages to a central clock.
+  const hasJobTimes = recordsHolders && spec.plan.machines === undefined && read.lost.length === 0;
   const waitBreakdown = hasJobTimes ? splitter.result() : null;
   const logs = reports.flatMap(({ requests }) => requests);
   const faults = recoveries.map((recovery) => recovery.result());
@@ -136,7 +138,7 @@ export function collect(
       dropped: total((report) => report.backlog.dropped),
     },
     orphans: orphans.result(),
-    unheld: spec.strategy.calls === undefined ? unheld.result() : null,
+    unheld: recordsHolders ? unheld.result() : null,
     resources: resourcesUsed({
       ...measured,
       windowMs: (closeNs - openNs) / 1e6,

@@ -44,6 +44,7 @@ import { capacityOfRamp } from '../metrics/ramp-capacity.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 import { exitCodeOf } from '../metrics/assessment.js';
 import { withExportedFields } from '../metrics/exported.js';
+import { subjectOf } from '../../rules/subject.js';
 
 /** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
 export interface Rounds {
@@ -200,7 +201,7 @@ function unmeasured({ strategies, measurements }: Plan, runs: readonly RunResult
 }
 
 function warningsOf(plan: Plan, runs: readonly RunResult[]): string[] {
-  if (plan.strategies[0].calls !== undefined) return [];
+  if (!subjectOf(plan.strategies[0]).recordsHolders) return [];
   const invalid = runs.flatMap((run) => invalidityWarnings(run).map((text) => `${run.strategy}: ${text}`));
   const unextended = runs
     .filter((run) => plan.extendEveryMs !== null && run.grants > 0 && run.latencyUs.extend.count === 0)

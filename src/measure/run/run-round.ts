@@ -31,6 +31,7 @@ import { slotMsOf } from '../record/request-log.js';
 import { withRequests } from '../record/request-series.js';
 import { FailoverWatch } from './failover/failover-watch.js';
 import { LateWorker } from './failover/late-worker.js';
+import { subjectOf } from '../../rules/subject.js';
 
 export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
   const { plan, strategy, observer, historyFolder, machines } = spec;
@@ -163,7 +164,7 @@ function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProce
     historyFile: historyFolder === null ? null : chunkFile(historyFolder, index),
     resource: resource?.address ?? null,
     traceFile:
-      plan.faults.length > 0 && historyFolder !== null && strategy.calls === undefined
+      plan.faults.length > 0 && historyFolder !== null && subjectOf(strategy).recordsHolders
         ? traceFile(historyFolder, index)
         : null,
     logFile: plan.machines === undefined ? logFile : null,

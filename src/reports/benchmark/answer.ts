@@ -1,18 +1,19 @@
 /** The sentences of a run: what went wrong stands above the tables, and the notes below them. */
-import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatCount, formatPercent, formatSettingMs, formatUs } from '../../base/units.js';
-import { isExclusion, missedFaults } from '../../judge/checks/shared/run-checks.js';
+import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
+import { isExclusion } from '../../judge/checks/shared/run-checks.js';
+import { assess, hasFailed, isSafetyInconclusive, type WhyUntested } from '../../measure/metrics/assessment.js';
 import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
 import { rateReached } from '../../measure/metrics/run-validity.js';
+import { lacksSamples } from '../../measure/metrics/thresholds.js';
 import { isUnanswered } from '../../measure/record/counters.js';
 import { sentence } from '../shared/evidence.js';
-import { noted, summaryOf, type Summary } from '../shared/first-screen.js';
+import { noted, type Summary } from '../shared/first-screen.js';
 import { growthText, worstGrowth } from '../shared/growth.js';
 import { codeHint } from '../shared/lock-findings.js';
 import type { Note } from '../shared/page.js';
 import { groupBy, inWords, plural, rangeText } from '../shared/text.js';
-import { callsAnswer } from './calls.js';
 import {
   cleanGrants,
   detectionPowerOf,
@@ -23,22 +24,20 @@ import {
   shortNamesOf,
 } from './contestant.js';
 import { loadAnswer, rampDetails } from './diagnosis.js';
+import { isUndecided, measuredText } from './facts.js';
 import { troubleAnswer } from './fault-answer.js';
 import { mainTable } from './main-table.js';
 import { outageNotes } from './outages.js';
 import { overlapWithoutLock, refusalAnswer, uniqueKeyAnswer } from './refusals.js';
 import { faultTexts, lostRequestsText } from './requests.js';
 import { scorecardWords } from './same-locks.js';
+import { bugAnswer, bugsOf, simulatedLocks, simulationCaveats } from './simulated.js';
 import { speedAnswer } from './speed.js';
+import { unconfirmedText, understatedAnswer } from './starvation.js';
 import { invalidityFindings } from './verdicts.js';
 import { violationAnswer } from './violations.js';
-import { understatedAnswer, unconfirmedText } from './starvation.js';
 import { waitNotes } from './waits.js';
 import { shareZones, zoneSettingTexts } from './zones.js';
-import { assess, hasFailed, isSafetyInconclusive, type WhyUntested } from '../../measure/metrics/assessment.js';
-import { isUndecided, measuredText } from './facts.js';
-import { lacksSamples } from '../../measure/metrics/thresholds.js';
-import { bugAnswer, bugsOf, simulatedLocks, simulationCaveats } from './simulated.js';
 
 /**
  * In the answer, a violation comes first, and then a run that cannot be trusted. It is empty if nothing went wrong.
@@ -46,8 +45,6 @@ import { bugAnswer, bugsOf, simulatedLocks, simulationCaveats } from './simulate
  */
 export function summaryOfRun(result: Result, isStudy = false): Summary {
   const { runs } = result;
-  if (runs.some(({ calls }) => calls !== undefined))
-    return summaryOf(noted('always', [...runs.flatMap(callsTexts), ...partialAnswer(result)]));
   const simulated = simulatedLocks(runs, isStudy);
   const broken = runs.filter(hasFailed);
   const sound = runs.filter((run) => !broken.includes(run));
@@ -109,16 +106,6 @@ function untriedAnswer(runs: readonly RunResult[]): readonly string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));
   if (locks.length < 2 || hasFaults(runs)) return [];
   return [`No faults were injected. To compare safety: ${commandLine(`scorecard ${scorecardWords(locks)}`)}`];
-}
-
-function callsTexts(run: RunResult): readonly string[] {
-  if (run.calls === undefined) return [];
-  const missed = missedFaults(run.faults).map((reason) => `${run.strategy}: ${sentence(reason)}.`);
-  return [
-    ...callsAnswer(run, [...missed, ...thresholdAnswer([run])]),
-    ...understatedAnswer([run]),
-    ...waitNotes([run], []).map(({ text }) => text),
-  ];
 }
 
 export function partialText({ endedEarly, exitCode, runs }: Result): string {

@@ -45,7 +45,7 @@ it('puts each figure into its own cell, and weighs the parts by the number of ca
     'TLS was not read.',
     'Your check() passed after the load test.',
   ]);
-  expect(page).toMatchObject({ hasCalls: true, suites: [{ summary: '300 calls per second, p99 41.2ms' }] });
+  expect(page).toMatchObject({ subject: { noun: 'app' }, suites: [{ summary: '300 calls per second, p99 41.2ms' }] });
   expect(page.intro.slice(1)).toEqual([
     '16 clients in 4 threads made calls with 1 id for 10.0s. The think time between two calls was 10ms.',
   ]);
@@ -198,5 +198,9 @@ it('names only the calls that a fault has hit, and draws the slowest first', () 
   expect(page.answer[0]).toBe(
     'shop: the fault cut ran from 2.00s to 2.90s, and in that time calls of pay took up to 3.10ms (before it: 1.00ms); calls of ship took up to 500us or longer (before it: 1.00ms), and 2 gave up waiting for a lock, 3 failed and 4 were unfinished at the end of the run. The median call duration was 900us before it. Of the finished calls, 60.0 % failed during it.',
   );
-  expect(page.overTime).toMatchObject([{ label: 'pay', hasCalls: true }, { label: 'list' }, { label: 'ship' }]);
+  expect(page.overTime).toMatchObject([
+    { label: 'pay', subject: { noun: 'app' } },
+    { label: 'list' },
+    { label: 'ship' },
+  ]);
 });

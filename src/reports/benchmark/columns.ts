@@ -9,6 +9,7 @@ import type { Field, Page } from '../shared/page.js';
 import { cleanGrants, libraryOf, throughputOf } from './contestant.js';
 import { exportedAssessment } from '../../measure/metrics/exported.js';
 import { tripsToLock } from '../../measure/metrics/free-lock.js';
+import { subjectOf } from '../../rules/subject.js';
 
 type Columns = Readonly<Record<string, (run: RunResult, result: Result) => Field>>;
 
@@ -146,7 +147,7 @@ export function csvTableOf(result: Result): Page['csvTable'] {
     columns: Object.keys(all),
     rows: result.runs.map((run) =>
       Object.entries(all).map(([name, of]) =>
-        run.calls !== undefined && onlyForLocks.test(name) ? null : of(run, result),
+        !subjectOf(run).recordsHolders && onlyForLocks.test(name) ? null : of(run, result),
       ),
     ),
   };

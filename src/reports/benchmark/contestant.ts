@@ -5,6 +5,7 @@ import { formatCount } from '../../base/units.js';
 import type { EvidenceItem, Finding, Level } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
 import { assess, exitCodeOf } from '../../measure/metrics/assessment.js';
+import { subjectOf } from '../../rules/subject.js';
 
 /**
  * Returns whether this is the control run, `--strategy none`. It uses no lock, so the checks should find violations.
@@ -49,7 +50,7 @@ export const shownFaults = ({ faults, seriesRound }: RunResult): readonly FaultR
   faults.filter(({ round, startedMs }) => round === seriesRound && startedMs !== null);
 
 /** Returns the word for what a run counts. */
-export const nounOf = ({ calls }: RunResult): 'call' | 'acquire' => (calls === undefined ? 'acquire' : 'call');
+export const nounOf = (run: RunResult): string => subjectOf(run).words.operation;
 
 /** Returns the acquires per second, or null if they were not measured. */
 export function throughputOf(run: RunResult): number | null {

@@ -18,6 +18,7 @@ import { isCutOff, rateHzAt, startMs } from '../shared/timeline.js';
 import { countOf, inWords, plural } from '../shared/text.js';
 import type { Cell, Column } from '../shared/page.js';
 import { faultTitle } from './fault-answer.js';
+import { subjectOf } from '../../rules/subject.js';
 
 /** With a rising `--rate`, the report says when waiting times have grown by this factor and stay that high. */
 const growthFactor = 3;
@@ -80,7 +81,7 @@ function silenceText(run: RunResult): readonly string[] {
   const who = run.nodes === 1 ? 'the server' : inWords(silentServers);
   const others = silences.length === 1 ? '' : `. This was the longest of ${silences.length} such outages`;
   return [
-    `${run.calls === undefined ? 'no client acquired the lock' : 'no call succeeded'} for ${formatMs(untilMs - fromMs)} from ${momentText(run, fromMs)}, because ${who} did not reply${others}`,
+    `${subjectOf(run).words.outage} for ${formatMs(untilMs - fromMs)} from ${momentText(run, fromMs)}, because ${who} did not reply${others}`,
   ];
 }
 
@@ -159,7 +160,7 @@ function waitingText(run: RunResult): string {
   const { series } = run;
   const growth = growthOf(series);
   const last = series[series.length - 1];
-  const subject = run.calls === undefined ? 'the p90 wait' : 'the p90 call duration';
+  const subject = `the p90 ${subjectOf(run).words.latency}`;
   if (growth === null) return `${subject} shows no lasting rise up to ${perSecond(run, last.wantedHz)}`;
   const later = series.slice(growth.at);
   const start = `at ${perSecond(run, later[0].wantedHz)}, ${subject} rises from ${formatUs(growth.firstUs)}`;

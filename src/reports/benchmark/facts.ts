@@ -25,33 +25,36 @@ import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.j
 import { openShareFor } from '../../measure/metrics/thresholds.js';
 import { isMetricLowerBound } from '../../measure/metrics/exported.js';
 
-export function planLines({ environment, seed, startedAt, runs }: Result): readonly string[] {
-  const lines = [`lockbench ${environment.lockbench}, seed ${seed}, ${startedAt}`];
+export const versionLine = ({ environment, seed, startedAt }: Result): string =>
+  `lockbench ${environment.lockbench}, seed ${seed}, ${startedAt}`;
+
+export function clientsText({ workers, contenders, isolate }: RunResult): string {
+  const threads = isolate === 'thread' ? plural(workers, 'thread') : plural(workers, 'process', 'processes');
+  return `${contenders} ${plural(contenders, 'client')} in ${workers} ${threads}`;
+}
+
+/** Returns text such as "1 key for 10.0s (3 rounds)". */
+export function keysAndTimeText(run: RunResult, noun: string): string {
+  const { keys, keyChoice, repeats, durationMs } = run;
+  const choice = keys > 1 ? ` (--key-choice ${keyChoice})` : '';
+  const rounds = repeats.length > 1 ? ` (${repeats.length} ${roundsWord(run)})` : '';
+  return `${formatCount(keys)} ${plural(keys, noun)}${choice} for ${formatMs(durationMs)}${rounds}`;
+}
+
+export function planLines(result: Result): readonly string[] {
+  const { runs } = result;
   const run = runs.at(0);
-  if (run === undefined) return [...lines, 'no run was measured'];
-  const { workers, contenders, keys, load, thinkMs } = run;
-  const threads = run.isolate === 'thread' ? plural(workers, 'thread') : plural(workers, 'process', 'processes');
+  if (run === undefined) return [versionLine(result), 'no run was measured'];
+  const { workers, contenders, load, thinkMs } = run;
   const machines =
     run.machines === undefined ? '' : ` on ${run.machines.length} ${plural(run.machines.length, 'machine')}`;
-  const rounds = run.repeats.length > 1 ? ` (${run.repeats.length} ${roundsWord(run)})` : '';
-  const locks = `${formatCount(keys)} ${plural(keys, run.calls === undefined ? 'key' : 'id')}${keys > 1 ? ` (--key-choice ${run.keyChoice})` : ''}`;
-  if (run.calls !== undefined) {
-    const how =
-      load.targetHz === null
-        ? `The think time between two calls was ${formatSettingMs(thinkMs)}`
-        : `Together, they started ${formatNumber(load.targetHz)}${load.rampToHz === undefined ? '' : ` to ${formatNumber(load.rampToHz)}`} calls per second (--load ${load.shape})`;
-    return [
-      ...lines,
-      `${contenders} ${plural(contenders, 'client')} in ${workers} ${threads} made calls with ${locks} for ${formatMs(run.durationMs)}${rounds}. ${how}.`,
-    ];
-  }
   const pace =
     load.targetHz === null
       ? `Each client held the lock for ${holdText(run)}, with a think time of ${formatSettingMs(thinkMs)}`
       : `Together, they requested the lock ${formatNumber(load.targetHz)}${load.rampToHz === undefined ? '' : ` to ${formatNumber(load.rampToHz)}`} times per second (--load ${load.shape}), and held each lock for ${holdText(run)}`;
   return [
-    ...lines,
-    `${contenders} ${plural(contenders, 'client')} in ${workers} ${threads}${machines}${workers === 1 ? '' : ` (--contenders ${contenders / workers} in each)`} used ${locks} for ${formatMs(run.durationMs)}${rounds}. ${pace}.`,
+    versionLine(result),
+    `${clientsText(run)}${machines}${workers === 1 ? '' : ` (--contenders ${contenders / workers} in each)`} used ${keysAndTimeText(run, 'key')}. ${pace}.`,
     `options: --ttl ${formatSettingMs(run.ttlMs)}, --wait ${formatSettingMs(run.waitMs)}, --workload ${run.workload}${run.holder === 'naive' ? ', --holder naive (clients did not check their lease)' : ''}`,
     ...otherTtls(runs),
   ];

@@ -8,6 +8,7 @@ import { countOf, plural } from '../shared/text.js';
 import { damageOf, timesText } from './contestant.js';
 import { hasBlockedRenewal, hasKeptExclusion, kindOf, type Incident } from './incidents.js';
 import { simulationCheck } from './simulated.js';
+import { subjectOf } from '../../rules/subject.js';
 
 interface Wording {
   readonly text: string;
@@ -39,7 +40,7 @@ const wordings: ReadonlyMap<string, Wording> = new Map<string, Wording>([
 
 function wordingOf(run: RunResult, verdict: Verdict): Wording {
   const { check, claimed } = verdict;
-  if (run.calls !== undefined) return { text: reasonOf(verdict), noun: ['failure'] };
+  if (subjectOf(run).hasOwnCheck) return { text: reasonOf(verdict), noun: ['failure'] };
   // The check is `claimed` if the lock issued a wrong token. Otherwise, the storage ignored a correct one.
   if (check === 'fencing-order' && !claimed)
     return { text: 'the storage accepted a write with an old fencing token', noun: ['stale write'] };

@@ -3,6 +3,7 @@ import type { CallFigures, RunResult, SeriesPoint } from '../../contract/index.j
 import type { Page, Timeline } from '../shared/page.js';
 import { runPage } from './page.js';
 import { control, fault, latency, point, result, round, run, series, type RunChanges } from './testing.js';
+import { appSubject, lockSubject } from '../../rules/subject.js';
 
 const pageOf = (...runs: RunResult[]): Page => runPage(result(runs));
 const timelineIn = ({ blocks }: Page): Timeline | undefined => blocks.find((block) => block.kind === 'timeline');
@@ -39,7 +40,7 @@ describe('the timelines', () => {
   const outage = { fromMs: 100, untilMs: 400, silentServers: ['primary'] };
   const course = { startedAt: '2026-03-02T10:15:31.000Z', outages: [], limits: [] };
   const measured = { round: 1, fromMs: 200, untilMs: 900, hasEnded: true };
-  const common = { label: 'a', windowMs: 1000, series: points, faults: [] };
+  const common = { label: 'a', windowMs: 1000, series: points, faults: [], subject: lockSubject };
 
   it('of calm runs are only for the web page', () => {
     const page = pageOf(run('a', { series: points, course, capacityHz: null }), run('without points'));
@@ -75,9 +76,9 @@ describe('the timelines', () => {
     const [fast, slow] = [call('fast', 100), call('slow', 900)];
     const unasked = call('unasked', 1, { requests: { asked: 0, succeeded: 0, gaveUp: 0, failed: 0, open: 0 } });
     const page = pageOf(app([fast, unasked, call('empty', 1, { series: [] }), slow], { joinedSeries: points }));
-    const ofCall = { windowMs: 2000, faults: [], hasCalls: true };
+    const ofCall = { windowMs: 2000, faults: [], subject: appSubject };
     expect(page.overTime).toEqual([
-      { ...common, label: 'app', isJoined: true },
+      { ...common, label: 'app', isJoined: true, subject: appSubject },
       { ...ofCall, label: 'slow', series: slow.series },
       { ...ofCall, label: 'fast', series: fast.series },
     ]);
@@ -150,7 +151,7 @@ it('draws the shares of clients only for a lock with at least two', () => {
 });
 
 it('says whether the latencies are those of calls', () => {
-  expect([pageOf(run('a')).hasCalls, pageOf(app([call('only', 100)]), run('a')).hasCalls]).toEqual([undefined, true]);
+  expect([pageOf(run('a')).subject, pageOf(app([call('only', 100)])).subject]).toEqual([undefined, appSubject]);
 });
 
 describe('the values for a benchmark action', () => {

@@ -4,8 +4,9 @@ import type { LockFinding, Result, RunResult, ThresholdResult } from '../../cont
 import { cleanSearch } from '../scorecard/cards.testing.js';
 import { caseLinesOf } from '../shared/lines.testing.js';
 import type { Page } from '../shared/page.js';
-import { checkedPage, mainTables, runPage } from './page.js';
+import { checkedPage, runPage } from './page.js';
 import { failed, findingsOf, freeKey, passed, result, run, undecided, type RunChanges } from './testing.js';
+import { mainTables } from './lock-page.js';
 
 const pageOf = (...runs: RunResult[]): Page => runPage(result(runs));
 const titlesOf = ({ blocks }: Page): string[] => blocks.map((one) => ('title' in one ? one.title : one.kind));

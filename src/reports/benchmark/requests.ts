@@ -6,12 +6,13 @@ import { inWords, plural } from '../shared/text.js';
 import { startMs } from '../shared/timeline.js';
 import { faultName, windowMs } from './contestant.js';
 import { failuresIn, inProse, medianCell, phases } from './waits.js';
+import { subjectOf } from '../../rules/subject.js';
 
 /** A call is named if a fault makes it this many times slower than it ever was before. */
 const slowerFactor = 3;
 const mostNamedCalls = 3;
 
-const nounOf = ({ calls }: RunResult): string => (calls === undefined ? 'request' : 'call');
+const nounOf = (run: RunResult): string => subjectOf(run).words.request;
 
 function lossesOf({ gaveUp, failed, open }: Omit<Requests, 'asked' | 'succeeded'>): readonly string[] {
   const counts = [
@@ -29,7 +30,7 @@ export function lostRequestsText(run: RunResult): readonly string[] {
   const losses = lossesOf(requests);
   // In a closed loop, each client can be waiting for its lock when a window closes.
   const isWaitingOnly =
-    requests.gaveUp + requests.failed === 0 && run.load.targetHz === null && run.calls === undefined;
+    requests.gaveUp + requests.failed === 0 && run.load.targetHz === null && subjectOf(run).recordsHolders;
   if (losses.length === 0 || (isWaitingOnly && succeeded > 0)) return [];
   return [
     `of ${formatCount(asked)} ${plural(asked, nounOf(run))}${run.unsent ? ' that were sent' : ''}, ${inWords([`${formatCount(succeeded)} succeeded`, ...losses])}`,
@@ -73,7 +74,7 @@ function mediansText(fault: FaultRecord, run: RunResult): readonly string[] {
     if (share !== null) failures.push(`${formatPercent(share)} failed ${phase} it`);
     else if (cell.value !== undefined) medians.push(`${inProse(cell)} ${phase} it`);
   }
-  const what = run.calls === undefined ? 'wait' : 'call duration';
+  const what = subjectOf(run).words.latency;
   return [
     ...(medians.length === 0 ? [] : [`The median ${what} was ${inWords(medians)}`]),
     ...(failures.length === 0 ? [] : [`Of the finished ${nounOf(run)}s, ${inWords(failures)}`]),

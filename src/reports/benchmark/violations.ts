@@ -15,6 +15,7 @@ import { checkText, countOfIncident, extentText, failureText, summaryOfIncident 
 import { faultsBefore } from './faults.js';
 import { explanationOf } from './incident-causes.js';
 import { checksOf, damageIn, incidentsOf, violationsOf, type Incident } from './incidents.js';
+import { subjectOf } from '../../rules/subject.js';
 
 /** A sentence counts the runs of each design if their names together are longer than this. */
 const longestNames = 60;
@@ -23,7 +24,7 @@ const mostRuns = 8;
 /** A check can have evidence for each of thousands of keys. */
 const mostEvidence = 12;
 
-function subjectOf(runs: readonly RunResult[]): string {
+function lockNamesOf(runs: readonly RunResult[]): string {
   if (namesOf(runs).length <= longestNames) return namesOf(runs);
   return inWords(
     groupBy(runs, ({ design }) => design).map(([design, of]) =>
@@ -50,8 +51,8 @@ function extentOf(incident: Incident): string {
 export function violationAnswer(runs: readonly RunResult[]): readonly string[] {
   return groupBy(runs.flatMap(violationsOf), summaryOfIncident).map(([summary, incidents]) => {
     const [first] = incidents;
-    const subject = subjectOf(incidents.map(({ run }) => run));
-    if (incidents.length > 1 || first.run.calls !== undefined) return `${subject}: ${summary}.`;
+    const subject = lockNamesOf(incidents.map(({ run }) => run));
+    if (incidents.length > 1 || subjectOf(first.run).hasOwnCheck) return `${subject}: ${summary}.`;
     return `${subject}: ${summary} (${damageTexts(incidents)[0] ?? extentOf(first)}).`;
   });
 }
@@ -158,7 +159,7 @@ function identityOf(incident: Incident): string {
 
 /** Puts the violations of `runs` above `tables`, and the failures of checks that a lock does not guarantee below. */
 export function withViolations(runs: readonly RunResult[], tables: readonly Block[]): readonly Block[] {
-  const locks = runs.filter(({ calls }) => calls === undefined);
+  const locks = runs.filter((run) => !subjectOf(run).hasOwnCheck);
   // The strategy `none` comes last, because it has no lock and is expected to fail.
   const ordered = [...locks.filter((run) => !runsWithoutLock(run)), ...locks.filter(runsWithoutLock)];
   const diagnostics = groupBy(ordered.flatMap(incidentsOf), identityOf).map(([, of]) => diagnosticOf(of));

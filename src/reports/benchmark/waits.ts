@@ -8,6 +8,7 @@ import { numberCell, type Cell, type Column, type Note } from '../shared/page.js
 import { plural } from '../shared/text.js';
 import { distortingShare } from '../shared/timeline.js';
 import { namesOf, sentencesOf, shownFaults, shortNamesOf } from './contestant.js';
+import { subjectOf } from '../../rules/subject.js';
 
 export const phases = ['before', 'during', 'after'] as const;
 export type Phase = (typeof phases)[number];
@@ -97,8 +98,8 @@ function unsentTexts(runs: readonly RunResult[]): readonly string[] {
 
 function starvedTexts(runs: readonly RunResult[]): readonly string[] {
   return sentencesOf(runs, (run) => {
-    const { starvedRequests: count = 0, repeats, calls } = run;
-    if (count === 0 || calls !== undefined || hasUnderstatedWaits(run)) return [];
+    const { starvedRequests: count = 0, repeats } = run;
+    if (count === 0 || !subjectOf(run).recordsHolders || hasUnderstatedWaits(run)) return [];
     const period = repeats.length > 1 ? 'a whole round' : 'the whole measurement';
     return [
       `${formatCount(count)} warm-up ${plural(count, 'request')} kept waiting for ${period}. Only the max wait includes ${plural(count, 'it', 'them')}`,

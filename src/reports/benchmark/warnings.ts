@@ -8,6 +8,7 @@ import { invalidityWarnings } from '../../measure/metrics/invalidity-warnings.js
 import type { Finding } from '../shared/page.js';
 import { groupBy, inWords, plural, rangeText } from '../shared/text.js';
 import { createFinding, isRamp, runsWithoutLock, windowMs } from './contestant.js';
+import { subjectOf } from '../../rules/subject.js';
 
 /** Formats one value of all affected runs, such as "3" or "3 to 5". */
 type Range = (of: (run: RunResult) => number | null | undefined, format?: (value: number | null) => string) => string;
@@ -149,7 +150,7 @@ function showsFairness(run: RunResult): boolean {
 }
 
 export function starvedClients(run: RunResult): number {
-  return run.calls === undefined && showsFairness(run) ? (run.fairness.starved ?? 0) : 0;
+  return subjectOf(run).recordsHolders && showsFairness(run) ? (run.fairness.starved ?? 0) : 0;
 }
 
 const hasUnequalShares = ({ fairness: { jain } }: RunResult): boolean => jain !== null && jain < limits.jain;
@@ -205,6 +206,6 @@ function storedWarnings(result: Result): Finding[] {
 }
 
 export function warningsOf(result: Result): Finding[] {
-  const locks = result.runs.filter(({ calls }) => calls === undefined);
+  const locks = result.runs.filter((run) => subjectOf(run).recordsHolders);
   return [...storedWarnings(result), ...findingsOf(ofLocks, locks), ...findingsOf(ofAnyRun, result.runs)];
 }

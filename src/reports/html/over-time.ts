@@ -1,8 +1,10 @@
 /** Draws locks per second, waiting times and errors over time as SVG, with faults, outages and violations. */
-import { longestFirst } from '../../rules/outages.js';
 import { formatMs, formatRate, formatSettingMs } from '../../base/units.js';
 import type { SeriesPoint } from '../../contract/index.js';
+import { longestFirst } from '../../rules/outages.js';
+import { lockSubject } from '../../rules/subject.js';
 import type { Timeline } from '../shared/page.js';
+import { capitalised } from '../shared/text.js';
 import { isCutOff, rateHzAt, startMs } from '../shared/timeline.js';
 import {
   capacityText,
@@ -53,12 +55,14 @@ const stepsMs = [
 
 export function timelineChart(contestant: Contestant, colour: string): Markup {
   return forBothLayouts(
-    `${contestant.hasCalls === true ? 'Calls' : 'Acquires'} per second and latency of ${contestant.label} over time`,
+    `${capitalised(wordsOf(contestant).operation)}s per second and latency of ${contestant.label} over time`,
     (layout) => drawTimeline(contestant, colour, layout),
   );
 }
 
-function bandsOf({ faults, outages = [], windowMs, hasCalls }: Contestant): readonly Band[] {
+const wordsOf = ({ subject = lockSubject }: Contestant) => subject.words;
+
+function bandsOf({ faults, outages = [], windowMs, subject = lockSubject }: Contestant): readonly Band[] {
   const longest = longestFirst(outages).slice(0, labelledOutages);
   return [
     ...faults.flatMap(({ startedMs, healedMs, name, servers }): Band[] =>
@@ -74,7 +78,7 @@ function bandsOf({ faults, outages = [], windowMs, hasCalls }: Contestant): read
           ],
     ),
     ...outages.map((outage): Band => {
-      const text = `no ${outage.silentServers.length > 0 ? 'reply' : hasCalls === true ? 'call' : 'acquire'} for ${formatMs(outage.untilMs - outage.fromMs)}`;
+      const text = `no ${outage.silentServers.length > 0 ? 'reply' : subject.words.operation} for ${formatMs(outage.untilMs - outage.fromMs)}`;
       return { ...outage, look: 'both', text: longest.includes(outage) ? text : null };
     }),
   ];
@@ -88,8 +92,7 @@ function drawTimeline(
   const { windowMs, series, limits = [], capacityHz } = contestant;
   const { left, right, width } = layout;
   const x = (ms: number): number => left + (Math.min(Math.max(0, ms), windowMs) / windowMs) * (right - left);
-  const [rate, wait] =
-    contestant.hasCalls === true ? ['calls per second', 'call duration'] : ['acquires per second', 'wait'];
+  const [rate, wait] = [`${wordsOf(contestant).operation}s per second`, wordsOf(contestant).latency];
   const panels = [ratePanel(series, rate), ...waitPanel(series, wait), ...errorPanel(series)];
   const bands = bandsOf(contestant);
   const violations = series.flatMap(({ violationMs }) => violationMs ?? []);

@@ -5,7 +5,7 @@ import { deathCellOf, events, isQuorum, type ScorecardEvent } from '../../scorec
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { layOut } from '../shared/grid.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { countOf, groupBy, inWords } from '../shared/text.js';
+import { capitalised, countOf, groupBy, inWords } from '../shared/text.js';
 import { cellFor, resultIn } from './cells.js';
 import { legendOf } from './vocabulary.js';
 
@@ -28,7 +28,6 @@ const headings: Readonly<Record<Kind, Pick<Table, 'label'> & { title: string }>>
 };
 
 export const hasEvents = ({ cells }: ScorecardRow): boolean => cells.some(({ event }) => event);
-export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 function setupText({ setUp, servers, topology }: ScorecardRow): string {
   if (topology === 'quorum') return countOf(servers, 'master');

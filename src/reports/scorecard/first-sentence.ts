@@ -4,9 +4,8 @@ import { untestedOf } from '../../scorecard/choice.js';
 import type { RowName } from '../../scorecard/event-names.js';
 import { events, fullTitleOf, type ScorecardEvent } from '../../scorecard/events.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
-import { countOf, inWords, plural } from '../shared/text.js';
+import { capitalised, countOf, inWords, plural } from '../shared/text.js';
 import { resultOf } from './cells.js';
-import { capitalised } from './events.js';
 import { isUnsafe } from './vocabulary.js';
 
 const decisive: readonly RowName[] = ['server dies', 'servers split'];

@@ -11,9 +11,10 @@ import { diagnosticOf } from '../shared/diagnostic.js';
 import { codeHint, explainsTtl, graveNotes, warningsOf } from '../shared/lock-findings.js';
 import type { Block } from '../shared/page.js';
 import { resultOf } from './cells.js';
-import { capitalised, hasEvents } from './events.js';
+import { hasEvents } from './events.js';
 import { reasonText } from './stored-texts.js';
 import { cellOf } from './vocabulary.js';
+import { capitalised } from '../shared/text.js';
 
 /** The warnings that a row of the table already shows, or that only describe the method. */
 const minorWithTable: ReadonlySet<LockFindingName> = new Set([

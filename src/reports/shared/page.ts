@@ -12,6 +12,7 @@ import {
   type StoredHistograms,
 } from '../../contract/index.js';
 import type { AnyBlock, Diagnostic, EvidenceItem, LabelledLines, Lanes, Trace } from './diagnostic-blocks.js';
+import type { Subject } from '../../rules/subject.js';
 import type { Status } from './status.js';
 
 export interface Page {
@@ -55,8 +56,8 @@ export interface Page {
   readonly points: readonly ChartPoint[];
   /** Reads the recorded latencies from files. Missing if the command records no latencies. */
   readonly histograms?: () => readonly StoredHistograms[];
-  /** True if the latencies are those of an app's calls. Default: false */
-  readonly hasCalls?: boolean;
+  /** What the charts show. Default: a lock */
+  readonly subject?: Subject;
   /** Number of locks that each client got. Missing if the command does not count this. */
   readonly shares?: readonly ClientShares[];
   /** Timelines of runs without faults or outages. Only the HTML report shows them. */
@@ -261,8 +262,8 @@ export interface Timeline extends AnyBlock {
     /** Start of the measurement, in ISO 8601. Missing if unknown, or if the timeline joins several measurements. */
     readonly startedAt?: string;
     readonly isJoined?: true;
-    /** True if it counts the calls of an app instead of locks. */
-    readonly hasCalls?: boolean;
+    /** Default: a lock */
+    readonly subject?: Subject;
   }[];
 }
 

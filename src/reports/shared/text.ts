@@ -77,3 +77,5 @@ export function groupBy<T>(items: readonly T[], textOf: (item: T) => string): [t
   }
   return [...groups];
 }
+
+export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

@@ -1,23 +1,18 @@
 /** The tables and sentences of a study: those of one run, with a row for each lock and combination of values. */
 import type { Result, RunResult } from '../../contract/index.js';
+import { hasFailed } from '../../measure/metrics/assessment.js';
 import type { Study } from '../../measure/studies/study.js';
-import { failureAnswer, summaryOfRun, tableNotes } from '../benchmark/answer.js';
-import { hasPassed } from '../benchmark/contestant.js';
+import { failureAnswer, tableNotes } from '../benchmark/answer.js';
+import { explained } from '../benchmark/common-page.js';
 import { errorTables } from '../benchmark/errors.js';
 import { thresholdFacts } from '../benchmark/facts.js';
 import { failoverSummary } from '../benchmark/failover-answer.js';
 import { failoverRuns } from '../benchmark/failover-table.js';
-import { metricCell } from '../benchmark/main-table.js';
-import { outageColumns } from '../benchmark/outages.js';
-import { findingsOf, mainTables } from '../benchmark/page.js';
-import { simulatedLocks, withDiagnostics } from '../benchmark/simulated.js';
-import { withViolations } from '../benchmark/violations.js';
-import { lossColumns } from '../benchmark/waits.js';
+import { reportFor } from '../benchmark/page.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import type { Block, Page, Table } from '../shared/page.js';
 import { isValid, resultsOf, withSettings } from './measured.js';
 import { searchAnswer } from './rate-answer.js';
-import { hasFailed } from '../../measure/metrics/assessment.js';
 
 /** The short report of a large study counts its further problems. */
 const mostProblems = 8;
@@ -27,29 +22,10 @@ function summaryOfStudy(study: Study, all: Result): Summary {
   const broken = failureAnswer(runs.filter(hasFailed));
   if (study.thresholds !== undefined) return { answer: [...broken, ...searchAnswer(study)], notes: tableNotes(runs) };
   if (failoverRuns(runs).length > 0) return failoverSummary(all, failoverRuns(runs));
-  const told = runs[0].calls === undefined ? runs : runs.filter((run) => !hasPassed(run));
-  const { answer, notes } = summaryOfRun({ ...all, runs: told }, true);
+  const { answer, notes } = reportFor(runs).sweepSummary(all);
   return {
     answer: answer.slice(0, mostProblems),
     notes: [...notes, ...noted('in full report', answer.slice(mostProblems))],
-  };
-}
-
-function callsTable(runs: readonly RunResult[]): Table {
-  const cellsOf = (metric: string) => runs.map((run) => metricCell(metric, run));
-  const columns = [
-    ...['mean', 'p90', 'p99'].map((title) => ({ title, group: 'call duration', cells: cellsOf(`wait.${title}`) })),
-    { title: 'calls', hasBars: true, cells: cellsOf('throughput') },
-    { title: 'failed', cells: cellsOf('failed') },
-    ...outageColumns(runs),
-    ...lossColumns(runs),
-  ];
-  return {
-    kind: 'table',
-    label: 'strategy',
-    rows: runs.map(({ strategy }) => ({ label: strategy })),
-    columns,
-    remarks: [],
   };
 }
 
@@ -75,14 +51,13 @@ export function reportOfRows(study: Study): Pick<Page, 'answer' | 'notes' | 'blo
     runs,
     warnings: results.flatMap(({ warnings }) => warnings),
   };
-  const tables = runs[0].calls === undefined ? mainTables(all) : [callsTable(runs)];
-  const labelled = tables.map((table) => withShortLabels(table, study, runs));
-  const explained = withViolations(runs, [...labelled, ...errorTables(runs)]);
-  const blocks: Block[] = [...withDiagnostics(simulatedLocks(runs, true), explained)];
+  const report = reportFor(runs);
+  const labelled = report.sweepTables(all).map((table) => withShortLabels(table, study, runs));
+  const blocks: Block[] = [...explained(runs, [...labelled, ...errorTables(runs)], true)];
   const facts = thresholdFacts(all);
   // The search for the highest rate overloads the lock on purpose.
   const isDetail = study.thresholds !== undefined;
   if (facts.length > 0) blocks.push({ kind: 'facts', title: 'Thresholds', facts, isDetail });
-  blocks.push(...findingsOf(all).map((block) => ({ ...block, isDetail })));
+  blocks.push(...report.findings(all).map((block) => ({ ...block, isDetail })));
   return { ...summaryOfStudy(study, all), blocks };
 }

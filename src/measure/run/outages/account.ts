@@ -11,6 +11,7 @@ import { findOutages, outagesToStore, withSilentServers } from './find-outages.j
 import type { GrantGaps } from './grant-gaps.js';
 import { correctionOf, type Correction } from './unsent.js';
 import { judgeFailover } from '../failover/recovery-verdict.js';
+import { subjectOf } from '../../../rules/subject.js';
 
 /** @param histograms Receives the added waits. */
 export function withOutages(
@@ -23,8 +24,7 @@ export function withOutages(
   const { plan, strategy, shape } = spec;
   const { course, history } = round;
   const silences = course?.outages.filter(({ silentServers }) => silentServers.length > 0) ?? [];
-  // A call includes its job, so a slow call has no holder that explains it.
-  const quickNs = quantileNs(histograms.service, strategy.calls === undefined ? 0.001 : 0.5);
+  const quickNs = quantileNs(histograms.service, subjectOf(strategy).quickQuantile);
   const quickMs = round.grantsInWindow === 0 ? 0 : (quickNs ?? 0) / 1e6;
   const failures = measured.reports.flatMap((report) => report.failures);
   const isPlannedSwitch = plan.faults.every(

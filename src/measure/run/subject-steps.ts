@@ -6,13 +6,9 @@ import type { Contestant } from './by-turns.js';
 import type { BenchmarkContext } from './round-spec.js';
 import { type ServersInUse } from './servers-in-use.js';
 import { describeServers } from '../../backends/describe-servers.js';
+import { appSubject, lockSubject, subjectOf, type Subject } from '../../rules/subject.js';
 
-export interface Subject {
-  readonly noun: 'lock' | 'app';
-  /** True if a run without a lock can show that the checks work. */
-  readonly hasControl: boolean;
-  /** True if keys that stay on the servers are a finding. An app keeps its data there. */
-  readonly countsKeysLeft: boolean;
+export interface SubjectSteps extends Subject {
   /** Returns text such as "starting 5 independent Redis servers". Empty if no servers are needed. */
   serversText(strategies: readonly StrategyPlan[], hosts: ServerHosts): string;
   /** Returns what the workers need besides their plan. */
@@ -21,10 +17,8 @@ export interface Subject {
   close(): void;
 }
 
-const lock: Subject = {
-  noun: 'lock',
-  hasControl: true,
-  countsKeysLeft: true,
+const lock: SubjectSteps = {
+  ...lockSubject,
   serversText(strategies, hosts) {
     const used = strategies.filter(({ topology }) => topology.kind !== 'none');
     const listed = (verb: string, isExternal: boolean): string[] => {
@@ -37,12 +31,10 @@ const lock: Subject = {
   close() {},
 };
 
-function app({ plan, observer, signal }: BenchmarkContext): Subject {
+function app({ plan, observer, signal }: BenchmarkContext): SubjectSteps {
   let guard: GuardFolder | undefined;
   return {
-    noun: 'app',
-    hasControl: false,
-    countsKeysLeft: false,
+    ...appSubject,
     serversText: () => 'starting its servers',
     async prepare({ strategy, servers }, { second }) {
       const endpoints = {
@@ -58,6 +50,6 @@ function app({ plan, observer, signal }: BenchmarkContext): Subject {
   };
 }
 
-export function subjectOf(context: BenchmarkContext): Subject {
-  return context.plan.strategies[0].calls === undefined ? lock : app(context);
+export function stepsOf(context: BenchmarkContext): SubjectSteps {
+  return { lock: () => lock, app }[subjectOf(context.plan.strategies[0]).noun](context);
 }

@@ -1,0 +1,82 @@
+/** The report of a lock's benchmark. */
+import { formatCount } from '../../base/units.js';
+import type { Result, RunResult } from '../../contract/index.js';
+import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
+import { levels, type Block, type Table } from '../shared/page.js';
+import { plural } from '../shared/text.js';
+import { summaryOfRun } from './answer.js';
+import { explained } from './common-page.js';
+import { contentionTables } from './contention.js';
+import { errorTables, type LogLines } from './errors.js';
+import { checkFacts, planLines, setupFacts } from './facts.js';
+import { failureText } from './failed-checks.js';
+import { faultFindings } from './faults.js';
+import { figuresOf } from './figures.js';
+import { costTables, troubleTables } from './further-tables.js';
+import { machinesOf } from './machines.js';
+import { mainTable, metricCell } from './main-table.js';
+import { refusalFindings } from './refusals.js';
+import { cleanFindings, harmFindings, invalidityFindings, undecidedFindings } from './verdicts.js';
+import { warningsOf } from './warnings.js';
+
+import { lockSubject } from '../../rules/subject.js';
+import { commonPage, factsBlock, findingsBlock, laterBlocks, rampTrends, type SubjectReport } from './common-page.js';
+
+export const lockReport: SubjectReport = {
+  page: (result, logLines) => ({
+    ...commonPage(result, () => summaryOfRun(result), { summary: figuresText, failure: failureText }),
+    intro: planLines(result),
+    blocks: blocksOf(result, logLines),
+    ...rampTrends(result.runs, lockSubject),
+    shares: result.runs.flatMap(({ strategy, fairness: { grantsOf = [], waitUsOf = [] } }) =>
+      grantsOf.length < 2 ? [] : [{ label: strategy, grantsOf, waitUsOf }],
+    ),
+  }),
+  sweepSummary: (all) => summaryOfRun(all, true),
+  sweepTables: mainTables,
+  findings: findingsOf,
+};
+
+export function mainTables({ runs, baseline }: Result): readonly Table[] {
+  return [mainTable(runs), ...troubleTables(runs), ...contentionTables(runs), ...(baseline ? [] : costTables(runs))];
+}
+
+function blocksOf(result: Result, logLines?: LogLines): readonly Block[] {
+  const { runs } = result;
+  if (runs.length === 0) return findingsOf(result);
+  const tables = [...mainTables(result), ...machinesOf(runs), { ...figuresOf(runs), isDetail: true }];
+  return [
+    ...explained(runs, [...tables, ...errorTables(runs, logLines)]),
+    ...laterBlocks(result, findingsOf(result)),
+    ...factsBlock('Setup', setupFacts(result)),
+    ...factsBlock('Checks', checkFacts(result)),
+  ];
+}
+
+/** Returns the report section "Findings", with the most serious findings first. */
+function findingsOf(result: Result): Block[] {
+  const all = [
+    ...[...result.runs.flatMap(harmFindings), ...refusalFindings(result.runs)].map((one) => ({
+      ...one,
+      isInAnswer: one.level !== 'warning',
+    })),
+    ...result.runs.flatMap(invalidityFindings),
+    ...warningsOf(result),
+    ...faultFindings(result),
+    ...cleanFindings(result),
+    ...undecidedFindings(result),
+  ];
+  return findingsBlock(levels.flatMap((level) => all.filter((one) => one.level === level)));
+}
+
+function figuresText(run: RunResult): string {
+  const figures = ['throughput', 'wait.mean', 'wait.p99'].map((name) => `${name} ${metricCell(name, run).text}`);
+  return [...figures, violationsText(run)].join(', ');
+}
+
+function violationsText(run: RunResult): string {
+  const { violations, checkedAcquires } = assess(run);
+  if (isSafetyInconclusive(run)) return 'violations inconclusive';
+  if (violations === null) return 'violations not checked';
+  return `${formatCount(violations)} ${plural(violations, 'violation')} found in ${formatCount(checkedAcquires)} acquires`;
+}
