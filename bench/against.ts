@@ -12,12 +12,12 @@ import { formatMs, formatPercent, formatUs } from '../src/base/units.js';
 import type { Load, Result } from '../src/contract/index.js';
 import { App, changes, openingOf, type ChangeName } from '../src/plan/revisions/app.testing.js';
 import type { AgainstDocument } from '../src/measure/compare/against-document.js';
-import { contention } from '../src/judge/virtual-time/costs/costs.js';
+import { contention } from '../src/verify/virtual-time/costs/costs.js';
 import { after, nowMs } from '../src/base/clock.js';
 import { openCatalogue } from '../src/plan/catalogue.js';
 import { resolvePlan } from '../src/plan/resolve.js';
-import { retryMs } from '../src/judge/virtual-time/costs/cost-stage.js';
-import { VirtualRunner } from '../src/judge/virtual-time/virtual-runner.js';
+import { retryMs } from '../src/verify/virtual-time/costs/cost-stage.js';
+import { VirtualRunner } from '../src/verify/virtual-time/virtual-runner.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-against-'));

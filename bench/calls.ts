@@ -82,7 +82,7 @@ for (const [kind, label, path, accept] of [
     .map((word) => word.split('=')),
 ]) {
   const result = await simulated(path!, ...(accept === undefined ? [] : ['--accept', accept]));
-  const { stories, seconds, mb, found, calls, coverage } = result;
+  const { stories: testCases, seconds, mb, found, calls, coverage } = result;
   const orders = String(10 * (calls!.orders[0] + coverage.randomStories));
   const longer =
     !isQuick && kind === 'correct' && path!.startsWith(folder) ? await simulated(path!, '--stories', orders) : null;
@@ -93,7 +93,7 @@ for (const [kind, label, path, accept] of [
     `${label}${faultOf(path!).length === 0 ? '' : ', with `--fault error`'}${accept === undefined ? '' : `, with \`--accept ${accept}\``}`,
     `${verdictOf(result)}${found === null && result.findings.some(({ isQuestion }) => isQuestion) ? ', a question' : ''}${isRight ? '' : ' **(wrong)**'}`,
     found === null ? '' : found.events.length + 1,
-    stories,
+    testCases,
     seconds.toFixed(1),
     mb.toFixed(0),
     ...(isQuick ? [] : [longer === null ? '' : `${verdictOf(longer)} in ${longer.stories}`]),

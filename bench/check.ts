@@ -183,7 +183,7 @@ interface ProcessUsage {
 }
 
 /** Runs `bench check` in a new process. Returns the time and memory used, including process startup. */
-function judge(folder: string): Promise<ProcessUsage & { readonly seconds: number }> {
+function evaluate(folder: string): Promise<ProcessUsage & { readonly seconds: number }> {
   const startNs = nowNs();
   const args = [fileURLToPath(import.meta.url), '--judge', folder];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
@@ -220,7 +220,7 @@ async function main(): Promise<void> {
     const folder = mkdtempSync(join(tmpdir(), 'lockbench-check-'));
     try {
       await writeRun(folder, grants);
-      const { seconds, cpuSeconds, peakMb } = await judge(folder);
+      const { seconds, cpuSeconds, peakMb } = await evaluate(folder);
       const words = [
         `${grants.toLocaleString('en')} acquires: ${seconds.toFixed(2)} s, ${cpuSeconds.toFixed(2)} s of CPU time`,
         `${Math.round(grants / seconds).toLocaleString('en')} acquires/s`,

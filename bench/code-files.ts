@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { codeLike, type Design } from '../src/cli/code-to-keep.js';
+import { codeLike, type Design } from '../src/cli/generated-lock.js';
 
 /** Writes the lock of `lockbench init --like` to `results/code/`, compiled like a library, and returns its path. */
 export function codeFile(design: Design, client: 'ioredis' | 'node-redis'): string {

@@ -202,7 +202,7 @@ async function measure(variant: string, durationMs: number, seed: number, rateHz
 }
 
 /** Returns the row of the table, and a sentence for each failed check. */
-function judge(run: Awaited<ReturnType<typeof measure>>) {
+function evaluate(run: Awaited<ReturnType<typeof measure>>) {
   const { variant, jobs, stated, most, peak, outcomes, written, usage, frozenMs, thawedMs, lastMs } = run;
   const holders = outcomes.filter(({ held }) => held && held[1] > held[0]).sort((a, b) => a.held![0] - b.held![0]);
   const freeMs = Array<number>(keys).fill(-Infinity);
@@ -272,11 +272,11 @@ async function main(): Promise<void> {
   const results = [];
   for (const variant of positionals.length > 0 ? positionals : variants) {
     process.stderr.write(`measuring ${variant}\n`);
-    const result = judge(await measure(variant, durationMs, seed));
+    const result = evaluate(await measure(variant, durationMs, seed));
     results.push(result);
     if (result.open.length === 0) continue;
     const slower = await measure(variant, durationMs, seed, usualRateHz / 2);
-    results.push(judge({ ...slower, variant: `${variant}, half the rate` }));
+    results.push(evaluate({ ...slower, variant: `${variant}, half the rate` }));
   }
   const wrong = results.flatMap((one) => one.wrong);
   const open = results.flatMap((one) => one.open);

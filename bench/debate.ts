@@ -13,10 +13,10 @@ const picture = fileURLToPath(new URL('../../docs/debate.png', import.meta.url))
 /** URL fragment for the screenshot. It selects the story in which a paused worker charges the customer twice. */
 const shown = 'round=1&lock=redlock&worker=before-charge&server=none&bank=all';
 
-const { stories, versions } = await recordDebate();
-const page = debatePage(stories, versions);
+const { stories: testCases, versions } = await recordDebate();
+const page = debatePage(testCases, versions);
 writeFileSync(file, page);
-console.log(`docs/debate.html: ${Object.keys(stories).length} test cases, ${Math.ceil(page.length / 1024)} KB`);
+console.log(`docs/debate.html: ${Object.keys(testCases).length} test cases, ${Math.ceil(page.length / 1024)} KB`);
 
 const executable = findChromium();
 if (executable === null) console.log('docs/debate.png stays as it was, because no Chromium was found');

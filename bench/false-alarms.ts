@@ -20,11 +20,11 @@ const single = new URL('../strategies/single.js', import.meta.url).href;
 const dataFile = unfinished('false-alarms.jsonl');
 
 /** The slowdown of the second lock in each experiment. 0.05 means 5 % more CPU time. */
-const studies = { 'A/A': 0, 'A/B 5 %': 0.05, 'A/B 10 %': 0.1 } as const;
-type Study = keyof typeof studies;
+const sweeps = { 'A/A': 0, 'A/B 5 %': 0.05, 'A/B 10 %': 0.1 } as const;
+type Sweep = keyof typeof sweeps;
 
 interface Trial {
-  readonly study: Study;
+  readonly study: Sweep;
   readonly budget: string;
   readonly seed: number;
   /** Time for one acquire and release, in microseconds. */
@@ -44,14 +44,14 @@ const { values } = parseArgs({
   options: {
     trials: { type: 'string', default: '20' },
     budget: { type: 'string', default: '75s' },
-    study: { type: 'string', default: Object.keys(studies).join(',') },
+    study: { type: 'string', default: Object.keys(sweeps).join(',') },
   },
 });
 const wanted = Number(values.trials);
 if (!Number.isInteger(wanted) || wanted < 1) throw new Error(`--trials: got ${values.trials}, expected a whole number`);
 const chosen = values.study.split(',').map((text) => {
-  if (Object.hasOwn(studies, text)) return text as Study;
-  throw new Error(`--study: got ${text}, expected some of: ${Object.keys(studies).join(',')}`);
+  if (Object.hasOwn(sweeps, text)) return text as Sweep;
+  throw new Error(`--study: got ${text}, expected some of: ${Object.keys(sweeps).join(',')}`);
 });
 
 function stored(): Trial[] {
@@ -94,8 +94,8 @@ export default { ...single, name: 'slowed', async open(...given) {
   writeFileSync(join(folder, 'slowed.mjs'), source);
 }
 
-async function trial(study: Study, folder: string, cycleUs: number): Promise<Trial> {
-  const share = studies[study];
+async function trial(study: Sweep, folder: string, cycleUs: number): Promise<Trial> {
+  const share = sweeps[study];
   if (share > 0) writeSlowed(folder, share * cycleUs);
   const seed = freshSeed();
   const candidate = share > 0 ? './slowed.mjs' : 'single';
@@ -130,7 +130,7 @@ async function cycleUsOf(folder: string, before: readonly Trial[]): Promise<numb
 }
 
 interface Cell {
-  readonly study: Study;
+  readonly study: Sweep;
   readonly budget: string;
   readonly all: readonly Trial[];
 }
@@ -174,15 +174,15 @@ ${cells.map(row).join('\n')}
 
 const folder = mkdtempSync(join(tmpdir(), 'bench-false-alarms-'));
 try {
-  const left = (study: Study): number =>
-    wanted - stored().filter((one) => one.study === study && one.budget === values.budget).length;
-  const cycleUs = chosen.some((study) => left(study) > 0) ? await cycleUsOf(folder, stored()) : 0;
+  const left = (sweep: Sweep): number =>
+    wanted - stored().filter((one) => one.study === sweep && one.budget === values.budget).length;
+  const cycleUs = chosen.some((sweep) => left(sweep) > 0) ? await cycleUsOf(folder, stored()) : 0;
   // Alternates between the experiments, so that background load on the machine affects all of them alike.
-  while (chosen.some((study) => left(study) > 0)) {
-    for (const study of chosen.filter((one) => left(one) > 0)) {
-      const one = await trial(study, folder, cycleUs);
+  while (chosen.some((sweep) => left(sweep) > 0)) {
+    for (const sweep of chosen.filter((one) => left(one) > 0)) {
+      const one = await trial(sweep, folder, cycleUs);
       appendFileSync(dataFile, `${JSON.stringify(one)}\n`);
-      process.stderr.write(`${study}: ${one.verdict}; ${left(study)} left\n`);
+      process.stderr.write(`${sweep}: ${one.verdict}; ${left(sweep)} left\n`);
     }
   }
   process.stdout.write(report(stored()));

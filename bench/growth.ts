@@ -1,6 +1,6 @@
 /** `npm run bench:growth`: counts how the costs of the Redis locks and libraries scale. Writes results/published/growth.md. */
 import { growthNames, type Growth, type GrowthName } from '../src/contract/growth.js';
-import { withRunner } from '../src/judge/virtual-time/simulate.js';
+import { withRunner } from '../src/verify/virtual-time/simulate.js';
 import { catalogueFor } from '../src/plan/catalogue.js';
 import type { RawOptions } from '../src/plan/options.js';
 import { resolvePlan } from '../src/plan/resolve.js';

@@ -1,5 +1,5 @@
 /** `npm run bench:libraries`: runs `lockbench conform` on the npm libraries, and writes results/published/libraries.md. */
-import type { ConformDocument } from '../src/judge/conform/results.js';
+import type { ConformDocument } from '../src/verify/conform/results.js';
 import { reportOf } from './newest-report.js';
 import { publish } from './publish.js';
 

@@ -11,7 +11,7 @@ import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { lockFiles, locksFolder, realTimeLocks } from '../src/cli/locks.testing.js';
-import { isMistakeName, mistakeRules } from '../src/contract/finding-names.js';
+import { isBugName, bugRules } from '../src/contract/finding-names.js';
 import type { LockFindingName, Simulation } from '../src/contract/index.js';
 import { unfinished } from './publish.js';
 
@@ -43,9 +43,7 @@ const own = realTimeLocks.map(([name, expected, ...options]): Lock => ({
   isForced: false,
 }));
 const forced = [...lockFiles('correct'), ...lockFiles('broken')]
-  .filter(
-    ({ name, options, expected }) => !options.nodes && (name.startsWith('correct') || isMistakeName(expected ?? '')),
-  )
+  .filter(({ name, options, expected }) => !options.nodes && (name.startsWith('correct') || isBugName(expected ?? '')))
   .map(({ name, path, options: { env }, expected }): Lock => ({
     name,
     words: [path, ...(env === undefined ? [] : ['--env', env])],
@@ -60,9 +58,9 @@ function search({ name, words }: Lock): Promise<Row> {
     execFile(process.execPath, command, { cwd: locksFolder, maxBuffer: 2 ** 26 }, (_, stdout, stderr) => {
       if (stdout === '') process.stderr.write(`${name}: ${stderr}`);
       const { findings = [], stories = 0, isDecided = false } = JSON.parse(stdout || '{}') as Partial<Simulation>;
-      const mistakes = findings.filter(({ isMistake }) => isMistake);
-      for (const one of mistakes) process.stderr.write(`${name}: ${one.name} in ${one.story?.text}\n`);
-      resolve({ name, mistakes: mistakes.map((one) => one.name), stories, isDecided });
+      const bugs = findings.filter(({ isMistake }) => isMistake);
+      for (const one of bugs) process.stderr.write(`${name}: ${one.name} in ${one.story?.text}\n`);
+      resolve({ name, mistakes: bugs.map((one) => one.name), stories, isDecided });
     }),
   );
 }
@@ -98,7 +96,7 @@ const table = (some: readonly Lock[], title: string): string =>
     ...some.map((one) => `| ${one.name} | ${one.expected ?? 'none'} | ${found(one)} | ${rowOf(one).stories} |`),
   ].join('\n');
 const ruleOf = (name: LockFindingName | null): string | null =>
-  name !== null && isMistakeName(name) ? mistakeRules[name] : null;
+  name !== null && isBugName(name) ? bugRules[name] : null;
 const wrong = locks.filter((lock) => !isRight(lock, rowOf(lock)));
 if (parts.length > 0) process.stdout.write(`${table(locks, 'expected bug')}\n`);
 else {

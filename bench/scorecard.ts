@@ -7,12 +7,12 @@ import { outcomeLabels } from '../src/reports/scorecard/vocabulary.js';
 import type { ScorecardCell } from '../src/scorecard/cell.js';
 import type { ScorecardRow } from '../src/scorecard/row.js';
 import type { Scorecard } from '../src/scorecard/scorecard.js';
-import { judgedFaults } from '../src/scorecard/tests.js';
+import { gatingFaults } from '../src/scorecard/tests.js';
 import { reportOf } from './newest-report.js';
 import { publish } from './publish.js';
 
 const designs = 'failover-sentinel,redlock-fenced,postgres,postgres-lease,etcd,zookeeper';
-const inScorecard = new Set([...judgedFaults.values()].map(([fault]) => fault)).add('split-brain');
+const inScorecard = new Set([...gatingFaults.values()].map(([fault]) => fault)).add('split-brain');
 
 const meanings: Readonly<Record<string, string>> = {
   BROKEN:

@@ -98,17 +98,17 @@ export async function simulateMachine(): Promise<void> {
     if (message.kind === 'end') break;
     if (message.kind === 'kill') void send({ machine, kind: 'ended', process: message.process, reason: 'killed' });
     if (message.kind !== 'tell' || !('kind' in message.message)) continue;
-    const { process, message: told } = message;
-    if (told.kind === 'task') {
-      start(process, told.task);
+    const { process, message: printed } = message;
+    if (printed.kind === 'task') {
+      start(process, printed.task);
       void tell(process, { kind: 'ready', clientOptions: {} });
     }
-    if (told.kind === 'go') every(1000, () => void tell(process, { kind: 'frame', frame: frames.get(process)!() }));
-    if (told.kind === 'stop') {
+    if (printed.kind === 'go') every(1000, () => void tell(process, { kind: 'frame', frame: frames.get(process)!() }));
+    if (printed.kind === 'stop') {
       parentPort!.postMessage(nowMs());
       void stop(process);
     }
-    if (told.kind === 'end') void send({ machine, kind: 'ended', process, reason: 'ended' });
+    if (printed.kind === 'end') void send({ machine, kind: 'ended', process, reason: 'ended' });
   }
   rmSync(folder, { recursive: true, force: true });
 }

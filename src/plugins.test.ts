@@ -8,7 +8,7 @@ import { openCatalogue } from './plan/catalogue.js';
 import { parseField, showDefault } from './plan/read-options.js';
 import { resolvePlan } from './plan/resolve.js';
 import type { RawOptions } from './plan/options.js';
-import { historyOf, verdictOf } from './judge/checks/testing.js';
+import { historyOf, verdictOf } from './verify/checks/testing.js';
 import type { Reporter } from './reports/shared/page.js';
 
 const topologies: Readonly<Record<Topology['kind'], Topology>> = {

@@ -8,7 +8,7 @@ import { bench, makeTempFolder, processesLeftIn, removeTempFolders, runFolders }
 import type { CompareDocument } from './measure/compare/document.js';
 import { documentOf, generationsOf, still } from './measure/compare/testing.js';
 import { result, run, resultWithFaults } from './reports/benchmark/testing.js';
-import { studyOf } from './reports/study/testing.js';
+import { sweepOf } from './reports/sweep/testing.js';
 import { lostFields, releasedDocument } from './api/earlier/fields.testing.js';
 import { eachCase, long } from './base/cases.testing.js';
 import { minSamplesAbove } from './measure/record/histogram.js';
@@ -89,7 +89,7 @@ describe('the schemas', () => {
 
 describe('the schema of studies', () => {
   it('accepts a study, and refuses wrong results', () => {
-    const good = studyOf({ contenders: ['1', '16'] }, ({ contenders }) =>
+    const good = sweepOf({ contenders: ['1', '16'] }, ({ contenders }) =>
       contenders === '1' ? [run('single')] : null,
     );
     expect(problems('study', JSON.parse(JSON.stringify(good)))).toEqual([]);
@@ -258,7 +258,7 @@ const tired = `import { existsSync, writeFileSync } from 'node:fs';
 
 /** Returns the names of a few test cases. */
 async function someCases(): Promise<string> {
-  const { listCases } = await import('./judge/conform/types.js');
+  const { listCases } = await import('./verify/conform/types.js');
   return (await listCases())
     .slice(0, 4)
     .map(({ name }) => name)

@@ -1,10 +1,10 @@
 /** Runs the conformance tests of locks on real servers. */
 import { TestRunner, describe, expect, it } from 'vitest';
 import { repeatIfMissed } from '../src/base/repeat.testing.js';
-import { conform } from '../src/judge/conform/conform.js';
-import { missingClaims, listCases, type Contestant, type ConformCase } from '../src/judge/conform/types.js';
-import type { CaseResult, ContestantResult } from '../src/judge/conform/results.js';
-import { wasTooBusy } from '../src/judge/conform/run-case.js';
+import { conform } from '../src/verify/conform/conform.js';
+import { missingClaims, listCases, type LockUnderTest, type ConformCase } from '../src/verify/conform/types.js';
+import type { CaseResult, LockResult } from '../src/verify/conform/results.js';
+import { wasTooBusy } from '../src/verify/conform/run-case.js';
 
 /** Minimum number of conformance cases that must run for each lock. A key is a lock's name, optionally with options. */
 const applicableCases: Readonly<Record<string, number>> = {
@@ -31,29 +31,29 @@ const applicableCases: Readonly<Record<string, number>> = {
 const usualCases = 50;
 
 /** Creates one vitest test for each conformance case that applies to a lock. */
-export async function testClaims(contestants: readonly Contestant[], tags: string[] = []): Promise<void> {
+export async function testClaims(locksUnderTest: readonly LockUnderTest[], tags: string[] = []): Promise<void> {
   if (!TestRunner.matchesTags(tags)) return;
   const cases = await listCases();
-  const results = await resultsOf(contestants, ({ claims }) =>
+  const results = await resultsOf(locksUnderTest, ({ claims }) =>
     cases.filter((one) => missingClaims(one, claims).length === 0),
   );
   const named = results.map(
     (result, at) => [`${result.strategy} on ${result.client ?? result.backend}`, result, at] as const,
   );
   describe.each(named)('%s', { tags }, (_, result, at) => {
-    const contestant = contestants[at];
+    const lockUnderTest = locksUnderTest[at];
     const applicable = result.cases.filter(({ verdict }) => verdict !== 'not-applicable');
     it('can run all conformance cases that are made for it', () => {
       const skipped = result.cases.filter((one) => !applicable.includes(one));
       expect(applicable.length, skipped.map((one) => `${one.case}: ${one.evidence}`).join('\n')).toBeGreaterThanOrEqual(
-        applicableCases[contestant.label] ?? applicableCases[contestant.name] ?? usualCases,
+        applicableCases[lockUnderTest.label] ?? applicableCases[lockUnderTest.name] ?? usualCases,
       );
     });
     it.each(applicable.map((one) => [one.behaviour, one] as const))('%s', async (__, first) => {
       const known = [first];
       const run = async (): Promise<CaseResult> =>
         known.pop() ??
-        (await resultsOf([contestant], () => cases.filter(({ name }) => name === first.case)))[0].cases[0];
+        (await resultsOf([lockUnderTest], () => cases.filter(({ name }) => name === first.case)))[0].cases[0];
       const one = await repeatIfMissed(run, whyNotStarted);
       expect(one.verdict, `${one.case}: ${one.evidence}`).toBe('pass');
     });
@@ -68,9 +68,9 @@ function whyNotStarted(result: CaseResult): string | null {
 }
 
 async function resultsOf(
-  contestants: readonly Contestant[],
-  cases: (contestant: Contestant) => readonly ConformCase[],
-): Promise<readonly ContestantResult[]> {
+  contestants: readonly LockUnderTest[],
+  cases: (lockUnderTest: LockUnderTest) => readonly ConformCase[],
+): Promise<readonly LockResult[]> {
   const { results } = await conform({
     contestants,
     cases,

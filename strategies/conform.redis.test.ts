@@ -1,5 +1,5 @@
 import { listPlugins } from '../src/user-code/plugins.js';
-import type { Contestant } from '../src/judge/conform/types.js';
+import type { LockUnderTest } from '../src/verify/conform/types.js';
 import type { ClientName, LockStrategy, Options, Topology } from '../src/contract/index.js';
 import { testClaims } from './claims.testing.js';
 
@@ -14,15 +14,15 @@ const topologies: Readonly<Record<Topology['kind'], Topology>> = {
 };
 const retry = { kind: 'uniform', minMs: 1, maxMs: 10, limit: null } as const;
 
-function contestant(strategy: LockStrategy, client: ClientName, settings: Options = {}): Contestant {
+function lockUnderTest(strategy: LockStrategy, client: ClientName, settings: Options = {}): LockUnderTest {
   const defaults = Object.entries(strategy.options).map(([key, field]) => [key, field.default] as const);
   const options = { ...Object.fromEntries(defaults), ...settings };
   const topology = topologies[strategy.topology];
-  const judgement = strategy.guarantees(options, topology);
-  if ('refused' in judgement) throw new Error(judgement.refused);
+  const guarantees = strategy.guarantees(options, topology);
+  if ('refused' in guarantees) throw new Error(guarantees.refused);
   const text = Object.entries(settings).map(([key, value]) => `@${key}=${value}`);
   const { name, backend } = strategy;
-  const { claims } = judgement;
+  const { claims } = guarantees;
   return {
     label: name + text.join(''),
     name,
@@ -46,12 +46,12 @@ const redlock = strategies.find(({ name }) => name === 'redlock')!;
  * and Redis Sentinel. The other locks are tested only with the default client.
  */
 const demanding = ['single-fenced', 'single-notify', 'redlock-fair', 'failover', 'failover-sentinel'];
-const contestants = [
-  ...strategies.map((strategy) => contestant(strategy, 'ioredis')),
+const locksUnderTest = [
+  ...strategies.map((strategy) => lockUnderTest(strategy, 'ioredis')),
   ...(['pipelined', 'node-redis'] as const).flatMap((client) =>
-    strategies.filter(({ name }) => demanding.includes(name)).map((strategy) => contestant(strategy, client)),
+    strategies.filter(({ name }) => demanding.includes(name)).map((strategy) => lockUnderTest(strategy, client)),
   ),
-  contestant(redlock, 'ioredis', { quorum: 'all' }),
+  lockUnderTest(redlock, 'ioredis', { quorum: 'all' }),
 ];
 /** CI tests the three main designs, each with another client. */
 const usualClients: Readonly<Record<string, ClientName>> = {
@@ -60,10 +60,10 @@ const usualClients: Readonly<Record<string, ClientName>> = {
   'redlock-fair': 'pipelined',
 };
 
-const isUsual = ({ label, client }: Contestant): boolean => client === usualClients[label];
+const isUsual = ({ label, client }: LockUnderTest): boolean => client === usualClients[label];
 
-await testClaims(contestants.filter(isUsual));
+await testClaims(locksUnderTest.filter(isUsual));
 await testClaims(
-  contestants.filter((one) => !isUsual(one)),
+  locksUnderTest.filter((one) => !isUsual(one)),
   ['long'],
 );

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CancelSource, noCancel } from '../src/base/cancel.js';
 import { nowMs } from '../src/base/clock.js';
 import { openBackend, type BackendClient } from '../src/backends/open-client.js';
-import { envOf } from '../src/judge/conform/client.js';
+import { envOf } from '../src/verify/conform/client.js';
 import type { AcquireOutcome, EtcdCluster, LockSession } from '../src/contract/index.js';
 import { openCatalogue } from '../src/plan/catalogue.js';
 import { resolvePlan } from '../src/plan/resolve.js';

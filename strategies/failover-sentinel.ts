@@ -7,7 +7,7 @@ import type { LockStrategy } from '../src/contract/index.js';
 import {
   failoverOptions,
   failoverScripts,
-  judgeFailover,
+  failoverGuarantees,
   openFailover,
   replicasNeeded,
   type FailoverOptions,
@@ -28,7 +28,7 @@ export default {
   scripts: failoverScripts,
   guarantees(options, topology) {
     const toleratesDown = Math.max(0, topology.replicas - replicasNeeded(options, topology));
-    return judgeFailover(options, topology, { toleratesDown, ...(toleratesDown > 0 ? { recoversMs } : {}) });
+    return failoverGuarantees(options, topology, { toleratesDown, ...(toleratesDown > 0 ? { recoversMs } : {}) });
   },
   open: openFailover,
 } satisfies LockStrategy<'redis', FailoverOptions>;

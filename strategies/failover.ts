@@ -7,7 +7,7 @@
 import type {
   Claims,
   Command,
-  Judgement,
+  Guarantees,
   LockSession,
   LockStrategy,
   RedisNode,
@@ -111,7 +111,11 @@ export const failoverOptions = {
 
 export const failoverScripts = [compareAndDelete, compareAndExpire] as const;
 
-export function judgeFailover(options: FailoverOptions, topology: Topology, more: Partial<Claims> = {}): Judgement {
+export function failoverGuarantees(
+  options: FailoverOptions,
+  topology: Topology,
+  more: Partial<Claims> = {},
+): Guarantees {
   const needed = replicasNeeded(options, topology);
   return needed > topology.replicas
     ? {
@@ -146,6 +150,6 @@ export default {
   topology: 'replicated',
   options: failoverOptions,
   scripts: failoverScripts,
-  guarantees: (options, topology) => judgeFailover(options, topology),
+  guarantees: (options, topology) => failoverGuarantees(options, topology),
   open: openFailover,
 } satisfies LockStrategy<'redis', FailoverOptions>;

@@ -1,7 +1,7 @@
 /** Tests what SETNX, the single server, failover and Redlock promise, and which options they have. */
 import { describe, expect, it } from 'vitest';
 import type { Topology } from '../src/contract/index.js';
-import failover, { judgeFailover } from './failover.js';
+import failover, { failoverGuarantees } from './failover.js';
 import redlock, { type RedlockOptions } from './redlock.js';
 import setnx from './setnx.js';
 import single from './single.js';
@@ -36,7 +36,7 @@ describe('failover with two replicas', () => {
   });
 
   it('lets a derived design replace a claim', () => {
-    expect(judgeFailover(waitingFor('0'), topology, { toleratesDown: 1 })).toEqual({
+    expect(failoverGuarantees(waitingFor('0'), topology, { toleratesDown: 1 })).toEqual({
       claims: { ...claims, toleratesDown: 1 },
       ttl,
     });

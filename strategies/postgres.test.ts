@@ -16,19 +16,19 @@ const env = {
 };
 
 it('postgres closes a connection after a failed lock statement, because it may hold the lock', async () => {
-  const told: string[] = [];
+  const notified: string[] = [];
   const failure = { code: 'ERR', fate: 'not-executed', message: '57014 statement timeout', sqlState: '57014' };
   const session = {
     query: (text: string) =>
       Promise.resolve(text.includes('pg_try') ? { failure: null, rows: [[false]] } : { failure, rows: [] }),
     onLost: () => () => {},
     interrupt: () => {},
-    end: () => told.push('ended'),
+    end: () => notified.push('ended'),
   };
-  const giveBack = (): void => void told.push('given back');
+  const giveBack = (): void => void notified.push('given back');
   const server = { borrow: () => Promise.resolve({ session, giveBack }) } as unknown as SqlServer;
   const locks = await postgres.open(server, env, { timeout: 100, waiting: 'queue' });
   const outcome = await locks.acquire('a', { ttlMs: 1_000, waitMs: 500, cancel: noCancel });
   expect(outcome).toMatchObject({ kind: 'refused', why: 'unreachable' });
-  expect(told).toEqual(['ended', 'given back']);
+  expect(notified).toEqual(['ended', 'given back']);
 });

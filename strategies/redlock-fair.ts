@@ -8,7 +8,7 @@ import type {
   AcquireRequest,
   ExtendOutcome,
   Grant,
-  Judgement,
+  Guarantees,
   LockSession,
   LockStrategy,
   RedisNode,
@@ -60,10 +60,10 @@ class FairSession extends RedlockSession {
  * Returns the lock's guarantees: those of Redlock, plus first-come-first-served order (`fifo`). The order is not
  * guaranteed if the quorum is smaller than a majority, because two clients can then hold the lock.
  */
-function guarantees(options: FairOptions, topology: Topology): Judgement {
-  const judgement = redlock.guarantees({ ...options, fanout: 'parallel' }, topology);
-  if ('refused' in judgement) return judgement;
-  return { ...judgement, claims: { ...judgement.claims, fifo: judgement.claims.exclusion } };
+function guarantees(options: FairOptions, topology: Topology): Guarantees {
+  const guarantees = redlock.guarantees({ ...options, fanout: 'parallel' }, topology);
+  if ('refused' in guarantees) return guarantees;
+  return { ...guarantees, claims: { ...guarantees.claims, fifo: guarantees.claims.exclusion } };
 }
 
 const { quorum, nodeTimeout, driftFactor, maxExtensions } = redlock.options;

@@ -3,7 +3,7 @@
  * the highest count is the new token. Servers with a lower count are then updated. If the servers lose their data, the
  * tokens can start from 1 again. Source: Kleppmann, "How to do distributed locking"; antirez, "Is Redlock safe?".
  */
-import type { Judgement, LockSession, LockStrategy, Topology } from '../src/contract/index.js';
+import type { Guarantees, LockSession, LockStrategy, Topology } from '../src/contract/index.js';
 import { fenceSuffix, raiseFence, raiseFenceCommand, takeWithFence, takeWithFenceCommand } from './shared/fences.js';
 import { ownerCommands, type ReleaseOptions } from './shared/owner-commands.js';
 import { compareAndDelete, compareAndExpire } from './shared/scripts.js';
@@ -29,10 +29,10 @@ class FencedSession extends RedlockSession {
  * Returns the lock's guarantees: those of Redlock, plus fencing tokens.
  * Doubles `nodeTimeout` in the calculation, because getting this lock can take two round trips.
  */
-function guarantees(options: RedlockOptions, topology: Topology): Judgement {
-  const judgement = redlock.guarantees({ ...options, nodeTimeout: 2 * options.nodeTimeout }, topology);
-  if ('refused' in judgement) return judgement;
-  return { ...judgement, claims: { ...judgement.claims, fences: judgement.claims.exclusion } };
+function guarantees(options: RedlockOptions, topology: Topology): Guarantees {
+  const guarantees = redlock.guarantees({ ...options, nodeTimeout: 2 * options.nodeTimeout }, topology);
+  if ('refused' in guarantees) return guarantees;
+  return { ...guarantees, claims: { ...guarantees.claims, fences: guarantees.claims.exclusion } };
 }
 
 export default {

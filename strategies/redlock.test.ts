@@ -36,14 +36,14 @@ beforeAll(async () => {
 });
 beforeEach(async () => {
   clockMs = 0;
-  await tellEach(nodes, 'DEL', key);
+  await notifyEach(nodes, 'DEL', key);
 });
 afterAll(async () => {
   await connections?.close();
   await Promise.all(servers.map((server) => server.stop()));
 });
 
-function tellEach(some: readonly RedisNode[], name: string, ...args: readonly string[]): Promise<Reply[]> {
+function notifyEach(some: readonly RedisNode[], name: string, ...args: readonly string[]): Promise<Reply[]> {
   return Promise.all(some.map((node) => tell(node.shared, name, ...args)));
 }
 
@@ -87,15 +87,15 @@ describe.each(['parallel', 'sequential'])('the quorum with %s requests', (fanout
       const used = nodes.slice(0, size);
       const session = open({ quorum, fanout }, used);
       for (const taken of subsetsOf(used)) {
-        await tellEach(taken, 'SET', key, 'rival');
+        await notifyEach(taken, 'SET', key, 'rival');
         const rivalKeys = used.map((node) => (taken.includes(node) ? 'rival' : null));
         const expected = size - taken.length >= needed ? { kind: 'granted' } : { kind: 'refused', why: 'busy' };
         const outcome = await acquire(session);
         expect(outcome, JSON.stringify(rivalKeys)).toMatchObject(expected);
         if (outcome.kind === 'granted') expect(await session.release(outcome.grant)).toEqual({ kind: 'released' });
         await session.quiesce();
-        expect(await tellEach(used, 'GET', key)).toEqual(rivalKeys);
-        await tellEach(taken, 'DEL', key);
+        expect(await notifyEach(used, 'GET', key)).toEqual(rivalKeys);
+        await notifyEach(taken, 'DEL', key);
       }
     },
   );
@@ -107,7 +107,7 @@ describe.each(['parallel', 'sequential'])('the quorum with %s requests', (fanout
       const grant = await hold(session);
       let losses = 0;
       grant.onLost(() => (losses += 1));
-      await tellEach(taken, 'SET', key, 'rival');
+      await notifyEach(taken, 'SET', key, 'rival');
       clockMs = 1000;
       const { kind } = await session.extend(grant, ttlMs);
       expect({ kind, losses, untilMs: grant.validUntilMs }, `a rival has ${taken.length} servers`).toEqual(
@@ -115,8 +115,8 @@ describe.each(['parallel', 'sequential'])('the quorum with %s requests', (fanout
           ? { kind: 'extended', losses: 0, untilMs: 1000 + validMs }
           : { kind: 'lost', losses: 1, untilMs: validMs },
       );
-      expect(await tellEach(taken, 'PTTL', key)).toEqual(taken.map(() => -1));
-      await tellEach(nodes, 'DEL', key);
+      expect(await notifyEach(taken, 'PTTL', key)).toEqual(taken.map(() => -1));
+      await notifyEach(nodes, 'DEL', key);
     }
   });
 });
@@ -131,7 +131,7 @@ describe('a lease', () => {
     const session = open();
     expect(await answeredAt(validMs, acquire(session))).toMatchObject({ kind: 'refused', why: 'too-late' });
     await session.quiesce();
-    expect(await tellEach(nodes, 'EXISTS', key)).toEqual([0, 0, 0, 0, 0]);
+    expect(await notifyEach(nodes, 'EXISTS', key)).toEqual([0, 0, 0, 0, 0]);
   });
 
   it.each([

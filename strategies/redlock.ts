@@ -9,7 +9,7 @@ import type {
   Command,
   ExtendOutcome,
   Grant,
-  Judgement,
+  Guarantees,
   LockSession,
   LockStrategy,
   RedisNode,
@@ -169,7 +169,7 @@ function quorumOf(options: RedlockOptions, nodes: number): number {
  * Returns the lock's guarantees for the given servers. Example: with 5 servers and a quorum of 3, any two quorums share
  * a server. Two clients can hold the lock only if that server loses its data.
  */
-function guarantees(options: RedlockOptions, topology: Topology): Judgement {
+function guarantees(options: RedlockOptions, topology: Topology): Guarantees {
   const quorum = quorumOf(options, topology.nodes);
   if (quorum > topology.nodes)
     return {

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { CancelSource, noCancel } from '../src/base/cancel.js';
 import { openNodes, type NodeSet } from '../src/backends/redis/client/open.js';
 import { clients, settings, startServer, tell, until, type TestServer } from '../src/backends/redis/client/testing.js';
-import { envOf } from '../src/judge/conform/client.js';
+import { envOf } from '../src/verify/conform/client.js';
 import type { LockSession } from '../src/contract/index.js';
 import notify from './single-notify.js';
 

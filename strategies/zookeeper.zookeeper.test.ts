@@ -2,11 +2,11 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { CancelSource, noCancel } from '../src/base/cancel.js';
 import { delay, nowMs } from '../src/base/clock.js';
 import { openBackend, type BackendClient } from '../src/backends/open-client.js';
-import { envOf } from '../src/judge/conform/client.js';
+import { envOf } from '../src/verify/conform/client.js';
 import type { AcquireOutcome, Grant, LockSession } from '../src/contract/index.js';
 import { openCatalogue } from '../src/plan/catalogue.js';
 import { resolvePlan } from '../src/plan/resolve.js';
-import { startRelay, type Relay } from '../src/faults/relay/relay.js';
+import { startProxy, type TcpProxy } from '../src/faults/proxy/proxy.js';
 import { runsZookeeper, skipped, zookeeper } from '../src/backends/zookeeper/zookeeper.testing.js';
 import design from './zookeeper.js';
 import { testClaims } from './claims.testing.js';
@@ -20,12 +20,12 @@ describe.skipIf(!runsZookeeper)(`zookeeper${skipped}`, () => {
   const patient = { ttlMs, waitMs: 10_000, cancel: noCancel };
   const once = { ttlMs, waitMs: 0, cancel: noCancel };
   let own: Awaited<ReturnType<typeof zookeeper>>;
-  const open: { readonly opened: BackendClient; readonly locks: LockSession; readonly relay: Relay }[] = [];
+  const open: { readonly opened: BackendClient; readonly locks: LockSession; readonly relay: TcpProxy }[] = [];
   let names = 0;
   const fresh = (): string => `lockbench:test:${(names += 1)}`;
 
   async function client(timeout = 10_000): Promise<(typeof open)[number]> {
-    const relay = await startRelay(own.servers.endpoints[0]);
+    const relay = await startProxy(own.servers.endpoints[0]);
     const settings = { connectTimeoutMs: 1_000, readyWaitMs: 5_000, clientName: 'test', scripts: [] };
     const opened = await openBackend({ backend: 'zookeeper', library: null, client: null }, [relay.endpoint], settings);
     if (opened.name !== 'zookeeper') throw new Error(`an backend ${opened.name} was opened`);

@@ -1,7 +1,7 @@
 /** Makes one run in a process of its own. Takes the options and prints the outcome, both as JSON. */
 import type { FailoverResult } from '../../src/contract/failover.js';
 import { openCatalogue, resolvePlan } from '../../src/index.js';
-import { isViolation } from '../../src/judge/checks/shared/run-checks.js';
+import { isViolation } from '../../src/verify/checks/shared/run-checks.js';
 import { runBenchmark } from '../../src/measure/run/benchmark.js';
 
 export interface Outcome extends FailoverResult {

@@ -8,7 +8,7 @@ import { availableParallelism } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { freshSeed } from '../../src/base/random.js';
-import { judgeApp, verdicts, type Judged } from './judge-app.js';
+import { evaluateApp, verdicts, type Evaluated } from './evaluate-app.js';
 import { appsFolder, installPackages } from '../../src/cli/apps.testing.js';
 import { publish } from '../publish.js';
 
@@ -16,7 +16,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { time: { type: 'boolean', default: false }, stories: { type: 'string' } },
 });
-const { time: hasTime, stories } = values;
+const { time: hasTime, stories: testCases } = values;
 const [seed = freshSeed(), count] = positionals.map(Number) as (number | undefined)[];
 const results = join(import.meta.dirname, '../../../results');
 const folder = join(results, hasTime ? 'generated-time' : 'generated');
@@ -25,17 +25,17 @@ if (hasTime) await installPackages();
 if (hasTime && !existsSync(join(folder, 'node_modules')))
   symlinkSync(join(appsFolder, 'node_modules'), join(folder, 'node_modules'));
 const queue = Array.from({ length: count ?? (hasTime ? 100 : 200) }, (_, number) => number);
-const all: Judged[] = [];
+const all: Evaluated[] = [];
 await Promise.all(
   Array.from({ length: availableParallelism() }, async () => {
     for (let number; (number = queue.shift()) !== undefined;) {
-      const judged = await judgeApp(seed, number, folder, {
+      const evaluated = await evaluateApp(seed, number, folder, {
         hasTime,
-        ...(stories !== undefined && { stories: Number(stories) }),
+        ...(testCases !== undefined && { stories: Number(testCases) }),
       });
-      const { label, verdict, message } = judged;
+      const { label, verdict, message } = evaluated;
       const isWrong = verdict === 'no verdict' || (label !== 'neither' && (label === 'broken') !== (verdict === 'bug'));
-      all.push(judged);
+      all.push(evaluated);
       writeFileSync(join(folder, `${seed}-${number}.txt`), message);
       console.error(`${seed}-${number}: ${label}, ${verdict}${isWrong ? ' (wrong)' : ''}`);
       if (isWrong) process.exitCode = 1;
@@ -74,9 +74,9 @@ The rows are the model's labels, and the columns are the verdicts of \`simulate\
 
 - Each app has one or two calls that lock, read, check, write and cause a side effect, either in a safe order or with a bug. The model runs them in memory, and shares no code with lockbench's checks.
 - The generator also varies details that must not change the verdict: misleading names, ten ways to store the state, three kinds of lock, six ways to reject a request, an unrelated query, an audit row or counter, \`updated_at\` and UUIDs.
-- ${stories === undefined ? 'Each app gets the default simulation' : `Each simulation was limited to ${stories} test cases`}.
+- ${testCases === undefined ? 'Each app gets the default simulation' : `Each simulation was limited to ${testCases} test cases`}.
 - **Expect more missed bugs with real apps.** The checks were developed with this generator, and its apps change only one number.
 `;
-const script = `bench:generated -- ${seed} ${all.length}${hasTime ? ' --time' : ''}${stories === undefined ? '' : ` --stories ${stories}`}`;
+const script = `bench:generated -- ${seed} ${all.length}${hasTime ? ' --time' : ''}${testCases === undefined ? '' : ` --stories ${testCases}`}`;
 if (all.length >= 50) publish(basename(folder), page, script);
 console.log(page);

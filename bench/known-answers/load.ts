@@ -1,8 +1,8 @@
 /** Known answers for latencies and capacity. */
 import { formatNumber } from '../../src/base/units.js';
 import { overloadOfRun } from '../../src/measure/metrics/run-validity.js';
-import { rateRangeOf } from '../../src/measure/studies/rate-search.js';
-import type { Study } from '../../src/measure/studies/study.js';
+import { rateRangeOf } from '../../src/measure/sweeps/rate-search.js';
+import type { Sweep } from '../../src/measure/sweeps/sweep.js';
 import { overloadTexts } from '../../src/reports/benchmark/diagnosis.js';
 import type { ScorecardRow } from '../../src/scorecard/row.js';
 import { factorOf, freeKeys, lockbench, medians, run, turns, type Part, type Row } from './part.js';
@@ -45,7 +45,7 @@ function capacityRows(): readonly Row[] {
     return [mostHz!, command.replace(/.*?(?=--strategy)| --rate \S+/g, '')];
   };
   const ofSearch = (options: string): number =>
-    rateRangeOf(lockbench<Study>(`${options} --rate max`).runs, 'single').met!.rateHz;
+    rateRangeOf(lockbench<Sweep>(`${options} --rate max`).runs, 'single').met!.rateHz;
   const promises: Record<string, () => readonly [hz: number, options: string]> = {
     'scorecard, even': () => ofScorecard('--keys 1 --hold 10ms --clients 8 --rate 40'),
     'ramp, even': () => [run(`${even} --rate 20..200`).capacityHz!, even],

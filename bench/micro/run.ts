@@ -7,7 +7,7 @@ import { openServers, type ServerHost } from '../../src/backends/open-servers.js
 import { locks } from './locks.js';
 import { pacing, planning, waiting } from './pacing.js';
 import { recording } from './recording.js';
-import { relay } from './relay.js';
+import { proxy } from './proxy.js';
 import { resp } from './resp.js';
 
 const parts: Readonly<Record<string, (host: () => Promise<ServerHost>) => Promise<void>>> = {
@@ -17,7 +17,7 @@ const parts: Readonly<Record<string, (host: () => Promise<ServerHost>) => Promis
   pacing,
   planning,
   locks: async (host) => locks(await host()),
-  relay: async (host) => relay(await host()),
+  relay: async (host) => proxy(await host()),
 };
 
 const chosen = process.argv.slice(2);

@@ -7,17 +7,17 @@ type Mutation = readonly [name: string, file: string, right: string, wrong: stri
 
 // prettier-ignore
 const mutations: readonly Mutation[] = [
-  ['quorum: one server counts as a majority', 'src/judge/stories/history', 'Math.floor(servers / 2) + 1', '1', 'stored-stories'],
-  ['owner: a fix lets everybody through', 'src/judge/findings/cure', 'isOwner ? null : elsewhere', 'null', 'judge/findings'],
-  ['overlap: never in a test case', 'src/judge/stories/exclusion', 'return job.leftMs > atMs &&', 'return false &&', 'stories/judge'],
+  ['quorum: one server counts as a majority', 'src/verify/test-cases/history', 'Math.floor(servers / 2) + 1', '1', 'stored-test-cases'],
+  ['owner: a fix lets everybody through', 'src/verify/findings/fix', 'isOwner ? null : elsewhere', 'null', 'verify/findings'],
+  ['overlap: never in a test case', 'src/verify/test-cases/exclusion', 'return job.leftMs > atMs &&', 'return false &&', 'test-cases/evaluate'],
   ['exit code: a violation passes', 'src/measure/metrics/assessment', 'return exitCodes.violation', 'return exitCodes.ok', 'run/conclude'],
   ['exit code: a missed threshold passes', 'src/measure/metrics/assessment', 'return exitCodes.threshold', 'return exitCodes.ok', 'run/conclude'],
   ['exit code: a bug in simulate passes', 'src/reports/simulation/common', 'return exitCodes.violation', 'return exitCodes.ok', 'screens/simulate'],
   ['guard: every address is ours', 'src/user-code/guard/own-network', 'if (this.rules.servers.includes(address))', 'if (true)', 'guard/guard'],
   ['guard: psql is not checked', 'src/user-code/guard/inspect-program', 'if (databaseClients.includes(name))', 'if (false)', 'user-code/guard'],
-  ['outcomes: missing items do not count', 'src/judge/calls/rule/difference', 'extra.length + missing.length', 'extra.length', 'calls/rule'],
-  ['outcomes: effects do not count', 'src/judge/calls/rule/items', '...effects.map(effectItem), ', '', 'calls/rule'],
-  ['outcomes: changed values do not count', 'src/judge/calls/rule/items', 'fields.get(path) !== earlier.get(path)', 'false', 'calls/rule'],
+  ['outcomes: missing items do not count', 'src/verify/calls/rule/difference', 'extra.length + missing.length', 'extra.length', 'calls/rule'],
+  ['outcomes: effects do not count', 'src/verify/calls/rule/items', '...effects.map(effectItem), ', '', 'calls/rule'],
+  ['outcomes: changed values do not count', 'src/verify/calls/rule/items', 'fields.get(path) !== earlier.get(path)', 'false', 'calls/rule'],
 ];
 
 export async function tryChosen(words: readonly string[]): Promise<void> {

@@ -36,9 +36,9 @@ const coreFiles: Scope['parts'] = {
   ],
   histograms: ['src/measure/record/histogram', 'src/measure/record/hdr'],
   overlaps: [
-    'src/judge/checks/mutual-exclusion',
-    'src/judge/checks/mutual-exclusion-recheck',
-    'src/judge/checks/shared/overlaps',
+    'src/verify/checks/mutual-exclusion',
+    'src/verify/checks/mutual-exclusion-recheck',
+    'src/verify/checks/shared/overlaps',
     'src/measure/record/cell',
   ],
   thresholds: ['src/measure/metrics/thresholds', 'src/plan/resolve-thresholds'],
@@ -71,7 +71,7 @@ const verdictFiles: Scope['parts'] = {
     ...allIn('src/measure/run/outages'),
     ...allIn('src/measure/metrics'),
   ],
-  checks: [...allIn('src/judge/checks'), ...allIn('src/judge/checks/shared')],
+  checks: [...allIn('src/verify/checks'), ...allIn('src/verify/checks/shared')],
   'result to report': [...allIn('src/reports/benchmark'), 'src/reports/table'],
   'compare and ci': [
     ...someIn(

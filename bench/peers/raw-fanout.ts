@@ -1,5 +1,5 @@
 import type { LockStrategy } from '../../src/contract/index.js';
-import { judgeQuorum, peerOptions, type PeerOptions } from '../../strategies/libraries/profiles.js';
+import { quorumGuarantees, peerOptions, type PeerOptions } from '../../strategies/libraries/profiles.js';
 import { openRaw } from './raw-session.js';
 
 export default {
@@ -10,6 +10,6 @@ export default {
   topology: 'quorum',
   clients: ['ioredis', 'node-redis'],
   options: peerOptions(500),
-  guarantees: judgeQuorum({ honoursWaitTime: false }),
+  guarantees: quorumGuarantees({ honoursWaitTime: false }),
   open: openRaw,
 } satisfies LockStrategy<'library', PeerOptions>;

@@ -1,5 +1,5 @@
 import type { LockStrategy } from '../../src/contract/index.js';
-import { judgeSingle, peerOptions, type PeerOptions } from '../../strategies/libraries/profiles.js';
+import { singleGuarantees, peerOptions, type PeerOptions } from '../../strategies/libraries/profiles.js';
 import { openRaw } from './raw-session.js';
 
 export default {
@@ -10,6 +10,6 @@ export default {
   topology: 'single',
   clients: ['ioredis', 'node-redis'],
   options: peerOptions(500),
-  guarantees: judgeSingle({ honoursWaitTime: false }),
+  guarantees: singleGuarantees({ honoursWaitTime: false }),
   open: openRaw,
 } satisfies LockStrategy<'library', PeerOptions>;

@@ -10,7 +10,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { shellQuoted } from '../../src/base/shell-text.js';
 import { commandLines } from './command-lines.js';
-import { play, recheck } from './play.js';
+import { runCommandLine, recheck } from './run-command-line.js';
 
 const { values } = parseArgs({
   options: {
@@ -35,9 +35,9 @@ for (const [at, words] of lines.entries()) {
   if (values.list) continue;
   const folder = join(out, number);
   mkdirSync(folder, { recursive: true });
-  const played = values.recheck ? recheck(folder) : await play(words, folder);
-  if (played === null) continue;
-  const { exitCode, screen, problems } = played;
+  const finished = values.recheck ? recheck(folder) : await runCommandLine(words, folder);
+  if (finished === null) continue;
+  const { exitCode, screen, problems } = finished;
   const verdict = `exit ${exitCode}, ${problems.length === 0 ? 'ok' : `BREAKS: ${problems.join('; ')}`}`;
   writeFileSync(`${folder}.txt`, `# ${line}\n# ${verdict}\n${screen}`);
   process.stdout.write(`   ${verdict}\n`);

@@ -1,7 +1,7 @@
 import { afterAll, expect, it } from 'vitest';
 import { makeTempFolder, removeTempFolders } from '../../src/cli/testing.js';
 import { commandLines } from './command-lines.js';
-import { play } from './play.js';
+import { runCommandLine } from './run-command-line.js';
 
 afterAll(removeTempFolders);
 
@@ -10,6 +10,6 @@ const lines = commandLines(1, 12)
   .filter((line) => !/etcd|postgres/.test(line));
 
 it.each(lines)('the first screen matches the figures: %s', { tags: ['long'] }, async (line) => {
-  const { problems, screen } = await play(line.split(' '), makeTempFolder());
+  const { problems, screen } = await runCommandLine(line.split(' '), makeTempFolder());
   expect(problems, screen).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /**
  * A sub-millisecond timer for simulating network latency. Node.js timers count whole milliseconds, and would turn a
  * round trip of 1 ms into 3 ms. This timer blocks its thread briefly, so use it only in the thread of the TCP proxies
- * (`src/faults/relay/`).
+ * (`src/faults/proxy/`).
  */
 import { nowMs } from './clock.js';
 

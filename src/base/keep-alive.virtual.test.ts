@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { ExtendOutcome, Grant } from '../contract/index.js';
-import { inVirtualTime } from '../judge/virtual-time/virtual-bench.testing.js';
-import { granted, type VirtualClients } from '../judge/virtual-time/virtual-clients.testing.js';
+import { inVirtualTime } from '../verify/virtual-time/virtual-bench.testing.js';
+import { granted, type VirtualClients } from '../verify/virtual-time/virtual-clients.testing.js';
 import { noCancel } from './cancel.js';
 import { after, nowMs } from './clock.js';
 import { extendIntervalFor, keepAlive, minExtendIntervalMs } from './keep-alive.js';

@@ -4,7 +4,7 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom, type Random } from './random.js';
 import { clusteredBootstrap, meanInterval, type Interval, proportionInterval, proportionText } from './statistics.js';
-import { changeVerdict, logOf, reach, smallestEffect, type ChangeVerdict } from '../measure/compare/judge.js';
+import { changeVerdict, logOf, reach, smallestEffect, type ChangeVerdict } from '../measure/compare/evaluate.js';
 import { eachCase } from './cases.testing.js';
 
 function normal(random: Random): number {

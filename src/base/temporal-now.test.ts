@@ -16,8 +16,8 @@ async function resultOf(code: string): Promise<unknown> {
   return JSON.parse(stdout);
 }
 
-const simulatedClock = `const { Replacements } = ${from('../judge/virtual-time/replacements.js')};
-  const { installClocks } = ${from('../judge/virtual-time/virtual-globals.js')};
+const simulatedClock = `const { Replacements } = ${from('../verify/virtual-time/replacements.js')};
+  const { installClocks } = ${from('../verify/virtual-time/virtual-globals.js')};
   const globals = new Replacements();
   installClocks(globals, () => 0, () => Date.UTC(2001, 1, 3, 20, 5, 6, 7) + 0.625);`;
 

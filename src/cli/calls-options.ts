@@ -5,8 +5,8 @@ import { unescape } from 'node:querystring';
 import { nearest } from '../user-code/plugins.js';
 import { callFindingNames } from '../contract/finding-names.js';
 import { LockbenchError } from '../contract/index.js';
-import type { CallsRequest } from '../judge/calls/simulate-calls.js';
-import { callFaults, callsOf, parseCallStory, type CallFault } from '../judge/calls/story.js';
+import type { CallsRequest } from '../verify/calls/simulate-calls.js';
+import { callFaults, callsOf, parseAppTestCase, type CallFault } from '../verify/calls/test-case.js';
 import type { RawOptions } from '../plan/options.js';
 import { labelOfCalls, ownServersError, variablesOf } from '../plan/resolve-calls.js';
 import { parsedOption } from './args.js';
@@ -87,7 +87,7 @@ export function planCalls(path: string, options: RawOptions, costs: readonly str
   if (missing !== undefined)
     throw new LockbenchError('BAD_ARGUMENT', `there is no file ${missing}`, `Paths are relative to ${process.cwd()}.`);
   const variables = variablesOf(wordsOf(options['env']), parsedOption(options, 'backend'), sql !== null);
-  const story = options['story'] === undefined ? undefined : parseCallStory(String(options['story']));
+  const story = options['story'] === undefined ? undefined : parseAppTestCase(String(options['story']));
   const [stories, forMs] = [parsedOption(options, 'stories'), parsedOption(options, 'for')] as (number | null)[];
   const faults = wordsOf(options['fault']).map((name): CallFault => checked('--fault', name, callFaults));
   return {

@@ -63,8 +63,8 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     expect(code, out + err).toBe(5);
     const [, shown] = /```text\n(FAIL[^]*?)```/.exec(readFileSync(pathOf('docs/calls.md'), 'utf8'))!;
     for (const line of shown!.replaceAll('\n...\n', '\n').split('\n')) expect(flat(out)).toContain(flat(line));
-    const [, story] = /--story (\S+)/.exec(out)!;
-    const again = await bench([...words, '--story', story!, '--accept', 'race:pay'], { room }).ended;
+    const [, testCase] = /--story (\S+)/.exec(out)!;
+    const again = await bench([...words, '--story', testCase!, '--accept', 'race:pay'], { room }).ended;
     expect([again.code, flat(again.out)]).toEqual([0, expect.stringContaining('accepted [race] in pay')]);
   });
 
@@ -109,15 +109,15 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
 
   it('get a note for a pause, which is a mistake with --fault, also in ci', { tags: ['long'] }, async () => {
     const repaired = example.replace(/( {2}const \{ rows \}.*\n)([^]*? {2}try \{\n)/, '$2$1');
-    const story = 'pay:1,pay:1,pause-holder@A.3';
+    const testCase = 'pay:1,pay:1,pause-holder@A.3';
     const outcome = /"charge the card" twice .* stalls for 30.0s at app.mjs:18/;
-    const { code, out, err } = await run(repaired, '--story', story);
+    const { code, out, err } = await run(repaired, '--story', testCase);
     expect([code, flat(out)], err).toEqual([0, expect.stringMatching(/^PASS .*warning \S+ in pay: .* twice/)]);
     const room = makeTempFolder();
     writeFileSync(join(room, 'app.mjs'), example);
     writeFileSync(join(room, 'bench.config.json'), JSON.stringify({ conform: { strategy: './app.mjs' } }));
     expect((await bench(['ci'], { room }).ended).code).toBe(5);
-    const asked = await run(repaired, '--fault', 'pause-holder', '--story', story);
+    const asked = await run(repaired, '--fault', 'pause-holder', '--story', testCase);
     expect([asked.code, flat(asked.out)]).toEqual([5, expect.stringMatching(outcome)]);
   });
 });

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { LockbenchError, type Check, type CheckContext, type Verdict, type Workload } from '../contract/index.js';
-import { combineVerdicts, judgeHistory } from '../judge/checks/shared/run-checks.js';
+import { combineVerdicts, evaluateHistory } from '../verify/checks/shared/run-checks.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { nowMs } from '../base/clock.js';
@@ -15,7 +15,7 @@ import { readHistograms, readResult, readRounds, readStored, type StoredRound } 
 import { contextOfRound } from '../measure/run/conclude.js';
 import { lockTestsOf, withTest } from '../measure/run/own-locks.js';
 import { recordedRounds } from '../measure/run/round-spec.js';
-import { isJudged } from '../measure/run/summarise.js';
+import { isEvaluated } from '../measure/run/summarise.js';
 import type { Args } from './args.js';
 import type { Progress } from './progress.js';
 import { runFolder } from './report.js';
@@ -54,10 +54,10 @@ export async function checkCommand(args: Args): Promise<number> {
         `${strategy.label}: ${expected - own.length} of ${expected} rounds were not checked, because their records are missing`,
       );
     const tested = withTest(strategy, lockTests);
-    const judged = own
-      .filter(({ round }) => isJudged(round))
-      .map((stored) => judgeRound(checks, stored, contextOfRound(plan, tested, workload, stored.round), progress));
-    verdictsOf.set(strategy.label, combineVerdicts(judged));
+    const evaluated = own
+      .filter(({ round }) => isEvaluated(round))
+      .map((stored) => evaluateRound(checks, stored, contextOfRound(plan, tested, workload, stored.round), progress));
+    verdictsOf.set(strategy.label, combineVerdicts(evaluated));
   }
   progress.end();
   const runs = result.runs.map((run) => ({ ...run, verdicts: verdictsOf.get(run.strategy) ?? [] }));
@@ -67,7 +67,7 @@ export async function checkCommand(args: Args): Promise<number> {
   return publish({ ...reports, brief: false }, page, exitCode, noteOnStderr);
 }
 
-function judgeRound(
+function evaluateRound(
   checks: readonly Check[],
   { round, history: read }: StoredRound,
   context: CheckContext,
@@ -81,7 +81,7 @@ function judgeRound(
   };
   const history = read(reportRows((rows) => `read ${rows} acquires`));
   const all = history.rows.count.toLocaleString('en');
-  return judgeHistory(
+  return evaluateHistory(
     checks,
     history,
     context,

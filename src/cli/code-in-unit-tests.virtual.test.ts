@@ -6,7 +6,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startServer, type TestServer } from '../backends/redis/client/testing.js';
-import { codeLike } from './code-to-keep.js';
+import { codeLike } from './generated-lock.js';
 import { makeTempFolder, removeTempFolders } from './testing.js';
 
 type Job<T> = (lease: { signal: AbortSignal }) => Promise<T>;

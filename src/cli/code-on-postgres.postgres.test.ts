@@ -15,9 +15,9 @@ import { runsPgbouncer, startPgbouncer } from '../backends/postgres/pgbouncer.te
 import { postgres, runsPostgres, skipped } from '../backends/postgres/postgres.testing.js';
 import { serverUrl } from '../backends/registry.js';
 import { delay } from '../base/clock.js';
-import { startRelay } from '../faults/relay/relay.js';
+import { startProxy } from '../faults/proxy/proxy.js';
 import type { NodeEndpoint } from '../servers/endpoint.js';
-import { codeLike } from './code-to-keep.js';
+import { codeLike } from './generated-lock.js';
 import { makeTempFolder, removeTempFolders } from './testing.js';
 
 type Work = (client: pg.PoolClient) => Promise<unknown>;
@@ -91,7 +91,7 @@ async function newDatabase(design: Design) {
         .rowCount! - 1,
     /** Loads a second process, whose network can fail. */
     async remote() {
-      const network = await startRelay(server);
+      const network = await startProxy(server);
       const remote = await load(design, urlAt(network.endpoint));
       cleanups.push(() => network.close());
       return { network, remote };
@@ -130,7 +130,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     for (const design of designs) {
       const { lock, test } = codeLike(design, `./${design}.ts`, new Set());
       writeFileSync(join(folder, `${design}.ts`), lock);
-      // The search for mistakes has a test of its own in code-to-keep.postgres.test.ts.
+      // The search for mistakes has a test of its own in generated-lock.postgres.test.ts.
       writeFileSync(join(folder, `${design}.test.ts`), test.replace(/^test\('the lock holds[^]*?^\}\);/m, ''));
     }
     const options = '--strict --exactOptionalPropertyTypes --noUncheckedIndexedAccess --noUnusedLocals --skipLibCheck';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { openServers, type RunningServers, type ServerHost } from '../backends/open-servers.js';
-import { codeLike } from './code-to-keep.js';
+import { codeLike } from './generated-lock.js';
 import { makeTempFolder, removeTempFolders } from './testing.js';
 
 interface Lock {

@@ -13,7 +13,7 @@ import { callsAgainstPage } from '../reports/comparison/calls-page.js';
 import { parsedOption, textOption, type Args } from './args.js';
 import { planCalls } from './calls-options.js';
 import { simulateCommand } from './simulate-options.js';
-import { showStories } from './simulate.js';
+import { showProgress } from './simulate.js';
 import type { PreparedCommand } from './step.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 import { callCostKinds } from '../contract/index.js';
@@ -70,7 +70,7 @@ export async function prepareCallsAgainst(
         signal: interruption.signal,
         interruptedExitCode: () => interruption.exitCode(),
         explain: (error) => errorInCopy(checkout, error),
-        onProgress: showStories(progress),
+        onProgress: showProgress(progress),
       });
       progress.end();
       const page = callsAgainstPage(document);

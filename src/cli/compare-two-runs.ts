@@ -9,7 +9,7 @@ import { isStoredRun, limitsOf, readStoredRun } from './compare-stored.js';
 import { givenOptions } from './make-plan.js';
 import type { PreparedCommand } from './step.js';
 import { chooseReports, publish } from './write-reports.js';
-import { judgeThreshold, thresholdsFor } from '../measure/metrics/thresholds.js';
+import { evaluateThreshold, thresholdsFor } from '../measure/metrics/thresholds.js';
 import { Problems } from '../plan/problems.js';
 import { readOptions } from '../plan/read-options.js';
 import { resolveThresholds } from '../plan/resolve-thresholds.js';
@@ -57,7 +57,7 @@ function withThresholds(result: Result, args: Args): Result {
   const thresholds = resolveThresholds(texts, { strategies, trials: true, rateHz: 1, extendEveryMs: 1 }, problems);
   problems.throwIfAny();
   const runs = result.runs.map((run, at) => {
-    const added = thresholdsFor({ thresholds }, strategies[at]).map((one) => judgeThreshold(one, run));
+    const added = thresholdsFor({ thresholds }, strategies[at]).map((one) => evaluateThreshold(one, run));
     return { ...run, thresholds: [...run.thresholds.filter(({ text }) => !texts.includes(text)), ...added] };
   });
   return { ...result, runs };

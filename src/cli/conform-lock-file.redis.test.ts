@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { ConformDocument } from '../judge/conform/results.js';
+import type { ConformDocument } from '../verify/conform/results.js';
 import { bench, makeTempFolder, removeTempFolders, type Ended } from './testing.js';
 
 afterAll(removeTempFolders);
@@ -139,10 +139,10 @@ describe('bench conform with a lock file', () => {
       lockFile(`(await redis.eval("${takeByClock}", 1, key, Date.now(), token, ttlMs)) === 1`),
       /^mine: 1 bug found\. .*bug \[client-clocks\] in mine: two clients held the lock .* > +\d+ \| .* \w's clock is \S+ (fast|slow)/,
     ],
-  ])('fails if the lock %s', async (_, source, mistake) => {
+  ])('fails if the lock %s', async (_, source, bug) => {
     const { code, out, err } = await conform(source);
     expect(code, out + err).toBe(5);
-    expect(out.replaceAll('\n', ' ')).toMatch(mistake);
+    expect(out.replaceAll('\n', ' ')).toMatch(bug);
   });
 
   it('fails if a minority of the servers is enough to get the lock', async () => {

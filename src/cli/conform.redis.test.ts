@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { ConformDocument } from '../judge/conform/results.js';
+import type { ConformDocument } from '../verify/conform/results.js';
 import { bench, makeTempFolder, processesLeftIn } from './testing.js';
 import { eachCase, long } from '../base/cases.testing.js';
 

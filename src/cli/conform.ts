@@ -9,12 +9,12 @@ import { installedPackage, packageVersion } from '../base/packages.js';
 import { listPlugins, unknownName } from '../user-code/plugins.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { formatMs } from '../base/units.js';
-import { conform, type ConformPlan } from '../judge/conform/conform.js';
-import { lockFileCases, realJobs } from '../judge/conform/lock-file.js';
-import { listCases, type Contestant } from '../judge/conform/types.js';
-import type { ServerChoice } from '../judge/conform/case-servers.js';
-import type { ConformDocument } from '../judge/conform/results.js';
-import { earlierCaseNames } from '../judge/conform/earlier-case-names.js';
+import { conform, type ConformPlan } from '../verify/conform/conform.js';
+import { lockFileCases, realJobs } from '../verify/conform/lock-file.js';
+import { listCases, type LockUnderTest } from '../verify/conform/types.js';
+import type { ServerChoice } from '../verify/conform/case-servers.js';
+import type { ConformDocument } from '../verify/conform/results.js';
+import { earlierCaseNames } from '../verify/conform/earlier-case-names.js';
 import { strategyWithEarlierNames } from '../base/earlier-names.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import { ownLockOptions, type RawOptions } from '../plan/options.js';
@@ -42,7 +42,7 @@ export const prepareConformance: PrepareCommand = async (args) => {
   const wantedCases = args['case'] === undefined ? null : listOf(args['case']);
   const names = wantedCases === null ? null : await caseNames(wantedCases);
   const cases = (await listCases()).filter(({ name }) => names?.includes(name) ?? true);
-  const contestants = await chosenContestants(given);
+  const contestants = await chosenLocks(given);
   const facts = await factsOf(given, wantedCases, contestants);
   return {
     plan: { contestants: contestants.map(strategyWithEarlierNames), cases: names ?? cases.map(({ name }) => name) },
@@ -97,7 +97,7 @@ async function caseNames(wanted: string): Promise<readonly string[]> {
   });
 }
 
-async function chosenContestants(given: RawOptions): Promise<readonly Contestant[]> {
+async function chosenLocks(given: RawOptions): Promise<readonly LockUnderTest[]> {
   const strategy = await expandNames([given['strategy'] ?? defaultValues.strategy].flat().map(String));
   const clients = given['client'] === undefined ? undefined : textOption(given, 'client').split(',');
   for (const one of clients ?? [])
@@ -165,13 +165,13 @@ const packageOf = { ioredis: 'ioredis', 'node-redis': 'redis', pipelined: null }
 async function factsOf(
   given: RawOptions,
   cases: string | null,
-  contestants: readonly Contestant[],
+  locksUnderTest: readonly LockUnderTest[],
 ): Promise<Pick<ConformDocument, 'command' | 'versions'>> {
   const { report: _, ...relevant } = given;
   const options = Object.entries({ ...relevant, ...(cases === null ? {} : { case: cases }) });
   const known = await listPlugins<LockStrategy>('strategy');
-  const libraries = contestants.flatMap(({ name }) => known.find((one) => one.name === name)?.library ?? []);
-  const clients = contestants.flatMap(({ client }) => client ?? []);
+  const libraries = locksUnderTest.flatMap(({ name }) => known.find((one) => one.name === name)?.library ?? []);
+  const clients = locksUnderTest.flatMap(({ client }) => client ?? []);
   const versions: Record<string, string> = { lockbench: packageVersion(), node: process.version.slice(1) };
   for (const client of clients) {
     const { [client]: name } = packageOf;

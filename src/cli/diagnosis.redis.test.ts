@@ -34,8 +34,8 @@ it('names the write that makes a release throw, and no fix that leaves the throw
   const replay = ['simulate', join(locksFolder, 'broken/data-under-lock-key.mjs'), '--env', 'REDIS_URL'];
   const findings = async (...more: string[]): Promise<unknown> => {
     const { out } = await bench([...replay, '--story', 'ttl=1000,p1@0+400', '--format', 'json', ...more]).ended;
-    const told = (JSON.parse(out) as Simulation).findings.filter(({ story }) => story !== undefined);
-    return told.map(({ name, isMistake, place, cure }) => [name, isMistake, place, cure]);
+    const printed = (JSON.parse(out) as Simulation).findings.filter(({ story }) => story !== undefined);
+    return printed.map(({ name, isMistake, place, cure }) => [name, isMistake, place, cure]);
   };
   const place = 'data-under-lock-key.mjs:11';
   expect(await findings()).toEqual([['call-fails', true, place, undefined]]);

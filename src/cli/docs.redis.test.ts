@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { format } from 'prettier';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { mistakeRules, noteNames } from '../contract/finding-names.js';
+import { bugRules, noteNames } from '../contract/finding-names.js';
 import type { LockStrategy } from '../contract/index.js';
 import { listPlugins } from '../user-code/plugins.js';
 import { runOptions, type Option } from '../plan/options.js';
@@ -132,7 +132,7 @@ describe('the documents', () => {
 
   it('findings.md explains every name', () => {
     const headings = [...textOf('docs/findings.md').matchAll(/^### (\S+)$/gm)].map(([, name]) => name);
-    expect(headings.toSorted()).toEqual([...Object.keys(mistakeRules), ...noteNames].toSorted());
+    expect(headings.toSorted()).toEqual([...Object.keys(bugRules), ...noteNames].toSorted());
   });
 
   it('the strategy of docs/full-strategy.md works', { tags: ['long'] }, async () => {

@@ -58,10 +58,10 @@ eachCase(
     ],
   ] as const,
   'a finding names %s, and no cure',
-  async (_, [right, wrong], story, sentence) => {
+  async (_, [right, wrong], testCase, sentence) => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'lock.mjs'), correct.replace(right, wrong));
-    const words = ['simulate', './lock.mjs', '--env', 'REDIS_URL', '--story', `ttl=1000,${story}`];
+    const words = ['simulate', './lock.mjs', '--env', 'REDIS_URL', '--story', `ttl=1000,${testCase}`];
     const { code, out, err } = await bench(words, { room }).ended;
     const text = out.replace(/\s+/g, ' ');
     expect([code, text], err).toEqual([5, expect.stringMatching(sentence)]);
@@ -99,7 +99,8 @@ it('names a lease of years beside the mistake, and plays a story with that TTL',
   const room = makeTempFolder();
   const take = 'redis.setnx(key, token) && await redis.expire(key, Math.round(Date.now() / 1000))';
   writeFileSync(join(room, 'lock.mjs'), correct.replace(/redis\.set\(.*?\)/, take));
-  const story = 'ttl=1800000000000,p1@0+400,crash-holder@p1.1';
-  const { code, out } = await bench(['simulate', './lock.mjs', '--env', 'REDIS_URL', '--story', story], { room }).ended;
+  const testCase = 'ttl=1800000000000,p1@0+400,crash-holder@p1.1';
+  const { code, out } = await bench(['simulate', './lock.mjs', '--env', 'REDIS_URL', '--story', testCase], { room })
+    .ended;
   expect([code, out.replace(/\s+/g, ' ')]).toEqual([5, expect.stringMatching(/\[never-expires].* after 57 years/)]);
 });

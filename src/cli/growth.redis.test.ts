@@ -5,7 +5,7 @@ import { afterAll, expect, it } from 'vitest';
 import type { Growth } from '../contract/growth.js';
 import { newGrowths } from '../measure/compare/growth-changes.js';
 import { growthText } from '../reports/shared/growth.js';
-import { withLock } from './stored-stories.testing.js';
+import { withLock } from './stored-test-cases.testing.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 import { eachCase, firstOfEach } from '../base/cases.testing.js';
 

@@ -7,7 +7,7 @@ import { readTextFile } from '../base/small-file.js';
 import { printable } from '../base/terminal-text.js';
 import { parseDurationMs } from '../base/units.js';
 import { parsedOption, type Args } from './args.js';
-import { codeLike, forIoredis4, type CodeSettings, type Design } from './code-to-keep.js';
+import { codeLike, forIoredis4, type CodeSettings, type Design } from './generated-lock.js';
 import { writeNewFile } from './new-file.js';
 import { print } from './terminal.js';
 

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import type { LockFinding, LockFindingName } from '../contract/index.js';
 import type { RawOptions } from '../plan/options.js';
 import { lockFindingText } from '../reports/shared/lock-findings.js';
-import { simulate } from '../judge/virtual-time/simulate.js';
+import { simulate } from '../verify/virtual-time/simulate.js';
 import { planSimulation } from './simulate-options.js';
 import { eventText } from '../reports/shared/trace.js';
 
@@ -113,7 +113,7 @@ export const realTimeLocks: readonly (readonly [
         ['del', 'late-release'],
         ['correct', null],
       ] as const
-    ).map(([kind, mistake]) => [`exec:${program} ${kind}`, mistake] as const),
+    ).map(([kind, bug]) => [`exec:${program} ${kind}`, bug] as const),
   ),
   ['exec:php programs/no-ttl-but-tidy.php', 'never-expires'],
   ['exec:sh programs/slow-start.sh', null],
@@ -139,7 +139,7 @@ export function lockFiles(kind: 'broken' | 'correct'): readonly LockFile[] {
 }
 
 /** Simulates a lock with injected faults, and returns the first bug that it finds. Much faster than a full search. */
-export async function firstMistake(
+export async function firstBug(
   lock: string,
   options: RawOptions,
 ): Promise<Partial<LockFinding> & { readonly text: string }> {

@@ -30,9 +30,9 @@ describe('Temporal.Now', () => {
     ['the wall clock', 'simulate --real-time'],
   ])('shows the bug of a lock that trusts it, on %s', async (_, command) => {
     const broken = readFileSync(join(root, 'test-data/locks/broken/expiry-by-client-clock.mjs'), 'utf8');
-    const story = 'ttl=1000,p2@0+800,p1@200+200,fast-clock@p1.0+60000';
+    const testCase = 'ttl=1000,p2@0+800,p1@200+200,fast-clock@p1.0+60000';
     const { code, out } = await run(
-      `${command} --story ${story}`,
+      `${command} --story ${testCase}`,
       'our.mjs',
       keep + broken.replaceAll('Date.now', 'now'),
     );

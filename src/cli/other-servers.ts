@@ -5,8 +5,8 @@ import { unseenText } from '../user-code/server-use.js';
 import { printable } from '../base/terminal-text.js';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
 import type { RawOptions } from '../plan/options.js';
-import { lookAtLock } from '../judge/own-lock/first-look.js';
-import { requireSentinels } from '../judge/own-lock/sentinel-hint.js';
+import { lookAtLock } from '../verify/own-lock/first-look.js';
+import { requireSentinels } from '../verify/own-lock/sentinel-hint.js';
 import type { Progress } from './progress.js';
 import { backends } from '../backends/registry.js';
 

@@ -86,8 +86,8 @@ it('a late release is found on a server that lockbench does not know', async () 
 export default () => ({ acquire: async (key) => (await send('PUT', key)) && { key }, release: ({ key }) => send('DELETE', key) });`,
   );
   try {
-    const story = 'ttl=1000,p1@0+1250,p2@rival,p3@rival';
-    const { code, out, err } = await run('simulate', './http.mjs', '--real-time', '--story', story);
+    const testCase = 'ttl=1000,p1@0+1250,p2@rival,p3@rival';
+    const { code, out, err } = await run('simulate', './http.mjs', '--real-time', '--story', testCase);
     expect([code, out], err).toEqual([5, expect.stringContaining('[late-release]')]);
   } finally {
     server.close();

@@ -40,7 +40,7 @@ const search = (code: string, words: string): Promise<Searched> =>
   searchCalls(join(project({ 'a.calls.mjs': code }), 'a.calls.mjs'), `${words} --env DATABASE_URL`);
 const resultOf = ({ out, err }: Ended): Simulation => (out === '' ? expect.fail(err) : (JSON.parse(out) as Simulation));
 const loadTest = '--strategy ./a.calls.mjs --workers 1 --warmup 0 --duration 500ms';
-const oneStory = '--story work:1,work:1,switch@A.1';
+const oneTestCase = '--story work:1,work:1,switch@A.1';
 
 describe.skipIf(!runsPostgres)('an app', () => {
   const migrating = {
@@ -73,7 +73,7 @@ describe.skipIf(!runsPostgres)('an app', () => {
   it('gets its tables from its migration command, and may wrap the clock', { tags: ['long'] }, async () => {
     const wrap = 'const { now } = Date; Date.now = () => now() + 1; new Date(); Date.now();';
     const room = project({ ...migrating, 'a.calls.mjs': wrap + migrating['a.calls.mjs'] });
-    expect(await run(room, `simulate a.calls.mjs ${oneStory}`)).toMatchObject({ code: 0 });
+    expect(await run(room, `simulate a.calls.mjs ${oneTestCase}`)).toMatchObject({ code: 0 });
   });
 
   it('on Nest is told in the lines of its source, also after a build', { tags: ['long'] }, async () => {
@@ -101,7 +101,7 @@ describe.skipIf(!runsPostgres)('an app', () => {
     });
     execFileSync(join(packages, '.bin', 'tsc'), { cwd: room });
     for (const file of ['src/a.calls.ts', 'dist/a.calls.js'])
-      expect(resultOf(await run(room, `simulate ${file} ${oneStory}`)).findings).toMatchObject([
+      expect(resultOf(await run(room, `simulate ${file} ${oneTestCase}`)).findings).toMatchObject([
         { name: 'race', place: 'counter.ts:3' },
       ]);
   });
@@ -145,15 +145,15 @@ describe.skipIf(!runsPostgres)('an app', () => {
         coupons,
         "await sql('update coupons set used = true where id = $1', (await sql('select id from coupons where not used limit 1')).id)",
       ),
-      oneStory,
+      oneTestCase,
     ],
     [
       'a table that it creates once',
       0,
       withTables(counter, `await (db.ready ??= ${createLog}); await sql('insert into log values (1)'); ${add}`),
-      oneStory,
+      oneTestCase,
     ],
-    ['policies as a superuser', 6, withTables(policies, add), oneStory],
+    ['policies as a superuser', 6, withTables(policies, add), oneTestCase],
     [
       'policies with its role',
       0,
@@ -161,7 +161,7 @@ describe.skipIf(!runsPostgres)('an app', () => {
         `${policies}; create role app in role current_user; alter role current_user set role app`,
         `if (await sql('select from t where id = 2')) return; ${add}`,
       ),
-      oneStory,
+      oneTestCase,
     ],
     [
       'a quota whose calls throw',

@@ -8,7 +8,7 @@ import {
   type WorkerTrouble,
 } from '../contract/index.js';
 import { verdictOf } from '../reports/debate/verdicts.js';
-import { VirtualRunner } from '../judge/virtual-time/virtual-runner.js';
+import { VirtualRunner } from '../verify/virtual-time/virtual-runner.js';
 import { planSimulation } from './simulate-options.js';
 
 const workerTroubles: readonly WorkerTrouble[] = ['none', 'before-charge', 'before-answer'];

@@ -10,11 +10,11 @@ import { againstPage } from '../reports/comparison/against-page.js';
 import { comparisonPage } from '../reports/comparison/page.js';
 import { scorecardPage } from '../reports/scorecard/page.js';
 import type { Page } from '../reports/shared/page.js';
-import { studyPage } from '../reports/study/page.js';
+import { sweepPage } from '../reports/sweep/page.js';
 import { againstFile, type AgainstDocument } from '../measure/compare/against-document.js';
 import { compareSchemaVersion, type CompareDocument } from '../measure/compare/document.js';
 import { currentComparison } from '../measure/compare/stored.js';
-import { parseStudy, studyFile } from '../measure/studies/study.js';
+import { parseSweep, sweepFile } from '../measure/sweeps/sweep.js';
 import { scorecardFile, type Scorecard } from '../scorecard/scorecard.js';
 import type { Args } from './args.js';
 import { chooseReports, noteOnStderr, publish } from './write-reports.js';
@@ -34,7 +34,7 @@ export async function reportCommand(args: Args): Promise<number> {
 }
 
 function storedRun(folder: string): StoredRun {
-  const kind = isComparison(folder) ? 'comparison' : isStudy(folder) ? 'parameter sweep' : null;
+  const kind = isComparison(folder) ? 'comparison' : isSweep(folder) ? 'parameter sweep' : null;
   if (kind === null) return { result: readResult(folder), histograms: () => readHistograms(folder) };
   throw new LockbenchError(
     'BAD_ARGUMENT',
@@ -43,8 +43,8 @@ function storedRun(folder: string): StoredRun {
   );
 }
 
-function isStudy(folder: string): boolean {
-  return existsSync(join(folder, studyFile));
+function isSweep(folder: string): boolean {
+  return existsSync(join(folder, sweepFile));
 }
 
 function isComparison(folder: string): boolean {
@@ -58,7 +58,7 @@ export function pageOf(folder: string): Page {
     if (card.schemaVersion !== 1) throw unreadable(folder, card.schemaVersion, 1);
     return scorecardPage(card, card.exitCode ?? exitCodes.ok, '', folder);
   }
-  if (isStudy(folder)) return studyPage({ ...readStored(join(folder, studyFile), parseStudy), folder });
+  if (isSweep(folder)) return sweepPage({ ...readStored(join(folder, sweepFile), parseSweep), folder });
   if (!isComparison(folder)) return runPage(readResult(folder), () => readHistograms(folder));
   if (existsSync(join(folder, againstFile))) {
     const against = readStored(join(folder, againstFile), JSON.parse) as AgainstDocument;

@@ -1,6 +1,6 @@
 import { planInFirstVersion, planWithEarlierNames } from '../base/earlier-names.js';
 import { describePlan } from '../plan/describe.js';
-import { variedOptions } from '../plan/study.js';
+import { variedOptions } from '../plan/sweep.js';
 import { runBenchmark, type BenchmarkOptions } from '../measure/run/benchmark.js';
 import { estimateLines } from './progress.js';
 import { expectedTime } from '../measure/run/expected-time.js';
@@ -13,7 +13,7 @@ import type { PrepareCommand, PreparedCommand } from './step.js';
 
 export const prepareRun: PrepareCommand = async (args) => {
   const varied = variedOptions(args);
-  if (varied.length > 0 || args['rate'] === 'max') return (await import('./study.js')).prepareStudy(args, varied);
+  if (varied.length > 0 || args['rate'] === 'max') return (await import('./sweep.js')).prepareSweep(args, varied);
   return prepareBenchmark(args);
 };
 

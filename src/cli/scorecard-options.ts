@@ -9,7 +9,7 @@ import { resolvePlan } from '../plan/resolve.js';
 import { usualWaitMs, type WrittenCode } from '../scorecard/load.js';
 import { runOptions, type RawOptions } from '../plan/options.js';
 import { parsedOption, type Args } from './args.js';
-import { codeLike, isDesign } from './code-to-keep.js';
+import { codeLike, isDesign } from './generated-lock.js';
 import { packagesAbove } from './init.js';
 import { givenOptions } from './make-plan.js';
 

@@ -20,8 +20,8 @@ import { isSimulated } from '../scorecard/simulated-cell.js';
 import { shortagesOf } from '../scorecard/load-limits.js';
 import { runScorecard, type Scorecard, scorecardFile, type ScorecardOptions } from '../scorecard/scorecard.js';
 import { choose, isWorseThanSingle } from '../scorecard/choice.js';
-import { isUntested, mistakesOf } from '../scorecard/row.js';
-import { judgedFaults, testsOf } from '../scorecard/tests.js';
+import { isUntested, bugsOf } from '../scorecard/row.js';
+import { gatingFaults, testsOf } from '../scorecard/tests.js';
 import { textOption, type Args } from './args.js';
 import { givenOptions } from './make-plan.js';
 import { loadOf, writeCode } from './scorecard-options.js';
@@ -172,7 +172,7 @@ function installedLocks({ strategies }: Catalogue): readonly string[] {
  * - does worse than the simplest Redis lock (`single`) in a test.
  */
 function exitCodeOf({ rows, load }: Scorecard, file: string | undefined): number {
-  if (rows.some(({ lockTest }) => mistakesOf(lockTest).length > 0)) return exitCodes.violation;
+  if (rows.some(({ lockTest }) => bugsOf(lockTest).length > 0)) return exitCodes.violation;
   const [own] = rows;
   if (file !== undefined && own.breaksWithoutFault !== undefined) return exitCodes.violation;
   if (file !== undefined && isUntested(own!)) return exitCodes.invalid;
@@ -195,7 +195,7 @@ function prepareExplanation(
 ): Promise<PreparedCommand> {
   const [strategy, name] = lockAndFault(text);
   // The user can name a fault, or a group of faults, such as "clock-jumps".
-  const names = judgedFaults.get(name) ?? [name];
+  const names = gatingFaults.get(name) ?? [name];
   if (!catalogue.faults.some((fault) => names.includes(fault.name)))
     throw new LockbenchError(
       'BAD_ARGUMENT',

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { simulateLock } from '../api/simulate.js';
-import { faultKinds, severeFaults, usualFaults } from '../judge/stories/faults.js';
+import { faultKinds, severeFaults, usualFaults } from '../verify/test-cases/faults.js';
 import { locksFolder } from './locks.testing.js';
 import { planSimulation } from './simulate-options.js';
 

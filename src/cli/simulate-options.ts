@@ -2,24 +2,24 @@
 import { LockbenchError, type Simulation, type StrategyPlan } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
-import { lockWords } from '../judge/virtual-time/refusal.js';
+import { lockWords } from '../verify/virtual-time/refusal.js';
 import { catalogueFor } from '../plan/catalogue.js';
 import { ownLockOptions, type RawOptions } from '../plan/options.js';
 import { defaultValues } from '../plan/read-options.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { parseStrategies } from '../plan/strategy-text.js';
-import { kindsOf, troublesOf } from '../judge/virtual-time/faults.js';
-import { checkSimulation, simulate, type SimulationRequest } from '../judge/virtual-time/simulate.js';
-import { faultKinds } from '../judge/stories/faults.js';
-import { troublesOfNumber } from '../judge/findings/lock-test.js';
-import { parseStory } from '../judge/stories/story.js';
+import { kindsOf, troublesOf } from '../verify/virtual-time/faults.js';
+import { checkSimulation, simulate, type SimulationRequest } from '../verify/virtual-time/simulate.js';
+import { faultKinds } from '../verify/test-cases/faults.js';
+import { troublesOfNumber } from '../verify/findings/lock-test.js';
+import { parseTestCase } from '../verify/test-cases/test-case.js';
 import { parsedOption } from './args.js';
 
 export type SimulationPlan = Omit<SimulationRequest, 'signal' | 'onProgress'> & { readonly isRealTime?: true };
 
 export async function runSimulation(request: SimulationPlan & SimulationRequest): Promise<Simulation> {
   if (request.isRealTime !== true) return (await simulate(request)).simulation;
-  return (await import('../judge/own-lock/real-simulation.js')).simulateInRealTime(request, defaultValues);
+  return (await import('../verify/own-lock/real-simulation.js')).simulateInRealTime(request, defaultValues);
 }
 
 /**
@@ -39,13 +39,13 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
     );
   const { client, nodes, topology, replicas, fault = [], story } = options;
   const text = story === undefined ? null : String(story).trim();
-  const told = text === null || /^\d+$/.test(text) ? null : parseStory(text, Object.keys(faultKinds));
+  const printed = text === null || /^\d+$/.test(text) ? null : parseTestCase(text, Object.keys(faultKinds));
   const raw: RawOptions = { ...ownLockOptions(options), strategy: lock, client, nodes, topology, replicas };
   const strategy = resolvePlan(raw, await catalogueFor(raw), 0).strategies[0]!;
   const kinds = kindsOf([fault].flat().map(String));
   const faults = troublesOf(kinds);
   const asked = faults.length === 0 ? null : faults;
-  const wanted = [...kinds, ...(told?.faults.map(({ kind }) => kind) ?? [])];
+  const wanted = [...kinds, ...(printed?.faults.map(({ kind }) => kind) ?? [])];
   const isRealTime =
     parsedOption(options, 'real-time') === true || (strategy.env !== undefined && strategy.backend !== 'redis');
   const onlyVirtual = [
@@ -59,7 +59,7 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
       `wall-clock tests do not support ${onlyVirtual.join(' and ')}`,
       'They test your own lock, with each fault at the first injection point of each kind. Use --stories to run more test cases.',
     );
-  const troubles = text === null || told !== null ? asked : troublesOfNumber(Number(text), asked);
+  const troubles = text === null || printed !== null ? asked : troublesOfNumber(Number(text), asked);
   return {
     strategy,
     ...(isRealTime ? { isRealTime } : {}),
@@ -67,7 +67,7 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
     asked,
     ...(asked === null ? {} : { kinds }),
     ...(troubles === null ? {} : { troubles }),
-    ...(told === null ? {} : { story: told }),
+    ...(printed === null ? {} : { story: printed }),
     ...(stories === null || text !== null ? {} : { stories }),
     ...(forMs === null || text !== null ? {} : { forMs }),
     ...(pairs === null ? {} : { pairs: pairs === 'all' ? 'all' : Number(pairs) }),

@@ -4,8 +4,8 @@ import { isCallsFile } from '../user-code/calls-file.js';
 import { commandLine } from '../base/command-line.js';
 import { nowMs } from '../base/clock.js';
 import { formatCount, formatSettingMs } from '../base/units.js';
-import { withEnvHint } from '../judge/own-lock/env-hint.js';
-import { realTimePhase } from '../judge/own-lock/lock-test.js';
+import { withEnvHint } from '../verify/own-lock/env-hint.js';
+import { realTimePhase } from '../verify/own-lock/lock-test.js';
 import { simulationPage } from '../reports/simulation/page.js';
 import { scorecardCommand, planSimulation, runSimulation, simulateCommand } from './simulate-options.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
@@ -45,7 +45,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
       const simulation = await runSimulation({
         ...plan,
         signal: interruption.signal,
-        onProgress: showStories(progress),
+        onProgress: showProgress(progress),
       }).catch(async (error: unknown) => {
         throw plan.isRealTime === true ? error : await withEnvHint(error, strategy, true);
       });
@@ -76,7 +76,7 @@ export function prepareCalls(
     locks: [],
     dispose: () => {},
     async run(progress, interruption) {
-      const { simulateCalls } = await import('../judge/calls/simulate-calls.js');
+      const { simulateCalls } = await import('../verify/calls/simulate-calls.js');
       const onNote = (text: string): void => progress.note(text);
       progress.phase(
         `${plan.label}: ${plan.story === undefined ? 'testing interleavings of the calls' : 'replaying one test case'}, on temporary servers`,
@@ -85,7 +85,7 @@ export function prepareCalls(
         ...plan,
         signal: interruption.signal,
         onNote,
-        onProgress: showStories(progress),
+        onProgress: showProgress(progress),
       });
       progress.end();
       const exitCode = exitCodeOf(simulation, interruption);
@@ -101,12 +101,12 @@ export function exitCodeOf(simulation: Simulation, interruption: Interruption): 
 const progressEveryMs = 5_000;
 
 /** Returns a function that shows the number of stories, at most once per `progressEveryMs`. */
-export function showStories(progress: Progress): (played: number, leftMs: number) => void {
+export function showProgress(progress: Progress): (finished: number, leftMs: number) => void {
   let shownMs = nowMs();
-  return (played, leftMs) => {
-    if (played < 2 || nowMs() < shownMs + progressEveryMs) return;
+  return (finished, leftMs) => {
+    if (finished < 2 || nowMs() < shownMs + progressEveryMs) return;
     shownMs = nowMs();
     const left = leftMs === Infinity ? '' : `, ${Math.max(0, Math.round(leftMs / 1000))} s left`;
-    progress.phase(`${formatCount(played)} test cases${left}`);
+    progress.phase(`${formatCount(finished)} test cases${left}`);
   };
 }

@@ -75,7 +75,7 @@ export async function checkOtherServers(
 ): Promise<Permission> {
   if (step.locks.every(({ file, calls }) => file === null || calls !== undefined))
     return { allows: 'announced', known: [] };
-  (await import('../judge/own-lock/tables.js')).showSkipped((text) => progress.note(text));
+  (await import('../verify/own-lock/tables.js')).showSkipped((text) => progress.note(text));
   return (await import('./other-servers.js')).permissionFor(step, args, progress);
 }
 

@@ -21,9 +21,9 @@ async function expectVerdict(kind: string, app: string, options: string): Promis
   const variables = ['DATABASE_URL', 'REDIS_URL'].filter((name) => readFileSync(file, 'utf8').includes(name));
   const fault = stored[app]?.[1].includes('error@') ? '--fault error' : '';
   const { code, text, simulation } = await searchCalls(file, `${options} ${fault} --env ${variables.join()}`);
-  const mistakes = simulation.findings.filter(({ isMistake }) => isMistake);
-  expect([code, mistakes[0]?.name], text).toEqual(kind === 'broken' ? [5, stored[app][0]] : [0, undefined]);
-  if (kind === 'broken') expect(mistakes[0]!.story!.events!.length).toBeLessThan(20);
+  const bugs = simulation.findings.filter(({ isMistake }) => isMistake);
+  expect([code, bugs[0]?.name], text).toEqual(kind === 'broken' ? [5, stored[app][0]] : [0, undefined]);
+  if (kind === 'broken') expect(bugs[0]!.story!.events!.length).toBeLessThan(20);
 }
 
 describe.skipIf(!runsPostgres)('the test apps', () => {

@@ -1,6 +1,6 @@
 import { eachCase, firstOfEach } from '../base/cases.testing.js';
 import { lockFiles } from './locks.testing.js';
-import { expectNoMistake } from './stored-stories.testing.js';
+import { expectNoBug } from './stored-test-cases.testing.js';
 
 // Some broken locks need a failover, a cluster or `--fault`. Without it, they must not be blamed either.
 const locks = [...lockFiles('correct'), ...lockFiles('broken')].filter(({ expected }) => expected === null);
@@ -10,4 +10,4 @@ const cases = firstOfEach(
   ([, { options }]) => options.nodes === undefined,
 );
 
-eachCase(cases, '%s is not blamed', (_, lock) => expectNoMistake(lock));
+eachCase(cases, '%s is not blamed', (_, lock) => expectNoBug(lock));

@@ -19,7 +19,7 @@ const deadHolder = 'ttl=1000,p2@0+50:dies,p1@100+200';
 const lateDel = `${oneJob},late-command@p1.4+850`;
 const slowRead = 'ttl=1000,p1@0+900,p2@200+900,slow-answer@p1.2+500';
 /** By the last word of the lock. A correct lock gets a story that breaks its twin. */
-const stories: Readonly<Record<string, string>> = {
+const testCases: Readonly<Record<string, string>> = {
   'outside-transaction.mjs': oneJob,
   'outside-transaction-repaired.mjs': oneJob,
   'failed-unlock-stays-in-pool.mjs': `${oneJob},error@p1.3`,
@@ -47,15 +47,15 @@ async function expectFinding(
 ): Promise<void> {
   skip(lock.startsWith('postgres') && !runsPostgres, 'PostgreSQL is missing');
   skip(/^exec:(php|sh)/.test(lock) && !runsPhp, 'PHP or its Redis extension is missing');
-  const story = stories[lock.split(/[ /]/).at(-1)!]!;
-  const words = [lock.startsWith('exec:') ? lock : `./${lock}`, ...options, '--real-time', '--story', story];
+  const testCase = testCases[lock.split(/[ /]/).at(-1)!]!;
+  const words = [lock.startsWith('exec:') ? lock : `./${lock}`, ...options, '--real-time', '--story', testCase];
   const { code, out, err } = await bench(['simulate', ...words, '--format', 'json'], { room }).ended;
   const { findings = [] } = JSON.parse(out || '{}') as Partial<Simulation>;
-  const mistakes = findings.filter(({ isMistake }) => isMistake).map(({ name }) => name);
-  expect([code, mistakes], err).toEqual(expected === null ? [0, []] : [5, [expected]]);
+  const bugs = findings.filter(({ isMistake }) => isMistake).map(({ name }) => name);
+  expect([code, bugs], err).toEqual(expected === null ? [0, []] : [5, [expected]]);
   // A story that passes in real time proves no condition.
   for (const { explanation } of findings) expect(explanation?.trigger ?? '').not.toContain('. No fault was injected');
-  if (story === slowRead && expected !== null)
+  if (testCase === slowRead && expected !== null)
     expect(findings[0].text).toMatch(/Both read before either wrote: SELECT .*\.mjs:\d+\), then UPDATE .*\.mjs:\d+\)/);
 }
 

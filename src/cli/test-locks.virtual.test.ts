@@ -2,30 +2,30 @@
 import { describe, expect, it } from 'vitest';
 import { simulateLock } from '../api/simulate.js';
 import { eachCase, firstOfEach, long } from '../base/cases.testing.js';
-import { isMistakeName, mistakeRules } from '../contract/finding-names.js';
-import { firstMistake, lockFiles } from './locks.testing.js';
-import { commonMistakes, expectStoredFinding, lockNamed, stored } from './stored-stories.testing.js';
+import { isBugName, bugRules } from '../contract/finding-names.js';
+import { firstBug, lockFiles } from './locks.testing.js';
+import { commonBugs, expectStoredFinding, lockNamed, stored } from './stored-test-cases.testing.js';
 
 const broken = lockFiles('broken');
 
 describe('the test locks', () => {
-  const mistakes = broken.filter(({ expected }) => expected !== null && isMistakeName(expected));
+  const bugs = broken.filter(({ expected }) => expected !== null && isBugName(expected));
   it('every lock with a mistake has a stored story', () => {
-    expect(mistakes.map(({ name }) => name).filter((name) => stored[name] === undefined)).toEqual([]);
+    expect(bugs.map(({ name }) => name).filter((name) => stored[name] === undefined)).toEqual([]);
   });
 
-  const names = [...new Set([...commonMistakes, ...Object.keys(stored)])];
+  const names = [...new Set([...commonBugs, ...Object.keys(stored)])];
   // `npm test` plays the common mistakes.
-  const others = firstOfEach(names, (name) => lockNamed(name).expected).slice(commonMistakes.length);
+  const others = firstOfEach(names, (name) => lockNamed(name).expected).slice(commonBugs.length);
   eachCase(others, '%s fails its story', (name) => expectStoredFinding(name));
 
   eachCase(
-    mistakes.map(({ name }) => long(name)),
+    bugs.map(({ name }) => long(name)),
     'the search finds the mistake of %s',
     async (name) => {
       const { path, options, expected } = lockNamed(name);
-      const { story, text } = await firstMistake(path, options);
-      expect(story?.mistake, text).toBe(isMistakeName(expected!) && mistakeRules[expected]);
+      const { story, text } = await firstBug(path, options);
+      expect(story?.mistake, text).toBe(isBugName(expected!) && bugRules[expected]);
     },
   );
 
@@ -39,20 +39,20 @@ describe('the test locks', () => {
       long(['broken/zero-is-true', undefined, '']),
     ] as const,
     '%s has one finding, with the cure %s',
-    async (name, cure, accept) => {
+    async (name, fix, accept) => {
       const { path, options, expected } = lockNamed(name);
       const { findings, isBroken, message } = await simulateLock(path, {
         env: options.env ?? [],
         stories: 200,
         ...(accept === '' ? {} : { accept }),
       });
-      const told = findings.filter(({ isMistake, isAccepted }) => isMistake || isAccepted);
+      const printed = findings.filter(({ isMistake, isAccepted }) => isMistake || isAccepted);
       expect(
-        told.map((one) => one.name),
+        printed.map((one) => one.name),
         message,
       ).toEqual([expected]);
       expect(isBroken, message).toBe(accept === '');
-      if (accept === '') expect(told[0]!.cure?.kind, message).toBe(cure);
+      if (accept === '') expect(printed[0]!.cure?.kind, message).toBe(fix);
     },
     { tags: ['long'] },
   );
@@ -66,7 +66,7 @@ describe('the test locks', () => {
   });
 
   const notes = broken.filter(
-    ({ name, expected }) => expected !== null && !isMistakeName(expected) && stored[name] === undefined,
+    ({ name, expected }) => expected !== null && !isBugName(expected) && stored[name] === undefined,
   );
   eachCase(
     notes.map((lock) => [lock.name, lock] as const),

@@ -3,7 +3,7 @@
 import { afterAll, describe, expect } from 'vitest';
 import { eachCase, long } from '../base/cases.testing.js';
 import type { Result } from '../contract/index.js';
-import type { ConformDocument } from '../judge/conform/results.js';
+import type { ConformDocument } from '../verify/conform/results.js';
 import { failedIn } from '../faults/testing.js';
 import { removeTempFolders, trackRecord } from './testing.js';
 import { benchUntilHit } from '../faults/missed.testing.js';

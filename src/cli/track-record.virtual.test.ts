@@ -6,7 +6,7 @@ import { simulateLock } from '../api/simulate.js';
 import { trackRecord } from './testing.js';
 
 /** The mistake in a story that stands for each check of real runs. */
-const mistakes: Readonly<Record<string, RegExp>> = {
+const bugs: Readonly<Record<string, RegExp>> = {
   'lost-updates': /late-write/,
   'fencing-order': /fence-not-growing/,
   'mutual-exclusion': /overlap/,
@@ -30,6 +30,6 @@ describe('the track record in virtual time', () => {
     });
     // An error in code that both takes and releases the lock gives a finding for each of the two commands.
     const names = [found?.mistake, ...findings.flatMap(({ name, isMistake }) => (isMistake ? name : []))];
-    expect(names.join(' '), message).toMatch(mistakes[check!]!);
+    expect(names.join(' '), message).toMatch(bugs[check!]!);
   });
 });

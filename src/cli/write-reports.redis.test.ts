@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { CompareDocument } from '../measure/compare/document.js';
-import type { ConformDocument } from '../judge/conform/results.js';
+import type { ConformDocument } from '../verify/conform/results.js';
 import { parseXml } from '../reports/shared/testing.js';
 import { smallDiskBytes, withSmallDisk } from '../base/small-disk.testing.js';
 import { eachCase } from '../base/cases.testing.js';

@@ -62,7 +62,7 @@ export interface CallsCoverage {
   /** Columns, keys and fields that differ from run to run or are ignored, and keys that change no later call. */
   readonly notCompared: readonly string[];
   /** The differences that a rule allows, also those that are asked as questions. Default: none */
-  readonly excused?: readonly Excuse[];
+  readonly excused?: readonly IgnoredDifference[];
   /** Work that the simulation has seen, but not tested, such as that of a background worker. */
   readonly notTested: readonly string[];
   /** The handlers whose jobs have run in test cases. Default: none */
@@ -106,7 +106,7 @@ export interface CallsRun {
 }
 
 /** A difference between concurrent and sequential calls that is not a bug. docs/calls-rules.md has the rules. */
-export interface Excuse {
+export interface IgnoredDifference {
   readonly rule:
     | 'refusal'
     | 'expiry'

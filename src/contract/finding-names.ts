@@ -6,7 +6,7 @@
  * Maps the name of each lock bug to the rule that the bug breaks. JSON results store the rule in `Story.mistake`.
  * docs/findings.md explains the names.
  */
-export const mistakeRules = {
+export const bugRules = {
   overlap: 'overlap',
   'fails-open': 'overlap',
   'no-command': 'overlap',
@@ -48,7 +48,7 @@ export const mistakeRules = {
   'needs-all-servers': 'locked-out',
   'lost-script': 'lost-script',
 } as const;
-export type MistakeName = keyof typeof mistakeRules;
+export type BugName = keyof typeof bugRules;
 
 /** Names of warnings. They do not count as bugs, because the lock stays safe and becomes available again. */
 export const noteNames = [
@@ -109,17 +109,17 @@ export const ruleTexts = {
 export type LockRule = keyof typeof ruleTexts;
 
 /** Names of bugs in the calls of an app. docs/calls.md explains them. */
-const callMistakes = ['race', 'deadlock', 'pool-exhausted', 'check-fails', 'half-done'] as const;
-export const callFindingNames = [...callMistakes, 'leftovers', 'retried-deadlock', 'throws', 'crashes'] as const;
+const callBugs = ['race', 'deadlock', 'pool-exhausted', 'check-fails', 'half-done'] as const;
+export const callFindingNames = [...callBugs, 'leftovers', 'retried-deadlock', 'throws', 'crashes'] as const;
 export type CallFindingName = (typeof callFindingNames)[number];
 
-export function isCallMistake(name: CallFindingName): boolean {
-  return callMistakes.some((one) => one === name);
+export function isCallBug(name: CallFindingName): boolean {
+  return callBugs.some((one) => one === name);
 }
 
 /** Name of a problem in a lock or in calls. `story` is a legacy name that occurs only in old result files. */
-export type LockFindingName = MistakeName | (typeof noteNames)[number] | CallFindingName | 'story';
+export type LockFindingName = BugName | (typeof noteNames)[number] | CallFindingName | 'story';
 
-export function isMistakeName(name: string): name is MistakeName {
-  return Object.hasOwn(mistakeRules, name);
+export function isBugName(name: string): name is BugName {
+  return Object.hasOwn(bugRules, name);
 }

@@ -2,7 +2,7 @@
 import type { CallsCoverage } from './calls.js';
 import type { Costs, Leak } from './costs.js';
 import type { LockFindingName, LockRule } from './finding-names.js';
-import type { Story } from './simulation.js';
+import type { TestCaseTrace } from './simulation.js';
 import type { Growth } from './growth.js';
 
 export type { LockFindingName, LockRule };
@@ -11,7 +11,7 @@ export type { LockFindingName, LockRule };
 export type LockTestPart = 'long-jobs' | 'late-release' | 'dead-client' | 'failed-jobs' | 'waiting' | 'faults';
 
 /** A change of one command with which all base cases, and all test cases that had failed, pass. */
-export interface LockCure {
+export interface LockFix {
   /**
    * - owner-check: the command takes effect only if its own call holds the lock
    * - expiry: the command also sets the expiry of the key
@@ -73,7 +73,7 @@ export interface LockFinding {
   readonly isQuestion?: true;
   readonly excuse?: string;
   /** Missing if no fix was proven. */
-  readonly cure?: LockCure;
+  readonly cure?: LockFix;
   /** A measured duration in ms, such as how long the lock stayed blocked. Missing if the problem has no duration. */
   readonly ms?: number;
   /** The command that caused the problem, with its reply, such as "del the-lock → 1". Missing if there is none. */
@@ -102,7 +102,7 @@ export interface LockFinding {
   /** Addresses of the affected servers. Only set if `name` is `other-servers` or `unused-servers`. */
   readonly servers?: readonly string[];
   /** The test case that reproduces the problem. Missing if normal use of the lock already shows the problem. */
-  readonly story?: Pick<Story, 'number' | 'trouble' | 'mistake' | 'cause'> & Partial<Story>;
+  readonly story?: Pick<TestCaseTrace, 'number' | 'trouble' | 'mistake' | 'cause'> & Partial<TestCaseTrace>;
   /** Arguments for `lockbench simulate` that select this lock and its servers. Only set together with `story`. */
   readonly lockWords?: readonly string[];
   /** The reason why the lock cannot run with a simulated clock. Only set if `name` is `no-stories`. */
@@ -177,7 +177,7 @@ export interface Simulation {
    * The test case that shows the first bug. Falls back to a test case with a warning (see `minorMistakes`).
    * Null if no test case shows a problem.
    */
-  readonly found: Story | null;
+  readonly found: TestCaseTrace | null;
   /** The problems that were found, each listed once. Bugs come first, followed by warnings. */
   readonly findings: readonly LockFinding[];
   readonly coverage: Coverage;
@@ -197,9 +197,9 @@ export interface Simulation {
   /** Total number of writes that the storage rejected, because their fencing tokens were too old. */
   readonly refusedWrites?: number;
   /** An example test case in which the storage rejects a write with an old fencing token. Missing if there is none. */
-  readonly refusal?: Story;
+  readonly refusal?: TestCaseTrace;
   /** The test case of `--story`. */
-  readonly played?: Story;
+  readonly played?: TestCaseTrace;
   /** Versions of Node.js, the Redis client and the server. A replay with other versions may give another result. */
   readonly versions: Readonly<Record<string, string>>;
 }

@@ -5,7 +5,7 @@
 import type { Scene } from './scene.js';
 
 /**
- * Categories of failures that every lock should survive. Each fault in `src/judge/stories/faults.ts` has a category.
+ * Categories of failures that every lock should survive. Each fault in `src/verify/test-cases/faults.ts` has a category.
  * - none: nothing fails, but clients compete for the lock, and a process may be paused briefly
  * - long-jobs: some jobs take longer than the TTL
  * - failed-jobs: some jobs throw an exception
@@ -83,7 +83,7 @@ export type Trouble = (typeof troubles | typeof severeTroubles)[number] | 'serve
  * - never-expires: the lock stays forever, although nobody holds it
  * - call-fails: `extend`, `release` or `withLock` failed without a fault, early in a lease
  */
-export type StoryMistake =
+export type TraceBug =
   | 'overlap'
   | 'granted-late'
   | 'late-write'
@@ -109,7 +109,7 @@ export type StoryMistake =
  */
 export type OverlapCause = 'not-refused' | 'released-early';
 
-export interface StoryEvent {
+export interface TraceEvent {
   /**
    * The kind of event.
    * - trouble: an injected failure
@@ -130,13 +130,13 @@ export interface StoryEvent {
   readonly lane?: number;
 }
 
-export interface Story {
+export interface TestCaseTrace {
   /** Number of the failure category. Pass this number as the option `story` to rerun all tests of the category. */
   readonly number: number;
   /** The test case, encoded as a string without spaces. Pass it as the option `story` to replay the test case. */
   readonly text: string;
   readonly trouble: Trouble;
-  readonly mistake: StoryMistake | null;
+  readonly mistake: TraceBug | null;
   /**
    * The reason why two clients held the lock at the same time. Missing for reasons that `OverlapCause` does not list.
    */
@@ -145,7 +145,7 @@ export interface Story {
    * Number of writes that the storage rejected, because their fencing tokens were too old. Missing if there were none.
    */
   readonly refusedWrites?: number;
-  readonly events: readonly StoryEvent[];
+  readonly events: readonly TraceEvent[];
   /** The heads of the columns in an application test, such as "A: pay". Missing for a lock. */
   readonly lanes?: readonly string[];
   /** Number of steps that an application test does not show. Missing for a lock. */
@@ -155,9 +155,9 @@ export interface Story {
 }
 
 /** Warnings. They do not count as bugs, because the lock stays safe and becomes available again. */
-const minorMistakes: ReadonlySet<StoryMistake | null> = new Set(['crashes', 'stuck', 'blocks-itself'] as const);
+const minorBugs: ReadonlySet<TraceBug | null> = new Set(['crashes', 'stuck', 'blocks-itself'] as const);
 
 /** Returns whether the test case revealed a bug in the lock. Warnings (`minorMistakes`) do not count. */
-export function isBreak(story: Pick<Story, 'mistake'> | null): boolean {
-  return story !== null && story.mistake !== null && !minorMistakes.has(story.mistake);
+export function isBreak(testCase: Pick<TestCaseTrace, 'mistake'> | null): boolean {
+  return testCase !== null && testCase.mistake !== null && !minorBugs.has(testCase.mistake);
 }

@@ -86,7 +86,7 @@ export interface LockStrategy<P extends PortName = PortName, O = Options> {
    * Returns the guarantees of the lock with these options and servers. If the lock cannot use the servers, returns the
    * reason instead. Must have no side effects.
    */
-  guarantees(options: O, topology: Topology): Judgement;
+  guarantees(options: O, topology: Topology): Guarantees;
   open(backend: BackendClients[P], env: StrategyEnv, options: O): Promise<LockSession>;
   /**
    * Called before a run. Rejects if the lock cannot be used. All keys that this method creates must begin with
@@ -95,7 +95,7 @@ export interface LockStrategy<P extends PortName = PortName, O = Options> {
   check?(backend: BackendClients[P], env: StrategyEnv, keyPrefix: string): Promise<void>;
 }
 
-export type Judgement = { readonly claims: Claims; readonly ttl: TtlRules } | { readonly refused: string };
+export type Guarantees = { readonly claims: Claims; readonly ttl: TtlRules } | { readonly refused: string };
 
 /** A session as its author writes it. By default, it has no background work to wait for, to count or to stop. */
 export type SessionDefinition = Pick<LockSession, 'acquire' | 'release'> & Partial<LockSession>;

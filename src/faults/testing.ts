@@ -71,11 +71,11 @@ const lateMs = 300;
 function falseAlarmsIn(run: RunResult, expected: string | null): string[] {
   if (expected !== null) return [];
   // Ignores checks that failed only because the machine paused lockbench, or because a server did not restart.
-  const excused = [
+  const ignored = [
     ...(whyMissed({ ...run, faults: [] }) === null ? [] : ['assumptions']),
     ...(run.faults.some(isNotHealed) ? ['keys-left'] : []),
   ];
-  return failedIn(run).filter((check) => !excused.includes(check));
+  return failedIn(run).filter((check) => !ignored.includes(check));
 }
 
 function isNotHealed({ whyNotHealed, unhealthy }: FaultRecord): boolean {

@@ -101,7 +101,7 @@ async function loadCatalogue(
 async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile> {
   const { env = [], backend } = given;
   if (own.strategy.isModule !== true || backend !== undefined || backendOfVariables(env) === 'redis') return own;
-  const { lookAtLock } = await import('../judge/own-lock/first-look.js');
+  const { lookAtLock } = await import('../verify/own-lock/first-look.js');
   // Detects the lock's protocol by trying each likely server type. Each try passes the lock a URL of that type, because
   // a Redis client would not connect to a PostgreSQL URL.
   for (const guess of new Set([backendOfModule(given), 'redis'] as const)) {

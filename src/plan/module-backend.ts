@@ -1,5 +1,5 @@
 /** Chooses the kind of server for a lock from a user's file. */
-import { moduleJudgement } from '../user-code/lock-file.js';
+import { adapterGuarantees } from '../user-code/lock-file.js';
 import type { BackendName } from '../contract/index.js';
 import type { GivenOptions } from './read-options.js';
 import type { StrategyDescription } from './strategy-file.js';
@@ -19,9 +19,9 @@ export function backendOfModule(given: GivenOptions, spoken: BackendName | null 
 }
 
 export function moduleOn(backend: BackendName, module: StrategyDescription): StrategyDescription {
-  const judged: StrategyDescription = { ...module, guarantees: (_, topology) => moduleJudgement(topology) };
+  const evaluated: StrategyDescription = { ...module, guarantees: (_, topology) => adapterGuarantees(topology) };
   const [topology, ...topologies] = backends[backend].ownLockTopologies ?? [];
-  if (topology === undefined) return judged;
-  const { library: _, ...others } = judged;
+  if (topology === undefined) return evaluated;
+  const { library: _, ...others } = evaluated;
   return { ...others, backend, topology, topologies };
 }

@@ -13,7 +13,7 @@ import { formatSettingMs, parseDurationMs } from '../base/units.js';
 import { zoneNumberIn } from '../rules/zones.js';
 import { persistenceOf } from '../faults/shared/fault-needs.js';
 import { targetOf } from '../faults/shared/targets.js';
-import { faultKinds } from '../judge/stories/faults.js';
+import { faultKinds } from '../verify/test-cases/faults.js';
 import { parseField } from './read-options.js';
 import type { Problems } from './problems.js';
 import { clusterConnects } from './resolve-zones.js';
@@ -152,11 +152,11 @@ function checkTargets(
 ): void {
   const usedServers = new Set<number>();
   for (const { fault, plan } of chosen) {
-    const needsRelay = fault.needs.relay === true || fault.needs.replicationRelay === true;
+    const needsProxy = fault.needs.relay === true || fault.needs.replicationRelay === true;
     const isWrongBackend = fault.backends?.includes(backend) === false;
     const reason = isWrongBackend
       ? `${fault.name} works only with ${fault.backends!.join(', ')}`
-      : needsRelay && topology.kind === 'redis-cluster'
+      : needsProxy && topology.kind === 'redis-cluster'
         ? `${fault.name} is a network fault, but ${clusterConnects}. Use cluster-failover, kill or freeze`
         : (fault.refuses?.({ backend, topology, persistence: persistenceOf(backend, persistence), claims }) ?? null);
     if (reason !== null) {

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { mistakeRules, noteNames } from '../contract/finding-names.js';
+import { bugRules, noteNames } from '../contract/finding-names.js';
 import {
   costKinds,
   type CostKind,
@@ -32,7 +32,7 @@ import { serverVariables } from '../user-code/server-variables.js';
 import { growthKinds } from '../contract/growth.js';
 import { parseLimit, splitSize } from '../rules/limits.js';
 
-export const contestantOptions = ['client', 'topology', 'nodes', 'replicas', 'retry', 'retries', 'fencing'] as const;
+export const lockOptions = ['client', 'topology', 'nodes', 'replicas', 'retry', 'retries', 'fencing'] as const;
 
 /** The server layouts on which the options `--nodes` and `--replicas` have an effect. */
 export const topologiesByOption: Readonly<Record<'nodes' | 'replicas', readonly TopologyKind[]>> = {
@@ -105,7 +105,7 @@ function keepsQuorum(
 
 function checkAccepted(text: string, problems: Problems): void {
   const kinds: Readonly<Record<string, CostKind>> = { ...costKinds, ...growthKinds, ...probeKinds };
-  const findings = [...Object.keys(mistakeRules), ...noteNames, ...Object.keys(kinds), 'real-time'];
+  const findings = [...Object.keys(bugRules), ...noteNames, ...Object.keys(kinds), 'real-time'];
   const { name, size } = splitSize(text);
   if (!findings.includes(name)) problems.unknown('--accept', name, 'there is no finding', findings);
   else if (size !== null) {
@@ -206,13 +206,13 @@ function resolveStrategy(
   if (usual === null) return null;
   const raisedMs = raisedTimeouts(text, strategy, farthestMs);
   const options = { ...usual, ...raisedMs };
-  const judgement = strategy.guarantees(options, topology);
+  const guarantees = strategy.guarantees(options, topology);
   const label = strategyText({ ...text, name: strategy.name });
-  if ('refused' in judgement) {
-    problems.refuse('--strategy', label, judgement.refused);
+  if ('refused' in guarantees) {
+    problems.refuse('--strategy', label, guarantees.refused);
     return null;
   }
-  const { minMs, maxMs } = judgement.ttl;
+  const { minMs, maxMs } = guarantees.ttl;
   const ttlMs = given.ttl ?? defaultValues.ttl;
   if (ttlMs < minMs || ttlMs > maxMs)
     problems.add(
@@ -236,7 +236,7 @@ function resolveStrategy(
     topology,
     retry,
     fencing,
-    claims: judgement.claims,
+    claims: guarantees.claims,
     leastTtlMs: minMs,
     redisKeys: strategy.redisKeys ?? {},
   };
@@ -295,11 +295,11 @@ export function settingsOf(
     if (Object.hasOwn(chosen, key) || Object.hasOwn(own, key))
       problems.refuse(nameOf(key), value, 'this option is set twice');
     if (Object.hasOwn(strategy.options, key)) chosen[key] = value;
-    else if ((contestantOptions as readonly string[]).includes(key)) own[key] = value;
+    else if ((lockOptions as readonly string[]).includes(key)) own[key] = value;
     else if (key !== timerOption)
       problems.unknown(nameOf(key), key, `${strategy.name} has no option`, [
         ...Object.keys(strategy.options),
-        ...contestantOptions,
+        ...lockOptions,
         ...(failureTimerOf({ backend: strategy.backend, topology: topologyOf(strategy, given) }) ? [timerOption!] : []),
       ]);
   }

@@ -105,7 +105,7 @@ function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems):
   const threshold = { text, strategy: label, metric: metric.name, operator, limit: limit.value, unit: metric.unit };
   const app = plan.strategies.find(({ calls }) => calls !== undefined);
   if (app === undefined || label === null || label === app.label) {
-    checkContestants(text, label, plan, problems);
+    checkLocks(text, label, plan, problems);
     return threshold;
   }
   if (!ofOneCall.test(metric.name))
@@ -129,7 +129,7 @@ function missingFor({ name }: Metric, { trials, rateHz, extendEveryMs }: Measure
 }
 
 /** Reports an error if a threshold applies to no lock of the run, for example because of a spelling mistake. */
-function checkContestants(text: string, label: string | null, { strategies }: MeasuredPlan, problems: Problems): void {
+function checkLocks(text: string, label: string | null, { strategies }: MeasuredPlan, problems: Problems): void {
   if (strategies.length === 0) return;
   const labels = strategies.map((one) => one.label);
   if (label !== null) {

@@ -54,7 +54,7 @@ async function loadUnconnected(file: string, given: GivenOptions): Promise<LockS
 async function describe({ path, file, texts, given }: DescribeRequest): Promise<DescribeAnswer> {
   const strategy = checkStrategy(path, await loadUnconnected(file, given));
   const { guarantees: _, open: __, scripts: ___, ...facts } = strategy;
-  const judgements = texts.flatMap((text) => {
+  const allGuarantees = texts.flatMap((text) => {
     // Ignores invalid settings here, because `resolvePlan` reports them later.
     const { options, topology } = settingsOf(text, given, strategy, new Problems());
     return options === null
@@ -62,7 +62,7 @@ async function describe({ path, file, texts, given }: DescribeRequest): Promise<
       : [{ of: argumentsOf(options, topology), judgement: strategy.guarantees(options, topology) }];
   });
   // Converts to JSON and back to remove functions, because functions cannot be sent to another process.
-  return JSON.parse(JSON.stringify({ kind: 'described', facts, judged: judgements })) as DescribeAnswer;
+  return JSON.parse(JSON.stringify({ kind: 'described', facts, judged: allGuarantees })) as DescribeAnswer;
 }
 
 /** Sends an error from the user's code as data, because its class would be lost on the way to the parent process. */

@@ -5,7 +5,7 @@
 import {
   LockbenchError,
   type ErrorData,
-  type Judgement,
+  type Guarantees,
   type AdapterStrategy,
   type Options,
   type Topology,
@@ -36,7 +36,7 @@ interface Description {
   readonly kind: 'described';
   readonly facts: Omit<StrategyDescription, 'guarantees'>;
   /** Cached results of the lock's `guarantees()` function. The field `of` is the cache key: the arguments as JSON. */
-  readonly judged: readonly { readonly of: string; readonly judgement: Judgement }[];
+  readonly judged: readonly { readonly of: string; readonly judgement: Guarantees }[];
 }
 
 /** Timeout in ms for starting the child process. It is added to the timeout for loading the user's file. */
@@ -85,7 +85,7 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
     if (!hasRun) throw error;
     const { file, given } = order;
     const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
-    const { withEnvHint } = await import('../judge/own-lock/env-hint.js');
+    const { withEnvHint } = await import('../verify/own-lock/env-hint.js');
     throw await withEnvHint(error, {
       label: path,
       file,

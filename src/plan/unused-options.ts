@@ -1,6 +1,6 @@
 /** Finds valid options that have no effect on a run, because of its other options. */
 import type { Plan } from '../contract/index.js';
-import { contestantOptions } from './resolve-strategies.js';
+import { lockOptions } from './resolve-strategies.js';
 import { parseStrategies } from './strategy-text.js';
 
 interface Rule {
@@ -86,7 +86,7 @@ const rules: readonly Rule[] = [
     reason: 'it is only for your own code, such as --strategy ./our-lock.mjs',
     applies: ({ strategies }) => strategies.every(({ file }) => file === null),
   },
-  ...contestantOptions.map((option): Rule => ({
+  ...lockOptions.map((option): Rule => ({
     options: [option],
     reason: 'each lock in --strategy sets its own value',
     applies: ({ strategies }) => strategies.every(({ label }) => hasOwnValue(label, option)),

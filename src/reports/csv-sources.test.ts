@@ -19,8 +19,8 @@ import { withGateAnswer } from './shared/gate-words.js';
 import { csvRowsOf } from './shared/lines.testing.js';
 import { callsPage } from './simulation/calls-page.js';
 import { simulationPage } from './simulation/page.js';
-import { studyPage } from './study/page.js';
-import { studyOf } from './study/testing.js';
+import { sweepPage } from './sweep/page.js';
+import { sweepOf } from './sweep/testing.js';
 
 function timedComparison(flags: { partial?: boolean; comparable?: boolean; gated?: boolean }): unknown {
   const { partial = false, comparable = false, gated = false } = flags;
@@ -240,10 +240,10 @@ it('fills the columns of the conformance tests', () => {
 });
 
 it('gives each row of a sweep its own settings, also after a run without a result', () => {
-  const study = studyOf({ keys: ['1', '2', '3'], ttl: ['4s'] }, ({ keys }) =>
+  const sweep = sweepOf({ keys: ['1', '2', '3'], ttl: ['4s'] }, ({ keys }) =>
     keys === '1' ? null : [run('single', { grants: 100 * Number(keys) })],
   );
-  expect(csvRowsOf(studyPage(study))).toMatchObject([
+  expect(csvRowsOf(sweepPage(sweep))).toMatchObject([
     { 'option keys': '2', 'option ttl': '4s', grants: 200 },
     { 'option keys': '3', 'option ttl': '4s', grants: 300 },
   ]);

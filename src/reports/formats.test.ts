@@ -290,17 +290,17 @@ describe('github-action-benchmark', () => {
 });
 
 describe('formats of HdrHistogram', () => {
-  const contestants = ['single', 'redlock@quorum=all,client=node-redis'];
+  const locksUnderTest = ['single', 'redlock@quorum=all,client=node-redis'];
   const rounds = [1, 2];
   const recorded = latencyNames.filter((name) => name !== 'extend');
   const histogramOf = (strategy: string, name: string, of: readonly number[]): Float64Array => {
     const histogram = emptyHistogram();
-    const leastNs = 1000 * (1 + contestants.indexOf(strategy) + recorded.findIndex((one) => one === name));
+    const leastNs = 1000 * (1 + locksUnderTest.indexOf(strategy) + recorded.findIndex((one) => one === name));
     if (recorded.some((one) => one === name))
       for (const number of of) for (let i = 0; i < 1000; i += 1) recordNs(histogram, leastNs * number + i * i * 7);
     return histogram;
   };
-  const stored = contestants.flatMap((strategy) =>
+  const stored = locksUnderTest.flatMap((strategy) =>
     rounds.map((number): StoredHistograms => {
       const histograms = latencyNames.map((name) => [name, encodeHistogram(histogramOf(strategy, name, [number]))]);
       return {
@@ -326,7 +326,7 @@ describe('formats of HdrHistogram', () => {
       else before.add(one);
     }
     expect(read.size).toBe(2 * recorded.length);
-    for (const strategy of contestants) {
+    for (const strategy of locksUnderTest) {
       const summary = summariseLatency(histogramOf(strategy, 'wait', rounds));
       const histogram = read.get(`${strategy.replace(',', ';')}/wait`)!;
       expect(histogram.totalCount).toBe(summary.count);

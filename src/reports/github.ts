@@ -5,7 +5,7 @@
 import { relative } from 'node:path';
 import { visible } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
-import type { Reporter, TestCase } from './shared/page.js';
+import type { Reporter, JunitCase } from './shared/page.js';
 import { groupBy } from './shared/text.js';
 
 /** The labels for test cases whose names are fixed by JUnit, by group and name. */
@@ -17,7 +17,7 @@ const caseLabels: ReadonlyMap<string, string> = new Map([
   ['probe/jobs at once', 'keys locked in parallel'],
 ]);
 
-const labelled = (one: TestCase): TestCase => ({
+const labelled = (one: JunitCase): JunitCase => ({
   ...one,
   name: caseLabels.get(`${one.group}/${one.name}`) ?? one.name,
 });
@@ -26,7 +26,7 @@ export default {
   name: 'github',
   help: 'messages for the page of a GitHub Actions job: failures, invalid results and main metrics',
   render({ suites, partial }) {
-    const found = (level: 'error' | 'warning', outcome: TestCase['outcome']): string[] =>
+    const found = (level: 'error' | 'warning', outcome: JunitCase['outcome']): string[] =>
       suites.flatMap((suite) =>
         onePerLine(suite.cases.filter((one) => one.outcome === outcome).map(labelled)).map(
           ({ name, message, evidence = [], place }) =>
@@ -43,8 +43,8 @@ export default {
 } satisfies Reporter;
 
 /** Merges the cases that mark the same source line. */
-function onePerLine(cases: readonly TestCase[]): readonly TestCase[] {
-  const keyOf = (one: TestCase): string =>
+function onePerLine(cases: readonly JunitCase[]): readonly JunitCase[] {
+  const keyOf = (one: JunitCase): string =>
     one.place ? `${relative('', one.place.file)}:${one.place.line}` : String(cases.indexOf(one));
   return groupBy(cases, keyOf).map(([, all]) => ({
     ...all[0],
@@ -58,7 +58,7 @@ function annotation(
   level: 'error' | 'warning' | 'notice',
   title: string,
   text: string,
-  place?: TestCase['place'],
+  place?: JunitCase['place'],
 ): string {
   // GitHub needs the path from the top of the repository.
   const where = place && {

@@ -17,10 +17,10 @@ import { findChromium, openBrowser } from './html/browser.testing.js';
 import { scorecardPage } from './scorecard/page.js';
 import type { Page } from './shared/page.js';
 import { printed } from './shared/testing.js';
-import type { Study } from '../measure/studies/study.js';
-import { studyPage } from './study/page.js';
-import { studyOf } from './study/testing.js';
-import { judgedFaults } from '../scorecard/tests.js';
+import type { Sweep } from '../measure/sweeps/sweep.js';
+import { sweepPage } from './sweep/page.js';
+import { sweepOf } from './sweep/testing.js';
+import { gatingFaults } from '../scorecard/tests.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-page-'));
 const executable = findChromium();
@@ -73,7 +73,7 @@ const broken = result([
 ]);
 
 /** A study with too many combinations for one chart, and for a short table. */
-const study = studyOf({ rate: ['100', '200', '400', '800'], ttl: ['1s', '2s', '4s', '8s'] }, ({ rate }) =>
+const sweep = sweepOf({ rate: ['100', '200', '400', '800'], ttl: ['1s', '2s', '4s', '8s'] }, ({ rate }) =>
   [1, 3].map((factor) => {
     const us = factor * (rate === '800' ? 90_000 : 2000);
     const load = { shape: 'rate', targetHz: Number(rate), achievedHz: Number(rate) };
@@ -81,8 +81,8 @@ const study = studyOf({ rate: ['100', '200', '400', '800'], ttl: ['1s', '2s', '4
   }),
 );
 
-function open(of: Result | Study, options: BrowserContextOptions = {}): Promise<Tab> {
-  return openPage('options' in of ? studyPage(of) : runPage(of, () => stored), options);
+function open(of: Result | Sweep, options: BrowserContextOptions = {}): Promise<Tab> {
+  return openPage('options' in of ? sweepPage(of) : runPage(of, () => stored), options);
 }
 
 /** Opens the report, and fails if the browser reports an error or asks for another file. */
@@ -197,7 +197,7 @@ describe('the HTML report in a browser', () => {
   });
 
   it('marks in a study where clients begin to wait longer, and filters its long table', async () => {
-    const tab = await open(study);
+    const tab = await open(sweep);
     expect(await tab.locator('svg.wide .ring:visible').count()).toBe(2);
     const rows = tab.locator('.long tbody tr:not(.heading):visible');
     // Four rates, four TTLs and two locks.
@@ -233,7 +233,7 @@ describe('the HTML report in a browser', () => {
     screens,
     'is accessible on %s, and fits',
     async (_, options) => {
-      for (const of of [plain, broken, study]) {
+      for (const of of [plain, broken, sweep]) {
         const tab = await open(of, options);
         // Folded parts are checked too.
         await tab.evaluate('for (const one of document.querySelectorAll("details")) one.open = true');
@@ -262,7 +262,7 @@ describe('the HTML report in a browser', () => {
       hasTokens: true,
       hasMistake: false,
       freeLockUs: 12_345,
-      cells: [...judgedFaults.values()].map((faults) => ({
+      cells: [...gatingFaults.values()].map((faults) => ({
         ...cell,
         fault: faults[0]!,
         outcome,

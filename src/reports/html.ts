@@ -30,8 +30,8 @@ export default {
     const [[headline = page.notes === undefined ? title : 'Benchmark results', ...reasons] = [], ...more] =
       firstScreenOf(page).top.map((line) => (page.status ? [line] : line.split(/(?<=\.) (?=[A-Z])/)));
     const details = [reasons, ...more].filter((sentences) => sentences.length > 0);
-    const hasStories = blocks.some(hasScene);
-    const scripts = [script, ...(hasStories ? [browserScript('stories')] : [])];
+    const hasAnimations = blocks.some(hasScene);
+    const scripts = [script, ...(hasAnimations ? [browserScript('stories')] : [])];
     const { text } = html`<!doctype html>
       <html lang="en">
         <meta charset="utf-8" />
@@ -39,7 +39,7 @@ export default {
         <meta http-equiv="Content-Security-Policy" content="${policyFor(scripts)}" />
         <title>${labels.length === 0 ? title : `${labels.slice(0, 4).join(', ')} - lockbench`}</title>
         <style>
-          ${new Markup(hasStories ? style + playerStyle : style)}
+          ${new Markup(hasAnimations ? style + playerStyle : style)}
         </style>
         <main>
           <header>

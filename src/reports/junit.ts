@@ -4,7 +4,7 @@
  */
 import { visible } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
-import type { Reporter, TestCase, TestSuite } from './shared/page.js';
+import type { Reporter, JunitCase, TestSuite } from './shared/page.js';
 
 export default {
   name: 'junit',
@@ -44,7 +44,7 @@ function suiteXml({ name, summary, durationMs, properties, cases }: TestSuite, s
   ]);
 }
 
-function caseXml(suite: string, { name, group, outcome, message, evidence = [], durationMs = 0 }: TestCase): Xml {
+function caseXml(suite: string, { name, group, outcome, message, evidence = [], durationMs = 0 }: JunitCase): Xml {
   const attributes = { name, classname: `lockbench.${suite}.${group}`, time: seconds(durationMs) };
   if (outcome === 'passed') return element('testcase', attributes);
   const problem =
@@ -54,8 +54,8 @@ function caseXml(suite: string, { name, group, outcome, message, evidence = [], 
   return element('testcase', attributes, [problem]);
 }
 
-function counts(cases: readonly TestCase[]): Readonly<Record<string, number>> {
-  const count = (outcome: TestCase['outcome']): number => cases.filter((one) => one.outcome === outcome).length;
+function counts(cases: readonly JunitCase[]): Readonly<Record<string, number>> {
+  const count = (outcome: JunitCase['outcome']): number => cases.filter((one) => one.outcome === outcome).length;
   return { tests: cases.length, failures: count('failure'), errors: count('error'), skipped: count('skipped') };
 }
 

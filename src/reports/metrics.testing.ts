@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { RunResult } from '../contract/index.js';
 import { metrics } from '../measure/metrics/metrics.js';
-import { judgeThreshold } from '../measure/metrics/thresholds.js';
+import { evaluateThreshold } from '../measure/metrics/thresholds.js';
 import { csvTableOf } from './benchmark/columns.js';
 import { result } from './benchmark/testing.js';
 
@@ -22,7 +22,7 @@ export function expectHonestMetrics(run: RunResult, unmeasured: readonly string[
   for (const { name, unit, field = name } of metrics) {
     const about = `${run.strategy}: ${name}`;
     const always = { text: name, strategy: null, metric: name, operator: '>=', limit: 0, unit } as const;
-    const { observed, ok, why } = judgeThreshold(always, run);
+    const { observed, ok, why } = evaluateThreshold(always, run);
     expect([ok, why === ''], about).toEqual([observed !== null, observed !== null]);
     if (field !== null) expect(rows[0][columns.indexOf(field)], about).toBe(observed);
     const lacksLoad = name.startsWith('uncontended.') && run.freeKey === null;

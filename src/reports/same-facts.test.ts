@@ -59,8 +59,8 @@ it('each format has the answer, the figures and the warnings, in one order', () 
     ];
     const findings = page.blocks.flatMap((block) => (block.kind === 'findings' ? block.findings : []));
     const lacks = (text: string, facts: readonly string[]): string[] => {
-      const told = letters(text);
-      return facts.filter((one) => !told.includes(letters(one)));
+      const printed = letters(text);
+      return facts.filter((one) => !printed.includes(letters(one)));
     };
     const { top, notes } = firstScreenOf(page);
     const needed = notes.filter((note) => note.shown === 'always').map((note) => note.text);

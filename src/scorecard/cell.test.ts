@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { standstillEvidence } from '../judge/checks/assumptions.js';
-import { judged } from '../judge/checks/shared/verdict.js';
+import { standstillEvidence } from '../verify/checks/assumptions.js';
+import { evaluated } from '../verify/checks/shared/verdict.js';
 import { etcd, fault, run, type RunChanges } from '../reports/benchmark/testing.js';
 import { LockbenchError, type ErrorCode, type FaultOutcome } from '../contract/index.js';
 import { emptyCell, reasonOf } from './cell.js';
@@ -11,7 +11,7 @@ import { outageOf, outcomeOf, verdictOfRun } from './verdicts/of-run.js';
 it('calls harm a late write only if the run could have shown two holders', async () => {
   const test = { isInstant: false, plan: await planOf({ strategy: 'postgres' }) };
   const harm = { words: 'item sold twice', count: 1, costOnly: false };
-  const verdicts = [judged('assumptions', true, 1, 10, [standstillEvidence(3_500)!])];
+  const verdicts = [evaluated('assumptions', true, 1, 10, [standstillEvidence(3_500)!])];
   expect(outcomeOf(run('postgres', { harm }), test)[0]).toBe('late write');
   expect(outcomeOf(run('postgres', { harm, verdicts }), test)[0]).toBe('not decided');
 });
@@ -23,7 +23,10 @@ it.each([
   { vanished: 1, changes: { breaksClocks: true }, outcome: 'not decided' },
 ])('a fault with $changes that removes $vanished held locks gives $outcome', async ({ vanished, changes, outcome }) => {
   const test = { isInstant: true, plan: await planOf({ strategy: 'single', duration: '9s' }) };
-  const verdicts = [judged('mutual-exclusion', true, 0, 10, []), judged('validity-honoured', true, vanished, 10, [])];
+  const verdicts = [
+    evaluated('mutual-exclusion', true, 0, 10, []),
+    evaluated('validity-honoured', true, vanished, 10, []),
+  ];
   expect(outcomeOf(run('single', { verdicts, faults: [fault(changes)] }), test)[0]).toBe(outcome);
 });
 
@@ -68,7 +71,7 @@ it.each([
   ['keys-left', { outcome: 'not decided', hasFailedCheck: true }],
 ])('a run that fails %s has no green cell', async (check, cell) => {
   const test = { isInstant: true, plan: await planOf({ strategy: 'single' }) };
-  const verdicts = [judged('mutual-exclusion', true, 0, 10, []), judged(check, true, 1, 10, [])];
+  const verdicts = [evaluated('mutual-exclusion', true, 0, 10, []), evaluated(check, true, 1, 10, [])];
   expect(verdictOfRun(run('single', { verdicts }), test)).toMatchObject(cell);
 });
 

@@ -29,14 +29,14 @@ export function untestedOf(row: ScorecardRow): readonly string[] {
   return [...missing.map(fullTitleOf), ...row.cells.filter(isOpen).map((cell) => titleOf(row, cell))];
 }
 
-const curesSplit = ({ cures = [] }: ScorecardRow): boolean =>
-  cures.some((cure) => cure.with.event === 'servers split' && isSafe(cure.with));
+const mitigatesPartition = ({ cures = [] }: ScorecardRow): boolean =>
+  cures.some((mitigation) => mitigation.with.event === 'servers split' && isSafe(mitigation.with));
 
 /** Returns whether a replica breaks the lock with asynchronous replication, but not with synchronous replication. */
 export function needsSynchronousReplicas(row: ScorecardRow): boolean {
   const synchronous = faultCell(row, 'promote-synchronous');
   if (synchronous === undefined || !(isSafe(synchronous) || isOpen(synchronous))) return false;
-  return faultCell(row, 'promote-lagging')?.outcome === 'BROKEN' || curesSplit(row);
+  return faultCell(row, 'promote-lagging')?.outcome === 'BROKEN' || mitigatesPartition(row);
 }
 
 /**
@@ -113,7 +113,7 @@ function isFenced(row: ScorecardRow): boolean {
     if (isSafe(cell) || isOpen(cell)) return true;
     // The tokens are there to stop a job that goes on without its lock.
     if (cell.event === 'lock lost') return true;
-    if (cell.event === 'servers split' || cell.fault === 'split-brain') return curesSplit(row);
+    if (cell.event === 'servers split' || cell.fault === 'split-brain') return mitigatesPartition(row);
     return (cell.fault === 'promote-lagging' || cell.fault === 'failover') && needsSynchronousReplicas(row);
   };
   return row.hasTokens && row.cells.some(({ outcome }) => outcome === 'refused') && row.cells.every(isAllowed);

@@ -1,8 +1,8 @@
-export type StoryEvent = 'waiter' | 'lock lost' | 'acquire times out' | 'one copy lost' | 'one clock jumps';
+export type SimulatedEvent = 'waiter' | 'lock lost' | 'acquire times out' | 'one copy lost' | 'one clock jumps';
 
 /** The values of `event` in JSON. */
 export type EventName =
-  | StoryEvent
+  | SimulatedEvent
   | 'job throws'
   | 'job outlasts the TTL'
   | 'holder crashes'

@@ -3,7 +3,7 @@ import type { StrategyPlan } from '../contract/index.js';
 import type { ScorecardCell } from './cell.js';
 import type { ScorecardRow } from './row.js';
 import { oneReplica, type RunOptions } from './set-up.js';
-import type { EventName, RowName, StoryEvent } from './event-names.js';
+import type { EventName, RowName, SimulatedEvent } from './event-names.js';
 
 export interface EventRun {
   readonly event: EventName;
@@ -24,7 +24,7 @@ export interface ScorecardEvent {
   canHappen?(row: ScorecardRow): boolean;
   /** Returns the benchmark for this event. The cells that can change the exit code are planned in `tests.ts`. */
   run?(design: StrategyPlan): EventRun | null;
-  story?(design: StrategyPlan): StoryEvent | null;
+  story?(design: StrategyPlan): SimulatedEvent | null;
 }
 
 const eventCell = ({ cells }: ScorecardRow, name: EventName) => cells.find(({ event }) => event === name);
@@ -55,12 +55,12 @@ function byRun(event: EventName, optionsFor: (design: StrategyPlan) => EventRun[
   };
 }
 
-function ownStory(event: StoryEvent): Source {
+function ownTestCase(event: SimulatedEvent): Source {
   return { cellOf: (row) => eventCell(row, event), story: (design) => (isOwn(design) ? event : null) };
 }
 
 /** For a quorum, the search for this fault includes a bare majority. So the plain event needs a story of its own. */
-function onAllServers(event: StoryEvent, fault: string): Source {
+function onAllServers(event: SimulatedEvent, fault: string): Source {
   return {
     cellOf: (row) => (isQuorum(row) ? eventCell(row, event) : faultCell(row, fault)),
     story: ({ topology }) => (topology.kind === 'quorum' && topology.nodes > 2 ? event : null),
@@ -93,7 +93,7 @@ export const events: readonly ScorecardEvent[] = [
     title: 'handoff to a waiter',
     text: 'A client waits for the lock. The time is the longest of three handoffs, from the end of one job to the start of the next.',
     tables: ['own'],
-    ...ownStory('waiter'),
+    ...ownTestCase('waiter'),
   },
   {
     name: 'job throws',
@@ -114,14 +114,14 @@ export const events: readonly ScorecardEvent[] = [
     title: 'lease lost during a job',
     text: 'The holder cannot reach its servers until its lease has expired. The lock should abort the job through an AbortSignal before then.',
     tables: ['own'],
-    ...ownStory('lock lost'),
+    ...ownTestCase('lock lost'),
   },
   {
     name: 'acquire times out',
     title: 'acquire reply is delayed',
     text: 'The servers grant the lock, but their reply takes up to 12s. Meanwhile, the key is set although no job runs.',
     tables: ['own'],
-    ...ownStory('acquire times out'),
+    ...ownTestCase('acquire times out'),
   },
   {
     name: 'holder crashes',

@@ -6,7 +6,7 @@ import type { Load, Plan } from '../contract/index.js';
 import { runScripted, scriptedPlan } from '../measure/run/scripted.testing.js';
 import { choose } from './choice.js';
 import { confirmChoice } from './last-step.js';
-import { confirm, judgeLastRun, type LoadOptions } from './load.js';
+import { confirm, evaluateLastRun, type LoadOptions } from './load.js';
 import type { ScorecardRow } from './row.js';
 
 afterAll(removeTempFolders);
@@ -57,7 +57,7 @@ it.each([
   const load = { rate: 250, contenders: 1, keys: undefined, 'key-choice': 'own', wait: '10ms', ttl: '500ms' };
   const { run } = await runScripted(load, script);
   const limitedBy = (limit: 'lock' | 'machine') =>
-    judgeLastRun({ ...run, resources: { ...run.resources, limitedBy: limit } });
+    evaluateLastRun({ ...run, resources: { ...run.resources, limitedBy: limit } });
   expect(limitedBy('lock')).toMatchObject({ carries: false, jobs, why });
   expect(limitedBy('machine')).not.toHaveProperty('carries');
 });

@@ -17,8 +17,8 @@ import {
   type RunResult,
   type StrategyPlan,
 } from '../contract/index.js';
-import { checkSimulation } from '../judge/virtual-time/simulate.js';
-import { VirtualRunner } from '../judge/virtual-time/virtual-runner.js';
+import { checkSimulation } from '../verify/virtual-time/simulate.js';
+import { VirtualRunner } from '../verify/virtual-time/virtual-runner.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import { ceilingHz, retryDelaysFor, roundUp, ttlFor } from './load-limits.js';
 import type { LockTests } from '../measure/run/own-locks.js';
@@ -157,7 +157,7 @@ function emptyResult(strategy: string, { load, resolve }: LoadOptions, settings:
 async function inVirtualTime<T>(
   strategy: string,
   { load, resolve, signal }: LoadOptions,
-  use: (play: (trial: Omit<LoadTrial, 'load'> & Partial<LoadTrial>) => Promise<LoadFigures | string>) => Promise<T>,
+  use: (run: (trial: Omit<LoadTrial, 'load'> & Partial<LoadTrial>) => Promise<LoadFigures | string>) => Promise<T>,
 ): Promise<T | null> {
   const [design] = resolve({ strategy }).strategies;
   let runner: VirtualRunner | null = null;
@@ -210,17 +210,17 @@ export async function tryLoad(strategy: string, options: LoadOptions): Promise<L
     jobs: jobsFor(load),
     waitMs: Math.max(usualWaitMs, 2 * longestJobMs(load), 20 * load.holdMs),
   };
-  const virtual = await inVirtualTime(strategy, options, async (play): Promise<LoadResult | null> => {
+  const virtual = await inVirtualTime(strategy, options, async (run): Promise<LoadResult | null> => {
     const busy = { ...load, holdMs: load.holdMs + realJobExtraMs };
-    const most = await play({ ...trial, load: busy, jobs: Math.max(usualJobs / 4, 5 * load.clients), thinkMs: 0 });
+    const most = await run({ ...trial, load: busy, jobs: Math.max(usualJobs / 4, 5 * load.clients), thinkMs: 0 });
     if (typeof most === 'string') return null;
     const isCarried = (hz: number, figures: LoadFigures | string | null): figures is LoadFigures =>
       figures instanceof Object && overloadOf(hz, ceilingHz(load), hz <= most.reachedHz, figures.lateShare!) === null;
-    const usual = most.reachedHz < load.rateHz ? null : await play(trial);
+    const usual = most.reachedHz < load.rateHz ? null : await run(trial);
     if (typeof usual === 'string') return null;
     const carries = isCarried(load.rateHz, usual);
     const mostHz = await capacityOf(load, { hz: most.reachedHz, lost: most.lateShare! }, carries, async (rateHz) =>
-      isCarried(rateHz, await play({ ...trial, load: { ...load, rateHz } })),
+      isCarried(rateHz, await run({ ...trial, load: { ...load, rateHz } })),
     );
     const waits = carries && { waitUs: { p50: usual.waitUs.p50, p99: usual.waitUs.p99 } };
     return { ...emptyResult(strategy, options, settings), time: 'virtual', carries, mostHz, ...waits };
@@ -275,10 +275,10 @@ async function inRealTime(strategy: string, options: LoadOptions, settings: Lock
 export async function tune(strategy: string, options: LoadOptions): Promise<Tuning | null> {
   const { load } = options;
   const [ttlMs, jobs] = [ttlFor(load), jobsFor(load)];
-  const tuned = await inVirtualTime(strategy, options, async (play) => {
+  const tuned = await inVirtualTime(strategy, options, async (run) => {
     const delays: Tuning['delays'][number][] = [];
     for (const retryMs of retryDelaysFor(load)) {
-      const figures = await play({ ttlMs, retryMs, jobs });
+      const figures = await run({ ttlMs, retryMs, jobs });
       if (typeof figures !== 'string') delays.push({ ...figures, retryMs });
     }
     const bestUs = Math.min(...delays.map(({ waitUs }) => waitUs.p99));
@@ -286,7 +286,7 @@ export async function tune(strategy: string, options: LoadOptions): Promise<Tuni
     if (retryMs === undefined) return null;
     const crashJobs = Math.ceil((2 * ttlMs * load.rateHz) / 1000) + load.keys;
     const crashed =
-      crashJobs > mostJobs ? '' : await play({ ttlMs, retryMs, jobs: Math.max(crashJobs, 100), hasCrash: true });
+      crashJobs > mostJobs ? '' : await run({ ttlMs, retryMs, jobs: Math.max(crashJobs, 100), hasCrash: true });
     const longestWaitMs = delays.find((one) => one.retryMs === retryMs)!.waitUs.max / 1000;
     const waitMs = Math.max(usualWaitMs, roundUp(2 * longestWaitMs));
     return { strategy, ttlMs, retryMs, waitMs, delays, afterCrash: typeof crashed === 'string' ? null : crashed };
@@ -320,13 +320,13 @@ export async function confirm(strategy: string, options: LoadOptions, settings: 
       })
     ).runs;
     if (run === undefined || signal.aborted) return { ...known, why: 'nothing was measured' };
-    return { ...known, ...judgeLastRun(run) };
+    return { ...known, ...evaluateLastRun(run) };
   } catch (error) {
     return { ...known, why: reasonOf(error) };
   }
 }
 
-export function judgeLastRun(run: RunResult): Partial<Confirmation> {
+export function evaluateLastRun(run: RunResult): Partial<Confirmation> {
   // Jobs that still wait at the end of the run have not failed.
   const failed = run.attempts - run.grants - run.cancelled;
   const measured = {

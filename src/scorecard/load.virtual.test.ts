@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { randomArrivals } from '../rules/arrivals.js';
 import { seededRandom } from '../base/random.js';
 import type { Load, LoadFigures } from '../contract/index.js';
-import { VirtualRunner } from '../judge/virtual-time/virtual-runner.js';
+import { VirtualRunner } from '../verify/virtual-time/virtual-runner.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import type { RawOptions } from '../plan/options.js';
 import { resolvePlan } from '../plan/resolve.js';

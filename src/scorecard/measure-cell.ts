@@ -47,12 +47,12 @@ export async function measureCell(test: Test, options: CellOptions): Promise<Sco
 }
 
 async function simulateTest(test: Test, signal: AbortSignal): Promise<ScorecardCell | null> {
-  const played = await searchFault(test.plan.strategies[0], test.fault, signal, test.stories);
-  if (played === null) return null;
+  const finished = await searchFault(test.plan.strategies[0], test.fault, signal, test.stories);
+  if (finished === null) return null;
   const { env = [] } = test.plan.strategies[0];
   const words = env.length === 0 ? '' : ` --env ${env.join(',')}`;
   const command = commandLine(`simulate ${shellQuoted(test.lock)}${words} --fault ${test.fault}`);
-  return { ...emptyCell(test, ''), ...verdictOf({ search: played }), command, simulated: true };
+  return { ...emptyCell(test, ''), ...verdictOf({ search: finished }), command, simulated: true };
 }
 
 /** Repeats the test until enough runs have a clear result, and merges their results. */

@@ -2,7 +2,7 @@ import type { BackendName, LockTest, TopologyKind } from '../contract/index.js';
 import type { ScorecardCell } from './cell.js';
 import type { Confirmation, LoadResult } from './load.js';
 
-export interface Cure {
+export interface Mitigation {
   readonly name: 'fsync' | 'delayed restart' | 'WAIT' | 'synchronous replica';
   readonly against: string;
   /** The same event without the cure and with it. */
@@ -24,7 +24,7 @@ export interface ScorecardRow {
   readonly topology: TopologyKind;
   /** The servers of all tests and of `freeLockUs`. Missing in results of older versions. */
   readonly setUp?: { readonly nodes: number; readonly replicas: number; readonly hasFsync: boolean };
-  readonly cures?: readonly Cure[];
+  readonly cures?: readonly Mitigation[];
   readonly hasTokens: boolean;
   /** True if the lock has a known bug. For example, it may never expire, or may release another client's lock. */
   readonly hasMistake: boolean;
@@ -43,7 +43,7 @@ export interface ScorecardRow {
   readonly cells: readonly ScorecardCell[];
 }
 
-export function mistakesOf(test: LockTest | undefined): LockTest['findings'] {
+export function bugsOf(test: LockTest | undefined): LockTest['findings'] {
   return test?.findings.filter(({ isMistake }) => isMistake) ?? [];
 }
 

@@ -5,7 +5,7 @@ import { silent } from '../base/observer.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { emptyCell, interrupted, type ScorecardCell } from './cell.js';
-import { tryCures } from './cures.js';
+import { tryMitigations } from './mitigations.js';
 import { folderNameOf } from './measure-cell.js';
 import type { ScorecardRow } from './row.js';
 import { priorityOf, Schedule } from './schedule.js';
@@ -68,8 +68,8 @@ it.each([
   const measure = async (test: Test) =>
     isCut && test.fault === 'failover' ? emptyCell(test, interrupted) : cellOf(test, 'held');
   const tools = { ...planner, measure, measureInRealTime: measure, resultOf: async () => cellOf(lagging, outcome) };
-  const cures = await tryCures(row, lagging.plan.strategies[0], () => tools);
-  expect(cures.map(({ name }) => name)).toEqual(names);
+  const mitigations = await tryMitigations(row, lagging.plan.strategies[0], () => tools);
+  expect(mitigations.map(({ name }) => name)).toEqual(names);
 });
 
 it('repeats the last phase while nothing else is printed', async () => {

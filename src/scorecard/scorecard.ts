@@ -5,7 +5,7 @@ import { claimsOf, lockTestsOf } from '../measure/run/own-locks.js';
 import { repeatedAlone } from './alone.js';
 import { confirmChoice } from './last-step.js';
 import { tryLoad, type LoadOptions, type LoadResult, type Tuning } from './load.js';
-import { mistakesOf, type ScorecardRow } from './row.js';
+import { bugsOf, type ScorecardRow } from './row.js';
 import { withHeartbeat } from '../base/heartbeat.js';
 import { FinishedTests, keyOf } from './finished-tests.js';
 import { measureFreeLocks } from './free-locks.js';
@@ -14,9 +14,9 @@ import { titleOf } from './events.js';
 import { measureCell } from './measure-cell.js';
 import { Schedule } from './schedule.js';
 import { setUpOf, type Resolve } from './set-up.js';
-import { cellsOfSearch, playEvents } from './story-cells.js';
-import { eventTestsOf, judgedFaults, testsOf, type Test } from './tests.js';
-import { testCures, withFsyncCost } from './with-cures.js';
+import { cellsOfSearch, runEvents } from './test-case-cells.js';
+import { eventTestsOf, gatingFaults, testsOf, type Test } from './tests.js';
+import { testMitigations, withFsyncCost } from './with-mitigations.js';
 
 export interface Scorecard {
   readonly schemaVersion: 1;
@@ -77,15 +77,15 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
   };
   const searched = (strategy: string): readonly ScorecardCell[] => {
     const { lockTest } = measured.get(strategy) ?? {};
-    return lockTest === undefined || mistakesOf(lockTest).length > 0
+    return lockTest === undefined || bugsOf(lockTest).length > 0
       ? []
       : cellsOfSearch(resolve({ strategy }).strategies[0], lockTest);
   };
   const events = options.withEvents
     .flatMap((strategy) => eventTestsOf(strategy, { faults, resolve: resolveTested, trials }))
     .filter(({ strategy, event }) => !searched(strategy).some((cell) => cell.event === event));
-  const judged = strategies.flatMap((strategy) => testsOf(strategy, choices, faults, resolveTested, trials));
-  const tests = [...judged, ...events];
+  const evaluated = strategies.flatMap((strategy) => testsOf(strategy, choices, faults, resolveTested, trials));
+  const tests = [...evaluated, ...events];
   const cells = new Map<Test, ScorecardCell>();
   for (const test of tests) {
     const why = missing.get(test.strategy);
@@ -99,7 +99,7 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
   const lockTests = lockTestsOf([...measured.values()]);
   const underLoad = new Map<string, LoadResult>();
   for (const [strategy, { lockTest }] of measured) {
-    if (load === null || signal.aborted || mistakesOf(lockTest).length > 0) continue;
+    if (load === null || signal.aborted || bugsOf(lockTest).length > 0) continue;
     observer.phase(`testing ${strategy} under your load`);
     underLoad.set(strategy, await tryLoad(strategy, { ...options, load, lockTests }));
   }
@@ -123,7 +123,7 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
       setUp: { nodes, replicas, hasFsync: used.persistence === 'always' },
       hasTokens: claims.fences === true,
       hasMistake:
-        !claims.expires || !claims.ownerRelease || mistakesOf(lockTest).length > 0 || breaksWithoutFault !== undefined,
+        !claims.expires || !claims.ownerRelease || bugsOf(lockTest).length > 0 || breaksWithoutFault !== undefined,
       freeLockUs,
       ...(lockTest === undefined ? {} : { lockTest }),
       ...(backend === 'postgres' && claims.lease === 'session' ? { endsWithSession: true } : {}),
@@ -158,17 +158,19 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
   const results = tests.map(async (test) => cells.get(test) ?? keep(test, await run(test)));
   const resultOf = (cell: ScorecardCell | undefined) => cell && results[placeholders.indexOf(cell)];
   const tools = { ...options, lockTests, observer, schedule, finished, resultOf };
-  const curing = planned.map(async (row) => (options.withEvents.includes(row.strategy) ? testCures(row, tools) : []));
-  const [cures] = await Promise.all([Promise.all(curing), ...results]);
+  const mitigating = planned.map(async (row) =>
+    options.withEvents.includes(row.strategy) ? testMitigations(row, tools) : [],
+  );
+  const [mitigations] = await Promise.all([Promise.all(mitigating), ...results]);
   for (const [test, cell] of cells) keep(test, await repeatedAlone(cell, () => run(test, ', repeated on its own')));
   for (const [strategy, { lockTest }] of measured) {
-    if (!options.withEvents.includes(strategy) || mistakesOf(lockTest).length > 0) continue;
+    if (!options.withEvents.includes(strategy) || bugsOf(lockTest).length > 0) continue;
     if (lockTest !== undefined) observer.phase(`testing ${strategy} with precisely timed faults`);
-    played.set(strategy, await playEvents(resolve({ strategy }), lockTest, signal));
+    played.set(strategy, await runEvents(resolve({ strategy }), lockTest, signal));
   }
-  const withCures = (row: ScorecardRow, at: number): ScorecardRow =>
-    cures[at].length === 0 || row.breaksWithoutFault !== undefined ? row : { ...row, cures: cures[at] };
-  const tested = await withFsyncCost(strategies.map(rowOf).map(withCures), tools);
+  const withMitigations = (row: ScorecardRow, at: number): ScorecardRow =>
+    mitigations[at].length === 0 || row.breaksWithoutFault !== undefined ? row : { ...row, cures: mitigations[at] };
+  const tested = await withFsyncCost(strategies.map(rowOf).map(withMitigations), tools);
   const { rows, tuning } =
     load === null
       ? { rows: tested, tuning: null }
@@ -187,12 +189,12 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
 
 function choicesOf({ hasOnlyEvents, file, faults }: ScorecardOptions): readonly (readonly string[])[] {
   if (hasOnlyEvents === true) return [['restart-empty']];
-  return file === null ? [...judgedFaults.values()] : faults.map(({ name }) => [name]);
+  return file === null ? [...gatingFaults.values()] : faults.map(({ name }) => [name]);
 }
 
 /** Returns a placeholder result if the test makes no sense for the user's lock. Otherwise returns null. */
 function cellWithoutRun(test: Test, lockTest: LockTest | undefined): ScorecardCell | null {
-  if (mistakesOf(lockTest).length > 0)
+  if (bugsOf(lockTest).length > 0)
     return emptyCell(test, 'this lock has a mistake, which breaks it without any fault. Correct it first');
   const isElsewhere = lockTest?.findings.some(({ name }) => name === 'other-servers' || name === 'unused-servers');
   return isElsewhere === true && test.hitsServers

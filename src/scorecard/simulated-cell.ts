@@ -3,10 +3,10 @@
  * fault is exact.
  */
 import { LockbenchError, type Simulation, type StrategyPlan } from '../contract/index.js';
-import { decidesSafety, kindsOf, troublesOf } from '../judge/virtual-time/faults.js';
-import { checkSimulation, simulate } from '../judge/virtual-time/simulate.js';
+import { decidesSafety, kindsOf, troublesOf } from '../verify/virtual-time/faults.js';
+import { checkSimulation, simulate } from '../verify/virtual-time/simulate.js';
 
-const usualStories = 110;
+const usualTestCases = 110;
 
 /** The search cannot judge a lock without a lease in these faults, but a benchmark shows what happens. */
 const shownWithoutLease = ['clock-jump', 'pause-before-write'];
@@ -30,7 +30,7 @@ export async function searchFault(
   strategy: StrategyPlan,
   fault: string,
   signal: AbortSignal,
-  stories = usualStories,
+  stories = usualTestCases,
 ): Promise<Simulation | null> {
   if (!isSimulated(strategy, fault)) return null;
   const troubles = troublesOf(kindsOf([fault]));

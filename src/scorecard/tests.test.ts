@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { missingLibrary } from '../base/packages.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import { resolvePlan } from '../plan/resolve.js';
-import { judgedFaults, testsOf } from './tests.js';
+import { gatingFaults, testsOf } from './tests.js';
 
 const catalogue = await openCatalogue();
 const names = catalogue.faults.map(({ name }) => name);
@@ -24,6 +24,6 @@ describe('the scorecard', () => {
   });
 
   it('has only columns with known faults', () => {
-    expect(names).toEqual(expect.arrayContaining([...judgedFaults.values()].flat()));
+    expect(names).toEqual(expect.arrayContaining([...gatingFaults.values()].flat()));
   });
 });

@@ -9,7 +9,7 @@ import {
   type Prediction,
   type StrategyPlan,
 } from '../contract/index.js';
-import { setupWords } from '../judge/virtual-time/refusal.js';
+import { setupWords } from '../verify/virtual-time/refusal.js';
 import { hasPlannedSwitch, isFailover } from '../rules/failover-runs.js';
 import { events, type EventRun } from './events.js';
 import { setUpOf, type RunOptions, type Resolve } from './set-up.js';
@@ -19,7 +19,7 @@ import type { EventName } from './event-names.js';
  * The faults whose cells can change the exit code, by their names for `--explain`. A lock gets the first fault of each
  * list that applies to it.
  */
-export const judgedFaults = new Map([
+export const gatingFaults = new Map([
   ['server-dies', ['kill']],
   ['server-restarts', ['restart-empty', 'restart']],
   ['replica-promoted', ['promote-lagging', 'sentinel-failover']],

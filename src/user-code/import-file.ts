@@ -100,10 +100,10 @@ async function importWithLoaders(file: string, isNew: boolean): Promise<UserModu
   try {
     return (await runAs('load', () => import(urlOf(file, isNew)))) as UserModule;
   } catch (error) {
-    const isTelling = hasLoader || error instanceof SyntaxError;
+    const isReporting = hasLoader || error instanceof SyntaxError;
     if (!isLoaderError(error) || !(await nextLoader(file))) throw error;
     return importWithLoaders(file, true).catch((next: unknown) => {
-      throw isTelling && isLoaderError(next) ? error : next;
+      throw isReporting && isLoaderError(next) ? error : next;
     });
   }
 }

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import {
   LockbenchError,
-  type Judgement,
+  type Guarantees,
   type LockModule,
   type ModuleLock,
   type StrategyPlan,
@@ -165,7 +165,7 @@ export function whyNoLock(lock: unknown, origin = 'the exported function returne
 }
 
 /** Returns the guarantees and the TTL range that lockbench assumes for a user's own lock (a `LockModule`). */
-export function moduleJudgement({ kind, nodes }: StrategyPlan['topology']): Judgement {
+export function adapterGuarantees({ kind, nodes }: StrategyPlan['topology']): Guarantees {
   return {
     claims: {
       exclusion: true,

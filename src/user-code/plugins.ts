@@ -22,11 +22,11 @@ const folders = {
   strategy: [new URL('../../strategies/', import.meta.url), new URL('../../strategies/libraries/', import.meta.url)],
   workload: [new URL('../measure/workloads/', import.meta.url)],
   'load shape': [new URL('../measure/worker/load/', import.meta.url)],
-  check: [new URL('../judge/checks/', import.meta.url)],
+  check: [new URL('../verify/checks/', import.meta.url)],
   reporter: [new URL('../reports/', import.meta.url)],
   scenario: [new URL('../../bench/scenarios/', import.meta.url)],
   fault: [new URL('../faults/', import.meta.url)],
-  'conformance case': [new URL('../judge/conform/cases/', import.meta.url)],
+  'conformance case': [new URL('../verify/conform/cases/', import.meta.url)],
 } as const;
 
 export type PluginKind = keyof typeof folders;

@@ -2,8 +2,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { CancelSource, noCancel } from '../../src/base/cancel.js';
 import type { AcquireOutcome, Grant } from '../../src/contract/index.js';
 import type { RawOptions } from '../../src/plan/options.js';
-import { inVirtualTime, type VirtualBench } from '../../src/judge/virtual-time/virtual-bench.testing.js';
-import { granted, type VirtualClients } from '../../src/judge/virtual-time/virtual-clients.testing.js';
+import { inVirtualTime, type VirtualBench } from '../../src/verify/virtual-time/virtual-bench.testing.js';
+import { granted, type VirtualClients } from '../../src/verify/virtual-time/virtual-clients.testing.js';
 
 const ttlMs = 2_000;
 const waitMs = 60_000;
@@ -285,10 +285,10 @@ inVirtualTime('a fair queue', (open) => {
       const { clients, waiting, first } = await lineUp([1, 1, 0]);
       clients.all[1]!.pause(1.1 * ttlMs);
       await clients.passed(1.2 * ttlMs);
-      let told = false;
-      void waiting[1]!.then(() => (told = true));
+      let notified = false;
+      void waiting[1]!.then(() => (notified = true));
       expect(await clients.settled(clients.all[1]!.session.release(first))).toEqual({ kind: 'lost' });
-      expect(told).toBe(false);
+      expect(notified).toBe(false);
       release(clients, 0, granted(await clients.settled(waiting[2]!)));
       granted(await clients.settled(waiting[1]!));
     });
@@ -332,10 +332,10 @@ inVirtualTime('a fair queue', (open) => {
       const later = clients.ask(server, 'ZRANGE', 'k:queue', 0, 0);
       expect(later).not.toBe(place);
       server.call('PUBLISH', place.split(':').slice(2, -1).join(':'), place);
-      let told = false;
-      void asked.then(() => (told = true));
+      let notified = false;
+      void asked.then(() => (notified = true));
       await clients.passed(promptMs);
-      expect(told).toBe(false);
+      expect(notified).toBe(false);
     });
   });
 

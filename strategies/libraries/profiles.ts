@@ -4,7 +4,7 @@
  * - `tuned`: the same client settings and retries as lockbench's built-in locks.
  * - `pipelined`: like `tuned`, but commands are sent in batches and have no timeout.
  */
-import type { LibraryClientOptions, RetryPolicy, Claims, Judgement, Topology } from '../../src/contract/index.js';
+import type { LibraryClientOptions, RetryPolicy, Claims, Guarantees, Topology } from '../../src/contract/index.js';
 
 export interface PeerOptions {
   readonly profile: string;
@@ -136,7 +136,7 @@ const resolveClaims = (more: ExtraClaims, options: PeerOptions): Partial<Claims>
  * Returns a function that lists the guarantees of a Redlock library, such as how many servers may fail.
  * @param more Adds or overrides guarantees for a particular library.
  */
-export function judgeQuorum(more: ExtraClaims): (options: PeerOptions, topology: Topology) => Judgement {
+export function quorumGuarantees(more: ExtraClaims): (options: PeerOptions, topology: Topology) => Guarantees {
   return (options, { kind, nodes: primaries }) => {
     // In a Redis Cluster, each lock is stored on only one primary.
     const nodes = kind === 'redis-cluster' ? 1 : primaries;
@@ -147,7 +147,7 @@ export function judgeQuorum(more: ExtraClaims): (options: PeerOptions, topology:
   };
 }
 
-export function judgeSingle(more: ExtraClaims): (options: PeerOptions) => Judgement {
+export function singleGuarantees(more: ExtraClaims): (options: PeerOptions) => Guarantees {
   const claims = { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 };
   return (options) => ({ claims: { ...claims, ...resolveClaims(more, options) }, ttl });
 }

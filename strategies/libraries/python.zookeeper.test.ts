@@ -9,7 +9,7 @@ import { findPythonPackages } from '../../src/servers/install/apt-python.js';
 import { findZookeeper } from '../../src/backends/zookeeper/zookeeper-jars.js';
 import { zookeeperServers } from '../../src/backends/zookeeper/zookeeper-servers.js';
 import { removeTempFolders } from '../../src/cli/testing.js';
-import { openClient } from '../../src/judge/conform/client.js';
+import { openClient } from '../../src/verify/conform/client.js';
 import type { Result } from '../../src/contract/index.js';
 import { eachCase, long } from '../../src/base/cases.testing.js';
 import { commandMetrics, expectHonestMetrics } from '../../src/reports/metrics.testing.js';

@@ -1,7 +1,7 @@
 /** The lock `RedlockMutex` of the library redis-semaphore 5.8.0, which uses several independent Redis servers. */
 import type { LockStrategy } from '../../src/contract/index.js';
 import { importPackage } from '../../src/base/packages.js';
-import { judgeQuorum, isTuned, peerOptions, quorumTimeoutMs, type PeerOptions } from './profiles.js';
+import { quorumGuarantees, isTuned, peerOptions, quorumTimeoutMs, type PeerOptions } from './profiles.js';
 import { openRedisSemaphore, type Mutex, type MutexOptions } from './redis-semaphore-like.js';
 
 interface Library {
@@ -17,7 +17,7 @@ export default {
   clients: ['ioredis'],
   options: peerOptions(quorumTimeoutMs),
   redisKeys: { prefix: 'mutex:' },
-  guarantees: judgeQuorum((options) => (isTuned(options) ? {} : { lease: 'renewed' })),
+  guarantees: quorumGuarantees((options) => (isTuned(options) ? {} : { lease: 'renewed' })),
   async open(servers, env, options) {
     const library = await importPackage<Library>('redis-semaphore');
     return openRedisSemaphore(

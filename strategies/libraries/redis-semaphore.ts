@@ -1,7 +1,7 @@
 /** The lock `Mutex` of the library redis-semaphore 5.8.0, which uses one Redis server. */
 import type { LockStrategy } from '../../src/contract/index.js';
 import { importPackage } from '../../src/base/packages.js';
-import { judgeSingle, isTuned, peerOptions, type PeerOptions } from './profiles.js';
+import { singleGuarantees, isTuned, peerOptions, type PeerOptions } from './profiles.js';
 import { openRedisSemaphore, type Mutex, type MutexOptions } from './redis-semaphore-like.js';
 
 interface Library {
@@ -18,7 +18,7 @@ export default {
   clients: ['ioredis'],
   options: peerOptions(500),
   redisKeys: { prefix: 'mutex:' },
-  guarantees: judgeSingle((options) => (isTuned(options) ? {} : { lease: 'renewed' })),
+  guarantees: singleGuarantees((options) => (isTuned(options) ? {} : { lease: 'renewed' })),
   async open(servers, env, options) {
     const library = await importPackage<Library>('redis-semaphore');
     return openRedisSemaphore(servers, env, options, ([client], key, its) => new library.Mutex(client, key, its));

@@ -5,7 +5,7 @@
 import type { LibraryServers, LockSession, LockStrategy, StrategyEnv } from '../../src/contract/index.js';
 import { importPackage } from '../../src/base/packages.js';
 import {
-  judgeQuorum,
+  quorumGuarantees,
   majorityOf,
   clientOptionsFor,
   isTuned,
@@ -148,6 +148,6 @@ export default {
   library: 'redlock-universal',
   clients: ['ioredis', 'node-redis'],
   options: peerOptions(quorumTimeoutMs),
-  guarantees: judgeQuorum({ honoursWaitTime: false }),
+  guarantees: quorumGuarantees({ honoursWaitTime: false }),
   open,
 } satisfies LockStrategy<'library', PeerOptions>;

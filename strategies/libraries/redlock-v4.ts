@@ -5,7 +5,7 @@
 import type { LibraryServers, LockSession, LockStrategy, StrategyEnv } from '../../src/contract/index.js';
 import { importPackage } from '../../src/base/packages.js';
 import {
-  judgeQuorum,
+  quorumGuarantees,
   majorityOf,
   clientOptionsFor,
   isTuned,
@@ -140,6 +140,6 @@ export default {
   // The library needs the API of node-redis 3. Among current clients, only ioredis is compatible with it.
   clients: ['ioredis'],
   options: peerOptions(quorumTimeoutMs),
-  guarantees: judgeQuorum({ honoursWaitTime: false }),
+  guarantees: quorumGuarantees({ honoursWaitTime: false }),
   open,
 } satisfies LockStrategy<'library', PeerOptions>;

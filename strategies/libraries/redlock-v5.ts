@@ -5,7 +5,7 @@
 import type { LockStrategy } from '../../src/contract/index.js';
 import { importPackage } from '../../src/base/packages.js';
 import {
-  judgeRedlock5,
+  redlock5Guarantees,
   openRedlock5,
   redlock5Options,
   type Redlock5Options,
@@ -21,7 +21,7 @@ export default {
   library: 'redlock-v5',
   clients: ['ioredis'],
   options: redlock5Options,
-  guarantees: judgeRedlock5,
+  guarantees: redlock5Guarantees,
   async open(servers, env, options) {
     const library = await importPackage<{ readonly default: RedlockConstructor }>('redlock-v5');
     return openRedlock5(servers, env, options, library.default);

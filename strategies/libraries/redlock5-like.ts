@@ -2,9 +2,9 @@
  * Adapter for the library redlock 5 and its fork `@sesamecare-oss/redlock`. Neither has a timeout for getting a lock,
  * so the adapter limits the number of retries instead.
  */
-import type { Judgement, LibraryServers, LockSession, StrategyEnv, Topology } from '../../src/contract/index.js';
+import type { Guarantees, LibraryServers, LockSession, StrategyEnv, Topology } from '../../src/contract/index.js';
 import {
-  judgeQuorum,
+  quorumGuarantees,
   majorityOf,
   clientOptionsFor,
   isTuned,
@@ -70,9 +70,9 @@ export const redlock5Options = {
 /** Allowed TTLs for `Redlock.using()`. The TTL must be at least `automaticExtensionThreshold` + 100 ms. */
 const usingTtl = { minMs: 600, maxMs: 86_400_000 } as const;
 
-export function judgeRedlock5(options: Redlock5Options, topology: Topology): Judgement {
-  if (options.call === 'acquire') return judgeQuorum({ honoursWaitTime: false })(options, topology);
-  return { ...judgeQuorum({ honoursWaitTime: false, lease: 'renewed' })(options, topology), ttl: usingTtl };
+export function redlock5Guarantees(options: Redlock5Options, topology: Topology): Guarantees {
+  if (options.call === 'acquire') return quorumGuarantees({ honoursWaitTime: false })(options, topology);
+  return { ...quorumGuarantees({ honoursWaitTime: false, lease: 'renewed' })(options, topology), ttl: usingTtl };
 }
 
 abstract class Redlock5<L> {

@@ -6,7 +6,14 @@
 import type { LibraryServers, LockSession, LockStrategy, StrategyEnv } from '../../src/contract/index.js';
 import { noCancel } from '../../src/base/cancel.js';
 import { loadSeparateCopy } from '../../src/base/packages.js';
-import { judgeSingle, clientOptionsFor, isTuned, libraryRetry, peerOptions, type PeerOptions } from './profiles.js';
+import {
+  singleGuarantees,
+  clientOptionsFor,
+  isTuned,
+  libraryRetry,
+  peerOptions,
+  type PeerOptions,
+} from './profiles.js';
 import {
   LibrarySession,
   type LibraryRequest,
@@ -173,6 +180,6 @@ export default {
   clients: ['node-redis'],
   options: peerOptions(500),
   redisKeys: { prefix: '@simple-redis-mutex:lock-', sharedKeys: ['@simple-redis-mutex:fencing-tokens'] },
-  guarantees: judgeSingle({ fences: true, honoursWaitTime: false }),
+  guarantees: singleGuarantees({ fences: true, honoursWaitTime: false }),
   open,
 } satisfies LockStrategy<'library', PeerOptions>;

@@ -21,7 +21,7 @@ import type {
   AdapterEnv,
 } from '../../src/contract/index.js';
 import { monotonicMs } from '../../src/base/client-clock.js';
-import { moduleJudgement, whyNoLock } from '../../src/user-code/lock-file.js';
+import { adapterGuarantees, whyNoLock } from '../../src/user-code/lock-file.js';
 import { hideSecrets } from '../../src/base/passwords.js';
 import { acquireWithRetry, type Try } from '../../src/base/retry.js';
 import { Lease, letGo } from './lease.js';
@@ -81,7 +81,7 @@ export function strategyOf(
     topology: 'single',
     topologies: ['quorum', 'replicated', 'sentinel', 'redis-cluster'],
     options: {},
-    guarantees: (_, topology) => moduleJudgement(topology),
+    guarantees: (_, topology) => adapterGuarantees(topology),
     async open(servers, env: AdapterEnv) {
       const lock = await openLock(servers);
       if (isProgram(lock)) await lock.start(env.clients ?? 1, `${env.keyPrefix ?? ''}start-${env.token()}`);

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { CancelSource, noCancel } from '../../src/base/cancel.js';
 import type { AcquireOutcome } from '../../src/contract/index.js';
-import { inVirtualTime } from '../../src/judge/virtual-time/virtual-bench.testing.js';
-import { granted, type VirtualClients } from '../../src/judge/virtual-time/virtual-clients.testing.js';
+import { inVirtualTime } from '../../src/verify/virtual-time/virtual-bench.testing.js';
+import { granted, type VirtualClients } from '../../src/verify/virtual-time/virtual-clients.testing.js';
 
 const ttlMs = 10_000;
 const waitMs = 60_000;

@@ -1,8 +1,8 @@
 /** Tests the parts of the earlier interface that need no server. `test-data/released` contains complete programs. */
 import { beforeAll, describe, expect, it } from 'vitest';
-import { listCases } from '../../judge/conform/types.js';
+import { listCases } from '../../verify/conform/types.js';
 import { openCatalogue, resolvePlan, type Catalogue } from '../benchmark.js';
-import { earlierCaseNames } from '../../judge/conform/earlier-case-names.js';
+import { earlierCaseNames } from '../../verify/conform/earlier-case-names.js';
 import { fromEarlierStrategy } from './strategy.js';
 import type { LockSession, LockStrategy, RedisNode } from '../../index.js';
 

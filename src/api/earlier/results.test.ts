@@ -19,7 +19,7 @@ import { figureText } from '../../reports/comparison/words.js';
 import type { Page, Reporter } from '../../reports/shared/page.js';
 import { printed } from '../../reports/shared/testing.js';
 import type { CompareDocument } from '../../measure/compare/document.js';
-import { mapResults, type Study } from '../../measure/studies/study.js';
+import { mapResults, type Sweep } from '../../measure/sweeps/sweep.js';
 import { lostFields, releasedDocument } from './fields.testing.js';
 
 const released = fileURLToPath(new URL('../../../../test-data/released/', import.meta.url));
@@ -187,11 +187,11 @@ describe.each(foldersWith('compare.json'))('the comparison %s', (folder) => {
 });
 
 describe.each(foldersWith('study.json'))('the study %s', (folder) => {
-  const stored = read(folder, 'study.json') as Study;
+  const stored = read(folder, 'study.json') as Sweep;
   const page = pageOf(join(released, folder));
 
   it('has the same content as JSON', () => {
-    const document = JSON.parse(reportIn('json', page)) as Study;
+    const document = JSON.parse(reportIn('json', page)) as Sweep;
     expect(mapResults(document, (result) => asWrittenBy(folder, result))).toMatchObject(omit(stored, 'folder'));
   });
 

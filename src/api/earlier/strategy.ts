@@ -5,7 +5,7 @@
 import type {
   BackendClients,
   Claims,
-  Judgement,
+  Guarantees,
   AdapterEnv,
   LockSession as CurrentSession,
   LockStrategy as CurrentStrategy,
@@ -39,11 +39,11 @@ export interface StrategyWithJudge<P extends PortName = PortName, O = Options> e
   /** @deprecated Only lockbench's own wrapper for adapters uses this. */
   readonly isModule?: true;
   /** The older name of `StrategyDefinition.guarantees`. */
-  judge(options: O, topology: Topology): Judgement;
+  judge(options: O, topology: Topology): Guarantees;
   open(backend: BackendClients[P], env: StrategyEnv, options: O): Promise<LockSession>;
 }
 
-type EarlierJudgement =
+type EarlierGuarantees =
   | { readonly claims: Claims & { readonly waitsAsAsked?: boolean }; readonly ttl: TtlRules }
   | { readonly refused: string };
 
@@ -57,7 +57,7 @@ export interface EarlierStrategy<P extends PortName = PortName, O = Options> ext
   readonly backend?: never;
   redisKey?(key: string): string;
   readonly standingSuffixes?: readonly string[];
-  judge(options: O, topology: Topology): EarlierJudgement;
+  judge(options: O, topology: Topology): EarlierGuarantees;
   open(engine: BackendClients[P], env: StrategyEnv, options: O): Promise<LockSession>;
 }
 
@@ -77,7 +77,7 @@ export function fromEarlierStrategy(strategy: EarlierStrategy): StrategyWithJudg
       ...(standingSuffixes === undefined ? {} : { standingSuffixes }),
     },
     // If the user's lock lacks a method, the method stays undefined here. Validation reports the mistake later.
-    judge: strategy.judge && ((options, topology) => fromEarlierJudgement(strategy.judge(options, topology))),
+    judge: strategy.judge && ((options, topology) => fromEarlierGuarantees(strategy.judge(options, topology))),
     open:
       strategy.open &&
       ((clients, env, options) =>
@@ -89,8 +89,8 @@ export function fromEarlierStrategy(strategy: EarlierStrategy): StrategyWithJudg
   };
 }
 
-function fromEarlierJudgement(judgement: EarlierJudgement): Judgement {
-  return 'claims' in judgement ? { ...judgement, claims: currentClaims(judgement.claims) } : judgement;
+function fromEarlierGuarantees(guarantees: EarlierGuarantees): Guarantees {
+  return 'claims' in guarantees ? { ...guarantees, claims: currentClaims(guarantees.claims) } : guarantees;
 }
 
 type Described = Pick<CurrentStrategy, 'guarantees'>;

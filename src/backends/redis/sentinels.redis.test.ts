@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { delay, nowMs } from '../../base/clock.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Reply, Topology } from '../../contract/index.js';
-import { startRelay } from '../../faults/relay/relay.js';
+import { startProxy } from '../../faults/proxy/proxy.js';
 import { ContainerHost } from '../../servers/container-host.js';
 import { redisServers } from './redis-servers.js';
 import { openServers, type RunningServers, type ServerHost } from '../open-servers.js';
@@ -58,15 +58,15 @@ describe('sentinels', () => {
   test('can be external servers in the order of --redis, under other addresses, and are not changed', async () => {
     // lockbench connects through a relay, so it uses another address for this server than the sentinels do. The same
     // happens with mapped Docker ports.
-    const relay = await startRelay(servers.endpoints[2]!);
-    const provisioned = await external([0, 1, 2, 3, 4, 5], { 2: relay.endpoint });
+    const proxy = await startProxy(servers.endpoints[2]!);
+    const provisioned = await external([0, 1, 2, 3, 4, 5], { 2: proxy.endpoint });
     expect(provisioned.endpoints[0]!.sentinel).toMatchObject({
       masterName: servers.endpoints[0]!.sentinel!.masterName,
       addresses: expect.arrayContaining([{ host: '127.0.0.1', port: servers.endpoints[2]!.port, node: 2 }]),
     });
-    expect(provisioned.endpoints[2]).toEqual(relay.endpoint);
+    expect(provisioned.endpoints[2]).toEqual(proxy.endpoint);
     await provisioned.stop();
-    await relay.close();
+    await proxy.close();
     expect(await primaryPort()).toBe(servers.endpoints[0]!.port);
   });
 

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { delay, nowMs } from '../../base/clock.js';
 import type { SessionEvent } from '../../contract/index.js';
-import { startRelay, type Relay } from '../../faults/relay/relay.js';
+import { startProxy, type TcpProxy } from '../../faults/proxy/proxy.js';
 import { runsZookeeper, skipped, zookeeper } from './zookeeper.testing.js';
 import { ZkSession } from './zookeeper-session.js';
 
@@ -18,10 +18,10 @@ async function until(check: () => boolean): Promise<void> {
 
 describe.skipIf(!runsZookeeper)(`a session of ZooKeeper${skipped}`, () => {
   let own: Awaited<ReturnType<typeof zookeeper>>;
-  let relay: Relay;
+  let proxy: TcpProxy;
   let session: ZkSession;
   let other: ZkSession;
-  let told: SessionEvent[];
+  let notified: SessionEvent[];
   const failed: string[] = [];
   let names = 0;
   const fresh = (): string => `/node-${(names += 1)}`;
@@ -42,15 +42,15 @@ describe.skipIf(!runsZookeeper)(`a session of ZooKeeper${skipped}`, () => {
   beforeAll(async () => void (own = await zookeeper(1)));
   afterAll(() => own.close());
   beforeEach(async () => {
-    relay = await startRelay(own.servers.endpoints[0]);
-    [session, other] = await Promise.all([open(relay.endpoint), open(undefined, 10_000)]);
-    told = [];
-    session.onEvent((event) => told.push(event));
+    proxy = await startProxy(own.servers.endpoints[0]);
+    [session, other] = await Promise.all([open(proxy.endpoint), open(undefined, 10_000)]);
+    notified = [];
+    session.onEvent((event) => notified.push(event));
   });
   afterEach(async () => {
     session.abandon();
     other.abandon();
-    await relay.close();
+    await proxy.close();
   });
 
   it('creates znodes with growing transaction ids, reads their owner, and deletes them', async () => {
@@ -92,7 +92,7 @@ describe.skipIf(!runsZookeeper)(`a session of ZooKeeper${skipped}`, () => {
     await other.delete(one, limitMs);
     await until(() => gone === 1);
     expect(cut).toBe(0);
-    relay.reset();
+    proxy.reset();
     await until(() => cut === 1 && session.state === 'connected');
     await other.delete(two, limitMs);
     await session.sync('/', limitMs);
@@ -103,13 +103,13 @@ describe.skipIf(!runsZookeeper)(`a session of ZooKeeper${skipped}`, () => {
   it('does not fire a watch that was removed', async () => {
     const path = fresh();
     await other.create(path, 'persistent', limitMs);
-    const told: string[] = [];
-    const [one, two] = [() => void told.push('one'), () => void told.push('two')];
+    const notified: string[] = [];
+    const [one, two] = [() => void notified.push('one'), () => void notified.push('two')];
     for (const onChange of [one, two]) await session.get(path, onChange, limitMs);
     session.forget(path, one);
     await other.delete(path, limitMs);
-    await until(() => told.length > 0);
-    expect(told).toEqual(['two']);
+    await until(() => notified.length > 0);
+    expect(notified).toEqual(['two']);
   });
 
   it('survives the loss of its connection, and keeps its znodes', async () => {
@@ -117,9 +117,9 @@ describe.skipIf(!runsZookeeper)(`a session of ZooKeeper${skipped}`, () => {
     await session.create(parent, 'persistent', limitMs);
     const { value } = await session.create(`${parent}/n-`, 'ephemeral-sequential', limitMs);
     const { id } = session;
-    relay.reset();
-    await until(() => told.includes('connected'));
-    expect(told).toEqual(['disconnected', 'connected']);
+    proxy.reset();
+    await until(() => notified.includes('connected'));
+    expect(notified).toEqual(['disconnected', 'connected']);
     expect(session.id).toBe(id);
     expect((await session.get(value!.path, null, limitMs)).value).toEqual(value);
   });
@@ -127,12 +127,12 @@ describe.skipIf(!runsZookeeper)(`a session of ZooKeeper${skipped}`, () => {
   it('reports whether an unanswered request may have been executed', async () => {
     failed.length = 0;
     const path = fresh();
-    relay.set({ replies: 'drop' });
+    proxy.set({ replies: 'drop' });
     const silent = await session.create(path, 'persistent', 50);
     expect(silent.failure).toMatchObject({ code: 'TIMEOUT', fate: 'maybe-executed', refusal: null });
     const cut = session.sync('/', limitMs);
     await delay(20);
-    relay.cut();
+    proxy.cut();
     expect((await cut).failure).toMatchObject({ code: 'RESET', fate: 'maybe-executed' });
     expect((await session.sync('/', limitMs)).failure).toMatchObject({ code: 'DOWN', fate: 'not-executed' });
     expect((await other.get(path, null, limitMs)).failure).toBeNull();
@@ -144,8 +144,8 @@ describe.skipIf(!runsZookeeper)(`a session of ZooKeeper${skipped}`, () => {
     expect(session.validUntilMs).toBeGreaterThan(nowMs());
     expect(session.validUntilMs).toBeLessThanOrEqual(nowMs() + sessionMs);
     // On a busy machine, the session may move to another server.
-    expect(told).not.toContain('lapsed');
-    expect(told).not.toContain('expired');
+    expect(notified).not.toContain('lapsed');
+    expect(notified).not.toContain('expired');
   });
 
   it('does not become valid for longer by answers that one server can give alone', async () => {
@@ -161,7 +161,7 @@ describe.skipIf(!runsZookeeper)(`a session of ZooKeeper${skipped}`, () => {
     const parent = fresh();
     await session.create(parent, 'persistent', limitMs);
     const { value } = await session.create(`${parent}/n-`, 'ephemeral-sequential', limitMs);
-    relay.set({ requests: 'drop', replies: 'drop' });
+    proxy.set({ requests: 'drop', replies: 'drop' });
     let lapsedMs = 0;
     let goneMs = 0;
     session.onEvent((event) => {
@@ -172,10 +172,10 @@ describe.skipIf(!runsZookeeper)(`a session of ZooKeeper${skipped}`, () => {
     expect(session.validUntilMs).toBeLessThan(goneMs);
     expect(lapsedMs).toBeGreaterThanOrEqual(session.validUntilMs);
     expect(session.state).toBe('disconnected');
-    relay.set({ requests: 'pass', replies: 'pass' });
-    relay.cut();
+    proxy.set({ requests: 'pass', replies: 'pass' });
+    proxy.cut();
     await until(() => session.state === 'expired');
-    expect(told.filter((event) => event !== 'disconnected')).toEqual(['lapsed', 'expired']);
+    expect(notified.filter((event) => event !== 'disconnected')).toEqual(['lapsed', 'expired']);
     expect((await session.sync('/', limitMs)).failure).toMatchObject({ fate: 'not-executed', refusal: 'expired' });
   });
 
@@ -187,10 +187,10 @@ describe.skipIf(!runsZookeeper)(`a session of ZooKeeper${skipped}`, () => {
   });
 
   it('leaves a server that is silent', async () => {
-    relay.set({ replies: 'hold' });
-    await until(() => told.includes('disconnected'));
+    proxy.set({ replies: 'hold' });
+    await until(() => notified.includes('disconnected'));
     expect(session.state).toBe('disconnected');
-    relay.set({ replies: 'pass' });
+    proxy.set({ replies: 'pass' });
     await until(() => session.state !== 'disconnected');
   });
 

@@ -5,10 +5,10 @@
 import type { Endpoint, FaultLink, FaultNeeds, Plan, StrategyPlan } from '../../contract/index.js';
 import { betweenZonesMs, clientRoundTripsMs } from '../../rules/zones.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
-import { openRelayThread, type RelayLink, type Route } from '../relay/thread.js';
+import { openProxyThread, type ProxyLink, type Route } from '../proxy/thread.js';
 import type { RunningServers } from '../../backends/open-servers.js';
-import type { PeerRelays } from './peer-relays.js';
-import { relayReplication } from './replication-relays.js';
+import type { PeerProxies } from './peer-proxies.js';
+import { openReplicationProxies } from './replication-proxies.js';
 
 export interface ServerLinks {
   endpointsOf(worker: number): readonly NodeEndpoint[];
@@ -33,42 +33,42 @@ export async function openServerLinks(
   strategy: StrategyPlan,
   servers: RunningServers,
   needs: readonly FaultNeeds[],
-  peerRelays: PeerRelays | null = null,
+  peerProxies: PeerProxies | null = null,
 ): Promise<ServerLinks> {
   const { topology } = strategy;
   const { zonesMs, latencyMs, seed } = plan;
-  const shared = peerRelays?.shared ?? [];
-  const needsReplicationRelays =
+  const shared = peerProxies?.shared ?? [];
+  const needsReplicationProxies =
     topology.replicas > 0 &&
     shared.length === 0 &&
     (zonesMs !== undefined || needs.some((one) => one.replicationRelay));
-  const needsRelays =
+  const needsProxies =
     zonesMs !== undefined ||
     latencyMs.length > 0 ||
     needs.some((need) => need.relay === true || (need.movingAddress === true && topology.kind === 'replicated'));
-  if (servers.endpoints.length === 0 || (!needsRelays && !needsReplicationRelays)) return direct(servers.endpoints);
-  const thread = await openRelayThread();
+  if (servers.endpoints.length === 0 || (!needsProxies && !needsReplicationProxies)) return direct(servers.endpoints);
+  const thread = await openProxyThread();
   try {
     const roundTripsMs = clientRoundTripsMs(plan, topology);
-    const links: (readonly RelayLink[])[] = [];
+    const links: (readonly ProxyLink[])[] = [];
     for (let worker = 0; worker < plan.workers; worker += 1)
       links.push(await thread.open(routesOf(worker, servers, roundTripsMs), seed));
-    const { links: replication, endpoints } = needsReplicationRelays
-      ? await relayReplication(thread, servers, seed, strategy)
+    const { links: replication, endpoints } = needsReplicationProxies
+      ? await openReplicationProxies(thread, servers, seed, strategy)
       : { links: [], endpoints: servers.endpoints };
     if (zonesMs !== undefined)
       for (const [at, link] of replication.entries())
         await link.setRoundTrip(betweenZonesMs(zonesMs, 0, (at + 1) % zonesMs.length));
     const farthest = zonesMs && { farthestZoneMs: Math.max(...zonesMs) };
     return {
-      endpointsOf: (worker) => throughRelays(endpoints, links[worker]).map((one) => ({ ...one, ...farthest })),
+      endpointsOf: (worker) => throughProxies(endpoints, links[worker]).map((one) => ({ ...one, ...farthest })),
       link: (worker, server) => links[worker][server],
       replicationLink: (replica) =>
         shared.length > 0
-          ? peerRelays!.linkToFirst(topology.kind === 'sentinel' ? undefined : replica)
+          ? peerProxies!.linkToFirst(topology.kind === 'sentinel' ? undefined : replica)
           : (replication[replica - 1] ?? null),
       peerLinks: (server) => [
-        ...(peerRelays?.linksOf(server) ?? []),
+        ...(peerProxies?.linksOf(server) ?? []),
         ...replication.filter((_, at) => server === 0 || server === at + 1),
       ],
       addressForPeers: (server) => shared[server] ?? endpoints[server],
@@ -99,7 +99,7 @@ export function direct(endpoints: readonly NodeEndpoint[]): ServerLinks {
   };
 }
 
-function throughRelays(endpoints: readonly NodeEndpoint[], links: readonly RelayLink[]): readonly NodeEndpoint[] {
+function throughProxies(endpoints: readonly NodeEndpoint[], links: readonly ProxyLink[]): readonly NodeEndpoint[] {
   const sentinels = links.slice(endpoints.length).map(({ endpoint }) => endpoint);
   return endpoints.map(({ sentinel }, server) => {
     const { endpoint } = links[server];

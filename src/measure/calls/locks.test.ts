@@ -17,7 +17,7 @@ afterEach(() => vi.restoreAllMocks());
 const order: RedisLockKind = { pattern: 'order:*', take: 'set', success: 'some', release: 'del', ttlMs: null };
 
 /** A number is a pause in ms. A request takes 1 ms, and its reply follows an arrow. Commands of Redis are in lower case. */
-function play(...steps: readonly (string | number)[]): { readonly parts: Record<string, number>; locks: Locks } {
+function runTestCase(...steps: readonly (string | number)[]): { readonly parts: Record<string, number>; locks: Locks } {
   const [locks, call] = [new Locks([order]), new Stopwatch('pay', true)];
   for (const step of steps) {
     if (typeof step === 'number') {
@@ -97,7 +97,7 @@ describe('the time of a call', () => {
       { lockWait: 1, holding: 1, rest: 20 },
     ],
   ])('%s', (_, steps, parts) => {
-    expect(play(...steps).parts).toEqual(parts);
+    expect(runTestCase(...steps).parts).toEqual(parts);
   });
 });
 
@@ -108,11 +108,14 @@ it.each<[string, (string | number)[], number]>([
   ['a renewal that fails', [80, 'pexpire order:1 100 → 0', 80], 1],
   ['a late renewal', [120, 'pexpire order:1 100 → 1', 10], 1],
 ])('counts the overruns of %s', (_, steps, overruns) => {
-  expect(play(take, ...steps, 'del order:1').locks.counts.get('order:*')).toMatchObject({ overruns, ttlMs: 100 });
+  expect(runTestCase(take, ...steps, 'del order:1').locks.counts.get('order:*')).toMatchObject({
+    overruns,
+    ttlMs: 100,
+  });
 });
 
 it('counts an advisory lock whose unlock returns false', () => {
-  const { locks } = play('SELECT pg_advisory_lock($1)', 'SELECT pg_advisory_unlock($1) → [{"a":false}]');
+  const { locks } = runTestCase('SELECT pg_advisory_lock($1)', 'SELECT pg_advisory_unlock($1) → [{"a":false}]');
   expect(locks.counts.get('advisory lock *')?.unreleased).toBe(1);
 });
 
@@ -123,7 +126,7 @@ describe('a key that its call has not released', () => {
     seesReleases = true,
   ): readonly [unreleased: number, heldMs: number] {
     const [locks, call] = [
-      seesReleases ? play('set order:2 x NX', 'del order:2').locks : new Locks([order]),
+      seesReleases ? runTestCase('set order:2 x NX', 'del order:2').locks : new Locks([order]),
       new Stopwatch('pay', true),
     ];
     clockMs = 0;

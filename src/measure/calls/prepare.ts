@@ -10,7 +10,7 @@ import { setupError, withOutput } from '../../user-code/app-errors.js';
 import { refusalIn } from '../../user-code/guard/guard-folder.js';
 import { loadLimitMs, whileLoading } from '../../user-code/load-limit.js';
 import { LockbenchError, type CallsRun, type Plan, type StrategyPlan, type Verdict } from '../../contract/index.js';
-import { BypassedPolicies } from '../../judge/calls/start-state.js';
+import { BypassedPolicies } from '../../verify/calls/start-state.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { AppAnswer, AppRequest } from './app-main.js';
 import type { AppSource } from './load-app.js';

@@ -4,11 +4,11 @@
  */
 import { nowMs } from '../../base/clock.js';
 import type { RedisLockKind } from '../../contract/index.js';
-import { Player } from '../../judge/calls/player.js';
-import type { Step } from '../../judge/calls/record.js';
-import { effectItem } from '../../judge/calls/rule/items.js';
-import { CallServers, type CallsPlan } from '../../judge/calls/servers.js';
-import { withFallbacks } from '../../judge/calls/fallbacks.js';
+import { AppRunner } from '../../verify/calls/app-runner.js';
+import type { Step } from '../../verify/calls/record.js';
+import { effectItem } from '../../verify/calls/rule/items.js';
+import { CallServers, type CallsPlan } from '../../verify/calls/servers.js';
+import { withFallbacks } from '../../verify/calls/fallbacks.js';
 import { commandName, commonPattern, formOf, isDelete } from './commands.js';
 
 /** Limits for the further tries of calls that have shown no lock. */
@@ -58,19 +58,19 @@ export function learnLocks(
 ): Promise<readonly RedisLockKind[]> {
   return withFallbacks(async (fallbacks) => {
     const servers = new CallServers(fallbacks, () => {});
-    const player = new Player(plan, servers, signal);
+    const appRunner = new AppRunner(plan, servers, signal);
     try {
       await servers.start(plan);
-      await player.open(ids);
+      await appRunner.open(ids);
       // Otherwise, a job that outlasts its TTL would leave no key for the release to delete.
       if (servers.redis !== null) servers.redis.keepsKeys = true;
       const kinds: RedisLockKind[] = [];
       const locksOf = async (name: string, id: number, seed = 0): Promise<readonly RedisLockKind[]> => {
-        const story = { calls: [{ name, id }], isOneProcess: true, switches: [], fault: null };
-        return locksIn((await player.play(story, { order: [0], seed })).steps);
+        const testCase = { calls: [{ name, id }], isOneProcess: true, switches: [], fault: null };
+        return locksIn((await appRunner.play(testCase, { order: [0], seed })).steps);
       };
       const lockless: string[] = [];
-      for (const name of player.loaded.names) {
+      for (const name of appRunner.loaded.names) {
         const first = await locksOf(name, ids[0]!);
         const found = merged(first, ids.length > 1 ? await locksOf(name, ids[1]!) : first);
         kinds.push(...found);
@@ -78,7 +78,7 @@ export function learnLocks(
       }
       // A call can take its lock only by chance, or only for some ids.
       const untilMs = nowMs() + (kinds.length === 0 ? longestSearchMs : longestSearchMs / 10);
-      const usesRedis = player.stage.lines.some(({ gate }) => gate === servers.redis);
+      const usesRedis = appRunner.stage.lines.some(({ gate }) => gate === servers.redis);
       for (let turn = 0; usesRedis && turn < mostTurns && lockless.length > 0 && nowMs() < untilMs; turn += 1) {
         const name = lockless.shift()!;
         const found = await locksOf(name, ids[turn % ids.length]!, turn + 1);
@@ -87,7 +87,7 @@ export function learnLocks(
       }
       return [...new Map(kinds.map((kind) => [JSON.stringify(kind), kind])).values()];
     } finally {
-      await player.stage.endApps();
+      await appRunner.stage.endApps();
       await servers.close();
     }
   });

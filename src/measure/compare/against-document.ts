@@ -17,7 +17,7 @@ import { type CpuChange, type JobsAtOnce, type ProbeChange } from '../../contrac
 import type { GrowthChange } from './growth-changes.js';
 import type { CostChange } from './cost-changes.js';
 import type { OverallVerdict } from './document.js';
-import { decidingMetrics, type Metric } from './judge.js';
+import { decidingMetrics, type Metric } from './evaluate.js';
 import type { EarlyEnd } from './stopping.js';
 import type { GateAnswer } from '../../contract/gate-answer.js';
 
@@ -114,7 +114,7 @@ export interface AgainstDocument {
   readonly realTime: readonly RealTimePart[];
 }
 
-type Judged = Pick<
+type Evaluated = Pick<
   AgainstDocument,
   'exact' | 'probes' | 'cpu' | 'realTime' | 'accepted' | 'inconclusiveFails' | 'isIdentical'
 >;
@@ -131,7 +131,7 @@ export function isFailure(change: { readonly verdict: string; readonly isAccepte
  * Returns true if the old version left its waiters asleep. One client could then keep a contended key to itself, which
  * looks fast in a benchmark.
  */
-export function wakesSooner({ probes = [] }: Judged): boolean {
+export function wakesSooner({ probes = [] }: Evaluated): boolean {
   return probes.some(({ name, verdict }) => name === 'cost.wakeUp' && verdict === 'better');
 }
 
@@ -143,7 +143,7 @@ export function growthRegressionsOf({ newGrowths = [] }: ExactPart): readonly Gr
 export function lostGrowthsOf({
   exact: { baseline, candidate },
   accepted,
-}: Judged): readonly (readonly [GrowthName, string])[] {
+}: Evaluated): readonly (readonly [GrowthName, string])[] {
   return (baseline?.growth?.figures ?? []).flatMap(({ name }) => {
     const why = candidate.growth?.missing[name];
     return why === undefined || [name, ...growthKinds[name].costs].some((one) => accepted.includes(one))
@@ -164,17 +164,17 @@ export function lostCostsOf({ costs }: ExactPart): readonly CostChange[] {
  * Returns true if the new version violated mutual exclusion in the benchmark and the old version did not. Returns false
  * if both versions have the same known bug, which may explain the violation.
  */
-export function hasNewViolation({ exact, realTime }: Judged): boolean {
+export function hasNewViolation({ exact, realTime }: Evaluated): boolean {
   const isNew = ({ violations }: RealTimePart): boolean => violations.candidate > 0 && violations.baseline === 0;
   return exact.oldMistakes.length === 0 && realTime.some(isNew);
 }
 
-export function slowerInRealTime({ realTime, accepted }: Judged): readonly RealTimePart[] {
+export function slowerInRealTime({ realTime, accepted }: Evaluated): readonly RealTimePart[] {
   return accepted.includes(realTimeName) ? [] : realTime.filter(({ verdict }) => verdict === 'regression');
 }
 
 /** Returns the benchmarks that neither show nor rule out a slowdown. One improved metric says nothing about the others. */
-export function undecidedInRealTime({ realTime }: Judged): readonly RealTimePart[] {
+export function undecidedInRealTime({ realTime }: Evaluated): readonly RealTimePart[] {
   return realTime.filter(({ verdict, metrics }) => {
     if (verdict === 'improvement') return decidingMetrics(metrics).some((one) => one.verdict === 'inconclusive');
     return verdict === 'inconclusive' || verdict === 'invalid';
@@ -182,16 +182,17 @@ export function undecidedInRealTime({ realTime }: Judged): readonly RealTimePart
 }
 
 /** Returns true if the search for mistakes was needed, but has no result. */
-export function isSearchUndecided({ exact, isIdentical }: Judged): boolean {
+export function isSearchUndecided({ exact, isIdentical }: Evaluated): boolean {
   return !exact.candidate.isDecided && isIdentical !== true;
 }
 
-export function exitCodeAgainst(judged: Judged): number {
-  const { exact, probes = [], cpu, inconclusiveFails } = judged;
-  if (exact.newMistakes.length > 0 || hasNewViolation(judged)) return exitCodes.violation;
-  if (isSearchUndecided(judged) || exact.baselineFailure !== undefined) return exitCodes.invalid;
-  const isWorse = regressionsOf(exact).length + growthRegressionsOf(exact).length + slowerInRealTime(judged).length > 0;
+export function exitCodeAgainst(evaluated: Evaluated): number {
+  const { exact, probes = [], cpu, inconclusiveFails } = evaluated;
+  if (exact.newMistakes.length > 0 || hasNewViolation(evaluated)) return exitCodes.violation;
+  if (isSearchUndecided(evaluated) || exact.baselineFailure !== undefined) return exitCodes.invalid;
+  const isWorse =
+    regressionsOf(exact).length + growthRegressionsOf(exact).length + slowerInRealTime(evaluated).length > 0;
   if (isWorse || [...probes, cpu].some(isFailure) || exact.thresholds.some(({ ok }) => !ok)) return exitCodes.threshold;
-  if (lostCostsOf(exact).length + lostGrowthsOf(judged).length > 0) return exitCodes.invalid;
-  return inconclusiveFails && undecidedInRealTime(judged).length > 0 ? exitCodes.threshold : exitCodes.ok;
+  if (lostCostsOf(exact).length + lostGrowthsOf(evaluated).length > 0) return exitCodes.invalid;
+  return inconclusiveFails && undecidedInRealTime(evaluated).length > 0 ? exitCodes.threshold : exitCodes.ok;
 }

@@ -5,7 +5,7 @@
 import { wallClock } from '../../base/clock.js';
 import type { Observer } from '../../base/observer.js';
 import { countedOrReason } from '../metrics/metrics.js';
-import { judgeFigure } from '../metrics/thresholds.js';
+import { evaluateFigure } from '../metrics/thresholds.js';
 import {
   LockbenchError,
   exitCodes,
@@ -15,12 +15,12 @@ import {
   type StrategyPlan,
   type ThresholdPlan,
 } from '../../contract/index.js';
-import { testLock, withOwnServers } from '../../judge/own-lock/lock-test.js';
-import { countAtRealServer } from '../../judge/own-lock/real-costs/real-costs.js';
-import { faultKinds } from '../../judge/stories/faults.js';
-import { parseStory } from '../../judge/stories/story.js';
+import { testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
+import { countAtRealServer } from '../../verify/own-lock/real-costs/real-costs.js';
+import { faultKinds } from '../../verify/test-cases/faults.js';
+import { parseTestCase } from '../../verify/test-cases/test-case.js';
 import { RunStore } from '../record/run-folder.js';
-import { oldMistakesOf, withoutVariants } from '../../judge/virtual-time/old-mistakes.js';
+import { oldBugsOf, withoutVariants } from '../../verify/virtual-time/old-bugs.js';
 import {
   againstFile,
   exitCodeAgainst,
@@ -85,16 +85,16 @@ export async function compareAgainst(plan: AgainstPlan, options: LockOptions): P
   const realTime: RealTimePart[] = [];
   const counted = { isIdentical, exact, realTime, accepted, inconclusiveFails };
   const isCompared = exitCodeAgainst(counted) === exitCodes.ok && !isIdentical && exact.baseline !== null;
-  const judged = { ...counted, ...(isCompared && (await probedPart(plan, exact, options))) };
-  const allowance = allowanceOf(exact, accepted, judged.probes);
-  const isOpen = isCompared && exitCodeAgainst(judged) === exitCodes.ok;
+  const evaluated = { ...counted, ...(isCompared && (await probedPart(plan, exact, options))) };
+  const allowance = allowanceOf(exact, accepted, evaluated.probes);
+  const isOpen = isCompared && exitCodeAgainst(evaluated) === exitCodes.ok;
   // Under contention, an accepted cost can cause a slowdown of any size.
   const parts = plan.realTime.filter(({ keys }) =>
-    keys === 'free' ? allowance !== Infinity : allowance === null && !wakesSooner(judged),
+    keys === 'free' ? allowance !== Infinity : allowance === null && !wakesSooner(evaluated),
   );
   const limits = { inconclusiveFails, leastChange: (1 + leastChange) * (allowance ?? 1) - 1 };
   for (const part of isOpen ? parts : [])
-    if (!signal.aborted && slowerInRealTime(judged).length === 0)
+    if (!signal.aborted && slowerInRealTime(evaluated).length === 0)
       realTime.push(await realTimePart(part, limits, { ...options, out: store.where }));
   const document: AgainstDocument = {
     schemaVersion: 1,
@@ -103,14 +103,14 @@ export async function compareAgainst(plan: AgainstPlan, options: LockOptions): P
     startedAt: startedAt.toISOString(),
     folder: store.where,
     partial: signal.aborted,
-    exitCode: signal.aborted ? options.interruptedExitCode() : exitCodeAgainst(judged),
+    exitCode: signal.aborted ? options.interruptedExitCode() : exitCodeAgainst(evaluated),
     revision,
     workTree,
     whyNoBaseline,
     testedOn: { backend: plan.candidate.backend, topology: plan.candidate.topology },
     packages,
-    ...judged,
-    changedLines: await options.changedLines(filesIn(judged)),
+    ...evaluated,
+    changedLines: await options.changedLines(filesIn(evaluated)),
   };
   const answered = { answer: lockAnswer(document), ...document };
   store.writeJson(againstFile, answered);
@@ -164,33 +164,33 @@ async function exactPart(
   // A note that needed a fault does not excuse the same note without one, or with a much shorter one.
   const isKnown = (note: LockFinding): boolean =>
     before?.findings.some((one) => one.name === note.name && faultMsOf(one) <= 2 * faultMsOf(note)) === true;
-  const mistakes = now.findings.filter(({ isMistake }) => isMistake);
+  const bugs = now.findings.filter(({ isMistake }) => isMistake);
   // Stories in real time cannot be repeated exactly, so there the kind of command decides alone.
-  const oldMistakes =
+  const oldBugs =
     before !== null && isVirtual
-      ? await oldMistakesOf({ ...before, strategy: baseline! }, { ...now, strategy: candidate }, signal)
-      : mistakes.filter(({ kind }) => before?.findings.some((one) => one.kind === kind));
+      ? await oldBugsOf({ ...before, strategy: baseline! }, { ...now, strategy: candidate }, signal)
+      : bugs.filter(({ kind }) => before?.findings.some((one) => one.kind === kind));
   return {
     whyNoBaseline: failure?.message ?? plan.whyNoBaseline,
     exact: {
-      baseline: before && versionOf(before, oldMistakes),
+      baseline: before && versionOf(before, oldBugs),
       ...(failure && { baselineFailure: { hint: failure.hint } }),
       candidate: versionOf(now, []),
       costs: costChanges(before?.costs ?? null, now.costs ?? null, accepted),
       ...(before?.growth && now.growth && { newGrowths: newGrowths(before.growth, now.growth, accepted) }),
-      newMistakes: withoutVariants(mistakes.filter((one) => !oldMistakes.includes(one))),
-      oldMistakes: withoutVariants(oldMistakes),
+      newMistakes: withoutVariants(bugs.filter((one) => !oldBugs.includes(one))),
+      oldMistakes: withoutVariants(oldBugs),
       newNotes: now.findings.filter(
         (one) => !one.isMistake && one.isAccepted !== true && (!isKnown(one) || one.name === 'no-stories'),
       ),
-      thresholds: plan.thresholds.map((one) => judgeFigure(one, countedOrReason(one.metric, now))),
+      thresholds: plan.thresholds.map((one) => evaluateFigure(one, countedOrReason(one.metric, now))),
     } satisfies ExactPart,
   };
 }
 
 /** Returns how long the faults of a finding's story last. */
 function faultMsOf({ story }: LockFinding): number {
-  const faults = story?.text === undefined ? [] : parseStory(story.text, Object.keys(faultKinds)).faults;
+  const faults = story?.text === undefined ? [] : parseTestCase(story.text, Object.keys(faultKinds)).faults;
   return faults.reduce((ms, { forMs }) => ms + Math.max(1, forMs), 0);
 }
 

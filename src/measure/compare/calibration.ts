@@ -8,7 +8,7 @@ import type { Environment } from '../../contract/index.js';
 import { readTextFile } from '../../base/small-file.js';
 import { formatPercent } from '../../base/units.js';
 import { writeWholeFile } from '../../base/whole-file.js';
-import { logOf, ratioOf, reach, type Floor, type SmallestRelevantChanges, type Metric } from './judge.js';
+import { logOf, ratioOf, reach, type Floor, type SmallestRelevantChanges, type Metric } from './evaluate.js';
 import type { CompareDocument } from './document.js';
 
 const calibrationFile = 'calibration.json';

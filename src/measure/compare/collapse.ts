@@ -3,7 +3,7 @@
  * collapse without waiting for the usual number of sets of workers, and without the limits on noise.
  */
 import type { WorkerSetResults } from './generation.js';
-import { judge, slowdownOf, type SmallestRelevantChanges } from './judge.js';
+import { evaluate, slowdownOf, type SmallestRelevantChanges } from './evaluate.js';
 import type { Side } from './plan.js';
 
 /** A collapse is this many times as slow as the limit allows. With the default limit of 25 %, that is 5 times. */
@@ -29,5 +29,5 @@ export function hasCollapsed(
 ): boolean {
   if (sets.filter(({ pairs }) => looksCollapsed(pairs, floors)).length < leastSets) return false;
   const beyond = Math.log(factorOf(floors));
-  return judge(sets, floors, seed).some((metric) => metric.name === 'throughput' && slowdownOf(metric).low > beyond);
+  return evaluate(sets, floors, seed).some((metric) => metric.name === 'throughput' && slowdownOf(metric).low > beyond);
 }

@@ -10,12 +10,12 @@ import { silent, type Observer } from '../../base/observer.js';
 import type { RunStore } from '../record/run-folder.js';
 import type { BenchmarkContext } from '../run/round-spec.js';
 import { RunClock } from '../run/run-clock.js';
-import { placeContestants, type ServersInUse } from '../run/servers-in-use.js';
+import { placeLocks, type ServersInUse } from '../run/servers-in-use.js';
 import { hasCollapsed, looksCollapsed } from './collapse.js';
 import { regressionsIn } from './conclude.js';
 import { countsOf, windowsOf } from './exact.js';
 import { measureBoth, type WorkerSetResults } from './generation.js';
-import { judge, type SmallestRelevantChanges } from './judge.js';
+import { evaluate, type SmallestRelevantChanges } from './evaluate.js';
 import { noiseOf } from './noise.js';
 import {
   confirmingDesign,
@@ -127,7 +127,7 @@ export class ComparisonRun {
     await this.#run(servers, this.design, this.generations, observer, () => canEndEarly && this.#stops(rule));
     if (hasCollapsed(this.generations, options.floors, plan.seed)) return;
     if (this.generations.length < minClusters || options.calibrating || signal.aborted || this.#violations > 0) return;
-    if (regressionsIn(judge(this.generations, options.floors, plan.seed)).length === 0) return;
+    if (regressionsIn(evaluate(this.generations, options.floors, plan.seed)).length === 0) return;
     if (noiseOf(this.generations).tooNoisy.length > 0) return;
     const secondRun = confirmingDesign(this.design);
     observer.phase('the candidate looks slower. Measuring again to confirm this');
@@ -180,7 +180,7 @@ export class ComparisonRun {
       faults: [],
       machines: null,
     };
-    const [baseline, candidate] = await placeContestants(plan, plan.strategies, servers);
+    const [baseline, candidate] = await placeLocks(plan, plan.strategies, servers);
     const clock = new RunClock(plan);
     let pairsLeft = (generations - into.length) * windows;
     try {

@@ -8,7 +8,7 @@ import { minClusters } from '../../base/statistics.js';
 import { hasCollapsed } from './collapse.js';
 import type { Confirmation, OverallVerdict } from './document.js';
 import { countOperations, type OperationCounts, type SideCounts } from './exact.js';
-import { judge, overallVerdict, type SmallestRelevantChanges, type Metric } from './judge.js';
+import { evaluate, overallVerdict, type SmallestRelevantChanges, type Metric } from './evaluate.js';
 import type { WorkerSetResults } from './generation.js';
 import { noiseOf, type Noise } from './noise.js';
 import { sides, type ComparePlan, type MeasurementSchedule } from './plan.js';
@@ -46,7 +46,7 @@ const detectableLimit = 0.5;
 export function conclude(evidence: Evidence): Conclusion {
   const { plan, floors, generations, confirming, interrupted } = evidence;
   const all = [...generations, ...confirming];
-  const metrics = judge(generations, floors, plan.seed);
+  const metrics = evaluate(generations, floors, plan.seed);
   const counted = countOperations(all, plan);
   const disturbance = disturbanceIn(evidence, counted);
   const exact = disturbance === null ? counted : withoutViolations(counted);
@@ -72,7 +72,7 @@ function collapseOf(
   sets: readonly WorkerSetResults[],
   { floors, plan }: Evidence,
 ): Omit<Conclusion, 'exact' | 'noise'> {
-  const metrics = judge(sets, floors, plan.seed);
+  const metrics = evaluate(sets, floors, plan.seed);
   const confirmation = { alarmed: ['throughput'], confirmed: true, generations: sets.length - 1, metrics } as const;
   return { verdict: 'regression', invalid: [], metrics, confirmation };
 }
@@ -89,8 +89,8 @@ function confirm(first: readonly Metric[], evidence: Evidence): Confirmation {
   const { generations, confirming, floors, plan } = evidence;
   const seed = plan.seed + 1;
   const alarmed = regressionsIn(first).map(({ name }) => name);
-  const again = judge(confirming, floors, seed);
-  const together = judge([...generations, ...confirming], floors, seed);
+  const again = evaluate(confirming, floors, seed);
+  const together = evaluate([...generations, ...confirming], floors, seed);
   const worse = ({ name, change }: Metric): boolean =>
     change !== null && (name === 'throughput' ? change.estimate < 0 : change.estimate > 0);
   const confirmed = regressionsIn(together).some(

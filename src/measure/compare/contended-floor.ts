@@ -1,5 +1,5 @@
 /** Sets the limits of a comparison for a lock file under contention. */
-import type { Floor } from './judge.js';
+import type { Floor } from './evaluate.js';
 import { contended, sides, type ComparePlan } from './plan.js';
 
 /**

@@ -49,10 +49,10 @@ export function countChanges(
     name: CountChange['name'],
     cost: CostName,
     [baseline, candidate]: (number | null)[],
-    isExcused = false,
+    isIgnored = false,
   ): CountChange => {
     const verdict = verdictOf(cost, baseline, candidate);
-    const isAccepted = verdict === 'worse' && (isExcused || accepts(accepted, cost, costKinds[cost], candidate));
+    const isAccepted = verdict === 'worse' && (isIgnored || accepts(accepted, cost, costKinds[cost], candidate));
     return { name, cost, baseline, candidate, verdict: isAccepted ? 'accepted' : verdict };
   };
   // Earlier versions suggested this name for the sum, which was the only count of round trips for a lock file.

@@ -3,7 +3,7 @@
  * meaning of a field changes.
  */
 import { exitCodes, type Environment } from '../../contract/index.js';
-import type { ChangeVerdict, Floor, Metric, MetricName } from './judge.js';
+import type { ChangeVerdict, Floor, Metric, MetricName } from './evaluate.js';
 import type { OperationCounts } from './exact.js';
 import type { WorkerSetResults } from './generation.js';
 import type { Noise } from './noise.js';

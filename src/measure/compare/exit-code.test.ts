@@ -15,7 +15,7 @@ interface Change {
 
 const before = { 'cost.roundTrips': [2], 'cost.commands': [5] };
 const version = { costs: null, mistakes: [], coverage: null, isDecided: true };
-const mistake = { name: 'late-release', isMistake: true } as const;
+const bug = { name: 'late-release', isMistake: true } as const;
 const moreTrips = { ...before, 'cost.roundTrips': [3] };
 const twice = { violations: { baseline: 0, candidate: 7 } };
 
@@ -38,9 +38,9 @@ it.each<[string, number, Change]>([
   ['an accepted round trip', 0, { costs: moreTrips, accepted: ['cost.roundTrips=3'] }],
   ['more than the accepted size', 4, { costs: moreTrips, accepted: ['cost.roundTrips=2'] }],
   ['a cost that is no longer counted', 6, { costs: { 'cost.commands': [5] } }],
-  ['a new mistake beside a cost', 5, { costs: moreTrips, exact: { newMistakes: [mistake] } }],
+  ['a new mistake beside a cost', 5, { costs: moreTrips, exact: { newMistakes: [bug] } }],
   ['two holders', 5, { realTime: twice }],
-  ['two holders with an old mistake', 0, { realTime: twice, exact: { oldMistakes: [mistake] } }],
+  ['two holders with an old mistake', 0, { realTime: twice, exact: { oldMistakes: [bug] } }],
   ['two holders on both sides', 0, { realTime: { violations: { baseline: 1, candidate: 7 } } }],
   ['an undecided search', 6, { exact: { candidate: { ...version, isDecided: false } } }],
   ['an old version that cannot run', 6, { exact: { baselineFailure: { hint: '' } } }],

@@ -2,12 +2,12 @@ import { LockbenchError } from '../../contract/index.js';
 import { cpuPressure, machineTimes } from '../../base/thread-times.js';
 import { summariseLatency } from '../record/hdr.js';
 import { mergedHistogram } from '../record/histogram.js';
-import { runGeneration, type Contestant, type Turns } from '../run/by-turns.js';
+import { runGeneration, type LockUnderTest, type Turns } from '../run/by-turns.js';
 import { windowOf, type WindowResult } from '../run/window.js';
 import { sides, type Side } from './plan.js';
 
 export interface GenerationSpec extends Omit<Turns, 'onRound' | 'contestants' | 'doubleGrantLimit'> {
-  readonly contestants: Readonly<Record<Side, Contestant>>;
+  readonly contestants: Readonly<Record<Side, LockUnderTest>>;
   onPair(pair: WindowPair): void;
   /** Ends this set of workers early. */
   isEnough(pairs: readonly WindowPair[]): boolean;
@@ -27,8 +27,8 @@ export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResult
     contestants: sides.map((side) => contestants[side]),
     doubleGrantLimit: () => Infinity,
     isOver: () => isEnough(countedPairs(timed)),
-    onRound(contestant, round) {
-      const side = contestant === contestants.baseline ? 'baseline' : 'candidate';
+    onRound(lockUnderTest, round) {
+      const side = lockUnderTest === contestants.baseline ? 'baseline' : 'candidate';
       const [reason] = round.measured.lost;
       // Stop the comparison if a worker was lost, because the lock would look slower with fewer workers.
       if (reason !== undefined)

@@ -95,14 +95,14 @@ function night(
 }
 
 it('a stored baseline judges counts, and never times', () => {
-  const judged = (now: Result, accepted: string[] = [], old: RunResult = night(1, 10).runs[0]): Result =>
+  const evaluated = (now: Result, accepted: string[] = [], old: RunResult = night(1, 10).runs[0]): Result =>
     withBaseline(now, { path: 'old', result: night(1, 10), run: old, accepted, inconclusiveFails: false });
-  expect(judged(night(2, 10.4, 9000)).exitCode).toBe(0);
-  expect(judged(night(2, 10.5)).exitCode).toBe(4);
-  expect(judged(night(2, 15), ['cost.commands']).exitCode).toBe(0);
-  expect(judged({ ...night(2, 15), exitCode: 5 }).exitCode).toBe(5);
-  expect(runPage(judged(night(2, 15))).status?.text).toContain('(1111111, 2026-03-01): 1 regression');
-  expect(runPage(judged(night(2, 15), [], run('redlock', { freeKey: null }))).status?.verdict).toBe(
+  expect(evaluated(night(2, 10.4, 9000)).exitCode).toBe(0);
+  expect(evaluated(night(2, 10.5)).exitCode).toBe(4);
+  expect(evaluated(night(2, 15), ['cost.commands']).exitCode).toBe(0);
+  expect(evaluated({ ...night(2, 15), exitCode: 5 }).exitCode).toBe(5);
+  expect(runPage(evaluated(night(2, 15))).status?.text).toContain('(1111111, 2026-03-01): 1 regression');
+  expect(runPage(evaluated(night(2, 15), [], run('redlock', { freeKey: null }))).status?.verdict).toBe(
     'INCONCLUSIVE (exit 0)',
   );
 });
@@ -136,7 +136,13 @@ it.each<[string, Result, Result, string[], number, RegExp]>([
   ['an older release', builtIn(1, 2), builtIn(1, 3), [], 4, /--accept cost.releaseRoundTrips=2$/m],
   ['an older sum', night(1, 4), builtIn(2, 3), [], 4, /--accept cost.roundTrips=3$/m],
 ])('a stored baseline judges %s', (_, old, now, accepted, exitCode, text) => {
-  const judged = withBaseline(now, { path: 'old', result: old, run: old.runs[0], accepted, inconclusiveFails: false });
-  expect(judged.exitCode).toBe(exitCode);
-  expect(runPage(judged).suites[0].summary).toMatch(text);
+  const evaluated = withBaseline(now, {
+    path: 'old',
+    result: old,
+    run: old.runs[0],
+    accepted,
+    inconclusiveFails: false,
+  });
+  expect(evaluated.exitCode).toBe(exitCode);
+  expect(runPage(evaluated).suites[0].summary).toMatch(text);
 });

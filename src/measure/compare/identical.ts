@@ -8,11 +8,11 @@ import {
   type StrategyPlan,
   type ThresholdPlan,
 } from '../../contract/index.js';
-import { lookAtLock } from '../../judge/own-lock/first-look.js';
-import { countAtRealServer } from '../../judge/own-lock/real-costs/real-costs.js';
-import { simulate } from '../../judge/virtual-time/simulate.js';
+import { lookAtLock } from '../../verify/own-lock/first-look.js';
+import { countAtRealServer } from '../../verify/own-lock/real-costs/real-costs.js';
+import { simulate } from '../../verify/virtual-time/simulate.js';
 import { countedOrReason } from '../metrics/metrics.js';
-import { judgeFigure } from '../metrics/thresholds.js';
+import { evaluateFigure } from '../metrics/thresholds.js';
 import type { AgainstDocument } from './against-document.js';
 import { costChanges } from './cost-changes.js';
 import { growthKinds } from '../../contract/growth.js';
@@ -46,7 +46,7 @@ export async function identicalPart(
       newMistakes: [],
       oldMistakes: [],
       newNotes: [],
-      thresholds: thresholds.map((one) => judgeFigure(one, countedOrReason(one.metric, test))),
+      thresholds: thresholds.map((one) => evaluateFigure(one, countedOrReason(one.metric, test))),
     },
   };
 }

@@ -6,7 +6,7 @@
 import { collapsedPairs, hasCollapsed, looksCollapsed } from './collapse.js';
 import { countsOf, windowsOf } from './exact.js';
 import type { WorkerSetResults } from './generation.js';
-import { decidingMetrics, judge, logOf, slowdownOf, type SmallestRelevantChanges } from './judge.js';
+import { decidingMetrics, evaluate, logOf, slowdownOf, type SmallestRelevantChanges } from './evaluate.js';
 import { noiseOf } from './noise.js';
 
 /** `decided`: the candidate is not slower. `undecidable`: the rest of the budget would probably give no verdict. */
@@ -59,7 +59,7 @@ export function earlyEndOf(generations: readonly WorkerSetResults[], rule: Stopp
   // Goes on if the candidate has had two holders at once. That counts as a new bug only if the baseline never has, so
   // the baseline must get its full time.
   if (countsOf(windowsOf(generations, 'candidate'), true).violations > 0) return null;
-  const metrics = judge(generations, floors, seed);
+  const metrics = evaluate(generations, floors, seed);
   const p99 = metrics.find(({ name }) => name === 'acquireP99')!;
   // Goes on if the p99 looks slower. It has no confidence interval yet, so it can still turn out to be a regression.
   if (p99.baseline !== null && p99.candidate !== null && p99.candidate > (1 + p99.floor) * p99.baseline) return null;

@@ -3,7 +3,7 @@ import type { Addresses, Endpoint } from '../../contract/index.js';
 import { addressesOf, backendOf, type Engine } from '../../base/earlier-names.js';
 import { compareSchemaVersion, type CompareDocument, type Confirmation } from './document.js';
 import type { WorkerSetResults } from './generation.js';
-import type { Metric } from './judge.js';
+import type { Metric } from './evaluate.js';
 import type { ComparePlan, Side, SidePlan } from './plan.js';
 import type { WindowResult } from '../run/window.js';
 

@@ -10,7 +10,7 @@ import {
   type RunResult,
   type Verdict,
 } from '../../contract/index.js';
-import { isExclusion, isInvalid, isViolation, letsJobsOverlap } from '../../judge/checks/shared/run-checks.js';
+import { isExclusion, isInvalid, isViolation, letsJobsOverlap } from '../../verify/checks/shared/run-checks.js';
 import { startsNewProcess } from '../../rules/failover-runs.js';
 import { invalidity } from './run-validity.js';
 import { subjectOf } from '../../rules/subject.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Costs, LockTest, RunResult } from '../../contract/index.js';
-import { because } from '../../judge/checks/shared/verdict.js';
+import { because } from '../../verify/checks/shared/verdict.js';
 import {
   control,
   failed,

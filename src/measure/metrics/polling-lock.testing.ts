@@ -49,7 +49,7 @@ interface Client {
   tries: number;
 }
 
-interface Played {
+interface FinishedRun {
   readonly log: RequestLog;
   /** Number of requests that began during the measurement. */
   readonly started: number;
@@ -88,7 +88,7 @@ function clientsOf(lock: PollingLock, load: Load): Client[] {
   });
 }
 
-function play(lock: PollingLock, load: Load): Played {
+function runTestCase(lock: PollingLock, load: Load): FinishedRun {
   const { durationMs } = load;
   const { waitMs = 5000 } = lock;
   const stopMs = durationMs + drainMs;
@@ -145,7 +145,7 @@ function play(lock: PollingLock, load: Load): Played {
 
 export function modelledRun(lock: PollingLock, load: Load): RunResult {
   const { rateHz, rampToHz, durationMs } = load;
-  const { log, started, retries } = play(lock, load);
+  const { log, started, retries } = runTestCase(lock, load);
   const points = Array.from({ length: durationMs / 1000 }, (_, at) => {
     return { tMs: 1000 * (at + 1), wantedHz: wantedHz(load, 1000 * at, 1000 * (at + 1)) } as SeriesPoint;
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { faultOf, historyOf, type Step } from '../../judge/checks/testing.js';
+import { faultOf, historyOf, type Step } from '../../verify/checks/testing.js';
 import { rowFlags, type FaultRecord } from '../../contract/index.js';
 import type { CompletedFault } from '../../faults/shared/completed-fault.js';
 import { Recovery } from './recovery.js';

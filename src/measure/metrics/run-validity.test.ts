@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { LockTest, NodeFailure, RunResult } from '../../contract/index.js';
-import { because } from '../../judge/checks/shared/verdict.js';
+import { because } from '../../verify/checks/shared/verdict.js';
 import {
   failed,
   fault,
@@ -75,14 +75,14 @@ it.each<[string, RunResult, ...string[]]>([
 
 it('expects a growing backlog in a ramp, a burst, a fault, and behind a rare long job', () => {
   const spread = { ...growing, holdSpread: [[1, 900]] } as const;
-  const excused = [
+  const ignored = [
     paced({ rampToHz: 900 }, growing),
     paced({ shape: 'bursts' }, growing),
     paced({}, { ...growing, faults: [fault()] }),
     paced({}, spread),
     run('a', growing),
   ];
-  expect(excused.filter(pileUp)).toEqual([]);
+  expect(ignored.filter(pileUp)).toEqual([]);
   expect(pileUp(paced({ targetHz: 500 }, spread))).toBe(true);
 });
 

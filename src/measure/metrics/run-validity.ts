@@ -1,8 +1,8 @@
 /** Finds reasons why the result of a run is invalid, for example because the measured load was lower than planned. */
 import type { CountName, Evidence, FailureCode, NodeFailure, RunResult } from '../../contract/index.js';
-import { standstillEvidence } from '../../judge/checks/assumptions.js';
-import { isInvalid, missedFaults } from '../../judge/checks/shared/run-checks.js';
-import { because } from '../../judge/checks/shared/verdict.js';
+import { standstillEvidence } from '../../verify/checks/assumptions.js';
+import { isInvalid, missedFaults } from '../../verify/checks/shared/run-checks.js';
+import { because } from '../../verify/checks/shared/verdict.js';
 import {
   backlogGrows,
   keyLimitOf,

@@ -16,7 +16,7 @@ import {
   undecided,
 } from '../../reports/benchmark/testing.js';
 import { metricNamed, metrics } from './metrics.js';
-import { firstImpossibleThreshold, judgeThreshold, thresholdsFor } from './thresholds.js';
+import { firstImpossibleThreshold, evaluateThreshold, thresholdsFor } from './thresholds.js';
 
 function threshold(metric: string, operator: ThresholdOperator, limit: number): ThresholdPlan {
   return {
@@ -29,7 +29,7 @@ function threshold(metric: string, operator: ThresholdOperator, limit: number): 
   };
 }
 
-const judged = (one: ThresholdPlan, of: RunResult) => judgeThreshold(one, of);
+const evaluated = (one: ThresholdPlan, of: RunResult) => evaluateThreshold(one, of);
 
 describe('a threshold', () => {
   it.each<[ThresholdOperator, readonly boolean[]]>([
@@ -41,17 +41,17 @@ describe('a threshold', () => {
     ['!=', [true, false, true]],
   ])('with %s holds below, at and above its limit as it says', (operator, expected) => {
     const seen = [1, 2, 3].map((starved) => run('a', { fairness: { jain: 1, starved } }));
-    expect(seen.map((one) => judged(threshold('starved', operator, 2), one).ok)).toEqual(expected);
+    expect(seen.map((one) => evaluated(threshold('starved', operator, 2), one).ok)).toEqual(expected);
   });
 
   it('reports the measured value in the unit of its metric', () => {
-    expect(judged(threshold('acquire.p99', '<', 5000), run('a'))).toMatchObject({
+    expect(evaluated(threshold('acquire.p99', '<', 5000), run('a'))).toMatchObject({
       observed: 1930,
       unit: 'us',
       ok: true,
     });
     const refused = { busy: 312, tooLate: 0, unreachable: 0 };
-    expect(judged(threshold('refused.busy', '<', 0.005), run('a', { attempts: 31_200, refused }))).toMatchObject({
+    expect(evaluated(threshold('refused.busy', '<', 0.005), run('a', { attempts: 31_200, refused }))).toMatchObject({
       observed: 0.01,
       ok: false,
     });
@@ -77,7 +77,7 @@ describe('a threshold', () => {
     ['jain', { fairness: { jain: null, starved: 0 } }, 'no client acquired the lock'],
   ])('on %s counts as failed if there is no value', (metric, changes, words) => {
     for (const operator of ['<', '>=', '!='] as const) {
-      const { observed, ok, why } = judged(threshold(metric, operator, 1), run('a', changes));
+      const { observed, ok, why } = evaluated(threshold(metric, operator, 1), run('a', changes));
       expect([observed, ok]).toEqual([null, false]);
       expect(why).toContain(words);
     }
@@ -89,7 +89,7 @@ describe('a threshold', () => {
       failed('mutual-exclusion-recheck', 9),
       failed('keys-left', 99, [], false),
     ];
-    expect(judged(threshold('violations', '==', 0), run('a', { verdicts })).observed).toBe(9);
+    expect(evaluated(threshold('violations', '==', 0), run('a', { verdicts })).observed).toBe(9);
   });
 
   it('applies to the contestant that it names, or to all contestants that use a lock', () => {
@@ -109,8 +109,8 @@ describe('a threshold', () => {
 
   it('is repeated in its result, without the strategy', () => {
     const shown = { text: 'errors<1', metric: 'errors', operator: '<', limit: 1, unit: 'count' } as const;
-    expect(judged({ ...shown, strategy: 'a' }, run('a'))).toEqual({ ...shown, observed: 0, ok: true, why: '' });
-    expect(judged({ ...shown, strategy: 'a', metric: 'luck' }, run('a'))).toEqual({
+    expect(evaluated({ ...shown, strategy: 'a' }, run('a'))).toEqual({ ...shown, observed: 0, ok: true, why: '' });
+    expect(evaluated({ ...shown, strategy: 'a', metric: 'luck' }, run('a'))).toEqual({
       ...shown,
       metric: 'luck',
       observed: null,
@@ -141,7 +141,7 @@ describe('a threshold on one call', () => {
     ['errors', 19],
     ['failed', 0.25],
   ])('reads %s from this call alone', (metric, observed) => {
-    expect(judged({ ...threshold(metric, '>', 0), call: 'pay' }, app)).toMatchObject({
+    expect(evaluated({ ...threshold(metric, '>', 0), call: 'pay' }, app)).toMatchObject({
       call: 'pay',
       observed,
       ok: true,
@@ -151,8 +151,8 @@ describe('a threshold on one call', () => {
   it.each(['unused', 'uncounted', 'untimed', 'unknown'])('fails for an %s call', (call) => {
     const one = { ...threshold('errors', '==', 0), call };
     const expected = { observed: null, ok: false, why: `no call of ${call} was measured` };
-    expect(judged(one, app)).toMatchObject(expected);
-    expect(judged(one, run('a'))).toMatchObject(expected);
+    expect(evaluated(one, app)).toMatchObject(expected);
+    expect(evaluated(one, run('a'))).toMatchObject(expected);
   });
 });
 
@@ -171,7 +171,7 @@ describe('a threshold on a lock that has not recovered', () => {
     threshold('wait.max', '<', 100),
     threshold('wait.p99', '<', 100),
   ])('fails if the figure would have grown: $text', (one) => {
-    expect(judged(one, stuck)).toMatchObject({ observed: null, ok: false, why });
+    expect(evaluated(one, stuck)).toMatchObject({ observed: null, ok: false, why });
   });
 
   it.each([
@@ -181,22 +181,22 @@ describe('a threshold on a lock that has not recovered', () => {
     threshold('wait.p50', '<', 100),
     threshold('acquire.max', '<', 1e6),
   ])('can hold if it is no upper limit, or if the figure is final: $text', (one) => {
-    expect(judged(one, stuck).ok).toBe(true);
+    expect(evaluated(one, stuck).ok).toBe(true);
   });
 
   it('shows a figure that is too high already', () => {
-    expect(judged(threshold('outage', '<', 1000), stuck)).toMatchObject({ observed: 500_000, ok: false, why: '' });
+    expect(evaluated(threshold('outage', '<', 1000), stuck)).toMatchObject({ observed: 500_000, ok: false, why: '' });
   });
 
   it('takes a wait as it is, unless it was cut short', () => {
     const one = threshold('wait.max', '<', 100);
-    expect(judged(one, { ...stuck, faults: [] })).toMatchObject({ ok: false, isUnconfirmed: true });
-    expect(judged(one, { ...stuck, waitUs: latency(10, null, 90) }).ok).toBe(true);
+    expect(evaluated(one, { ...stuck, faults: [] })).toMatchObject({ ok: false, isUnconfirmed: true });
+    expect(evaluated(one, { ...stuck, waitUs: latency(10, null, 90) }).ok).toBe(true);
   });
 
   it('names a starved machine as the reason for an open recovery', () => {
     const failover = { recovery: 'not decided', wasStarved: true } as NonNullable<RunResult['failover']>;
-    expect(judged(threshold('outage', '<', 1), run('a', { failover })).why).toContain('starved of CPU');
+    expect(evaluated(threshold('outage', '<', 1), run('a', { failover })).why).toContain('starved of CPU');
   });
 
   it.each([
@@ -205,7 +205,7 @@ describe('a threshold on a lock that has not recovered', () => {
     ['recovered', 'outage', { ok: true }],
   ])('judges a failover that is %s by %s as %j', (recovery, metric, expected) => {
     const failover = { recovery } as NonNullable<RunResult['failover']>;
-    expect(judged(threshold(metric, '<', 1), run('a', { failover }))).toMatchObject(expected);
+    expect(evaluated(threshold(metric, '<', 1), run('a', { failover }))).toMatchObject(expected);
   });
 });
 
@@ -222,11 +222,14 @@ describe('a threshold that failed while the rate was rising', () => {
     [null, 150],
     [120, 120],
   ])('fails with an overall value of %s, and shows %s', (p99, observed) => {
-    expect(judged(one, run('a', { course, waitUs: latency(10, p99, 900) }))).toMatchObject({ observed, ok: false });
+    expect(evaluated(one, run('a', { course, waitUs: latency(10, p99, 900) }))).toMatchObject({ observed, ok: false });
   });
 
   it('does not fail another threshold', () => {
-    expect(judged(threshold('wait.p99', '<', 1e6), run('a', { course }))).toMatchObject({ observed: 41_200, ok: true });
+    expect(evaluated(threshold('wait.p99', '<', 1e6), run('a', { course }))).toMatchObject({
+      observed: 41_200,
+      ok: true,
+    });
   });
 });
 

@@ -77,24 +77,24 @@ function whyUnbounded({ metric, operator }: ThresholdPlan, run: RunResult): stri
   return `the lock did not recover in the last ${formatMs(outage.ms)} of the run, so this metric has no upper bound`;
 }
 
-export function judgeThreshold(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
-  const judged = judgeFigure(threshold, valueFor(threshold, run));
-  if (!judged.ok && judged.observed !== null) return judged;
+export function evaluateThreshold(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
+  const evaluated = evaluateFigure(threshold, valueFor(threshold, run));
+  if (!evaluated.ok && evaluated.observed !== null) return evaluated;
   const why = whyUnbounded(threshold, run);
-  if (why !== null) return judgeFigure(threshold, why);
+  if (why !== null) return evaluateFigure(threshold, why);
   // With a rising request rate, the overall value can pass although the last seconds were too slow. In that case, use
   // the value from the moment of the failure.
   const limit = run.course?.limits.find((one) => one.threshold === threshold.text);
-  if (limit !== undefined) return judgeFigure(threshold, limit.observed);
-  const whyOpen = whyNotConfirmed(threshold, run, judged.observed);
-  return whyOpen === null ? judged : { ...judgeFigure(threshold, whyOpen), isUnconfirmed: true };
+  if (limit !== undefined) return evaluateFigure(threshold, limit.observed);
+  const whyOpen = whyNotConfirmed(threshold, run, evaluated.observed);
+  return whyOpen === null ? evaluated : { ...evaluateFigure(threshold, whyOpen), isUnconfirmed: true };
 }
 
 /**
  * Checks one value against a threshold.
  * @param figure The value of the metric, or a text that explains why it has none.
  */
-export function judgeFigure(threshold: ThresholdPlan, figure: number | string): ThresholdResult {
+export function evaluateFigure(threshold: ThresholdPlan, figure: number | string): ThresholdResult {
   const { strategy: _, ...shown } = threshold;
   if (typeof figure === 'string') return { ...shown, observed: null, ok: false, why: figure };
   return { ...shown, observed: figure, ok: holds(threshold, figure), why: '' };
@@ -119,9 +119,9 @@ export function firstImpossibleThreshold(
   last: boolean,
 ): ThresholdResult | null {
   for (const threshold of thresholds) {
-    const judged = judgeThreshold(threshold, run);
-    if (judged.ok) continue;
-    if (last || (judged.observed !== null && isPermanentlyCrossed(threshold, judged.observed))) return judged;
+    const evaluated = evaluateThreshold(threshold, run);
+    if (evaluated.ok) continue;
+    if (last || (evaluated.observed !== null && isPermanentlyCrossed(threshold, evaluated.observed))) return evaluated;
   }
   return null;
 }

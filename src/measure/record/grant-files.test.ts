@@ -1,4 +1,4 @@
-/** Tests the memory use. src/judge/checks/streaming.test.ts tests the order of the rows. */
+/** Tests the memory use. src/verify/checks/streaming.test.ts tests the order of the rows. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Chunk, rowsPerChunk, type Row } from './chunks.js';
 import { findPlaces } from './chunk-places.js';

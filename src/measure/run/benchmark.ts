@@ -33,7 +33,7 @@ import type { RoundData } from '../record/round.js';
 import { RunStore } from '../record/run-folder.js';
 import type { Machines } from '../machines/machines.js';
 import { killWorkers, startWorkers } from '../worker/start-workers.js';
-import { runGeneration, type Contestant } from './by-turns.js';
+import { runGeneration, type LockUnderTest } from './by-turns.js';
 import type { CollectedRound, ServersAfterRun } from './collect.js';
 import type { Ending } from './conclude.js';
 import type { MeasuredRound } from './measure.js';
@@ -41,10 +41,10 @@ import { testOwnLocks, withTest, type LockTests } from './own-locks.js';
 import { planFor, type BenchmarkContext } from './round-spec.js';
 import { RunClock } from './run-clock.js';
 import { withoutUnusedServers } from './unused-servers.js';
-import { placeContestants, provisionAll, type ServersInUse } from './servers-in-use.js';
+import { placeLocks, provisionAll, type ServersInUse } from './servers-in-use.js';
 import { stepsOf, type SubjectSteps } from './subject-steps.js';
 import { windowOf, UncontendedResults } from './window.js';
-import type { JudgedRound } from './summarise.js';
+import type { EvaluatedRound } from './summarise.js';
 import { lockLabelOf, runsOfPlan } from '../../rules/failover-runs.js';
 
 export interface RunOptions {
@@ -164,7 +164,7 @@ interface Group {
  * `redlock@fanout=sequential`.
  */
 class Benchmark {
-  readonly judged = new Map<string, JudgedRound[]>();
+  readonly judged = new Map<string, EvaluatedRound[]>();
   readonly free = new Map<string, UncontendedResults>();
   readonly warmups = new Map<string, NonNullable<RunResult['warmup']>>();
   readonly logLines = new Map<string, ErrorTable>();
@@ -219,14 +219,14 @@ class Benchmark {
       startWorkers(planFor(plan, plan.measurements[0].name, strategy), strategy, machines),
     );
     let servers: ServersInUse | null = null;
-    let contestants: readonly Contestant[] = [];
+    let contestants: readonly LockUnderTest[] = [];
     try {
       await opened;
       if (signal.aborted) return;
       const needed = this.subject.serversText(strategies, this.hosts);
       if (needed !== '') observer.phase(`${labels}: ${needed}`);
       servers = await provisionAll(this.hosts, strategies, faults, plan.zonesMs);
-      const placed = await placeContestants(plan, strategies, servers, faults);
+      const placed = await placeLocks(plan, strategies, servers, faults);
       contestants = placed;
       if (signal.aborted) return;
       const prepared = await this.subject.prepare(placed[0], servers);
@@ -304,7 +304,7 @@ class Benchmark {
    * lock.
    */
   async #collect(
-    contestants: readonly Contestant[],
+    locksUnderTest: readonly LockUnderTest[],
     rounds: ReadonlyMap<string, readonly MeasuredRound[]>,
     { all, second }: ServersInUse,
   ): Promise<void> {
@@ -314,7 +314,7 @@ class Benchmark {
     const disturbances = disturbed.flatMap(({ changes }) => changes);
     const failovers = disturbed.flatMap((one) => one.failovers ?? []);
     const doubts = [...failovers, ...disturbed.flatMap((one) => one.doubts)];
-    for (const { strategy, servers, keyPrefix } of contestants) {
+    for (const { strategy, servers, keyPrefix } of locksUnderTest) {
       const test = this.lockTests.get(lockLabelOf(strategy));
       const measured = rounds.get(strategy.label)!.map((round) => ({
         ...round,
@@ -342,20 +342,20 @@ class Benchmark {
           disturbances,
           doubts,
         };
-        await this.#judge(strategy, collect(round, left));
+        await this.#evaluate(strategy, collect(round, left));
       }
     }
   }
 
-  async #judge(strategy: StrategyPlan, data: CollectedRound): Promise<void> {
+  async #evaluate(strategy: StrategyPlan, data: CollectedRound): Promise<void> {
     const { store } = this.context;
-    const { judgeRound } = await lateModules();
+    const { evaluateRound } = await lateModules();
     const { clientOptions } = data.round;
     // Check the records first. On a full disk, `store.write` below moves the results folder, which changes the paths of
     // the record files.
     if (!hasJustBegun(data.round)) {
       const earlier = this.judged.get(strategy.label) ?? [];
-      this.judged.set(strategy.label, [...earlier, await judgeRound(this.context, strategy, data)]);
+      this.judged.set(strategy.label, [...earlier, await evaluateRound(this.context, strategy, data)]);
     }
     const folder = `history/${data.folder}`;
     data.kept.forEach((bytes, i) => store.write(`${folder}/kept-${String(i).padStart(3, '0')}.chunk`, bytes));

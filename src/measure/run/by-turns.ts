@@ -24,7 +24,7 @@ import { withFailover } from './failover/failover-watch.js';
 import { needsWindow } from './enough-samples.js';
 import { sampleCount } from '../record/histogram.js';
 
-export interface Contestant {
+export interface LockUnderTest {
   readonly strategy: StrategyPlan;
   readonly servers: RunningServers;
   readonly serverLinks: ServerLinks;
@@ -33,7 +33,7 @@ export interface Contestant {
 }
 
 export interface Turns extends BenchmarkContext, Pick<RoundSpec, 'isComparison'> {
-  readonly contestants: readonly Contestant[];
+  readonly contestants: readonly LockUnderTest[];
   /** Workers that are already running, one array for each strategy. If null, new workers are started. */
   readonly startedWorkers: readonly (readonly StartedWorker[])[] | null;
   readonly repeat: number;
@@ -45,12 +45,12 @@ export interface Turns extends BenchmarkContext, Pick<RoundSpec, 'isComparison'>
    * Infinity without that option.
    */
   doubleGrantLimit(strategy: StrategyPlan): number;
-  onRound(contestant: Contestant, round: MeasuredRound): void;
+  onRound(lockUnderTest: LockUnderTest, round: MeasuredRound): void;
   /** Gets a histogram of the times to get a free lock under a light load. Default: they are not measured */
-  onLightLoad?(contestant: Contestant, histogram: Float64Array): void;
+  onLightLoad?(lockUnderTest: LockUnderTest, histogram: Float64Array): void;
   /** Returns true to skip the remaining windows. */
   isOver?(): boolean;
-  onWarmup?(contestant: Contestant, ms: number, isSteady: boolean): void;
+  onWarmup?(lockUnderTest: LockUnderTest, ms: number, isSteady: boolean): void;
 }
 
 /** An open loop can have many clients that are mostly idle. At full speed, they would overload the servers. */
@@ -68,15 +68,19 @@ function showRate(observer: Observer, round: MeasuredRound): void {
  * Lets new workers take free locks at full speed, until that speed is steady. As in JMH, this happens in short rounds like
  * those of the measurement, because V8 discards optimised code when a worker ends its first rounds.
  */
-async function warmUp(turns: Turns, contestant: Contestant, startedWorkers: readonly StartedWorker[]): Promise<void> {
+async function warmUp(
+  turns: Turns,
+  lockUnderTest: LockUnderTest,
+  startedWorkers: readonly StartedWorker[],
+): Promise<void> {
   const { plan, observer, clock, store } = turns;
-  const { strategy, keyPrefix } = contestant;
+  const { strategy, keyPrefix } = lockUnderTest;
   // A lock that is kept after its job would still be taken when the measurement begins.
   if (plan.steadyLimitMs === undefined || turns.signal.aborted || strategy.isKeptAfterJob === true) return;
   const startMs = nowMs();
   const spec: RoundSpec = {
     ...turns,
-    ...contestant,
+    ...lockUnderTest,
     plan: {
       ...omit(planFor(plan, plan.measurements[0].name, strategy), 'holdSpread', 'rampToHz'),
       ...freeKeySettings(plan),
@@ -107,22 +111,22 @@ async function warmUp(turns: Turns, contestant: Contestant, startedWorkers: read
     showRate(warming, round);
   }
   clock.finished('warmup');
-  turns.onWarmup?.(contestant, nowMs() - startMs, isSteady(samples));
+  turns.onWarmup?.(lockUnderTest, nowMs() - startMs, isSteady(samples));
 }
 
 /** @param rounds The last round of the measurement `free`, for each lock. */
-async function addLightLoads(turns: Turns, rounds: ReadonlyMap<Contestant, MeasuredRound>): Promise<void> {
+async function addLightLoads(turns: Turns, rounds: ReadonlyMap<LockUnderTest, MeasuredRound>): Promise<void> {
   if (turns.onLightLoad === undefined) return;
   const random = seededRandom(turns.plan.seed, 'light load');
-  const times = new Map<Contestant, Float64Array | null>();
+  const times = new Map<LockUnderTest, Float64Array | null>();
   const { warmup, measured } = lightTurns(turns.plan, rounds.size);
   for (let left = warmup + measured; left > 0; left -= 1) {
     if (left === measured) times.clear();
-    for (const [contestant, round] of shuffled([...rounds], random))
-      times.set(contestant, await measureLightLoad(round, times.get(contestant) ?? null, left === 1));
+    for (const [lockUnderTest, round] of shuffled([...rounds], random))
+      times.set(lockUnderTest, await measureLightLoad(round, times.get(lockUnderTest) ?? null, left === 1));
   }
   turns.clock.finished('light');
-  for (const [contestant, histogram] of times) if (histogram !== null) turns.onLightLoad(contestant, histogram);
+  for (const [lockUnderTest, histogram] of times) if (histogram !== null) turns.onLightLoad(lockUnderTest, histogram);
 }
 
 export async function runGeneration(turns: Turns): Promise<void> {
@@ -133,9 +137,9 @@ export async function runGeneration(turns: Turns): Promise<void> {
     turns.startedWorkers ??
     contestants.map(({ strategy }) => startWorkers(planFor(plan, due[0].name, strategy), strategy, machines));
   try {
-    for (const [at, contestant] of contestants.entries()) await warmUp(turns, contestant, startedWorkers[at]);
+    for (const [at, lockUnderTest] of contestants.entries()) await warmUp(turns, lockUnderTest, startedWorkers[at]);
     for (const measurement of due) {
-      const lastRounds = new Map<Contestant, MeasuredRound>();
+      const lastRounds = new Map<LockUnderTest, MeasuredRound>();
       const before = measurement.generations * (repeat - 1) + generation - (plan.generations - measurement.generations);
       const samples = contestants.map(() => 0);
       for (
@@ -146,8 +150,8 @@ export async function runGeneration(turns: Turns): Promise<void> {
         const round = before * measurement.windows + window + 1;
         for (const at of shuffled([...contestants.keys()], random)) {
           if (signal.aborted) return;
-          const contestant = contestants[at];
-          const { strategy, servers, serverLinks, keyPrefix } = contestant;
+          const lockUnderTest = contestants[at];
+          const { strategy, servers, serverLinks, keyPrefix } = lockUnderTest;
           const own = planFor(plan, measurement.name, strategy);
           const spec: RoundSpec = {
             ...turns,
@@ -177,8 +181,8 @@ export async function runGeneration(turns: Turns): Promise<void> {
           const measured = await runRound(withFailover(withAfterFault(spec)));
           if (measurement.name === 'free' && turns.isComparison !== true) showRate(spec.observer, measured);
           clock.finished(measurement.name);
-          turns.onRound(contestant, measured);
-          lastRounds.set(contestant, measured);
+          turns.onRound(lockUnderTest, measured);
+          lastRounds.set(lockUnderTest, measured);
           if (measurement.leastSamples !== undefined) samples[at] += sampleCount(windowOf(measured).histograms.service);
         }
       }

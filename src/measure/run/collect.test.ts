@@ -1,7 +1,7 @@
 import { basename, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { NodeFailure, Plan } from '../../contract/index.js';
-import { faultOf } from '../../judge/checks/testing.js';
+import { faultOf } from '../../verify/checks/testing.js';
 import type { WorkerReport } from '../worker/protocol.js';
 import { collect, type ServersAfterRun } from './collect.js';
 import type { MeasuredRound } from './measure.js';

@@ -16,7 +16,7 @@ import { mergeErrors } from './window.js';
 import { Recovery } from '../metrics/recovery.js';
 import type { RoundSpec } from './round-spec.js';
 import { machineRounds } from './machine-results.js';
-import { WorstKeyGaps } from '../../judge/checks/shared/gaps.js';
+import { WorstKeyGaps } from '../../verify/checks/shared/gaps.js';
 import { busiestServerShare, resourcesUsed } from './usage.js';
 import { requestsIn } from '../record/request-series.js';
 import { withOutages } from './outages/account.js';

@@ -7,19 +7,19 @@ import {
   type Result,
   type StrategyPlan,
 } from '../../contract/index.js';
-import { arrived, historyOf } from '../../judge/checks/testing.js';
+import { arrived, historyOf } from '../../verify/checks/testing.js';
 import { failed, fault, passed, point, series } from '../../reports/benchmark/testing.js';
 import type { CollectedRound } from './collect.js';
-import { conclude, contextOfRound, judgeRound, resultOf, type Ending, type Rounds } from './conclude.js';
+import { conclude, contextOfRound, evaluateRound, resultOf, type Ending, type Rounds } from './conclude.js';
 import {
   freeKeysOf,
   histogramOf,
   histogramsWith,
-  judgedRound,
+  evaluatedRound,
   strategyOf,
   usualPlan,
   type RoundChanges,
-} from './judged.testing.js';
+} from './evaluated.testing.js';
 import type { BenchmarkContext } from './round-spec.js';
 
 const single = strategyOf('single');
@@ -51,11 +51,11 @@ interface Circumstances {
 }
 
 function roundsOf(locks: readonly Measured[], more?: Partial<Rounds>): Rounds {
-  const judged = locks.map(([{ label }, ...all]) => {
-    const rounds = all.map((one, at) => judgedRound({ strategy: label, round: at + 1, ...one }));
+  const evaluated = locks.map(([{ label }, ...all]) => {
+    const rounds = all.map((one, at) => evaluatedRound({ strategy: label, round: at + 1, ...one }));
     return [label, rounds] as const;
   });
-  return { ...noRounds, judged: new Map(judged), ...more };
+  return { ...noRounds, judged: new Map(evaluated), ...more };
 }
 
 function concluded(locks: readonly Measured[], { plan, context, rounds, ending }: Circumstances = {}): Promise<Result> {
@@ -77,8 +77,8 @@ describe('the checks of a round', () => {
     const callsRun = { whyUndecided: 'it has no data', whyUnlearned: 'it threw' };
     const strategy = { ...single, callsRun } as StrategyPlan;
     const history = historyOf([], { resource: arrived([{ at: 1, contender: 0, op: 'refusedWrite' }]) });
-    const collected = { ...judgedRound(), history, calls: [{ running: 3 }] } as unknown as CollectedRound;
-    const { verdicts, calls, refusedOperations } = await judgeRound(contextOf(), strategy, collected);
+    const collected = { ...evaluatedRound(), history, calls: [{ running: 3 }] } as unknown as CollectedRound;
+    const { verdicts, calls, refusedOperations } = await evaluateRound(contextOf(), strategy, collected);
     expect(verdicts).toMatchObject([{ check: 'check-ran', verdict: 'undecided' }]);
     expect([calls, refusedOperations]).toEqual([{ tallies: [{ running: 3 }], whyUnlearned: 'it threw' }, 1]);
   });

@@ -20,11 +20,11 @@ import { tooFarServers } from '../../rules/zones.js';
 import { listPlugins } from '../../user-code/plugins.js';
 import { planFor, type BenchmarkContext } from './round-spec.js';
 import type { UncontendedResults } from './window.js';
-import { countHarm, countRefused } from '../../judge/checks/shared/resource-operations.js';
-import { contextOf, judgeHistory } from '../../judge/checks/shared/run-checks.js';
+import { countHarm, countRefused } from '../../verify/checks/shared/resource-operations.js';
+import { contextOf, evaluateHistory } from '../../verify/checks/shared/run-checks.js';
 import { invalidityWarnings } from '../metrics/invalidity-warnings.js';
 import { hasLostTooManyServers } from '../metrics/run-validity.js';
-import { judgeThreshold, thresholdsFor } from '../metrics/thresholds.js';
+import { evaluateThreshold, thresholdsFor } from '../metrics/thresholds.js';
 import type { Round } from '../record/round.js';
 import type { CollectedRound } from './collect.js';
 import { comparisonsOf } from './ranking.js';
@@ -34,7 +34,7 @@ import { environment } from './environment.js';
 import { machineResults } from './machine-results.js';
 import { verdictOf, withTest, type LockTests } from './own-locks.js';
 import { loadWithSuggestion } from './suggested-clients.js';
-import { summarise, type JudgedRound } from './summarise.js';
+import { summarise, type EvaluatedRound } from './summarise.js';
 import { faultWithTarget, verdictsWithEarlierNames, withEarlierNames } from '../../base/earlier-names.js';
 import { formatSettingMs } from '../../base/units.js';
 import { encodeHistogram } from '../record/hdr.js';
@@ -48,7 +48,7 @@ import { subjectOf } from '../../rules/subject.js';
 
 /** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
 export interface Rounds {
-  readonly judged: ReadonlyMap<string, readonly JudgedRound[]>;
+  readonly judged: ReadonlyMap<string, readonly EvaluatedRound[]>;
   readonly free: ReadonlyMap<string, UncontendedResults>;
   readonly warmups: ReadonlyMap<string, NonNullable<RunResult['warmup']>>;
   readonly serversOf: ReadonlyMap<string, Environment['servers']>;
@@ -76,15 +76,15 @@ export function contextOfRound(
   return contextOf(own, strategy, own.workload === plan.workload ? harm : null, nodeNames);
 }
 
-export async function judgeRound(
+export async function evaluateRound(
   { plan, workload, signal }: BenchmarkContext,
   strategy: StrategyPlan,
   { round, histograms, history, machines, calls }: CollectedRound,
-): Promise<JudgedRound> {
+): Promise<EvaluatedRound> {
   const { callsRun } = strategy;
   const verdicts =
     callsRun === undefined
-      ? judgeHistory(await listPlugins<Check>('check'), history, contextOfRound(plan, strategy, workload, round))
+      ? evaluateHistory(await listPlugins<Check>('check'), history, contextOfRound(plan, strategy, workload, round))
       : await (await import('../calls/prepare.js')).checkCalls(strategy, calls, plan.workers, signal);
   const { resource } = history;
   return {
@@ -122,13 +122,13 @@ export function resultOf(
   const tested = withTest(strategy, lockTests);
   const summary = summarise(plan, tested, { rounds, free: freeKeys }, detection, durability, workload.harm);
   const lockTest = lockTests.get(lockLabelOf(strategy)) ?? null;
-  const judgedRun =
+  const evaluatedRun =
     lockTest === null ? summary : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
   // Evaluate the thresholds last. The metric `violations` must include the findings of the correctness test.
-  const thresholds = thresholdsFor(plan, strategy).map((threshold) => judgeThreshold(threshold, judgedRun));
+  const thresholds = thresholdsFor(plan, strategy).map((threshold) => evaluateThreshold(threshold, evaluatedRun));
   const hadOutage = longestOutage(summary, summary.faults) !== null;
   const result = {
-    ...judgedRun,
+    ...evaluatedRun,
     load: loadWithSuggestion(plan, summary),
     freeLockUs: freeKeys?.freeLockUs ?? null,
     thresholds,
@@ -149,7 +149,7 @@ function mostServers({ serversOf }: Rounds): Environment['servers'] {
 }
 
 /** If the user has measured `none`, and its jobs have overlapped, that is the control run. Otherwise returns null. */
-function powerOfContestant({ strategies }: Plan, { judged }: Rounds): RunResult['detectionPower'] {
+function powerOfMeasuredControl({ strategies }: Plan, { judged }: Rounds): RunResult['detectionPower'] {
   const rounds = strategies.flatMap(({ name, label }) => (name === 'none' ? (judged.get(label) ?? []) : []));
   const verdicts = rounds.flatMap((round) => round.verdicts).filter(({ check }) => check === 'mutual-exclusion');
   const violations = verdicts.reduce((sum, verdict) => sum + verdict.violations, 0);
@@ -161,11 +161,11 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
   const { plan, store, signal } = parts;
   const { startedAt, warnings, failure, endedEarly, control, interruptedExitCode } = ending;
   const isPossible = !signal.aborted && failure === null && parts.machines?.isComplete !== false;
-  const power = control && isPossible ? (powerOfContestant(plan, rounds) ?? (await detectionPower(parts))) : null;
+  const power = control && isPossible ? (powerOfMeasuredControl(plan, rounds) ?? (await detectionPower(parts))) : null;
   const runs = plan.strategies.flatMap((strategy) => resultOf(parts, rounds, strategy, power)).map(withExportedFields);
   const interrupted = signal.aborted;
-  const judged = [...rounds.judged.values()].flat();
-  const lost = judged.some(({ round }) => round.history.lost.length > 0);
+  const evaluated = [...rounds.judged.values()].flat();
+  const lost = evaluated.some(({ round }) => round.history.lost.length > 0);
   const result: Result = {
     schemaVersion: resultSchemaVersion,
     seed: plan.seed,
@@ -186,7 +186,7 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
       plan.measurements,
     ),
   };
-  return writeResult(store, ending.amend?.(result) ?? result, judged, rounds.free);
+  return writeResult(store, ending.amend?.(result) ?? result, evaluated, rounds.free);
 }
 
 /** Returns a warning for each lock that was not measured, or only partly, because the run ended early. */
@@ -244,7 +244,7 @@ function timeoutWarnings(plan: Plan, runs: readonly RunResult[]): string[] {
  * Writes the result files, and returns the result with the path of their folder. If the files cannot be written to the
  * requested folder, a successful run gets exit code 3.
  */
-function writeResult(store: RunStore, result: Result, rounds: readonly JudgedRound[], free: Rounds['free']): Result {
+function writeResult(store: RunStore, result: Result, rounds: readonly EvaluatedRound[], free: Rounds['free']): Result {
   store.writeJson('environment.json', result.environment);
   store.writeJson('histograms.json', storedHistograms(rounds, free));
   store.writeJson(
@@ -275,7 +275,7 @@ function writeResult(store: RunStore, result: Result, rounds: readonly JudgedRou
   return stored();
 }
 
-function storedHistograms(rounds: readonly JudgedRound[], free: Rounds['free']): StoredHistograms[] {
+function storedHistograms(rounds: readonly EvaluatedRound[], free: Rounds['free']): StoredHistograms[] {
   const firstNs = Math.min(...rounds.map(({ round }) => round.history.windowNs[0]));
   // Leave out the measurement `late`, in which some holders release their lock too late on purpose. Its latencies do
   // not show how fast the lock is.

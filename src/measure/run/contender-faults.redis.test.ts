@@ -2,8 +2,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { rowFlags, type GrantRows, type Isolate } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
-import accounting from '../../judge/checks/accounting.js';
-import { historyOf, verdictOf } from '../../judge/checks/testing.js';
+import accounting from '../../verify/checks/accounting.js';
+import { historyOf, verdictOf } from '../../verify/checks/testing.js';
 import { grantsInMemory } from '../record/grant-columns.js';
 import type { RawOptions } from '../../plan/options.js';
 import { startRun, type Ended, type TestRun } from './testing.js';

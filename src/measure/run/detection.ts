@@ -5,7 +5,7 @@
 import type { GrantHistory, LockStrategy, Plan, RunResult, StrategyPlan } from '../../contract/index.js';
 import { omit } from '../../base/omit.js';
 import { loadPlugin } from '../../user-code/plugins.js';
-import { OverlapSweep } from '../../judge/checks/shared/overlaps.js';
+import { OverlapSweep } from '../../verify/checks/shared/overlaps.js';
 import { type BenchmarkContext, type RoundSpec, planFor } from './round-spec.js';
 import { killWorkers, startWorkers } from '../worker/start-workers.js';
 import { noServers } from './servers-in-use.js';
@@ -33,8 +33,8 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
   if (parts.plan.strategies.every((strategy) => strategy.name === 'none')) return null;
   const none = await loadPlugin<LockStrategy>('strategy', 'none');
   const topology = { kind: 'none', nodes: 0, replicas: 0 } as const;
-  const judgement = none.guarantees({}, topology);
-  if ('refused' in judgement) return null;
+  const guarantees = none.guarantees({}, topology);
+  if ('refused' in guarantees) return null;
   const strategy: StrategyPlan = {
     ...omit(first, 'env'),
     label: 'none',
@@ -45,7 +45,7 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
     library: null,
     client: 'pipelined',
     topology,
-    claims: judgement.claims,
+    claims: guarantees.claims,
     leastTtlMs: 0,
     redisKeys: {},
   };

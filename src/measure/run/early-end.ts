@@ -5,13 +5,13 @@
 import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
 import { formatFigure } from '../../base/units.js';
 import { firstImpossibleThreshold, thresholdsFor } from '../metrics/thresholds.js';
-import type { JudgedRound } from './summarise.js';
+import type { EvaluatedRound } from './summarise.js';
 
 const shownRounds = 5;
 const recheck = 'mutual-exclusion-recheck';
 
 /** Returns how many more violations make the run fail. A violation means that two clients hold the same lock. */
-export function doubleGrantLimit(plan: Plan, strategy: StrategyPlan, before: readonly JudgedRound[]): number {
+export function doubleGrantLimit(plan: Plan, strategy: StrategyPlan, before: readonly EvaluatedRound[]): number {
   const earlier = before
     .flatMap(({ verdicts }) => verdicts)
     .reduce((sum, { check, violations }) => sum + (check === recheck ? violations : 0), 0);

@@ -1,7 +1,7 @@
 /** Estimates how long a benchmark takes. `npm run bench:start -- --estimates` compares this with real runs. */
 import { exactly, repeated, sumOfRanges, type TimeRange } from '../../base/time-range.js';
 import type { Measurement, Plan, StrategyPlan } from '../../contract/index.js';
-import { lockTestTime } from '../../judge/own-lock/lock-test.js';
+import { lockTestTime } from '../../verify/own-lock/lock-test.js';
 import { drainOf } from '../../rules/drain.js';
 import { recoveryLimitMs, runsOfPlan } from '../../rules/failover-runs.js';
 import { longestSamplingMs } from '../../rules/limits.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { rowFlags, type GrantRows } from '../../contract/index.js';
-import { historyOf, type Step } from '../../judge/checks/testing.js';
+import { historyOf, type Step } from '../../verify/checks/testing.js';
 import { series } from '../../reports/benchmark/testing.js';
 import { CutShortJobs, Handoffs, OrphanedLocks, ViolationSeries } from './grant-counts.js';
 

@@ -3,7 +3,7 @@
  * must be sorted by the time at which the lock was granted.
  */
 import { type GrantRows, type SeriesPoint, rowFlags, type RunResult } from '../../contract/index.js';
-import { OverlapSweep } from '../../judge/checks/shared/overlaps.js';
+import { OverlapSweep } from '../../verify/checks/shared/overlaps.js';
 
 /**
  * Counts the violations (two clients hold the same lock) in each time interval. It uses the recorded operations, so it

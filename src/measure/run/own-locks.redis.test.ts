@@ -2,9 +2,9 @@
 /** Measures correct lock files with unusual limits, which must not be blamed. */
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Plan } from '../../contract/index.js';
-import { stallLimitMs } from '../../judge/checks/deadlock-freedom.js';
-import { contextOf } from '../../judge/checks/shared/run-checks.js';
-import { historyOf } from '../../judge/checks/testing.js';
+import { stallLimitMs } from '../../verify/checks/deadlock-freedom.js';
+import { contextOf } from '../../verify/checks/shared/run-checks.js';
+import { historyOf } from '../../verify/checks/testing.js';
 import { describePlan } from '../../plan/describe.js';
 import { answerOf } from '../../reports/benchmark/testing.js';
 import { runPage } from '../../reports/benchmark/page.js';

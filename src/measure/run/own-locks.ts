@@ -13,9 +13,9 @@ import {
 } from '../../contract/index.js';
 import type { Observer } from '../../base/observer.js';
 import { serverUseText } from '../../user-code/server-use.js';
-import { testLock } from '../../judge/own-lock/lock-test.js';
-import { refuseLatency } from '../../judge/own-lock/sentinel-hint.js';
-import type { Contestant } from './by-turns.js';
+import { testLock } from '../../verify/own-lock/lock-test.js';
+import { refuseLatency } from '../../verify/own-lock/sentinel-hint.js';
+import type { LockUnderTest } from './by-turns.js';
 import { growthKinds } from '../../contract/growth.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 
@@ -24,12 +24,12 @@ export type LockTests = ReadonlyMap<string, LockTest>;
 
 export async function testOwnLocks(
   plan: Plan,
-  contestants: readonly Contestant[],
+  locksUnderTest: readonly LockUnderTest[],
   known: LockTests,
   observer: Observer,
   signal: AbortSignal,
 ): Promise<LockTests> {
-  const own = contestants.filter(({ strategy }) => strategy.env !== undefined && !known.has(lockLabelOf(strategy)));
+  const own = locksUnderTest.filter(({ strategy }) => strategy.env !== undefined && !known.has(lockLabelOf(strategy)));
   if (own.length === 0) return known;
   const tested = await Promise.all(
     own.map(async ({ strategy, servers, keyPrefix }) => {
@@ -101,9 +101,9 @@ export function claimsOf({ claims, backend }: StrategyPlan, { renews, endsWithCo
 
 /** Converts the result of a lock's correctness test to a verdict, so that it counts like any other check of the run. */
 export function verdictOf({ findings, untested }: LockTest): Verdict {
-  const mistakes = findings.filter(({ isMistake }) => isMistake);
-  const evidence: Evidence[] = mistakes.map((finding) => ({ kind: 'lock-finding', finding }));
+  const bugs = findings.filter(({ isMistake }) => isMistake);
+  const evidence: Evidence[] = bugs.map((finding) => ({ kind: 'lock-finding', finding }));
   if (untested.length > 0) evidence.push({ kind: 'untested', parts: untested });
-  const verdict = mistakes.length > 0 ? 'fail' : untested.length > 0 ? 'undecided' : 'pass';
-  return { check: 'real-jobs', verdict, claimed: true, violations: mistakes.length, samples: 1, evidence };
+  const verdict = bugs.length > 0 ? 'fail' : untested.length > 0 ? 'undecided' : 'pass';
+  return { check: 'real-jobs', verdict, claimed: true, violations: bugs.length, samples: 1, evidence };
 }

@@ -5,7 +5,7 @@
 import type { Comparison, Measurement, RunResult } from '../../contract/index.js';
 import { meanInterval, median, pooledInterval } from '../../base/statistics.js';
 
-interface ContestantRates {
+interface LockRates {
   readonly strategy: string;
   /**
    * Operations per second in each measurement, grouped by the set of workers that ran it. For measurements without
@@ -27,7 +27,7 @@ export function comparisonsOf(runs: readonly RunResult[], measurements: readonly
   const locks = runs.filter(({ claims }) => claims.exclusion);
   return measurements.flatMap(({ name, windows }) => {
     if (name === 'late') return [];
-    const contestants = locks.flatMap((run) => {
+    const locksUnderTest = locks.flatMap((run) => {
       const ratesHz =
         name === 'free'
           ? freeRates(run)
@@ -37,7 +37,7 @@ export function comparisonsOf(runs: readonly RunResult[], measurements: readonly
             );
       return ratesHz.length === 0 ? [] : [{ strategy: run.strategy, ratesHz }];
     });
-    return compareToFastest(contestants, name);
+    return compareToFastest(locksUnderTest, name);
   });
 }
 
@@ -55,9 +55,9 @@ function freeRates({ freeKey }: RunResult): readonly (readonly number[])[] {
   );
 }
 
-function compareToFastest(contestants: readonly ContestantRates[], measurement: Measurement['name']): Comparison[] {
-  const typical = ({ ratesHz }: ContestantRates): number => median(ratesHz.flat());
-  const [fastest, ...others] = [...contestants].sort((a, b) => typical(b) - typical(a));
+function compareToFastest(locksUnderTest: readonly LockRates[], measurement: Measurement['name']): Comparison[] {
+  const typical = ({ ratesHz }: LockRates): number => median(ratesHz.flat());
+  const [fastest, ...others] = [...locksUnderTest].sort((a, b) => typical(b) - typical(a));
   return others.map((other) => ({
     measurement,
     fastest: fastest.strategy,
@@ -67,7 +67,7 @@ function compareToFastest(contestants: readonly ContestantRates[], measurement: 
 }
 
 /** Returns the speed ratio of two locks, with a confidence interval of at least 95 %. */
-function ratioOf(fastest: ContestantRates, other: ContestantRates, deviation: number): Comparison['ratio'] {
+function ratioOf(fastest: LockRates, other: LockRates, deviation: number): Comparison['ratio'] {
   const differences = fastest.ratesHz.flatMap((rates, generation) => {
     const each = rates.flatMap((rate, at) => {
       const otherRate = other.ratesHz[generation]?.[at] ?? 0;

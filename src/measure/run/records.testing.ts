@@ -19,12 +19,12 @@ import { atMs } from '../worker/contender.testing.js';
 import type { WorkerReport } from '../worker/protocol.js';
 import { openWorkerContext, type WorkerContext } from '../worker/worker-context.js';
 import { collect, type ServersAfterRun } from './collect.js';
-import { conclude, judgeRound, type Ending } from './conclude.js';
+import { conclude, evaluateRound, type Ending } from './conclude.js';
 import type { Measured, MeasuredRound } from './measure.js';
 import type { BenchmarkContext, RoundSpec } from './round-spec.js';
 import { noServers } from './servers-in-use.js';
 import { UncontendedResults, windowOf } from './window.js';
-import type { JudgedRound } from './summarise.js';
+import type { EvaluatedRound } from './summarise.js';
 
 /** One request of a client. */
 export interface WrittenRequest {
@@ -213,15 +213,15 @@ export async function resultOfRecords(
   const context = { plan, store, signal, workload, shape, faults: [], machines: null } as unknown as BenchmarkContext;
   const left = { keysLeft: [], hasWaiters: false, unreachable: [], disturbances: [], doubts: [], ...servers };
   const free = new UncontendedResults();
-  const judged: JudgedRound[] = [];
+  const evaluated: EvaluatedRound[] = [];
   for (const [at, written] of rounds.entries()) {
     const round = await record(context, written, at + 1);
     if (written.measurement === 'free') free.add(0, windowOf(round), []);
-    else judged.push(await judgeRound(context, round.spec.strategy, collect(round, left)));
+    else evaluated.push(await evaluateRound(context, round.spec.strategy, collect(round, left)));
   }
   const all = {
     judged: new Map(
-      plan.strategies.map(({ label }) => [label, judged.filter(({ round }) => round.strategy === label)]),
+      plan.strategies.map(({ label }) => [label, evaluated.filter(({ round }) => round.strategy === label)]),
     ),
     free: new Map(free.windows.length === 0 ? [] : [[strategy.label, free]]),
     warmups: new Map(),

@@ -3,12 +3,12 @@
  * and not from the servers.
  */
 import { type BackendName, type Fault, type Plan, type StrategyPlan, type Topology } from '../../contract/index.js';
-import { createTables } from '../../judge/own-lock/tables.js';
+import { createTables } from '../../verify/own-lock/tables.js';
 import type { RunningServers, ServerHosts } from '../../backends/open-servers.js';
 import { sharedSessionsError, shimsFor } from '../../faults/shared/fault-needs.js';
-import { PeerRelays } from '../../faults/shared/peer-relays.js';
+import { PeerProxies } from '../../faults/shared/peer-proxies.js';
 import { openServerLinks } from '../../faults/shared/server-links.js';
-import type { Contestant } from './by-turns.js';
+import type { LockUnderTest } from './by-turns.js';
 import { failureTimerOf } from '../../backends/registry.js';
 
 export interface ServersInUse {
@@ -17,18 +17,18 @@ export interface ServersInUse {
   /** All servers. Servers that several strategies share are listed only once. */
   readonly all: readonly RunningServers[];
   /** TCP proxies between the servers of each strategy. Null unless zones or a fault need them. */
-  readonly peerRelays: readonly (PeerRelays | null)[];
+  readonly peerRelays: readonly (PeerProxies | null)[];
   /** The second server of an app that uses Redis and PostgreSQL. Faults do not hit it. */
   readonly second?: { readonly backend: BackendName; readonly servers: RunningServers };
   stop(): Promise<void>;
 }
 
-export function placeContestants(
+export function placeLocks(
   plan: Plan,
   strategies: readonly StrategyPlan[],
   { byStrategy, peerRelays }: ServersInUse,
   faults: readonly Fault[] = [],
-): Promise<readonly Contestant[]> {
+): Promise<readonly LockUnderTest[]> {
   const needs = faults.map((fault) => fault.needs);
   return Promise.all(
     strategies.map(async (strategy, at) => ({
@@ -82,19 +82,19 @@ export async function provisionAll(
   const other = (['redis', 'postgres'] as const).find((one) => one !== first && (calls?.[one].length ?? 0) > 0);
   if (other !== undefined) groups.push({ backend: other, topology: single });
   const needsPeers = zonesMs !== undefined || faults.some(({ needs }) => needs.peerRelay === true);
-  const relays = needsPeers ? groups.map(() => new PeerRelays(zonesMs)) : [];
-  const peerRelays = groupOf.map((group) => relays[groups.indexOf(group!)] ?? null);
+  const proxies = needsPeers ? groups.map(() => new PeerProxies(zonesMs)) : [];
+  const peerRelays = groupOf.map((group) => proxies[groups.indexOf(group!)] ?? null);
   const starting = groups.map(async ({ backend, topology }, at) =>
     (await hosts.hostFor(backend)).provision(topology, {
       ...shimsFor(faults),
-      ...(needsPeers && { peers: relays[at] }),
+      ...(needsPeers && { peers: proxies[at] }),
     }),
   );
   const started = await Promise.allSettled(starting);
   const all = started.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
   const stop = async (): Promise<void> => {
     await Promise.all(all.map((servers) => servers.stop()));
-    await Promise.all(relays.map((one) => one.close()));
+    await Promise.all(proxies.map((one) => one.close()));
   };
   const failed = started.find((one) => one.status === 'rejected');
   const error = failed === undefined ? sharedSessionsError(all, faults) : (failed.reason as Error);
@@ -108,7 +108,7 @@ export async function provisionAll(
   });
   try {
     for (const [at, strategy] of strategies.entries()) await createTables(strategy, seen[at].endpoints);
-    await Promise.all(relays.map((one, at) => one.spreadOverZones(groups[at].topology)));
+    await Promise.all(proxies.map((one, at) => one.spreadOverZones(groups[at].topology)));
   } catch (cause) {
     await stop();
     throw cause;

@@ -2,7 +2,7 @@
 import type { CallsRun, StrategyPlan } from '../../contract/index.js';
 import type { GuardFolder } from '../../user-code/guard/guard-folder.js';
 import type { ServerHosts } from '../../backends/open-servers.js';
-import type { Contestant } from './by-turns.js';
+import type { LockUnderTest } from './by-turns.js';
 import type { BenchmarkContext } from './round-spec.js';
 import { type ServersInUse } from './servers-in-use.js';
 import { describeServers } from '../../backends/describe-servers.js';
@@ -12,7 +12,7 @@ export interface SubjectSteps extends Subject {
   /** Returns text such as "starting 5 independent Redis servers". Empty if no servers are needed. */
   serversText(strategies: readonly StrategyPlan[], hosts: ServerHosts): string;
   /** Returns what the workers need besides their plan. */
-  prepare(contestant: Contestant, servers: ServersInUse): Promise<{ readonly callsRun?: CallsRun }>;
+  prepare(lockUnderTest: LockUnderTest, servers: ServersInUse): Promise<{ readonly callsRun?: CallsRun }>;
   /** Undoes `prepare`. */
   close(): void;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { NodeFailure, Resources, RunResult } from '../../contract/index.js';
 import { calm, failed, fault, passed, series } from '../../reports/benchmark/testing.js';
-import { freeKeysOf, histogramsWith, summaryOf, type RoundChanges } from './judged.testing.js';
+import { freeKeysOf, histogramsWith, summaryOf, type RoundChanges } from './evaluated.testing.js';
 
 const failure = (code: NodeFailure['code'], message?: string): NodeFailure => ({
   node: 0,

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { FaultPlan, Topology } from '../../contract/index.js';
 import { series } from '../../reports/benchmark/testing.js';
 import type { LoggedTally } from '../calls/figures.js';
-import { histogramOf, summaryOf, type RoundChanges, type Setting } from './judged.testing.js';
+import { histogramOf, summaryOf, type RoundChanges, type Setting } from './evaluated.testing.js';
 import { logOf } from './outages/slots.testing.js';
 
 const withReplicas = (kind: Topology['kind'], more: Partial<Topology> = {}) => ({

@@ -1,26 +1,26 @@
 import { expect, it } from 'vitest';
 import type { Measurement, NodeFailure } from '../../contract/index.js';
-import { isJudged } from './summarise.js';
+import { isEvaluated } from './summarise.js';
 
-function judges(
+function evaluates(
   measurement: Measurement['name'],
   grants: number,
   errors: number,
   ...codes: NodeFailure['code'][]
 ): boolean {
   const nodeFailures = codes.map((code) => ({ node: 0, code, count: 1 }));
-  return isJudged({ measurement, history: { counters: { grants, errors } }, nodeFailures });
+  return isEvaluated({ measurement, history: { counters: { grants, errors } }, nodeFailures });
 }
 
 it('ignores a measurement with a short TTL only if the lock or its server does not accept this TTL', () => {
-  expect(judges('late', 0, 3)).toBe(false);
-  expect(judges('late', 0, 0, 'ERR')).toBe(false);
-  expect(judges('late', 0, 0)).toBe(true);
-  expect(judges('late', 0, 0, 'TIMEOUT')).toBe(true);
-  expect(judges('late', 0, 0, 'TIMEOUT', 'ERR')).toBe(false);
-  expect(judges('late', 1, 3, 'ERR')).toBe(true);
+  expect(evaluates('late', 0, 3)).toBe(false);
+  expect(evaluates('late', 0, 0, 'ERR')).toBe(false);
+  expect(evaluates('late', 0, 0)).toBe(true);
+  expect(evaluates('late', 0, 0, 'TIMEOUT')).toBe(true);
+  expect(evaluates('late', 0, 0, 'TIMEOUT', 'ERR')).toBe(false);
+  expect(evaluates('late', 1, 3, 'ERR')).toBe(true);
 });
 
 it('never ignores another measurement, even if the lock has only thrown errors', () => {
-  expect(judges('hot', 0, 3)).toBe(true);
+  expect(evaluates('hot', 0, 3)).toBe(true);
 });

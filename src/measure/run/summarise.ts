@@ -12,8 +12,8 @@ import {
   type StrategyPlan,
   type Verdict,
 } from '../../contract/index.js';
-import { standstillEvidence } from '../../judge/checks/assumptions.js';
-import { combineVerdicts, violationsOf } from '../../judge/checks/shared/run-checks.js';
+import { standstillEvidence } from '../../verify/checks/assumptions.js';
+import { combineVerdicts, violationsOf } from '../../verify/checks/shared/run-checks.js';
 import { callsLoadOf, type LoggedTally } from '../calls/figures.js';
 import { slotMsOf } from '../record/request-log.js';
 import { hasNoRate } from '../metrics/run-validity.js';
@@ -37,7 +37,7 @@ import { errorTableOf } from './error-table.js';
 import { waitsOf } from './waits.js';
 import { combineBreakdowns } from './wait-breakdown.js';
 
-export interface JudgedRound {
+export interface EvaluatedRound {
   readonly round: Round;
   readonly histograms: Histograms;
   readonly machines: readonly MachineRound[];
@@ -52,7 +52,7 @@ export interface JudgedRound {
 export function summarise(
   plan: Plan,
   strategy: StrategyPlan,
-  { rounds: all, free }: { readonly rounds: readonly JudgedRound[]; readonly free: UncontendedResults | null },
+  { rounds: all, free }: { readonly rounds: readonly EvaluatedRound[]; readonly free: UncontendedResults | null },
   detectionPower: RunResult['detectionPower'],
   { persistence, durability }: Durability,
   harm: Harm | null,
@@ -62,7 +62,7 @@ export function summarise(
   const freeIncidents = [...new Set(free?.incidents), ...standstillNote(freeKey)];
   const late = all.filter(({ round }) => round.measurement === 'late');
   const rounds = all.filter((one) => !late.includes(one));
-  const judged = all.filter(({ round }) => isJudged(round));
+  const evaluated = all.filter(({ round }) => isEvaluated(round));
   const histograms = mergeHistograms(rounds.map(({ histograms: one }) => one));
   const counters = Object.fromEntries(
     counterNames.map((name) => [name, sum(rounds, ({ round }) => round.measured[name])]),
@@ -149,7 +149,7 @@ export function summarise(
       dropped: sum(rounds, ({ round }) => round.backlog.dropped),
     },
     resources: combineResources(rounds.map(({ round }) => round.resources)),
-    verdicts: combineVerdicts(judged.map(({ verdicts }) => verdicts)),
+    verdicts: combineVerdicts(evaluated.map(({ verdicts }) => verdicts)),
     detectionPower,
     faults,
     ...worstFailover(rounds.map(({ round }) => round)),
@@ -199,7 +199,7 @@ export function summarise(
 }
 
 /** Returns the errors of all phases. In the late-release phase, a correct lock may throw, so only replies count. */
-function errorTablesOf(rounds: readonly JudgedRound[], free: UncontendedResults | null): readonly ErrorTable[] {
+function errorTablesOf(rounds: readonly EvaluatedRound[], free: UncontendedResults | null): readonly ErrorTable[] {
   const tables = rounds.map(({ round: { measurement, errorTable = noErrors } }) =>
     measurement === 'late'
       ? { kinds: errorTable.kinds.filter(({ source }) => source === 'reply'), otherCount: 0 }
@@ -239,7 +239,7 @@ function placementOf(plan: Plan, strategy: StrategyPlan, round?: Round): Pick<Ru
 
 const typedPath = (file: string): string => (isAbsolute(file) ? relative('', file).replace(/^(?!\.\.\/)/, './') : file);
 
-function totalRequests(rounds: readonly JudgedRound[]): Requests {
+function totalRequests(rounds: readonly EvaluatedRound[]): Requests {
   const all = rounds.map(({ round: { requests, measured } }): Requests => {
     if (requests?.asked === measured.attempts) return requests;
     // A worker has died without its report, but its counters are in shared memory.
@@ -262,7 +262,7 @@ function totalRequests(rounds: readonly JudgedRound[]): Requests {
  * Returns whether to use the correctness checks of a measurement. The measurement `late` is skipped if it produced only
  * errors. This happens when a lock or server rejects the TTL of that measurement.
  */
-export function isJudged({
+export function isEvaluated({
   measurement,
   history: { counters },
   nodeFailures,
@@ -293,7 +293,7 @@ function joinedSeries(all: readonly Round['series'][]): Pick<RunResult, 'joinedS
   };
 }
 
-function lateHoldersOf(rounds: readonly JudgedRound[], ttlMs: number): RunResult['lateHolders'] {
+function lateHoldersOf(rounds: readonly EvaluatedRound[], ttlMs: number): RunResult['lateHolders'] {
   const grants = sum(rounds, ({ round }) => round.history.counters.grants);
   const refusal = rounds.flatMap(({ round }) => round.nodeFailures).find(({ message }) => message !== undefined);
   const thrown = rounds.flatMap(({ round }) => round.errorTable?.kinds ?? []).find(({ source }) => source === 'thrown');
@@ -301,7 +301,7 @@ function lateHoldersOf(rounds: readonly JudgedRound[], ttlMs: number): RunResult
   if (thrown !== undefined) error = `the lock threw ${thrown.message}`;
   if (refusal !== undefined) error = `the server replied ${refusal.message}`;
   const violations = sum(
-    rounds.filter(({ round }) => isJudged(round)),
+    rounds.filter(({ round }) => isEvaluated(round)),
     violationsOf,
   );
   const counts = { grants, ttlMs, ...(violations > 0 && { violations }) };
@@ -355,7 +355,7 @@ function summariseFreeKeys({ windows, histograms, standstillMs, costs, failedSha
   };
 }
 
-function mostUnheld(rounds: readonly JudgedRound[]): RunResult['unheld'] {
+function mostUnheld(rounds: readonly EvaluatedRound[]): RunResult['unheld'] {
   return rounds.map(({ round }) => round.unheld).reduce((a, b) => ((b?.ms ?? 0) > (a?.ms ?? 0) ? b : a), null);
 }
 
@@ -363,7 +363,7 @@ function harmOf({ one, many, costOnly }: Harm, count: number): RunResult['harm']
   return { words: count === 1 ? one : many, count, costOnly };
 }
 
-function repeatResult(one: JudgedRound): RepeatResult {
+function repeatResult(one: EvaluatedRound): RepeatResult {
   const { throughputHz, handoffHz } = combineRounds([one.round]);
   return {
     round: one.round.round,
@@ -382,7 +382,7 @@ const leastFairMs = 2000;
  * Fairness is calculated for each round, because an average would hide that a client got no lock in one of them. Short
  * rounds count as one.
  */
-function fairness(rounds: readonly JudgedRound[], isOpenLoop: boolean): RunResult['fairness'] {
+function fairness(rounds: readonly EvaluatedRound[], isOpenLoop: boolean): RunResult['fairness'] {
   const each = rounds.map(({ round }) => (isOpenLoop ? withoutIdleClients(round) : round.grantsOf));
   const areShort =
     rounds.length > 1 &&
@@ -439,17 +439,17 @@ function combineResources(rounds: readonly Resources[]): Resources {
 }
 
 /** Returns the requests that started per second. Null if no time was measured. */
-function startedHz(rounds: readonly JudgedRound[], durationMs: number): number | null {
+function startedHz(rounds: readonly EvaluatedRound[], durationMs: number): number | null {
   return durationMs === 0 ? null : (sum(rounds, ({ round }) => round.startedInWindow) * 1000) / durationMs;
 }
 
-function sumErrors(rounds: readonly JudgedRound[]): Record<string, number> {
+function sumErrors(rounds: readonly EvaluatedRound[]): Record<string, number> {
   const errors: Record<string, number> = {};
   for (const { round } of rounds)
     for (const [code, count] of Object.entries(round.errors)) errors[code] = (errors[code] ?? 0) + count;
   return errors;
 }
 
-function sum(rounds: readonly JudgedRound[], of: (one: JudgedRound) => number): number {
+function sum(rounds: readonly EvaluatedRound[], of: (one: EvaluatedRound) => number): number {
   return rounds.reduce((total, one) => total + of(one), 0);
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { mergeHistograms } from '../record/round.js';
 import { exactSumNs } from '../record/histogram.js';
-import { histogramOf, histogramsWith } from './judged.testing.js';
+import { histogramOf, histogramsWith } from './evaluated.testing.js';
 import { measuredRoundOf, type WrittenRequest, type WrittenRound } from './records.testing.js';
 import { planOf } from './testing.js';
 import { UncontendedResults, windowOf, type MeasuredWindow } from './window.js';

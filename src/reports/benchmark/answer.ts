@@ -2,7 +2,7 @@
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatCount, formatPercent, formatSettingMs, formatUs } from '../../base/units.js';
 import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
-import { isExclusion } from '../../judge/checks/shared/run-checks.js';
+import { isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { assess, hasFailed, isSafetyInconclusive, type WhyUntested } from '../../measure/metrics/assessment.js';
 import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
 import { rateReached } from '../../measure/metrics/run-validity.js';
@@ -22,7 +22,7 @@ import {
   runsWithoutLock,
   sentencesOf,
   shortNamesOf,
-} from './contestant.js';
+} from './run-facts.js';
 import { loadAnswer, rampDetails } from './diagnosis.js';
 import { isUndecided, measuredText } from './facts.js';
 import { troubleAnswer } from './fault-answer.js';
@@ -43,9 +43,9 @@ import { shareZones, zoneSettingTexts } from './zones.js';
  * In the answer, a violation comes first, and then a run that cannot be trusted. It is empty if nothing went wrong.
  * @param isStudy True if the runs repeat the same locks with other settings.
  */
-export function summaryOfRun(result: Result, isStudy = false): Summary {
+export function summaryOfRun(result: Result, isSweep = false): Summary {
   const { runs } = result;
-  const simulated = simulatedLocks(runs, isStudy);
+  const simulated = simulatedLocks(runs, isSweep);
   const broken = runs.filter(hasFailed);
   const sound = runs.filter((run) => !broken.includes(run));
   const answer = [
@@ -73,7 +73,7 @@ export function summaryOfRun(result: Result, isStudy = false): Summary {
           .flatMap(({ backend, topology }) => codeHint(backend, topology.kind)),
       ),
       ...simulated.flatMap(growthAnswer),
-      ...(isStudy ? [] : untriedAnswer(runs)),
+      ...(isSweep ? [] : untriedAnswer(runs)),
     ]),
     ...noted('in full report', [
       ...rampDetails(runs),

@@ -6,13 +6,13 @@ import { reasonOf, sentence } from '../shared/evidence.js';
 import { type Table, type Timeline } from '../shared/page.js';
 import { callsTables } from './calls.js';
 import { explained } from './common-page.js';
-import { throughputOf } from './contestant.js';
+import { throughputOf } from './run-facts.js';
 import { errorTables } from './errors.js';
 import { metricCell } from './main-table.js';
 import { warningsOf } from './warnings.js';
 
 import { formatSettingMs } from '../../base/units.js';
-import { missedFaults } from '../../judge/checks/shared/run-checks.js';
+import { missedFaults } from '../../verify/checks/shared/run-checks.js';
 import { appSubject } from '../../rules/subject.js';
 import { noted, summaryOf, type Summary } from '../shared/first-screen.js';
 import { partialAnswer, thresholdAnswer } from './answer.js';
@@ -26,7 +26,7 @@ import {
   type RampLine,
   type SubjectReport,
 } from './common-page.js';
-import { hasPassed } from './contestant.js';
+import { hasPassed } from './run-facts.js';
 import { clientsText, keysAndTimeText, versionLine } from './facts.js';
 import type { SuiteTexts } from './for-ci.js';
 import { outageColumns } from './outages.js';

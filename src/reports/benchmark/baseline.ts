@@ -7,11 +7,11 @@ import { acceptValue } from '../../rules/limits.js';
 import { changeTable, excessText, notChecked, notCounted, risesFrom, type ChangeRow } from '../shared/changes.js';
 import { gateStatus, summaryText, withGateAnswer } from '../shared/gate-words.js';
 import { warningsOf } from '../shared/lock-findings.js';
-import type { Block, Page, Table, TestCase } from '../shared/page.js';
+import type { Block, Page, Table, JunitCase } from '../shared/page.js';
 import type { Status } from '../shared/status.js';
 import { inWords } from '../shared/text.js';
 import { baselineLimits } from './baseline-limits.js';
-import { throughputOf } from './contestant.js';
+import { throughputOf } from './run-facts.js';
 import { metricCell } from './main-table.js';
 import { countText } from './further-tables.js';
 import { changeText, labels, shortCommit, shownCounts } from './history.js';
@@ -123,7 +123,7 @@ export function withBaselineAnswer(page: Page, result: Result): Page {
   return withGateAnswer(compared, storedRunAnswer(result, baselines), page.csvTable.columns.indexOf('outcome'));
 }
 
-export function baselineCases(result: Result, run = result.runs[0]): readonly TestCase[] {
+export function baselineCases(result: Result, run = result.runs[0]): readonly JunitCase[] {
   const outcomes = {
     worse: 'failure',
     unknown: 'skipped',

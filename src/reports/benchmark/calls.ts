@@ -1,7 +1,7 @@
 /** The report about a load test of an app's calls: the gravest problem first, and then where the time went. */
 import { formatCount, formatNumber, formatPercent, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
 import type { CallFigures, CallParts, CallsLoad, KeyFigures, LatencySummary, RunResult } from '../../contract/index.js';
-import { isInvalid, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { isInvalid, isViolation } from '../../verify/checks/shared/run-checks.js';
 import { rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { numberCell, type Column, type Table } from '../shared/page.js';

@@ -6,7 +6,7 @@ import { latencyNames, type FaultRecord, type Result, type RunResult, type Verdi
 import { endedBeforeMetrics, metrics, valueOf } from '../../measure/metrics/metrics.js';
 import { highestRate } from '../shared/evidence.js';
 import type { Field, Page } from '../shared/page.js';
-import { cleanGrants, libraryOf, throughputOf } from './contestant.js';
+import { cleanGrants, libraryOf, throughputOf } from './run-facts.js';
 import { exportedAssessment } from '../../measure/metrics/exported.js';
 import { tripsToLock } from '../../measure/metrics/free-lock.js';
 import { subjectOf } from '../../rules/subject.js';

@@ -18,7 +18,7 @@ import {
 import { isCutOff } from '../shared/timeline.js';
 import { partialText } from './answer.js';
 import { csvTableOf } from './columns.js';
-import { runsWithoutLock, windowMs } from './contestant.js';
+import { runsWithoutLock, windowMs } from './run-facts.js';
 import { growthOf } from './diagnosis.js';
 import { type LogLines } from './errors.js';
 import { exitLineOf } from './exit-line.js';

@@ -2,7 +2,7 @@
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { RunResult, WaitBreakdown } from '../../contract/index.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { runsWithoutLock } from './contestant.js';
+import { runsWithoutLock } from './run-facts.js';
 import { countText } from './further-tables.js';
 
 type Part = Exclude<keyof WaitBreakdown, 'requests'> | 'otherUs';

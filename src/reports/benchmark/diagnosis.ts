@@ -13,7 +13,7 @@ import {
   rateReached,
 } from '../../measure/metrics/run-validity.js';
 import type { Outage, RunResult, SeriesPoint } from '../../contract/index.js';
-import { isRamp, nounOf, sentencesOf, wasHit } from './contestant.js';
+import { isRamp, nounOf, sentencesOf, wasHit } from './run-facts.js';
 import { isCutOff, rateHzAt, startMs } from '../shared/timeline.js';
 import { countOf, inWords, plural } from '../shared/text.js';
 import type { Cell, Column } from '../shared/page.js';

@@ -8,7 +8,7 @@ import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
 import type { Page } from '../shared/page.js';
 import { verdictOf } from '../shared/status.js';
 import { rangeText } from '../shared/text.js';
-import { runsWithoutLock, shortNamesOf } from './contestant.js';
+import { runsWithoutLock, shortNamesOf } from './run-facts.js';
 import { durationAdvice, unconfirmedText } from './starvation.js';
 import { notableShare } from './waits.js';
 import { starvedClients } from './warnings.js';

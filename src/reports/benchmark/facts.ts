@@ -15,11 +15,11 @@ import {
   formatSettingMs,
   formatUs,
 } from '../../base/units.js';
-import { isInvalid, isViolation, isExclusion } from '../../judge/checks/shared/run-checks.js';
+import { isInvalid, isViolation, isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { failedShare, sharesText } from '../../measure/metrics/failed.js';
 import type { Fact } from '../shared/page.js';
 import { groupBy, plural } from '../shared/text.js';
-import { libraryOf, roundsWord, timesText } from './contestant.js';
+import { libraryOf, roundsWord, timesText } from './run-facts.js';
 import { loadName } from './loads.js';
 import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { openShareFor } from '../../measure/metrics/thresholds.js';
@@ -216,7 +216,7 @@ export function thresholdFacts({ runs }: Result): readonly Fact[] {
   const facts = runs.flatMap((run) =>
     run.thresholds.map((threshold) => ({
       labels: [run.strategy],
-      text: `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}${judgedLoad(threshold, run)}: ${thresholdText(threshold, run)}`,
+      text: `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}${loadOfThreshold(threshold, run)}: ${thresholdText(threshold, run)}`,
     })),
   );
   return groupBy(facts, ({ text }) => text).map(([text, of]) => ({ text, labels: of.flatMap(({ labels }) => labels) }));
@@ -261,7 +261,7 @@ function sharedFacts(runs: readonly RunResult[], textOf: (run: RunResult) => str
 }
 
 /** Returns the name of the load that a threshold has judged, in brackets. Calls have only one load. */
-export function judgedLoad({ metric }: ThresholdResult, run: RunResult): string {
+export function loadOfThreshold({ metric }: ThresholdResult, run: RunResult): string {
   if (run.calls !== undefined) return '';
   if (/^(cost|growth)\./.test(metric)) return ' (on the simulated clock)';
   return metric.startsWith('uncontended.') ? ' (uncontended)' : ` (${loadName(run)})`;

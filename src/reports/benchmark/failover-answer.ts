@@ -11,11 +11,11 @@ import {
 import { formatMs, formatSettingMs } from '../../base/units.js';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { Result } from '../../contract/index.js';
-import { isExclusion } from '../../judge/checks/shared/run-checks.js';
+import { isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import { groupBy, inWords } from '../shared/text.js';
 import { failureAnswer, partialAnswer, tableNotes, thresholdAnswer } from './answer.js';
-import { runsWithoutLock, wasHit } from './contestant.js';
+import { runsWithoutLock, wasHit } from './run-facts.js';
 import { failoverTitles, isOneLock, type RunInFailover } from './failover-table.js';
 import { simulatedLocks, simulationCaveats, simulationCheck } from './simulated.js';
 import { timerText } from './outages.js';

@@ -3,7 +3,7 @@ import { formatMs, noFigure } from '../../base/units.js';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { RunResult } from '../../contract/index.js';
 import { numberCell, type Cell, type FailoverBars, type Column } from '../shared/page.js';
-import { runsWithoutLock } from './contestant.js';
+import { runsWithoutLock } from './run-facts.js';
 
 export type RunInFailover = RunResult & { readonly failover: FailoverResult };
 

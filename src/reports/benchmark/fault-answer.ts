@@ -5,7 +5,7 @@ import { assess } from '../../measure/metrics/assessment.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { failedShare } from '../../measure/metrics/failed.js';
 import { inWords, plural, rangeText } from '../shared/text.js';
-import { runsWithoutLock, sentencesOf, shortNamesOf, shownFaults } from './contestant.js';
+import { runsWithoutLock, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
 import { hasManyFailures, medianCell } from './waits.js';
 
 /** Returns the zone that all faults have hit, counted from 0. Null if there is no such zone. */

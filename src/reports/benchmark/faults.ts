@@ -3,7 +3,7 @@ import { formatMs } from '../../base/units.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import type { Fact, Finding } from '../shared/page.js';
 import { inWords, rangeText } from '../shared/text.js';
-import { faultName, createFinding, roundsWord, windowMs } from './contestant.js';
+import { faultName, createFinding, roundsWord, windowMs } from './run-facts.js';
 
 const events: Readonly<Record<FaultEvent, string>> = {
   'acquire-sent': 'when a client has requested the lock',

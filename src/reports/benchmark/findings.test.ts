@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Result, RunResult } from '../../contract/index.js';
-import { missedFaults } from '../../judge/checks/shared/run-checks.js';
+import { missedFaults } from '../../verify/checks/shared/run-checks.js';
 import { calm, control, failed, fault, findingsOf, passed, result, run, undecided } from './testing.js';
 
 type Changes = NonNullable<Parameters<typeof run>[1]>;

@@ -1,13 +1,13 @@
 /** The test cases and chart values that CI servers read. */
 import type { Result, RunResult, ThresholdResult, Verdict } from '../../contract/index.js';
-import { isInvalid, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { isInvalid, isViolation } from '../../verify/checks/shared/run-checks.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { metricNamed, valueOf } from '../../measure/metrics/metrics.js';
 import { evidenceItemsOf, reasonOf, sentence } from '../shared/evidence.js';
-import { type ChartPoint, type TestCase, type TestSuite } from '../shared/page.js';
+import { type ChartPoint, type JunitCase, type TestSuite } from '../shared/page.js';
 import { baselineCases } from './baseline.js';
-import { libraryOf } from './contestant.js';
-import { isUndecided, judgedLoad, thresholdText } from './facts.js';
+import { libraryOf } from './run-facts.js';
+import { isUndecided, loadOfThreshold, thresholdText } from './facts.js';
 
 export interface SuiteTexts {
   summary(run: RunResult): string;
@@ -31,17 +31,17 @@ export function suiteOf(run: RunResult, result: Result, texts: SuiteTexts): Test
       partial: result.partial,
     },
     cases: [
-      ...run.verdicts.map((verdict): TestCase => ({
+      ...run.verdicts.map((verdict): JunitCase => ({
         name: verdict.check,
         group: 'check',
         ...caseOf(run, verdict, texts),
       })),
       ...baselineCases(result, run),
-      ...run.thresholds.map((threshold): TestCase => ({
+      ...run.thresholds.map((threshold): JunitCase => ({
         name: threshold.text,
         group: 'threshold',
         outcome: thresholdOutcome(threshold, run),
-        message: thresholdText(threshold, run) + judgedLoad(threshold, run),
+        message: thresholdText(threshold, run) + loadOfThreshold(threshold, run),
       })),
       {
         name: 'validity',
@@ -53,7 +53,7 @@ export function suiteOf(run: RunResult, result: Result, texts: SuiteTexts): Test
   };
 }
 
-function thresholdOutcome(threshold: ThresholdResult, run: RunResult): TestCase['outcome'] {
+function thresholdOutcome(threshold: ThresholdResult, run: RunResult): JunitCase['outcome'] {
   if (isUndecided(threshold, run)) return 'skipped';
   return threshold.ok ? 'passed' : 'failure';
 }
@@ -62,7 +62,7 @@ function caseOf(
   run: RunResult,
   verdict: Verdict,
   texts: SuiteTexts,
-): Pick<TestCase, 'outcome' | 'message' | 'evidence'> {
+): Pick<JunitCase, 'outcome' | 'message' | 'evidence'> {
   const evidence = evidenceItemsOf(verdict);
   if (verdict.verdict === 'pass') return { outcome: 'passed', message: '', evidence };
   if (verdict.verdict === 'undecided')

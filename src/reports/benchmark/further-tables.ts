@@ -4,7 +4,7 @@ import type { RunResult } from '../../contract/index.js';
 import { tripsToLock } from '../../measure/metrics/free-lock.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { inWords } from '../shared/text.js';
-import { damageOf, runsWithoutLock } from './contestant.js';
+import { damageOf, runsWithoutLock } from './run-facts.js';
 import { capacityColumns } from './diagnosis.js';
 import { failoverColumns } from './failover-table.js';
 import { outageColumns } from './outages.js';

@@ -4,7 +4,7 @@ import type { Result, RunResult } from '../../contract/index.js';
 import { countChanges, freeCountOf } from '../../measure/compare/count-changes.js';
 import type { Trend } from '../shared/page.js';
 import { groupBy, inWords } from '../shared/text.js';
-import { throughputOf } from './contestant.js';
+import { throughputOf } from './run-facts.js';
 import { countText } from './further-tables.js';
 
 export const labels: Readonly<Record<CountChange['name'], string>> = {

@@ -3,9 +3,9 @@
  * has two holders, vanishes during its lease, and lets an update get lost.
  */
 import type { RunResult, Verdict } from '../../contract/index.js';
-import { isExclusion, isInvalid, isViolation } from '../../judge/checks/shared/run-checks.js';
+import { isExclusion, isInvalid, isViolation } from '../../verify/checks/shared/run-checks.js';
 import { assess } from '../../measure/metrics/assessment.js';
-import { damageOf, runsWithoutLock } from './contestant.js';
+import { damageOf, runsWithoutLock } from './run-facts.js';
 import { faultsBefore, timeOfFailure } from './faults.js';
 import { simulationCheck } from './simulated.js';
 

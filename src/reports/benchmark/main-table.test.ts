@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { RunResult, Verdict } from '../../contract/index.js';
 import { metricNamed } from '../../measure/metrics/metrics.js';
-import { judgeThreshold } from '../../measure/metrics/thresholds.js';
+import { evaluateThreshold } from '../../measure/metrics/thresholds.js';
 import { planOf } from '../../measure/run/testing.js';
 import { linesOf } from '../shared/lines.testing.js';
 import { csvTableOf } from './columns.js';
@@ -44,7 +44,7 @@ it('has the same figure in a cell, in the CSV and in a threshold', async () => {
       .columns.slice(0, -1)
       .map(({ cells }) => cells[row].value),
   );
-  expect(shown).toEqual(thresholds.map((threshold) => judgeThreshold(threshold, one).observed));
+  expect(shown).toEqual(thresholds.map((threshold) => evaluateThreshold(threshold, one).observed));
   expect(shown).toEqual(all.map((name) => rows[0][columns.indexOf(metricNamed(name)?.field ?? '')]));
   expect([shown[2], shown[6], shown[9], shown[13]]).toEqual([100, 0.25, one.waitUs.p50, 0.1]);
   expect(columns.findIndex((name) => name.startsWith('uncontended'))).toBe(134);
@@ -85,7 +85,7 @@ it.each<[RunChanges, ...string[]]>([
 
 const clean = passed('mutual-exclusion');
 const harm = { words: 'item sold twice', count: 1, costOnly: false };
-const excused = { ...undecided('overstay', ''), evidence: [{ kind: 'overlap' }] } as unknown as Verdict;
+const ignored = { ...undecided('overstay', ''), evidence: [{ kind: 'overlap' }] } as unknown as Verdict;
 
 it.each<[string, RunChanges]>([
   ['0 of 31,204', {}],
@@ -99,7 +99,7 @@ it.each<[string, RunChanges]>([
   ['2 bugs', { verdicts: [clean, failed('real-jobs', 2)] }],
   ['1 of 31,204', { verdicts: [failed('mutual-exclusion', 1), failed('real-jobs', 2)] }],
   ['5 harmless', { verdicts: [{ ...failed('mutual-exclusion', 5), isHarmless: true }] }],
-  ['inconclusive', { verdicts: [clean, excused] }],
+  ['inconclusive', { verdicts: [clean, ignored] }],
   ['inconclusive', { contenders: 1 }],
   ['inconclusive', { faults: [fault({ effective: false })] }],
   ['-', { verdicts: [] }],

@@ -7,7 +7,7 @@ import type { RunResult } from '../../contract/index.js';
 import { endedBeforeMetrics, metricNamed, neededSamples, valueOf } from '../../measure/metrics/metrics.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { countOf, groupBy, inWords, rangeText } from '../shared/text.js';
-import { isRamp, lateViolationsOf } from './contestant.js';
+import { isRamp, lateViolationsOf } from './run-facts.js';
 import { countOfIncident, namedCount } from './failed-checks.js';
 import { violationsOf, type Incident } from './incidents.js';
 import { lateHeading, loadHeading, retryHeading, uncontendedHeading } from './loads.js';

@@ -2,13 +2,13 @@
 import { sentinelCount, type RunResult } from '../../contract/index.js';
 import { failureTimerOf, type FailureTimer } from '../../backends/registry.js';
 import { formatMs, formatSettingMs, noFigure } from '../../base/units.js';
-import { takesDown } from '../../judge/checks/shared/servers-down.js';
+import { takesDown } from '../../verify/checks/shared/servers-down.js';
 import { tooFarServers } from '../../rules/zones.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 import { noted } from '../shared/first-screen.js';
-import { hasFaults, runsWithoutLock, sentencesOf, shownFaults, wasHit } from './contestant.js';
+import { hasFaults, runsWithoutLock, sentencesOf, shownFaults, wasHit } from './run-facts.js';
 
 function outageCell(run: RunResult): Cell {
   if (runsWithoutLock(run)) return { text: noFigure };

@@ -3,7 +3,7 @@ import type { Result, RunResult, StoredHistograms } from '../../contract/index.j
 import { type Facts, type Page } from '../shared/page.js';
 import { safetyAnswer } from './answer.js';
 import { withBaselineAnswer } from './baseline.js';
-import { createFinding } from './contestant.js';
+import { createFinding } from './run-facts.js';
 import { type LogLines } from './errors.js';
 import { checkFacts } from './facts.js';
 import { uncheckedBugs } from './simulated.js';

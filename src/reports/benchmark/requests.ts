@@ -4,7 +4,7 @@ import type { FaultRecord, PlannedRequests, Requests, RunResult, SeriesPoint } f
 import { requestsOf } from '../../measure/metrics/capacity.js';
 import { inWords, plural } from '../shared/text.js';
 import { startMs } from '../shared/timeline.js';
-import { faultName, windowMs } from './contestant.js';
+import { faultName, windowMs } from './run-facts.js';
 import { failuresIn, inProse, medianCell, phases } from './waits.js';
 import { subjectOf } from '../../rules/subject.js';
 

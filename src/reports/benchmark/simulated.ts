@@ -1,7 +1,7 @@
 /** Reports what the simulation found in a user's lock before the benchmark measured it. */
 import { withFullStop } from '../../base/command-line.js';
 import type { LockFinding, RunResult } from '../../contract/index.js';
-import { isViolation } from '../../judge/checks/shared/run-checks.js';
+import { isViolation } from '../../verify/checks/shared/run-checks.js';
 import { coverageLines } from '../shared/coverage.js';
 import { diagnosticOf } from '../shared/diagnostic.js';
 import { sentence } from '../shared/evidence.js';

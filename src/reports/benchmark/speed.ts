@@ -2,7 +2,7 @@
 import type { Comparison, Result, RunResult } from '../../contract/index.js';
 import { ceilingOf } from '../../measure/metrics/capacity.js';
 import { inWords, plural } from '../shared/text.js';
-import { hasFaults } from './contestant.js';
+import { hasFaults } from './run-facts.js';
 import { ceilingWords } from './diagnosis.js';
 
 /** The report calls one lock faster than another only if the difference is more than 5 %. */

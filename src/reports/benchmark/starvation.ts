@@ -4,7 +4,7 @@ import type { RunResult } from '../../contract/index.js';
 import { requestsOf } from '../../measure/metrics/capacity.js';
 import { hasUnderstatedWaits, stillWaitingText } from '../../measure/metrics/open-requests.js';
 import { inWords, rangeText } from '../shared/text.js';
-import { shortNamesOf } from './contestant.js';
+import { shortNamesOf } from './run-facts.js';
 
 /**
  * Returns the mean wait by Little's law: all waiting time, divided by the requests that began in that time. Null if it

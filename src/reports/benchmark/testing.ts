@@ -12,9 +12,9 @@ import type {
   SeriesPoint,
   Verdict,
 } from '../../contract/index.js';
-import mutualExclusion from '../../judge/checks/mutual-exclusion.js';
-import { missedFaults } from '../../judge/checks/shared/run-checks.js';
-import { historyOf, verdictOf } from '../../judge/checks/testing.js';
+import mutualExclusion from '../../verify/checks/mutual-exclusion.js';
+import { missedFaults } from '../../verify/checks/shared/run-checks.js';
+import { historyOf, verdictOf } from '../../verify/checks/testing.js';
 import type { Finding, Reporter } from '../shared/page.js';
 import { printed } from '../shared/testing.js';
 import { runPage } from './page.js';

@@ -1,10 +1,10 @@
 import type { Result, RunResult } from '../../contract/index.js';
 import { formatCount, formatMs, formatNumber, formatPercent } from '../../base/units.js';
-import { isExclusion, isInvalid } from '../../judge/checks/shared/run-checks.js';
+import { isExclusion, isInvalid } from '../../verify/checks/shared/run-checks.js';
 import { evidenceItemsOf, highestRate, reasonOf, sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
-import { cleanGrants, createFinding, runsWithoutLock, detectionPowerOf } from './contestant.js';
+import { cleanGrants, createFinding, runsWithoutLock, detectionPowerOf } from './run-facts.js';
 import { assess, hasFailed, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 
 /** Returns a finding for each reason why the results of a run are not valid. */

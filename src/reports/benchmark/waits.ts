@@ -7,7 +7,7 @@ import { noted } from '../shared/first-screen.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 import { distortingShare } from '../shared/timeline.js';
-import { namesOf, sentencesOf, shownFaults, shortNamesOf } from './contestant.js';
+import { namesOf, sentencesOf, shownFaults, shortNamesOf } from './run-facts.js';
 import { subjectOf } from '../../rules/subject.js';
 
 export const phases = ['before', 'during', 'after'] as const;

@@ -75,7 +75,7 @@ describe('the speed of several locks', () => {
     other,
     ratio: { low, estimate, high },
   });
-  const told = (comparisons: Comparison[], changes: RunChanges = {}) => {
+  const printed = (comparisons: Comparison[], changes: RunChanges = {}) => {
     const runs = ['a', 'b', 'c'].map((name) => run(name, changes));
     return speedAnswer(result(runs, { comparisons }));
   };
@@ -87,12 +87,12 @@ describe('the speed of several locks', () => {
     [1, 1.05, 1.11, 'a was 1.05 times as fast as b (95 % interval: 1.00 to 1.11), but this run is too noisy'],
     [1.05, 2.1, 4, 'a was 2.1 times as fast as b (95 % interval: 1.1 to 4.0), but this run is too noisy'],
   ])('with a ratio from %d over %d to %d is told as: %s', (low, estimate, high, text) => {
-    expect(told([against('b', low, estimate, high)])[0]).toContain(`Throughput: ${text}`);
+    expect(printed([against('b', low, estimate, high)])[0]).toContain(`Throughput: ${text}`);
   });
 
   it('is not ranked at a given rate or with a fault', () => {
     const comparisons = [against('b', 1.5, 2, 3)];
-    expect(told(comparisons)[1]).toContain('For the maximum throughput');
-    expect([told(comparisons, { load }), told(comparisons, { faults: [fault()] })]).toEqual([[], []]);
+    expect(printed(comparisons)[1]).toContain('For the maximum throughput');
+    expect([printed(comparisons, { load }), printed(comparisons, { faults: [fault()] })]).toEqual([[], []]);
   });
 });

@@ -7,7 +7,7 @@ import { hasLostTooManyServers, rateReached } from '../../measure/metrics/run-va
 import { invalidityWarnings } from '../../measure/metrics/invalidity-warnings.js';
 import type { Finding } from '../shared/page.js';
 import { groupBy, inWords, plural, rangeText } from '../shared/text.js';
-import { createFinding, isRamp, runsWithoutLock, windowMs } from './contestant.js';
+import { createFinding, isRamp, runsWithoutLock, windowMs } from './run-facts.js';
 import { subjectOf } from '../../rules/subject.js';
 
 /** Formats one value of all affected runs, such as "3" or "3 to 5". */

@@ -59,10 +59,10 @@ it('tells the outages first, names their timer, and does not clear a failover', 
 it('an outage without an end is not as long as --wait, and a design without failover says so', () => {
   const unheld = { key: 3, ms: 5000, gaps: 1, shortestMs: 5000, longestMs: 5000, waiting: 1, leaseLongWaits: 1 };
   const faults = [lost({ ms: 10_000, untilMs: null }, { medianUs: { before: 300, during: 5e6, after: null } })];
-  const told = text([run('failover', { unheld, faults, topology: { kind: 'replicated', nodes: 1, replicas: 2 } })]);
-  expect(told).toContain('no recovery');
-  expect(told).toContain('The median wait was 300us before it and 5.00s during it');
-  expect(told).toContain('nothing in this design promotes a replica');
+  const printed = text([run('failover', { unheld, faults, topology: { kind: 'replicated', nodes: 1, replicas: 2 } })]);
+  expect(printed).toContain('no recovery');
+  expect(printed).toContain('The median wait was 300us before it and 5.00s during it');
+  expect(printed).toContain('nothing in this design promotes a replica');
 });
 
 it.each([

@@ -4,7 +4,7 @@ import { formatMs, formatSettingMs, formatUs } from '../../base/units.js';
 import { betweenZonesMs } from '../../rules/zones.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { numberCell, type Cell, type ZoneMap } from '../shared/page.js';
-import { runsWithoutLock, shownFaults, windowMs } from './contestant.js';
+import { runsWithoutLock, shownFaults, windowMs } from './run-facts.js';
 import { faultTitle, lostZone } from './fault-answer.js';
 
 const startOfFault = (run: RunResult): number => Math.min(...shownFaults(run).map(({ startedMs }) => startedMs!));

@@ -10,7 +10,7 @@ import {
 import { isUnconfirmedRise, type CostChange } from '../../measure/compare/cost-changes.js';
 import { sourceOf } from '../shared/diagnostic.js';
 import { lockFindingText } from '../shared/lock-findings.js';
-import type { ChartPoint, Page, TestCase } from '../shared/page.js';
+import type { ChartPoint, Page, JunitCase } from '../shared/page.js';
 import { costChange } from './cost-words.js';
 import { atChangedLine } from './diff-line.js';
 import { growthCases } from './growth-words.js';
@@ -21,13 +21,13 @@ import { timedCases, twoHoldersText } from './timed-words.js';
 
 export const unfinishedSearchText = 'the lock crashed early, or too many test cases had no result';
 
-function bugCase(finding: LockFinding, outcome: TestCase['outcome'], prefix: string): TestCase {
+function bugCase(finding: LockFinding, outcome: JunitCase['outcome'], prefix: string): JunitCase {
   const place = sourceOf(finding);
   const message = prefix + lockFindingText(finding);
   return { name: finding.name, group: 'mistake', outcome, message, ...(place && { place }) };
 }
 
-function costCase(change: CostChange, document: AgainstDocument): TestCase {
+function costCase(change: CostChange, document: AgainstDocument): JunitCase {
   const row = costChange(change, document);
   const common = { name: change.name, group: 'cost' };
   if (change.verdict === 'worse') {
@@ -43,10 +43,10 @@ function costCase(change: CostChange, document: AgainstDocument): TestCase {
   };
 }
 
-function validityCases(document: AgainstDocument): readonly TestCase[] {
+function validityCases(document: AgainstDocument): readonly JunitCase[] {
   const search = { name: 'search for mistakes', group: 'validity' };
   if (document.isIdentical) return [{ ...search, outcome: 'skipped', message: identicalResult }];
-  const cases: TestCase[] = [
+  const cases: JunitCase[] = [
     isSearchUndecided(document)
       ? { ...search, outcome: 'error', message: unfinishedSearchText }
       : { ...search, outcome: 'passed', message: '' },
@@ -56,7 +56,7 @@ function validityCases(document: AgainstDocument): readonly TestCase[] {
   return cases;
 }
 
-export function againstCases(document: AgainstDocument): readonly TestCase[] {
+export function againstCases(document: AgainstDocument): readonly JunitCase[] {
   const { exact, revision } = document;
   const violation = {
     name: 'mutual exclusion',

@@ -5,7 +5,7 @@ import type { GrowthFigure, GrowthName } from '../../contract/growth.js';
 import { costNames, isStallCost, type LockFinding, type ThresholdResult } from '../../contract/index.js';
 import type { ProbeChange } from '../../contract/probes.js';
 import type { AgainstDocument, RealTimePart } from '../../measure/compare/against-document.js';
-import type { Metric } from '../../measure/compare/judge.js';
+import type { Metric } from '../../measure/compare/evaluate.js';
 import { csvRowsOf } from '../shared/lines.testing.js';
 import type { Block, Page } from '../shared/page.js';
 import table from '../table.js';

@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { omit } from '../../base/omit.js';
 import { growthNames } from '../../contract/growth.js';
-import type { Costs, Coverage, LockFinding, Story } from '../../contract/index.js';
+import type { Costs, Coverage, LockFinding, TestCaseTrace } from '../../contract/index.js';
 import type { AgainstDocument, RealTimePart } from '../../measure/compare/against-document.js';
 import { costChanges } from '../../measure/compare/cost-changes.js';
-import { judge } from '../../measure/compare/judge.js';
+import { evaluate } from '../../measure/compare/evaluate.js';
 import { setsOf, type Changes } from '../../measure/compare/steady.testing.js';
 import { csvRowsOf, linesOf } from '../shared/lines.testing.js';
 import { againstPage } from './against-page.js';
@@ -23,7 +23,7 @@ import {
 } from './against.testing.js';
 
 const origin = { file: 'src/lock.mjs', line: 14, packages: [] };
-const mistake: LockFinding = { name: 'never-expires', isMistake: true, text: 'the key stays' };
+const bug: LockFinding = { name: 'never-expires', isMistake: true, text: 'the key stays' };
 
 /** Returns a version that has only these costs. */
 function only(values: Costs['values']): Counted {
@@ -36,7 +36,7 @@ function timed(
   candidate: Changes = {},
   more = {},
 ): RealTimePart {
-  const metrics = judge(setsOf(6, candidate, more), { throughput: 0.25, p50: 0.25, isStrict: true }, 1);
+  const metrics = evaluate(setsOf(6, candidate, more), { throughput: 0.25, p50: 0.25, isStrict: true }, 1);
   return { keys, verdict, why: '', metrics, violations: { baseline: 0, candidate: 0 }, folder: null };
 }
 
@@ -157,8 +157,8 @@ describe('the page', () => {
   });
 
   it('does not compare the costs of a new lock', () => {
-    const candidate = { ...only({ 'cost.commands': [3] }), mistakes: [mistake.name] };
-    const exact = { baseline: null, candidate, costs: costChanges(null, candidate.costs, []), newMistakes: [mistake] };
+    const candidate = { ...only({ 'cost.commands': [3] }), mistakes: [bug.name] };
+    const exact = { baseline: null, candidate, costs: costChanges(null, candidate.costs, []), newMistakes: [bug] };
     const document = changed({}, exact);
     const page = againstPage({ ...document, exact: omit(document.exact, 'newGrowths') });
     expect(rowsOf(page)).toEqual([
@@ -214,13 +214,13 @@ describe('the page', () => {
   });
 
   it('shows the trace of the first new bug, and folds the others', () => {
-    const story = (more: Partial<Story>) => ({ number: 1, ...more }) as Story;
+    const testCase = (more: Partial<TestCaseTrace>) => ({ number: 1, ...more }) as TestCaseTrace;
     const events = (text: string) => [{ kind: 'client', atMs: 1500, text, line: null } as const];
     const newMistakes: LockFinding[] = [
-      { ...mistake, story: story({ events: events('A dies') }) },
-      { ...mistake, name: 'late-release', story: story({ events: events('B pauses') }) },
-      { ...mistake, story: story({}) },
-      mistake,
+      { ...bug, story: testCase({ events: events('A dies') }) },
+      { ...bug, name: 'late-release', story: testCase({ events: events('B pauses') }) },
+      { ...bug, story: testCase({}) },
+      bug,
     ];
     const diagnostics = diagnosticsOf(againstPage(changed({}, { newMistakes })));
     expect(diagnostics.map(({ trace }) => trace && [trace.isDetail, linesOf(trace)[1]])).toEqual([
@@ -232,7 +232,7 @@ describe('the page', () => {
   });
 
   it('takes the line of a mistake from the end of its place', () => {
-    const oldMistakes = [{ ...mistake, file: 'C:/lock.mjs', place: 'C:/lock.mjs:11' }, mistake];
+    const oldMistakes = [{ ...bug, file: 'C:/lock.mjs', place: 'C:/lock.mjs:11' }, bug];
     const { cases } = againstPage(changed({}, { oldMistakes, costs: [] })).suites[0];
     expect(cases.map(({ place }) => place)).toEqual([undefined, { file: 'C:/lock.mjs', line: 11 }, undefined]);
   });

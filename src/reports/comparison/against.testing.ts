@@ -37,16 +37,16 @@ export function compared(baseline: Counted, candidate: Counted, accept = ''): Ag
     newNotes: [],
     thresholds: [],
   };
-  const judged = { exact, accepted, realTime: [], inconclusiveFails: false };
+  const evaluated = { exact, accepted, realTime: [], inconclusiveFails: false };
   return {
-    ...judged,
+    ...evaluated,
     schemaVersion: 1,
     kind: 'against',
     strategy: 'lock',
     startedAt: '',
     folder: null,
     partial: false,
-    exitCode: exitCodeAgainst(judged),
+    exitCode: exitCodeAgainst(evaluated),
     revision: { name: 'main', commit: 'a' },
     workTree: { commit: 'b', hasChanges: false },
     whyNoBaseline: null,

@@ -2,7 +2,7 @@
 import { exitCodes, type LockFinding } from '../../contract/index.js';
 import { callCosts, type CallCosts, type CallsAgainstDocument } from '../../measure/compare/calls/document.js';
 import { diagnosticOf, sourceOf } from '../shared/diagnostic.js';
-import type { Page, TestCase } from '../shared/page.js';
+import type { Page, JunitCase } from '../shared/page.js';
 import { regressionText, sourceOfRegression } from './calls-changes.js';
 import { thresholdCase } from './revision-words.js';
 
@@ -17,19 +17,22 @@ export function failsAsInconclusive({
   return regressions.every(({ excuse }) => excuse !== null) && thresholds.every(({ ok }) => ok);
 }
 
-function searchCase({ whyUndecided, isIdentical }: CallsAgainstDocument): TestCase {
+function searchCase({ whyUndecided, isIdentical }: CallsAgainstDocument): JunitCase {
   const common = { name: 'search for mistakes', group: 'validity' };
   if (whyUndecided !== null) return { ...common, outcome: 'error', message: whyUndecided };
   return { ...common, outcome: isIdentical ? 'skipped' : 'passed', message: '' };
 }
 
-function bugCase(bug: LockFinding): TestCase {
+function bugCase(bug: LockFinding): JunitCase {
   const place = sourceOf(bug);
   const message = `new bug ${diagnosticOf(bug, { trace: 'none' }).name}: ${bug.text}`;
   return { name: bug.accept ?? bug.name, group: 'mistake', outcome: 'failure', message, ...(place && { place }) };
 }
 
-function costCases({ name, failure }: CallCosts, { regressions, baseline }: CallsAgainstDocument): readonly TestCase[] {
+function costCases(
+  { name, failure }: CallCosts,
+  { regressions, baseline }: CallsAgainstDocument,
+): readonly JunitCase[] {
   const own = regressions.filter(({ call }) => call === name);
   if (own.length === 0) {
     const isCompared = failure === null && baseline?.some((one) => one.name === name);
@@ -47,14 +50,14 @@ function costCases({ name, failure }: CallCosts, { regressions, baseline }: Call
   });
 }
 
-const unclearCase: TestCase = {
+const unclearCase: JunitCase = {
   name: 'not known to be new',
   group: 'mistake',
   outcome: 'failure',
   message: 'a bug may be new or existing, and --inconclusive fail makes this a failure',
 };
 
-export function callsCases(document: CallsAgainstDocument): readonly TestCase[] {
+export function callsCases(document: CallsAgainstDocument): readonly JunitCase[] {
   return [
     searchCase(document),
     ...document.newMistakes.map(bugCase),

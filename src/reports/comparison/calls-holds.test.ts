@@ -1,6 +1,6 @@
 /** The report for an application test, if several calls or holds have changed. */
 import { expect, it } from 'vitest';
-import type { LockFinding, Story, ThresholdResult } from '../../contract/index.js';
+import type { LockFinding, TestCaseTrace, ThresholdResult } from '../../contract/index.js';
 import type { Hold } from '../../measure/compare/calls/document.js';
 import { regressionsOf } from '../../measure/compare/calls/regressions.js';
 import { caseLinesOf, csvRowsOf } from '../shared/lines.testing.js';
@@ -128,7 +128,7 @@ it.each<[Partial<LockFinding>, string]>([
   [{}, ''],
   [{ file: 'C:/app.ts', place: 'C:/app.ts:12' }, ' | C:/app.ts:12'],
 ])('a new bug of one call with %j is a failure', (more, place) => {
-  const story = { text: 'pay,pay', events: [] } as unknown as Story;
+  const story = { text: 'pay,pay', events: [] } as unknown as TestCaseTrace;
   const newMistakes = [finding({ text: 'it pays twice', accept: 'race:pay', story, ...more })];
   expect(caseLinesOf(pageOf([], [], { newMistakes, exitCode: 5 }))[1]).toBe(
     `failure | mistake | race:pay | new bug [race] in pay: it pays twice${place}`,

@@ -1,6 +1,6 @@
 import type { CompareDocument } from '../../measure/compare/document.js';
 import type { SideCounts } from '../../measure/compare/exact.js';
-import type { Metric } from '../../measure/compare/judge.js';
+import type { Metric } from '../../measure/compare/evaluate.js';
 import { sides } from '../../measure/compare/plan.js';
 import type { Field, Page } from '../shared/page.js';
 

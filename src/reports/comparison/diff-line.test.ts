@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { TestCase } from '../shared/page.js';
+import type { JunitCase } from '../shared/page.js';
 import { atChangedLine } from './diff-line.js';
 
-const failure: TestCase = { name: 'cost.commands', group: 'cost', outcome: 'failure', message: 'more commands' };
-const at = (file: string, line: number): TestCase => ({ ...failure, place: { file, line } });
+const failure: JunitCase = { name: 'cost.commands', group: 'cost', outcome: 'failure', message: 'more commands' };
+const at = (file: string, line: number): JunitCase => ({ ...failure, place: { file, line } });
 const changedLines = { 'lock.ts': [5, 20, 40], 'retry.ts': [70] };
 
 it.each([
@@ -19,7 +19,7 @@ it.each([
   });
 });
 
-it.each<[string, TestCase]>([
+it.each<[string, JunitCase]>([
   ['a failure at a changed line', at('lock.ts', 20)],
   ['a failure in an unchanged file', at('pool.ts', 12)],
   ['a case that has passed', { ...at('lock.ts', 12), outcome: 'passed' }],

@@ -1,8 +1,8 @@
 /** Moves the annotation of a failure into the diff, where a reviewer sees it. */
 import type { AgainstDocument } from '../../measure/compare/against-document.js';
-import type { TestCase } from '../shared/page.js';
+import type { JunitCase } from '../shared/page.js';
 
-export function atChangedLine(one: TestCase, changedLines: AgainstDocument['changedLines'] = {}): TestCase {
+export function atChangedLine(one: JunitCase, changedLines: AgainstDocument['changedLines'] = {}): JunitCase {
   if (one.outcome !== 'failure' || one.group === 'threshold') return one;
   if (one.place === undefined) {
     const first = Object.entries(changedLines).at(0);

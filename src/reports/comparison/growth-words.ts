@@ -7,7 +7,7 @@ import { growthLabels } from '../../rules/cost-labels.js';
 import { acceptValue } from '../../rules/limits.js';
 import { excessText, limitOf, risesFrom, type ChangeMark } from '../shared/changes.js';
 import { growthCauseText, growthText, largeText, worstGrowth } from '../shared/growth.js';
-import type { TestCase } from '../shared/page.js';
+import type { JunitCase } from '../shared/page.js';
 import type { MetricChange } from './metric-change.js';
 
 /** Returns the regression to explain first. An exact count comes before a measured value, which often follows from it. */
@@ -98,9 +98,9 @@ export function growthRows(document: AgainstDocument): readonly MetricChange[] {
   ];
 }
 
-export function growthCases(document: AgainstDocument): readonly TestCase[] {
+export function growthCases(document: AgainstDocument): readonly JunitCase[] {
   const { candidate, newGrowths } = document.exact;
-  const figures = (candidate.growth?.figures ?? []).map((figure): TestCase => {
+  const figures = (candidate.growth?.figures ?? []).map((figure): JunitCase => {
     const { name, cause } = figure;
     const change = growthRegressionsOf(document.exact).find((one) => one.candidate.name === name);
     if (change === undefined)
@@ -113,7 +113,7 @@ export function growthCases(document: AgainstDocument): readonly TestCase[] {
       ...(cause?.origin && { place: cause.origin }),
     };
   });
-  const lost = lostGrowthsOf(document).map(([name, message]): TestCase => ({
+  const lost = lostGrowthsOf(document).map(([name, message]): JunitCase => ({
     name,
     group: 'growth',
     outcome: 'error',

@@ -1,7 +1,7 @@
 /** The parts of the report of `compare` that programs read: test cases, properties, points and columns. */
 import { expect, it } from 'vitest';
 import type { CompareDocument } from '../../measure/compare/document.js';
-import type { ChangeVerdict, Metric } from '../../measure/compare/judge.js';
+import type { ChangeVerdict, Metric } from '../../measure/compare/evaluate.js';
 import { pairOf, repeated, setOf, setsOf } from '../../measure/compare/steady.testing.js';
 import { documentOf, plan, side } from '../../measure/compare/testing.js';
 import { csvRowsOf, linesOf, remarksOf } from '../shared/lines.testing.js';

@@ -3,10 +3,10 @@ import { describeServers } from '../../backends/describe-servers.js';
 import { withFullStop } from '../../base/command-line.js';
 import type { CompareDocument } from '../../measure/compare/document.js';
 import { comparisonInFirstVersion, comparisonWithEarlierNames } from '../../measure/compare/earlier-fields.js';
-import type { Metric } from '../../measure/compare/judge.js';
+import type { Metric } from '../../measure/compare/evaluate.js';
 import { sides } from '../../measure/compare/plan.js';
 import { summaryText } from '../shared/gate-words.js';
-import { outcomeOf, type Block, type ChartPoint, type Page, type TestCase } from '../shared/page.js';
+import { outcomeOf, type Block, type ChartPoint, type Page, type JunitCase } from '../shared/page.js';
 import { csvTableOf } from './columns.js';
 import { countRows, isProven, timedMarkOf, titleOf, twoLocksStatus, twoLocksTable } from './two-locks.js';
 import {
@@ -92,10 +92,10 @@ export function comparisonPage(document: CompareDocument): Page {
   };
 }
 
-const passedUnless = (isSkipped: boolean): TestCase['outcome'] => (isSkipped ? 'skipped' : 'passed');
+const passedUnless = (isSkipped: boolean): JunitCase['outcome'] => (isSkipped ? 'skipped' : 'passed');
 
 /** Converts metrics and checks to test cases for CI. Only results that cause a non-zero exit code are failures. */
-function casesOf(document: CompareDocument): readonly TestCase[] {
+function casesOf(document: CompareDocument): readonly JunitCase[] {
   const { invalid, partial, exact, metrics } = document;
   const { violations, checked } = exact.candidate;
   return [
@@ -116,7 +116,7 @@ function casesOf(document: CompareDocument): readonly TestCase[] {
   ];
 }
 
-function metricCase(document: CompareDocument, metric: Metric): TestCase {
+function metricCase(document: CompareDocument, metric: Metric): JunitCase {
   const isFailure = isProven(document, metric) || isOpenAndFails(document, metric);
   const isInconclusive = document.verdict === 'invalid' || timedMarkOf(document, metric) === 'inconclusive';
   const figures = sides.map((side) => `${labelOf(document, side)}: ${valueText(metric, side)}`);

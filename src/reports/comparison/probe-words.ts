@@ -13,7 +13,7 @@ import { allowanceOf } from '../../measure/compare/allowance.js';
 import { cpuFailure } from '../../measure/compare/probes/verdicts.js';
 import { acceptValue } from '../../rules/limits.js';
 import { excessText, limitOf, notCounted, risesFrom, shortNumber } from '../shared/changes.js';
-import type { TestCase } from '../shared/page.js';
+import type { JunitCase } from '../shared/page.js';
 import { inWords } from '../shared/text.js';
 import { explained, markOf, type MetricChange } from './metric-change.js';
 
@@ -119,8 +119,8 @@ export function cpuRows({ cpu, exact, accepted, probes }: AgainstDocument): read
   ];
 }
 
-export function probeCases(document: AgainstDocument): readonly TestCase[] {
-  const caseOf = (row: ProbeRow, place = row.source): TestCase => {
+export function probeCases(document: AgainstDocument): readonly JunitCase[] {
+  const caseOf = (row: ProbeRow, place = row.source): JunitCase => {
     const { caseName: name, why, mark } = row;
     if (why !== undefined) return { name, group: 'probe', outcome: 'skipped', message: why };
     const outcome = mark === 'worse' ? 'failure' : 'passed';

@@ -4,7 +4,7 @@ import type { ThresholdResult } from '../../contract/index.js';
 import type { AgainstDocument } from '../../measure/compare/against-document.js';
 import { changeTable, shortNumber, type ChangeGroup } from '../shared/changes.js';
 import type { LabelledLine } from '../shared/diagnostic-blocks.js';
-import type { Table, TestCase } from '../shared/page.js';
+import type { Table, JunitCase } from '../shared/page.js';
 import { countOf, inWords } from '../shared/text.js';
 
 type Revisions = Pick<AgainstDocument, 'revision' | 'workTree' | 'packages'>;
@@ -82,7 +82,7 @@ export function thresholdGroup(thresholds: readonly ThresholdResult[]): ChangeGr
   };
 }
 
-export function thresholdCase(one: ThresholdResult): TestCase {
+export function thresholdCase(one: ThresholdResult): JunitCase {
   return {
     name: one.text,
     group: 'threshold',

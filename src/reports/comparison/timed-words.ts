@@ -8,9 +8,9 @@ import {
   type AgainstDocument,
   type RealTimePart,
 } from '../../measure/compare/against-document.js';
-import { decidingMetrics, type Metric } from '../../measure/compare/judge.js';
+import { decidingMetrics, type Metric } from '../../measure/compare/evaluate.js';
 import type { ChangeMark } from '../shared/changes.js';
-import type { TestCase } from '../shared/page.js';
+import type { JunitCase } from '../shared/page.js';
 import type { MetricChange } from './metric-change.js';
 import { gatedWords, metricTitles, mostSlowdownText, timedExcessText, timedIntervalText, valueText } from './words.js';
 
@@ -90,7 +90,7 @@ export function unconfirmedRemarks(document: AgainstDocument): readonly string[]
   });
 }
 
-export function timedCases(document: AgainstDocument): readonly TestCase[] {
+export function timedCases(document: AgainstDocument): readonly JunitCase[] {
   return document.realTime.map((part) => {
     const common = { name: `${part.keys} keys`, group: 'real time' };
     if (slowerInRealTime(document).includes(part)) return { ...common, outcome: 'failure', message: slowerText(part) };

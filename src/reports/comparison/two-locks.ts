@@ -4,7 +4,7 @@ import type { CostName } from '../../contract/index.js';
 import { calibrationOf } from '../../measure/compare/calibration.js';
 import { verdictOf } from '../../measure/compare/cost-changes.js';
 import type { CompareDocument } from '../../measure/compare/document.js';
-import type { Metric } from '../../measure/compare/judge.js';
+import type { Metric } from '../../measure/compare/evaluate.js';
 import { contended, sides } from '../../measure/compare/plan.js';
 import {
   changeTable,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CompareDocument } from '../../measure/compare/document.js';
 import type { SideCounts } from '../../measure/compare/exact.js';
-import type { Metric, MetricName } from '../../measure/compare/judge.js';
+import type { Metric, MetricName } from '../../measure/compare/evaluate.js';
 import { setsOf } from '../../measure/compare/steady.testing.js';
 import { documentOf, plan, side } from '../../measure/compare/testing.js';
 import { countRows } from './two-locks.js';

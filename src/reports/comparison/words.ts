@@ -3,7 +3,7 @@ import { formatCount, formatNumber, formatPercent, formatRate, formatSettingMs, 
 import { calibrationOf, floorsOf } from '../../measure/compare/calibration.js';
 import type { CompareDocument } from '../../measure/compare/document.js';
 import type { SideCounts } from '../../measure/compare/exact.js';
-import { decidingMetrics, ratioOf, slowdownOf, type Metric, type MetricName } from '../../measure/compare/judge.js';
+import { decidingMetrics, ratioOf, slowdownOf, type Metric, type MetricName } from '../../measure/compare/evaluate.js';
 import { contended, sides, type Side } from '../../measure/compare/plan.js';
 import { shortNumber } from '../shared/changes.js';
 import { highestRate } from '../shared/evidence.js';

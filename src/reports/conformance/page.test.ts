@@ -33,8 +33,8 @@ describe('the page of conformance', () => {
 
   it('has a row for each contestant and behaviour', () => {
     expect(page.csvTable.rows).toHaveLength(6);
-    const contestant = 'redlock@quorum=all on ioredis, 5 masters';
-    expect(page.csvTable.rows[0]).toEqual([contestant, 'kept', 'It behaves.', 'pass', false, '', '', 1500]);
+    const lockUnderTest = 'redlock@quorum=all on ioredis, 5 masters';
+    expect(page.csvTable.rows[0]).toEqual([lockUnderTest, 'kept', 'It behaves.', 'pass', false, '', '', 1500]);
   });
 
   it('begins with failed behaviours in a terminal, and explains everything that did not pass', () => {

@@ -6,8 +6,8 @@ import {
   type CaseResult,
   type CaseVerdict,
   type ConformDocument,
-  type ContestantResult,
-} from '../../judge/conform/results.js';
+  type LockResult,
+} from '../../verify/conform/results.js';
 import {
   outcomeOf,
   type Block,
@@ -18,7 +18,7 @@ import {
   type MatrixCell,
   type Page,
   type Table,
-  type TestCase,
+  type JunitCase,
 } from '../shared/page.js';
 import { bugsOf, simulationCaveats, withDiagnostics, type SimulatedLock } from '../benchmark/simulated.js';
 import { countOf, inWords, plural } from '../shared/text.js';
@@ -26,7 +26,7 @@ import { countOf, inWords, plural } from '../shared/text.js';
 interface Mark {
   readonly text: string;
   readonly level?: Level;
-  readonly outcome: TestCase['outcome'];
+  readonly outcome: JunitCase['outcome'];
 }
 
 const marks: Readonly<Record<CaseVerdict, Mark>> = {
@@ -71,7 +71,7 @@ export function conformancePage(document: ConformDocument): Page {
     folder: null,
     document: withEarlierClaimNames(document),
     suites: results.map((result) => ({
-      name: contestantName(result),
+      name: lockName(result),
       summary: countsText(result),
       durationMs: result.cases.reduce((sum, { durationMs }) => sum + durationMs, 0),
       properties: {
@@ -92,7 +92,7 @@ export function conformancePage(document: ConformDocument): Page {
         result.cases.map((one) => {
           const { behaviour, verdict, fails, evidence, missingClaims, durationMs } = one;
           const claims = missingClaims.join(';');
-          return [contestantName(result), one.case, behaviour, verdict, fails, evidence, claims, durationMs];
+          return [lockName(result), one.case, behaviour, verdict, fails, evidence, claims, durationMs];
         }),
       ),
     },
@@ -101,14 +101,14 @@ export function conformancePage(document: ConformDocument): Page {
 }
 
 /** Returns a table with one row for each behaviour and one column for each lock. */
-function matrix(results: readonly ContestantResult[]): Matrix {
+function matrix(results: readonly LockResult[]): Matrix {
   const shown = results.flatMap(({ cases }) => cases.filter(({ reason }) => reason !== 'needs-full-strategy'));
   const names = [...new Set(shown.map((one) => one.case))];
   return {
     kind: 'matrix',
     label: 'behaviour',
     columns: results.map((result) => ({
-      label: contestantName(result),
+      label: lockName(result),
       summary: countsText(result, leftOutText(result)),
     })),
     rows: names.map((name) => {
@@ -120,7 +120,7 @@ function matrix(results: readonly ContestantResult[]): Matrix {
 }
 
 /** Returns a remark that says how many tests are hidden. Tests are hidden if they cannot run on a user's lock file. */
-function leftOutText({ cases }: ContestantResult): string {
+function leftOutText({ cases }: LockResult): string {
   const count = cases.filter(({ reason }) => reason === 'needs-full-strategy').length;
   return count === 0
     ? ''
@@ -128,7 +128,7 @@ function leftOutText({ cases }: ContestantResult): string {
 }
 
 /** Returns a table with one row for each lock. */
-function overview(results: readonly ContestantResult[]): Table {
+function overview(results: readonly LockResult[]): Table {
   const column = (title: string, verdict: CaseVerdict): Column => ({
     title,
     cells: results.map((result) => {
@@ -139,7 +139,7 @@ function overview(results: readonly ContestantResult[]): Table {
   return {
     kind: 'table',
     label: 'lock',
-    rows: results.map((result) => ({ label: contestantName(result) })),
+    rows: results.map((result) => ({ label: lockName(result) })),
     columns: [
       column('passed', 'pass'),
       column('failed', 'fail'),
@@ -152,7 +152,7 @@ function overview(results: readonly ContestantResult[]): Table {
 }
 
 /** Lists the tests of a lock that failed or did not end. Empty if there are none. */
-function failuresOf(result: ContestantResult): Block[] {
+function failuresOf(result: LockResult): Block[] {
   const findings = result.cases
     .filter(({ verdict }) => verdict === 'fail' || verdict === 'error')
     .map((one) => ({
@@ -161,23 +161,23 @@ function failuresOf(result: ContestantResult): Block[] {
       text: `${one.behaviour} ${one.verdict === 'fail' ? 'In this test' : 'This could not be tested'}: ${one.evidence}`,
       evidence: [],
     }));
-  return findings.length === 0 ? [] : [{ kind: 'findings', title: contestantName(result), findings }];
+  return findings.length === 0 ? [] : [{ kind: 'findings', title: lockName(result), findings }];
 }
 
-function summaryOf(results: readonly ContestantResult[]): string {
+function summaryOf(results: readonly LockResult[]): string {
   const broken = results.filter((result) => count(result, 'fail') > 0);
   return broken.length === 0
     ? 'No lock failed a test of a behaviour that it promises.'
     : `${broken.length} of ${results.length} locks failed at least one test.`;
 }
 
-function simulatedLockOf({ strategy, cases }: ContestantResult): SimulatedLock {
+function simulatedLockOf({ strategy, cases }: LockResult): SimulatedLock {
   const lockTest = cases.find((one) => one.lockTest !== undefined)?.lockTest;
   return { strategy, ...(lockTest && { lockTest }) };
 }
 
 /** Counts the bugs in a user's lock, whose diagnostics follow. Without bugs, names the tests that had no result. */
-function lockFileAnswer(result: ContestantResult): readonly string[] {
+function lockFileAnswer(result: LockResult): readonly string[] {
   const lock = simulatedLockOf(result);
   const bugs = bugsOf(lock).length;
   if (bugs > 0) return [`${result.strategy}: ${countOf(bugs, 'bug')} found.`];
@@ -189,14 +189,14 @@ function lockFileAnswer(result: ContestantResult): readonly string[] {
   ];
 }
 
-function answerOf(result: ContestantResult): readonly string[] {
+function answerOf(result: LockResult): readonly string[] {
   if (simulatedLockOf(result).lockTest !== undefined) return lockFileAnswer(result);
   const failed = result.cases.filter(({ verdict }) => verdict === 'fail');
   const [first] = failed;
   if (first === undefined) return [];
   const tests = `${failed.length} ${plural(failed.length, 'test')}: ${inWords(failed.map((one) => one.case))}`;
   const where = failed.length === 1 ? 'this test' : 'the first one';
-  return [withFullStop(`${contestantName(result)} failed ${tests}. In ${where}, ${first.evidence}`)];
+  return [withFullStop(`${lockName(result)} failed ${tests}. In ${where}, ${first.evidence}`)];
 }
 
 const simulationNotes: Partial<Record<CaseVerdict, string>> = {
@@ -213,7 +213,7 @@ function cellOf(one: CaseResult | undefined): MatrixCell {
   return { text, ...(level === undefined ? {} : { level }), note };
 }
 
-function caseOf(one: CaseResult): TestCase {
+function caseOf(one: CaseResult): JunitCase {
   const { verdict, behaviour, source, durationMs } = one;
   const { outcome } = marks[verdict];
   const isProblem = outcome === 'failure' || outcome === 'error';
@@ -227,12 +227,12 @@ function caseOf(one: CaseResult): TestCase {
   };
 }
 
-function point(result: ContestantResult, verdict: 'pass' | 'fail', better: ChartPoint['better']): ChartPoint {
-  const name = contestantName(result);
+function point(result: LockResult, verdict: 'pass' | 'fail', better: ChartPoint['better']): ChartPoint {
+  const name = lockName(result);
   return { better, name: `${name}: ${verdict}`, unit: 'behaviours', value: count(result, verdict), extra: name };
 }
 
-function count({ cases }: ContestantResult, verdict: CaseVerdict): number {
+function count({ cases }: LockResult, verdict: CaseVerdict): number {
   return cases.filter((one) => one.verdict === verdict).length;
 }
 
@@ -240,7 +240,7 @@ function count({ cases }: ContestantResult, verdict: CaseVerdict): number {
  * Returns the number of tests for each result, such as "12 passed, 1 failed, ...".
  * @param remark Text to append to the number of tests that are skipped
  */
-function countsText(result: ContestantResult, remark = ''): string {
+function countsText(result: LockResult, remark = ''): string {
   const errors = count(result, 'error');
   const undecided = count(result, 'undecided');
   return [
@@ -261,18 +261,18 @@ function reasonText(one: CaseResult): string {
 }
 
 /** Returns a unique name, such as `redlock on ioredis, 5 masters`. */
-function contestantName(result: ContestantResult): string {
+function lockName(result: LockResult): string {
   // The name omits the Redis client for a user's lock file, because lockbench does not know which one it uses.
   if (isLockFile(result)) return `${result.strategy}, ${topologyText(result.topology)}`;
   return `${result.strategy} on ${platformName(result)}, ${topologyText(result.topology)}`;
 }
 
 /** Returns whether the tested lock comes from a user's file. Built-in locks never run the test `realJobsName`. */
-function isLockFile({ cases }: ContestantResult): boolean {
+function isLockFile({ cases }: LockResult): boolean {
   return cases.some((one) => one.case === realJobsName && one.verdict !== 'not-applicable');
 }
 
-function platformName({ client, backend }: ContestantResult): string {
+function platformName({ client, backend }: LockResult): string {
   return client ?? backend;
 }
 

@@ -1,4 +1,4 @@
-import type { CaseResult, ConformDocument, ContestantResult } from '../../judge/conform/results.js';
+import type { CaseResult, ConformDocument, LockResult } from '../../verify/conform/results.js';
 
 export const nasty = 'two <were> "inside" & \u0000 ]]> 100 %, a: b\nat once';
 
@@ -14,7 +14,7 @@ function one(name: string, part: Partial<CaseResult> = {}): CaseResult {
   return { ...plain, verdict: 'pass', missingClaims: [], ...part };
 }
 
-function contestant(client: 'ioredis' | 'node-redis', cases: CaseResult[]): ContestantResult {
+function lockUnderTest(client: 'ioredis' | 'node-redis', cases: CaseResult[]): LockResult {
   return {
     strategy: 'redlock@quorum=all',
     options: {},
@@ -34,13 +34,13 @@ export const document: ConformDocument = {
   command: 'npx lockbench conform --x',
   versions: { node: '20.1.2' },
   results: [
-    contestant('ioredis', [
+    lockUnderTest('ioredis', [
       one('kept'),
       one('broken', { verdict: 'fail', fails: true, evidence: nasty }),
       one('not-promised', { verdict: 'not-claimed', fails: true, evidence: 'gone', missingClaims: ['ownerRelease'] }),
       one('not-here', { verdict: 'not-applicable', evidence: 'it uses no server' }),
       one('not-tried', { verdict: 'error', evidence: 'the server did not start' }),
     ]),
-    contestant('node-redis', [one('kept')]),
+    lockUnderTest('node-redis', [one('kept')]),
   ],
 };

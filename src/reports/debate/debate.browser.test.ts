@@ -10,7 +10,7 @@ import { billDollars, exitCodes, type DebateStories, type Simulation } from '../
 import html from '../html.js';
 import { findChromium, openBrowser } from '../html/browser.testing.js';
 import { printed } from '../shared/testing.js';
-import { nothingPlayed } from '../../judge/findings/search.js';
+import { emptySearchResult } from '../../verify/findings/search.js';
 import { simulationPage } from '../simulation/page.js';
 import { benchUntilHit } from '../../faults/missed.testing.js';
 
@@ -119,7 +119,7 @@ describe('docs/debate.html', () => {
     const events = steps.map(({ atMs, text }) => ({ kind: 'client', atMs, text, line: null }) as const);
     const found = { number: 1, text: '', trouble: 'clock-jump', mistake: 'overlap', events, drawing } as const;
     const findings = [{ name: 'server-lost-lock', isMistake: true, story: found }] as const;
-    const { coverage } = nothingPlayed;
+    const { coverage } = emptySearchResult;
     const simulation: Simulation = {
       schemaVersion: 1,
       strategy: 'single',

@@ -18,7 +18,7 @@ import {
 } from './drawing.js';
 import { html, type Markup } from './markup.js';
 
-type Contestant = Timeline['contestants'][number];
+type LockUnderTest = Timeline['contestants'][number];
 
 interface Line {
   /** The line's name in the legend. Empty if the chart's title already describes the line. */
@@ -53,16 +53,16 @@ const stepsMs = [
   0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400, 21_600, 43_200,
 ].map((seconds) => 1000 * seconds);
 
-export function timelineChart(contestant: Contestant, colour: string): Markup {
+export function timelineChart(lockUnderTest: LockUnderTest, colour: string): Markup {
   return forBothLayouts(
-    `${capitalised(wordsOf(contestant).operation)}s per second and latency of ${contestant.label} over time`,
-    (layout) => drawTimeline(contestant, colour, layout),
+    `${capitalised(wordsOf(lockUnderTest).operation)}s per second and latency of ${lockUnderTest.label} over time`,
+    (layout) => drawTimeline(lockUnderTest, colour, layout),
   );
 }
 
-const wordsOf = ({ subject = lockSubject }: Contestant) => subject.words;
+const wordsOf = ({ subject = lockSubject }: LockUnderTest) => subject.words;
 
-function bandsOf({ faults, outages = [], windowMs, subject = lockSubject }: Contestant): readonly Band[] {
+function bandsOf({ faults, outages = [], windowMs, subject = lockSubject }: LockUnderTest): readonly Band[] {
   const longest = longestFirst(outages).slice(0, labelledOutages);
   return [
     ...faults.flatMap(({ startedMs, healedMs, name, servers }): Band[] =>
@@ -85,16 +85,16 @@ function bandsOf({ faults, outages = [], windowMs, subject = lockSubject }: Cont
 }
 
 function drawTimeline(
-  contestant: Contestant,
+  lockUnderTest: LockUnderTest,
   colour: string,
   layout: Layout,
 ): { height: number; content: readonly Markup[] } {
-  const { windowMs, series, limits = [], capacityHz } = contestant;
+  const { windowMs, series, limits = [], capacityHz } = lockUnderTest;
   const { left, right, width } = layout;
   const x = (ms: number): number => left + (Math.min(Math.max(0, ms), windowMs) / windowMs) * (right - left);
-  const [rate, wait] = [`${wordsOf(contestant).operation}s per second`, wordsOf(contestant).latency];
+  const [rate, wait] = [`${wordsOf(lockUnderTest).operation}s per second`, wordsOf(lockUnderTest).latency];
   const panels = [ratePanel(series, rate), ...waitPanel(series, wait), ...errorPanel(series)];
-  const bands = bandsOf(contestant);
+  const bands = bandsOf(lockUnderTest);
   const violations = series.flatMap(({ violationMs }) => violationMs ?? []);
   const labels = [
     ...bands.flatMap(({ fromMs, text }) => (text === null ? [] : { ms: fromMs, text, line: 'start', ink: 'name' })),

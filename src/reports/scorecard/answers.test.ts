@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { LockTest } from '../../contract/index.js';
 import type { Confirmation } from '../../scorecard/load.js';
-import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
+import { bugsOf, type ScorecardRow } from '../../scorecard/row.js';
 import { aboutLock, adviceOf, notesOf, recommendationOf, rejectedTexts } from './answers.js';
 import { cell, cleanSearch, event, groupsOf, row } from './cards.testing.js';
 import { conditionNotes } from './conditions.js';
@@ -146,7 +146,7 @@ describe('the recommendation', () => {
   ])('omits a lock that %s', (_, more) => {
     const lockTest = { ...cleanSearch, ...more };
     expect(duplicateWork(row('own', [], { lockTest: cleanSearch }))[0]).toMatch(/^use \| own/);
-    expect(duplicateWork(row('own', [], { lockTest, hasMistake: mistakesOf(lockTest).length > 0 }))).toEqual([
+    expect(duplicateWork(row('own', [], { lockTest, hasMistake: bugsOf(lockTest).length > 0 }))).toEqual([
       'use | none of these locks',
     ]);
   });

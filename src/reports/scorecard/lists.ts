@@ -5,7 +5,7 @@ import type { ScorecardRow } from '../../scorecard/row.js';
 import type { Block, Fact } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { missedPrediction, resultOf } from './cells.js';
-import { cureCommands } from './cures.js';
+import { mitigationCommands } from './mitigations.js';
 import { reasonText } from './stored-texts.js';
 import { cellOf, definitionOf, outcomeLabels, terms, type Result } from './vocabulary.js';
 
@@ -65,7 +65,7 @@ export function listsOf(rows: readonly ScorecardRow[], isFull: boolean, trials: 
   const lists = [
     { title: 'Unexpected results', facts: rows.flatMap(unexpectedResults) },
     { title: 'Tests without a result', facts: rows.flatMap(reasons) },
-    { title: 'Commands that test the mitigations', facts: cureCommands(rows), isDetail: true },
+    { title: 'Commands that test the mitigations', facts: mitigationCommands(rows), isDetail: true },
   ];
   return [
     ...(isFull ? allFaults(rows, trials) : []),

@@ -2,7 +2,7 @@
 import type { LockFinding, LockFindingName } from '../../contract/index.js';
 import { isGood, isOpen, type ScorecardCell } from '../../scorecard/cell.js';
 import { eventOf, faultCell, titleOf } from '../../scorecard/events.js';
-import { mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
+import { bugsOf, type ScorecardRow } from '../../scorecard/row.js';
 import type { Scorecard } from '../../scorecard/scorecard.js';
 import { serverUseText } from '../../user-code/server-use.js';
 import { coverageLines } from '../shared/coverage.js';
@@ -26,7 +26,7 @@ const minorWithTable: ReadonlySet<LockFindingName> = new Set([
   'no-stories',
 ]);
 
-export const hasBug = ({ lockTest }: ScorecardRow): boolean => mistakesOf(lockTest).length > 0;
+export const hasBug = ({ lockTest }: ScorecardRow): boolean => bugsOf(lockTest).length > 0;
 
 /** Returns the lock's name for its diagnostics, if the scorecard has findings for several locks. */
 function subjectOf({ strategy }: ScorecardRow, rows: readonly ScorecardRow[]): { subject?: string } {
@@ -38,7 +38,7 @@ export function bugBlocks(rows: readonly ScorecardRow[]): readonly Block[] {
   const first = rows.find(hasBug);
   if (first === undefined) return [];
   const diagnostics = rows.flatMap((row) =>
-    mistakesOf(row.lockTest).map((bug, at) =>
+    bugsOf(row.lockTest).map((bug, at) =>
       diagnosticOf(bug, {
         ...subjectOf(row, rows),
         time: row.lockTest?.coverage?.time,

@@ -6,11 +6,11 @@ import { isGood, isOpen, type ScorecardCell } from '../../scorecard/cell.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import type { Scorecard } from '../../scorecard/scorecard.js';
 import { noted } from '../shared/first-screen.js';
-import type { Block, Note, Page, TestCase, TestSuite } from '../shared/page.js';
+import type { Block, Note, Page, JunitCase, TestSuite } from '../shared/page.js';
 import { aboutLock, adviceOf, notesOf, recommendationOf, rejectedTexts } from './answers.js';
 import { resultOf } from './cells.js';
 import { conditionNotes } from './conditions.js';
-import { cureBlocks } from './cures.js';
+import { mitigationBlocks } from './mitigations.js';
 import { eventTables, hasEvents } from './events.js';
 import { listsOf } from './lists.js';
 import { loadBlocks } from './load.js';
@@ -72,7 +72,7 @@ function blocksOf(card: Scorecard, { shown, own, areDesignsDetail, isMeasured }:
     ...(isMeasured ? [recommendationOf(rows)] : []),
     ...(load === undefined ? [] : loadBlocks(load, shown, tuning)),
     ...eventTables(shown, 'designs', trials),
-    ...cureBlocks(shown),
+    ...mitigationBlocks(shown),
   ];
   return [
     ...bugBlocks(rows),
@@ -127,7 +127,7 @@ function suiteOf(row: ScorecardRow, trials: number): TestSuite {
   };
 }
 
-function testCaseOf(cell: ScorecardCell): TestCase {
+function testCaseOf(cell: ScorecardCell): JunitCase {
   const { fault: name, outcome, why } = cell;
   if (isGood(cell)) return { name, group: 'fault', outcome: 'passed', message: '' };
   const message = why === '' ? outcome : `${outcome}: ${why}`;

@@ -7,7 +7,7 @@ import { exitCodes } from '../../contract/index.js';
 import { isOpen } from '../../scorecard/cell.js';
 import { cellsWorseThanSingle, choose } from '../../scorecard/choice.js';
 import { titleOf } from '../../scorecard/events.js';
-import { isUntested, mistakesOf, type ScorecardRow } from '../../scorecard/row.js';
+import { isUntested, bugsOf, type ScorecardRow } from '../../scorecard/row.js';
 import type { Scorecard } from '../../scorecard/scorecard.js';
 import { graveNotes, untestedText, warningsOf } from '../shared/lock-findings.js';
 import { outcomeOf, type Page } from '../shared/page.js';
@@ -31,7 +31,7 @@ function findingCounts(rows: readonly ScorecardRow[]): Readonly<Record<string, n
   const tests = rows.flatMap(({ lockTest }) => lockTest ?? []);
   const serious = tests.flatMap(({ findings }) => graveNotes(findings)).length;
   return {
-    bug: tests.flatMap(mistakesOf).length,
+    bug: tests.flatMap(bugsOf).length,
     'serious warning': serious,
     warning: tests.flatMap(warningsOf).length - serious,
   };

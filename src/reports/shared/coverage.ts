@@ -1,7 +1,7 @@
 /** Says which faults the simulation of a lock has injected, and which it has not. */
 import { formatCount } from '../../base/units.js';
 import type { Coverage } from '../../contract/index.js';
-import { faultKinds } from '../../judge/stories/faults.js';
+import { faultKinds } from '../../verify/test-cases/faults.js';
 import type { LabelledLine } from './diagnostic-blocks.js';
 import { countOf, inWords } from './text.js';
 

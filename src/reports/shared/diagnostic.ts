@@ -1,12 +1,12 @@
 /** Builds the diagnostic for a finding of a lock or an application test. */
 import { documentPath } from '../../base/documents.js';
 import { shellQuoted } from '../../base/shell-text.js';
-import { isMistakeName, noteNames } from '../../contract/finding-names.js';
-import type { Coverage, LockFinding, Story } from '../../contract/index.js';
+import { isBugName, noteNames } from '../../contract/finding-names.js';
+import type { Coverage, LockFinding, TestCaseTrace } from '../../contract/index.js';
 import type { Diagnostic, LabelledLine } from './diagnostic-blocks.js';
 import { findingSentence, fixText, replayOf } from './lock-findings.js';
 import { inWords } from './text.js';
-import { lanesOf, storyBlock } from './trace.js';
+import { lanesOf, traceBlock } from './trace.js';
 
 export interface DiagnosticOptions {
   /** The words before the name, such as "new bug". Default: "bug", "warning", "question" or "accepted" */
@@ -77,8 +77,8 @@ export function traceTitle(time: Coverage['time'] | undefined): string {
 
 function traceOf({ story }: LockFinding, { trace, time }: DiagnosticOptions): Diagnostic['trace'] {
   if (trace === 'none' || !story?.events?.length) return undefined;
-  if (story.lanes !== undefined) return lanesOf(story as Story, 'Trace', trace === 'detail');
-  return storyBlock(story as Story, traceTitle(time), trace === 'detail');
+  if (story.lanes !== undefined) return lanesOf(story as TestCaseTrace, 'Trace', trace === 'detail');
+  return traceBlock(story as TestCaseTrace, traceTitle(time), trace === 'detail');
 }
 
 function replayLines(finding: LockFinding, command: string | undefined): readonly LabelledLine[] {
@@ -109,5 +109,5 @@ function docsLines({ calls, excuse }: LockFinding, name: string): readonly Label
     ];
   if (calls !== undefined) return link('calls.md', 'findings');
   // An older result can have a name that the manual no longer lists.
-  return isMistakeName(name) || noteNames.some((one) => one === name) ? link('findings.md', name) : [];
+  return isBugName(name) || noteNames.some((one) => one === name) ? link('findings.md', name) : [];
 }

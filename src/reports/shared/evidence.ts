@@ -11,7 +11,7 @@ import type {
   Verdict,
 } from '../../contract/index.js';
 import { formatCount } from '../../base/units.js';
-import { mistakeText, untestedText } from './lock-findings.js';
+import { bugText, untestedText } from './lock-findings.js';
 import type { EvidenceItem } from './page.js';
 import { inWords, plural } from './text.js';
 
@@ -52,7 +52,7 @@ export function sentence(evidence: Evidence | NodeFailure): string {
   }
   switch (evidence.kind) {
     case 'lock-finding':
-      return mistakeText(evidence.finding);
+      return bugText(evidence.finding);
     case 'untested':
       return untestedText(evidence.parts);
     case 'overlap':

@@ -2,7 +2,7 @@
 import type { GateAnswer } from '../../contract/gate-answer.js';
 import { growthKinds } from '../../contract/growth.js';
 import { exitCodes } from '../../contract/index.js';
-import type { Block, Page, TestCase } from './page.js';
+import type { Block, Page, JunitCase } from './page.js';
 import { statusLine, statusOf, type Status, type StatusParts } from './status.js';
 
 /** The labels for the parts of a `GateAnswer`, whose names are fixed by JSON and CSV. Others keep their names. */
@@ -79,7 +79,7 @@ export function summaryText(status: Status, sentences: readonly string[], blocks
 export function withGateAnswer(page: Page, answer: GateAnswer, position = page.csvTable.columns.length): Page {
   const { verdict, notDecided, leftOut } = answer;
   const fields = { answer: verdict, notDecided: notDecided.join('; '), leftOut: leftOut.join('; ') };
-  const skipped: TestCase[] =
+  const skipped: JunitCase[] =
     verdict === 'not compared'
       ? [{ name: verdict, group: 'answer', outcome: 'skipped', message: page.status?.text ?? '' }]
       : [];

@@ -10,7 +10,7 @@ import type {
   LockTestPart,
 } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
-import { isMistakeName, mistakeRules, ruleTexts } from '../../contract/finding-names.js';
+import { isBugName, bugRules, ruleTexts } from '../../contract/finding-names.js';
 import { formatCount, formatLease, formatMs } from '../../base/units.js';
 import { serverUseText } from '../../user-code/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
@@ -73,7 +73,7 @@ const storedRules: Readonly<Record<string, LockRule>> = {
 
 /** Describes a finding of an older version, which has stored no sentence. */
 function storedText({ name, story, place, command, error, ms }: LockFinding): string {
-  const rule = name === 'story' ? (story?.mistake ?? 'overlap') : isMistakeName(name) ? mistakeRules[name] : name;
+  const rule = name === 'story' ? (story?.mistake ?? 'overlap') : isBugName(name) ? bugRules[name] : name;
   const facts = [place, command ?? error, ms === undefined ? undefined : formatMs(ms)].filter(
     (one) => one !== undefined,
   );
@@ -103,7 +103,7 @@ export function replayOf({ story, lockWords }: LockFinding): string | null {
 }
 
 /** Returns the description of a lock's bug, the bug's name in brackets, and a command that reproduces the bug. */
-export function mistakeText(finding: LockFinding): string {
+export function bugText(finding: LockFinding): string {
   const replay = replayOf(finding);
   const text = `${lockFindingText(finding)}${finding.name === 'story' ? '' : ` [${finding.name}]`}`;
   return replay === null ? text : `${text}. Replay: ${replay}`;
@@ -178,11 +178,11 @@ export function graveNotes(findings: readonly LockFinding[]): readonly LockFindi
 /** Returns a sentence for each bug in a lock. If the lock has no bugs, returns its notes, and last what was tried. */
 export function lockTestSentences(test: LockTest): readonly string[] {
   const { findings, untested, coverage } = test;
-  const mistakes = findings.filter(({ isMistake }) => isMistake);
-  if (mistakes.length > 0) return [...mistakes.map(mistakeText), ...ttlNotes(findings)];
+  const bugs = findings.filter(({ isMistake }) => isMistake);
+  if (bugs.length > 0) return [...bugs.map(bugText), ...ttlNotes(findings)];
   const grave = graveNotes(findings);
   return [
-    ...grave.map(mistakeText),
+    ...grave.map(bugText),
     ...(untested.length > 0 ? [untestedText(untested)] : []),
     ...noteTexts({ ...test, findings: findings.filter((one) => !grave.includes(one)) }),
     ...(coverage === undefined ? [] : [coverageText(coverage, grave.length > 0)]),

@@ -299,10 +299,10 @@ export interface TestSuite {
   readonly summary: string;
   readonly durationMs: number;
   readonly properties: Readonly<Record<string, string | number | boolean>>;
-  readonly cases: readonly TestCase[];
+  readonly cases: readonly JunitCase[];
 }
 
-export interface TestCase {
+export interface JunitCase {
   readonly name: string;
   /** Kind of the test case, such as "check" or "threshold". */
   readonly group: string;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Page, Reporter, TestCase, TestSuite } from './page.js';
+import type { Page, Reporter, JunitCase, TestSuite } from './page.js';
 
 export interface XmlNode {
   readonly name: string;
@@ -51,7 +51,7 @@ export function parseXml(xml: string): XmlNode {
   return root.children[0];
 }
 
-export function outcomesOf({ cases }: TestSuite): Readonly<Record<string, TestCase['outcome']>> {
+export function outcomesOf({ cases }: TestSuite): Readonly<Record<string, JunitCase['outcome']>> {
   return Object.fromEntries(cases.map(({ name, outcome }) => [name, outcome]));
 }
 

@@ -1,27 +1,27 @@
 /** Turns the recorded events of a test case into a trace block. */
-import type { Scene, SceneTone, Story, StoryEvent } from '../../contract/index.js';
+import type { Scene, SceneTone, TestCaseTrace, TraceEvent } from '../../contract/index.js';
 import type { Lanes, Trace } from './diagnostic-blocks.js';
 import { countOf } from './text.js';
 
-const timeOf = ({ atMs }: StoryEvent): string => `${(atMs / 1000).toFixed(3)}s`;
+const timeOf = ({ atMs }: TraceEvent): string => `${(atMs / 1000).toFixed(3)}s`;
 
-function placeOf({ line, file }: StoryEvent): string {
+function placeOf({ line, file }: TraceEvent): string {
   if (line === null) return '';
   return file === undefined ? `line ${line}` : `${file}:${line}`;
 }
 
-function captionOf(event: StoryEvent): string {
+function captionOf(event: TraceEvent): string {
   return event.line === null ? event.text : `${event.text} (${placeOf(event)})`;
 }
 
-export function eventText(event: StoryEvent): string {
+export function eventText(event: TraceEvent): string {
   return `${timeOf(event)}  ${captionOf(event)}`;
 }
 
 /** Converts a test case into an animation. If the lock broke, the last event is highlighted as the failure. */
-function sceneOf({ drawing, mistake, events }: Story): { readonly scene?: Scene } {
+function sceneOf({ drawing, mistake, events }: TestCaseTrace): { readonly scene?: Scene } {
   if (drawing === undefined) return {};
-  const tones: Partial<Readonly<Record<StoryEvent['kind'], SceneTone>>> = { trouble: 'trouble', refusal: 'good' };
+  const tones: Partial<Readonly<Record<TraceEvent['kind'], SceneTone>>> = { trouble: 'trouble', refusal: 'good' };
   const steps = events.map((event, at) => ({
     atMs: event.atMs,
     text: captionOf(event),
@@ -30,12 +30,16 @@ function sceneOf({ drawing, mistake, events }: Story): { readonly scene?: Scene 
   return { scene: { ...drawing, steps } };
 }
 
-export function storyBlock(story: Story, title: string, isDetail: boolean): Trace {
-  const events = story.events.map((event) => ({ time: timeOf(event), text: event.text, place: placeOf(event) }));
-  return { kind: 'trace', isDetail, title, events, ...sceneOf(story) };
+export function traceBlock(trace: TestCaseTrace, title: string, isDetail: boolean): Trace {
+  const events = trace.events.map((event) => ({ time: timeOf(event), text: event.text, place: placeOf(event) }));
+  return { kind: 'trace', isDetail, title, events, ...sceneOf(trace) };
 }
 
-export function lanesOf({ lanes = [], events, stepsLeftOut = 0 }: Story, title: string, isDetail: boolean): Lanes {
+export function lanesOf(
+  { lanes = [], events, stepsLeftOut = 0 }: TestCaseTrace,
+  title: string,
+  isDetail: boolean,
+): Lanes {
   const files = new Set(events.flatMap(({ file }) => file ?? []));
   const [only] = files.size === 1 ? files : [];
   const remarks = [

@@ -4,15 +4,15 @@ import { formatCount } from '../../base/units.js';
 import {
   exitCodes,
   type CallsCoverage,
-  type Excuse,
+  type IgnoredDifference,
   type LockFinding,
   type Simulation,
-  type Story,
+  type TestCaseTrace,
 } from '../../contract/index.js';
 import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
 import { diagnosticOf, sourceOf } from '../shared/diagnostic.js';
 import { laneLines } from '../shared/lanes.js';
-import { outcomeOf, type Block, type Page, type TestCase } from '../shared/page.js';
+import { outcomeOf, type Block, type Page, type JunitCase } from '../shared/page.js';
 import { statusOf, type Status } from '../shared/status.js';
 import { countOf, inWords } from '../shared/text.js';
 import { lanesOf } from '../shared/trace.js';
@@ -76,7 +76,7 @@ function coverageLines(simulation: Simulation, calls: CallsCoverage, hasBug: boo
       text: `${listed(notTested)}. To test a worker, add one iteration of it to "jobs" in the test file, which also allows it to change files:`,
       code: `${documentPath('calls.md')}#jobs`,
     });
-  const isAsked = ({ ignore }: Excuse): boolean =>
+  const isAsked = ({ ignore }: IgnoredDifference): boolean =>
     simulation.findings.some((one) => one.excuse !== undefined && one.ignore?.join() === ignore?.join());
   const ignored = excused.filter((one) => !isAsked(one)).map(({ rule, what }) => `${what} [${rule}]`);
   if (ignored.length > 0)
@@ -149,11 +149,11 @@ function answerOf({ whyUndecided }: CallsCoverage, exitCode: number): readonly s
   return exitCode === exitCodes.violation ? [] : [`Reason: ${whyUndecided ?? 'the simulation was interrupted'}`];
 }
 
-function failureOf(bug: LockFinding): Pick<TestCase, 'message' | 'evidence' | 'place'> {
+function failureOf(bug: LockFinding): Pick<JunitCase, 'message' | 'evidence' | 'place'> {
   const place = sourceOf(bug);
   return {
     message: `${diagnosticOf(bug).name}: ${bug.text}`,
-    evidence: laneLines(lanesOf(bug.story as Story, '', false), 120),
+    evidence: laneLines(lanesOf(bug.story as TestCaseTrace, '', false), 120),
     ...(place && { place }),
   };
 }

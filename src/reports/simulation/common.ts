@@ -1,7 +1,7 @@
 /** The parts of a simulation's report that locks and application tests share. */
 import { backends } from '../../backends/registry.js';
 import { exitCodes, type Simulation } from '../../contract/index.js';
-import type { Page, TestCase } from '../shared/page.js';
+import type { Page, JunitCase } from '../shared/page.js';
 import { countOf } from '../shared/text.js';
 import table from '../table.js';
 
@@ -20,7 +20,7 @@ export function versionsText({ versions }: Simulation): string {
 export function commonFields(
   simulation: Simulation,
   exitCode: number,
-  test: Omit<TestCase, 'group' | 'outcome'>,
+  test: Omit<JunitCase, 'group' | 'outcome'>,
 ): Omit<Page, 'title' | 'outcome' | 'answer' | 'intro' | 'blocks' | 'csvTable'> {
   const { strategy, stories, versions, findings, isDecided } = simulation;
   const withoutBug = isDecided ? 'passed' : 'skipped';

@@ -1,5 +1,5 @@
 /** Builds the report of `lockbench simulate` for a lock: the verdict, a diagnostic per finding, and the coverage. */
-import { isMistakeName } from '../../contract/finding-names.js';
+import { isBugName } from '../../contract/finding-names.js';
 import { exitCodes, type LockFinding, type Simulation } from '../../contract/index.js';
 import { formatCount } from '../../base/units.js';
 import { clockText, coverageLines } from '../shared/coverage.js';
@@ -9,7 +9,7 @@ import { explainsTtl, graveNotes, lockFindingText, warningsOf } from '../shared/
 import { outcomeOf, type Block, type Page } from '../shared/page.js';
 import { statusOf, type Status } from '../shared/status.js';
 import { countOf } from '../shared/text.js';
-import { storyBlock } from '../shared/trace.js';
+import { traceBlock } from '../shared/trace.js';
 import { commonFields, messageOf, simulationExitCode, versionsText } from './common.js';
 import { withFullStop } from '../../base/command-line.js';
 
@@ -31,7 +31,7 @@ function whyInconclusive(simulation: Simulation, exitCode: number): string | und
 function lockStatus(simulation: Simulation, exitCode: number): Status {
   const { strategy: subject, findings, coverage } = simulation;
   const serious = graveNotes(findings).length;
-  const accepted = findings.filter(({ name, isAccepted }) => isAccepted && isMistakeName(name)).length;
+  const accepted = findings.filter(({ name, isAccepted }) => isAccepted && isBugName(name)).length;
   const counts = {
     bug: bugsOf(simulation).length,
     'accepted bug': accepted,
@@ -83,9 +83,9 @@ function diagnostics(simulation: Simulation, command: string): readonly Block[] 
 
 /** Returns the traces that belong to no finding. */
 function otherTraces({ refusal, played, findings, coverage }: Simulation): readonly Block[] {
-  if (refusal !== undefined) return [storyBlock(refusal, 'Trace of a stale write that the storage rejected', false)];
+  if (refusal !== undefined) return [traceBlock(refusal, 'Trace of a stale write that the storage rejected', false)];
   if (played === undefined || findings.some(({ story }) => story !== undefined)) return [];
-  return [storyBlock(played, traceTitle(coverage.time), false)];
+  return [traceBlock(played, traceTitle(coverage.time), false)];
 }
 
 function closingLines(simulation: Simulation, hints: readonly string[]): readonly LabelledLine[] {

@@ -25,7 +25,7 @@ export function verdictOfRun(run: RunResult, test: Pick<Test, 'isInstant' | 'pla
     ...(symptom !== null && { symptom }),
     refusedOperations: run.refusedOperations,
     trials: 1,
-    story: storyOf(run),
+    story: traceOf(run),
   };
 }
 
@@ -117,7 +117,7 @@ export function outageOf(run: RunResult): number | null {
   return isHidden ? null : 0;
 }
 
-function storyOf({ faults, harm }: RunResult): readonly string[] {
+function traceOf({ faults, harm }: RunResult): readonly string[] {
   const events = faults.flatMap(({ startedMs, what }) =>
     startedMs === null ? [] : `${(startedMs / 1000).toFixed(3)} s  ${what}`,
   );

@@ -5,17 +5,17 @@ import {
   type LockFindingName,
   type LockTest,
   type Simulation,
-  type Story,
-  type StoryMistake,
+  type TestCaseTrace,
+  type TraceBug,
 } from '../../contract/index.js';
 import { notDecided, type Verdict } from '../cell.js';
 
 export type SearchedEvent = 'job throws' | 'job outlasts the TTL' | 'connection breaks';
 
-export const storyLines = ({ events }: Pick<Story, 'events'>): readonly string[] =>
+export const traceLines = ({ events }: Pick<TestCaseTrace, 'events'>): readonly string[] =>
   events.map(({ atMs, text }) => `${(atMs / 1000).toFixed(3)} s  ${text}`);
 
-function outcomeOf(mistake: StoryMistake | null, refusedWrites: number): FaultOutcome {
+function outcomeOf(mistake: TraceBug | null, refusedWrites: number): FaultOutcome {
   if (mistake === 'late-write') return 'late write';
   // Crashed or stuck clients do not count as `BROKEN`, because they do not violate mutual exclusion.
   if (isBreak({ mistake })) return 'BROKEN';
@@ -25,11 +25,11 @@ function outcomeOf(mistake: StoryMistake | null, refusedWrites: number): FaultOu
 /** Judges a search with one fault. */
 export function verdictOfSearch({ whyNoEffect, found, refusal, refusedWrites = 0, stories }: Simulation): Verdict {
   if (whyNoEffect !== undefined) return { ...notDecided(whyNoEffect), refusedOperations: 0, trials: stories };
-  const told = found ?? refusal;
+  const notified = found ?? refusal;
   return {
     outcome: outcomeOf(found?.mistake ?? null, refusedWrites),
     ...(found?.mistake && { rule: found.mistake }),
-    ...(told && { story: storyLines(told) }),
+    ...(notified && { story: traceLines(notified) }),
     refusedOperations: refusedWrites,
     trials: stories,
   };

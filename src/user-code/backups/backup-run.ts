@@ -51,7 +51,7 @@ function stateFolder(): string {
   return join(isAbsolute(given) ? given : join(homedir(), '.local', 'state'), 'lockbench');
 }
 
-function tell(title: string, lines: readonly string[], isSeen = true): void {
+function notify(title: string, lines: readonly string[], isSeen = true): void {
   if (lines.length === 0) return;
   const advice = `Before you restore one, read ${documentPath('calls-rules.md')}#your-files`;
   const text = `lockbench: ${title}\n  ${[...lines, advice].map(printable).join('\n  ')}\n`;
@@ -70,7 +70,10 @@ function nameAbandonedBackups(parent: string): void {
     const tag = name.slice(prefix.length).replace(/\.kept$/, '');
     // The journal is removed last, so a folder without it has been reported.
     if (!existsSync(join(path, journalName)) || !isAbandoned(path, tag)) continue;
-    tell('an earlier run was killed or interrupted after your code had changed these files:', closeBackupFolder(path));
+    notify(
+      'an earlier run was killed or interrupted after your code had changed these files:',
+      closeBackupFolder(path),
+    );
   }
 }
 
@@ -92,7 +95,7 @@ export function startBackups(startedMs = realNowMs() + 1): BackupRun {
 export function finishBackups(run: BackupRun, isSeen = true): void {
   openRuns.delete(run);
   const lines = run.folders.flatMap((folder) => closeBackupFolder(folder, isSeen));
-  tell('your code changed files that existed before this run:', lines, isSeen);
+  notify('your code changed files that existed before this run:', lines, isSeen);
   if (openRuns.size > 0) return;
   process.off('exit', finishOpenRuns);
   for (const signal of signals) process.off(signal, finishOnSignal);

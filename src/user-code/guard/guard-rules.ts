@@ -38,7 +38,7 @@ export function variableHint(addresses: readonly GivenAddress[], settings: Guard
 }
 
 /** Returns the error if a program is given another database. Otherwise, names the programs that may still find one. */
-export function judgePrograms(programs: readonly Inspected[], settings: GuardSettings): LockbenchError | null {
+export function evaluatePrograms(programs: readonly Inspected[], settings: GuardSettings): LockbenchError | null {
   for (const { program, addresses } of programs) {
     const others = addresses.filter(({ address }) => !settings.servers.includes(address));
     if (others.length === 0) continue;

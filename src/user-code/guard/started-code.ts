@@ -9,7 +9,7 @@ import { isCompiling } from '../connections.js';
 import { placeIn, placeText, stackHere } from '../user-code.js';
 import { addressesIn, addressesOfVariables, libpqAddresses } from './given-addresses.js';
 import { preloadOption, shimsIn } from './guard-folder.js';
-import { guardVariable, judgePrograms, type GuardSettings } from './guard-rules.js';
+import { guardVariable, evaluatePrograms, type GuardSettings } from './guard-rules.js';
 import { inspectProgram, surroundingAddresses, type Inspected } from './inspect-program.js';
 import type { Variables } from './shell-commands.js';
 
@@ -37,7 +37,7 @@ export function around(target: object, name: string, run: Around): void {
 }
 
 function check(programs: readonly Inspected[], settings: GuardSettings, rules: StartRules): void {
-  const error = judgePrograms(programs, settings);
+  const error = evaluatePrograms(programs, settings);
   if (error === null) return;
   rules.refuse(error);
   throw error;

@@ -9,7 +9,7 @@ import { backendIdOf, closeConnection, openConnection } from '../postgres-connec
 import { readCatalog, versionQuery, type Catalog, type Relation } from './app-catalog.js';
 import { createLog, hasLoggedRows, isLoggedRow, logTable, replacedRows, startLogging } from './change-log.js';
 import { Sequences } from './sequences.js';
-import { adaptDefinitions, installClock, setClockAhead } from './story-clock.js';
+import { adaptDefinitions, installClock, setClockAhead } from './test-case-clock.js';
 import { parseExactJson } from '../../../base/exact-json.js';
 
 export type Row = Readonly<Record<string, unknown>>;

@@ -15,7 +15,7 @@ interface Sequence {
   first: bigint;
 }
 
-/** Leaves out the sequence of `story-clock.ts`. */
+/** Leaves out the sequence of `test-case-clock.ts`. */
 const listQuery = `select seqrelid::regclass::text as path, seqincrement as step, seqcache > 1 as "isCached",
     case when seqcycle then null when seqincrement > 0 then seqmax else seqmin end as limit,
     attrelid::regclass::text as table, quote_ident(attname) as column

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { RedisNode } from '../../../contract/index.js';
 import { compareAndDelete, compareAndExpire, evalSha } from '../../../../strategies/shared/scripts.js';
-import { startRelay, type Relay } from '../../../faults/relay/relay.js';
+import { startProxy, type TcpProxy } from '../../../faults/proxy/proxy.js';
 import { openNodes } from './open.js';
 import type { ClientSettings, NodeSet } from './open.js';
 import { ask, askGroup, askWithin, callsOf, clients, incarnationOf, longTimeoutMs, settings } from './testing.js';
@@ -10,7 +10,7 @@ import type { TestServer } from './testing.js';
 
 describe.each(clients)('connection failures with %s', (client) => {
   let server: TestServer;
-  let relay: Relay;
+  let proxy: TcpProxy;
   let sets: NodeSet[] = [];
 
   const open = async (overrides: Partial<ClientSettings> = {}, endpoint = server.endpoint): Promise<RedisNode> => {
@@ -21,12 +21,12 @@ describe.each(clients)('connection failures with %s', (client) => {
 
   beforeEach(async () => {
     server = await startServer();
-    relay = await startRelay(server.endpoint);
+    proxy = await startProxy(server.endpoint);
   });
   afterEach(async () => {
     for (const set of sets) await set.close();
     sets = [];
-    await relay.close();
+    await proxy.close();
     await server.stop();
   });
 
@@ -132,23 +132,23 @@ describe.each(clients)('connection failures with %s', (client) => {
   });
 
   test('never sends a command twice: a DEL whose reply was lost is executed once', async () => {
-    const node = await open({}, relay.endpoint);
+    const node = await open({}, proxy.endpoint);
     const direct = await open();
-    relay.set({ replies: 'drop' });
+    proxy.set({ replies: 'drop' });
     const lost = Array.from({ length: 3 }, () => ask(node.shared, 'DEL', 'k'));
     await until(async () => (await callsOf(direct.shared, 'del')) === 3);
-    relay.cut();
+    proxy.cut();
     for (const { failure } of await Promise.all(lost)) {
       expect(failure).toMatchObject({ code: 'RESET', fate: 'maybe-executed' });
     }
-    relay.set({ replies: 'pass' });
+    proxy.set({ replies: 'pass' });
     await incarnationOf(node, 2);
     expect(await tell(node.shared, 'PING')).toBe('PONG');
     expect(await callsOf(direct.shared, 'del')).toBe(3);
   });
 
   test('reconnects each time, and answers each command once, when connections are cut under load', async () => {
-    const node = await open({}, relay.endpoint);
+    const node = await open({}, proxy.endpoint);
     const answered = new Map<number, number>();
     const codes = new Set<string>();
     let sent = 0;
@@ -161,7 +161,7 @@ describe.each(clients)('connection failures with %s', (client) => {
         });
         sent += 1;
         if (i % 10 === 9) await pingIgnoringFailure(node);
-        if (i === 34) relay.cut();
+        if (i === 34) proxy.cut();
       }
     }
     await until(() => answered.size === sent);
@@ -181,7 +181,7 @@ describe.each(clients)('connection failures with %s', (client) => {
   });
 
   test('opens without a server whose port is closed, and fails its commands immediately', async () => {
-    const gone = await startRelay(server.endpoint);
+    const gone = await startProxy(server.endpoint);
     await gone.close();
     const set = await openNodes(client, [server.endpoint, gone.endpoint], { ...settings, readyWaitMs: 200 });
     sets.push(set);

@@ -7,7 +7,7 @@ import { atTurnEnd } from '../../../base/event-loop-turn.js';
 import type { Command } from '../../../contract/index.js';
 import { serverNameOption, type NodeEndpoint } from '../../../servers/endpoint.js';
 import {
-  tell,
+  notify,
   type RawReply,
   type ReplyHandler,
   type RawConnection,
@@ -63,7 +63,7 @@ class IoredisConnection implements RawConnection {
   push(command: Command, handler: ReplyHandler): boolean {
     const item = new IoredisCommand(command.name, command.args as (string | number)[]);
     // Sets the callbacks of the command directly, because this is faster than waiting for its promise.
-    item.resolve = (reply: RawReply) => tell(handler, reply);
+    item.resolve = (reply: RawReply) => notify(handler, reply);
     item.reject = (error: Error) => {
       if (error.name === 'ReplyError') handler.refuse(error.message);
       else atTurnEnd(() => this.events.closed(error.message));

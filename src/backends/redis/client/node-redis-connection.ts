@@ -6,7 +6,7 @@ import { createClient, ErrorReply } from 'redis';
 import type { Command } from '../../../contract/index.js';
 import { serverNameOption, type NodeEndpoint } from '../../../servers/endpoint.js';
 import {
-  tell,
+  notify,
   type RawReply,
   type ReplyHandler,
   type RawConnection,
@@ -57,7 +57,7 @@ class NodeRedisConnection implements RawConnection {
 
   push(command: Command, handler: ReplyHandler): boolean {
     this.#client.sendCommand(argsOf(command)).then(
-      (reply) => tell(handler, reply as unknown as RawReply),
+      (reply) => notify(handler, reply as unknown as RawReply),
       (error: unknown) => {
         if (error instanceof ErrorReply) handler.refuse(error.message);
         else this.events.closed(error instanceof Error ? error.message : String(error));

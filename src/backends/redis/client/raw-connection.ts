@@ -56,7 +56,7 @@ export type RawReply = Buffer | Error | string | number | null | readonly RawRep
  * Passes a reply from a client library to `handler`. If the reply is a list that contains an error, passes only the
  * error.
  */
-export function tell(handler: ReplyHandler, raw: RawReply): void {
+export function notify(handler: ReplyHandler, raw: RawReply): void {
   if (raw === null || typeof raw === 'number' || typeof raw === 'string') return handler.reply(raw);
   const error = findError(raw);
   if (error === null) handler.reply(toReply(raw));

@@ -8,17 +8,17 @@ import {
   type ThresholdPlan,
   type ThresholdResult,
 } from '../../../contract/index.js';
-import { isAcceptedBy } from '../../../judge/calls/call-findings.js';
-import { Undecided } from '../../../judge/calls/gates/gate.js';
-import type { Player } from '../../../judge/calls/player.js';
-import { checkNames, searchWith, withPlayer, type CallsRequest } from '../../../judge/calls/simulate-calls.js';
-import { callsOf, parseCallStory } from '../../../judge/calls/story.js';
-import { judgeFigure } from '../../metrics/thresholds.js';
+import { isAcceptedBy } from '../../../verify/calls/call-findings.js';
+import { Undecided } from '../../../verify/calls/gates/gate.js';
+import type { AppRunner } from '../../../verify/calls/app-runner.js';
+import { checkNames, searchWith, withAppRunner, type CallsRequest } from '../../../verify/calls/simulate-calls.js';
+import { callsOf, parseAppTestCase } from '../../../verify/calls/test-case.js';
+import { evaluateFigure } from '../../metrics/thresholds.js';
 import { RunStore } from '../../record/run-folder.js';
 import type { AgainstOptions } from '../against.js';
 import { countCosts } from './costs.js';
 import { callCosts, callsAgainstFile, type CallCosts, type CallsAgainstDocument, type Regression } from './document.js';
-import { ageOf, harmsLike, hasTwoIds, type Searched } from './mistake-age.js';
+import { ageOf, harmsLike, hasTwoIds, type Searched } from './bug-age.js';
 import { acceptTarget, regressionsOf } from './regressions.js';
 import { accepts, splitSize } from '../../../rules/limits.js';
 import { callsAnswer } from '../gate-answer.js';
@@ -47,12 +47,12 @@ const isOfCalls = (one: LockFinding, calls: readonly string[]): boolean =>
 function thresholdOf(threshold: ThresholdPlan, costs: readonly CallCosts[]): ThresholdResult {
   const { of } = callCosts[threshold.metric as keyof typeof callCosts];
   const figures = costs.filter(({ name }) => name === (threshold.call ?? name)).map((call) => of(call));
-  const judged = figures.sort((a, b) => b - a).map((figure) => judgeFigure(threshold, figure));
-  return judged.find(({ ok }) => !ok) ?? judged[0] ?? judgeFigure(threshold, 'the costs could not be counted');
+  const evaluated = figures.sort((a, b) => b - a).map((figure) => evaluateFigure(threshold, figure));
+  return evaluated.find(({ ok }) => !ok) ?? evaluated[0] ?? evaluateFigure(threshold, 'the costs could not be counted');
 }
 
 async function testWorkTree(
-  player: Player,
+  appRunner: AppRunner,
   request: CallsRequest,
   { facts, thresholds }: CallsAgainstPlan,
   found: Found,
@@ -60,14 +60,14 @@ async function testWorkTree(
   const named = thresholds.flatMap(({ call }) =>
     call === undefined ? [] : `:${callsOf({ calls: [{ name: call }] })}`,
   );
-  const candidate = await countCosts(player, '');
+  const candidate = await countCosts(appRunner, '');
   checkNames(
     { ...request, accepted: [...facts.accepted.map((one) => splitSize(one).name), ...named] },
     candidate.map(({ name }) => name),
   );
   Object.assign(found, { candidate });
   if (facts.isIdentical) return { mistakes: [], changed: new Set(), isComplete: true };
-  const { findings, changed, undecided, coverage } = await searchWith(player, request);
+  const { findings, changed, undecided, coverage } = await searchWith(appRunner, request);
   const mistakes = findings.all.filter(({ isMistake }) => isMistake);
   Object.assign(found, {
     orders: coverage.orders,
@@ -93,15 +93,16 @@ function withNewHarms(bug: LockFinding, harms: readonly string[]): LockFinding {
 }
 
 /** Searches the baseline only for the calls that have a mistake or a regression in the work tree. */
-async function testBaseline(player: Player, request: CallsRequest, now: Searched, found: Found): Promise<void> {
-  const baseline = await countCosts(player, folderInRevision(request.file) ?? '');
-  const { names } = player.loaded;
+async function testBaseline(appRunner: AppRunner, request: CallsRequest, now: Searched, found: Found): Promise<void> {
+  const baseline = await countCosts(appRunner, folderInRevision(request.file) ?? '');
+  const { names } = appRunner.loaded;
   const gone = names.filter((name) => found.candidate.every((one) => one.name !== name));
   const searches = new Map<string, Searched>();
   const search = async (calls: readonly string[], mostSwitches: number): Promise<Searched> => {
     const key = JSON.stringify([calls.toSorted(), mostSwitches]);
     if (!searches.has(key)) {
-      const done = calls.length === 0 ? null : await searchWith(player, { ...request, only: { calls, mostSwitches } });
+      const done =
+        calls.length === 0 ? null : await searchWith(appRunner, { ...request, only: { calls, mostSwitches } });
       const isComplete = done === null || (done.undecided.length === 0 && done.isComplete);
       searches.set(key, {
         mistakes: done?.findings.all.filter(({ isMistake }) => isMistake) ?? [],
@@ -112,20 +113,20 @@ async function testBaseline(player: Player, request: CallsRequest, now: Searched
     return searches.get(key)!;
   };
   const byAge = { new: [] as LockFinding[], old: [] as LockFinding[], unclear: [] as LockFinding[] };
-  for (const mistake of now.mistakes) {
-    const kept = mistake.calls!.filter((name) => names.includes(name));
+  for (const bug of now.mistakes) {
+    const kept = bug.calls!.filter((name) => names.includes(name));
     // A new call can be an old one with another name.
-    const calls = kept.length === mistake.calls!.length ? kept : [...kept, ...gone];
-    const switches = parseCallStory(mistake.story!.text!).switches.length;
+    const calls = kept.length === bug.calls!.length ? kept : [...kept, ...gone];
+    const switches = parseAppTestCase(bug.story!.text!).switches.length;
     const usual = await search(calls, Math.max(2, switches));
     // In a large app, only the orders with one switch may all have been played.
     const isComplete = usual.isComplete || (switches < 2 && (await search(calls, 1)).isComplete);
     const isSamePair = (one: LockFinding): boolean => calls !== kept || one.calls!.length === kept.length;
     const old = { ...usual, isComplete, mistakes: usual.mistakes.filter(isSamePair) };
-    const age = ageOf(mistake, old, { ...now, mistakes: now.mistakes.filter((one) => isOfCalls(one, mistake.calls!)) });
-    const added = mistake.harms?.filter((one) => !harmsLike(mistake, old.mistakes).includes(one));
-    const isBesideOld = age === 'new' && added !== undefined && added.length < mistake.harms!.length;
-    byAge[age].push(isBesideOld ? withNewHarms(mistake, added) : mistake);
+    const age = ageOf(bug, old, { ...now, mistakes: now.mistakes.filter((one) => isOfCalls(one, bug.calls!)) });
+    const added = bug.harms?.filter((one) => !harmsLike(bug, old.mistakes).includes(one));
+    const isBesideOld = age === 'new' && added !== undefined && added.length < bug.harms!.length;
+    byAge[age].push(isBesideOld ? withNewHarms(bug, added) : bug);
   }
   const regressions: Regression[] = [];
   for (const one of regressionsOf(baseline, found.candidate)) {
@@ -164,9 +165,9 @@ async function testBaseline(player: Player, request: CallsRequest, now: Searched
 }
 
 /** Keeps one mistake for each set of calls and harms. A story that harms less tells more. */
-function distinct(mistakes: readonly LockFinding[]): readonly LockFinding[] {
+function distinct(bugs: readonly LockFinding[]): readonly LockFinding[] {
   const kept: LockFinding[] = [];
-  for (const one of mistakes.toSorted((a, b) => (a.harms?.length ?? 0) - (b.harms?.length ?? 0))) {
+  for (const one of bugs.toSorted((a, b) => (a.harms?.length ?? 0) - (b.harms?.length ?? 0))) {
     const at = kept.findIndex(
       (other) =>
         other.name === one.name &&
@@ -175,19 +176,19 @@ function distinct(mistakes: readonly LockFinding[]): readonly LockFinding[] {
     );
     if (at < 0) kept.push(one);
   }
-  return mistakes.filter((one) => kept.includes(one));
+  return bugs.filter((one) => kept.includes(one));
 }
 
 function withAccepted(found: Found, accepted: readonly string[]): Found {
   const isAccepted = ({ name, story }: LockFinding): boolean =>
-    isAcceptedBy(accepted, name, parseCallStory(story!.text!));
-  const [newMistakes, unclearMistakes] = [found.newMistakes, found.unclearMistakes].map((all) =>
+    isAcceptedBy(accepted, name, parseAppTestCase(story!.text!));
+  const [newBugs, unclearBugs] = [found.newMistakes, found.unclearMistakes].map((all) =>
     distinct(all.filter((one) => !isAccepted(one))),
   );
   return {
     ...found,
-    newMistakes: newMistakes!,
-    unclearMistakes: unclearMistakes!,
+    newMistakes: newBugs!,
+    unclearMistakes: unclearBugs!,
     oldMistakes: distinct(found.oldMistakes),
     notes: [
       ...distinct([...found.newMistakes, ...found.unclearMistakes].filter(isAccepted)).map((one) => ({
@@ -254,22 +255,22 @@ export async function compareCalls(
     return null;
   };
   observer.phase(`${facts.strategy}: counting costs${facts.isIdentical ? '' : ' and looking for bugs'}`);
-  const now = await withPlayer(requestOf(plan.candidate), (player, request) =>
-    testWorkTree(player, request, plan, found).catch(giveUp),
+  const now = await withAppRunner(requestOf(plan.candidate), (appRunner, request) =>
+    testWorkTree(appRunner, request, plan, found).catch(giveUp),
   ).catch(giveUp);
   if (facts.isIdentical) Object.assign(found, { baseline: found.candidate });
   else if (baseline !== null && now !== null && !signal.aborted) {
     observer.phase(`${facts.strategy}: comparing with ${facts.revision.name}`);
-    await withPlayer(requestOf(baseline), (player, request) => testBaseline(player, request, now, found)).catch(
-      (error: unknown) => {
-        if (!(error instanceof LockbenchError)) return giveUp(error);
-        const explained = options.explain(error);
-        if (error.code !== 'BAD_PLUGIN' && error.code !== 'BAD_PLAN') throw explained;
-        return giveUp(new Undecided(`${explained.message}. ${explained.hint}`.replace(/[. ]+$/, '')));
-      },
-    );
+    await withAppRunner(requestOf(baseline), (appRunner, request) =>
+      testBaseline(appRunner, request, now, found),
+    ).catch((error: unknown) => {
+      if (!(error instanceof LockbenchError)) return giveUp(error);
+      const explained = options.explain(error);
+      if (error.code !== 'BAD_PLUGIN' && error.code !== 'BAD_PLAN') throw explained;
+      return giveUp(new Undecided(`${explained.message}. ${explained.hint}`.replace(/[. ]+$/, '')));
+    });
   }
-  const judged = withAccepted(
+  const evaluated = withAccepted(
     { ...found, thresholds: plan.thresholds.map((one) => thresholdOf(one, found.candidate)) },
     facts.accepted,
   );
@@ -281,8 +282,8 @@ export async function compareCalls(
     startedAt: startedAt.toISOString(),
     folder: store.where,
     partial: signal.aborted,
-    exitCode: signal.aborted ? options.interruptedExitCode() : exitCodeOf(judged, plan.inconclusiveFails),
-    ...judged,
+    exitCode: signal.aborted ? options.interruptedExitCode() : exitCodeOf(evaluated, plan.inconclusiveFails),
+    ...evaluated,
   };
   const answered = { answer: callsAnswer(document), ...document };
   store.writeJson(callsAgainstFile, answered);

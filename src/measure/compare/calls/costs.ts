@@ -1,16 +1,16 @@
 /** Counts the costs of each call in virtual time, so a busy machine gets the same figures. */
 import { relative } from 'node:path';
 import { hideSecrets } from '../../../base/passwords.js';
-import { shortText, Undecided } from '../../../judge/calls/gates/gate.js';
-import type { Player } from '../../../judge/calls/player.js';
-import { failureOf, hasTakenEffect, type Run, type Trip } from '../../../judge/calls/record.js';
-import { effectItem, itemsOf } from '../../../judge/calls/rule/items.js';
-import { placeFinder, stepText } from '../../../judge/calls/step-lines.js';
-import { ids } from '../../../judge/calls/story.js';
+import { shortText, Undecided } from '../../../verify/calls/gates/gate.js';
+import type { AppRunner } from '../../../verify/calls/app-runner.js';
+import { failureOf, hasTakenEffect, type Run, type Trip } from '../../../verify/calls/record.js';
+import { effectItem, itemsOf } from '../../../verify/calls/rule/items.js';
+import { placeFinder, stepText } from '../../../verify/calls/step-lines.js';
+import { ids } from '../../../verify/calls/test-case.js';
 import { commonPattern } from '../../calls/commands.js';
 import { heldMs, type CallCosts, type Hold, type Sent, type SourceLine } from './document.js';
 import { spansIn, type Span } from './spans.js';
-import { playAlone } from '../../../judge/calls/warm-up.js';
+import { runOneAlone } from '../../../verify/calls/warm-up.js';
 
 const calm = { isOneProcess: false, switches: [], fault: null } as const;
 
@@ -56,11 +56,11 @@ function holdOf(run: Run, { kind, from, to }: Span, folder: string): Omit<Hold, 
 }
 
 /** Holds a call just before it releases a lock, and returns whether a call for the other id cannot get past that lock. */
-async function blocks(player: Player, holder: Run, { from, to }: Span, other: Run): Promise<boolean> {
+async function blocks(appRunner: AppRunner, holder: Run, { from, to }: Span, other: Run): Promise<boolean> {
   const step = holder.steps.indexOf(holder.trips.slice(0, to).findLast((one) => one.step !== null)!.step!) + 1;
   // The second switch lets the other call sleep.
   const switches = [0, 1].map(() => ({ caller: 0, step }));
-  const { steps } = await player.play({ ...calm, calls: [holder.calls[0]!, other.calls[0]!], switches });
+  const { steps } = await appRunner.play({ ...calm, calls: [holder.calls[0]!, other.calls[0]!], switches });
   const take = holder.trips[from]!.step!;
   const isUsual = (text: string): boolean => other.steps.some((one) => stepText(one) === text && !hasTakenEffect(one));
   return steps.some(
@@ -104,12 +104,12 @@ function partsOf(run: Run): readonly Part[] {
 }
 
 /** Runs each call alone, with its jobs, and then with each tick. Returns each part for both ids. */
-async function runAlone(player: Player): Promise<readonly (readonly [Part, Part])[]> {
+async function runAlone(appRunner: AppRunner): Promise<readonly (readonly [Part, Part])[]> {
   const runs: (readonly [Part, Part])[] = [];
   const add = async (name: string, tick?: number): Promise<void> => {
     const alone = async (id: number, seed: number, process = 0): Promise<readonly Part[]> => {
-      const story = { ...calm, calls: [{ name, id }], isOneProcess: true, ...(tick !== undefined && { tick }) };
-      return partsOf(await playAlone(player, story, { isTraced: seed === 0, seed }, process));
+      const testCase = { ...calm, calls: [{ name, id }], isOneProcess: true, ...(tick !== undefined && { tick }) };
+      return partsOf(await runOneAlone(appRunner, testCase, { isTraced: seed === 0, seed }, process));
     };
     // A first call also opens connections and loads scripts.
     for (const process of [0, 1]) await alone(ids[0], process + 1, process);
@@ -117,10 +117,10 @@ async function runAlone(player: Player): Promise<readonly (readonly [Part, Part]
     for (const [at, part] of parts.entries())
       if (tick === undefined || part.isTick) runs.push([part, others[at] ?? part]);
   };
-  for (const name of player.loaded.names) await add(name);
-  for (const [tick, { kind }] of player.stage.jobs.handlers.entries())
+  for (const name of appRunner.loaded.names) await add(name);
+  for (const [tick, { kind }] of appRunner.stage.jobs.handlers.entries())
     try {
-      for (const name of kind === 'queue' ? [] : player.loaded.names) await add(name, tick);
+      for (const name of kind === 'queue' ? [] : appRunner.loaded.names) await add(name, tick);
     } catch (error) {
       // The search names such a tick as not tested.
       if (!(error instanceof Undecided)) throw error;
@@ -142,9 +142,9 @@ function joined(all: readonly CallCosts[]): CallCosts {
 }
 
 /** @param folder The working directory of this version of the app. */
-export async function countCosts(player: Player, folder: string): Promise<readonly CallCosts[]> {
-  const runs = await runAlone(player);
-  const rivals = runs.flatMap(([, rival]) => (player.loaded.names.includes(rival.name) ? rival : []));
+export async function countCosts(appRunner: AppRunner, folder: string): Promise<readonly CallCosts[]> {
+  const runs = await runAlone(appRunner);
+  const rivals = runs.flatMap(([, rival]) => (appRunner.loaded.names.includes(rival.name) ? rival : []));
   const costs: CallCosts[] = [];
   for (const [run, withOtherId] of runs) {
     const [spans, others] = [spansOf(run), spansOf(withOtherId)];
@@ -155,7 +155,8 @@ export async function countCosts(player: Player, folder: string): Promise<readon
       const name = hideSecrets(span.name === otherName ? span.name : commonPattern(one!, other!));
       const [hold, known] = [{ name, ...holdOf(run, span, folder), blocks: [] as string[] }, holds.get(name)];
       if (known === undefined && span.kind === 'lock' && !run.isTick)
-        for (const rival of rivals) if (await blocks(player, run, span, rival)) hold.blocks.push(rival.calls[0]!.name);
+        for (const rival of rivals)
+          if (await blocks(appRunner, run, span, rival)) hold.blocks.push(rival.calls[0]!.name);
       // The longest hold counts if several have the same name.
       holds.set(
         name,
@@ -188,6 +189,6 @@ export async function countCosts(player: Player, folder: string): Promise<readon
   }
   return [...new Set(costs.map(({ name }) => name))].map((name) => {
     const all = costs.filter((one) => one.name === name);
-    return player.loaded.names.includes(name) ? all[0]! : joined(all);
+    return appRunner.loaded.names.includes(name) ? all[0]! : joined(all);
   });
 }

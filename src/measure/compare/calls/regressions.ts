@@ -1,7 +1,7 @@
 /** Finds the changes of costs that a reviewer would stop. */
 import { callCosts, heldMs, roundTripMs, type CallCosts, type Hold, type Regression, type Sent } from './document.js';
 import { isRise } from '../../../contract/index.js';
-import { callsOf } from '../../../judge/calls/story.js';
+import { callsOf } from '../../../verify/calls/test-case.js';
 
 /** Returns the name of a regression for `--accept`, and the figure that its size limits. */
 export function acceptTarget(

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { loadSqlParser } from '../../../base/sql/parse-sql.js';
 import type { LockFinding } from '../../../contract/index.js';
-import type { Trip } from '../../../judge/calls/record.js';
+import type { Trip } from '../../../verify/calls/record.js';
 import type { CallCosts, Hold } from './document.js';
-import { ageOf, type Searched } from './mistake-age.js';
+import { ageOf, type Searched } from './bug-age.js';
 import { regressionsOf } from './regressions.js';
 import { spansIn } from './spans.js';
 

@@ -1,8 +1,8 @@
 /** Finds the locks and transactions in the requests of one call. */
 import { endsTransaction } from '../../../base/sql/read-sql.js';
-import { shortText } from '../../../judge/calls/gates/gate.js';
-import { statementsOf } from '../../../judge/calls/gates/sql-access.js';
-import { hasTakenEffect, type Trip } from '../../../judge/calls/record.js';
+import { shortText } from '../../../verify/calls/gates/gate.js';
+import { statementsOf } from '../../../verify/calls/gates/sql-access.js';
+import { hasTakenEffect, type Trip } from '../../../verify/calls/record.js';
 import { isDelete } from '../../calls/commands.js';
 import type { Hold } from './document.js';
 

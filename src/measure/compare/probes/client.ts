@@ -1,6 +1,6 @@
 /** Starts a process with a user's lock, and asks it for the steps of a probe. */
 import { LockbenchError } from '../../../contract/index.js';
-import type { RealSetup } from '../../../judge/real-time/real-runner.js';
+import type { RealSetup } from '../../../verify/real-time/real-runner.js';
 import { RequestChild } from '../../../user-code/child-process.js';
 import { loadLimitMs } from '../../../user-code/load-limit.js';
 import type { StepRequest, Steps } from './client-main.js';

@@ -1,7 +1,7 @@
 /** Measures the CPU time of the client. The versions take turns in very short batches, so both meet the same machine. */
 import { nowMs } from '../../../base/clock.js';
 import { probeSizes, type CpuChange } from '../../../contract/probes.js';
-import type { RealSetup } from '../../../judge/real-time/real-runner.js';
+import type { RealSetup } from '../../../verify/real-time/real-runner.js';
 import { cannotFinish, reasonOf, withClients, type Client } from './client.js';
 import { grownFunctions } from './profile.js';
 import { cpuVerdictOf, type Pair } from './verdicts.js';

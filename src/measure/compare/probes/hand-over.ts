@@ -1,7 +1,7 @@
 /** One process holds a lock while another waits for it. Measures the hand-over, and counts the waiter's requests. */
 import { delay } from '../../../base/clock.js';
 import { median } from '../../../base/statistics.js';
-import type { RealSetup } from '../../../judge/real-time/real-runner.js';
+import type { RealSetup } from '../../../verify/real-time/real-runner.js';
 import { cannotFinish, withClients, type Client } from './client.js';
 import type { Readings } from './verdicts.js';
 

@@ -1,6 +1,6 @@
 /** Counts the jobs on different names that run at the same time, and looks for two names that exclude each other. */
 import { probeSizes, type JobsAtOnce, type ProbeChange } from '../../../contract/probes.js';
-import type { RealSetup } from '../../../judge/real-time/real-runner.js';
+import type { RealSetup } from '../../../verify/real-time/real-runner.js';
 import { reasonOf, withClients, type Client } from './client.js';
 import type { TwoNames } from './name-steps.js';
 import { jobsVerdictOf, type Pair } from './verdicts.js';

@@ -1,6 +1,6 @@
 /** Runs jobs on many lock names at once in one process, and counts the round trips until all are done. */
 import { probeSizes } from '../../../contract/probes.js';
-import type { RealSetup } from '../../../judge/real-time/real-runner.js';
+import type { RealSetup } from '../../../verify/real-time/real-runner.js';
 import { cannotFinish, withClients } from './client.js';
 import type { Readings } from './verdicts.js';
 

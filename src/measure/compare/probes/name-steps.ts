@@ -1,7 +1,7 @@
 /** The steps of a client process that show whether different lock names block each other. */
 import { delay, nowMs } from '../../../base/clock.js';
 import type { ModuleLock } from '../../../contract/index.js';
-import { acquire, tryLock, type Release } from '../../../judge/own-lock/real-costs/take-lock.js';
+import { acquire, tryLock, type Release } from '../../../verify/own-lock/real-costs/take-lock.js';
 
 export type TwoNames = readonly [held: string, asked: string];
 

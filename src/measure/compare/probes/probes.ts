@@ -1,9 +1,9 @@
 /** Runs the probes with two versions of a lock, each at servers that lockbench starts for it. */
 import type { Plan, StrategyPlan } from '../../../contract/index.js';
 import { usesOtherServer, type ProbeChange, type ProbeName } from '../../../contract/probes.js';
-import { lookAtLock } from '../../../judge/own-lock/first-look.js';
-import { withOwnServers } from '../../../judge/own-lock/lock-test.js';
-import type { RealSetup } from '../../../judge/real-time/real-runner.js';
+import { lookAtLock } from '../../../verify/own-lock/first-look.js';
+import { withOwnServers } from '../../../verify/own-lock/lock-test.js';
+import type { RealSetup } from '../../../verify/real-time/real-runner.js';
 import { topologyWithoutFaults } from '../../run/servers-in-use.js';
 import { isFailure, realTimeName, type AgainstDocument, type ExactPart } from '../against-document.js';
 import { allowanceOf } from '../allowance.js';

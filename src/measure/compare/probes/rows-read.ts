@@ -1,7 +1,7 @@
 /** Counts the rows that PostgreSQL reads for a job, while the tables have the rows of many other locks. */
 import { delay, nowMs } from '../../../base/clock.js';
 import { probeSizes } from '../../../contract/probes.js';
-import type { RealSetup } from '../../../judge/real-time/real-runner.js';
+import type { RealSetup } from '../../../verify/real-time/real-runner.js';
 import { cannotFinish, withClients } from './client.js';
 import type { Readings } from './verdicts.js';
 

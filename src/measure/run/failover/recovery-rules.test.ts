@@ -4,7 +4,7 @@ import type { MeasuredOutage, Topology } from '../../../contract/index.js';
 import { fault, quorum, replicated, run, sentinel } from '../../../reports/benchmark/testing.js';
 import type { GrantGap } from '../../../rules/outages.js';
 import {
-  judgeFailover,
+  evaluateFailover,
   worstFailover,
   type FailoverFacts,
   type FailoverRecords,
@@ -33,9 +33,9 @@ const outage = (fromMs: number, untilMs: number, hasEnded = true): MeasuredOutag
 });
 
 /** The failover begins at 1 s, and the servers are ready at 4 s. With a TTL of 2 s, a lock has 12 s to recover. */
-function judge(records: Partial<FailoverRecords>, facts: Partial<FailoverFacts> = {}) {
+function evaluate(records: Partial<FailoverRecords>, facts: Partial<FailoverFacts> = {}) {
   const round = { round: 1, faults: [fault({ startedMs: 30_000 }), failoverFault], silences: [], quickMs: 1 };
-  return judgeFailover(
+  return evaluateFailover(
     { processes: [processWith()], closeMs: 16_000, newProcessMs: 4200, ...records },
     { ...round, ...on(replicated), run: { lock: 'a', how: 'crash' }, ttlMs: 2000, sharedOutages: [], ...facts },
   );
@@ -43,7 +43,7 @@ function judge(records: Partial<FailoverRecords>, facts: Partial<FailoverFacts> 
 
 it('counts the times of a recovery from the start of the failover', () => {
   const processes = [processWith({ gaps: [gap(1000, 4500)], lastError: 'READONLY', unansweredMs: 70 })];
-  expect(judge({ processes }).failover).toEqual({
+  expect(evaluate({ processes }).failover).toEqual({
     lock: 'a',
     how: 'crash',
     recovery: 'recovered',
@@ -65,7 +65,7 @@ it('takes the first error and the longest wait from the stuck processes', () => 
     processWith({ gaps, lastError: 'READONLY', unansweredMs: 500 }),
     processWith({ gaps, lastError: 'DOWN' }),
   ];
-  expect(judge({ processes, closeMs: 17_000, newProcessMs: null }).failover).toMatchObject({
+  expect(evaluate({ processes, closeMs: 17_000, newProcessMs: null }).failover).toMatchObject({
     recovery: 'no recovery',
     newProcessMs: null,
     stuckProcesses: 3,
@@ -75,7 +75,7 @@ it('takes the first error and the longest wait from the stuck processes', () => 
 });
 
 it('decides nothing without a process from before the failover', () => {
-  expect(judge({ processes: [] }).failover).toMatchObject({ recovery: 'not decided', worksMs: null });
+  expect(evaluate({ processes: [] }).failover).toMatchObject({ recovery: 'not decided', worksMs: null });
 });
 
 describe('a run that ends before the lock had to recover', () => {
@@ -92,7 +92,7 @@ describe('a run that ends before the lock had to recover', () => {
     ['the old primary of Sentinel has crashed', {}, on(sentinel), 'recovered'],
     ['simulated managed endpoint has moved', {}, planned, 'recovered'],
   ])('if %s', (_, records, facts, recovery) => {
-    expect(judge({ ...records, closeMs: 15_999 }, facts).failover.recovery).toBe(recovery);
+    expect(evaluate({ ...records, closeMs: 15_999 }, facts).failover.recovery).toBe(recovery);
   });
 });
 
@@ -104,7 +104,7 @@ it.each<[string, Partial<FailoverRecords>, Partial<FailoverFacts>, number | null
   ['never, because the failover began after the end', { closeMs: 900 }, {}, null, 0],
   ['never, because there was no failover', {}, { faults: [] }, null, 0],
 ])('the servers are ready %s', (_, records, facts, serversReadyMs, watchedMs) => {
-  expect(judge(records, facts).failover).toMatchObject({ serversReadyMs, watchedMs });
+  expect(evaluate(records, facts).failover).toMatchObject({ serversReadyMs, watchedMs });
 });
 
 describe('the outages of the measured requests', () => {
@@ -119,17 +119,17 @@ describe('the outages of the measured requests', () => {
     ],
     ['count without an end from 12 s on', [outage(4000, 16_000, false)], [outage(4000, 16_000, false)]],
     ['do not count without an end below 12 s', [outage(4001, 16_000, false)], []],
-  ])('%s', (_, sharedOutages, outages) => expect(judge({}, { sharedOutages }).outages).toEqual(outages));
+  ])('%s', (_, sharedOutages, outages) => expect(evaluate({}, { sharedOutages }).outages).toEqual(outages));
 
   it('delay the recovery until the last of them has ended', () => {
     const all = [[], [outage(1000, 3000), outage(5000, 7000)]];
-    expect(all.map((sharedOutages) => judge({}, { sharedOutages }).failover.worksMs)).toEqual([0, 6000]);
+    expect(all.map((sharedOutages) => evaluate({}, { sharedOutages }).failover.worksMs)).toEqual([0, 6000]);
   });
 });
 
 describe('the round that stands for all repetitions', () => {
   const round = (recovery: FailoverResult['recovery'], worksMs: number | null = null) => ({
-    failover: { ...judge({}).failover, recovery, worksMs },
+    failover: { ...evaluate({}).failover, recovery, worksMs },
   });
   const recovered = [round('recovered', 300), round('recovered', 900), {}, round('recovered', 500)];
 

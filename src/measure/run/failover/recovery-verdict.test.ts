@@ -6,14 +6,14 @@ import type { RawOptions } from '../../../plan/options.js';
 import { resolvePlan } from '../../../plan/resolve.js';
 import { parseStoredPlan, restorePlan } from '../../../plan/stored-plan.js';
 import { thresholdsFor } from '../../metrics/thresholds.js';
-import { judgeFailover, type FailoverFacts, type ProcessRecord } from './recovery-verdict.js';
+import { evaluateFailover, type FailoverFacts, type ProcessRecord } from './recovery-verdict.js';
 
 const catalogue = await openCatalogue({});
 const planOf = (more: RawOptions = {}): Plan =>
   resolvePlan({ strategy: 'failover', fault: 'failover', ...more }, catalogue, 1);
 
 /** The failover begins at 1 s, and the servers are ready at 4 s. Each process has one gap. */
-function judgeWith(
+function evaluateWith(
   more: Partial<FailoverFacts>,
   closeMs: number,
   ...gaps: (readonly [fromMs: number, untilMs: number])[]
@@ -38,36 +38,36 @@ function judgeWith(
     quickMs: 1,
   };
   const run = { lock: 'failover', how: 'crash' } as const;
-  return judgeFailover(
+  return evaluateFailover(
     { processes, closeMs, newProcessMs: 4200 },
     { ...round, run, ttlMs: 2000, sharedOutages: [], ...more },
   );
 }
-const judge = judgeWith.bind(null, {});
+const evaluate = evaluateWith.bind(null, {});
 
 it.each([
   [9e9, 'no recovery'],
   [12e9, 'not decided'],
 ])('a process without a lock for 16 s, which was starved until %d ns: %s', (toNs, recovery) => {
   const history = { windowNs: [0, 17e9], starved: [{ fromNs: 0, toNs }] } as const;
-  expect(judgeWith({ history }, 17_000, [1000, 17_000]).failover.recovery).toBe(recovery);
+  expect(evaluateWith({ history }, 17_000, [1000, 17_000]).failover.recovery).toBe(recovery);
 });
 
 it('takes the outage of the worst process', () => {
-  expect(judge(17_000, [1000, 4100], [1000, 9000])).toMatchObject({
+  expect(evaluate(17_000, [1000, 4100], [1000, 9000])).toMatchObject({
     failover: { recovery: 'recovered', serversReadyMs: 3000, worksMs: 8000 },
     outages: [{ fromMs: 1000, untilMs: 9000, hasEnded: true }],
   });
 });
 
 it('does not let working processes hide a stuck one', () => {
-  const { failover } = judge(16_000, [1000, 4100], [1000, 16_000]);
+  const { failover } = evaluate(16_000, [1000, 4100], [1000, 16_000]);
   expect(failover).toMatchObject({ recovery: 'no recovery', stuckProcesses: 1, worksMs: null, watchedMs: 15_000 });
 });
 
 it('needs the TTL plus 10 s on working servers for "no recovery"', () => {
-  expect(judge(15_900, [1000, 15_900]).failover.recovery).toBe('not decided');
-  expect(judge(20_000, [12_000, 20_000]).failover.recovery).toBe('not decided');
+  expect(evaluate(15_900, [1000, 15_900]).failover.recovery).toBe('not decided');
+  expect(evaluate(20_000, [12_000, 20_000]).failover.recovery).toBe('not decided');
 });
 
 it('makes three runs without how, each with the thresholds of its lock', () => {

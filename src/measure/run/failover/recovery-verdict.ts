@@ -62,7 +62,7 @@ function lackedCpuSince(readyMs: number, { history, ttlMs }: FailoverFacts): boo
 }
 
 /** Returns the verdict, and the outages of the worst process. */
-export function judgeFailover(
+export function evaluateFailover(
   records: FailoverRecords,
   facts: FailoverFacts,
 ): { failover: FailoverResult; outages: MeasuredOutage[] } {

@@ -3,7 +3,7 @@
  * Only thresholds such as `wait.p99` or `wait.max` are supported. Other metrics are not known during the run.
  */
 import { wantedHz } from '../../../rules/ramp.js';
-import { judgeFigure, thresholdsFor } from '../../metrics/thresholds.js';
+import { evaluateFigure, thresholdsFor } from '../../metrics/thresholds.js';
 import type { Plan, RampLimit, SeriesPoint, StrategyPlan, ThresholdPlan } from '../../../contract/index.js';
 import { slotMsOf, type LoggedRequests } from '../../record/request-log.js';
 import { quantilesOf, slotsByPoint } from '../../record/request-series.js';
@@ -51,7 +51,7 @@ export class RampLimits {
     return this.#watched.flatMap(({ threshold, ratio, limit }) => {
       const own = logs.filter(({ call }) => call === (threshold.call ?? call));
       const values = quantilesOf(slotsByPoint(points, own, slotMsOf(this.plan)), ratio);
-      const at = values.findLastIndex((us) => us === null || judgeFigure(threshold, us).ok) + 1;
+      const at = values.findLastIndex((us) => us === null || evaluateFigure(threshold, us).ok) + 1;
       if (at === values.length) return limit ?? [];
       const atMs = points[at - 1]?.tMs ?? 0;
       return { threshold: threshold.text, atMs, rateHz: wantedHz(this.plan, atMs, atMs)!, observed: values[at]! };
@@ -71,7 +71,7 @@ export class RampLimits {
       const observed = quantileUs(from, now, one.ratio);
       if (observed === null) continue;
       const { atMs } = from;
-      const isMet = judgeFigure(one.threshold, observed).ok;
+      const isMet = evaluateFigure(one.threshold, observed).ok;
       const rateHz = wantedHz(this.plan, atMs, atMs)!;
       one.limit = isMet
         ? null

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Outage, SeriesPoint, StrategyPlan } from '../../../contract/index.js';
-import { faultOf, historyOf, type Step } from '../../../judge/checks/testing.js';
+import { faultOf, historyOf, type Step } from '../../../verify/checks/testing.js';
 import { run, series } from '../../../reports/benchmark/testing.js';
 import type { FailedSpan } from '../../record/failure-log.js';
 import { emptyHistogram, exactSumNs, recordManyNs } from '../../record/histogram.js';

@@ -10,7 +10,7 @@ import { findCutOffs, hasFailedIn, hasLoopRun } from './cut-off.js';
 import { findOutages, outagesToStore, withSilentServers } from './find-outages.js';
 import type { GrantGaps } from './grant-gaps.js';
 import { correctionOf, type Correction } from './unsent.js';
-import { judgeFailover } from '../failover/recovery-verdict.js';
+import { evaluateFailover } from '../failover/recovery-verdict.js';
 import { subjectOf } from '../../../rules/subject.js';
 
 /** @param histograms Receives the added waits. */
@@ -61,14 +61,14 @@ export function withOutages(
   };
 
   const run = strategy.failover;
-  const judged =
+  const evaluated =
     run &&
     measured.failover &&
-    judgeFailover(measured.failover, { ...facts, run, ttlMs: plan.ttlMs, sharedOutages: outages, history });
-  const stored = outagesToStore(judged?.outages ?? outages);
+    evaluateFailover(measured.failover, { ...facts, run, ttlMs: plan.ttlMs, sharedOutages: outages, history });
+  const stored = outagesToStore(evaluated?.outages ?? outages);
   return {
     ...round,
-    ...judged,
+    ...evaluated,
     outages: stored,
     history: { ...history, faults: history.faults.map((fault) => withMedians(fault, allLogs, slotMs)) },
     ...(course && { course: { ...course, outages: stored.map((outage) => withSilentServers(outage, silences)) } }),

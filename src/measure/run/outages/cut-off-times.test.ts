@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultRecord } from '../../../contract/index.js';
-import { faultOf, historyOf } from '../../../judge/checks/testing.js';
+import { faultOf, historyOf } from '../../../verify/checks/testing.js';
 import { quorum, run } from '../../../reports/benchmark/testing.js';
 import type { WorkerReport } from '../../worker/protocol.js';
 import { findCutOffs, hasFailedIn, hasLoopRun, WorkerGaps, type CutOffFacts } from './cut-off.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { faultOf } from '../../../judge/checks/testing.js';
+import { faultOf } from '../../../verify/checks/testing.js';
 import { resultOfRecords, type WrittenRequest, type WrittenRound } from '../records.testing.js';
 import { planOf } from '../testing.js';
 

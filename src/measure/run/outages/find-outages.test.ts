@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Demand, GrantGap } from '../../../rules/outages.js';
 import type { FaultRecord, MeasuredOutage } from '../../../contract/index.js';
-import { faultOf } from '../../../judge/checks/testing.js';
+import { faultOf } from '../../../verify/checks/testing.js';
 import { run } from '../../../reports/benchmark/testing.js';
 import { findOutages, outagesToStore, withSilentServers, type RoundFacts } from './find-outages.js';
 

@@ -10,7 +10,7 @@ import {
   type Span,
 } from '../../../rules/outages.js';
 import type { FaultRecord, MeasuredOutage, Outage, StrategyPlan } from '../../../contract/index.js';
-import { takesDown } from '../../../judge/checks/shared/servers-down.js';
+import { takesDown } from '../../../verify/checks/shared/servers-down.js';
 
 export interface RoundFacts {
   readonly round: number;

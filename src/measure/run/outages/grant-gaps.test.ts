@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Demand, Span } from '../../../rules/outages.js';
 import { rowFlags } from '../../../contract/index.js';
 import type { AffectedHolder } from '../../../faults/shared/completed-fault.js';
-import { historyOf, type Step } from '../../../judge/checks/testing.js';
+import { historyOf, type Step } from '../../../verify/checks/testing.js';
 import type { FailedSpan } from '../../record/failure-log.js';
 import { GrantGaps } from './grant-gaps.js';
 

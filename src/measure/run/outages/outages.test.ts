@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { rowFlags, type FaultRecord, type ThresholdPlan } from '../../../contract/index.js';
-import { faultOf, historyOf, type Step } from '../../../judge/checks/testing.js';
+import { faultOf, historyOf, type Step } from '../../../verify/checks/testing.js';
 import { run } from '../../../reports/benchmark/testing.js';
 import { failedShare, withLowerBounds } from '../../metrics/failed.js';
 import { longestOutage } from '../../metrics/outage.js';
-import { judgeThreshold } from '../../metrics/thresholds.js';
+import { evaluateThreshold } from '../../metrics/thresholds.js';
 import { FailureLog, type FailedSpan } from '../../record/failure-log.js';
 import { summariseLatency } from '../../record/hdr.js';
 import { outcomeIndex, RequestLog } from '../../record/request-log.js';
@@ -127,7 +127,7 @@ describe('a result', () => {
     const both = run('single', { faults, outages: [ended, unended] });
     expect(faults.map((fault) => longestOutage(both, [fault])?.ms)).toEqual([3000, 1000]);
     expect(longestOutage(both)).toEqual({ fromMs: 7000, ms: 1000, untilMs: null });
-    expect(judgeThreshold(below('outage'), run('single', { outages: [] }))).toMatchObject({ ok: true, observed: 0 });
+    expect(evaluateThreshold(below('outage'), run('single', { outages: [] }))).toMatchObject({ ok: true, observed: 0 });
   });
 
   it.each([
@@ -137,7 +137,7 @@ describe('a result', () => {
     ['wait.p50', true],
   ])('without recovery meets a limit on %s: %s', (metric, isMet) => {
     const waitUs = withLowerBounds(run('single').waitUs, 0.02);
-    expect(judgeThreshold(below(metric), run('single', { faults, waitUs, outages: [unended] })).ok).toBe(isMet);
-    expect(judgeThreshold(below(metric), run('single', { faults, waitUs, outages: [ended] })).ok).toBe(true);
+    expect(evaluateThreshold(below(metric), run('single', { faults, waitUs, outages: [unended] })).ok).toBe(isMet);
+    expect(evaluateThreshold(below(metric), run('single', { faults, waitUs, outages: [ended] })).ok).toBe(true);
   });
 });

@@ -1,0 +1,132 @@
+/**
+ * Runs a series of benchmarks. For example, `--contenders 1,16,64` runs three benchmarks, and `--rate max` searches for
+ * the highest possible request rate.
+ */
+import { createHash } from 'node:crypto';
+import { LockbenchError, type Plan, type VariedOption } from '../contract/index.js';
+import { wallClock } from '../base/clock.js';
+import { combinationsOf } from '../plan/sweep.js';
+import { sweepPage } from '../reports/sweep/page.js';
+import { firstHz, neededDurationMs, rateSearch } from '../measure/sweeps/rate-search.js';
+import { allRuns, findUnfinished, runSweep, type PlannedSweep, type Sweep } from '../measure/sweeps/sweep.js';
+import { textOption, type Args } from './args.js';
+import { estimateLines } from './progress.js';
+import { expectedTime } from '../measure/run/expected-time.js';
+import { withMachines } from './machines.js';
+import { createPlan, type PlannedRun } from './make-plan.js';
+import { chooseReports, saveAndPublish } from './write-reports.js';
+import type { PreparedCommand } from './step.js';
+
+export async function prepareSweep(args: Args, options: readonly VariedOption[]): Promise<PreparedCommand> {
+  if (args['rate'] === 'max') return prepareRateSearch(args, options);
+  const combinations = combinationsOf(options);
+  const planned: PlannedRun[] = [];
+  for (const settings of combinations) planned.push(await createPlan({ ...args, ...settings }));
+  const plans = planned.map(({ plan }) => plan);
+  const { id, seed, unfinished } = identify(args, plans);
+  const runs = combinations.map((settings, at) => ({ settings, plan: { ...plans[at], seed } }));
+  return prepare(args, planned, unfinished, {
+    study: allRuns({ id, seed, options }, runs),
+    description: `${runs.length} runs, one for each combination of ${options.map(({ name, values }) => `--${name} ${values.join(',')}`).join(' and ')}`,
+    plan: { id, seed, options, runs },
+  });
+}
+
+async function planFirstRun(args: Args): Promise<PlannedRun> {
+  const first = { ...args, rate: String(firstHz) };
+  const planned = await createPlan(first);
+  const neededMs = neededDurationMs(planned.plan);
+  return neededMs > planned.plan.durationMs ? createPlan(first, { duration: `${neededMs}ms` }) : planned;
+}
+
+/** Prepares the search for the highest rate that meets all thresholds. */
+async function prepareRateSearch(args: Args, options: readonly VariedOption[]): Promise<PreparedCommand> {
+  if (options.length > 0)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `--rate max cannot be combined with several values for --${options[0].name}`,
+      'Run the command once for each value.',
+    );
+  const planned = await planFirstRun(args);
+  const { thresholds } = planned.plan;
+  // Rejects thresholds such as `throughput>100`. The search assumes that only a too high rate fails a threshold.
+  const growing = thresholds.find(({ unit, operator }) => /^(hz|count)$/.test(unit) && operator.startsWith('>'));
+  if (growing !== undefined)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `cannot use --threshold ${growing.text} with --rate max, because ${growing.metric} is low at low rates too, which would be misread as overload`,
+      "Example: --rate max --threshold 'wait.p99<10ms'",
+    );
+  const { id, seed, unfinished } = identify(args, [planned.plan], 'rate max');
+  const plan = { ...planned.plan, seed };
+  return prepare(args, [planned], unfinished, {
+    study: rateSearch(id, plan, planned.contendersAt),
+    description: `searching for the highest rate that ${thresholds.length === 0 ? 'is sustained' : `meets ${thresholds.map(({ text }) => text).join(' and ')}`}`,
+    plan: { id, seed, search: 'rate', firstRun: plan },
+  });
+}
+
+/**
+ * Returns the ID and the random seed of a series of benchmarks. `unfinished` is an earlier, interrupted series with
+ * this ID, or null.
+ * @param kind Extra text for the ID, such as "rate max".
+ */
+function identify(
+  args: Args,
+  plans: readonly Plan[],
+  kind = '',
+): Pick<Sweep, 'id' | 'seed'> & { readonly unfinished: Sweep | null } {
+  // The seed is part of the ID only if the user chose it. Otherwise, a restarted command would get a new ID.
+  const identity = args['seed'] === undefined ? plans.map((plan) => ({ ...plan, seed: null })) : plans;
+  const id = createHash('sha256')
+    .update(kind + JSON.stringify(identity))
+    .digest('hex')
+    .slice(0, 16);
+  const unfinished = findUnfinished(textOption(args, 'out'), id);
+  return { id, seed: unfinished?.seed ?? plans[0].seed, unfinished };
+}
+
+/** Returns the command that runs or resumes a series of benchmarks. `plan` is the object that --dry-run prints. */
+async function prepare(
+  args: Args,
+  planned: readonly PlannedRun[],
+  unfinished: Sweep | null,
+  { study, description, plan }: { readonly study: PlannedSweep; readonly description: string; readonly plan: unknown },
+): Promise<PreparedCommand> {
+  const reports = await chooseReports(args, false);
+  const [{ external, plan: first }] = planned;
+  const unused = planned[0].unused.filter((text) => planned.every((one) => one.unused.includes(text)));
+  const warnings = [...new Set(planned.flatMap((one) => one.warnings)), ...unused];
+  return {
+    plan,
+    locks: first.strategies,
+    warnings,
+    dispose: () => {},
+    async run(progress, interruption) {
+      const note = (text: string): void => progress.note(text);
+      const expected = unfinished === null ? expectedTime(study.next(new Map())?.openPlans ?? []) : null;
+      progress.header([
+        `seed ${study.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`,
+        description,
+        ...estimateLines(expected),
+      ]);
+      warnings.forEach(note);
+      if (unfinished !== null) note(`resuming the interrupted parameter sweep in ${unfinished.folder}`);
+      const result = await withMachines(args, planned[0], progress, interruption, (machines) =>
+        runSweep(study, unfinished, {
+          out: textOption(args, 'out'),
+          observer: progress,
+          signal: interruption.signal,
+          external,
+          machines,
+          interruptedExitCode: () => interruption.exitCode(),
+          startedAt: wallClock(),
+          warnings: unused,
+        }),
+      );
+      progress.end();
+      if (result.partial) note(`completed runs are saved in ${result.folder}. To resume, run the same command again`);
+      return saveAndPublish(reports, sweepPage(result), result.exitCode, note);
+    },
+  };
+}

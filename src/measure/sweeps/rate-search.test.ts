@@ -1,0 +1,84 @@
+import { describe, expect, it } from 'vitest';
+import { exitCodes } from '../../contract/index.js';
+import { evaluateThreshold } from '../metrics/thresholds.js';
+import { latency, result, run } from '../../reports/benchmark/testing.js';
+import { sweepPage } from '../../reports/sweep/page.js';
+import { neededDurationMs, rateRangeOf, rateSearch } from './rate-search.js';
+import { settingsText, type Sweep, type SweepRun } from './sweep.js';
+import { planOf } from '../run/testing.js';
+
+/** Searches with locks that become slow above a known rate, instead of real locks. A run lasts ten seconds. */
+async function search(limitsHz: Readonly<Record<string, number>>, threshold = 'response.p99<10ms') {
+  const strategy = Object.keys(limitsHz).join(',');
+  const plan = await planOf({ strategy, rate: '200', threshold });
+  const planned = rateSearch('test', plan);
+  const finished = new Map<string, SweepRun>();
+  const steps = [];
+  for (let step = planned.next(finished); step !== null; step = planned.next(finished)) {
+    const { settings, plan: own } = step;
+    const rateHz = own.rateHz!;
+    steps.push({ rateHz, later: step.later, locks: own.strategies.map(({ label }) => label) });
+    const runs = own.strategies.map(({ label }) => {
+      const us = rateHz > limitsHz[label] ? 80_000 : 2000;
+      const measured = run(label, {
+        holdMs: 0,
+        load: { shape: 'rate', targetHz: rateHz, achievedHz: rateHz },
+        latencyUs: { response: latency(us / 2, rateHz < 100 ? null : us, us, rateHz * 10) },
+      });
+      return { ...measured, thresholds: own.thresholds.map((one) => evaluateThreshold(one, measured)) };
+    });
+    const isMet = runs.every(({ thresholds }) => thresholds.every(({ ok }) => ok));
+    const exitCode = isMet ? exitCodes.ok : exitCodes.threshold;
+    finished.set(settingsText(settings), { settings, result: result(runs, { exitCode }), exitCode, why: '' });
+  }
+  const content = planned.content(finished);
+  const study: Sweep = {
+    schemaVersion: 1,
+    startedAt: '2026-01-01T12:00:00.000Z',
+    seed: 42,
+    id: 'test',
+    partial: false,
+    exitCode: planned.exitCode(content.runs),
+    folder: 'results/study',
+    thresholds: planned.thresholds!,
+    ...content,
+  };
+  return { steps, study, answer: sweepPage(study).answer.join('\n') };
+}
+
+describe('the search for the highest rate', () => {
+  it.each([1.5, 130, 200, 1234, 50_000])('finds a limit of %d requests per second', async (limitHz) => {
+    const { study, steps } = await search({ single: limitHz }, 'response.max<10ms');
+    const { met, missed } = rateRangeOf(study.runs, 'single');
+    expect(met!.rateHz).toBeLessThanOrEqual(limitHz);
+    expect(missed!.rateHz).toBeGreaterThan(limitHz);
+    expect(missed!.rateHz / met!.rateHz).toBeLessThanOrEqual(1.1);
+    expect(study.exitCode).toBe(exitCodes.ok);
+    expect(steps.length).toBeLessThan(14);
+    expect(steps.at(-1)!.later).toBe(0);
+  });
+
+  it('measures several locks together as long as they need the same rate', async () => {
+    const { steps, answer } = await search({ single: 3000, redlock: 700 });
+    expect(steps.slice(0, 3).map(({ locks }) => locks.length)).toEqual([2, 2, 2]);
+    expect(new Set(steps.map(({ rateHz }) => rateHz)).size).toBe(steps.length);
+    expect(answer).toMatch(/^single: the highest rate that meets response\.p99<10ms is (2,[6-9]00|3,000) requests/m);
+    expect(answer).toMatch(/^redlock: the highest rate .* is (6[5-9]0|700) requests .* response\.p99 was 80\.0ms/m);
+  });
+
+  it('says that no rate is low enough, or that the runs are too short to know', async () => {
+    const slow = await search({ single: 0 }, 'response.max<10ms');
+    expect(slow.answer).toMatch(/^single: no measured rate meets response\.max<10ms\. At 1\/s, response\.max was/);
+    expect(slow.study.exitCode).toBe(exitCodes.threshold);
+    expect((await search({ single: 90 })).answer).toContain('Use a longer --duration');
+  });
+});
+
+it.each([
+  ['2s', 0],
+  ['10ms..1s', 25_000],
+  ['p50=30ms,p99=800ms', 55_000],
+  ['1s..5s', 60_000],
+])('with --hold %s, a run of the search needs %i ms', async (hold, ms) => {
+  expect(neededDurationMs(await planOf({ strategy: 'single', rate: '200', ttl: '10s', hold }))).toBe(ms);
+});

@@ -1,0 +1,240 @@
+/**
+ * Runs a study: several benchmarks with different options. A `PlannedStudy` decides which one is next. The results are
+ * saved after each benchmark, so that an interrupted study can be continued.
+ */
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  errorCodes,
+  exitCodes,
+  LockbenchError,
+  mostSeriousExitCode,
+  type Plan,
+  type Result,
+  type Settings,
+  type VariedOption,
+} from '../../contract/index.js';
+import { withEarlierNames, withoutEarlierVerdicts } from '../../base/earlier-names.js';
+import type { Observer } from '../../base/observer.js';
+import { seededRandom, shuffled } from '../../base/random.js';
+import { readTextFile } from '../../base/small-file.js';
+import { RunStore } from '../record/run-folder.js';
+import { runBenchmark, type RunOptions } from '../run/benchmark.js';
+import { lockTestsOf } from '../run/own-locks.js';
+import { expectedTime } from '../run/expected-time.js';
+import { runSteps, type Step } from './steps.js';
+
+export interface SweepRun {
+  readonly settings: Settings;
+  /** Result of the benchmark with these settings. Null if it was not measured. */
+  readonly result: Result | null;
+  /** Exit code of this run. Null if the run was not finished. */
+  readonly exitCode: number | null;
+  /** Explains why there is no result. Otherwise empty. */
+  readonly why: string;
+}
+
+/** The content of study.json. */
+export interface Sweep {
+  readonly schemaVersion: 1;
+  readonly startedAt: string;
+  readonly seed: number;
+  /** Identifies the options of the study. An interrupted study is continued only with the same options. */
+  readonly id: string;
+  /** True if some runs are not finished. */
+  readonly partial: boolean;
+  readonly exitCode: number;
+  readonly folder: string;
+  readonly options: readonly VariedOption[];
+  readonly runs: readonly SweepRun[];
+  /** Thresholds that the search for the highest request rate (`--rate max`) must meet. Missing in other studies. */
+  readonly thresholds?: readonly string[];
+}
+
+/** The finished benchmark runs, keyed by their command-line options, such as `--contenders 16 --ttl 2s`. */
+export type FinishedRuns = ReadonlyMap<string, SweepRun>;
+
+export interface SweepStep {
+  readonly settings: Settings;
+  readonly plan: Plan;
+  /** Number of runs that follow. Null if this is not known yet. */
+  readonly later: number | null;
+  /** The plans of this run and of all that follow. Missing if they depend on the results. */
+  readonly openPlans?: readonly Plan[];
+}
+
+export interface PlannedSweep extends Pick<Sweep, 'id' | 'seed' | 'thresholds'> {
+  /** Part of the name of the results folder. */
+  readonly name: string;
+  /** Returns the next run. Returns null if the study is complete. */
+  next(finished: FinishedRuns): SweepStep | null;
+  /** Returns the varied options and all known runs, including runs that are not finished. */
+  content(finished: FinishedRuns): Pick<Sweep, 'options' | 'runs'>;
+  exitCode(runs: readonly SweepRun[]): number;
+}
+
+export const sweepFile = 'study.json';
+
+/** Parses the content of study.json. */
+export function parseSweep(text: string): Sweep {
+  return mapResults(JSON.parse(text) as Sweep, withoutEarlierVerdicts);
+}
+
+export function mapResults(sweep: Sweep, convert: (result: Result) => Result): Sweep {
+  const runs = sweep.runs.map((run) => ({ ...run, result: run.result === null ? null : convert(run.result) }));
+  return { ...sweep, runs };
+}
+
+/**
+ * Returns the newest interrupted series of benchmarks (study) with this ID in the folder `out`, or null if there is
+ * none.
+ */
+export function findUnfinished(out: string, id: string): Sweep | null {
+  if (!existsSync(out)) return null;
+  for (const name of readdirSync(out).sort().reverse()) {
+    const file = join(out, name, sweepFile);
+    if (!existsSync(file)) continue;
+    try {
+      const sweep = parseSweep(readTextFile(file));
+      if (sweep.id === id && sweep.partial) return { ...sweep, folder: join(out, name) };
+    } catch {
+      // Skip a file that cannot be read, for example because the program was killed while writing it.
+    }
+  }
+  return null;
+}
+
+export function usesOwnServers({ external }: Plan): boolean {
+  return Object.keys(external).length > 0;
+}
+
+/**
+ * Creates a study (a series of benchmarks) from a fixed list of runs. The runs execute in random order. On the user's
+ * own servers, they execute from the lowest to the highest load.
+ */
+export function allRuns(
+  { id, seed, options }: Pick<Sweep, 'id' | 'seed' | 'options'>,
+  runs: readonly Omit<SweepStep, 'later'>[],
+): PlannedSweep {
+  const random = shuffled(runs, seededRandom(seed, 'order of the study'));
+  const loadOf = ({ rateHz, workers, contenders, thinkMs, holdMs }: Plan): number =>
+    rateHz ?? (1000 * workers * contenders) / Math.max(0.1, thinkMs + holdMs);
+  const order = runs.some(({ plan }) => usesOwnServers(plan))
+    ? random.toSorted((a, b) => loadOf(a.plan) - loadOf(b.plan))
+    : random;
+  return {
+    id,
+    seed,
+    name: options.map(({ name }) => name).join('-'),
+    next: (finished) => {
+      const [next, ...later] = order.filter(({ settings }) => !finished.has(settingsText(settings)));
+      return next === undefined
+        ? null
+        : { ...next, later: later.length, openPlans: [next, ...later].map(({ plan }) => plan) };
+    },
+    content: (finished) => ({
+      options,
+      runs: runs.map(({ settings }): SweepRun => {
+        const notMeasured = { settings, result: null, exitCode: null, why: 'the parameter sweep was interrupted' };
+        return finished.get(settingsText(settings)) ?? notMeasured;
+      }),
+    }),
+    exitCode: (all) => mostSeriousExitCode(all.flatMap((run) => run.exitCode ?? [])),
+  };
+}
+
+/**
+ * Runs a series of benchmarks, and saves the results after each one.
+ * @param unfinished An interrupted series with the same options, or null. Its finished runs are not repeated.
+ */
+export async function runSweep(
+  planned: PlannedSweep,
+  unfinished: Sweep | null,
+  {
+    out,
+    observer,
+    signal,
+    external,
+    warnings,
+    machines,
+    interruptedExitCode,
+    startedAt,
+  }: Required<Omit<RunOptions, 'lockTests'>> & { readonly startedAt: Date },
+): Promise<Sweep> {
+  const { id, seed, thresholds } = planned;
+  const store =
+    unfinished === null
+      ? RunStore.named(out, `study-${planned.name}-${seed}`, startedAt, observer.note)
+      : RunStore.open(unfinished.folder, observer.note);
+  const finished = new Map<string, SweepRun>();
+  for (const run of unfinished?.runs ?? []) if (run.result !== null) finished.set(settingsText(run.settings), run);
+  const sweep = (exitCode?: number): Sweep => {
+    const { options, runs } = planned.content(finished);
+    const codes = [planned.exitCode(runs), ...(store.isAsRequested ? [] : [exitCodes.environment])];
+    return {
+      schemaVersion: 1,
+      startedAt: unfinished?.startedAt ?? startedAt.toISOString(),
+      seed,
+      id,
+      partial: planned.next(finished) !== null,
+      exitCode: exitCode ?? mostSeriousExitCode(codes),
+      folder: store.where,
+      options,
+      runs,
+      ...(thresholds === undefined ? {} : { thresholds }),
+    };
+  };
+  let failure: LockbenchError | null = null;
+  const measure = async ({ settings, plan }: SweepStep, runObserver: Observer): Promise<SweepRun> => {
+    try {
+      const result = await runBenchmark(plan, {
+        out: store.where,
+        observer: runObserver,
+        warnings,
+        signal,
+        external,
+        machines,
+        interruptedExitCode,
+        lockTests: lockTestsOf([...finished.values()].flatMap((run) => run.result?.runs ?? [])),
+      });
+      return { settings, result, exitCode: result.exitCode, why: '' };
+    } catch (error) {
+      if (signal.aborted || !(error instanceof LockbenchError)) throw error;
+      // An error of one run, such as a lock that needs more servers, must not stop the others.
+      failure ??= error;
+      return { settings, result: null, exitCode: errorCodes[error.code], why: error.message };
+    }
+  };
+  function* steps(): Generator<Step<SweepRun>> {
+    for (;;) {
+      const step = planned.next(finished);
+      if (step === null) return;
+      const title = settingsText(step.settings);
+      yield {
+        title,
+        total: step.later === null ? null : finished.size + 1 + step.later,
+        timeLeft: expectedTime(step.openPlans ?? [], finished.size > 0),
+        run: (runObserver) => measure(step, runObserver),
+        keep(run) {
+          finished.set(title, run);
+          store.writeJson(sweepFile, mapResults(sweep(), withEarlierNames));
+        },
+      };
+    }
+  }
+  await runSteps(steps(), { finished: finished.size, observer, signal });
+  if (failure !== null && [...finished.values()].every(({ result }) => result === null)) {
+    store.discard();
+    throw failure;
+  }
+  const ended = sweep(signal.aborted ? interruptedExitCode() : undefined);
+  store.writeJson(sweepFile, mapResults(ended, withEarlierNames));
+  return ended;
+}
+
+/** Returns the options as on the command line, such as `--contenders 16 --ttl 2s`. */
+export function settingsText(settings: Settings): string {
+  return Object.entries(settings)
+    .map(([name, value]) => `--${name} ${value}`)
+    .join(' ');
+}

@@ -1,0 +1,48 @@
+import type { Result, RunResult, Settings } from '../../contract/index.js';
+import { type Sweep, settingsText } from '../../measure/sweeps/sweep.js';
+import { assess } from '../../measure/metrics/assessment.js';
+
+/** The result of one lock with one combination of option values. */
+export interface Measured {
+  readonly settings: Settings;
+  readonly run: RunResult;
+}
+
+export function resultsOf({
+  runs,
+}: Pick<Sweep, 'runs'>): readonly { readonly settings: Settings; readonly result: Result }[] {
+  return runs.flatMap(({ settings, result }) => (result === null ? [] : { settings, result }));
+}
+
+/** Groups the results of a series of benchmarks by lock name. */
+export function measuredLocks(sweep: Pick<Sweep, 'runs'>): ReadonlyMap<string, readonly Measured[]> {
+  const locks = new Map<string, Measured[]>();
+  for (const { settings, result } of resultsOf(sweep))
+    for (const run of result.runs) locks.set(run.strategy, [...(locks.get(run.strategy) ?? []), { settings, run }]);
+  return locks;
+}
+
+export function isValid(run: RunResult): boolean {
+  return assess(run).whyInvalid.length === 0;
+}
+
+export function without(settings: Settings, option: string): Settings {
+  return Object.fromEntries(Object.entries(settings).filter(([name]) => name !== option));
+}
+
+/** Appends the values to the name of each lock, because the same lock appears in several runs. */
+export function withSettings(result: Result, settings: Settings): Result {
+  const values = settingsText(settings);
+  const runs = result.runs.map((run) => ({
+    ...run,
+    strategy: `${run.strategy} ${values}`,
+    ...(run.failover && { failover: { ...run.failover, lock: `${run.failover.lock} ${values}` } }),
+  }));
+  const warnings = result.warnings.flatMap((text) => {
+    const own = result.runs.find(({ strategy }) => text.startsWith(`${strategy}: `))?.strategy;
+    return own === undefined
+      ? runs.map(({ strategy }) => `${strategy}: ${text}`)
+      : `${own} ${values}${text.slice(own.length)}`;
+  });
+  return { ...result, runs, warnings, comparisons: [] };
+}

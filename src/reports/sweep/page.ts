@@ -1,0 +1,102 @@
+/**
+ * Builds the report for a series of benchmarks (a study). Its table has a row for each combination of option values.
+ */
+import { commandLine } from '../../base/command-line.js';
+import { withEarlierNames } from '../../base/earlier-names.js';
+import { shellQuoted } from '../../base/shell-text.js';
+import { rateRangeOf } from '../../measure/sweeps/rate-search.js';
+import { mapResults, settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
+import { csvTableOf } from '../benchmark/columns.js';
+import { exitLineOf } from '../benchmark/exit-line.js';
+import { runPage } from '../benchmark/page.js';
+import { runsWithoutLock } from '../benchmark/run-facts.js';
+import { noted } from '../shared/first-screen.js';
+import { outcomeOf, type Page } from '../shared/page.js';
+import { inWords, plural } from '../shared/text.js';
+import { trendsOf } from './curves.js';
+import { measuredLocks, resultsOf, withSettings } from './measured.js';
+import { goalText } from './rate-answer.js';
+import { reportOfRows } from './rows.js';
+import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
+
+export function sweepPage(sweep: Sweep): Page {
+  const { options, runs, seed, exitCode, partial, folder, startedAt } = sweep;
+  const results = resultsOf(sweep);
+  const finished = runs.filter((run) => run.exitCode !== null).length;
+  const pages = results.map(({ settings, result }) => runPage(withSettings(result, settings)));
+  const csvTables = results.map(({ result }) => csvTableOf(result));
+  const isDecided = results.every(({ result }) =>
+    result.runs.every((run) => runsWithoutLock(run) || !isSafetyInconclusive(run)),
+  );
+  const missing = runs.filter(({ exitCode: code, result }) => code !== null && result === null);
+  const report = reportOfRows(sweep);
+  const servers = [...new Set(pages.flatMap((page) => page.servers?.split(', ') ?? []))];
+  return {
+    title: sweep.thresholds === undefined ? 'Parameter sweep' : 'Highest rate',
+    outcome: outcomeOf(exitCode, isDecided),
+    ...exitLineOf(
+      exitCode,
+      results.flatMap(({ settings, result }) => withSettings(result, settings).runs),
+      sweep.thresholds !== undefined,
+    ),
+    ...report,
+    notes: [...(report.notes ?? []), ...noted('always', repeatRemark(sweep))],
+    intro: [
+      sweep.thresholds !== undefined
+        ? `lockbench tried ${runs.length} ${plural(runs.length, 'rate')} to find the highest one that ${goalText(sweep.thresholds)}.`
+        : `${runs.length} runs, one for each combination of ${inWords(options.map(({ name, values }) => `--${name} ${values.join(', ')}`))}. They ran in random order (seed ${seed}).`,
+    ],
+    blocks: [
+      ...report.blocks,
+      ...(missing.length === 0
+        ? []
+        : [
+            {
+              kind: 'facts',
+              title: 'Not measured',
+              facts: missing.map(({ settings, why }) => ({ labels: [settingsText(settings)], text: why })),
+            } as const,
+          ]),
+      {
+        kind: 'facts',
+        title: 'Folder of each run',
+        isDetail: true,
+        facts: results.map(({ settings, result }) => ({
+          labels: [settingsText(settings)],
+          text: result.folder ?? 'not stored',
+        })),
+      },
+    ],
+    repeat: null,
+    environment: pages[0]?.environment ?? '',
+    ...(servers.length > 0 && { servers: servers.join(', ') }),
+    startedAt,
+    partial: partial
+      ? `${finished} of ${runs.length} runs are finished. To continue, run the same command again.`
+      : null,
+    folder,
+    document: mapResults(sweep, withEarlierNames),
+    suites: pages.flatMap(({ suites }) => suites),
+    csvTable: {
+      columns: [...options.map(({ name }) => `option ${name}`), ...(csvTables[0]?.columns ?? [])],
+      rows: csvTables.flatMap(({ rows }, at) =>
+        rows.map((row) => [...options.map(({ name }) => results[at].settings[name]), ...row]),
+      ),
+    },
+    points: pages.flatMap(({ points }) => points),
+    trends: trendsOf(sweep),
+  };
+}
+
+/** After `--rate max`, returns a hint that tells the user how to repeat the run with the best rate. */
+function repeatRemark({ runs, thresholds }: Sweep): readonly string[] {
+  if (thresholds === undefined) return [];
+  const best = [...measuredLocks({ runs }).keys()].flatMap((strategy) => rateRangeOf(runs, strategy).met ?? []);
+  return best
+    .slice(0, 1)
+    .flatMap(({ rateHz, result: { folder } }) =>
+      folder === null
+        ? []
+        : [`To repeat the run with --rate ${rateHz}: ${commandLine(`--plan ${shellQuoted(folder)}`)}`],
+    );
+}

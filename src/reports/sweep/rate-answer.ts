@@ -1,0 +1,58 @@
+/** Writes the sentences of a report that say how many requests per second a lock can handle. */
+import type { RunResult } from '../../contract/index.js';
+import { formatCount, formatNumber } from '../../base/units.js';
+import { overloadOfRun, startedOnTime } from '../../measure/metrics/run-validity.js';
+import { rateRangeOf, type RatedRun } from '../../measure/sweeps/rate-search.js';
+import type { Sweep } from '../../measure/sweeps/sweep.js';
+import { keyLimitOf } from '../../measure/metrics/capacity.js';
+import { overloadTexts } from '../benchmark/diagnosis.js';
+import { thresholdText } from '../benchmark/facts.js';
+import { inWords } from '../shared/text.js';
+import { measuredLocks } from './measured.js';
+
+function rateText({ load }: RunResult): string {
+  return (load.targetHz ?? 0).toLocaleString('en-US');
+}
+
+export const goalText = (thresholds: readonly string[]): string =>
+  thresholds.length === 0 ? 'is sustained' : `meets ${inWords(thresholds)}`;
+
+/** Returns one sentence per lock with the highest request rate that still meets the user's thresholds. */
+export function searchAnswer(sweep: Sweep): readonly string[] {
+  return [...measuredLocks(sweep).keys()].map((strategy) => {
+    const { met, missed, undecided } = rateRangeOf(sweep.runs, strategy);
+    const { run } = (met ?? missed ?? undecided)!;
+    const thresholds = run.thresholds.map(({ text }) => text.replace(`${strategy}:`, ''));
+    const goal = goalText(thresholds);
+    if (met !== null) {
+      const next = missed === null ? 'Higher rates were not measured.' : `At ${reasonOf(missed)}.`;
+      return `${strategy}: the highest rate that ${goal} is ${rateText(met.run)} requests per second. ${next}`;
+    }
+    const why = undecided?.run.thresholds.find(({ ok }) => !ok)?.why;
+    if (missed === null)
+      return `${strategy}: ${inWords(thresholds)} could not be evaluated at any rate, because ${why}.`;
+    const lower = why === undefined ? '' : ` Lower rates are inconclusive, because ${why}. Use a longer --duration.`;
+    return `${strategy}: no measured rate ${goal}. At ${reasonOf(missed)}.${lower}`;
+  });
+}
+
+/** Returns text such as `1,700/s, response.p99 was 12.4ms`. */
+function reasonOf({ run }: RatedRun): string {
+  const rate = `${rateText(run)}/s`;
+  const { limitedBy } = run.resources;
+  const limit =
+    limitedBy === 'generator'
+      ? ', while lockbench itself was the bottleneck'
+      : limitedBy === 'machine'
+        ? ', while the CPU of this machine was overloaded'
+        : '';
+  const overload = overloadOfRun(run);
+  if (overload === 'key')
+    return `${rate}, the hottest key is saturated: it limits the total rate to ${formatNumber(keyLimitOf(run))}/s`;
+  if (!startedOnTime(run)) return `${rate}, the clients sent only ${formatCount(run.load.achievedHz)}/s${limit}`;
+  const failed = run.thresholds.find(({ ok, observed }) => !ok && observed !== null);
+  if (failed === undefined && overload !== null) return `${rate}, ${overloadTexts[overload]}${limit}`;
+  return failed === undefined
+    ? `${rate}, the run was inconclusive`
+    : `${rate}, ${failed.metric} was ${thresholdText({ ...failed, ok: true })}${limit}`;
+}

@@ -1,0 +1,99 @@
+/** Explains a confirmed problem of an application test: what happened, what was expected, and what triggered it. */
+import { formatMs } from '../../base/units.js';
+import { placeText, type Place } from '../../user-code/user-code.js';
+import { explained, type Explained, type Sentence } from '../findings/explanation.js';
+import type { Confirmed } from './pair.js';
+import { hasTakenEffect, type Run } from './record.js';
+import { writeAfterRefusal } from './retry.js';
+import { stepText } from './step-lines.js';
+import { isCallBurst, letterOf, type CallFault } from './test-case.js';
+
+/** Returns the fault in words, such as "A stalls for 30s". */
+export function faultText(kind: CallFault, { fault }: Run): string {
+  if (kind === 'pause-holder') return `A stalls for ${formatMs(fault?.forMs ?? null)}`;
+  if (kind === 'error') return "A's request fails";
+  return kind === 'crash-holder' ? "A's process crashes" : "A's connection drops before the reply";
+}
+
+/** Says when B arrives, and names the lease that has ended by then, if B uses it. */
+function arrivalText({ steps, expired, calls, jobs }: Run, arrivesMs: number): string {
+  const lease = expired.find(
+    ({ source, endMs }) =>
+      endMs <= arrivesMs && steps.some(({ caller, access }) => caller === 1 && access.reads.includes(source)),
+  );
+  const { job } = steps.findLast(({ caller, atMs }) => caller === 0 && atMs < arrivesMs) ?? {};
+  const own = steps.filter((step) => step.caller === 0 && step.job === job);
+  const after = (ms: number): string => formatMs(ms - (job === undefined ? 0 : own[0].atMs));
+  const name = jobs.find(({ unit }) => unit === job)?.name ?? calls[0].name;
+  const runs = `${name} runs for ${after(own.at(-1)?.atMs ?? arrivesMs)}`;
+  return lease === undefined
+    ? `B arrives after ${after(arrivesMs)}, and ${runs}`
+    : `B arrives after the lease has expired: ${runs}, but ${lease.name} expires after ${after(lease.endMs)}`;
+}
+
+/** Names a lease that expired while its holder was still running, if the other call used it afterwards. */
+function expiryText({ steps, expired }: Run): Sentence {
+  for (const { name, source, endMs } of expired) {
+    const take = steps.findLast(
+      (one) => one.atMs < endMs && one.access.changes.includes(source) && hasTakenEffect(one),
+    );
+    if (take === undefined) continue;
+    const later = steps.filter(({ atMs }) => atMs >= endMs);
+    const isOverrun =
+      later.some(({ caller, job }) => caller === take.caller && job === take.job) &&
+      later.some(({ caller, access }) => caller !== take.caller && access.reads.includes(source));
+    if (isOverrun)
+      return `While ${take.job ?? letterOf(take.caller)} is still running, ${name} expires after ${formatMs(endMs - take.atMs)}`;
+  }
+  return false;
+}
+
+/** Returns words such as "two concurrent calls in one process". */
+function subjectOf({ story, run, isInTurn }: Confirmed): string {
+  const { calls } = story;
+  const words = [isCallBurst(story) ? String(calls.length) : 'two'];
+  if (story.fault === null && story.arrivesMs === undefined) words.push(isInTurn ? 'sequential' : 'concurrent');
+  words.push('calls');
+  const tick = story.early === undefined ? 'and a tick in each process' : 'and a tick';
+  if (run.jobs.length > 0) words.push(story.tick === undefined ? 'and their jobs' : tick);
+  if (calls[0].id !== calls[1].id) words.push('for different ids');
+  if (story.isOneProcess) words.push('in one process');
+  return words.join(' ');
+}
+
+const faultEndings: Partial<Readonly<Record<CallFault, string>>> = {
+  error: ', and the caller retries',
+  'pause-holder': ', and its lease expires',
+};
+
+function triggerOf({ story: { fault, arrivesMs }, run, suspicion }: Confirmed, at: string): readonly Sentence[] {
+  if (fault !== null) return [`${faultText(fault.kind, run)}${at}${faultEndings[fault.kind] ?? ''}`];
+  const noFault = 'No fault was injected';
+  if (arrivesMs !== undefined) return [arrivalText(run, arrivesMs), noFault];
+  if (run.switchedAt.length === 0) return [noFault];
+  // For a wait or a retry, the finding's line is not that of the switch.
+  const isAtSwitch = at !== '' && (suspicion.holder ?? suspicion.until ?? run.retriedAt) === null;
+  return [`The calls interleave${isAtSwitch ? `, starting after the request${at}` : ''}`, noFault];
+}
+
+export function explain(found: Confirmed, place: Place | undefined): Explained {
+  const { story, run, suspicion } = found;
+  const at = place === undefined ? '' : ` at ${placeText(place)}`;
+  const write = run.retriedAt === null ? undefined : writeAfterRefusal(run.steps);
+  const expiresAfterArrival = run.expired.every(({ endMs }) => endMs > (story.arrivesMs ?? 0));
+  const reference = story.fault === null ? 'Run sequentially' : 'Without the fault';
+  const summary = `${suspicion.subject ?? subjectOf(found)} ${suspicion.atOnce}`;
+  return explained(story.fault === null ? summary : `after a fault, ${summary}`, {
+    expected: [suspicion.inTurn && `${reference}, they ${suspicion.inTurn}`],
+    cause: [suspicion.holder !== undefined && `A call that holds a connection requests a second one${at}`],
+    observed: [
+      suspicion.until === undefined && expiresAfterArrival && expiryText(run),
+      write && `B is rejected at first, but still sends ${stepText(write)}${at}, and is retried`,
+    ],
+    trigger: triggerOf(found, at),
+    note: [
+      suspicion.outcome === 'unavoidable' &&
+        'Any app can fail between an external effect and recording it, so this is reported only once',
+    ],
+  });
+}

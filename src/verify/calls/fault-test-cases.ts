@@ -1,0 +1,37 @@
+import type { Pair } from './pair.js';
+import type { Run } from './record.js';
+import type { CallFault, AppTestCase } from './test-case.js';
+
+interface FaultTask {
+  readonly pair: Pair;
+  readonly story: AppTestCase & { readonly fault: object };
+}
+
+/** Returns a story for each fault at each step of the first call. The steps that write come first. */
+export function faultTestCases(
+  pairs: readonly Pair[],
+  alone: ReadonlyMap<string, Run>,
+  faults: readonly CallFault[],
+): readonly FaultTask[] {
+  const tasks = pairs.flatMap((pair) => {
+    const [first, second] = pair.story.calls.map(({ name }) => name);
+    const { steps } = alone.get(first!)!;
+    return steps.flatMap(({ server, access, job }, step) => {
+      const isWrite = server === null || access.writes.length > 0;
+      const fits: Record<CallFault, boolean> = {
+        'crash-holder': step > 0,
+        // A lease can be a key, or a time in a row.
+        'pause-holder': steps.slice(0, step).some((one) => one.access.changes.length > 0),
+        'cut-replies': server !== null && isWrite,
+        error: server !== null && first === second && !/^(commit|rollback)/.test(access.verb),
+      };
+      const fitting = faults.filter((kind) => fits[kind] && job === undefined);
+      return fitting.map((kind) => ({
+        pair,
+        rank: Number(!isWrite),
+        story: { ...pair.story, fault: { kind, step } },
+      }));
+    });
+  });
+  return tasks.sort((a, b) => a.rank - b.rank);
+}

@@ -1,0 +1,327 @@
+/**
+ * Searches for bugs in a lock by fault injection. The search first runs a fixed set of plots. It then repeats
+ * them with one fault, then with two faults, and finally runs random stories. A bug is reported only if fresh
+ * processes reproduce it.
+ */
+import { seededRandom, type Random } from '../../base/random.js';
+import {
+  LockbenchError,
+  type Coverage,
+  type LockFinding,
+  type TestCaseTrace,
+  type Trouble,
+} from '../../contract/index.js';
+import { Findings, type FindingsOptions, type Suspicion, type TestCaseTracer } from './findings.js';
+import {
+  faultsAt,
+  faultsFor,
+  singlesOf,
+  withFault,
+  type Candidate,
+  type FinishedBaseCase,
+} from '../test-cases/enumerate.js';
+import { hasBlockingBug, type Outcome } from '../test-cases/outcome.js';
+import { baseCasesFor, randomTestCase, type BaseCase } from '../test-cases/base-cases.js';
+import type { TestCaseFault, TestCase } from '../test-cases/test-case.js';
+
+/** Runs stories against a lock, in simulated or in real time. */
+export interface Runner extends TestCaseTracer {
+  /** Maximum number of stories to pass to one call of `play`. */
+  readonly groupSize: number;
+  canPlay(testCase: TestCase): boolean;
+}
+
+export interface SearchOptions extends FindingsOptions {
+  /** The fault categories to inject. Default: the faults that every lock should tolerate */
+  readonly troubles?: readonly Trouble[];
+  /** Limits the faults of these categories to the ones with the given names. Default: no limit */
+  readonly kinds?: readonly string[];
+  /** Number of stories to run. By default, the search decides, within the `work` limit. */
+  readonly stories?: number;
+  readonly pairs?: number | 'all';
+  /** True for a quick search, which injects each fault only once per kind of command. Default: false */
+  readonly isBrief?: boolean;
+  /** Limit for the total cost of the search, roughly in Redis commands. Default: no limit */
+  readonly work?: number;
+  readonly seed?: number;
+  /** True to become a quick search, without pairs and random stories, once a mistake is found. Default: false */
+  readonly isBriefAfterMistake?: boolean;
+  /** Returns true if the search must stop, for example at a time limit. */
+  isOver(): boolean;
+  onProgress(finished: number): void;
+}
+
+export interface SearchResult {
+  readonly findings: readonly LockFinding[];
+  readonly stories: number;
+  readonly coverage: Coverage;
+  /** True if the lock crashes its process so often that the tests prove nothing. */
+  readonly crashesEarly: boolean;
+  /** False if too many suspected bugs could not be reproduced in fresh processes. */
+  readonly isConclusive: boolean;
+  readonly refusedWrites: number;
+  readonly refusal: TestCaseTrace | null;
+  /** The single story that was asked for. */
+  readonly played?: TestCaseTrace;
+}
+
+export const emptySearchResult: SearchResult = {
+  findings: [],
+  stories: 0,
+  coverage: {
+    time: 'virtual',
+    steps: 0,
+    faults: 0,
+    singles: [0, 0],
+    pairs: [0, 0],
+    randomStories: 0,
+    played: {},
+    leftOut: [],
+    undecided: 0,
+  },
+  crashesEarly: false,
+  isConclusive: false,
+  refusedWrites: 0,
+  refusal: null,
+};
+
+type Phase = 'plots' | 'singles' | 'pairs' | 'random';
+
+const usualSample = 100;
+
+const hasCrash = ({ suspects }: Outcome): boolean => suspects.some(({ rule }) => rule === 'crashes');
+
+export class Search {
+  readonly #findings: Findings;
+  readonly #runCounts: Record<string, number> = {};
+  readonly #counts = {
+    plots: 0,
+    singles: 0,
+    pairs: 0,
+    random: 0,
+    undecided: 0,
+    crashes: 0,
+    refusedWrites: 0,
+    work: 0,
+  };
+  readonly #kinds: readonly string[];
+  readonly #baseCases: FinishedBaseCase[] = [];
+  /** Stories with one fault that the lock passed. `steps` lists the points at which to inject a second fault. */
+  readonly #firsts: { readonly candidate: Candidate; readonly steps: Outcome['steps'] }[] = [];
+  readonly #random: Random;
+  #allSingles = 0;
+  #crashesEarly = false;
+  /** Share of the work limit that the current phase may use. The rest is reserved for the later phases. */
+  #workShare = 0.85;
+  #refusal: TestCaseTrace | null = null;
+  #single: TestCaseTrace | null = null;
+
+  constructor(
+    private readonly runner: Runner,
+    private readonly options: SearchOptions,
+  ) {
+    const { facts } = runner;
+    const probe = (kind: string): TestCase => ({
+      ttlMs: facts.ttlMs,
+      seed: 0,
+      clients: [],
+      rivals: [],
+      faults: [{ kind, process: 1, step: 1, forMs: 0 }],
+    });
+    this.#kinds = faultsFor(facts, options).filter((kind) => runner.canPlay(probe(kind)));
+    this.#findings = new Findings(runner, options);
+    this.#random = seededRandom(options.seed ?? 0, 'search');
+  }
+
+  get #testCases(): number {
+    const { plots, singles, pairs, random } = this.#counts;
+    return plots + singles + pairs + random;
+  }
+
+  get #isOver(): boolean {
+    const { stories = Infinity, work = Infinity, isUnread } = this.options;
+    const isEnough = isUnread === true && this.#findings.hasMistake;
+    return (
+      isEnough ||
+      this.#testCases >= stories ||
+      this.#counts.work >= work * this.#workShare ||
+      this.#findings.hasGivenUp ||
+      (this.#testCases > 0 && this.options.isOver())
+    );
+  }
+
+  get #isBrief(): boolean {
+    return this.options.isBrief === true || (this.options.isBriefAfterMistake === true && this.#findings.hasMistake);
+  }
+
+  get #allBaseCases(): readonly BaseCase[] {
+    return baseCasesFor(this.runner.facts).filter(({ story }) => this.runner.canPlay(story));
+  }
+
+  async run(): Promise<void> {
+    await this.#search();
+    await this.#findings.proveCures(this.#allBaseCases.map(({ story }) => story));
+  }
+
+  async #search(): Promise<void> {
+    const { runner, options } = this;
+    const { facts } = runner;
+    const baseCases = this.#allBaseCases.filter(({ targets }) => targets.length > 0 || options.isOnlyFaults !== true);
+    // Postpone the slow plots, so that even a short search has time to inject faults.
+    const early =
+      runner.time === 'real'
+        ? Math.min(baseCases.length, Math.ceil((options.stories ?? Infinity) / 2))
+        : Math.min(
+            baseCases.findLastIndex(({ targets }) => targets.length > 0) + 1,
+            Math.ceil((options.stories ?? Infinity) / 2),
+          );
+    await this.#runBaseCases(baseCases.slice(0, early));
+    const all = singlesOf(this.#baseCases, this.#kinds, facts, runner.time === 'real').filter(({ story }) =>
+      runner.canPlay(story),
+    );
+    this.#allSingles = all.length;
+    const runSingles = (some: readonly Candidate[]): Promise<void> =>
+      this.#runPhase('singles', some, (candidate, outcome) => {
+        if (outcome.hasAllFaults && !hasBlockingBug(outcome)) this.#firsts.push({ candidate, steps: outcome.steps });
+      });
+    const first = runner.time === 'virtual' ? usualSample / 2 : all.length;
+    await runSingles(all.slice(0, first));
+    await this.#runBaseCases(baseCases.slice(early));
+    await runSingles(all.slice(first));
+    if (runner.time === 'real' || this.#baseCases.length === 0) return;
+    const { pairs = usualSample, stories } = options;
+    this.#workShare = Math.max(0.85, this.#counts.work / (options.work ?? Infinity)) + 0.07;
+    await this.#runPhase('pairs', pairs === 'all' ? this.#allPairs() : this.#somePairs(pairs));
+    this.#workShare = Math.max(0.93, this.#counts.work / (options.work ?? Infinity)) + 0.07;
+    if (stories === undefined) return this.#runPhase('random', this.#randomTestCases(usualSample));
+    while (!this.#isOver) {
+      await this.#runPhase('random', this.#randomTestCases(10 * usualSample));
+      if (options.pairs === undefined) await this.#runPhase('pairs', this.#somePairs(10 * usualSample));
+    }
+  }
+
+  /** Runs a single given story, without searching or shrinking. */
+  async playOne(plan: TestCase): Promise<void> {
+    if (!this.runner.canPlay({ ...plan, clients: [] }))
+      throw new LockbenchError(
+        'BAD_ARGUMENT',
+        `--story: this test case has a fault that cannot be injected into this lock on the ${this.runner.time === 'real' ? 'wall' : 'simulated'} clock`,
+        'See docs/simulate.md for the faults that each clock supports.',
+      );
+    const { story, isUndecided } = await this.#findings.tellOne(plan);
+    await this.#findings.proveCures(this.#allBaseCases.map((baseCase) => baseCase.story));
+    this.#counts.undecided += Number(isUndecided);
+    this.#counts.plots += 1;
+    this.#single = story;
+    this.#counts.refusedWrites += story.refusedWrites ?? 0;
+    if (story.refusedWrites !== undefined) this.#refusal = story;
+  }
+
+  result(): SearchResult {
+    const { singles, pairs, random, undecided, crashes, refusedWrites } = this.#counts;
+    const { facts, time } = this.runner;
+    const { troubles } = this.options;
+    const names = [
+      ...(troubles === undefined ? baseCasesFor(facts).map(({ name }) => name) : []),
+      ...faultsFor(facts, this.options),
+    ];
+    return {
+      findings: this.#findings.all,
+      stories: this.#testCases,
+      coverage: {
+        time,
+        steps: this.#baseCases.flatMap(({ steps, targets }) => steps.filter(({ process }) => targets.includes(process)))
+          .length,
+        faults: this.#kinds.length,
+        singles: [singles, this.#allSingles],
+        pairs: [pairs, this.#firsts.reduce((sum, first) => sum + this.#secondFaults(first).length, 0)],
+        randomStories: random,
+        played: this.#runCounts,
+        leftOut: [...new Set(names)].filter((name) => this.#runCounts[name] === undefined),
+        undecided: undecided + this.#findings.unproven,
+      },
+      crashesEarly: this.#crashesEarly || (troubles === undefined && crashes > 0.75 * this.#testCases),
+      isConclusive: !this.#findings.hasGivenUp && undecided < this.#testCases,
+      refusedWrites,
+      refusal: this.#refusal,
+      ...(this.#single && { played: this.#single }),
+    };
+  }
+
+  #runBaseCases(baseCases: ReturnType<typeof baseCasesFor>): Promise<void> {
+    const candidates = baseCases.map((baseCase) => ({ ...baseCase, plot: baseCase.name }));
+    return this.#runPhase('plots', candidates, (baseCase, outcome) => {
+      const isCalm = baseCase.story.faults.length === 0 && baseCase.story.clients.every(({ end }) => end === undefined);
+      // A lock may exit the process to stop a job whose lease has expired. Such an exit is not a bug.
+      const isWithinLease =
+        this.runner.facts.renewal !== null || baseCase.story.clients.every(({ jobMs }) => jobMs < baseCase.story.ttlMs);
+      if (hasCrash(outcome) && isCalm && isWithinLease && baseCase.targets.length > 0) this.#crashesEarly = true;
+      // Inject no faults into a story that already fails, because every variant would show the same bug.
+      if (!hasBlockingBug(outcome)) this.#baseCases.push({ ...baseCase, steps: outcome.steps });
+    });
+  }
+
+  #secondFaults({ steps }: { readonly steps: Outcome['steps'] }): readonly TestCaseFault[] {
+    return steps.flatMap((step) => faultsAt(step, this.#kinds, this.runner.facts));
+  }
+
+  *#allPairs(): Iterable<Candidate> {
+    for (const first of this.#firsts)
+      for (const fault of this.#secondFaults(first)) yield withFault(first.candidate, fault);
+  }
+
+  *#somePairs(count: number): Iterable<Candidate> {
+    const firsts = this.#firsts.filter((first) => this.#secondFaults(first).length > 0);
+    const oneOf = <T>(items: readonly T[]): T => items[Math.floor(this.#random() * items.length)]!;
+    for (let left = count; left > 0 && firsts.length > 0; left -= 1) {
+      const first = oneOf(firsts);
+      yield withFault(first.candidate, oneOf(this.#secondFaults(first)));
+    }
+  }
+
+  *#randomTestCases(count: number): Iterable<Candidate> {
+    for (let left = count; left > 0; left -= 1)
+      yield { plot: null, story: randomTestCase(this.runner.facts, this.#kinds, this.#random) };
+  }
+
+  async #runPhase<T extends Candidate>(
+    phase: Phase,
+    candidates: Iterable<T>,
+    onOutcome: (candidate: T, outcome: Outcome) => void = () => {},
+  ): Promise<void> {
+    const { runner, options } = this;
+    const counts = this.#counts;
+    const rest = candidates[Symbol.iterator]();
+    while (!this.#isOver && !(this.#isBrief && (phase === 'pairs' || phase === 'random'))) {
+      const group: T[] = [];
+      const size = Math.min(runner.groupSize, (options.stories ?? Infinity) - this.#testCases);
+      for (let next; group.length < size && (next = rest.next()).done !== true;)
+        if (!this.#isBrief || next.value.isFirstOfKind !== false) group.push(next.value);
+      if (group.length === 0) return;
+      const outcomes = await runner.play(
+        group.map(({ story }) => story),
+        { isImpatient: this.#findings.needsLongWait },
+      );
+      const suspects: Suspicion[] = [];
+      for (const [at, outcome] of outcomes.entries()) {
+        const candidate = group[at]!;
+        counts[phase] += 1;
+        counts.work += outcome.work;
+        counts.undecided += Number(outcome.isUndecided);
+        counts.crashes += Number(hasCrash(outcome));
+        counts.refusedWrites += outcome.refusedWrites;
+        const kinds = outcome.hasAllFaults ? candidate.story.faults.map(({ kind }) => kind) : [];
+        for (const name of [candidate.plot ?? [], kinds].flat())
+          this.#runCounts[name] = (this.#runCounts[name] ?? 0) + 1;
+        onOutcome(candidate, outcome);
+        // With `isOnlyFaults`, report only problems that the selected faults cause. The first two stories are an
+        // exception, because they check that the lock works at all.
+        if (options.isOnlyFaults === true && phase === 'plots' && counts.plots > 2) continue;
+        for (const suspect of outcome.suspects) suspects.push({ suspect, ...candidate, isPlot: phase === 'plots' });
+        if (outcome.refusedWrites > 0) this.#refusal ??= (await runner.tell(candidate.story, {})).story;
+      }
+      await this.#findings.follow(suspects);
+      options.onProgress(this.#testCases);
+    }
+  }
+}

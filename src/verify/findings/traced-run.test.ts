@@ -1,0 +1,148 @@
+/** Tells small written histories. The sentences of findings are pinned here. */
+import { describe, expect, it } from 'vitest';
+import { faultKinds } from '../test-cases/faults.js';
+import { parseTestCase, testCaseText, type TestCase } from '../test-cases/test-case.js';
+import { failed, Written } from '../test-cases/written.testing.js';
+import { nearTestCases } from './contrast.js';
+import { changeOf } from './fix.js';
+import { tracedRunOf, type TracedFinding } from './traced-run.js';
+
+const planOf = (text: string): TestCase => parseTestCase(`ttl=1000,${text}`, Object.keys(faultKinds));
+const traced = async ({ history }: Written): Promise<readonly TracedFinding[]> =>
+  (await tracedRunOf(planOf('p1@0+500,p2@100+100'), history, { strict: {}, lockFile: 'lock.mjs' })).findings;
+
+const lateRelease = (): Written =>
+  new Written().holds('A', 10, 1200).holds('B', 1100, 1900).deletes('A', 1201).holds('C', 1300, 1400);
+const refused = (answer: string): Written =>
+  new Written().holds('A', 10, 500).sends('B', 100, 'SET the-lock token-B', answer).works('B', 101, 200);
+
+describe('a finding', () => {
+  it('is missing if the holders take turns', async () => {
+    expect(
+      await traced(new Written().holds('A', 10, 100).deletes('A', 101).holds('B', 200, 300).deletes('B', 301)),
+    ).toEqual([]);
+  });
+
+  it.each([
+    ['late-release', lateRelease(), 'lock.mjs:7', 'owner-check', /A sent DEL the-lock/i],
+    [
+      'not-refused',
+      refused('$-1'),
+      'lock.mjs:3',
+      undefined,
+      /B started its job.* its last command had not acquired the lock/,
+    ],
+    ['fails-open', refused('-BUSY'), 'lock.mjs:3', undefined, /B started its job.*BUSY/],
+    [
+      'released-early',
+      new Written().holds('A', 10, 900).deletes('A', 500).holds('B', 600, 700),
+      'lock.mjs:7',
+      undefined,
+      /DEL the-lock/i,
+    ],
+  ])('%s has its line, and a cure only if one fits', async (name, written, place, fix, sentence) => {
+    const found = (await traced(written)).find(({ rule }) => rule === 'overlap')!;
+    expect(found.finding).toMatchObject({ name, place, isMistake: true });
+    expect(found.finding.text).toMatch(sentence);
+    expect(found.cure?.kind).toBe(fix);
+  });
+});
+
+describe('a failed call', () => {
+  const holder = (): Written => new Written().holds('A', 10, 400, failed('release', 400));
+  const releases = (written: Written): Written => written.sends('A', 401, 'EVAL script 1 the-lock token-A', ':0');
+  const overwritten = (): Written => holder().sends('A', 50, 'SET the-lock data', '+OK', ['data', 1050]);
+
+  it('shows its command, the last change of the key, and its error', async () => {
+    const [{ finding }] = await traced(releases(holder()));
+    expect(finding.place).toBe('lock.mjs:9');
+    expect(finding.explanation).toEqual({
+      summary: 'release throws, although no fault was injected',
+      observed:
+        'A called release 390ms after the server had granted or renewed its lease of 1.00s. ' +
+        'It then sent EVAL … 1 the-lock token-A → 0 (lock.mjs:1). ' +
+        'The last change of the key: client A sent SET the-lock token-A → OK (lock.mjs:3), which created it. ' +
+        'The error was: Error: not held (lock.mjs:9)',
+    });
+    expect(finding.story?.events?.at(-1)?.text).toBe("A's release throws");
+  });
+
+  it.each([
+    [releases(overwritten()), "Client A sent SET the-lock data → OK (lock.mjs:3), which overwrote A's lock"],
+    [releases(holder().deletes('A', 50)), "Client A sent DEL the-lock → 1 (lock.mjs:7), which deleted A's lock"],
+    [
+      releases(holder().extends('A', 50, 'A', 1)),
+      "Client A sent PEXPIRE the-lock → 1 (lock.mjs:5), and A's lock then expired after only 1.00ms",
+    ],
+    // The call has not asked the server, or has succeeded there.
+    [overwritten(), undefined],
+    [overwritten().deletes('A', 401), undefined],
+    // A renewal has replaced the token, and the call has sent the new one.
+    [overwritten().sends('A', 401, 'EVAL the-lock data', '-ERR script'), undefined],
+  ])('has a cause only if it asked in vain for a lock that was gone (%#)', async (written, cause) => {
+    const [{ finding }] = await traced(written);
+    expect([finding.name, finding.explanation?.cause]).toEqual(['call-fails', cause]);
+  });
+});
+
+describe('a long job as the condition of a mistake', () => {
+  const plan = planOf('p1@0+1250,p2@rival,p3@rival');
+  const passing = new Written().holds('A', 10, 100).deletes('A', 101).history;
+  const isMeeting = ({ rivals }: TestCase): boolean => rivals.length === 0;
+
+  it.each<[string, (testCase: TestCase) => boolean, boolean]>([
+    ['only with a long job', ({ clients }) => clients[0].jobMs >= 1000, true],
+    ['with a short job too', (testCase) => !isMeeting(testCase), false],
+    ['if two clients meet', isMeeting, false],
+  ])('is judged by replays of a lock that fails %s', async (_, fails, isNamed) => {
+    const play = (testCase: TestCase) => Promise.resolve(fails(testCase) ? lateRelease().history : passing);
+    const { findings } = await tracedRunOf(plan, lateRelease().history, { strict: {}, lockFile: null, play });
+    expect(findings[0].finding.explanation?.trigger?.includes('longer than the TTL')).toBe(isNamed);
+  });
+
+  it('is not named without a replay', async () => {
+    expect((await traced(lateRelease()))[0].finding.explanation?.trigger).toBe('No fault was injected');
+  });
+});
+
+it('says that both clients read first only if they did', async () => {
+  const reads = (): Written => new Written().sends('A', 9, 'GET the-lock', '$-1');
+  const early = reads().sends('B', 9.5, 'GET the-lock', '$-1').holds('A', 10, 500);
+  const late = reads().holds('A', 10, 500).sends('B', 15, 'GET the-lock', '+token-A');
+  const [[race], [other]] = await Promise.all(
+    [early, late].map((one) => traced(one.holds('B', 20, 200, { calledMs: 9 }))),
+  );
+  expect(race.finding.text).toContain(
+    'Both read before either wrote: GET the-lock → nil (lock.mjs:1), then SET the-lock token-B → OK (lock.mjs:3)',
+  );
+  expect(other.finding.text).not.toContain('Both read');
+});
+
+it.each([
+  ['lose-answer', true],
+  [null, false],
+] as const)('a repeated command whose first fate was %s has run twice: %s', async (fate, isTraced) => {
+  const written = new Written().sends('C', 1, 'DECR holders', ':0').sends('C', 5, 'DECR holders', ':-1');
+  written.history.requests[0].fate = fate;
+  const [{ finding }] = await traced(written.holds('A', 10, 500).holds('B', 20, 200));
+  expect(/A command ran twice: .* C resent DECR holders → -1 \(lock.mjs:1\)/.test(finding.text ?? '')).toBe(isTraced);
+});
+
+it('an owner check disables the DEL of a former holder, and not that of the holder', async () => {
+  const fixes = [(await traced(lateRelease()))[0]!.cure!];
+  const changed = (client: 'A' | 'B'): unknown => {
+    const { history } = new Written().takes('A', 10).takes('B', 1100).sends(client, 1200, 'DEL the-lock', ':1');
+    return changeOf(fixes, history, history.requests.at(-1)!, 1200)?.commands;
+  };
+  expect([changed('A'), changed('B')]).toEqual([[['DEL', 'lockbench:cure']], undefined]);
+});
+
+it.each([
+  ['p1@0+50,error@p1.1,error@p1.2', ['p1@0+50,error@p1.1']],
+  ['p1@0+50:dies,p2@9+50', ['p1@0+50,p2@9+50']],
+  ['p1@0+50,p2@9+50', ['p2@9+50', 'p1@0+50']],
+])('%s is contrasted with stories that lack one thing', (text, near) => {
+  expect(nearTestCases(planOf(text)).map(({ story }) => testCaseText(story))).toEqual(
+    near.map((one) => testCaseText(planOf(one))),
+  );
+});

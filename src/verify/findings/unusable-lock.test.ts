@@ -1,0 +1,101 @@
+import { expect, it } from 'vitest';
+import { LockbenchError } from '../../contract/index.js';
+import type { TestCaseHistory } from '../test-cases/history.js';
+import { Written } from '../test-cases/written.testing.js';
+import { refuseUnusable } from './unusable-lock.js';
+
+type Sent = readonly [command: string, answer: string, connection?: number];
+
+/** Returns a history in which one acquire sends these commands, and then throws. */
+function failedAcquire(...sent: readonly Sent[]): TestCaseHistory {
+  const written = new Written({ runsJobs: false });
+  for (const [at, [command, answer]] of sent.entries()) written.sends('A', 10 + at, command, answer);
+  const { history } = written;
+  const error = { text: 'Error: no quorum', place: null };
+  history.calls.push({
+    client: 'A',
+    process: 1,
+    lock: 0,
+    isLast: false,
+    calledMs: 5,
+    returnedMs: 50,
+    hasJob: false,
+    error,
+  });
+  const requests = history.requests.map((one, at) => ({
+    ...one,
+    sender: { ...one.sender, connection: sent[at][2] ?? 1 },
+  }));
+  return { ...history, requests };
+}
+
+function hintFor(history: TestCaseHistory, seesCommands = true): string {
+  try {
+    refuseUnusable(history, seesCommands);
+  } catch (error) {
+    if (error instanceof LockbenchError) return error.hint;
+  }
+  throw new Error('the lock was not refused');
+}
+
+const set = 'SET the-lock token NX';
+
+it('says that the acquire sent no command, but only if commands are recorded', () => {
+  expect(hintFor(failedAcquire())).toMatch(/^The acquire sent no command to the server[^]*kind of client/);
+  expect(hintFor(failedAcquire(), false)).not.toContain('no command');
+});
+
+it('shows the commands of the acquire with their replies, and counts repeats', () => {
+  expect(hintFor(failedAcquire([set, '+OK'], [set, '$-1'], [set, '$-1'])).split('\n')).toEqual([
+    'The first acquire sent and received:',
+    '  SET the-lock token NX → OK (lock.mjs:3)',
+    '  SET the-lock token NX → nil (lock.mjs:3) (2 times)',
+  ]);
+});
+
+it.each<[string, Sent[], string | undefined]>([
+  ['no command', [], undefined],
+  [
+    'a retry',
+    [
+      [set, '+OK'],
+      [set, '$-1'],
+    ],
+    undefined,
+  ],
+  [
+    'a retry on a new connection',
+    [
+      [set, '$-1'],
+      [set, '$-1', 2],
+    ],
+    undefined,
+  ],
+  [
+    'a conflict between its own connections',
+    [
+      [set, '+OK'],
+      [set, '$-1', 2],
+      [set, '$-1', 3],
+    ],
+    '--nodes 3',
+  ],
+  [
+    'a WAIT without replicas',
+    [
+      [set, '+OK'],
+      ['WAIT 1 100', ':0'],
+    ],
+    '--topology replicated',
+  ],
+  [
+    'a confirmed WAIT',
+    [
+      [set, '+OK'],
+      ['WAIT 1 100', ':1'],
+    ],
+    undefined,
+  ],
+])('suggests other servers only if the commands point to them: %s', (_, sent, option) => {
+  expect(/--\w+ \w+/.exec(hintFor(failedAcquire(...sent)))?.[0]).toBe(option);
+});

@@ -1,0 +1,91 @@
+/** Entry point of a child process that runs a user's lock. A separate process lets tests pause and kill the clients. */
+import { exitWithParent, sendToParentNow } from '../../user-code/child-process.js';
+import { interceptWallClock, stepWallClock } from '../../base/client-clock.js';
+import { delay, nowMs, watchStalls } from '../../base/clock.js';
+import { watchUnseenCode } from '../../user-code/connections.js';
+import { loadLockModule, whyNoLock } from '../../user-code/lock-file.js';
+import { errorOf, replaceExit } from '../../user-code/user-code.js';
+import { errorData } from '../../contract/errors.js';
+import type { ModuleLock } from '../../contract/index.js';
+import { runCall } from '../test-cases/call.js';
+import { nameServers } from '../own-lock/named-servers.js';
+import type { FromClient, OpenRequest, ToClient } from './protocol.js';
+import { watchCommands } from './command-places.js';
+
+/** Time limit in ms for the warm-up call, which opens the lock's connections. */
+const warmUpMs = 5_000;
+
+/** Controls the external programs that implement an `exec:` lock. */
+interface Programs {
+  signal(signal: NodeJS.Signals): void;
+  start(count: number, name: string): Promise<void>;
+}
+
+let lock: ModuleLock | null = null;
+let programs: Programs | null = null;
+let hasUnseenCode = false;
+
+function report(message: FromClient): void {
+  sendToParentNow(message);
+}
+
+async function open({ strategy, servers, warmUpName, clients }: OpenRequest): Promise<void> {
+  const connected = nameServers(strategy, servers, {
+    announce: (text) => report({ kind: 'announced', text }),
+    refuse: (error) => report({ kind: 'refused', error: errorData(error) }),
+  });
+  const opened = await (await loadLockModule(strategy.file!))!(servers);
+  const wrong = whyNoLock(opened);
+  if (wrong !== null) return report({ kind: 'crashed', error: { text: wrong, place: null } });
+  lock = opened;
+  if (strategy.file!.startsWith('exec:')) programs = opened as unknown as Programs;
+  await programs?.start(clients, warmUpName);
+  const order = { name: warmUpName, ttlMs: 1000, waitMs: 0, jobMs: 1, fails: false, extendAfterMs: null };
+  await Promise.race([runCall(lock, order, () => {}), delay(warmUpMs)]);
+  watchStalls((fromMs) => report({ kind: 'stalled', fromMs, untilMs: nowMs() }));
+  const runsJobs = 'withLock' in lock;
+  report({
+    kind: 'opened',
+    runsJobs,
+    canExtend: !runsJobs && 'extend' in lock,
+    connected: [...connected],
+    hasUnseenCode,
+  });
+}
+
+function pause(ms: number): void {
+  programs?.signal('SIGSTOP');
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+  programs?.signal('SIGCONT');
+}
+
+function die(): void {
+  programs?.signal('SIGKILL');
+  process.kill(process.pid, 'SIGKILL');
+}
+
+function crash(error: unknown): boolean {
+  report({ kind: 'crashed', error: errorOf(error) });
+  die();
+  return true;
+}
+
+exitWithParent(undefined, crash);
+replaceExit(crash);
+interceptWallClock();
+watchCommands((command, place) => report({ kind: 'sends', command, place }));
+watchUnseenCode(() => void (hasUnseenCode = true));
+process.on('message', (request: ToClient) => {
+  switch (request.kind) {
+    case 'open':
+      return void open(request).catch(crash);
+    case 'call':
+      return void runCall(lock!, request.order, (event) => report({ kind: 'event', id: request.id, event }));
+    case 'pause':
+      return pause(request.ms);
+    case 'set-clock':
+      return void stepWallClock(request.aheadMs);
+    case 'die':
+      return die();
+  }
+});

@@ -1,0 +1,45 @@
+/** Messages between the real-time test runner and the child processes that run a user's lock. */
+import type { LockError, Place } from '../../user-code/user-code.js';
+import type { ErrorData, LockServers, StrategyPlan } from '../../contract/index.js';
+import type { CallEvent, CallOrder } from '../test-cases/call.js';
+
+export type LockSource = Pick<StrategyPlan, 'label' | 'env' | 'topology' | 'file' | 'backend'>;
+
+export interface OpenRequest {
+  readonly kind: 'open';
+  readonly strategy: LockSource;
+  readonly servers: LockServers;
+  /** A unique lock name. The process acquires this lock once at startup, to open its connections. */
+  readonly warmUpName: string;
+  /** Maximum number of concurrent clients. For an `exec:` lock, each client gets its own external program. */
+  readonly clients: number;
+}
+
+export type ToClient =
+  | OpenRequest
+  | { readonly kind: 'call'; readonly id: number; readonly order: CallOrder }
+  | { readonly kind: 'pause'; readonly ms: number }
+  | { readonly kind: 'set-clock'; readonly aheadMs: number }
+  /** Kills the child process, and any external programs that its lock has started. */
+  | { readonly kind: 'die' };
+
+export interface Opened {
+  readonly kind: 'opened';
+  readonly runsJobs: boolean;
+  readonly canExtend: boolean;
+  /** Addresses of all servers that the process has connected to. */
+  readonly connected: readonly string[];
+  /** True if the lock runs code whose connections lockbench cannot see. */
+  readonly hasUnseenCode: boolean;
+}
+
+/** Messages from the child process. Times come from the monotonic clock that all processes on the machine share. */
+export type FromClient =
+  | Opened
+  | { readonly kind: 'crashed'; readonly error: LockError }
+  /** Warns the user that the lock connects to an outside server. */
+  | { readonly kind: 'announced'; readonly text: string }
+  | { readonly kind: 'refused'; readonly error: ErrorData }
+  | { readonly kind: 'event'; readonly id: number; readonly event: CallEvent }
+  | { readonly kind: 'sends'; readonly command: string; readonly place: Place }
+  | { readonly kind: 'stalled'; readonly fromMs: number; readonly untilMs: number };

@@ -1,0 +1,352 @@
+/**
+ * Runs stories in virtual time. Nothing else may run in the same process, because the clocks of
+ * Node.js are replaced.
+ */
+import { loadLimitMs } from '../../user-code/load-limit.js';
+import { unshare, unsharedPackages } from '../../user-code/unshared-packages.js';
+import { seededRandom } from '../../base/random.js';
+import type { LockModule, PaymentChoice, PaymentStory, StrategyPlan } from '../../contract/index.js';
+import { changeOf, type FixPlan } from '../findings/fix.js';
+import { keptText } from '../findings/describe.js';
+import type { TestCaseOptions as Asked, TraceOptions } from '../findings/findings.js';
+import { tracedRunOf, type TracedRun } from '../findings/traced-run.js';
+import { refuseUnusable } from '../findings/unusable-lock.js';
+import { TestCaseDriver } from '../test-cases/driver.js';
+import { firstGuess, learn, listedAfterMs, probeTestCase, type Learned, type Probe } from '../test-cases/facts.js';
+import { requestsOf, type TestCaseHistory, type LockProfile, type Waiter } from '../test-cases/history.js';
+import type { StrictRules } from '../test-cases/evaluate.js';
+import { hasBug, outcomeOf, type Outcome } from '../test-cases/outcome.js';
+import type { StoredKey } from '../test-cases/history.js';
+import { lockNames, type TestCase } from '../test-cases/test-case.js';
+import { CostStage, type CostSetup } from './costs/cost-stage.js';
+import { Payment } from './payment.js';
+import { notSimulated } from './refusal.js';
+import { clientFolders, watchClients } from './senders.js';
+import { mostConnections, type ServerLink } from './server-link.js';
+import { VirtualStage } from './virtual-stage.js';
+import { SimProcess, type TimedEvent } from './virtual-time.js';
+import { virtualUrls, World } from './world.js';
+
+export interface RunnerOptions {
+  readonly strategy: StrategyPlan;
+  readonly servers: readonly ServerLink[];
+  readonly strict: StrictRules;
+  /** Loads a fresh copy of the lock's module, because simulated processes must not share module state. */
+  load(): Promise<LockModule>;
+  /** Returns a faster function for `load`, whose stack traces can have wrong lines. Null if there is none. */
+  quickLoad?(): Promise<(() => Promise<LockModule>) | null>;
+}
+
+/** The detected behaviour of a lock. It is passed to later child processes, so that they can skip the detection. */
+export interface Knowledge extends Learned {
+  /**
+   * True if the lock's module keeps state, such as a Redis client in a variable. It is then reloaded for each
+   * simulation.
+   */
+  readonly isStateful: boolean;
+  /** Number of the Redis database that the lock uses. */
+  readonly database: string;
+  readonly usedServers: readonly number[];
+  /** The folders of the Redis clients that the lock loads. */
+  readonly clientFolders: readonly string[];
+  /** The packages that each simulated process loads for itself. */
+  readonly unsharedPackages: readonly string[];
+  /** True if `quickLoad` gives a lock that does the same as after a real import. */
+  readonly loadsQuickly: boolean;
+}
+
+/**
+ * Maximum length of one simulation, measured roughly in Redis commands.
+ * - `usual`: the default limit.
+ * - `waiting`: the limit while clients wait and no job runs.
+ * - `impatient`: used instead of `waiting` if the option `isImpatient` is set.
+ */
+const mostWork = { usual: 30_000, waiting: 80_000, impatient: 3_000 } as const;
+const eventsPerCommand = 3;
+/** Loading the lock's module takes about as long as this many Redis commands. */
+const workOfLoading = 20;
+/** Number of event loop turns that a Redis client needs to open its connection. */
+const turnsBeforePause = 4;
+const mostLoadingTurns = 200;
+const leakingCalls = 4;
+
+interface FinishedRun {
+  readonly history: TestCaseHistory;
+  readonly stage: VirtualStage;
+  readonly work: number;
+}
+
+interface TestCaseOptions {
+  readonly isTold?: boolean;
+  readonly isImpatient?: boolean;
+  readonly cures?: readonly FixPlan[] | undefined;
+  /** Marks the run as a probe, which only detects how the lock behaves. Called just before the run starts. */
+  readonly onProbe?: (driver: TestCaseDriver) => void;
+}
+
+export class TestCaseRunner {
+  readonly #world: World;
+  /**
+   * Cached copies of the lock's module, by the number of the simulated process. Missing copies are loaded on demand.
+   */
+  readonly #modules = new Map<number, LockModule>();
+  #isStateful = false;
+  /** Undefined until the module has been imported once. */
+  #quickLoad: (() => Promise<LockModule>) | null | undefined = null;
+  #hasImported = false;
+  #facts!: LockProfile;
+  /**
+   * True if a simulation ended during a call to the lock. That call may have left state in an npm package, which can
+   * affect later simulations.
+   */
+  #hasLeftovers = false;
+
+  constructor(private readonly options: RunnerOptions) {
+    this.#world = new World(options.servers);
+  }
+
+  /** Reports an uncaught error to the simulation. Returns false if no simulated code has caused it. */
+  crashed(error: unknown): boolean {
+    return this.#world.crashed(error);
+  }
+
+  /**
+   * Detects how the lock behaves, unless `known` is given. Throws if the lock does not work at all. Call this method
+   * first.
+   */
+  async prepare(known: Knowledge | null): Promise<Knowledge> {
+    const knowledge = known ?? (await this.#learn());
+    if (known !== null) watchClients(known.clientFolders);
+    if (known?.loadsQuickly === true) this.#quickLoad = undefined;
+    unshare(knowledge.unsharedPackages);
+    this.#facts = knowledge.facts;
+    this.#isStateful = knowledge.isStateful;
+    for (const link of this.options.servers) link.watchedDatabase = knowledge.database;
+    return knowledge;
+  }
+
+  async #learn(): Promise<Knowledge> {
+    const { topology, claims } = this.options.strategy;
+    const guess = firstGuess({ servers: topology.nodes, mayBeDown: 0, canExtend: false, runsJobs: false });
+    const twoJobs = probeTestCase(guess.ttlMs, {}, { atMs: 300, once: true });
+    const run = (): Promise<FinishedRun> => this.#run(twoJobs, guess, { onProbe() {} });
+    const first = await run();
+    const countsOf = ({ history: { jobs, requests } }: FinishedRun): string =>
+      [jobs.length, ...[1, 2].map((process) => requests.filter((one) => one.process === process).length)].join();
+    this.#isStateful ||= countsOf(await run()) !== countsOf(first);
+    const isUsed = (finished: FinishedRun): string => countsOf(finished).replaceAll(/,[1-9]\d*/g, ',some');
+    if (this.#isStateful && isUsed(await run()) !== isUsed(first))
+      throw notSimulated('a lock that keeps its Redis client in a package');
+    const usual = countsOf(this.#isStateful ? await run() : first);
+    this.#quickLoad = (await this.options.quickLoad?.()) ?? null;
+    this.#modules.clear();
+    if (this.#quickLoad !== null && countsOf(await run()) !== usual) this.#quickLoad = null;
+    this.#modules.clear();
+    watchClients(clientFolders());
+    const lock = first.stage.lockOf(1);
+    const usedServers = [...first.stage.used].toSorted((a, b) => a - b);
+    const isQuorum = topology.kind === 'quorum' && usedServers.length === topology.nodes;
+    const database = this.options.servers[0]!.database;
+    for (const link of this.options.servers) link.watchedDatabase = database;
+    const learned = await learn(
+      {
+        isVirtual: true,
+        keptText,
+        refuseUnusable: (history) => refuseUnusable(history, true),
+        probe: (testCase, facts) => this.#probe(testCase, facts),
+      },
+      {
+        servers: topology.nodes,
+        mayBeDown: isQuorum ? claims.toleratesDown : 0,
+        runsJobs: lock !== undefined && 'withLock' in lock,
+        canExtend: lock !== undefined && !('withLock' in lock) && lock.extend !== undefined,
+      },
+    );
+    return {
+      ...learned,
+      isStateful: this.#isStateful,
+      database,
+      usedServers,
+      clientFolders: clientFolders(),
+      unsharedPackages: unsharedPackages(),
+      loadsQuickly: this.#quickLoad !== null,
+    };
+  }
+
+  async #probe(testCase: TestCase, facts: LockProfile): Promise<Probe> {
+    const world = this.#world;
+    const keys: Record<'held' | 'left', readonly (readonly StoredKey[])[]> = { held: [], left: [] };
+    const { history } = await this.#run(testCase, facts, {
+      // Notes about the end of a single short job name their lines.
+      isTold: testCase.clients.length === 1 && testCase.clients[0]!.jobMs < testCase.ttlMs,
+      onProbe(driver) {
+        driver.onFirstJob = (moment) =>
+          void world.time.schedule(listedAfterMs[moment], null, () => {
+            keys[moment] = world.servers.slice(0, facts.servers).map((server) => server.keys());
+          });
+      },
+    });
+    return { history, name: lockNames[0], ...keys };
+  }
+
+  /**
+   * Runs one story. Returns null if state from an earlier story may have affected the result. The caller
+   * must then repeat the story in a new process.
+   */
+  async play(testCase: TestCase, { isImpatient = false, cures }: Asked): Promise<Outcome | null> {
+    if (this.#quickLoad === undefined && this.#hasImported)
+      this.#quickLoad = (await this.options.quickLoad?.()) ?? null;
+    const hasLeftovers = this.#hasLeftovers;
+    const run = async (): Promise<Outcome | null> => {
+      const { history, work } = await this.#run(testCase, this.#facts, {
+        isImpatient,
+        cures,
+        isTold: cures !== undefined,
+      });
+      const isMute = ({ call, sinceMs }: Waiter): boolean =>
+        requestsOf(history, call.process, sinceMs, Infinity).length === 0;
+      if (hasLeftovers && history.waiters.some(isMute)) return null;
+      const outcome = outcomeOf(testCase, history, this.options.strict, work);
+      if (hasBug(outcome)) this.#modules.clear();
+      return outcome;
+    };
+    const hasOldModules = cures === undefined && !this.#isStateful && this.#modules.size > 0;
+    const outcome = await run();
+    if (!hasOldModules || outcome === null || !hasBug(outcome)) return outcome;
+    // Repeats the story with freshly loaded modules, because state from an earlier story may have caused the
+    // failure.
+    const again = await run();
+    if (again?.suspects[0]?.rule !== outcome.suspects[0]!.rule) this.#isStateful = true;
+    return again;
+  }
+
+  /** Prepares the quick copies of the lock's module. They need one real import first. */
+  async prepareQuickLoad(): Promise<void> {
+    if (this.#quickLoad !== undefined) return;
+    await CostStage.play(this.costSetup, { seed: 1, mostEvents: 10_000 }, (stage) => stage.start());
+    this.#quickLoad = (await this.options.quickLoad?.()) ?? null;
+  }
+
+  /** Returns the setup for the round-trip, leak and load measurements. */
+  get costSetup(): CostSetup {
+    const forget = (isClean: boolean): void => {
+      if (this.#isStateful || !isClean) this.#modules.clear();
+      this.#hasLeftovers ||= !isClean;
+    };
+    this.#modules.clear();
+    Error.stackTraceLimit = 40;
+    const load = async (process: SimProcess, mayBeQuick: boolean): Promise<LockModule> =>
+      this.#modules.get(process.number) ?? this.#load(process, mayBeQuick);
+    return { world: this.#world, facts: this.#facts, load, forget };
+  }
+
+  async tell(testCase: TestCase, { hasContrast }: TraceOptions): Promise<TracedRun> {
+    const { strict, strategy } = this.options;
+    const play = async (one: TestCase): Promise<TestCaseHistory> =>
+      (await this.#run(one, this.#facts, { isTold: true })).history;
+    const tracedRun = await tracedRunOf(testCase, await play(testCase), {
+      strict,
+      lockFile: strategy.file,
+      ...(hasContrast && { play }),
+    });
+    this.#modules.clear();
+    return tracedRun;
+  }
+
+  async #run(
+    story: TestCase,
+    facts: LockProfile,
+    { isTold = false, isImpatient = false, cures, onProbe }: TestCaseOptions,
+  ): Promise<FinishedRun> {
+    const world = this.#world;
+    world.reset(seededRandom(story.seed, 'network'));
+    if (this.#isStateful || isTold) this.#modules.clear();
+    // To name a line, a stack trace must reach from a socket through the Redis client. Short ones are much faster.
+    Error.stackTraceLimit = isTold || onProbe !== undefined ? 40 : 6;
+    let loads = 0;
+    const load = async (process: SimProcess): Promise<LockModule> => {
+      // Count the loading cost only for stateful modules, which are always reloaded. For cached modules, the cost would
+      // depend on earlier stories.
+      loads += Number(this.#isStateful);
+      return this.#modules.get(process.number) ?? this.#load(process, !isTold);
+    };
+    const stage: VirtualStage = new VirtualStage({
+      world,
+      story,
+      deciding: facts.servers,
+      keys: facts.keys,
+      isTold,
+      load,
+      ...(cures && { changeOf: (request) => changeOf(cures, driver.history, request, world.time.nowMs) }),
+    });
+    const driver: TestCaseDriver = new TestCaseDriver(story, facts, stage, onProbe !== undefined);
+    const work = (): number => Math.round(world.time.steps / eventsPerCommand) + loads * workOfLoading;
+    const limit = isImpatient ? mostWork.impatient : mostWork.usual;
+    const isTooLong = (): boolean =>
+      work() > limit &&
+      (driver.idleMs > 3 * facts.leaseMs ? isImpatient || work() > mostWork.waiting : work() > mostWork.usual);
+    // If the lock leaks connections, end the story before the connection limit is reached. A lock that reaches the
+    // limit in its first calls gets an error instead.
+    const isFull = (): boolean =>
+      driver.history.calls.length > leakingCalls &&
+      world.servers.some(({ sockets }) => sockets.size > 0.9 * mostConnections);
+    stage.listen(driver);
+    onProbe?.(driver);
+    driver.begin();
+    await world.run(() => driver.isOver || isTooLong() || isFull());
+    driver.end(true);
+    if (isTold) driver.history.leftKeys = world.servers[0]!.keys();
+    await world.end();
+    const { history } = driver;
+    // Discards the module if a call is still pending, because the call can leave state behind, such as an entry in a
+    // list of held locks.
+    for (const { process, returnedMs } of history.calls) if (returnedMs === Infinity) this.#modules.delete(process);
+    for (const { process } of history.deaths) this.#modules.delete(process);
+    this.#hasLeftovers ||= history.calls.some(({ returnedMs }) => returnedMs === Infinity);
+    return { history, stage, work: work() };
+  }
+
+  async #load(process: SimProcess, mayBeQuick = false): Promise<LockModule> {
+    const { time, servers, globals } = this.#world;
+    const hasSocket = (): boolean => servers.some(({ sockets }) => [...sockets].some(({ owner }) => owner === process));
+    // While the module loads, fire its timers immediately. Stop when it opens a connection. Loading must take no
+    // virtual time, so that cached and fresh modules give the same result.
+    const hurry = (turn: number): TimedEvent =>
+      time.schedule(0, null, () => {
+        if (hasSocket() || turn > mostLoadingTurns) return;
+        if (turn % turnsBeforePause === 0) time.hurry(process, loadLimitMs() - 1);
+        hurrying = hurry(turn + 1);
+      });
+    let hurrying = hurry(1);
+    globals.begin(process.number);
+    const loading = mayBeQuick && this.#quickLoad != null ? this.#quickLoad() : this.options.load();
+    const module = await loading.finally(() => (hurrying.isCancelled = true));
+    this.#hasImported = true;
+    if (hasSocket() || time.hasEventsOf(process)) this.#isStateful = true;
+    else this.#modules.set(process.number, module);
+    return module;
+  }
+
+  async pay(choice: PaymentChoice): Promise<PaymentStory> {
+    const world = this.#world;
+    const hasReplicas = world.servers.length > this.#facts.servers;
+    world.reset(seededRandom(0, 'story'));
+    const { time, servers } = world;
+    if (hasReplicas) servers[0]!.replicas = servers.length - 1;
+    const module = await this.options.load();
+    const payment = new Payment({
+      choice,
+      time,
+      servers,
+      hasReplicas,
+      processes: [new SimProcess(1), new SimProcess(2)],
+      lockKey: this.#facts.keys[0] ?? null,
+      random: () => world.random(),
+      open: () => module({ urls: virtualUrls(servers.length) }),
+    });
+    payment.begin();
+    await world.run(() => payment.isOver);
+    await world.end();
+    return { paid: payment.paid, hasRefusal: payment.hasRefusal, scene: payment.scene.scene() };
+  }
+}
