@@ -76,7 +76,7 @@ async function search(bugs: readonly Bug[], options: FindingsOptions = {}): Prom
         `ttl=1000,p1@0+50,p2@9+50,p3@20+50,script-flush@p2.1,${bug.fault}@p1.1`,
         Object.keys(faultKinds),
       );
-      return { suspect: tracedFindingOf(bug, story), story, plot: null, isPlot: false };
+      return { suspect: tracedFindingOf(bug, story), story, baseCase: null, isBaseCase: false };
     }),
   );
   await findings.proveCures([]);

@@ -55,9 +55,9 @@ export interface Suspicion {
   readonly suspect: Suspect;
   readonly story: TestCase;
   /** Name of the plot that the story is derived from. Null for a random story. */
-  readonly plot: string | null;
+  readonly baseCase: string | null;
   /** True if the story is the unchanged plot, without added faults. */
-  readonly isPlot: boolean;
+  readonly isBaseCase: boolean;
 }
 
 interface Entry {
@@ -177,20 +177,20 @@ export class Findings {
   /** Assigns each failed story to a known finding. If the story shows a new problem, confirms it and adds a finding. */
   async follow(suspicions: readonly Suspicion[]): Promise<void> {
     for (const suspicion of suspicions.toSorted((a, b) => rankOf(a.suspect) - rankOf(b.suspect))) {
-      const { suspect, story, plot, isPlot } = suspicion;
+      const { suspect, story, baseCase, isBaseCase } = suspicion;
       if (this.options.isUnread === true && this.hasMistake) return;
       // A suspect has no source line, so equal commands from two lines look the same. The key includes the plot, so
       // that the lines are checked once for each plot.
-      const key = isBugName(suspect.name) ? JSON.stringify([suspect, plot]) : suspect.name;
+      const key = isBugName(suspect.name) ? JSON.stringify([suspect, baseCase]) : suspect.name;
       // Always try to confirm a bug in a plot. A bug that was flaky so far may be reproducible in this one.
-      const entry = this.#known.get(key) ?? (this.hasGivenUp && !isPlot ? null : await this.#entryFor(suspicion));
+      const entry = this.#known.get(key) ?? (this.hasGivenUp && !isBaseCase ? null : await this.#entryFor(suspicion));
       if (entry === null) continue;
       this.#known.set(key, entry);
       entry.stories.push(story);
     }
   }
 
-  async #entryFor({ suspect, story, plot }: Suspicion): Promise<Entry | null> {
+  async #entryFor({ suspect, story, baseCase }: Suspicion): Promise<Entry | null> {
     const { teller, options } = this;
     const { name, rule } = suspect;
     if (rule === 'unusual-name')
@@ -202,9 +202,9 @@ export class Findings {
     const known = seen && this.#entryOf(seen);
     if (known !== undefined && !this.#replaces(seen!, known.told)) return known;
     if (isProof) teller.expectProof?.();
-    const isKept = plot !== null && (options.isUnread === true || (!isProof && rule !== 'kept-after-job'));
+    const isKept = baseCase !== null && (options.isUnread === true || (!isProof && rule !== 'kept-after-job'));
     const shortest = isKept ? story : await this.#shorten(story, suspect);
-    if (options.isOnlyFaults === true && plot === null && shortest.faults.length === 0) return null;
+    if (options.isOnlyFaults === true && baseCase === null && shortest.faults.length === 0) return null;
     const meeting = isKept || seen === undefined ? undefined : await this.#meetingFor(shortest, seen);
     for (const plan of new Set([meeting ?? shortest, shortest, story])) {
       const traced = await trace(plan, { isProof, hasContrast: options.isUnread !== true });

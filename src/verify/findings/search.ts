@@ -249,7 +249,7 @@ export class Search {
   }
 
   #runBaseCases(baseCases: ReturnType<typeof baseCasesFor>): Promise<void> {
-    const candidates = baseCases.map((baseCase) => ({ ...baseCase, plot: baseCase.name }));
+    const candidates = baseCases.map((baseCase) => ({ ...baseCase, baseCase: baseCase.name }));
     return this.#runPhase('plots', candidates, (baseCase, outcome) => {
       const isCalm = baseCase.story.faults.length === 0 && baseCase.story.clients.every(({ end }) => end === undefined);
       // A lock may exit the process to stop a job whose lease has expired. Such an exit is not a bug.
@@ -281,7 +281,7 @@ export class Search {
 
   *#randomTestCases(count: number): Iterable<Candidate> {
     for (let left = count; left > 0; left -= 1)
-      yield { plot: null, story: randomTestCase(this.runner.facts, this.#kinds, this.#random) };
+      yield { baseCase: null, story: randomTestCase(this.runner.facts, this.#kinds, this.#random) };
   }
 
   async #runPhase<T extends Candidate>(
@@ -311,13 +311,13 @@ export class Search {
         counts.crashes += Number(hasCrash(outcome));
         counts.refusedWrites += outcome.refusedWrites;
         const kinds = outcome.hasAllFaults ? candidate.story.faults.map(({ kind }) => kind) : [];
-        for (const name of [candidate.plot ?? [], kinds].flat())
+        for (const name of [candidate.baseCase ?? [], kinds].flat())
           this.#runCounts[name] = (this.#runCounts[name] ?? 0) + 1;
         onOutcome(candidate, outcome);
         // With `isOnlyFaults`, report only problems that the selected faults cause. The first two stories are an
         // exception, because they check that the lock works at all.
         if (options.isOnlyFaults === true && phase === 'plots' && counts.plots > 2) continue;
-        for (const suspect of outcome.suspects) suspects.push({ suspect, ...candidate, isPlot: phase === 'plots' });
+        for (const suspect of outcome.suspects) suspects.push({ suspect, ...candidate, isBaseCase: phase === 'plots' });
         if (outcome.refusedWrites > 0) this.#refusal ??= (await runner.tell(candidate.story, {})).story;
       }
       await this.#findings.follow(suspects);

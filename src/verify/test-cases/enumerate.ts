@@ -8,7 +8,7 @@ import type { TestCaseFault, TestCase } from './test-case.js';
 
 export interface Candidate {
   /** Name of the plot that the story is derived from. Null for a random story. */
-  readonly plot: string | null;
+  readonly baseCase: string | null;
   readonly story: TestCase;
   /** False if an earlier story injects the same fault at a similar command. A quick search skips such stories. */
   readonly isFirstOfKind?: boolean;
@@ -44,8 +44,8 @@ export function faultsAt(step: OpenStep, kinds: readonly string[], facts: LockPr
     }));
 }
 
-export function withFault({ plot, story }: Candidate, fault: TestCaseFault): Candidate {
-  return { plot, story: { ...story, faults: [...story.faults, fault] } };
+export function withFault({ baseCase, story }: Candidate, fault: TestCaseFault): Candidate {
+  return { baseCase, story: { ...story, faults: [...story.faults, fault] } };
 }
 
 /**
@@ -78,7 +78,7 @@ export function singlesOf(
     ].flatMap(({ rank, faults }) =>
       faults.map((fault) => ({
         order: rank + kinds.indexOf(fault.kind) / (isBrief ? 100 : 10),
-        candidate: { ...withFault({ plot: name, story }, fault), isFirstOfKind: rank <= 1 },
+        candidate: { ...withFault({ baseCase: name, story }, fault), isFirstOfKind: rank <= 1 },
       })),
     );
   });
