@@ -37,7 +37,7 @@ async function runTestCase(lock: string): Promise<readonly TracedRun[]> {
   const random = seededRandom(0);
   const printed: TracedRun[] = [];
   while (printed.length < repeated)
-    printed.push(await runner.tell(randomTestCase(runner.facts, faultsFor(runner.facts, {}), random), {}));
+    printed.push(await runner.trace(randomTestCase(runner.facts, faultsFor(runner.facts, {}), random), {}));
   await runner.close();
   return printed;
 }

@@ -68,7 +68,7 @@ async function run(
 ): Promise<ScorecardCell> {
   const cell = testCaseCell(event, design, runner.time === 'real', testCaseText(plan));
   if (!runner.canPlay(plan)) return { ...cell, why: 'this story cannot be played with this lock in real time' };
-  const { story, times, findings } = await runner.tell(plan, {});
+  const { story, times, findings } = await runner.trace(plan, {});
   const mistake = findings.at(0)?.finding.story?.mistake ?? null;
   const verdict = verdictOf({ event, plan, facts: runner.facts, times, mistake });
   return {

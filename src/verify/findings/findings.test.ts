@@ -58,7 +58,7 @@ function tracerOf(bugs: readonly Bug[]): TestCaseTracer {
           suspects: shownBy(testCase, ({ curedAt }) => !cures.some(({ place }) => place.line === curedAt)),
         })),
       ),
-    tell: (testCase, { isProof }) =>
+    trace: (testCase, { isProof }) =>
       Promise.resolve({
         findings: shownBy(testCase, ({ isFlaky }) => !(isFlaky && isProof)),
         story: {} as TestCaseTrace,

@@ -34,7 +34,7 @@ export interface TestCaseTracer {
   /** Runs the stories and returns a short result for each. */
   play(testCases: readonly TestCase[], options: TestCaseOptions): Promise<readonly Outcome[]>;
   /** Runs one story and returns a detailed account for the report. */
-  tell(testCase: TestCase, options: TraceOptions): Promise<TracedRun>;
+  trace(testCase: TestCase, options: TraceOptions): Promise<TracedRun>;
   /** Announces that `tell` will soon be called with `isProof`, so that the new process can start early. */
   expectProof?(): void;
 }
@@ -61,7 +61,7 @@ export interface Suspicion {
 }
 
 interface Entry {
-  told: TracedFinding;
+  traced: TracedFinding;
   /** All stories that have failed with this finding. */
   readonly stories: TestCase[];
 }
@@ -139,17 +139,17 @@ export class Findings {
   readonly #known = new Map<string, Entry>();
 
   constructor(
-    private readonly teller: TestCaseTracer,
+    private readonly tracer: TestCaseTracer,
     private readonly options: FindingsOptions,
   ) {}
 
   /** All findings, the most serious one first. */
   get all(): readonly LockFinding[] {
-    return this.#entries.toSorted((a, b) => rankOf(a.told) - rankOf(b.told)).map(({ told }) => told.finding);
+    return this.#entries.toSorted((a, b) => rankOf(a.traced) - rankOf(b.traced)).map(({ traced }) => traced.finding);
   }
 
   get hasMistake(): boolean {
-    return this.#entries.some(({ told }) => this.#isBug(told));
+    return this.#entries.some(({ traced }) => this.#isBug(traced));
   }
 
   get hasGivenUp(): boolean {
@@ -157,7 +157,7 @@ export class Findings {
   }
 
   get needsLongWait(): boolean {
-    return this.#entries.some(({ told }) => needsLongWait(told));
+    return this.#entries.some(({ traced }) => needsLongWait(traced));
   }
 
   #isBug({ name }: Suspect): boolean {
@@ -165,11 +165,11 @@ export class Findings {
   }
 
   /** Plays one story without shortening it, and adds its findings to the list. */
-  async tellOne(testCase: TestCase): Promise<TracedRun> {
-    const tracedRun = await this.teller.tell(testCase, { isProof: true, hasContrast: true });
+  async traceOne(testCase: TestCase): Promise<TracedRun> {
+    const tracedRun = await this.tracer.trace(testCase, { isProof: true, hasContrast: true });
     for (const traced of tracedRun.findings) {
       const same = this.#entryOf(traced);
-      if (same === undefined || this.#replaces(traced, same.told)) this.#add(traced, same).stories.push(testCase);
+      if (same === undefined || this.#replaces(traced, same.traced)) this.#add(traced, same).stories.push(testCase);
     }
     return tracedRun;
   }
@@ -191,17 +191,17 @@ export class Findings {
   }
 
   async #entryFor({ suspect, story, baseCase }: Suspicion): Promise<Entry | null> {
-    const { teller, options } = this;
+    const { tracer, options } = this;
     const { name, rule } = suspect;
     if (rule === 'unusual-name')
       return this.#add({ ...suspect, finding: { name, isMistake: false }, cause: null, cure: null }, undefined);
     const isProof = isBugName(name);
     const trace = async (plan: TestCase, how: TraceOptions): Promise<TracedFinding | undefined> =>
-      (await teller.tell(plan, how)).findings.find((one) => one.rule === rule);
+      (await tracer.trace(plan, how)).findings.find((one) => one.rule === rule);
     const seen = await trace(story, {});
     const known = seen && this.#entryOf(seen);
-    if (known !== undefined && !this.#replaces(seen!, known.told)) return known;
-    if (isProof) teller.expectProof?.();
+    if (known !== undefined && !this.#replaces(seen!, known.traced)) return known;
+    if (isProof) tracer.expectProof?.();
     const isKept = baseCase !== null && (options.isUnread === true || (!isProof && rule !== 'kept-after-job'));
     const shortest = isKept ? story : await this.#shorten(story, suspect);
     if (options.isOnlyFaults === true && baseCase === null && shortest.faults.length === 0) return null;
@@ -210,7 +210,7 @@ export class Findings {
       const traced = await trace(plan, { isProof, hasContrast: options.isUnread !== true });
       if (traced === undefined) continue;
       const same = this.#entryOf(traced);
-      return same === undefined || this.#replaces(traced, same.told) ? this.#add(traced, same) : same;
+      return same === undefined || this.#replaces(traced, same.traced) ? this.#add(traced, same) : same;
     }
     this.unproven += Number(isProof);
     return null;
@@ -222,7 +222,7 @@ export class Findings {
    * the lock.
    */
   #entryOf(traced: TracedFinding): Entry | undefined {
-    return this.#entries.find(({ told: known }) => {
+    return this.#entries.find(({ traced: known }) => {
       const other = this.#isBug(known) ? known : traced;
       const isCovered =
         this.#isBug(known) === this.#isBug(traced) ||
@@ -242,9 +242,9 @@ export class Findings {
     return isThin(traced) === isThin(known) ? rankOf(traced) < rankOf(known) : isThin(known);
   }
 
-  #add(told: TracedFinding, replaced: Entry | undefined): Entry {
-    if (replaced !== undefined) return Object.assign(replaced, { told });
-    this.#entries.push({ told, stories: [] });
+  #add(traced: TracedFinding, replaced: Entry | undefined): Entry {
+    if (replaced !== undefined) return Object.assign(replaced, { traced });
+    this.#entries.push({ traced, stories: [] });
     return this.#entries.at(-1)!;
   }
 
@@ -253,16 +253,16 @@ export class Findings {
    * two clients ask at the same moment.
    */
   async #meetingFor(testCase: TestCase, traced: TracedFinding): Promise<TestCase | undefined> {
-    const { teller, options } = this;
+    const { tracer, options } = this;
     const needsSameBaseCase = options.isCompared === true || options.isOnlyFaults === true;
-    if (testCase.faults.length === 0 || traced.rule !== 'overlap' || teller.time !== 'virtual' || needsSameBaseCase)
+    if (testCase.faults.length === 0 || traced.rule !== 'overlap' || tracer.time !== 'virtual' || needsSameBaseCase)
       return undefined;
     const isSame = (one: Suspect): boolean => one.name === traced.name && isSameKind(one, traced);
     const testCases = meetingTestCases(testCase);
-    const outcomes = await teller.play(testCases, {});
+    const outcomes = await tracer.play(testCases, {});
     const meeting = testCases.find((_, at) => outcomes[at]!.suspects.some(isSame));
     if (meeting === undefined) return undefined;
-    const { findings } = await teller.tell(meeting, {});
+    const { findings } = await tracer.trace(meeting, {});
     return findings.some((one) => isSame(one) && one.finding.place === traced.finding.place) ? meeting : undefined;
   }
 
@@ -273,10 +273,10 @@ export class Findings {
     // In real time, only faults are removed, because each run takes seconds. Removing faults is worth that time,
     // because an irrelevant fault makes the report misleading.
     const shorterThan = (one: TestCase): TestCase[] =>
-      shorterTestCases(one).filter(({ faults }) => this.teller.time === 'virtual' || faults.length < one.faults.length);
+      shorterTestCases(one).filter(({ faults }) => this.tracer.time === 'virtual' || faults.length < one.faults.length);
     for (let rest = shorterThan(testCase); rest.length > 0 && work < shorteningWork;) {
       const tried = withEarlierSteps(rest.shift()!, shortest);
-      const outcomes = await this.teller.play(tried, {});
+      const outcomes = await this.tracer.play(tried, {});
       for (const outcome of outcomes) work += outcome.work;
       const shorter = tried.find((_, at) => outcomes[at]!.suspects.some((one) => isSameKind(one, suspect)));
       if (shorter === undefined) continue;
@@ -293,14 +293,14 @@ export class Findings {
    */
   async proveCures(baseCases: readonly TestCase[]): Promise<void> {
     if (this.options.isUnread === true) return;
-    const fixable = this.#entries.filter(({ told }) => told.cure !== null && this.#isBug(told));
+    const fixable = this.#entries.filter(({ traced }) => traced.cure !== null && this.#isBug(traced));
     const passes = async (
       entries: readonly Entry[],
       testCases: readonly TestCase[],
       isBaseCase = false,
     ): Promise<boolean> => {
-      const outcomes = await this.teller.play(testCases, {
-        cures: entries.map(({ told }) => told.cure!),
+      const outcomes = await this.tracer.play(testCases, {
+        cures: entries.map(({ traced }) => traced.cure!),
         isImpatient: false,
       });
       // A test case in which a call still fails is not fixed, even if the user accepts that failure.
@@ -313,14 +313,14 @@ export class Findings {
       for (const some of [failed.slice(0, 1), failed.slice(1)]) if (!(await passes(entries, some))) return false;
       if (!(await passes(entries, baseCases, true))) return false;
       for (const entry of entries) {
-        const { kind, place } = entry.told.cure!;
+        const { kind, place } = entry.traced.cure!;
         const cure = {
           kind,
           place: placeText(place),
           stories: failed.length + baseCases.length,
           isAlone: entries.length === 1,
         };
-        entry.told = { ...entry.told, finding: { ...entry.told.finding, cure } };
+        entry.traced = { ...entry.traced, finding: { ...entry.traced.finding, cure } };
       }
       return true;
     };
@@ -329,7 +329,9 @@ export class Findings {
       if (!this.#entries.includes(entry)) continue;
       if (!(await prove([entry]))) open.push(entry);
       else
-        for (const other of this.#entries.filter((one) => this.#isBug(one.told) && one.told.finding.cure === undefined))
+        for (const other of this.#entries.filter(
+          (one) => this.#isBug(one.traced) && one.traced.finding.cure === undefined,
+        ))
           if (await passes([entry], other.stories)) this.#entries = this.#entries.filter((one) => one !== other);
     }
     const rest = open.filter((entry) => this.#entries.includes(entry));

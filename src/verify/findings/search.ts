@@ -208,7 +208,7 @@ export class Search {
         `--story: this test case has a fault that cannot be injected into this lock on the ${this.runner.time === 'real' ? 'wall' : 'simulated'} clock`,
         'See docs/simulate.md for the faults that each clock supports.',
       );
-    const { story, isUndecided } = await this.#findings.tellOne(plan);
+    const { story, isUndecided } = await this.#findings.traceOne(plan);
     await this.#findings.proveCures(this.#allBaseCases.map((baseCase) => baseCase.story));
     this.#counts.undecided += Number(isUndecided);
     this.#counts.plots += 1;
@@ -318,7 +318,7 @@ export class Search {
         // exception, because they check that the lock works at all.
         if (options.isOnlyFaults === true && phase === 'plots' && counts.plots > 2) continue;
         for (const suspect of outcome.suspects) suspects.push({ suspect, ...candidate, isBaseCase: phase === 'plots' });
-        if (outcome.refusedWrites > 0) this.#refusal ??= (await runner.tell(candidate.story, {})).story;
+        if (outcome.refusedWrites > 0) this.#refusal ??= (await runner.trace(candidate.story, {})).story;
       }
       await this.#findings.follow(suspects);
       options.onProgress(this.#testCases);

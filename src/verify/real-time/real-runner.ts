@@ -170,7 +170,7 @@ export class RealRunner implements Runner {
     return outcomes;
   }
 
-  async tell(testCase: TestCase, { isProof = false }: TraceOptions): Promise<TracedRun> {
+  async trace(testCase: TestCase, { isProof = false }: TraceOptions): Promise<TracedRun> {
     const history =
       (isProof ? undefined : this.#histories.get(testCase)) ??
       (await this.#runTestCases(this.#fitted(testCase), this.facts, isProof ? 'new' : 'own'));

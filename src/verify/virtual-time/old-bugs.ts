@@ -39,7 +39,7 @@ export async function oldBugsOf(before: Version, now: Version, signal: AbortSign
     await withRunner({ strategy: now.strategy, signal }, async (runner) => {
       for (const bug of open())
         for (const other of alike(bug)) {
-          const { findings } = await runner.tell(planOf(other), {});
+          const { findings } = await runner.trace(planOf(other), {});
           if (findings.some(({ kind, finding }) => kind === bug.kind && finding.place === bug.place)) old.add(bug);
         }
     });

@@ -58,7 +58,7 @@ export type RunnerAnswer =
    * have skipped some stories, so `outcomes` can be incomplete.
    */
   | { readonly kind: 'played'; readonly outcomes: readonly Outcome[]; readonly isFull: boolean }
-  | { readonly kind: 'told'; readonly telling: TracedRun }
+  | { readonly kind: 'told'; readonly tracedRun: TracedRun }
   | { readonly kind: 'costs'; readonly costs: Costs }
   | { readonly kind: 'stalls'; readonly stalls: Stalls }
   | { readonly kind: 'growth'; readonly growth: Growth }
@@ -140,7 +140,7 @@ async function answer(request: RunnerRequest): Promise<RunnerAnswer> {
     case 'play':
       return run(request.stories, request.options);
     case 'tell':
-      return { kind: 'told', telling: await runner!.tell(request.story, request.options) };
+      return { kind: 'told', tracedRun: await runner!.trace(request.story, request.options) };
     case 'growth':
       await runner!.prepareQuickLoad();
       return {

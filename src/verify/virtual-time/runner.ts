@@ -77,7 +77,7 @@ interface FinishedRun {
 }
 
 interface TestCaseOptions {
-  readonly isTold?: boolean;
+  readonly isTraced?: boolean;
   readonly isImpatient?: boolean;
   readonly cures?: readonly FixPlan[] | undefined;
   /** Marks the run as a probe, which only detects how the lock behaves. Called just before the run starts. */
@@ -178,7 +178,7 @@ export class TestCaseRunner {
     const keys: Record<'held' | 'left', readonly (readonly StoredKey[])[]> = { held: [], left: [] };
     const { history } = await this.#run(testCase, facts, {
       // Notes about the end of a single short job name their lines.
-      isTold: testCase.clients.length === 1 && testCase.clients[0]!.jobMs < testCase.ttlMs,
+      isTraced: testCase.clients.length === 1 && testCase.clients[0]!.jobMs < testCase.ttlMs,
       onProbe(driver) {
         driver.onFirstJob = (moment) =>
           void world.time.schedule(listedAfterMs[moment], null, () => {
@@ -201,7 +201,7 @@ export class TestCaseRunner {
       const { history, work } = await this.#run(testCase, this.#facts, {
         isImpatient,
         cures,
-        isTold: cures !== undefined,
+        isTraced: cures !== undefined,
       });
       const isMute = ({ call, sinceMs }: Waiter): boolean =>
         requestsOf(history, call.process, sinceMs, Infinity).length === 0;
@@ -240,10 +240,10 @@ export class TestCaseRunner {
     return { world: this.#world, facts: this.#facts, load, forget };
   }
 
-  async tell(testCase: TestCase, { hasContrast }: TraceOptions): Promise<TracedRun> {
+  async trace(testCase: TestCase, { hasContrast }: TraceOptions): Promise<TracedRun> {
     const { strict, strategy } = this.options;
     const play = async (one: TestCase): Promise<TestCaseHistory> =>
-      (await this.#run(one, this.#facts, { isTold: true })).history;
+      (await this.#run(one, this.#facts, { isTraced: true })).history;
     const tracedRun = await tracedRunOf(testCase, await play(testCase), {
       strict,
       lockFile: strategy.file,
@@ -256,26 +256,26 @@ export class TestCaseRunner {
   async #run(
     story: TestCase,
     facts: LockProfile,
-    { isTold = false, isImpatient = false, cures, onProbe }: TestCaseOptions,
+    { isTraced = false, isImpatient = false, cures, onProbe }: TestCaseOptions,
   ): Promise<FinishedRun> {
     const world = this.#world;
     world.reset(seededRandom(story.seed, 'network'));
-    if (this.#isStateful || isTold) this.#modules.clear();
+    if (this.#isStateful || isTraced) this.#modules.clear();
     // To name a line, a stack trace must reach from a socket through the Redis client. Short ones are much faster.
-    Error.stackTraceLimit = isTold || onProbe !== undefined ? 40 : 6;
+    Error.stackTraceLimit = isTraced || onProbe !== undefined ? 40 : 6;
     let loads = 0;
     const load = async (process: SimProcess): Promise<LockModule> => {
       // Count the loading cost only for stateful modules, which are always reloaded. For cached modules, the cost would
       // depend on earlier stories.
       loads += Number(this.#isStateful);
-      return this.#modules.get(process.number) ?? this.#load(process, !isTold);
+      return this.#modules.get(process.number) ?? this.#load(process, !isTraced);
     };
     const stage: VirtualStage = new VirtualStage({
       world,
       story,
       deciding: facts.servers,
       keys: facts.keys,
-      isTold,
+      isTraced,
       load,
       ...(cures && { changeOf: (request) => changeOf(cures, driver.history, request, world.time.nowMs) }),
     });
@@ -295,7 +295,7 @@ export class TestCaseRunner {
     driver.begin();
     await world.run(() => driver.isOver || isTooLong() || isFull());
     driver.end(true);
-    if (isTold) driver.history.leftKeys = world.servers[0]!.keys();
+    if (isTraced) driver.history.leftKeys = world.servers[0]!.keys();
     await world.end();
     const { history } = driver;
     // Discards the module if a call is still pending, because the call can leave state behind, such as an entry in a

@@ -205,9 +205,9 @@ export class VirtualRunner implements Runner {
     this.#first.startSpare();
   }
 
-  async tell(story: TestCase, options: TraceOptions): Promise<TracedRun> {
+  async trace(story: TestCase, options: TraceOptions): Promise<TracedRun> {
     const trace = async (child: RunnerChild): Promise<TracedRun> =>
-      (await child.ask({ kind: 'tell', story, options }, limitMs(), 'told')).telling;
+      (await child.ask({ kind: 'tell', story, options }, limitMs(), 'told')).tracedRun;
     return options.isProof === true ? this.#first.inNewProcess(trace) : trace(await this.#first.process());
   }
 

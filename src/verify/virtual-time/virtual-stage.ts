@@ -26,7 +26,7 @@ export interface StageSetup {
   /** The Redis key to observe for each lock name. Null if the lock has no fixed key. */
   readonly keys: readonly (string | null)[];
   /** Whether to record which client and which source line sends each command. This is slow. */
-  readonly isTold: boolean;
+  readonly isTraced: boolean;
   /** Returns how a request is changed to try a cure. Default: no request is changed */
   readonly changeOf?: (request: Request) => Change | null;
   /** Loads the lock's module for a simulated process. */
@@ -80,9 +80,9 @@ export class VirtualStage implements Stage {
   }
 
   listen(listener: StageListener): void {
-    const { world, isTold, changeOf } = this.setup;
+    const { world, isTraced, changeOf } = this.setup;
     Senders.stop();
-    const senders = isTold ? this.#findSenders() : null;
+    const senders = isTraced ? this.#findSenders() : null;
     this.#listener = listener;
     world.onCrash = ({ number }, error) => listener.crashed(number, errorOf(error));
     for (const [server, network] of this.#networks.entries()) {
@@ -175,7 +175,11 @@ export class VirtualStage implements Stage {
 
   call: Stage['call'] = (process, client, lock, order, report) => {
     const use = (): void => void runCall(this.#locks.get(process)!, { ...order, name: lockNames[lock]! }, report);
-    this.setup.world.time.schedule(0, this.#process(process), this.setup.isTold ? () => running.run(client, use) : use);
+    this.setup.world.time.schedule(
+      0,
+      this.#process(process),
+      this.setup.isTraced ? () => running.run(client, use) : use,
+    );
   };
 
   pause(process: number, ms: number): void {
