@@ -42,7 +42,7 @@ export async function withLock(
 export async function expectStoredFinding(name: string): Promise<void> {
   const lock = lockNamed(name);
   let outcomes: readonly Outcome[] = [];
-  await withLock(lock, async (runner) => void (outcomes = await runner.play([planOf(stored[name]!)], {})));
+  await withLock(lock, async (runner) => void (outcomes = await runner.runTestCases([planOf(stored[name]!)], {})));
   expect(outcomes[0]!.suspects.map((one) => one.name)).toContain(lock.expected);
 }
 
@@ -54,7 +54,7 @@ export async function expectNoBug(lock: LockFile): Promise<void> {
   await withLock(lock, async (runner) => {
     const { facts } = runner;
     const runTestCase = async (testCases: readonly TestCase[]): Promise<readonly Outcome[]> => {
-      const outcomes = await runner.play(testCases, {});
+      const outcomes = await runner.runTestCases(testCases, {});
       for (const [at, { suspects }] of outcomes.entries())
         finished.push([testCaseText(testCases[at]!), suspects.map(({ name }) => name).filter(isBugName)]);
       return outcomes;

@@ -67,7 +67,7 @@ async function run(
   plan: TestCase,
 ): Promise<ScorecardCell> {
   const cell = testCaseCell(event, design, runner.time === 'real', testCaseText(plan));
-  if (!runner.canPlay(plan)) return { ...cell, why: 'this story cannot be played with this lock in real time' };
+  if (!runner.canRun(plan)) return { ...cell, why: 'this story cannot be played with this lock in real time' };
   const { story, times, findings } = await runner.trace(plan, {});
   const mistake = findings.at(0)?.finding.story?.mistake ?? null;
   const verdict = verdictOf({ event, plan, facts: runner.facts, times, mistake });
@@ -93,7 +93,7 @@ export async function runEvents(
   const names = events.flatMap((event) => event.story?.(design) ?? []);
   const cells: ScorecardCell[] = [];
   const runAll = async (runner: Runner): Promise<void> => {
-    const [{ steps }] = await runner.play([trialTestCase(runner.facts)], {});
+    const [{ steps }] = await runner.runTestCases([trialTestCase(runner.facts)], {});
     const job = steps.find(({ process, isJob }) => process === 1 && isJob);
     if (job === undefined) return;
     for (const event of names) {

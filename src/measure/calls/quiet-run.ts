@@ -67,7 +67,7 @@ export function learnLocks(
       const kinds: RedisLockKind[] = [];
       const locksOf = async (name: string, id: number, seed = 0): Promise<readonly RedisLockKind[]> => {
         const testCase = { calls: [{ name, id }], isOneProcess: true, switches: [], fault: null };
-        return locksIn((await appRunner.play(testCase, { order: [0], seed })).steps);
+        return locksIn((await appRunner.runTestCase(testCase, { order: [0], seed })).steps);
       };
       const lockless: string[] = [];
       for (const name of appRunner.loaded.names) {

@@ -243,7 +243,7 @@ export class AppRunner {
   }
 
   /** @param firstProcess The process of the first call. */
-  async play(testCase: AppTestCase, options: TestCaseOptions = {}, firstProcess = 0): Promise<Run> {
+  async runTestCase(testCase: AppTestCase, options: TestCaseOptions = {}, firstProcess = 0): Promise<Run> {
     const { stage, servers } = this;
     const { order, aheadMs } = options;
     await this.#reset(options, testCase);
@@ -453,7 +453,7 @@ export class AppRunner {
   /** Runs a call, then fires background timers for about a virtual minute. Returns the steps of the background work. */
   async watchBackground(call: CallPlan): Promise<readonly Step[]> {
     const { stage } = this;
-    await this.play({ ...calm, calls: [call], isOneProcess: true });
+    await this.runTestCase({ ...calm, calls: [call], isOneProcess: true });
     const first = [...stage.backgroundSteps];
     stage.callers.clear();
     await Promise.all(stage.apps.map((app) => stage.stimulate(app, { kind: 'story', isTraced: false })));

@@ -32,7 +32,10 @@ export async function tryCallBurst(
     if (!rows.has(isReversed))
       rows.set(
         isReversed,
-        await appRunner.play(testCase, { order: isReversed ? order.toReversed() : order, shiftsSequences: isReversed }),
+        await appRunner.runTestCase(testCase, {
+          order: isReversed ? order.toReversed() : order,
+          shiftsSequences: isReversed,
+        }),
       );
     return rows.get(isReversed)!;
   };
@@ -55,17 +58,17 @@ export async function tryCallBurst(
       ? null
       : callBurstSuspicion(run, alone, noise, inRow);
   };
-  const run = await appRunner.play(testCase);
+  const run = await appRunner.runTestCase(testCase);
   const suspicion = await evaluate(run);
   if (suspicion?.name === 'race')
     noise.learn(
       alone,
-      await appRunner.play({ ...testCase, calls: alone.calls }, { order: [0], aheadMs: aheadFor(run) }),
+      await appRunner.runTestCase({ ...testCase, calls: alone.calls }, { order: [0], aheadMs: aheadFor(run) }),
     );
   const confirmed =
     suspicion &&
     (await appRunner.stage.withoutTimeLimit(() =>
-      replayed(testCase, suspicion, (options) => appRunner.play(testCase, options), evaluate),
+      replayed(testCase, suspicion, (options) => appRunner.runTestCase(testCase, options), evaluate),
     ));
   return { run, confirmed };
 }

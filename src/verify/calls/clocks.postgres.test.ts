@@ -41,7 +41,7 @@ describe.skipIf(!runsPostgres)('the clocks of a story', () => {
     const property = fc.asyncProperty(options, fc.boolean(), fc.nat(5), async (given, isOneProcess, step) => {
       const calls = [1, 2].map((id) => ({ name: 'look', id }));
       const fromMs = nowMs();
-      const { answers } = await appRunner.play(
+      const { answers } = await appRunner.runTestCase(
         { calls, isOneProcess, switches: [{ caller: 0, step }], fault: null },
         given,
       );

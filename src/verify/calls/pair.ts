@@ -59,7 +59,7 @@ export class Pair {
 
   /** @param later Extra calls to run after a story, to reveal what it has left behind. */
   constructor(
-    private readonly player: AppRunner,
+    private readonly appRunner: AppRunner,
     private readonly noise: Noise,
     { calls, isOneProcess, tick, early }: Pick<AppTestCase, 'calls' | 'isOneProcess' | 'tick' | 'early'>,
     private readonly later: readonly CallPlan[],
@@ -79,7 +79,7 @@ export class Pair {
     const options = { order, ...more };
     const key = JSON.stringify(options);
     if (!this.#orders.has(key)) {
-      const run = await this.player.play(this.story, options);
+      const run = await this.appRunner.runTestCase(this.story, options);
       if (run.hanging !== null && more.later === undefined)
         throw new Undecided(`${hangText(run)}, even if the calls run one after the other`);
       this.#orders.set(key, { run, options });
@@ -91,8 +91,8 @@ export class Pair {
   async failedOrder(): Promise<Confirmed | null> {
     for (const order of bothOrders) {
       if ((await this.inOrder(order)).failedCheck === null) continue;
-      const run = await this.player.stage.withoutTimeLimit(() =>
-        this.player.play(this.story, { order, isTraced: true }),
+      const run = await this.appRunner.stage.withoutTimeLimit(() =>
+        this.appRunner.runTestCase(this.story, { order, isTraced: true }),
       );
       const suspicion = { name: 'check-fails', atOnce: `fail the check: ${run.failedCheck}`, focus: [] } as const;
       const story = { ...this.story, switches: order[0] === 0 ? [] : [{ caller: 0, step: 0 }] };
@@ -114,17 +114,17 @@ export class Pair {
       (!other.isHolding && !of.isHolding && sizeOf(differenceOf(items, this.noise.outcomeOf(other).items)) === 0);
     const known = this.#afterTestCases.find((one) => one.key === key && isAlike(one.story));
     if (known === undefined)
-      this.#afterTestCases.push({ story: of, key, run: await this.player.play(testCase, options) });
+      this.#afterTestCases.push({ story: of, key, run: await this.appRunner.runTestCase(testCase, options) });
     return (known ?? this.#afterTestCases.at(-1)!).run;
   }
 
   judge(testCase: AppTestCase, run: Run): Promise<readonly Suspicion[]> {
-    const { noise, player, excuse } = this;
+    const { noise, appRunner, excuse } = this;
     return evaluatePair(run, {
       noise,
       excuse,
-      postgres: player.stage.servers.postgres,
-      isQueried: ({ kind, name }) => player.queried.has(`${kind === 'key' ? 'Redis' : 'PostgreSQL'} ${name}`),
+      postgres: appRunner.stage.servers.postgres,
+      isQueried: ({ kind, name }) => appRunner.queried.has(`${kind === 'key' ? 'Redis' : 'PostgreSQL'} ${name}`),
       inOrder: async (order) => noise.outcomeOf(await this.inOrder(order)),
       otherOrders: (refused) => unitOrders(run, refused, (options) => this.inOrder(bothOrders[0], options), noise),
       afterwards: async (of, only) => {
@@ -152,7 +152,7 @@ export class Pair {
       const isFirst = !this.#checked.has(run);
       this.#checked.add(run);
       const runTestCase = (more: TestCaseOptions): Promise<Run> =>
-        this.player.play(this.story, { ...options, ...more });
+        this.appRunner.runTestCase(this.story, { ...options, ...more });
       const unstable = this.noise.learn(run, await runTestCase({ aheadMs: aheadFor(testCase) }));
       if (unstable !== null) throw twoWays('one interleaving of the calls', unstable);
       if (options.order!.length < 2) continue;
@@ -173,7 +173,7 @@ export class Pair {
     isWanted: (one: Suspicion) => boolean,
     isCareful: boolean,
   ): Promise<Confirmed | null> {
-    const runTestCase = (options: TestCaseOptions): Promise<Run> => this.player.play(testCase, options);
+    const runTestCase = (options: TestCaseOptions): Promise<Run> => this.appRunner.runTestCase(testCase, options);
     const evaluate = async (one: Run): Promise<Suspicion | null> => {
       if (isCareful && one !== run) this.#afterTestCases = [];
       return (await this.judge(testCase, one)).find(isWanted) ?? null;

@@ -34,21 +34,21 @@ it.each([
   ['locked:1,locked:1,pause-holder@A.2', 'AABBBBAA', '11'],
   ['locked:1,locked:1,crash-holder@A.2', 'AABBBB', '11'],
 ])('%s has the order %s, and starts from the state of setup', async (testCase, order, value) => {
-  const { steps, keys, hanging } = await appRunner.play(parseAppTestCase(testCase));
+  const { steps, keys, hanging } = await appRunner.runTestCase(parseAppTestCase(testCase));
   expect(steps.map(({ caller }) => letterOf(caller)).join('')).toBe(order);
   expect([keys, hanging]).toMatchObject([[{ name: 'n', value }], null]);
 });
 
 it('names a call that never ends, and plays the next story as usual', async () => {
-  expect((await appRunner.play(parseAppTestCase('add:1,hang:1'))).hanging).toBe('hang');
-  expect((await appRunner.play(parseAppTestCase('add:1,add:1'))).keys).toMatchObject([{ value: '12' }]);
+  expect((await appRunner.runTestCase(parseAppTestCase('add:1,hang:1'))).hanging).toBe('hang');
+  expect((await appRunner.runTestCase(parseAppTestCase('add:1,add:1'))).keys).toMatchObject([{ value: '12' }]);
 });
 
 it('finds the end of a lease, and lets a call arrive just before and just after it', async () => {
-  const alone = await appRunner.play(parseAppTestCase('slow:1,slow:1'), { order: [0], findsLeases: true });
+  const alone = await appRunner.runTestCase(parseAppTestCase('slow:1,slow:1'), { order: [0], findsLeases: true });
   expect(arrivalsIn(alone)).toEqual([5001, 7999]);
   const answerAt = async (ms: number): Promise<unknown> =>
-    (await appRunner.play(parseAppTestCase(`slow:1,slow:1,arrive@${ms}`))).answers[1]!.value;
+    (await appRunner.runTestCase(parseAppTestCase(`slow:1,slow:1,arrive@${ms}`))).answers[1]!.value;
   expect([await answerAt(4990), await answerAt(5001)]).toEqual([null, 'OK']);
 });
 
@@ -56,9 +56,9 @@ it('lists each order of two calls and two ticks once', async () => {
   const testCase = parseAppTestCase('add:1,add:1,tick@1');
   const values = new Map<string, unknown>();
   for await (const { choices, keys } of unitOrders(
-    await appRunner.play(testCase),
+    await appRunner.runTestCase(testCase),
     [],
-    (more) => appRunner.play(testCase, { order: [0, 1], ...more }),
+    (more) => appRunner.runTestCase(testCase, { order: [0, 1], ...more }),
     new Noise([]),
   ))
     values.set(choices.map(([unit]) => unit).join(), keys[0]!.value);
@@ -70,7 +70,7 @@ it.each([
   ['locked', false],
 ])('says whether the lease of %s has run out', async (name, isTraced) => {
   const story = parseAppTestCase(`${name}:1,locked:1`);
-  const run = await appRunner.play(story, { isTraced: true });
+  const run = await appRunner.runTestCase(story, { isTraced: true });
   const { text } = findingOf({ story, run, suspicion: { name: 'race', atOnce: 'go wrong', focus: [] } }, '');
   expect(text!.includes('While A is still running, lock expires after 5.00s'), text).toBe(isTraced);
 });

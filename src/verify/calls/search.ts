@@ -101,11 +101,11 @@ export class CallSearch {
   #firstRequest = 0;
 
   constructor(
-    private readonly player: AppRunner,
+    private readonly appRunner: AppRunner,
     private readonly options: SearchOptions,
   ) {
-    this.#noise = new Noise(player.loaded.ignore);
-    this.#untested = new Untested(player, this.#alone);
+    this.#noise = new Noise(appRunner.loaded.ignore);
+    this.#untested = new Untested(appRunner, this.#alone);
     this.findings = new CallFindings(options.accepted, options.faults, options.isCompared === true);
   }
 
@@ -122,13 +122,13 @@ export class CallSearch {
   }
 
   get #work(): number {
-    return this.player.stage.requests - this.#firstRequest;
+    return this.appRunner.stage.requests - this.#firstRequest;
   }
 
   get coverage(): CallsCoverage {
     const orders = this.played['orders'] ?? 0;
     return {
-      names: this.player.loaded.names,
+      names: this.appRunner.loaded.names,
       pairs: [this.#pairs.size, new Set([...this.#pairs, ...this.#open.map(({ pair }) => pair)]).size],
       orders: [orders, orders + this.#open.length],
       crowd: this.#callBurst,
@@ -180,7 +180,7 @@ export class CallSearch {
   }
 
   #noteSecondConnection(name: string): void {
-    const { stage } = this.player;
+    const { stage } = this.appRunner;
     if (stage.secondConnection === null) return;
     const { place } = stage.secondConnection;
     this.#secondConnections.push({ name, place: place && placeText(place) });
@@ -188,10 +188,10 @@ export class CallSearch {
   }
 
   async #warmUp(names: readonly string[]): Promise<void> {
-    this.#firstRequest = this.player.stage.requests;
-    this.player.stage.secondConnection = null;
+    this.#firstRequest = this.appRunner.stage.requests;
+    this.appRunner.stage.secondConnection = null;
     for (const name of names) {
-      this.#alone.set(name, await warmUp(this.player, this.#noise, name));
+      this.#alone.set(name, await warmUp(this.appRunner, this.#noise, name));
       this.#noteSecondConnection(name);
     }
     await this.#untested.noteTimers();
@@ -205,7 +205,7 @@ export class CallSearch {
     // Calls that write less come first, because a call that writes may repair the wrong data that the story has left.
     const later = [...this.#alone.keys()].flatMap((name) => used.map((id) => ({ name, id })));
     return new Pair(
-      this.player,
+      this.appRunner,
       this.#noise,
       testCase,
       later.sort((a, b) => isWriting(a) - isWriting(b)),
@@ -215,19 +215,19 @@ export class CallSearch {
 
   /** Plays one given story. */
   async replay(testCase: AppTestCase): Promise<void> {
-    await this.#warmUp(this.player.loaded.names);
+    await this.#warmUp(this.appRunner.loaded.names);
     const names = testCase.calls.map(({ name }) => name);
     if (isCallBurst(testCase)) {
       await this.#runCallBurst(testCase);
       return this.#noteThrowing(names);
     }
     if (testCase.tick !== undefined) {
-      if ((this.player.stage.jobs.handlers[testCase.tick]?.kind ?? 'queue') === 'queue')
+      if ((this.appRunner.stage.jobs.handlers[testCase.tick]?.kind ?? 'queue') === 'queue')
         throw new Undecided(
           'the app has no such timer or cron job. It may have changed since the test case was recorded',
         );
       const { early, ...usual } = this.#pairOf(testCase).story;
-      const { confirmed } = await tryTick(this.player, this.#noise, usual);
+      const { confirmed } = await tryTick(this.appRunner, this.#noise, usual);
       if (testCase.switches.length === 0 && early === undefined) await this.#report(confirmed);
     }
     const pair = this.#pairOf(testCase);
@@ -235,7 +235,7 @@ export class CallSearch {
     await this.#report(await pair.failedOrder());
     // After a repair, the first call of B may do its work. A second call would then be one too many.
     const { hasRetry, ...plain } = testCase;
-    const wanted = hasRetry && (await pair.deservesRetry(await this.player.play(plain))) ? testCase : plain;
+    const wanted = hasRetry && (await pair.deservesRetry(await this.appRunner.runTestCase(plain))) ? testCase : plain;
     const run = this.#hasBug ? null : await this.#runTestCase(pair, wanted, testCase.fault?.kind ?? 'orders');
     this.#noteThrowing(names);
     if (
@@ -248,9 +248,9 @@ export class CallSearch {
   }
 
   async search(): Promise<void> {
-    const { player, options } = this;
-    const { names } = player.loaded;
-    player.stage.endMs = this.#endMs = nowMs() + (options.forMs ?? Infinity);
+    const { appRunner, options } = this;
+    const { names } = appRunner.loaded;
+    appRunner.stage.endMs = this.#endMs = nowMs() + (options.forMs ?? Infinity);
     this.#unfinished.add('crowds').add('faults');
     await this.#searchAll().catch((error: unknown) => {
       if (!(error instanceof TimeUp)) throw error;
@@ -260,7 +260,7 @@ export class CallSearch {
       else if (this.#pairsLeftOut.length > 0) ended('each pair of calls had run concurrently');
       else if (options.faults.some((kind) => this.played[kind] === undefined)) ended('each fault was tried');
     });
-    player.stage.endMs = Infinity;
+    appRunner.stage.endMs = Infinity;
     this.#noteThrowing([...this.#alone.keys()]);
   }
 
@@ -269,9 +269,9 @@ export class CallSearch {
     const runs = [...this.#alone.values()];
     const first = `${runs[0]!.calls[0]!.name} ${failureText(runs[0]!)}`;
     const isIdle =
-      this.player.stage.jobs.fed.size === 0 &&
+      this.appRunner.stage.jobs.fed.size === 0 &&
       runs.every((run) => this.#noise.outcomeOf(run).items.length + run.keys.length + run.jobs.length === 0);
-    if (this.player.succeeded.size > 0) {
+    if (this.appRunner.succeeded.size > 0) {
       if (isIdle) throw new Undecided(`no call changes a row or a key, or has an effect. ${first}`);
       return false;
     }
@@ -284,9 +284,9 @@ export class CallSearch {
   }
 
   async #searchAll(): Promise<void> {
-    const { player, options } = this;
-    const names = options.only?.calls ?? player.loaded.names;
-    await this.#warmUp(player.loaded.names);
+    const { appRunner, options } = this;
+    const names = options.only?.calls ?? appRunner.loaded.names;
+    await this.#warmUp(appRunner.loaded.names);
     const doAllFail = this.#checkAlone();
     const mostOrders = options.stories ?? (doAllFail ? ordersIfAllFail * names.length : Infinity);
     for (const isOneProcess of [false, true])
@@ -329,7 +329,7 @@ export class CallSearch {
       }
     };
     await runOrders(this.#endMs - (1 - orderShare) * (options.forMs ?? 0));
-    if (player.succeeded.size === 0 && options.faults.length === 0) return;
+    if (appRunner.succeeded.size === 0 && options.faults.length === 0) return;
     for (const name of names)
       for (const size of callBurstSizes) {
         const calls = Array.from({ length: size }, () => ({ name, id: ids[0] }));
@@ -353,8 +353,8 @@ export class CallSearch {
 
   /** Adds the stories in which B arrives late, a job meets its own call, or a timer ticks. */
   async #addTimedTestCases(starts: readonly Pair[]): Promise<void> {
-    const { player } = this;
-    const { handlers, independent } = player.stage.jobs;
+    const { appRunner } = this;
+    const { handlers, independent } = appRunner.stage.jobs;
     const arrivals = new Map<string, readonly number[]>();
     for (const pair of starts.filter(({ story }) => !story.isOneProcess)) {
       const { story } = pair;
@@ -363,7 +363,7 @@ export class CallSearch {
       if (!arrivals.has(name))
         arrivals.set(
           name,
-          alone.ms === 0 ? [] : arrivalsIn(await player.play(story, { order: [0], findsLeases: true })),
+          alone.ms === 0 ? [] : arrivalsIn(await appRunner.runTestCase(story, { order: [0], findsLeases: true })),
         );
       // The first arrival ranks like the most promising switch, so that a short search also sees a lease run out.
       for (const [at, arrivesMs] of this.#haveConflict(story) ? arrivals.get(name)!.entries() : [])
@@ -396,9 +396,9 @@ export class CallSearch {
    * @param arrivals The times at which the first call sleeps.
    */
   async #addTickTestCases(testCases: readonly AppTestCase[], arrivals: readonly number[]): Promise<void> {
-    const { player } = this;
+    const { appRunner } = this;
     const own = testCases.find(({ calls }) => calls[0]!.name === calls[1]!.name)!;
-    const tried = await this.#counted('ticks', () => tryTick(player, this.#noise, own), own.tick);
+    const tried = await this.#counted('ticks', () => tryTick(appRunner, this.#noise, own), own.tick);
     if (!tried?.steps.length) return;
     const add = (story: AppTestCase, times: readonly number[]): void => {
       const pair = this.#pairOf(story);
@@ -413,7 +413,8 @@ export class CallSearch {
       await this.#report(tried.confirmed);
       // The tick of the other process, or a call, can also come while this tick sleeps.
       const [fromMs, toMs] = [tried.steps[0]!.atMs, tried.steps.at(-1)!.atMs];
-      const late = toMs === fromMs ? [] : arrivalsIn(await player.play(own, { order: [0], findsLeases: true }));
+      const late =
+        toMs === fromMs ? [] : arrivalsIn(await appRunner.runTestCase(own, { order: [0], findsLeases: true }));
       for (const testCase of testCases)
         add(
           testCase,
@@ -429,7 +430,7 @@ export class CallSearch {
   #noteThrowing(names: readonly string[]): void {
     if (this.#hasBug) return;
     this.#throwing = [...new Set(names)].flatMap((name) =>
-      this.player.succeeded.has(name) ? [] : this.#alone.get(name)!,
+      this.appRunner.succeeded.has(name) ? [] : this.#alone.get(name)!,
     );
     this.undecided.push(...this.#throwing.flatMap((run) => whySqlFails(run) ?? []));
   }
@@ -441,9 +442,9 @@ export class CallSearch {
   /** Counts a story of calls that already have a mistake. Returns true if they get no further one. */
   #hasHadEnough(testCase: AppTestCase): boolean {
     const bugs = this.findings.mistakesOf(testCase);
-    if (bugs.length === 0 || (this.options.isCompared && !this.player.isSpoiled)) return false;
+    if (bugs.length === 0 || (this.options.isCompared && !this.appRunner.isSpoiled)) return false;
     // A story that hangs costs a new start of the app.
-    const cost = this.player.isSpoiled ? ordersAfterBug / 3 : 1;
+    const cost = this.appRunner.isSpoiled ? ordersAfterBug / 3 : 1;
     const count = (this.#afterBug.get(narrowName('', testCase)) ?? 0) + cost;
     this.#afterBug.set(narrowName('', testCase), count);
     return count > ordersAfterBug;
@@ -504,7 +505,7 @@ export class CallSearch {
     return this.#counted(
       kind,
       async () => {
-        const run = await this.player.play(story);
+        const run = await this.appRunner.runTestCase(story);
         if (story.tick !== undefined)
           this.#untested.noteTick(
             story.tick,
@@ -518,7 +519,7 @@ export class CallSearch {
           if (!isNew(suspicion)) continue;
           const isBug = this.findings.isMistake({ story, suspicion });
           const confirm = async (): Promise<void> => this.#reportWithPool(await pair.confirm(story, run, isNew, isBug));
-          await (isBug && !this.#hasBug ? this.player.stage.withoutTimeLimit(confirm) : confirm());
+          await (isBug && !this.#hasBug ? this.appRunner.stage.withoutTimeLimit(confirm) : confirm());
         }
         return run;
       },
@@ -529,14 +530,14 @@ export class CallSearch {
   #runCallBurst(testCase: AppTestCase): Promise<Run | null> {
     return this.#counted('crowds', async () => {
       const { run, confirmed } = await tryCallBurst(
-        this.player,
+        this.appRunner,
         this.#noise,
         testCase,
         this.#alone.get(testCase.calls[0]!.name)!,
         this.findings.mistakesOf(testCase).length === 0,
       );
       this.#callBurst = Math.max(this.#callBurst, testCase.calls.length);
-      await this.player.stage.withoutTimeLimit(() => this.#reportWithPool(confirmed));
+      await this.appRunner.stage.withoutTimeLimit(() => this.#reportWithPool(confirmed));
       return run;
     });
   }
@@ -559,14 +560,17 @@ export class CallSearch {
       }
       // If a fault forces a restart of the app, skips further faults of its kind, unless the user has asked for them. A
       // restart can take many seconds, which is too long for findings that do not count as mistakes.
-      if (this.player.isSpoiled && faults.length === 0) costly.add(story.fault.kind);
+      if (this.appRunner.isSpoiled && faults.length === 0) costly.add(story.fault.kind);
     }
   }
 
   async #reportWithPool(found: Confirmed | null): Promise<void> {
     if (found === null || (found.suspicion.holder === undefined && !isCallBurst(found.story)))
       return this.#report(found);
-    const alone = await this.player.play(found.story, { order: [found.suspicion.holder ?? 0], isTraced: true });
+    const alone = await this.appRunner.runTestCase(found.story, {
+      order: [found.suspicion.holder ?? 0],
+      isTraced: true,
+    });
     await this.#report({
       ...found,
       run: isCallBurst(found.story) ? withOwnPlaces(found.run, alone) : found.run,
@@ -581,7 +585,7 @@ export class CallSearch {
     const id = first.id === second.id ? ids.find((one) => one !== first.id)! : first.id;
     const other = { ...story, calls: [first, { ...second, id }] };
     try {
-      return (await this.#pairOf(other).judge(other, await this.player.play(other))).some(
+      return (await this.#pairOf(other).judge(other, await this.appRunner.runTestCase(other))).some(
         ({ name }) => name === suspicion.name,
       );
     } catch (error) {

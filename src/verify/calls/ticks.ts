@@ -88,7 +88,7 @@ export async function tryTick(
   const calls = ['B'];
   const runTestCase = async (ticks: readonly string[], more: TestCaseOptions = {}): Promise<Run> => {
     const skipped = [...calls, 'A.tick', 'B.tick'].filter((unit) => !ticks.includes(unit));
-    const run = await appRunner.play(testCase, { ...more, order: [0, 1], units: [], skipped });
+    const run = await appRunner.runTestCase(testCase, { ...more, order: [0, 1], units: [], skipped });
     const { error } = run.jobs.find(({ unit }) => unit === ticks[0]) ?? {};
     if (run.hanging !== null || error != null)
       throw new Undecided(run.hanging === null ? `it throws "${error}"` : hangText({ ...run, hanging: 'it' }));

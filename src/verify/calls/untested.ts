@@ -15,13 +15,13 @@ export class Untested {
 
   /** @param alone A run of each call. */
   constructor(
-    private readonly player: AppRunner,
+    private readonly appRunner: AppRunner,
     private readonly alone: ReadonlyMap<string, Run>,
   ) {}
 
   /** Returns why a handler was not tested. Null if it was. */
   #reasonOf(at: number): string | null {
-    const { handlers, stopped, awaiting, ended } = this.player.stage.jobs;
+    const { handlers, stopped, awaiting, ended } = this.appRunner.stage.jobs;
     const isQueue = handlers[at]!.kind === 'queue';
     const error = ended.get(at);
     const failure =
@@ -34,13 +34,15 @@ export class Untested {
 
   get testedJobs(): readonly string[] {
     return [
-      ...new Set(this.player.stage.jobs.handlers.flatMap(({ name }, at) => (this.#reasonOf(at) === null ? name : []))),
+      ...new Set(
+        this.appRunner.stage.jobs.handlers.flatMap(({ name }, at) => (this.#reasonOf(at) === null ? name : [])),
+      ),
     ];
   }
 
   /** The reason if a loaded worker has never got the job that was stored for it. */
   get whyUndecided(): string | null {
-    const { handlers, fed, ended, stopped, whyUnfit } = this.player.stage.jobs;
+    const { handlers, fed, ended, stopped, whyUnfit } = this.appRunner.stage.jobs;
     const starved = [...fed].find((at) => !ended.has(at) && !stopped.has(at));
     return (
       whyUnfit ?? (starved === undefined ? null : `${handlers[starved]!.name} was queued, but its worker never got it`)
@@ -48,7 +50,7 @@ export class Untested {
   }
 
   get all(): readonly string[] {
-    const { jobs, keptAway, stoppedWork, servers } = this.player.stage;
+    const { jobs, keptAway, stoppedWork, servers } = this.appRunner.stage;
     const tested = this.testedJobs;
     const all = [
       ...jobs.handlers.flatMap(({ name, kind }, at) =>
@@ -88,7 +90,7 @@ export class Untested {
   }
 
   async noteTimers(): Promise<void> {
-    for (const { name } of await this.player.pendingTimers()) this.#seen.add(name);
+    for (const { name } of await this.appRunner.pendingTimers()) this.#seen.add(name);
   }
 
   /** Lets time pass after each call, and notes the data that work in the background changes, or shares with that call. */
@@ -99,7 +101,7 @@ export class Untested {
         steps.flatMap(({ access, server }) => (server === 'Redis' ? access.writes : access.changes)),
       );
       if (written.size === 0) continue;
-      const background = await this.player.watchBackground({ name, id: ids[0] }).catch((error: unknown) => {
+      const background = await this.appRunner.watchBackground({ name, id: ids[0] }).catch((error: unknown) => {
         if (error instanceof Undecided) return [];
         throw error;
       });

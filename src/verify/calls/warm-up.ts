@@ -15,7 +15,7 @@ const rounds = 3;
 async function waitsForJobs(appRunner: AppRunner, testCase: AppTestCase, usual: Run): Promise<boolean> {
   const [{ independent }, { name }] = [appRunner.stage.jobs, testCase.calls[0]!];
   independent.add(name);
-  const { hanging, ms } = await appRunner.play(testCase, {
+  const { hanging, ms } = await appRunner.runTestCase(testCase, {
     order: [0],
     units: [],
     skipped: usual.jobs.map(({ unit }) => unit),
@@ -30,7 +30,7 @@ export async function runOneAlone(
   options: TestCaseOptions,
   process: number,
 ): Promise<Run> {
-  const run = await appRunner.play(testCase, { ...options, order: [0] }, process);
+  const run = await appRunner.runTestCase(testCase, { ...options, order: [0] }, process);
   if (run.hanging === null) return run;
   const [{ endedAfterStop, awaiting }, { name }] = [appRunner.stage.jobs, testCase.calls[0]!];
   if (!endedAfterStop.has(name) || awaiting.has(name) || run.hanging !== name)
@@ -58,7 +58,7 @@ export async function warmUp(appRunner: AppRunner, noise: Noise, name: string): 
   for (const [process, run] of runs[0]!.entries())
     unstable ??= noise.learn(first!, run, onlyTexts) && noise.learn(run, await runTestCase(process, process + 1));
   if (unstable != null) throw twoWays(name, unstable);
-  await noise.learnSequences(first!, () => appRunner.play(testCase, { order: [0], shiftsSequences: true }));
+  await noise.learnSequences(first!, () => appRunner.runTestCase(testCase, { order: [0], shiftsSequences: true }));
   return others.at(-1)!;
 }
 

@@ -51,7 +51,7 @@ function tracerOf(bugs: readonly Bug[]): TestCaseTracer {
   return {
     time: 'virtual',
     facts: new Written().history.facts,
-    play: (testCases, { cures = [] }) =>
+    runTestCases: (testCases, { cures = [] }) =>
       Promise.resolve(
         testCases.map((testCase) => ({
           ...rest,

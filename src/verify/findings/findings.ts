@@ -32,7 +32,7 @@ export interface TestCaseTracer {
   readonly time: Coverage['time'];
   readonly facts: LockProfile;
   /** Runs the stories and returns a short result for each. */
-  play(testCases: readonly TestCase[], options: TestCaseOptions): Promise<readonly Outcome[]>;
+  runTestCases(testCases: readonly TestCase[], options: TestCaseOptions): Promise<readonly Outcome[]>;
   /** Runs one story and returns a detailed account for the report. */
   trace(testCase: TestCase, options: TraceOptions): Promise<TracedRun>;
   /** Announces that `tell` will soon be called with `isProof`, so that the new process can start early. */
@@ -259,7 +259,7 @@ export class Findings {
       return undefined;
     const isSame = (one: Suspect): boolean => one.name === traced.name && isSameKind(one, traced);
     const testCases = meetingTestCases(testCase);
-    const outcomes = await tracer.play(testCases, {});
+    const outcomes = await tracer.runTestCases(testCases, {});
     const meeting = testCases.find((_, at) => outcomes[at]!.suspects.some(isSame));
     if (meeting === undefined) return undefined;
     const { findings } = await tracer.trace(meeting, {});
@@ -276,7 +276,7 @@ export class Findings {
       shorterTestCases(one).filter(({ faults }) => this.tracer.time === 'virtual' || faults.length < one.faults.length);
     for (let rest = shorterThan(testCase); rest.length > 0 && work < shorteningWork;) {
       const tried = withEarlierSteps(rest.shift()!, shortest);
-      const outcomes = await this.tracer.play(tried, {});
+      const outcomes = await this.tracer.runTestCases(tried, {});
       for (const outcome of outcomes) work += outcome.work;
       const shorter = tried.find((_, at) => outcomes[at]!.suspects.some((one) => isSameKind(one, suspect)));
       if (shorter === undefined) continue;
@@ -299,7 +299,7 @@ export class Findings {
       testCases: readonly TestCase[],
       isBaseCase = false,
     ): Promise<boolean> => {
-      const outcomes = await this.tracer.play(testCases, {
+      const outcomes = await this.tracer.runTestCases(testCases, {
         cures: entries.map(({ traced }) => traced.cure!),
         isImpatient: false,
       });

@@ -28,7 +28,7 @@ import type { TestCaseFault, TestCase } from '../test-cases/test-case.js';
 export interface Runner extends TestCaseTracer {
   /** Maximum number of stories to pass to one call of `play`. */
   readonly groupSize: number;
-  canPlay(testCase: TestCase): boolean;
+  canRun(testCase: TestCase): boolean;
 }
 
 export interface SearchOptions extends FindingsOptions {
@@ -128,7 +128,7 @@ export class Search {
       rivals: [],
       faults: [{ kind, process: 1, step: 1, forMs: 0 }],
     });
-    this.#kinds = faultsFor(facts, options).filter((kind) => runner.canPlay(probe(kind)));
+    this.#kinds = faultsFor(facts, options).filter((kind) => runner.canRun(probe(kind)));
     this.#findings = new Findings(runner, options);
     this.#random = seededRandom(options.seed ?? 0, 'search');
   }
@@ -155,7 +155,7 @@ export class Search {
   }
 
   get #allBaseCases(): readonly BaseCase[] {
-    return baseCasesFor(this.runner.facts).filter(({ story }) => this.runner.canPlay(story));
+    return baseCasesFor(this.runner.facts).filter(({ story }) => this.runner.canRun(story));
   }
 
   async run(): Promise<void> {
@@ -177,7 +177,7 @@ export class Search {
           );
     await this.#runBaseCases(baseCases.slice(0, early));
     const all = singlesOf(this.#baseCases, this.#kinds, facts, runner.time === 'real').filter(({ story }) =>
-      runner.canPlay(story),
+      runner.canRun(story),
     );
     this.#allSingles = all.length;
     const runSingles = (some: readonly Candidate[]): Promise<void> =>
@@ -201,8 +201,8 @@ export class Search {
   }
 
   /** Runs a single given story, without searching or shrinking. */
-  async playOne(plan: TestCase): Promise<void> {
-    if (!this.runner.canPlay({ ...plan, clients: [] }))
+  async runOne(plan: TestCase): Promise<void> {
+    if (!this.runner.canRun({ ...plan, clients: [] }))
       throw new LockbenchError(
         'BAD_ARGUMENT',
         `--story: this test case has a fault that cannot be injected into this lock on the ${this.runner.time === 'real' ? 'wall' : 'simulated'} clock`,
@@ -298,7 +298,7 @@ export class Search {
       for (let next; group.length < size && (next = rest.next()).done !== true;)
         if (!this.#isBrief || next.value.isFirstOfKind !== false) group.push(next.value);
       if (group.length === 0) return;
-      const outcomes = await runner.play(
+      const outcomes = await runner.runTestCases(
         group.map(({ story }) => story),
         { isImpatient: this.#findings.needsLongWait },
       );

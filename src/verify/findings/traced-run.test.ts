@@ -95,8 +95,8 @@ describe('a long job as the condition of a mistake', () => {
     ['with a short job too', (testCase) => !isMeeting(testCase), false],
     ['if two clients meet', isMeeting, false],
   ])('is judged by replays of a lock that fails %s', async (_, fails, isNamed) => {
-    const play = (testCase: TestCase) => Promise.resolve(fails(testCase) ? lateRelease().history : passing);
-    const { findings } = await tracedRunOf(plan, lateRelease().history, { strict: {}, lockFile: null, play });
+    const runTestCase = (testCase: TestCase) => Promise.resolve(fails(testCase) ? lateRelease().history : passing);
+    const { findings } = await tracedRunOf(plan, lateRelease().history, { strict: {}, lockFile: null, runTestCase });
     expect(findings[0].finding.explanation?.trigger?.includes('longer than the TTL')).toBe(isNamed);
   });
 

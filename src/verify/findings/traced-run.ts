@@ -45,7 +45,7 @@ export interface TraceSetup {
   /** The user's lock file. Source locations in this file are shown without the file name. */
   readonly lockFile: string | null;
   /** Plays a similar story, to explain a finding by the difference. Default: no such comparison */
-  readonly play?: (testCase: TestCase) => Promise<TestCaseHistory>;
+  readonly runTestCase?: (testCase: TestCase) => Promise<TestCaseHistory>;
 }
 
 export function troubleOf({ faults, clients }: TestCase, leaseMs: number): Trouble {
@@ -127,10 +127,10 @@ async function replay(
   violation: Violation,
   setup: TraceSetup,
 ): Promise<Replayed> {
-  if (setup.play === undefined) return {};
+  if (setup.runTestCase === undefined) return {};
   return {
     contrast: await contrastFor(plan, history, violation, setup),
-    condition: await provenCondition(plan, history, violation, setup.play, setup.strict),
+    condition: await provenCondition(plan, history, violation, setup.runTestCase, setup.strict),
   };
 }
 
@@ -138,11 +138,11 @@ async function contrastFor(
   plan: TestCase,
   history: TestCaseHistory,
   violation: Violation,
-  { play, strict }: TraceSetup,
+  { runTestCase, strict }: TraceSetup,
 ): Promise<string | undefined> {
-  if (play === undefined || !needsContrast(violation)) return undefined;
+  if (runTestCase === undefined || !needsContrast(violation)) return undefined;
   for (const { story, without } of nearTestCases(plan)) {
-    const other = await play(story);
+    const other = await runTestCase(story);
     const passes = !evaluate(other, strict).violations.some(
       ({ rule, name }) => rule === violation.rule || isBugName(name),
     );

@@ -168,7 +168,7 @@ export async function testInRealTime(
       isOver: () => false,
       onProgress: (finished) => onProgress?.(finished, Infinity),
     });
-    await (story === undefined ? search.run() : search.playOne(story)).catch((error: unknown) => {
+    await (story === undefined ? search.run() : search.runOne(story)).catch((error: unknown) => {
       // If the user interrupts the search, keep the results so far.
       if (!request.signal.aborted) throw error;
     });

@@ -141,7 +141,7 @@ export class RealRunner implements Runner {
     return hasUnseenCode && !this.#hasProxies && used.length < this.setup.strategy.topology.nodes ? null : used;
   }
 
-  canPlay({ clients, faults }: TestCase): boolean {
+  canRun({ clients, faults }: TestCase): boolean {
     const { leaseMs, isProgram = false } = this.facts;
     const reachesServers = this.#hasProxies && this.usedServers?.length !== 0;
     const isPossible = ({ kind }: TestCase['faults'][number]): boolean =>
@@ -153,7 +153,7 @@ export class RealRunner implements Runner {
     return faults.every(isPossible) && clients.every(({ atMs, jobMs }) => atMs + jobMs < longestMs);
   }
 
-  async play(testCases: readonly TestCase[]): Promise<readonly Outcome[]> {
+  async runTestCases(testCases: readonly TestCase[]): Promise<readonly Outcome[]> {
     const outcomes: Outcome[] = [];
     const longestFirst = [...testCases.entries()].toSorted(
       ([, a], [, b]) => (this.#fitted(b).faults[0]?.forMs ?? 0) - (this.#fitted(a).faults[0]?.forMs ?? 0),
@@ -245,7 +245,7 @@ export class RealRunner implements Runner {
     const driver = new TestCaseDriver(testCase, facts, stage, onProbe !== undefined);
     onProbe?.(driver, prefix);
     this.#running.add(driver);
-    await this.#checked(stage.play(driver, facts, this.stored).finally(() => this.#running.delete(driver)));
+    await this.#checked(stage.runTestCase(driver, facts, this.stored).finally(() => this.#running.delete(driver)));
     for (const [number, client] of processes) {
       if (client.isShared) continue;
       for (const proxy of client.relays) proxy.scripts = null;

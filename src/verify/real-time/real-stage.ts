@@ -27,7 +27,7 @@ export class RealStage implements Stage {
   ) {}
 
   /** Runs the story to its end, and polls the lock's key in the meantime. */
-  async play(driver: TestCaseDriver, facts: LockProfile, stored: StoredLocks): Promise<void> {
+  async runTestCase(driver: TestCaseDriver, facts: LockProfile, stored: StoredLocks): Promise<void> {
     this.#driver = driver;
     const parts = [...this.processes].map(([process, client]): [ClientProcess, Part] => [
       client,

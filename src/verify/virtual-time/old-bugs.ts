@@ -53,7 +53,7 @@ async function breaksAtAnyStep(runner: VirtualRunner, testCase: TestCase, kind: 
     seed,
   }));
   let testCases = [{ ...testCase, faults: [] as TestCase['faults'] }];
-  let outcomes = await runner.play([...testCases, testCase, ...variants], {});
+  let outcomes = await runner.runTestCases([...testCases, testCase, ...variants], {});
   for (const fault of testCase.faults) {
     if (outcomes.some(breaks)) break;
     testCases = testCases
@@ -65,7 +65,7 @@ async function breaksAtAnyStep(runner: VirtualRunner, testCase: TestCase, kind: 
         return steps.map((step) => ({ ...one, faults: [...one.faults, { ...fault, step }] }));
       })
       .slice(0, mostTestCases);
-    outcomes = await runner.play(testCases, {});
+    outcomes = await runner.runTestCases(testCases, {});
   }
   return outcomes.some(breaks);
 }

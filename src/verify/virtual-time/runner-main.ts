@@ -122,7 +122,7 @@ async function run(testCases: readonly TestCase[], options: TestCaseOptions): Pr
   const outcomes: Outcome[] = [];
   for (const testCase of testCases) {
     const isImpatient = options.isImpatient === true || outcomes.some(({ suspects }) => suspects.some(needsLongWait));
-    const outcome = await runner!.play(testCase, { ...options, isImpatient });
+    const outcome = await runner!.runTestCase(testCase, { ...options, isImpatient });
     if (outcome !== null) outcomes.push(outcome);
     const bytes = process.memoryUsage.rss();
     if (outcome === null || bytes > (firstBytes ??= bytes) + mostGrowth)

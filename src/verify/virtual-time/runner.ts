@@ -193,7 +193,7 @@ export class TestCaseRunner {
    * Runs one story. Returns null if state from an earlier story may have affected the result. The caller
    * must then repeat the story in a new process.
    */
-  async play(testCase: TestCase, { isImpatient = false, cures }: Asked): Promise<Outcome | null> {
+  async runTestCase(testCase: TestCase, { isImpatient = false, cures }: Asked): Promise<Outcome | null> {
     if (this.#quickLoad === undefined && this.#hasImported)
       this.#quickLoad = (await this.options.quickLoad?.()) ?? null;
     const hasLeftovers = this.#hasLeftovers;
@@ -223,7 +223,7 @@ export class TestCaseRunner {
   /** Prepares the quick copies of the lock's module. They need one real import first. */
   async prepareQuickLoad(): Promise<void> {
     if (this.#quickLoad !== undefined) return;
-    await CostStage.play(this.costSetup, { seed: 1, mostEvents: 10_000 }, (stage) => stage.start());
+    await CostStage.run(this.costSetup, { seed: 1, mostEvents: 10_000 }, (stage) => stage.start());
     this.#quickLoad = (await this.options.quickLoad?.()) ?? null;
   }
 
@@ -242,12 +242,12 @@ export class TestCaseRunner {
 
   async trace(testCase: TestCase, { hasContrast }: TraceOptions): Promise<TracedRun> {
     const { strict, strategy } = this.options;
-    const play = async (one: TestCase): Promise<TestCaseHistory> =>
+    const runTestCase = async (one: TestCase): Promise<TestCaseHistory> =>
       (await this.#run(one, this.#facts, { isTraced: true })).history;
-    const tracedRun = await tracedRunOf(testCase, await play(testCase), {
+    const tracedRun = await tracedRunOf(testCase, await runTestCase(testCase), {
       strict,
       lockFile: strategy.file,
-      ...(hasContrast && { play }),
+      ...(hasContrast && { runTestCase }),
     });
     this.#modules.clear();
     return tracedRun;

@@ -114,7 +114,7 @@ async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean
     runner = await VirtualRunner.open({ strategy, signal, strict, cores, hasPreloadedClock });
     if (request.hasCosts === true) extras.costs = await runner.costs();
     search = new Search(runner, optionsOf(request));
-    await (request.story === undefined ? search.run() : search.playOne(request.story));
+    await (request.story === undefined ? search.run() : search.runOne(request.story));
     // The leak test runs only if no bug was found, because jobs under a broken lock often never finish.
     const isSound = !search
       .result()

@@ -102,7 +102,7 @@ class Seat {
     return use(child).finally(() => this.#end(child));
   }
 
-  async play(stories: readonly TestCase[], options: TestCaseOptions): Promise<readonly Outcome[]> {
+  async runTestCases(stories: readonly TestCase[], options: TestCaseOptions): Promise<readonly Outcome[]> {
     if (stories.length === 0) return [];
     const child = await this.process();
     const { outcomes, isFull } = await child.ask({ kind: 'play', stories, options }, limitMs(), 'played');
@@ -111,7 +111,7 @@ class Seat {
       this.#freeCore();
       await this.#end(child);
     }
-    return [...outcomes, ...(await this.play(stories.slice(outcomes.length), options))];
+    return [...outcomes, ...(await this.runTestCases(stories.slice(outcomes.length), options))];
   }
 
   async #end(child: RunnerChild): Promise<void> {
@@ -183,16 +183,16 @@ export class VirtualRunner implements Runner {
     return { ...this.#first.clients, redis: this.#redisVersion };
   }
 
-  canPlay(): boolean {
+  canRun(): boolean {
     return true;
   }
 
   /** The processes get the stories by turns, because neighbours take about the same time. */
-  async play(testCases: readonly TestCase[], options: TestCaseOptions): Promise<readonly Outcome[]> {
+  async runTestCases(testCases: readonly TestCase[], options: TestCaseOptions): Promise<readonly Outcome[]> {
     const { length } = this.seats;
     const finished = await Promise.all(
       this.seats.map((seat, turn) =>
-        seat.play(
+        seat.runTestCases(
           testCases.filter((_, at) => at % length === turn),
           options,
         ),

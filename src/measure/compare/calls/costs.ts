@@ -60,7 +60,7 @@ async function blocks(appRunner: AppRunner, holder: Run, { from, to }: Span, oth
   const step = holder.steps.indexOf(holder.trips.slice(0, to).findLast((one) => one.step !== null)!.step!) + 1;
   // The second switch lets the other call sleep.
   const switches = [0, 1].map(() => ({ caller: 0, step }));
-  const { steps } = await appRunner.play({ ...calm, calls: [holder.calls[0]!, other.calls[0]!], switches });
+  const { steps } = await appRunner.runTestCase({ ...calm, calls: [holder.calls[0]!, other.calls[0]!], switches });
   const take = holder.trips[from]!.step!;
   const isUsual = (text: string): boolean => other.steps.some((one) => stepText(one) === text && !hasTakenEffect(one));
   return steps.some(

@@ -152,7 +152,7 @@ export class CostStage {
   }
 
   /** Runs `script` in a new simulation. Returns its result, or an error message if it did not finish. */
-  static async play<T extends object>(
+  static async run<T extends object>(
     setup: CostSetup,
     { seed, jitterMs = 0, mostEvents, roundTripsMs = [roundTripMs] }: StageOptions,
     script: (stage: CostStage) => Promise<T>,
@@ -290,7 +290,7 @@ export class CostStage {
  */
 export async function withKeptConnections(setup: CostSetup): Promise<CostSetup> {
   const connections = async (): Promise<number> => {
-    const result = await CostStage.play(setup, { seed: 1, mostEvents: 10_000 }, async (stage) => {
+    const result = await CostStage.run(setup, { seed: 1, mostEvents: 10_000 }, async (stage) => {
       const clients = [await stage.start(), await stage.start()];
       await Promise.all(clients.map((client) => stage.job(client, { name: 'the-lock', jobMs: 20 })));
       return stage.sent.filter(({ words }) => words === null);

@@ -46,7 +46,7 @@ export async function measureCosts(given: CostSetup): Promise<Costs> {
   ): Promise<T | null> => {
     const results: T[] = [];
     for (let seed = 1; seed <= (jitterMs === 0 ? seeds : contendedSeeds); seed += 1) {
-      const result = await CostStage.play(setup, { seed, jitterMs, mostEvents }, (stage) => {
+      const result = await CostStage.run(setup, { seed, jitterMs, mostEvents }, (stage) => {
         stage.isTraced = seed === 1 && jitterMs === 0;
         return script(stage);
       });

@@ -23,21 +23,21 @@ interface Condition {
   readonly large: number;
   /** Default: `usualEvents` */
   readonly mostEvents?: number;
-  play(stage: CostStage, size: number): Promise<Readings>;
+  run(stage: CostStage, size: number): Promise<Readings>;
 }
 
 /** Each key is the middle part of the names of its figures. */
 const conditions: Readonly<Record<string, Condition>> = {
-  keys: { small: 0, large: largeSizes.keys, play: otherKeys },
-  names: { small: 20, large: largeSizes.names, mostEvents: 2 * mostHeapEvents, play: lockNames },
-  waiters: { small: 2, large: largeSizes.waiters, play: waiters('waiters') },
-  localWaiters: { small: 2, large: largeSizes.waiters, play: waiters('localWaiters') },
-  lateWaiter: { small: 0, large: largeSizes.lateMs, play: lateWaiter },
-  slowServer: { small: 1, large: largeSizes.slowMs, play: slowServer },
-  quitters: { small: 0, large: largeSizes.quitters, play: quitters },
-  longJob: { small: 0, large: largeSizes.jobMs, play: longJob },
-  released: { small: 0, large: largeSizes.releases, play: released },
-  abandoned: { small: 0, large: largeSizes.quitters, play: abandoned },
+  keys: { small: 0, large: largeSizes.keys, run: otherKeys },
+  names: { small: 20, large: largeSizes.names, mostEvents: 2 * mostHeapEvents, run: lockNames },
+  waiters: { small: 2, large: largeSizes.waiters, run: waiters('waiters') },
+  localWaiters: { small: 2, large: largeSizes.waiters, run: waiters('localWaiters') },
+  lateWaiter: { small: 0, large: largeSizes.lateMs, run: lateWaiter },
+  slowServer: { small: 1, large: largeSizes.slowMs, run: slowServer },
+  quitters: { small: 0, large: largeSizes.quitters, run: quitters },
+  longJob: { small: 0, large: largeSizes.jobMs, run: longJob },
+  released: { small: 0, large: largeSizes.releases, run: released },
+  abandoned: { small: 0, large: largeSizes.quitters, run: abandoned },
 };
 
 const usualEvents = 300_000;
@@ -59,12 +59,12 @@ export async function measureGrowth(given: CostSetup, only?: readonly string[]):
 /** Returns the reason if the figures cannot be counted. */
 async function figuresOf(setup: CostSetup, condition: Condition): Promise<readonly GrowthFigure[] | string> {
   const run = async (size: number): Promise<Readings | string> => {
-    const readings = await CostStage.play(
+    const readings = await CostStage.run(
       setup,
       { seed: 1, mostEvents: condition.mostEvents ?? usualEvents },
       (stage) => {
         stage.isTraced = size === condition.large;
-        return condition.play(stage, size);
+        return condition.run(stage, size);
       },
     );
     // A script can end while calls are still open.

@@ -47,7 +47,7 @@ export async function findLeaks(setup: CostSetup, isThorough: boolean): Promise<
 }
 
 function leaksAfter(setup: CostSetup, count: number, mostEvents: number): Promise<readonly Leak[] | string> {
-  return CostStage.play(setup, { seed: 1, mostEvents }, (stage) => run(stage, new Census(stage), count));
+  return CostStage.run(setup, { seed: 1, mostEvents }, (stage) => run(stage, new Census(stage), count));
 }
 
 /**

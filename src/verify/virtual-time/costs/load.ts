@@ -20,7 +20,7 @@ export function runLoad(setup: CostSetup, trial: LoadTrial): Promise<LoadFigures
   const roundTripsMs = (trial.load.latencyMs.length === 0 ? [0] : trial.load.latencyMs).map((ms) =>
     Math.max(ms, localMs),
   );
-  return CostStage.play(setup, { seed: 1, jitterMs: 0.05, mostEvents, roundTripsMs }, (stage) => script(stage, trial));
+  return CostStage.run(setup, { seed: 1, jitterMs: 0.05, mostEvents, roundTripsMs }, (stage) => script(stage, trial));
 }
 
 async function script(stage: CostStage, trial: LoadTrial): Promise<LoadFigures> {

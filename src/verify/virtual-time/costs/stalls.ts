@@ -55,7 +55,7 @@ async function sample(setup: CostSetup, script: Script): Promise<readonly number
   const valuesUs: number[] = [];
   let commands = 0;
   for (let seed = 1; seed <= (commands < commandBudget ? mostSeeds : leastSeeds); seed += 1) {
-    const result = await CostStage.play(setup, { seed, mostEvents }, async (stage) => ({
+    const result = await CostStage.run(setup, { seed, mostEvents }, async (stage) => ({
       ...(await script(stage, seed)),
       sent: stage.sent.length,
     }));
