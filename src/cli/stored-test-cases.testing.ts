@@ -60,7 +60,7 @@ export async function expectNoBug(lock: LockFile): Promise<void> {
       return outcomes;
     };
     const baseCases = baseCasesFor(facts);
-    const outcomes = await runTestCase(baseCases.map(({ story }) => story));
+    const outcomes = await runTestCase(baseCases.map(({ testCase }) => testCase));
     const kinds = faultsFor(facts, {});
     const singles = singlesOf(
       baseCases.map((baseCase, at) => ({ ...baseCase, steps: outcomes[at]!.steps })),
@@ -76,7 +76,7 @@ export async function expectNoBug(lock: LockFile): Promise<void> {
     const random = seededRandom(1, lock.name);
     await runTestCase([
       ...(ofTwin === undefined ? [] : [planOf(ofTwin)].filter(fits)),
-      ...Array.from({ length: sampledFaults }, () => singles[Math.floor(random() * singles.length)]!.story),
+      ...Array.from({ length: sampledFaults }, () => singles[Math.floor(random() * singles.length)]!.testCase),
     ]);
   });
   expect(finished.length).toBeGreaterThan(sampledFaults);

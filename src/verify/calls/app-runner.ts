@@ -90,7 +90,7 @@ export class AppRunner {
 
   async open(ids: readonly number[] = usualIds): Promise<void> {
     await this.#startApps(async (first) => {
-      const loadMs = this.stage.storyMs;
+      const loadMs = this.stage.testCaseMs;
       this.stage.begin(null, loadMs);
       const { value, thrown } = await this.#finish(
         first,
@@ -107,7 +107,7 @@ export class AppRunner {
           place: thrown.place ?? failed?.places.map(placeText)[0] ?? null,
         });
       }
-      [this.#given, this.#setupMs] = [value, loadMs + this.stage.storyMs];
+      [this.#given, this.#setupMs] = [value, loadMs + this.stage.testCaseMs];
       await this.servers.save();
     });
     const snapshot = this.servers.postgres?.snapshot;
@@ -321,7 +321,7 @@ export class AppRunner {
       connections: Math.max(
         ...stage.apps.map(({ lines }) => [...lines.values()].filter(({ gate }) => gate === servers.postgres).length),
       ),
-      ms: stage.storyMs,
+      ms: stage.testCaseMs,
     };
     const rows = hanging === null ? await this.#rows() : [];
     const usesSequences = servers.postgres?.snapshot.hasUsedSequences === true;
@@ -366,10 +366,10 @@ export class AppRunner {
   }
 
   async #stateOf(ready: readonly string[], answers: Run['answers']): Promise<UnitState> {
-    const { jobs, effects, storyMs } = this.stage;
+    const { jobs, effects, testCaseMs } = this.stage;
     const contents = new Map(jobs.pending.map((job) => [job.unit, jobs.contentOf(job)]));
     const data = { rows: await this.#rows(), keys: this.#keys(), effects: [...effects], answers: [...answers] };
-    return { ...data, ms: storyMs, contents: ready.map((unit) => contents.get(unit) ?? unit) };
+    return { ...data, ms: testCaseMs, contents: ready.map((unit) => contents.get(unit) ?? unit) };
   }
 
   /** Records the jobs that have run to their end. Throws if one was stopped. */
@@ -459,7 +459,7 @@ export class AppRunner {
     await Promise.all(stage.apps.map((app) => stage.stimulate(app, { kind: 'story', isTraced: false })));
     for (
       let left = mostBackgroundTimers;
-      left > 0 && stage.storyMs < backgroundMs && stage.backgroundSteps.length < 20;
+      left > 0 && stage.testCaseMs < backgroundMs && stage.backgroundSteps.length < 20;
       left -= 1
     ) {
       const timer = stage.nextTimer(() => true);

@@ -6,7 +6,7 @@ import type { Confirmed } from './pair.js';
 import { callsOf, appTestCaseText, narrowName, type CallFault, type AppTestCase } from './test-case.js';
 import { findingOf } from './finding.js';
 
-type Draft = Pick<Confirmed, 'story' | 'suspicion'>;
+type Draft = Pick<Confirmed, 'testCase' | 'suspicion'>;
 
 const mostFaultNotes = 5;
 const mostIgnoredPerRule = 50;
@@ -42,7 +42,7 @@ export class CallFindings {
           ? gravityOf(one)
           : one.suspicion.rule
             ? 4 + gravityOf(one)
-            : 8 + Number(one.story.fault !== null);
+            : 8 + Number(one.testCase.fault !== null);
     return this.#entries.toSorted((a, b) => rankOf(a) - rankOf(b)).map(({ finding }) => finding);
   }
 
@@ -52,15 +52,15 @@ export class CallFindings {
 
   /** Returns the mistakes of the calls of a story. */
   mistakesOf(testCase: AppTestCase): readonly Draft[] {
-    return this.#entries.filter((one) => one.finding.isMistake && callsOf(one.story) === callsOf(testCase));
+    return this.#entries.filter((one) => one.finding.isMistake && callsOf(one.testCase) === callsOf(testCase));
   }
 
-  isAccepted({ story, suspicion: { name } }: Draft): boolean {
-    return isAcceptedBy(this.accepted, name, story);
+  isAccepted({ testCase, suspicion: { name } }: Draft): boolean {
+    return isAcceptedBy(this.accepted, name, testCase);
   }
 
   isMistake(found: Draft): boolean {
-    const { fault } = found.story;
+    const { fault } = found.testCase;
     return (
       isCallBug(found.suspicion.name) &&
       !this.isAccepted(found) &&
@@ -73,29 +73,29 @@ export class CallFindings {
   #covers(known: Draft, found: Draft): boolean {
     const [one, other] = [known.suspicion, found.suspicion];
     const isSamePair =
-      callsOf(known.story) === callsOf(found.story) ||
-      (known.story.tick !== undefined && known.story.tick === found.story.tick);
+      callsOf(known.testCase) === callsOf(found.testCase) ||
+      (known.testCase.tick !== undefined && known.testCase.tick === found.testCase.tick);
     const isInFocus = other.focus.length === 0 || one.focus.includes(other.focus[0]!);
     if (this.isMistake(known)) {
       if (other.rule !== undefined) return isSamePair && isInFocus && one.name === 'race';
       if (this.isCompared)
         return (
-          narrowName(one.name, known.story) === narrowName(other.name, found.story) &&
+          narrowName(one.name, known.testCase) === narrowName(other.name, found.testCase) &&
           one.harms?.join() === other.harms?.join()
         );
       return isSamePair && one.name === other.name && isInFocus && gravityOf(known) <= gravityOf(found);
     }
-    if (this.isMistake(found) || (known.story.fault === null) !== (found.story.fault === null)) return false;
+    if (this.isMistake(found) || (known.testCase.fault === null) !== (found.testCase.fault === null)) return false;
     if (one.outcome !== other.outcome) return false;
     if (other.outcome === 'unavoidable') return true;
-    if (found.story.fault !== null)
+    if (found.testCase.fault !== null)
       return (one.focus[0] ?? one.name) === (other.focus[0] ?? other.name) && one.isLack === other.isLack;
-    if (isCallBug(other.name)) return narrowName(one.name, known.story) === narrowName(other.name, found.story);
+    if (isCallBug(other.name)) return narrowName(one.name, known.testCase) === narrowName(other.name, found.testCase);
     return one.name === other.name && one.call === other.call && one.ignore?.join() === other.ignore?.join();
   }
 
   isKnown(found: Draft): boolean {
-    const isFaultNote = (one: Draft): boolean => one.story.fault !== null && !this.isMistake(one);
+    const isFaultNote = (one: Draft): boolean => one.testCase.fault !== null && !this.isMistake(one);
     return (
       (isFaultNote(found) &&
         found.suspicion.outcome !== 'lost' &&
@@ -106,11 +106,11 @@ export class CallFindings {
 
   /** @param isOfAllIds True if the story fails with one id and with two. */
   add(found: Confirmed, isOfAllIds: boolean): void {
-    const { story, suspicion } = found;
-    const { isQuestion, ...traced } = findingOf(found, appTestCaseText(story));
+    const { testCase, suspicion } = found;
+    const { isQuestion, ...traced } = findingOf(found, appTestCaseText(testCase));
     const finding = {
       ...traced,
-      ...(isOfAllIds && { accept: `${suspicion.name}:${callsOf(story)}` }),
+      ...(isOfAllIds && { accept: `${suspicion.name}:${callsOf(testCase)}` }),
       isMistake: this.isMistake(found),
       ...(this.isAccepted(found) ? { isAccepted: true as const } : isQuestion && { isQuestion }),
     };
@@ -118,7 +118,7 @@ export class CallFindings {
       this.excuse({ rule: suspicion.rule, what: suspicion.ignore!.join(', '), ignore: suspicion.ignore! });
     this.#entries = [
       ...this.#entries.filter((known) => known.finding.isAccepted || !this.#covers(found, known)),
-      { story, suspicion, finding },
+      { testCase, suspicion, finding },
     ];
   }
 

@@ -49,15 +49,15 @@ function expiryText({ steps, expired }: Run): Sentence {
 }
 
 /** Returns words such as "two concurrent calls in one process". */
-function subjectOf({ story, run, isInTurn }: Confirmed): string {
-  const { calls } = story;
-  const words = [isCallBurst(story) ? String(calls.length) : 'two'];
-  if (story.fault === null && story.arrivesMs === undefined) words.push(isInTurn ? 'sequential' : 'concurrent');
+function subjectOf({ testCase, run, isInTurn }: Confirmed): string {
+  const { calls } = testCase;
+  const words = [isCallBurst(testCase) ? String(calls.length) : 'two'];
+  if (testCase.fault === null && testCase.arrivesMs === undefined) words.push(isInTurn ? 'sequential' : 'concurrent');
   words.push('calls');
-  const tick = story.early === undefined ? 'and a tick in each process' : 'and a tick';
-  if (run.jobs.length > 0) words.push(story.tick === undefined ? 'and their jobs' : tick);
+  const tick = testCase.early === undefined ? 'and a tick in each process' : 'and a tick';
+  if (run.jobs.length > 0) words.push(testCase.tick === undefined ? 'and their jobs' : tick);
   if (calls[0].id !== calls[1].id) words.push('for different ids');
-  if (story.isOneProcess) words.push('in one process');
+  if (testCase.isOneProcess) words.push('in one process');
   return words.join(' ');
 }
 
@@ -66,7 +66,7 @@ const faultEndings: Partial<Readonly<Record<CallFault, string>>> = {
   'pause-holder': ', and its lease expires',
 };
 
-function triggerOf({ story: { fault, arrivesMs }, run, suspicion }: Confirmed, at: string): readonly Sentence[] {
+function triggerOf({ testCase: { fault, arrivesMs }, run, suspicion }: Confirmed, at: string): readonly Sentence[] {
   if (fault !== null) return [`${faultText(fault.kind, run)}${at}${faultEndings[fault.kind] ?? ''}`];
   const noFault = 'No fault was injected';
   if (arrivesMs !== undefined) return [arrivalText(run, arrivesMs), noFault];
@@ -77,13 +77,13 @@ function triggerOf({ story: { fault, arrivesMs }, run, suspicion }: Confirmed, a
 }
 
 export function explain(found: Confirmed, place: Place | undefined): Explained {
-  const { story, run, suspicion } = found;
+  const { testCase, run, suspicion } = found;
   const at = place === undefined ? '' : ` at ${placeText(place)}`;
   const write = run.retriedAt === null ? undefined : writeAfterRefusal(run.steps);
-  const expiresAfterArrival = run.expired.every(({ endMs }) => endMs > (story.arrivesMs ?? 0));
-  const reference = story.fault === null ? 'Run sequentially' : 'Without the fault';
+  const expiresAfterArrival = run.expired.every(({ endMs }) => endMs > (testCase.arrivesMs ?? 0));
+  const reference = testCase.fault === null ? 'Run sequentially' : 'Without the fault';
   const summary = `${suspicion.subject ?? subjectOf(found)} ${suspicion.atOnce}`;
-  return explained(story.fault === null ? summary : `after a fault, ${summary}`, {
+  return explained(testCase.fault === null ? summary : `after a fault, ${summary}`, {
     expected: [suspicion.inTurn && `${reference}, they ${suspicion.inTurn}`],
     cause: [suspicion.holder !== undefined && `A call that holds a connection requests a second one${at}`],
     observed: [

@@ -4,7 +4,7 @@ import type { CallFault, AppTestCase } from './test-case.js';
 
 interface FaultTask {
   readonly pair: Pair;
-  readonly story: AppTestCase & { readonly fault: object };
+  readonly testCase: AppTestCase & { readonly fault: object };
 }
 
 /** Returns a story for each fault at each step of the first call. The steps that write come first. */
@@ -14,7 +14,7 @@ export function faultTestCases(
   faults: readonly CallFault[],
 ): readonly FaultTask[] {
   const tasks = pairs.flatMap((pair) => {
-    const [first, second] = pair.story.calls.map(({ name }) => name);
+    const [first, second] = pair.testCase.calls.map(({ name }) => name);
     const { steps } = alone.get(first!)!;
     return steps.flatMap(({ server, access, job }, step) => {
       const isWrite = server === null || access.writes.length > 0;
@@ -29,7 +29,7 @@ export function faultTestCases(
       return fitting.map((kind) => ({
         pair,
         rank: Number(!isWrite),
-        story: { ...pair.story, fault: { kind, step } },
+        testCase: { ...pair.testCase, fault: { kind, step } },
       }));
     });
   });

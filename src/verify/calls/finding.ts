@@ -59,20 +59,22 @@ function placeOf({ run, suspicion: { holder, until }, alone }: Confirmed): Place
 }
 
 export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'isMistake'> {
-  const { story, run, suspicion } = found;
+  const { testCase, run, suspicion } = found;
   const { holder, until = run.steps.length } = suspicion;
   const place = placeOf(found);
   const waiter = run.steps.find((step) => step.caller !== (holder ?? 0))?.caller ?? 1;
-  const callers = isCallBurst(story) ? [holder ?? 0, waiter] : [0, 1];
+  const callers = isCallBurst(testCase) ? [holder ?? 0, waiter] : [0, 1];
   const fixed = { caller: callers[0]!, kind: 'trouble', place, weight: Infinity } as const;
   const all: Line[] = [
     ...stepLines(found, callers),
     ...answerLines(found).filter(({ caller }) => callers.includes(caller)),
-    ...(story.fault === null ? [] : [{ ...fixed, at: run.fault!.at - 0.1, text: faultText(story.fault.kind, run) }]),
+    ...(testCase.fault === null
+      ? []
+      : [{ ...fixed, at: run.fault!.at - 0.1, text: faultText(testCase.fault.kind, run) }]),
     ...(run.retriedAt === null
       ? []
       : [{ ...fixed, caller: 1, place: undefined, at: run.retriedAt - 0.1, text: 'ends, and is retried' }]),
-    ...(story.arrivesMs === undefined
+    ...(testCase.arrivesMs === undefined
       ? []
       : [
           {
@@ -80,7 +82,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
             caller: 1,
             place: undefined,
             at: run.steps.findIndex(({ caller }) => caller === 1) - 0.1,
-            text: `arrives after ${formatMs(story.arrivesMs)}`,
+            text: `arrives after ${formatMs(testCase.arrivesMs)}`,
           },
         ]),
     ...(holder === undefined ? [] : [{ ...fixed, caller: holder, at: until, text: 'waits for a second connection' }]),
@@ -110,22 +112,22 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
       line: line.place?.line ?? null,
       ...(line.place !== undefined && { file: nameOf(line.place.file) }),
     }));
-  const hasTwoIds = story.calls[0]!.id !== story.calls[1]!.id;
+  const hasTwoIds = testCase.calls[0]!.id !== testCase.calls[1]!.id;
   // A call can succeed without any step of its own, because a full pool sends a queued request in the async context of
   // the call that frees a connection. The column header then says that the column has steps of several calls.
   const isMixed = run.answers.some(
     (answer, caller) => answer?.error === null && run.steps.every((step) => step.caller !== caller),
   );
-  const others = [isMixed ? ', and calls that get its connection' : '', `, and ${story.calls.length - 2} more`];
+  const others = [isMixed ? ', and calls that get its connection' : '', `, and ${testCase.calls.length - 2} more`];
   const lanes = shown.map((caller, lane) => {
-    const { name, id } = story.calls[caller]!;
-    return `${letterOf(isCallBurst(story) ? lane : caller)}: ${name}${hasTwoIds ? ` for id ${id}` : ''}${isCallBurst(story) ? others[lane] : ''}`;
+    const { name, id } = testCase.calls[caller]!;
+    return `${letterOf(isCallBurst(testCase) ? lane : caller)}: ${name}${hasTwoIds ? ` for id ${id}` : ''}${isCallBurst(testCase) ? others[lane] : ''}`;
   });
   return {
     name: suspicion.name,
-    calls: [...new Set(story.calls.map(({ name }) => name))],
+    calls: [...new Set(testCase.calls.map(({ name }) => name))],
     ...(tick !== undefined && { job: tick.name }),
-    accept: narrowName(suspicion.name, story),
+    accept: narrowName(suspicion.name, testCase),
     ...(suspicion.harm !== undefined && { harms: suspicion.harms ?? ['answers'] }),
     ...(suspicion.outcome === 'lost' && { isWorkLost: true }),
     ...(suspicion.ignore !== undefined && { ignore: suspicion.ignore }),
@@ -135,7 +137,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     story: {
       number: 0,
       text,
-      trouble: story.fault === null ? 'none' : troubles[story.fault.kind],
+      trouble: testCase.fault === null ? 'none' : troubles[testCase.fault.kind],
       mistake: null,
       events,
       lanes: [

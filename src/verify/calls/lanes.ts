@@ -86,7 +86,7 @@ export class Lanes {
 
   /** Time moves on to a tick as soon as nothing is at work, so that the tick can meet the second call. */
   nextJob(call: Running): Job | undefined {
-    const { jobs, storyMs } = this.stage;
+    const { jobs, testCaseMs } = this.stage;
     const hasRoom = ({ handler }: Job): boolean => {
       const facts = jobs.handlers[handler]!;
       return (
@@ -97,20 +97,22 @@ export class Lanes {
     };
     const own = this.#jobsOf(call);
     return (
-      own.find((job) => job.entry !== null && job.dueMs <= storyMs && hasRoom(job)) ??
-      own.find((job) => job.entry === null && (job.dueMs <= storyMs || this.open.every(({ owner }) => owner === null)))
+      own.find((job) => job.entry !== null && job.dueMs <= testCaseMs && hasRoom(job)) ??
+      own.find(
+        (job) => job.entry === null && (job.dueMs <= testCaseMs || this.open.every(({ owner }) => owner === null)),
+      )
     );
   }
 
   /** The time in ms until a delayed job is due, or a late call arrives. */
   get nextStartMs(): number {
     const times = [this.arrivesMs, ...this.all.flatMap((call) => this.#jobsOf(call).map(({ dueMs }) => dueMs))];
-    return Math.min(...times.map((ms) => ms - this.stage.storyMs).filter((ms) => ms > 0));
+    return Math.min(...times.map((ms) => ms - this.stage.testCaseMs).filter((ms) => ms > 0));
   }
 
   /** Adds the jobs that `mover` has just queued. */
   collectJobs(mover: Owner): void {
-    const { jobs, answers, steps, storyMs } = this.stage;
+    const { jobs, answers, steps, testCaseMs } = this.stage;
     const [call, parent] = [this.laneOf(mover) ?? this.all[0]!, jobs.of(mover)?.unit];
     for (const one of this.all) {
       const job = one.jobs.at(-1);
@@ -118,11 +120,11 @@ export class Lanes {
       if (typeof value === 'string') throw new Untestable(value);
       if (job === undefined || value !== false) continue;
       // The time doubles, because the limit of a queue can be for a second or for a day.
-      if (storyMs > longestLimitMs) throw new Undecided(`${jobs.handlers[job.handler]!.name} never gets its turn`);
-      jobs.postpone(job, 2 * storyMs + 100);
+      if (testCaseMs > longestLimitMs) throw new Undecided(`${jobs.handlers[job.handler]!.name} never gets its turn`);
+      jobs.postpone(job, 2 * testCaseMs + 100);
       one.jobs = one.jobs.slice(0, -1);
     }
-    if (!jobs.collect(parent ?? letterOf(call.caller), call.caller, storyMs)) return;
+    if (!jobs.collect(parent ?? letterOf(call.caller), call.caller, testCaseMs)) return;
     const step = steps.at(-1);
     if (step?.access.reads.some((name) => jobs.isQueueKey(name))) step.hasQueued = true;
   }

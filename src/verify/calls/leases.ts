@@ -11,7 +11,7 @@ const mostArrivals = 8;
 
 /** Returns the leases that the steps of the story have written, and that have not ended. */
 export async function leasesOf(stage: Stage, longestMs = longestLeaseMs): Promise<readonly Lease[]> {
-  const { servers, steps, storyMs, clockMs, jobs } = stage;
+  const { servers, steps, testCaseMs, clockMs, jobs } = stage;
   const written = new Set(steps.flatMap(({ access }) => access.writes));
   const keys = (servers.redis?.keys() ?? []).filter(({ name }) => written.has(name) && !jobs.isQueueKey(name));
   // A transaction can keep lockbench from reading a table.
@@ -34,7 +34,7 @@ export async function leasesOf(stage: Stage, longestMs = longestLeaseMs): Promis
     ...times,
   ].flatMap(({ name, source, inMs }) => {
     const fromMs = steps.findLast(({ access }) => access.writes.includes(source))?.atMs ?? 0;
-    const [ms, isKey] = [storyMs + inMs - fromMs, name === source];
+    const [ms, isKey] = [testCaseMs + inMs - fromMs, name === source];
     // Rounds up by the real time that has passed since the write. A time within 500 ms can be a rounded present time.
     const unit = isKey ? 10 : ms > 10_000 ? 1000 : 100;
     return inMs > 0 && inMs <= longestMs && (isKey || ms > 500)

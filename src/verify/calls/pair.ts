@@ -17,7 +17,7 @@ import { unitOrders } from './unit-orders.js';
 
 /** A suspected problem that replays have confirmed. The steps of `run` include their source lines. */
 export interface Confirmed {
-  readonly story: AppTestCase;
+  readonly testCase: AppTestCase;
   readonly run: Run;
   readonly suspicion: Suspicion;
   /** A run of one call, with source lines. Only set for a crowd, and for the holder in an exhausted pool. */
@@ -37,7 +37,7 @@ export const twoWays = (what: string, where: string, followsMemory = false): Und
 
 /** Plays and judges a story twice more. Returns null unless both replays give a suspicion with the same name. */
 export async function replayed(
-  story: AppTestCase,
+  testCase: AppTestCase,
   { name }: Suspicion,
   runTestCase: (options: TestCaseOptions) => Promise<Run>,
   evaluate: (run: Run) => Promise<Suspicion | null>,
@@ -46,16 +46,16 @@ export async function replayed(
   const run = await runTestCase({ isTraced: true });
   const suspicion = await evaluate(run);
   if (run.isCutShort) throw new Undecided('background work was stopped in the middle of a test case');
-  return suspicion?.name === name ? { story, run, suspicion } : null;
+  return suspicion?.name === name ? { testCase, run, suspicion } : null;
 }
 
 export class Pair {
-  readonly story: AppTestCase;
+  readonly testCase: AppTestCase;
   /** The sequential runs, by their options. */
   readonly #orders = new Map<string, { readonly run: Run; readonly options: TestCaseOptions }>();
   readonly #checked = new Set<Run>();
   /** The runs with later calls. Stories that have left the same data share them. */
-  #afterTestCases: { readonly story: Run; readonly key: string; readonly run: Run }[] = [];
+  #afterTestCases: { readonly actual: Run; readonly key: string; readonly run: Run }[] = [];
 
   /** @param later Extra calls to run after a story, to reveal what it has left behind. */
   constructor(
@@ -65,7 +65,7 @@ export class Pair {
     private readonly later: readonly CallPlan[],
     private readonly excuse: (ignoredDifference: IgnoredDifference) => void,
   ) {
-    this.story = {
+    this.testCase = {
       calls,
       isOneProcess,
       switches: [],
@@ -79,7 +79,7 @@ export class Pair {
     const options = { order, ...more };
     const key = JSON.stringify(options);
     if (!this.#orders.has(key)) {
-      const run = await this.appRunner.runTestCase(this.story, options);
+      const run = await this.appRunner.runTestCase(this.testCase, options);
       if (run.hanging !== null && more.later === undefined)
         throw new Undecided(`${hangText(run)}, even if the calls run one after the other`);
       this.#orders.set(key, { run, options });
@@ -92,11 +92,11 @@ export class Pair {
     for (const order of bothOrders) {
       if ((await this.inOrder(order)).failedCheck === null) continue;
       const run = await this.appRunner.stage.withoutTimeLimit(() =>
-        this.appRunner.runTestCase(this.story, { order, isTraced: true }),
+        this.appRunner.runTestCase(this.testCase, { order, isTraced: true }),
       );
       const suspicion = { name: 'check-fails', atOnce: `fail the check: ${run.failedCheck}`, focus: [] } as const;
-      const story = { ...this.story, switches: order[0] === 0 ? [] : [{ caller: 0, step: 0 }] };
-      if (run.failedCheck !== null) return { story, run, suspicion, isInTurn: true };
+      const testCase = { ...this.testCase, switches: order[0] === 0 ? [] : [{ caller: 0, step: 0 }] };
+      if (run.failedCheck !== null) return { testCase, run, suspicion, isInTurn: true };
     }
     return null;
   }
@@ -112,9 +112,9 @@ export class Pair {
     const isAlike = (other: Run): boolean =>
       other === of ||
       (!other.isHolding && !of.isHolding && sizeOf(differenceOf(items, this.noise.outcomeOf(other).items)) === 0);
-    const known = this.#afterTestCases.find((one) => one.key === key && isAlike(one.story));
+    const known = this.#afterTestCases.find((one) => one.key === key && isAlike(one.actual));
     if (known === undefined)
-      this.#afterTestCases.push({ story: of, key, run: await this.appRunner.runTestCase(testCase, options) });
+      this.#afterTestCases.push({ actual: of, key, run: await this.appRunner.runTestCase(testCase, options) });
     return (known ?? this.#afterTestCases.at(-1)!).run;
   }
 
@@ -152,7 +152,7 @@ export class Pair {
       const isFirst = !this.#checked.has(run);
       this.#checked.add(run);
       const runTestCase = (more: TestCaseOptions): Promise<Run> =>
-        this.appRunner.runTestCase(this.story, { ...options, ...more });
+        this.appRunner.runTestCase(this.testCase, { ...options, ...more });
       const unstable = this.noise.learn(run, await runTestCase({ aheadMs: aheadFor(testCase) }));
       if (unstable !== null) throw twoWays('one interleaving of the calls', unstable);
       if (options.order!.length < 2) continue;

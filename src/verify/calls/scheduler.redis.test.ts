@@ -69,8 +69,8 @@ it.each([
   ['long', true],
   ['locked', false],
 ])('says whether the lease of %s has run out', async (name, isTraced) => {
-  const story = parseAppTestCase(`${name}:1,locked:1`);
-  const run = await appRunner.runTestCase(story, { isTraced: true });
-  const { text } = findingOf({ story, run, suspicion: { name: 'race', atOnce: 'go wrong', focus: [] } }, '');
+  const testCase = parseAppTestCase(`${name}:1,locked:1`);
+  const run = await appRunner.runTestCase(testCase, { isTraced: true });
+  const { text } = findingOf({ testCase, run, suspicion: { name: 'race', atOnce: 'go wrong', focus: [] } }, '');
   expect(text!.includes('While A is still running, lock expires after 5.00s'), text).toBe(isTraced);
 });

@@ -65,16 +65,16 @@ export class Scheduler {
     private readonly stage: Stage,
     actors: readonly Actor[],
     private readonly given: unknown,
-    private readonly story: Pick<AppTestCase, 'switches' | 'fault' | 'isTogether' | 'hasRetry' | 'arrivesMs'> & {
+    private readonly testCase: Pick<AppTestCase, 'switches' | 'fault' | 'isTogether' | 'hasRetry' | 'arrivesMs'> & {
       readonly findsLeases?: boolean;
       readonly isTraced?: boolean;
     },
     private readonly slowMs = 0,
   ) {
-    this.#lanes = new Lanes(stage, actors, story.arrivesMs ?? 0);
+    this.#lanes = new Lanes(stage, actors, testCase.arrivesMs ?? 0);
     this.#calls = this.#lanes.all;
     this.#last = this.#calls[0]!;
-    this.#wait = { fromMs: stage.storyMs, at: stage.steps.length, state: null, expired: null };
+    this.#wait = { fromMs: stage.testCaseMs, at: stage.steps.length, state: null, expired: null };
   }
 
   get owners(): readonly (Owner | null)[] {
@@ -84,7 +84,7 @@ export class Scheduler {
   /** Returns the name of a call that never ends. Null if all have ended. */
   async run(): Promise<string | null> {
     const { stage } = this;
-    const isMany = isCallBurst({ calls: this.#calls }) || this.story.isTogether === true;
+    const isMany = isCallBurst({ calls: this.#calls }) || this.testCase.isTogether === true;
     if (isMany) for (const call of this.#calls) await this.#move(call);
     for (let lingerMs = afterMs; ;) {
       if (stage.steps.length > mostSteps) throw new Undecided(`the calls send more than ${mostSteps} requests`);
@@ -120,10 +120,10 @@ export class Scheduler {
 
   /** After the fault `error`, B repeats A. */
   #hasArrived({ caller }: Running): boolean {
-    const { arrivesMs = 0, fault } = this.story;
+    const { arrivesMs = 0, fault } = this.testCase;
     return (
       caller !== 1 ||
-      (this.stage.storyMs >= arrivesMs && (fault?.kind !== 'error' || this.#calls[0]!.isEnded || this.#isDead))
+      (this.stage.testCaseMs >= arrivesMs && (fault?.kind !== 'error' || this.#calls[0]!.isEnded || this.#isDead))
     );
   }
 
@@ -167,10 +167,10 @@ export class Scheduler {
       (this.#sleeper === last && other !== undefined && this.#canGo(other) && this.#canSleep(last));
     const usual = goesOn ? last : other !== undefined && this.#canGo(other) ? other : null;
     const second = this.#calls.find((call) => call !== usual);
-    if (usual === null || second === undefined || this.story.fault !== null) return usual;
+    if (usual === null || second === undefined || this.testCase.fault !== null) return usual;
     const isSleeping = !this.#canGo(second);
     if (isSleeping && (this.#isSpinning(second) || !this.#canSleep(second))) return usual;
-    const wanted = this.story.switches[this.switchedAt.length];
+    const wanted = this.testCase.switches[this.switchedAt.length];
     const at = this.stage.steps.length;
     // Never switches twice at the same point, so that the other call does at least one step after a switch.
     if (this.switchedAt.at(-1) === at) return usual;
@@ -189,8 +189,8 @@ export class Scheduler {
     this.#last = call;
     const job = held === undefined ? this.#lanes.nextJob(call) : undefined;
     if (job !== undefined) {
-      if (job.dueMs > stage.storyMs) stage.skip(job.dueMs - stage.storyMs);
-      if (this.#lanes.open.every(({ owner }) => owner === null)) this.#wait.fromMs = stage.storyMs;
+      if (job.dueMs > stage.testCaseMs) stage.skip(job.dueMs - stage.testCaseMs);
+      if (this.#lanes.open.every(({ owner }) => owner === null)) this.#wait.fromMs = stage.testCaseMs;
       [job.isInCall, call.isEnded, call.jobs] = [!call.isEnded && !job.isEarly, false, [...call.jobs, job]];
       stage.jobs.prepare(job);
       this.#mover = await stage.start(
@@ -209,8 +209,8 @@ export class Scheduler {
     if (this.#lanes.isCallNext(call)) {
       // A sender waits before it tries again.
       if (this.fault?.kind === 'error') stage.skip(await this.#leaseMs(Math.max));
-      if (this.fault?.kind === 'error' || this.story.arrivesMs !== undefined)
-        this.#wait = { ...this.#wait, fromMs: stage.storyMs, state: null, expired: null };
+      if (this.fault?.kind === 'error' || this.testCase.arrivesMs !== undefined)
+        this.#wait = { ...this.#wait, fromMs: stage.testCaseMs, state: null, expired: null };
       this.#mover = call.owner = await stage.start(
         app,
         { kind: 'call', name, seed: stage.seedOf(caller), context: { id, caller, given: this.given } },
@@ -255,7 +255,7 @@ export class Scheduler {
   #retry(): void {
     const second = this.#calls[1];
     if (
-      !this.story.hasRetry ||
+      !this.testCase.hasRetry ||
       this.retriedAt !== null ||
       !second?.isEnded ||
       second.jobs.length > 0 ||
@@ -272,9 +272,10 @@ export class Scheduler {
     const { stage } = this;
     if (ended === null) this.#noteStandstill();
     const { fromMs, state, expired } = this.#wait;
-    if (ended !== null && this.#calls.length === 1) stage.longestMs = Math.max(stage.longestMs, stage.storyMs - fromMs);
-    if (state !== null) this.standstills.push({ ms: stage.storyMs - fromMs, ended, expired, ...state });
-    this.#wait = { fromMs: stage.storyMs, at: stage.steps.length, state: null, expired: null };
+    if (ended !== null && this.#calls.length === 1)
+      stage.longestMs = Math.max(stage.longestMs, stage.testCaseMs - fromMs);
+    if (state !== null) this.standstills.push({ ms: stage.testCaseMs - fromMs, ended, expired, ...state });
+    this.#wait = { fromMs: stage.testCaseMs, at: stage.steps.length, state: null, expired: null };
   }
 
   #noteStandstill(): void {
@@ -307,7 +308,7 @@ export class Scheduler {
   /** Advances virtual time to the next timer or timeout. Returns false if the calls count as hanging for ever. */
   async #passTime(): Promise<boolean> {
     const { stage } = this;
-    const waitedMs = stage.storyMs - this.#wait.fromMs;
+    const waitedMs = stage.testCaseMs - this.#wait.fromMs;
     const own = stage.nextTimer((owner) => this.#lanes.laneOf(owner) !== undefined);
     const isSpinning = this.#calls.some((call) => this.#isSpinning(call));
     const blockedMs = Math.min(stage.servers.redis?.nextTimeoutMs ?? Infinity, this.#lanes.nextStartMs);
@@ -319,7 +320,7 @@ export class Scheduler {
       if (stage.requests > requests || stage.answers.size > answers || this.#oldest() !== null) return true;
     }
     // One timer in the background can renew the leases of all calls.
-    const isTimed = this.story.arrivesMs !== undefined || this.story.findsLeases === true;
+    const isTimed = this.testCase.arrivesMs !== undefined || this.testCase.findsLeases === true;
     const timer = isNear && waitedMs < longWaitMs && !isTimed ? own : stage.nextTimer(() => true);
     const nextMs = Math.max(0, Math.min(timer?.inMs ?? Infinity, blockedMs, isSpinning ? 1 : Infinity));
     // In a long wait, timers fire a little late, which skips most polls of the app. The delay is limited to a quarter
@@ -333,8 +334,10 @@ export class Scheduler {
         ? 0
         : Math.min(waitedMs / 10, this.#nextExpiryMs() / 4, workingMs, this.#lanes.nextStartMs),
     );
-    if (ms > 0 && (this.story.isTraced || this.story.findsLeases))
-      this.expired.push(...(await leasesOf(stage, longestWorkMs)).filter(({ endMs }) => endMs <= stage.storyMs + ms));
+    if (ms > 0 && (this.testCase.isTraced || this.testCase.findsLeases))
+      this.expired.push(
+        ...(await leasesOf(stage, longestWorkMs)).filter(({ endMs }) => endMs <= stage.testCaseMs + ms),
+      );
     if (waitedMs + ms >= standstillMs) {
       this.#noteStandstill();
       this.#wait.expired ??= this.#contestedKey(ms);
@@ -366,7 +369,7 @@ export class Scheduler {
   /** Injects the fault of the story if its moment has come. Returns true if it did. */
   async #injectFault(): Promise<boolean> {
     const { stage } = this;
-    const { fault } = this.story;
+    const { fault } = this.testCase;
     const first = this.#calls[0]!;
     const held = this.#lanes.heldOf(first);
     if (fault === null || this.fault !== null || first.steps !== fault.step || held === undefined) return false;
@@ -387,7 +390,7 @@ export class Scheduler {
 
   /** Returns the time in ms until the first or the last lease of the story has ended. 0 if there is none. */
   async #leaseMs(choose: typeof Math.min): Promise<number> {
-    const ends = (await leasesOf(this.stage)).map(({ endMs }) => endMs - this.stage.storyMs + 1);
+    const ends = (await leasesOf(this.stage)).map(({ endMs }) => endMs - this.stage.testCaseMs + 1);
     return ends.length === 0 ? 0 : choose(...ends);
   }
 
@@ -400,7 +403,7 @@ export class Scheduler {
     this.#isDead = isDead;
     if (isDead) stage.disconnect(app);
     stage.skip(ms);
-    this.#wait.fromMs = stage.storyMs;
+    this.#wait.fromMs = stage.testCaseMs;
     await stage.flow();
     return ms;
   }
@@ -414,7 +417,7 @@ export class Scheduler {
     const isBlocked = this.stage.lines.some(
       ({ sent, gate }) => sent?.isBlocked === true && gate.server === 'PostgreSQL',
     );
-    const hasWaited = this.stage.storyMs - this.#wait.fromMs > standstillMs;
+    const hasWaited = this.stage.testCaseMs - this.#wait.fromMs > standstillMs;
     if (!app.isFrozen || this.#isDead || (this.#lanes.open.length > 0 && !isBlocked && !hasWaited)) return false;
     app.isFrozen = false;
     return true;

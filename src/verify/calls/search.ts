@@ -53,7 +53,7 @@ export interface SearchOptions {
 interface Task {
   readonly rank: number;
   readonly pair: Pair;
-  readonly story: AppTestCase;
+  readonly testCase: AppTestCase;
   /** True if the second call arrives as the first one wakes up. No other late call gets switches. */
   readonly isAtWaking?: true;
 }
@@ -77,7 +77,7 @@ export class CallSearch {
   /** Number of stories by their kind. */
   readonly played: Record<string, number> = {};
   /** Number of planned stories with a fault, including those that were not played. */
-  faultStories = 0;
+  faultTestCases = 0;
   /** With `isCompared`: all that the calls have changed. */
   readonly changed = new Set<string>();
   readonly #noise: Noise;
@@ -170,8 +170,8 @@ export class CallSearch {
   /** The pairs of calls that have conflicting requests, but whose first interleaving is still to be played. */
   get #pairsLeftOut(): readonly (readonly string[])[] {
     const testCases = this.#open
-      .filter(({ pair, story }) => this.#rankOfPair(pair) === 0 && !this.#interleaved.has(callsOf(story)))
-      .flatMap(({ story }) => (this.#haveConflict(story) ? story : []));
+      .filter(({ pair, testCase }) => this.#rankOfPair(pair) === 0 && !this.#interleaved.has(callsOf(testCase)))
+      .flatMap(({ testCase }) => (this.#haveConflict(testCase) ? testCase : []));
     return [
       ...new Map(
         testCases.map((testCase) => [callsOf(testCase), testCase.calls.map(({ name }) => name).sort()]),
@@ -226,7 +226,7 @@ export class CallSearch {
         throw new Undecided(
           'the app has no such timer or cron job. It may have changed since the test case was recorded',
         );
-      const { early, ...usual } = this.#pairOf(testCase).story;
+      const { early, ...usual } = this.#pairOf(testCase).testCase;
       const { confirmed } = await tryTick(this.appRunner, this.#noise, usual);
       if (testCase.switches.length === 0 && early === undefined) await this.#report(confirmed);
     }
@@ -300,13 +300,13 @@ export class CallSearch {
               ],
               isOneProcess,
             });
-            this.#open.push({ rank: this.#rankOfPair(pair) - 1, pair, story: pair.story });
+            this.#open.push({ rank: this.#rankOfPair(pair) - 1, pair, testCase: pair.testCase });
           }
     const starts = this.#open.map(({ pair }) => pair);
     // Adds stories in which both calls start together. If the calls share a connection, only such a start can put a
     // request of the second call between two requests of the first call.
-    for (const pair of starts.filter(({ story }) => story.isOneProcess))
-      this.#open.push({ rank: this.#rankOfPair(pair), pair, story: { ...pair.story, isTogether: true } });
+    for (const pair of starts.filter(({ testCase }) => testCase.isOneProcess))
+      this.#open.push({ rank: this.#rankOfPair(pair), pair, testCase: { ...pair.testCase, isTogether: true } });
     await this.#addTimedTestCases(starts);
     const isLimited = options.stories === undefined && options.forMs === undefined;
     const mayGoOn = (): boolean => {
@@ -314,11 +314,11 @@ export class CallSearch {
       return orders < mostOrders && (!isLimited || this.#work < orderWork + 1000 * names.length);
     };
     // Pairs with a conflict come first until each has had an interleaving.
-    const rankNow = ({ rank, pair, story }: Task): number => {
-      if (this.#postponed.size > 0 && this.#postponed.has(narrowName('', story))) return rank + 100;
+    const rankNow = ({ rank, pair, testCase }: Task): number => {
+      if (this.#postponed.size > 0 && this.#postponed.has(narrowName('', testCase))) return rank + 100;
       const isUrgent =
-        this.#rankOfPair(pair) === 0 && !this.#interleaved.has(callsOf(story)) && this.#haveConflict(story);
-      return isUrgent ? rank - 100 - 10 * story.switches.length : rank;
+        this.#rankOfPair(pair) === 0 && !this.#interleaved.has(callsOf(testCase)) && this.#haveConflict(testCase);
+      return isUrgent ? rank - 100 - 10 * testCase.switches.length : rank;
     };
     const runOrders = async (untilMs: number): Promise<void> => {
       while (this.#open.length > 0 && mayGoOn() && (nowMs() < untilMs || this.#pairsLeftOut.length > 0)) {
@@ -356,37 +356,42 @@ export class CallSearch {
     const { appRunner } = this;
     const { handlers, independent } = appRunner.stage.jobs;
     const arrivals = new Map<string, readonly number[]>();
-    for (const pair of starts.filter(({ story }) => !story.isOneProcess)) {
-      const { story } = pair;
-      const [{ name, id }, second] = story.calls as [CallPlan, CallPlan];
+    for (const pair of starts.filter(({ testCase }) => !testCase.isOneProcess)) {
+      const { testCase } = pair;
+      const [{ name, id }, second] = testCase.calls as [CallPlan, CallPlan];
       const alone = this.#alone.get(name)!;
       if (!arrivals.has(name))
         arrivals.set(
           name,
-          alone.ms === 0 ? [] : arrivalsIn(await appRunner.runTestCase(story, { order: [0], findsLeases: true })),
+          alone.ms === 0 ? [] : arrivalsIn(await appRunner.runTestCase(testCase, { order: [0], findsLeases: true })),
         );
       // The first arrival ranks like the most promising switch, so that a short search also sees a lease run out.
-      for (const [at, arrivesMs] of this.#haveConflict(story) ? arrivals.get(name)!.entries() : [])
+      for (const [at, arrivesMs] of this.#haveConflict(testCase) ? arrivals.get(name)!.entries() : [])
         this.#open.push({
           rank: (at === 0 && second.id === id ? 0 : 2 + at / 2) + this.#rankOfPair(pair),
           pair,
-          story: { ...story, arrivesMs },
+          testCase: { ...testCase, arrivesMs },
         });
       // No switch holds the second call back for a long sleep, so it would never meet the steps that follow.
-      const wakingMs = second.id === id && this.#haveConflict(story) ? lastWakingIn(alone, mostHeldMs) : undefined;
+      const wakingMs = second.id === id && this.#haveConflict(testCase) ? lastWakingIn(alone, mostHeldMs) : undefined;
       if (wakingMs !== undefined)
-        this.#open.push({ rank: 0.5, pair, story: { ...story, arrivesMs: Math.floor(wakingMs) }, isAtWaking: true });
+        this.#open.push({
+          rank: 0.5,
+          pair,
+          testCase: { ...testCase, arrivesMs: Math.floor(wakingMs) },
+          isAtWaking: true,
+        });
       const hasFreeJobs =
         alone.jobs.length > 0 && (independent.has(name) || alone.jobs.every(({ isInCall }) => !isInCall));
       if (hasFreeJobs && second.name === name && second.id !== id)
-        this.#open.push({ rank: 0.5, pair, story: { ...story, isCrossed: true } });
+        this.#open.push({ rank: 0.5, pair, testCase: { ...testCase, isCrossed: true } });
     }
     for (const [tick, { kind }] of handlers.entries())
       for (const [name, times] of kind === 'queue' ? [] : arrivals)
         await this.#addTickTestCases(
           starts
-            .filter((one) => this.#rankOfPair(one) === 0 && one.story.calls[0]!.name === name)
-            .map(({ story }) => ({ ...story, tick })),
+            .filter((one) => this.#rankOfPair(one) === 0 && one.testCase.calls[0]!.name === name)
+            .map(({ testCase }) => ({ ...testCase, tick })),
           times,
         );
   }
@@ -400,11 +405,11 @@ export class CallSearch {
     const own = testCases.find(({ calls }) => calls[0]!.name === calls[1]!.name)!;
     const tried = await this.#counted('ticks', () => tryTick(appRunner, this.#noise, own), own.tick);
     if (!tried?.steps.length) return;
-    const add = (story: AppTestCase, times: readonly number[]): void => {
-      const pair = this.#pairOf(story);
+    const add = (testCase: AppTestCase, times: readonly number[]): void => {
+      const pair = this.#pairOf(testCase);
       this.#open.push(
-        { rank: 0.5, pair, story },
-        ...times.map((arrivesMs, at) => ({ rank: at === 0 ? 0.6 : 2, pair, story: { ...story, arrivesMs } })),
+        { rank: 0.5, pair, testCase },
+        ...times.map((arrivesMs, at) => ({ rank: at === 0 ? 0.6 : 2, pair, testCase: { ...testCase, arrivesMs } })),
       );
     };
     const writes = writesIn(tried.steps).length > 0;
@@ -435,7 +440,7 @@ export class CallSearch {
     this.undecided.push(...this.#throwing.flatMap((run) => whySqlFails(run) ?? []));
   }
 
-  #rankOfPair({ story: { calls, isOneProcess } }: Pair): number {
+  #rankOfPair({ testCase: { calls, isOneProcess } }: Pair): number {
     return (isOneProcess ? 2.2 : 0) + (calls[0]!.id === calls[1]!.id ? 0 : 0.1);
   }
 
@@ -451,17 +456,17 @@ export class CallSearch {
   }
 
   async #runTask(task: Task, kind: string): Promise<void> {
-    const { pair, story } = task;
-    if (this.#hasHadEnough(story)) return;
-    if (!this.#pairs.has(pair) && story.tick === undefined) await this.#report(await pair.failedOrder());
+    const { pair, testCase } = task;
+    if (this.#hasHadEnough(testCase)) return;
+    if (!this.#pairs.has(pair) && testCase.tick === undefined) await this.#report(await pair.failedOrder());
     this.#pairs.add(pair);
-    const run = await this.#runTestCase(pair, story, kind);
-    const { switches, isOneProcess } = story;
+    const run = await this.#runTestCase(pair, testCase, kind);
+    const { switches, isOneProcess } = testCase;
     if (run === null || run.switchedAt.length < switches.length || switches.length >= mostSwitches) return;
-    if (switches.length > 0 && this.#rankOfPair(pair) === 0) this.#interleaved.add(callsOf(story));
-    if (story.hasRetry || (story.arrivesMs !== undefined && !task.isAtWaking)) return;
+    if (switches.length > 0 && this.#rankOfPair(pair) === 0) this.#interleaved.add(callsOf(testCase));
+    if (testCase.hasRetry || (testCase.arrivesMs !== undefined && !task.isAtWaking)) return;
     if (!task.isAtWaking && (await pair.deservesRetry(run)))
-      this.#open.push({ ...task, story: { ...story, hasRetry: true } });
+      this.#open.push({ ...task, testCase: { ...testCase, hasRetry: true } });
     const usual = [];
     for (const order of bothOrders) usual.push(...(await pair.inOrder(order)).steps);
     const counts = new Map<number, number>();
@@ -472,11 +477,11 @@ export class CallSearch {
       // steps cannot use up the whole budget of requests.
       const turn = counts.set(own, (counts.get(own) ?? 0) + 1).get(own)!;
       const rank = own + 3 * switches.length + this.#rankOfPair(pair) + Math.min(0.9, turn / 50);
-      const next = { ...story, switches: [...switches, { caller: fork.caller, step: fork.step }] };
+      const next = { ...testCase, switches: [...switches, { caller: fork.caller, step: fork.step }] };
       (switches.length < (this.options.only?.mostSwitches ?? 2) ? this.#open : this.#deeper).push({
         ...task,
         rank,
-        story: next,
+        testCase: next,
       });
     }
   }
@@ -501,29 +506,30 @@ export class CallSearch {
     }
   }
 
-  #runTestCase(pair: Pair, story: AppTestCase, kind: string): Promise<Run | null> {
+  #runTestCase(pair: Pair, testCase: AppTestCase, kind: string): Promise<Run | null> {
     return this.#counted(
       kind,
       async () => {
-        const run = await this.appRunner.runTestCase(story);
-        if (story.tick !== undefined)
+        const run = await this.appRunner.runTestCase(testCase);
+        if (testCase.tick !== undefined)
           this.#untested.noteTick(
-            story.tick,
+            testCase.tick,
             run.steps.filter(({ job }) => job?.includes('.tick')),
           );
         if (this.options.isCompared)
           for (const name of this.#noise.outcomeOf(run).items.flatMap((item) => subjectsOf(item, item.fields.keys())))
             this.changed.add(name);
-        const isNew = (suspicion: Suspicion): boolean => !this.findings.isKnown({ story, suspicion });
-        for (const suspicion of story.fault !== null && run.fault === null ? [] : await pair.judge(story, run)) {
+        const isNew = (suspicion: Suspicion): boolean => !this.findings.isKnown({ testCase, suspicion });
+        for (const suspicion of testCase.fault !== null && run.fault === null ? [] : await pair.judge(testCase, run)) {
           if (!isNew(suspicion)) continue;
-          const isBug = this.findings.isMistake({ story, suspicion });
-          const confirm = async (): Promise<void> => this.#reportWithPool(await pair.confirm(story, run, isNew, isBug));
+          const isBug = this.findings.isMistake({ testCase, suspicion });
+          const confirm = async (): Promise<void> =>
+            this.#reportWithPool(await pair.confirm(testCase, run, isNew, isBug));
           await (isBug && !this.#hasBug ? this.appRunner.stage.withoutTimeLimit(confirm) : confirm());
         }
         return run;
       },
-      story.tick,
+      testCase.tick,
     );
   }
 
@@ -547,43 +553,43 @@ export class CallSearch {
     const tasks = faultTestCases(pairs, this.#alone, faults.length > 0 ? faults : callFaults);
     const untilWork = this.#work + (faults.length > 0 ? orderWork : faultWork);
     const costly = new Set<CallFault>();
-    this.faultStories = tasks.length;
-    for (const { pair, story } of tasks.slice(0, faults.length > 0 ? Infinity : this.options.stories)) {
+    this.faultTestCases = tasks.length;
+    for (const { pair, testCase } of tasks.slice(0, faults.length > 0 ? Infinity : this.options.stories)) {
       // Notes about faults are of no use while calls fail without one.
-      const isBroken = faults.length === 0 ? this.#hasBug : this.findings.mistakesOf(story).length > 0;
-      if (isBroken || this.#work > untilWork || costly.has(story.fault.kind)) continue;
-      const run = await this.#runTestCase(pair, story, story.fault.kind);
+      const isBroken = faults.length === 0 ? this.#hasBug : this.findings.mistakesOf(testCase).length > 0;
+      if (isBroken || this.#work > untilWork || costly.has(testCase.fault.kind)) continue;
+      const run = await this.#runTestCase(pair, testCase, testCase.fault.kind);
       // A pause without a lease has tested nothing.
       if (run?.fault === null) {
-        this.faultStories -= 1;
-        if ((this.played[story.fault.kind]! -= 1) === 0) Reflect.deleteProperty(this.played, story.fault.kind);
+        this.faultTestCases -= 1;
+        if ((this.played[testCase.fault.kind]! -= 1) === 0) Reflect.deleteProperty(this.played, testCase.fault.kind);
       }
       // If a fault forces a restart of the app, skips further faults of its kind, unless the user has asked for them. A
       // restart can take many seconds, which is too long for findings that do not count as mistakes.
-      if (this.appRunner.isSpoiled && faults.length === 0) costly.add(story.fault.kind);
+      if (this.appRunner.isSpoiled && faults.length === 0) costly.add(testCase.fault.kind);
     }
   }
 
   async #reportWithPool(found: Confirmed | null): Promise<void> {
-    if (found === null || (found.suspicion.holder === undefined && !isCallBurst(found.story)))
+    if (found === null || (found.suspicion.holder === undefined && !isCallBurst(found.testCase)))
       return this.#report(found);
-    const alone = await this.appRunner.runTestCase(found.story, {
+    const alone = await this.appRunner.runTestCase(found.testCase, {
       order: [found.suspicion.holder ?? 0],
       isTraced: true,
     });
     await this.#report({
       ...found,
-      run: isCallBurst(found.story) ? withOwnPlaces(found.run, alone) : found.run,
+      run: isCallBurst(found.testCase) ? withOwnPlaces(found.run, alone) : found.run,
       alone,
     });
   }
 
   /** Returns whether the story also fails with two ids in place of one, or the other way round. */
-  async #failsWithOtherIds({ story, suspicion }: Confirmed): Promise<boolean> {
-    if (isCallBurst(story) || suspicion.subject !== undefined) return false;
-    const [first, second] = story.calls as [CallPlan, CallPlan];
+  async #failsWithOtherIds({ testCase, suspicion }: Confirmed): Promise<boolean> {
+    if (isCallBurst(testCase) || suspicion.subject !== undefined) return false;
+    const [first, second] = testCase.calls as [CallPlan, CallPlan];
     const id = first.id === second.id ? ids.find((one) => one !== first.id)! : first.id;
-    const other = { ...story, calls: [first, { ...second, id }] };
+    const other = { ...testCase, calls: [first, { ...second, id }] };
     try {
       return (await this.#pairOf(other).judge(other, await this.appRunner.runTestCase(other))).some(
         ({ name }) => name === suspicion.name,
@@ -599,8 +605,8 @@ export class CallSearch {
     if (found === null || findings.isKnown(found)) return;
     const isBug = findings.isMistake(found);
     // Postpones this pair of calls, because its other interleavings would mostly show the same finding.
-    if (((isBug && !this.options.isCompared) || findings.isAccepted(found)) && found.story.fault === null)
-      this.#postponed.add(narrowName('', found.story));
+    if (((isBug && !this.options.isCompared) || findings.isAccepted(found)) && found.testCase.fault === null)
+      this.#postponed.add(narrowName('', found.testCase));
     findings.add(found, isBug && (await this.#failsWithOtherIds(found)));
   }
 }

@@ -100,7 +100,7 @@ function resultOf({ label, faults }: CallsRequest, search: CallSearch, { version
       time: 'virtual',
       steps: 0,
       faults: injected.length,
-      singles: [withFault, Math.max(withFault, search.faultStories)],
+      singles: [withFault, Math.max(withFault, search.faultTestCases)],
       pairs: [0, 0],
       randomStories: played['random'] ?? 0,
       played,

@@ -94,7 +94,7 @@ export class Stage {
   /** Virtual time. It never goes back. */
   nowMs = 0;
   /** Virtual time since the start of the story. */
-  storyMs = 0;
+  testCaseMs = 0;
   /** Number of requests so far. */
   requests = 0;
   /** Maps each call that the scheduler controls to its index in the story. Requests of other work are not delayed. */
@@ -135,7 +135,7 @@ export class Stage {
 
   /** The time that the app's clock shows, in ms since 1970. */
   get clockMs(): number {
-    return wallClock().getTime() + this.#startMs + this.storyMs;
+    return wallClock().getTime() + this.#startMs + this.testCaseMs;
   }
 
   /** Returns the seed for the next call of a caller, or for the unit of a job. */
@@ -146,7 +146,7 @@ export class Stage {
 
   /** Clears the last run's data, and sets all clocks to the real time plus `aheadMs`. */
   begin(seed: number | null = null, aheadMs = 0): void {
-    [this.storyMs, this.#startMs, this.#seed] = [0, aheadMs, seed];
+    [this.testCaseMs, this.#startMs, this.#seed] = [0, aheadMs, seed];
     this.#starts.clear();
     this.#depths.clear();
     [this.trips, this.stopped] = [[], []];
@@ -164,7 +164,7 @@ export class Stage {
 
   skip(ms: number): void {
     this.nowMs += ms;
-    this.storyMs += ms;
+    this.testCaseMs += ms;
     this.servers.redis?.skip(ms);
   }
 
@@ -180,7 +180,13 @@ export class Stage {
   async stimulate(app: App, stimulus: Stimulus, owner: Owner = background): Promise<void> {
     this.signal.throwIfAborted();
     if (nowMs() > this.endMs) throw new TimeUp();
-    const request = { kind: 'run', stimulus, owner, nowMs: this.nowMs, aheadMs: this.#startMs + this.storyMs } as const;
+    const request = {
+      kind: 'run',
+      stimulus,
+      owner,
+      nowMs: this.nowMs,
+      aheadMs: this.#startMs + this.testCaseMs,
+    } as const;
     const answer = await app.child.ask(request, loadLimitMs(), 'ran');
     [app.timers, app.isBusy] = [answer.timers, answer.isBusy];
     for (const event of answer.events) this.#absorb(app, event);
@@ -285,7 +291,7 @@ export class Stage {
     const { app, owner, places } = held;
     const line = 'line' in held ? held.line : null;
     const { postgres } = this.servers;
-    if (line?.gate === postgres) await postgres?.snapshot.setClockAhead(this.#startMs + this.storyMs);
+    if (line?.gate === postgres) await postgres?.snapshot.setClockAhead(this.#startMs + this.testCaseMs);
     const caller = this.callers.get(owner);
     const job = this.jobs.of(owner)?.unit;
     const repeated = line?.repeats?.owner === owner && access !== null ? line.repeats.step : null;
@@ -300,7 +306,7 @@ export class Stage {
         commands: 'line' in held ? held.request.commands : [],
         text: 'line' in held ? shortText(held.request.commands.flat().join(' '), 2000) : held.name,
         places,
-        atMs: this.storyMs,
+        atMs: this.testCaseMs,
         result: line === null ? done : null,
       });
     if (step !== null && repeated === null) (caller === undefined ? this.backgroundSteps : this.steps).push(step);
@@ -316,7 +322,7 @@ export class Stage {
         connection: line?.id ?? 0,
         commands,
         places,
-        atMs: this.storyMs,
+        atMs: this.testCaseMs,
         step,
         depth,
       });

@@ -8,7 +8,7 @@ import type { Violation } from '../test-cases/violation.js';
 import { effects, senderOf, sentText } from './words.js';
 
 export interface NearTestCase {
-  readonly story: TestCase;
+  readonly testCase: TestCase;
   /** The difference to the failing story, such as "Without the fault". */
   readonly without: string;
 }
@@ -22,14 +22,14 @@ export function nearTestCases(testCase: TestCase): readonly NearTestCase[] {
   if (faults.length > 0)
     return [
       {
-        story: { ...testCase, faults: faults.slice(0, -1) },
+        testCase: { ...testCase, faults: faults.slice(0, -1) },
         without: `Without the ${faults.length > 1 ? 'last ' : ''}fault`,
       },
     ];
   if (clients.some(({ end }) => end !== undefined))
     return [
       {
-        story: { ...testCase, clients: clients.map(({ end: _end, ...client }) => client) },
+        testCase: { ...testCase, clients: clients.map(({ end: _end, ...client }) => client) },
         without: 'If the job ends normally',
       },
     ];
@@ -37,7 +37,7 @@ export function nearTestCases(testCase: TestCase): readonly NearTestCase[] {
   return [
     ...rivals.map((_, at) => ({ ...testCase, rivals: rivals.toSpliced(at, 1) })),
     ...(clients.length > 1 ? clients : []).map((_, at) => ({ ...testCase, clients: clients.toSpliced(at, 1) })),
-  ].map((fewer) => ({ story: fewer, without }));
+  ].map((fewer) => ({ testCase: fewer, without }));
 }
 
 const isSameEffect = (one: KeyState, other: KeyState): boolean =>

@@ -72,11 +72,11 @@ async function search(bugs: readonly Bug[], options: FindingsOptions = {}): Prom
   const findings = new Findings(tracerOf(bugs), options);
   await findings.follow(
     bugs.map((bug) => {
-      const story = parseTestCase(
+      const testCase = parseTestCase(
         `ttl=1000,p1@0+50,p2@9+50,p3@20+50,script-flush@p2.1,${bug.fault}@p1.1`,
         Object.keys(faultKinds),
       );
-      return { suspect: tracedFindingOf(bug, story), story, baseCase: null, isBaseCase: false };
+      return { suspect: tracedFindingOf(bug, testCase), testCase, baseCase: null, isBaseCase: false };
     }),
   );
   await findings.proveCures([]);

@@ -53,7 +53,7 @@ export interface FindingsOptions {
 /** A story that has broken a rule. */
 export interface Suspicion {
   readonly suspect: Suspect;
-  readonly story: TestCase;
+  readonly testCase: TestCase;
   /** Name of the plot that the story is derived from. Null for a random story. */
   readonly baseCase: string | null;
   /** True if the story is the unchanged plot, without added faults. */
@@ -63,7 +63,7 @@ export interface Suspicion {
 interface Entry {
   traced: TracedFinding;
   /** All stories that have failed with this finding. */
-  readonly stories: TestCase[];
+  readonly testCases: TestCase[];
 }
 
 const shorteningWork = 20_000;
@@ -169,7 +169,7 @@ export class Findings {
     const tracedRun = await this.tracer.trace(testCase, { isProof: true, hasContrast: true });
     for (const traced of tracedRun.findings) {
       const same = this.#entryOf(traced);
-      if (same === undefined || this.#replaces(traced, same.traced)) this.#add(traced, same).stories.push(testCase);
+      if (same === undefined || this.#replaces(traced, same.traced)) this.#add(traced, same).testCases.push(testCase);
     }
     return tracedRun;
   }
@@ -177,7 +177,7 @@ export class Findings {
   /** Assigns each failed story to a known finding. If the story shows a new problem, confirms it and adds a finding. */
   async follow(suspicions: readonly Suspicion[]): Promise<void> {
     for (const suspicion of suspicions.toSorted((a, b) => rankOf(a.suspect) - rankOf(b.suspect))) {
-      const { suspect, story, baseCase, isBaseCase } = suspicion;
+      const { suspect, testCase, baseCase, isBaseCase } = suspicion;
       if (this.options.isUnread === true && this.hasMistake) return;
       // A suspect has no source line, so equal commands from two lines look the same. The key includes the plot, so
       // that the lines are checked once for each plot.
@@ -186,11 +186,11 @@ export class Findings {
       const entry = this.#known.get(key) ?? (this.hasGivenUp && !isBaseCase ? null : await this.#entryFor(suspicion));
       if (entry === null) continue;
       this.#known.set(key, entry);
-      entry.stories.push(story);
+      entry.testCases.push(testCase);
     }
   }
 
-  async #entryFor({ suspect, story, baseCase }: Suspicion): Promise<Entry | null> {
+  async #entryFor({ suspect, testCase, baseCase }: Suspicion): Promise<Entry | null> {
     const { tracer, options } = this;
     const { name, rule } = suspect;
     if (rule === 'unusual-name')
@@ -198,15 +198,15 @@ export class Findings {
     const isProof = isBugName(name);
     const trace = async (plan: TestCase, how: TraceOptions): Promise<TracedFinding | undefined> =>
       (await tracer.trace(plan, how)).findings.find((one) => one.rule === rule);
-    const seen = await trace(story, {});
+    const seen = await trace(testCase, {});
     const known = seen && this.#entryOf(seen);
     if (known !== undefined && !this.#replaces(seen!, known.traced)) return known;
     if (isProof) tracer.expectProof?.();
     const isKept = baseCase !== null && (options.isUnread === true || (!isProof && rule !== 'kept-after-job'));
-    const shortest = isKept ? story : await this.#shorten(story, suspect);
+    const shortest = isKept ? testCase : await this.#shorten(testCase, suspect);
     if (options.isOnlyFaults === true && baseCase === null && shortest.faults.length === 0) return null;
     const meeting = isKept || seen === undefined ? undefined : await this.#meetingFor(shortest, seen);
-    for (const plan of new Set([meeting ?? shortest, shortest, story])) {
+    for (const plan of new Set([meeting ?? shortest, shortest, testCase])) {
       const traced = await trace(plan, { isProof, hasContrast: options.isUnread !== true });
       if (traced === undefined) continue;
       const same = this.#entryOf(traced);
@@ -244,7 +244,7 @@ export class Findings {
 
   #add(traced: TracedFinding, replaced: Entry | undefined): Entry {
     if (replaced !== undefined) return Object.assign(replaced, { traced });
-    this.#entries.push({ traced, stories: [] });
+    this.#entries.push({ traced, testCases: [] });
     return this.#entries.at(-1)!;
   }
 
@@ -308,7 +308,7 @@ export class Findings {
       return outcomes.every(({ suspects, isUndecided }) => !suspects.some(remains) && (isBaseCase || !isUndecided));
     };
     const prove = async (entries: readonly Entry[]): Promise<boolean> => {
-      const failed = [...new Set(entries.flatMap(({ stories }) => stories))];
+      const failed = [...new Set(entries.flatMap(({ testCases }) => testCases))];
       // Plays the first story alone to save time, because a wrong cure usually fails there already.
       for (const some of [failed.slice(0, 1), failed.slice(1)]) if (!(await passes(entries, some))) return false;
       if (!(await passes(entries, baseCases, true))) return false;
@@ -332,7 +332,7 @@ export class Findings {
         for (const other of this.#entries.filter(
           (one) => this.#isBug(one.traced) && one.traced.finding.cure === undefined,
         ))
-          if (await passes([entry], other.stories)) this.#entries = this.#entries.filter((one) => one !== other);
+          if (await passes([entry], other.testCases)) this.#entries = this.#entries.filter((one) => one !== other);
     }
     const rest = open.filter((entry) => this.#entries.includes(entry));
     if (rest.length > 1) await prove(rest);

@@ -133,7 +133,7 @@ export class Search {
     this.#random = seededRandom(options.seed ?? 0, 'search');
   }
 
-  get #testCases(): number {
+  get #testCaseCount(): number {
     const { plots, singles, pairs, random } = this.#counts;
     return plots + singles + pairs + random;
   }
@@ -143,10 +143,10 @@ export class Search {
     const isEnough = isUnread === true && this.#findings.hasMistake;
     return (
       isEnough ||
-      this.#testCases >= stories ||
+      this.#testCaseCount >= stories ||
       this.#counts.work >= work * this.#workShare ||
       this.#findings.hasGivenUp ||
-      (this.#testCases > 0 && this.options.isOver())
+      (this.#testCaseCount > 0 && this.options.isOver())
     );
   }
 
@@ -155,12 +155,12 @@ export class Search {
   }
 
   get #allBaseCases(): readonly BaseCase[] {
-    return baseCasesFor(this.runner.facts).filter(({ story }) => this.runner.canRun(story));
+    return baseCasesFor(this.runner.facts).filter(({ testCase }) => this.runner.canRun(testCase));
   }
 
   async run(): Promise<void> {
     await this.#search();
-    await this.#findings.proveCures(this.#allBaseCases.map(({ story }) => story));
+    await this.#findings.proveCures(this.#allBaseCases.map(({ testCase }) => testCase));
   }
 
   async #search(): Promise<void> {
@@ -176,8 +176,8 @@ export class Search {
             Math.ceil((options.stories ?? Infinity) / 2),
           );
     await this.#runBaseCases(baseCases.slice(0, early));
-    const all = singlesOf(this.#baseCases, this.#kinds, facts, runner.time === 'real').filter(({ story }) =>
-      runner.canRun(story),
+    const all = singlesOf(this.#baseCases, this.#kinds, facts, runner.time === 'real').filter(({ testCase }) =>
+      runner.canRun(testCase),
     );
     this.#allSingles = all.length;
     const runSingles = (some: readonly Candidate[]): Promise<void> =>
@@ -209,7 +209,7 @@ export class Search {
         'See docs/simulate.md for the faults that each clock supports.',
       );
     const { story, isUndecided } = await this.#findings.traceOne(plan);
-    await this.#findings.proveCures(this.#allBaseCases.map((baseCase) => baseCase.story));
+    await this.#findings.proveCures(this.#allBaseCases.map((baseCase) => baseCase.testCase));
     this.#counts.undecided += Number(isUndecided);
     this.#counts.plots += 1;
     this.#single = story;
@@ -227,7 +227,7 @@ export class Search {
     ];
     return {
       findings: this.#findings.all,
-      stories: this.#testCases,
+      stories: this.#testCaseCount,
       coverage: {
         time,
         steps: this.#baseCases.flatMap(({ steps, targets }) => steps.filter(({ process }) => targets.includes(process)))
@@ -240,8 +240,8 @@ export class Search {
         leftOut: [...new Set(names)].filter((name) => this.#runCounts[name] === undefined),
         undecided: undecided + this.#findings.unproven,
       },
-      crashesEarly: this.#crashesEarly || (troubles === undefined && crashes > 0.75 * this.#testCases),
-      isConclusive: !this.#findings.hasGivenUp && undecided < this.#testCases,
+      crashesEarly: this.#crashesEarly || (troubles === undefined && crashes > 0.75 * this.#testCaseCount),
+      isConclusive: !this.#findings.hasGivenUp && undecided < this.#testCaseCount,
       refusedWrites,
       refusal: this.#refusal,
       ...(this.#single && { played: this.#single }),
@@ -251,10 +251,12 @@ export class Search {
   #runBaseCases(baseCases: ReturnType<typeof baseCasesFor>): Promise<void> {
     const candidates = baseCases.map((baseCase) => ({ ...baseCase, baseCase: baseCase.name }));
     return this.#runPhase('plots', candidates, (baseCase, outcome) => {
-      const isCalm = baseCase.story.faults.length === 0 && baseCase.story.clients.every(({ end }) => end === undefined);
+      const isCalm =
+        baseCase.testCase.faults.length === 0 && baseCase.testCase.clients.every(({ end }) => end === undefined);
       // A lock may exit the process to stop a job whose lease has expired. Such an exit is not a bug.
       const isWithinLease =
-        this.runner.facts.renewal !== null || baseCase.story.clients.every(({ jobMs }) => jobMs < baseCase.story.ttlMs);
+        this.runner.facts.renewal !== null ||
+        baseCase.testCase.clients.every(({ jobMs }) => jobMs < baseCase.testCase.ttlMs);
       if (hasCrash(outcome) && isCalm && isWithinLease && baseCase.targets.length > 0) this.#crashesEarly = true;
       // Inject no faults into a story that already fails, because every variant would show the same bug.
       if (!hasBlockingBug(outcome)) this.#baseCases.push({ ...baseCase, steps: outcome.steps });
@@ -281,7 +283,7 @@ export class Search {
 
   *#randomTestCases(count: number): Iterable<Candidate> {
     for (let left = count; left > 0; left -= 1)
-      yield { baseCase: null, story: randomTestCase(this.runner.facts, this.#kinds, this.#random) };
+      yield { baseCase: null, testCase: randomTestCase(this.runner.facts, this.#kinds, this.#random) };
   }
 
   async #runPhase<T extends Candidate>(
@@ -294,12 +296,12 @@ export class Search {
     const rest = candidates[Symbol.iterator]();
     while (!this.#isOver && !(this.#isBrief && (phase === 'pairs' || phase === 'random'))) {
       const group: T[] = [];
-      const size = Math.min(runner.groupSize, (options.stories ?? Infinity) - this.#testCases);
+      const size = Math.min(runner.groupSize, (options.stories ?? Infinity) - this.#testCaseCount);
       for (let next; group.length < size && (next = rest.next()).done !== true;)
         if (!this.#isBrief || next.value.isFirstOfKind !== false) group.push(next.value);
       if (group.length === 0) return;
       const outcomes = await runner.runTestCases(
-        group.map(({ story }) => story),
+        group.map(({ testCase }) => testCase),
         { isImpatient: this.#findings.needsLongWait },
       );
       const suspects: Suspicion[] = [];
@@ -310,7 +312,7 @@ export class Search {
         counts.undecided += Number(outcome.isUndecided);
         counts.crashes += Number(hasCrash(outcome));
         counts.refusedWrites += outcome.refusedWrites;
-        const kinds = outcome.hasAllFaults ? candidate.story.faults.map(({ kind }) => kind) : [];
+        const kinds = outcome.hasAllFaults ? candidate.testCase.faults.map(({ kind }) => kind) : [];
         for (const name of [candidate.baseCase ?? [], kinds].flat())
           this.#runCounts[name] = (this.#runCounts[name] ?? 0) + 1;
         onOutcome(candidate, outcome);
@@ -318,10 +320,10 @@ export class Search {
         // exception, because they check that the lock works at all.
         if (options.isOnlyFaults === true && phase === 'plots' && counts.plots > 2) continue;
         for (const suspect of outcome.suspects) suspects.push({ suspect, ...candidate, isBaseCase: phase === 'plots' });
-        if (outcome.refusedWrites > 0) this.#refusal ??= (await runner.trace(candidate.story, {})).story;
+        if (outcome.refusedWrites > 0) this.#refusal ??= (await runner.trace(candidate.testCase, {})).story;
       }
       await this.#findings.follow(suspects);
-      options.onProgress(this.#testCases);
+      options.onProgress(this.#testCaseCount);
     }
   }
 }

@@ -142,7 +142,7 @@ it.each([
   ['p1@0+50:dies,p2@9+50', ['p1@0+50,p2@9+50']],
   ['p1@0+50,p2@9+50', ['p2@9+50', 'p1@0+50']],
 ])('%s is contrasted with stories that lack one thing', (text, near) => {
-  expect(nearTestCases(planOf(text)).map(({ story }) => testCaseText(story))).toEqual(
+  expect(nearTestCases(planOf(text)).map(({ testCase }) => testCaseText(testCase))).toEqual(
     near.map((one) => testCaseText(planOf(one))),
   );
 });

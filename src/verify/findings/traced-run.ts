@@ -141,8 +141,8 @@ async function contrastFor(
   { runTestCase, strict }: TraceSetup,
 ): Promise<string | undefined> {
   if (runTestCase === undefined || !needsContrast(violation)) return undefined;
-  for (const { story, without } of nearTestCases(plan)) {
-    const other = await runTestCase(story);
+  for (const { testCase, without } of nearTestCases(plan)) {
+    const other = await runTestCase(testCase);
     const passes = !evaluate(other, strict).violations.some(
       ({ rule, name }) => rule === violation.rule || isBugName(name),
     );

@@ -9,7 +9,7 @@ import type { ClientPlan, TestCaseFault, TestCase } from './test-case.js';
 
 export interface BaseCase {
   readonly name: string;
-  readonly story: TestCase;
+  readonly testCase: TestCase;
   /** The processes into which the search injects faults. Empty if the search adds no faults to this story. */
   readonly targets: readonly number[];
 }
@@ -31,7 +31,7 @@ export function baseCasesFor(facts: LockProfile): readonly BaseCase[] {
   ): BaseCase => ({
     name,
     targets,
-    story: { ttlMs: facts.ttlMs, seed: 0, clients, rivals, faults: [], ...more },
+    testCase: { ttlMs: facts.ttlMs, seed: 0, clients, rivals, faults: [], ...more },
   });
   const client = (process: number, atMs: number, ms = jobMs, more: Partial<ClientPlan> = {}): ClientPlan => ({
     process,

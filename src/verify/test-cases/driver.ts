@@ -73,7 +73,7 @@ export class TestCaseDriver implements StageListener {
 
   /** @param isProbe True to only observe the lock, and skip the final check that it still works. */
   constructor(
-    private readonly story: TestCase,
+    private readonly testCase: TestCase,
     facts: LockProfile,
     private readonly stage: Stage,
     isProbe = false,
@@ -97,22 +97,22 @@ export class TestCaseDriver implements StageListener {
     };
     this.history = {
       facts,
-      ttlMs: story.ttlMs,
+      ttlMs: testCase.ttlMs,
       isVirtual: stage.isVirtual,
       startMs,
       endMs: Infinity,
       isCutShort: false,
       ...lists,
     };
-    const rivals = story.rivals.map((process) => ({ process, atMs: 0, jobMs: rivalJobMs }));
-    this.#clients = [...story.clients, ...rivals].map((plan, at) =>
-      clientOf(at < story.clients.length ? 'planned' : 'rival', plan),
+    const rivals = testCase.rivals.map((process) => ({ process, atMs: 0, jobMs: rivalJobMs }));
+    this.#clients = [...testCase.clients, ...rivals].map((plan, at) =>
+      clientOf(at < testCase.clients.length ? 'planned' : 'rival', plan),
     );
     this.#hasLastClients = isProbe;
     this.#busyMs = startMs;
-    this.#random = seededRandom(story.seed, 'clients');
+    this.#random = seededRandom(testCase.seed, 'clients');
     this.#keys = new KeyRecorder(this.history);
-    this.#faults = new FaultRunner(story.faults, processesOf(story), this.history, stage, {
+    this.#faults = new FaultRunner(testCase.faults, processesOf(testCase), this.history, stage, {
       began: ({ rival }) => {
         // A lock that ends with its connection can be free while its job still runs.
         const isForced = rival === 'always' || this.history.facts.endsWithConnection === true;
@@ -341,12 +341,12 @@ export class TestCaseDriver implements StageListener {
     if (!this.#steps.has(process)) this.#steps.set(process, 0);
     const jobs: Job[] = [];
     const order = {
-      ttlMs: this.story.ttlMs,
+      ttlMs: this.testCase.ttlMs,
       waitMs: role === 'planned' && plan.once !== true ? 2 * leaseMs : 0,
       // Make the job longer if its process will be killed, so that the job cannot finish first.
       jobMs: end === 'dies' ? jobMs + leaseMs : jobMs,
       fails: end === 'fails',
-      extendAfterMs: plan.extendEveryMs ?? extendIntervalMs(plan, this.story.ttlMs),
+      extendAfterMs: plan.extendEveryMs ?? extendIntervalMs(plan, this.testCase.ttlMs),
     };
     this.stage.call(process, name, lock, order, (event) => {
       if (!this.isOver && !this.#dead.has(process)) this.#heard(client, call, jobs, event);
@@ -465,9 +465,9 @@ export class TestCaseDriver implements StageListener {
    */
   #addLastClients(): void {
     this.#hasLastClients = true;
-    const { story, history } = this;
-    const alive = processesOf(story).filter((process) => !this.#dead.has(process));
-    const involved = [...history.faults, story.clients[0]!]
+    const { testCase, history } = this;
+    const alive = processesOf(testCase).filter((process) => !this.#dead.has(process));
+    const involved = [...history.faults, testCase.clients[0]!]
       .map(({ process }) => process)
       .filter((one) => alive.includes(one));
     const chosen = new Set(involved);

@@ -9,7 +9,7 @@ import type { TestCaseFault, TestCase } from './test-case.js';
 export interface Candidate {
   /** Name of the plot that the story is derived from. Null for a random story. */
   readonly baseCase: string | null;
-  readonly story: TestCase;
+  readonly testCase: TestCase;
   /** False if an earlier story injects the same fault at a similar command. A quick search skips such stories. */
   readonly isFirstOfKind?: boolean;
 }
@@ -44,8 +44,8 @@ export function faultsAt(step: OpenStep, kinds: readonly string[], facts: LockPr
     }));
 }
 
-export function withFault({ baseCase, story }: Candidate, fault: TestCaseFault): Candidate {
-  return { baseCase, story: { ...story, faults: [...story.faults, fault] } };
+export function withFault({ baseCase, testCase }: Candidate, fault: TestCaseFault): Candidate {
+  return { baseCase, testCase: { ...testCase, faults: [...testCase.faults, fault] } };
 }
 
 /**
@@ -59,11 +59,13 @@ export function singlesOf(
   isBrief: boolean,
 ): readonly Candidate[] {
   const seen = new Map<string, number>();
-  const ranked = baseCases.flatMap(({ name, story, targets, steps }) => {
+  const ranked = baseCases.flatMap(({ name, testCase, targets, steps }) => {
     const rankOf = (kind: string): number => seen.set(kind, (seen.get(kind) ?? 0) + 1).get(kind)!;
     const whole = { beforeMs: facts.leaseMs, afterMs: facts.leaseMs };
     const fromStart = kinds
-      .filter((kind) => faultKinds[kind]!.at.some((at) => at === 'load' || at === 'start') && story.faults.length === 0)
+      .filter(
+        (kind) => faultKinds[kind]!.at.some((at) => at === 'load' || at === 'start') && testCase.faults.length === 0,
+      )
       .flatMap((kind) =>
         targets.map((process) => ({ kind, process, step: 0, forMs: faultKinds[kind]!.lasts?.(whole, facts) ?? 0 })),
       );
@@ -71,14 +73,14 @@ export function singlesOf(
       ...steps
         .filter(({ process }) => targets.includes(process))
         .map((step) => ({
-          rank: rankOf(`${step.kind} ${story.faults[0]?.kind}`),
+          rank: rankOf(`${step.kind} ${testCase.faults[0]?.kind}`),
           faults: faultsAt(step, kinds, facts),
         })),
       { rank: fromStart.length === 0 ? 0 : rankOf('start') / 2 - (isBrief ? 0 : 1), faults: fromStart },
     ].flatMap(({ rank, faults }) =>
       faults.map((fault) => ({
         order: rank + kinds.indexOf(fault.kind) / (isBrief ? 100 : 10),
-        candidate: { ...withFault({ baseCase: name, story }, fault), isFirstOfKind: rank <= 1 },
+        candidate: { ...withFault({ baseCase: name, testCase }, fault), isFirstOfKind: rank <= 1 },
       })),
     );
   });

@@ -11,7 +11,7 @@ const facts = firstGuess({ servers: 5, mayBeDown: 2, canExtend: true, runsJobs: 
 it('reads each story that it has printed', () => {
   const random = seededRandom(1);
   const testCases = [
-    ...baseCasesFor(facts).map(({ story }) => story),
+    ...baseCasesFor(facts).map(({ testCase }) => testCase),
     ...Array.from({ length: 300 }, () => randomTestCase(facts, kinds, random)),
   ];
   for (const testCase of testCases) expect(parseTestCase(testCaseText(testCase), kinds)).toEqual(testCase);

@@ -43,8 +43,8 @@ export interface RunnerSetup {
 
 export type RunnerRequest =
   | { readonly kind: 'open'; readonly setup: RunnerSetup }
-  | { readonly kind: 'play'; readonly stories: readonly TestCase[]; readonly options: TestCaseOptions }
-  | { readonly kind: 'tell'; readonly story: TestCase; readonly options: TraceOptions }
+  | { readonly kind: 'play'; readonly testCases: readonly TestCase[]; readonly options: TestCaseOptions }
+  | { readonly kind: 'tell'; readonly testCase: TestCase; readonly options: TraceOptions }
   | { readonly kind: 'costs' | 'stalls' | 'leaks' }
   | { readonly kind: 'growth'; readonly only: readonly string[] | undefined }
   | { readonly kind: 'load'; readonly trial: LoadTrial }
@@ -138,9 +138,9 @@ async function answer(request: RunnerRequest): Promise<RunnerAnswer> {
     case 'open':
       return open(request.setup);
     case 'play':
-      return run(request.stories, request.options);
+      return run(request.testCases, request.options);
     case 'tell':
-      return { kind: 'told', tracedRun: await runner!.trace(request.story, request.options) };
+      return { kind: 'told', tracedRun: await runner!.trace(request.testCase, request.options) };
     case 'growth':
       await runner!.prepareQuickLoad();
       return {

@@ -254,12 +254,12 @@ export class TestCaseRunner {
   }
 
   async #run(
-    story: TestCase,
+    testCase: TestCase,
     facts: LockProfile,
     { isTraced = false, isImpatient = false, cures, onProbe }: TestCaseOptions,
   ): Promise<FinishedRun> {
     const world = this.#world;
-    world.reset(seededRandom(story.seed, 'network'));
+    world.reset(seededRandom(testCase.seed, 'network'));
     if (this.#isStateful || isTraced) this.#modules.clear();
     // To name a line, a stack trace must reach from a socket through the Redis client. Short ones are much faster.
     Error.stackTraceLimit = isTraced || onProbe !== undefined ? 40 : 6;
@@ -272,14 +272,14 @@ export class TestCaseRunner {
     };
     const stage: VirtualStage = new VirtualStage({
       world,
-      story,
+      testCase,
       deciding: facts.servers,
       keys: facts.keys,
       isTraced,
       load,
       ...(cures && { changeOf: (request) => changeOf(cures, driver.history, request, world.time.nowMs) }),
     });
-    const driver: TestCaseDriver = new TestCaseDriver(story, facts, stage, onProbe !== undefined);
+    const driver: TestCaseDriver = new TestCaseDriver(testCase, facts, stage, onProbe !== undefined);
     const work = (): number => Math.round(world.time.steps / eventsPerCommand) + loads * workOfLoading;
     const limit = isImpatient ? mostWork.impatient : mostWork.usual;
     const isTooLong = (): boolean =>

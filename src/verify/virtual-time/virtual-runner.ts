@@ -102,16 +102,16 @@ class Seat {
     return use(child).finally(() => this.#end(child));
   }
 
-  async runTestCases(stories: readonly TestCase[], options: TestCaseOptions): Promise<readonly Outcome[]> {
-    if (stories.length === 0) return [];
+  async runTestCases(testCases: readonly TestCase[], options: TestCaseOptions): Promise<readonly Outcome[]> {
+    if (testCases.length === 0) return [];
     const child = await this.process();
-    const { outcomes, isFull } = await child.ask({ kind: 'play', stories, options }, limitMs(), 'played');
+    const { outcomes, isFull } = await child.ask({ kind: 'play', testCases, options }, limitMs(), 'played');
     if (isFull) {
       this.#child = null;
       this.#freeCore();
       await this.#end(child);
     }
-    return [...outcomes, ...(await this.runTestCases(stories.slice(outcomes.length), options))];
+    return [...outcomes, ...(await this.runTestCases(testCases.slice(outcomes.length), options))];
   }
 
   async #end(child: RunnerChild): Promise<void> {
@@ -205,9 +205,9 @@ export class VirtualRunner implements Runner {
     this.#first.startSpare();
   }
 
-  async trace(story: TestCase, options: TraceOptions): Promise<TracedRun> {
+  async trace(testCase: TestCase, options: TraceOptions): Promise<TracedRun> {
     const trace = async (child: RunnerChild): Promise<TracedRun> =>
-      (await child.ask({ kind: 'tell', story, options }, limitMs(), 'told')).tracedRun;
+      (await child.ask({ kind: 'tell', testCase, options }, limitMs(), 'told')).tracedRun;
     return options.isProof === true ? this.#first.inNewProcess(trace) : trace(await this.#first.process());
   }
 

@@ -20,7 +20,7 @@ import { virtualUrls, type World } from './world.js';
 
 export interface StageSetup {
   readonly world: World;
-  readonly story: TestCase;
+  readonly testCase: TestCase;
   /** Number of servers that grant the lock. Any further servers are replicas of the first one. */
   readonly deciding: number;
   /** The Redis key to observe for each lock name. Null if the lock has no fixed key. */
@@ -52,12 +52,12 @@ export class VirtualStage implements Stage {
   #listener!: StageListener;
 
   constructor(private readonly setup: StageSetup) {
-    const { world, story, keys, deciding } = setup;
+    const { world, testCase, keys, deciding } = setup;
     const { time } = world;
     const [primary, replica] = world.servers;
     this.#networks = world.servers.slice(0, deciding);
     this.#watched = [0, 1].filter(
-      (lock) => keys[lock] != null && story.clients.some((one) => lock === 0 || one.lock === lock),
+      (lock) => keys[lock] != null && testCase.clients.some((one) => lock === 0 || one.lock === lock),
     );
     primary!.replicas = world.servers.length - deciding;
     const change = (server: number, run: (network: Network) => void): void => {
@@ -146,7 +146,7 @@ export class VirtualStage implements Stage {
   }
 
   start(number: number): void {
-    const { world, story, load } = this.setup;
+    const { world, testCase, load } = this.setup;
     const process = this.#process(number);
     const seed = (name: string, value: number): void =>
       void (process.random = {
@@ -158,7 +158,7 @@ export class VirtualStage implements Stage {
       // simulation.
       seed('load', 0);
       const module = await load(process);
-      seed('story', story.seed);
+      seed('story', testCase.seed);
       const lock = await module({ urls: virtualUrls(world.servers.length) });
       const wrong = whyNoLock(lock);
       if (wrong !== null) return this.#listener.crashed(number, { text: wrong, place: null });

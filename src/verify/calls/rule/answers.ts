@@ -10,18 +10,18 @@ import { storedValue, unknownValue, type Outcome } from './noise.js';
 import { kindOf, stepsOf, turnedDown, workOf } from './refusals.js';
 import type { Suspicion } from './suspicion.js';
 
-type Context = Pick<Gap, 'story' | 'usual' | 'refused' | 'evidence'>;
+type Context = Pick<Gap, 'actual' | 'usual' | 'refused' | 'evidence'>;
 
 const fieldName = ({ name }: Item, path: string): string => `${name}.${generalPath(path)}`.replace(/\.$/, '');
 
 /** Returns the fields that say whether a cache had the value. A lasting key must show in the answer, or it is a mere claim. */
-async function cacheFlags({ story, evidence }: Context): Promise<readonly string[]> {
+async function cacheFlags({ actual, evidence }: Context): Promise<readonly string[]> {
   const flags: string[] = [];
-  for (const key of story.items.filter((one) => one.kind === 'key' && !one.isOld && evidence.isQueried(one))) {
-    const found = await cacheTest(story, key, evidence);
+  for (const key of actual.items.filter((one) => one.kind === 'key' && !one.isOld && evidence.isQueried(one))) {
+    const found = await cacheTest(actual, key, evidence);
     if (typeof found === 'string') continue;
     const content = [...key.fields].flatMap(([path, value]) => (path.startsWith('#') ? [] : value.replaceAll('"', '')));
-    const rest = [...story.answers[0]!.fields].filter(([path]) => !found.includes(path));
+    const rest = [...actual.answers[0]!.fields].filter(([path]) => !found.includes(path));
     if (rest.some(([, value]) => key.ttlMs !== undefined || content.includes(value.replaceAll('"', ''))))
       flags.push(...found);
   }
@@ -30,13 +30,13 @@ async function cacheFlags({ story, evidence }: Context): Promise<readonly string
 
 /** Returns a race if the call that must have been the second one has written, and answers as if it were the first. */
 async function firstAnswerRace(context: Context, fitting: readonly Outcome[]): Promise<Suspicion | null> {
-  const { story, usual } = context;
+  const { actual, usual } = context;
   const { extra, missing } = differenceOf(usual[0]!.items, usual[1]!.items);
   const calls = [0, 1].map((caller) => {
-    const [answer, first, second] = [story, usual[caller]!, usual[1 - caller]!].map(
+    const [answer, first, second] = [actual, usual[caller]!, usual[1 - caller]!].map(
       ({ answers }) => answers[caller]!,
     ) as [Item, Item, Item];
-    const [work, asSecond] = [story, usual[1 - caller]!].map(({ run }) => workOf(run, caller, usual));
+    const [work, asSecond] = [actual, usual[1 - caller]!].map(({ run }) => workOf(run, caller, usual));
     const paths =
       work!.length === 0 ? [] : differingPaths(first, second).filter((path) => agreeOn(answer, first, path));
     const surplus = unmatched(work!, asSecond!, (a, b) => kindOf(a) === kindOf(b)).extra.flatMap(
@@ -57,7 +57,7 @@ async function firstAnswerRace(context: Context, fitting: readonly Outcome[]): P
   const path = left.at(-1)!.find((one) => answer.fields.has(one) && second.fields.has(one)) ?? left.at(-1)![0]!;
   const [a, b] = calls.map((one) => fieldText(one.answer, one.answer.fields.has(path) ? path : (one.paths[0] ?? path)));
   const who =
-    seconds.length === 2 && story.run.calls[0]!.name === story.run.calls[1]!.name
+    seconds.length === 2 && actual.run.calls[0]!.name === actual.run.calls[1]!.name
       ? 'the second one'
       : `${letterOf(caller)}, if it comes second,`;
   return {
@@ -76,28 +76,28 @@ async function firstAnswerRace(context: Context, fitting: readonly Outcome[]): P
 
 /** @param fitting The sequential runs whose effects, rows and keys the story has. */
 export async function answerSuspicions(context: Context, fitting: readonly Outcome[]): Promise<readonly Suspicion[]> {
-  const { story, usual, refused, evidence } = context;
+  const { actual, usual, refused, evidence } = context;
   const race = refused.length > 0 || !usual.includes(fitting[0]!) ? null : await firstAnswerRace(context, fitting);
   if (race !== null) return [race];
   const differs = (order: Outcome, caller: number): boolean =>
-    story.answers[caller] != null &&
-    (order.answers[caller] == null || !isSameItem(order.answers[caller], story.answers[caller]));
+    actual.answers[caller] != null &&
+    (order.answers[caller] == null || !isSameItem(order.answers[caller], actual.answers[caller]));
   const order =
     fitting.find((one) => [0, 1].every((caller) => refused.includes(caller) || !differs(one, caller))) ?? fitting[0]!;
   return [0, 1]
-    .filter((caller) => story.run.fault === null && differs(order, caller))
+    .filter((caller) => actual.run.fault === null && differs(order, caller))
     .flatMap((caller): Suspicion | [] => {
-      const [answer, right] = [story.answers[caller]!, usual.slice(0, 2).map(({ answers }) => answers[caller]!)];
+      const [answer, right] = [actual.answers[caller]!, usual.slice(0, 2).map(({ answers }) => answers[caller]!)];
       const paths = differingPaths(answer, (order.answers[caller] ?? right[0])!);
       const isNew = (path: string): boolean => right.every((one) => !agreeOn(one, answer, path));
       // Counters, such as that of a rate limit, may count both calls in the other order.
       const isOfNoOrder = (path: string): boolean =>
-        agreeOn(order.answers[1 - caller] ?? undefined, story.answers[1 - caller] ?? undefined, path) ||
-        usual.slice(0, 2).every(({ answers }) => answers.some((one, at) => !agreeOn(one!, story.answers[at]!, path)));
+        agreeOn(order.answers[1 - caller] ?? undefined, actual.answers[1 - caller] ?? undefined, path) ||
+        usual.slice(0, 2).every(({ answers }) => answers.some((one, at) => !agreeOn(one!, actual.answers[at]!, path)));
       const path = paths.find((one) => isNew(one) && answer.fields.has(one)) ?? paths.find(isOfNoOrder);
       const text = fieldText(answer, path ?? paths[0] ?? '');
       const traced = { atOnce: `make ${letterOf(caller)} ${text}`, focus: [], harm: 'answers' } as const;
-      const failure = failureOf(story.run.answers[caller]!);
+      const failure = failureOf(actual.run.answers[caller]!);
       if (failure !== null && usual.slice(0, 2).every(({ run }) => failureOf(run.answers[caller]!) === null))
         return {
           ...traced,
@@ -108,7 +108,7 @@ export async function answerSuspicions(context: Context, fitting: readonly Outco
         };
       // A call that only reads, and that no server has turned down, may have seen half of the other call's work.
       const isReader =
-        workOf(usual[caller]!.run, caller, usual).length + turnedDown(stepsOf(story.run, caller)).length === 0;
+        workOf(usual[caller]!.run, caller, usual).length + turnedDown(stepsOf(actual.run, caller)).length === 0;
       if (refused.includes(caller) && !isReader)
         evidence.excuse({ rule: 'refusal', what: `${answer.name} may ${text}` });
       else if (path === undefined)

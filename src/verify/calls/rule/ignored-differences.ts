@@ -24,7 +24,7 @@ import type { Evidence } from './suspicion.js';
 export interface Gap extends Difference {
   /** The first of the items that differ. */
   readonly item: Item;
-  readonly story: Outcome;
+  readonly actual: Outcome;
   readonly order: Outcome;
   /** The sequential runs: A before B, B before A, A alone, and B alone. */
   readonly usual: readonly Outcome[];
@@ -41,17 +41,17 @@ const touches = ({ server, text, access }: Step, { name }: Item): boolean =>
   server === null ? text === name : access.writes.includes(name) || access.writes.includes(anything);
 const versionsOf = ({ usual, item }: Gap): readonly Item[] =>
   usual.flatMap(({ items }) => items.filter((one) => isSameThing(one, item)));
-const refusedWriter = ({ story, refused, item }: Gap): number | undefined =>
+const refusedWriter = ({ actual, refused, item }: Gap): number | undefined =>
   refused.find((caller) =>
-    stepsOf(story.run, caller).some((step) => touches(step, item) && step.result?.error === null),
+    stepsOf(actual.run, caller).some((step) => touches(step, item) && step.result?.error === null),
   );
 
 function expiry(gap: Gap): Ruling {
-  const { extra, missing, story, order, item } = gap;
+  const { extra, missing, actual, order, item } = gap;
   const mayHaveExpired = [...extra, ...missing].some(
-    ({ ttlMs = Infinity }) => ttlMs <= Math.max(story.run.ms, order.run.ms),
+    ({ ttlMs = Infinity }) => ttlMs <= Math.max(actual.run.ms, order.run.ms),
   );
-  const isLeftByFault = story.run.fault !== null && item.ttlMs !== undefined && versionsOf(gap).length === 0;
+  const isLeftByFault = actual.run.fault !== null && item.ttlMs !== undefined && versionsOf(gap).length === 0;
   return (mayHaveExpired || isLeftByFault) && 'harmless';
 }
 
@@ -78,29 +78,29 @@ function onlyAtOnce(gap: Gap): Ruling {
 }
 
 /** Returns whether a refused call has added the row of a success once too often, after a look at that table or blindly. */
-function hasDoneItsWork({ item, extra, story, usual }: Gap, caller: number): boolean {
+function hasDoneItsWork({ item, extra, actual, usual }: Gap, caller: number): boolean {
   const first = usual[caller]!;
   const isTooMuch = (row: Item): boolean =>
     usual[2 + caller]!.items.some((one) => isSameItem(one, row)) &&
-    differenceOf(story.items, usual[1 - caller]!.items).extra.some((one) => isSameItem(one, row));
-  const steps = stepsOf(story.run, caller);
+    differenceOf(actual.items, usual[1 - caller]!.items).extra.some((one) => isSameItem(one, row));
+  const steps = stepsOf(actual.run, caller);
   const hasLooked = steps
     .slice(0, steps.findIndex((step) => step.access.changes.includes(item.name)) + 1)
     .some(({ access }) => access.queries.includes(item.name));
   const hasGoneOn =
     steps.map(kindOf).join() === stepsOf(first.run, caller).map(kindOf).join() &&
-    isSameItem(story.answers[caller]!, first.answers[caller]!);
+    isSameItem(actual.answers[caller]!, first.answers[caller]!);
   return extra.some(isTooMuch) && (hasLooked || hasGoneOn);
 }
 
 function leftover(gap: Gap): Ruling {
-  const { item, extra, missing, story, order } = gap;
+  const { item, extra, missing, actual, order } = gap;
   const [caller, versions] = [refusedWriter(gap), versionsOf(gap)];
-  if (story.run.steps.some((step) => order.run.skipped.includes(step.job!) && touches(step, item)))
+  if (actual.run.steps.some((step) => order.run.skipped.includes(step.job!) && touches(step, item)))
     return item.kind === 'row' && item.change === 'added' && missing.length === 0 && 'question';
   if (caller === undefined || order.answers[caller] !== null || item.kind === 'effect') return false;
   // After a fault, the user wants to know what the interrupted call has written.
-  if (story.run.fault !== null && item.ttlMs === undefined) return false;
+  if (actual.run.fault !== null && item.ttlMs === undefined) return false;
   if (item.kind === 'key') return extra.length > 0 && differenceOf(extra, versions).extra.length === 0 && 'question';
   if (item.change === 'added') return missing.length === 0 && !hasDoneItsWork(gap, caller) && 'question';
   // Each column that the other call has changed must still have a value from some sequential run.
@@ -118,11 +118,11 @@ function listOrder({ item, extra, missing }: Gap): Ruling {
   );
 }
 
-async function cache({ item, extra, missing, story, order, evidence }: Gap): Promise<Ruling> {
+async function cache({ item, extra, missing, actual, order, evidence }: Gap): Promise<Ruling> {
   if (item.kind !== 'key' || !evidence.isQueried(item)) return false;
   // One side is not enough, because a counter at 0 also acts like a missing key.
   for (const [holder, [key]] of [
-    [story, extra],
+    [actual, extra],
     [order, missing],
   ] as const) {
     if (key === undefined ? !item.isOld : key.change === 'removed') continue;
@@ -135,13 +135,13 @@ async function cache({ item, extra, missing, story, order, evidence }: Gap): Pro
 }
 
 async function unreadKey(gap: Gap): Promise<Ruling> {
-  const { item, story, order, allowed, usual, evidence } = gap;
+  const { item, actual, order, allowed, usual, evidence } = gap;
   if (
     item.kind !== 'key' ||
     (evidence.isQueried(item) && (versionsOf(gap).length > 0 || refusedWriter(gap) === undefined))
   )
     return false;
-  const verbs = [story, order]
+  const verbs = [actual, order]
     .flatMap(({ run }) => run.steps.filter((step) => touches(step, item)).map(({ access }) => access.verb))
     .join();
   const [inAB, inBA, ...alone] = usual.map(({ items }) =>
@@ -151,7 +151,7 @@ async function unreadKey(gap: Gap): Promise<Ruling> {
   const outlivesBoth =
     item.ttlMs === undefined && !inAB && !inBA && alone.includes(true) && !/incr|decr|pfadd|script/.test(verbs);
   const isQueue = /[lr]push|xadd/.test(verbs) && (inAB || inBA) && refusedWriter(gap) === undefined;
-  return !outlivesBoth && !isQueue && (await laterSuspicion(story, allowed, evidence)) === null && 'question';
+  return !outlivesBoth && !isQueue && (await laterSuspicion(actual, allowed, evidence)) === null && 'question';
 }
 
 /** In the order in which they are tried. The last two play further stories. */

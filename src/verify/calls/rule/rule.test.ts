@@ -50,7 +50,7 @@ async function verdictOf(app: App, testCase: Data): Promise<string> {
 
 const evaluates = (
   app: App,
-  cases: readonly (readonly [what: string, story: Data, verdict: string, change?: Partial<App>])[],
+  cases: readonly (readonly [what: string, actual: Data, verdict: string, change?: Partial<App>])[],
 ): void =>
   it.for(cases)('judges %s', async ([, testCase, verdict, change]) =>
     expect(await verdictOf({ ...app, ...change }, testCase)).toBe(verdict),

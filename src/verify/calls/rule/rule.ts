@@ -27,7 +27,7 @@ type Ruled = Gap & { readonly rule?: IgnoredDifference['rule']; readonly isQuest
 
 /** Returns each difference from a sequential run, with the rule that excuses it. Skips keys if something else is wrong. */
 async function gapsTo(order: Outcome, context: Context): Promise<readonly Ruled[]> {
-  const { extra, missing } = differenceOf(context.story.items, order.items);
+  const { extra, missing } = differenceOf(context.actual.items, order.items);
   const gaps: Ruled[] = [];
   for (const item of [...extra, ...missing].sort((a, b) => Number(a.kind === 'key') - Number(b.kind === 'key'))) {
     if (gaps.some((one) => isSameThing(one.item, item) || (item.kind === 'key' && one.rule === undefined))) continue;
@@ -44,9 +44,9 @@ async function gapsTo(order: Outcome, context: Context): Promise<readonly Ruled[
 
 /** Tells the gravest difference from the two whole orders that has no excuse. */
 async function raceOf(context: Context, gaps: readonly Ruled[]): Promise<Suspicion> {
-  const { story, usual, allowed, evidence } = context;
+  const { actual, usual, allowed, evidence } = context;
   const open = gaps.filter(({ rule, order }) => rule === undefined && usual.slice(0, 2).includes(order));
-  const [here, ...orders] = [story, usual[0]!, usual[1]!].map(({ items }) =>
+  const [here, ...orders] = [actual, usual[0]!, usual[1]!].map(({ items }) =>
     items.filter((item) => open.some((one) => isSameThing(one.item, item))),
   );
   orders.sort((a, b) => sizeOf(differenceOf(here!, a)) - sizeOf(differenceOf(here!, b)));
@@ -56,13 +56,13 @@ async function raceOf(context: Context, gaps: readonly Ruled[]): Promise<Suspici
   const found: Suspicion = {
     name: 'race',
     ...contrast,
-    ...(isStale && (await laterSuspicion(story, allowed, evidence))),
+    ...(isStale && (await laterSuspicion(actual, allowed, evidence))),
   };
-  if (story.run.fault === null || story.run.fault.kind === 'pause-holder' || found.name !== 'race') return found;
+  if (actual.run.fault === null || actual.run.fault.kind === 'pause-holder' || found.name !== 'race') return found;
   // The interrupted call may be rolled back, except for its effects.
   const [kept, ...more] = gaps.filter(({ rule, order }) => rule === undefined && order === allowed[2]);
   const isKept = kept?.item.kind === 'effect' && more.length === 0 && found.harm !== 'effects';
-  const although = isKept ? `, although they ${contrastOf(kept, story.items, [kept.order.items]).atOnce}` : '';
+  const although = isKept ? `, although they ${contrastOf(kept, actual.items, [kept.order.items]).atOnce}` : '';
   const hasRightData = allowed.some((one) =>
     gaps.every(({ order, rule, item }) => order !== one || rule !== undefined || item.kind === 'effect'),
   );
@@ -92,10 +92,10 @@ function lostWork({ run, items }: Outcome, alone: Outcome, evidence: Evidence): 
 }
 
 function questionsOf({ rule, isQuestion, ...gap }: Ruled): readonly Suspicion[] {
-  const { story, order, item, evidence } = gap;
-  const { inTurn, ...contrast } = contrastOf(gap, story.items, [order.items]);
+  const { actual, order, item, evidence } = gap;
+  const { inTurn, ...contrast } = contrastOf(gap, actual.items, [order.items]);
   const missing = order.answers.flatMap((one, caller) => (one === null ? letterOf(caller) : []));
-  if (isQuestion && story.run.fault === null) {
+  if (isQuestion && actual.run.fault === null) {
     const although = `${contrast.atOnce}, although ${missing.length === 2 ? 'both are' : `${missing[0]} is`} rejected`;
     return [
       { ...contrast, name: 'leftovers', rule: rule!, ...(missing.length === 0 ? { inTurn } : { atOnce: although }) },
@@ -115,20 +115,20 @@ export function checkSuspicion({ failedCheck }: Run): Suspicion | null {
 
 /** Returns the problems of a run of two calls, the gravest one first. */
 export async function evaluatePair(run: Run, evidence: Evidence): Promise<readonly Suspicion[]> {
-  const story = evidence.noise.outcomeOf(run);
+  const actual = evidence.noise.outcomeOf(run);
   if (run.fault?.kind === 'error' && run.hanging === null) {
     // A sender repeats only a call that has failed.
     if (run.answers[0] != null && failureOf(run.answers[0]) === null) return [];
-    const lost = lostWork(story, await evidence.inOrder([1]), evidence);
+    const lost = lostWork(actual, await evidence.inOrder([1]), evidence);
     if (lost !== null) return [lost];
   }
   const whole = [await evidence.inOrder(bothOrders[0]), await evidence.inOrder(bothOrders[1])];
-  const isExact = ({ items }: Outcome): boolean => sizeOf(differenceOf(story.items, items)) === 0;
+  const isExact = ({ items }: Outcome): boolean => sizeOf(differenceOf(actual.items, items)) === 0;
   const answersLike = ({ answers }: Outcome, caller: number): boolean =>
-    story.answers[caller] != null && answers[caller] != null && isSameItem(answers[caller], story.answers[caller]);
+    actual.answers[caller] != null && answers[caller] != null && isSameItem(answers[caller], actual.answers[caller]);
   let isPlain = whole.some((one) => isExact(one) && answersLike(one, 0) && answersLike(one, 1));
   const usual = isPlain ? whole : [...whole, await evidence.inOrder([0]), await evidence.inOrder([1])];
-  const refused = isPlain ? [] : [0, 1].filter((caller) => isRefused(story, caller, usual));
+  const refused = isPlain ? [] : [0, 1].filter((caller) => isRefused(actual, caller, usual));
   const waited = waitSuspicion(run, {
     aloneMs: Math.max(...whole.map((one) => one.run.ms)) + (run.fault?.forMs ?? 0),
     postgres: evidence.postgres,
@@ -141,7 +141,7 @@ export async function evaluatePair(run: Run, evidence: Evidence): Promise<readon
     ...refused.map((caller) => usual[3 - caller]!),
     ...(refused.length === 2 ? [await evidence.inOrder([])] : []),
   ];
-  const context = { story, usual, allowed, refused, evidence };
+  const context = { actual, usual, allowed, refused, evidence };
   let fitting = allowed.filter(isExact);
   const isAnswered = (one: Outcome): boolean =>
     [0, 1].every((caller) => refused.includes(caller) || answersLike(one, caller));
@@ -180,9 +180,9 @@ export async function evaluatePair(run: Run, evidence: Evidence): Promise<readon
   const found: readonly (Suspicion | null)[] = [
     waited,
     fitting.length === 0 ? await raceOf(context, gaps) : checkSuspicion(run),
-    fitting.length > 0 && run.isHolding ? await laterSuspicion(story, [...allowed, fitting[0]!], evidence) : null,
+    fitting.length > 0 && run.isHolding ? await laterSuspicion(actual, [...allowed, fitting[0]!], evidence) : null,
     ...gaps.filter(({ order }) => order === fitting[0]).flatMap(questionsOf),
-    ...(run.fault === null ? [extraJobQuestion(story, whole), leftLockQuestion(story, whole)] : []),
+    ...(run.fault === null ? [extraJobQuestion(actual, whole), leftLockQuestion(actual, whole)] : []),
     ...(fitting.length === 0 || isPlain ? [] : await answerSuspicions(context, fitting)),
     failed
       ? {
