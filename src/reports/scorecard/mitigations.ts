@@ -7,7 +7,7 @@ import { groupBy, inWords } from '../shared/text.js';
 
 interface Tried {
   readonly row: ScorecardRow;
-  readonly cure: Mitigation;
+  readonly mitigation: Mitigation;
 }
 
 const settings: Readonly<Record<Mitigation['name'], string>> = {
@@ -25,17 +25,17 @@ const harms: Readonly<Record<string, string>> = {
   'a split': 'two holders in a network partition',
 };
 
-const harmOf = ({ cure }: Tried): string => harms[cure.against] ?? cure.against;
+const harmOf = ({ mitigation }: Tried): string => harms[mitigation.against] ?? mitigation.against;
 const locksOf = (tried: readonly Tried[]): string[] => [...new Set(tried.map(({ row }) => row.strategy))];
 
 function triedIn(rows: readonly ScorecardRow[]): readonly Tried[] {
   return rows.flatMap((row) =>
-    (row.cures ?? []).filter(({ name }) => appliesTo(row, name)).map((cure) => ({ row, cure })),
+    (row.cures ?? []).filter(({ name }) => appliesTo(row, name)).map((mitigation) => ({ row, mitigation })),
   );
 }
 
-function costOf({ row, cure }: Tried): string {
-  const { name, freeLockUs, price } = cure;
+function costOf({ row, mitigation }: Tried): string {
+  const { name, freeLockUs, price } = mitigation;
   if (name === 'delayed restart') return 'that server is unavailable for that long';
   if (name === 'synchronous replica')
     return 'all writes to the database stop while the only synchronous replica is down';
@@ -75,9 +75,9 @@ function limitsOf(
 }
 
 function mitigationLines(tried: readonly Tried[], rows: readonly ScorecardRow[]): readonly LabelledLine[] {
-  const { name } = tried[0].cure;
-  const helped = tried.filter(({ cure }) => hasHelped(cure));
-  const failed = tried.filter(({ cure }) => cure.with.outcome === 'BROKEN');
+  const { name } = tried[0].mitigation;
+  const helped = tried.filter(({ mitigation }) => hasHelped(mitigation));
+  const failed = tried.filter(({ mitigation }) => mitigation.with.outcome === 'BROKEN');
   const limits = [
     ...groupBy(failed, harmOf).map(([harm, some]) => `for ${inWords(locksOf(some))}, it did not prevent ${harm}`),
     ...limitsOf(name, helped, rows),
@@ -94,7 +94,9 @@ function mitigationLines(tried: readonly Tried[], rows: readonly ScorecardRow[])
 }
 
 export function mitigationBlocks(rows: readonly ScorecardRow[]): readonly LabelledLines[] {
-  const lines = groupBy(triedIn(rows), ({ cure }) => cure.name).flatMap(([, tried]) => mitigationLines(tried, rows));
+  const lines = groupBy(triedIn(rows), ({ mitigation }) => mitigation.name).flatMap(([, tried]) =>
+    mitigationLines(tried, rows),
+  );
   if (lines.length === 0) return [];
   return [{ kind: 'lines', isLeading: true, title: 'Mitigations. Each addresses only the listed fault.', lines }];
 }
@@ -102,9 +104,9 @@ export function mitigationBlocks(rows: readonly ScorecardRow[]): readonly Labell
 /** Returns the commands that repeat the test of each mitigation that helped. */
 export function mitigationCommands(rows: readonly ScorecardRow[]): readonly { labels: string[]; text: string }[] {
   return triedIn(rows)
-    .filter(({ cure }) => hasHelped(cure))
-    .flatMap(({ row, cure }) => [
-      { labels: [row.strategy], text: `without ${cure.name}: ${cure.without.command}` },
-      { labels: [row.strategy], text: `with ${cure.name}: ${cure.with.command}` },
+    .filter(({ mitigation }) => hasHelped(mitigation))
+    .flatMap(({ row, mitigation }) => [
+      { labels: [row.strategy], text: `without ${mitigation.name}: ${mitigation.without.command}` },
+      { labels: [row.strategy], text: `with ${mitigation.name}: ${mitigation.with.command}` },
     ]);
 }

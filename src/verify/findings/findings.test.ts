@@ -14,7 +14,7 @@ interface Bug {
   readonly command: string;
   readonly line: number;
   /** The line at which a cure makes the bug disappear. */
-  readonly curedAt?: number;
+  readonly fixedAt?: number;
   /** True if it needs the state of earlier stories. */
   readonly isFlaky?: true;
   /** Replaces fields of the finding. */
@@ -29,7 +29,7 @@ function tracedFindingOf({ name, command, line, differs }: Bug, testCase: TestCa
     kind: isFailedCall ? 'release-fails' : 'deleted releases',
     signature: command,
     cause: 'changed',
-    cure: { kind: 'owner-check', signature: command, place: { file: 'lock.mjs', line } },
+    fix: { kind: 'owner-check', signature: command, place: { file: 'lock.mjs', line } },
     finding: {
       name,
       isMistake: true,
@@ -51,11 +51,11 @@ function tracerOf(bugs: readonly Bug[]): TestCaseTracer {
   return {
     time: 'virtual',
     facts: new Written().history.facts,
-    runTestCases: (testCases, { cures = [] }) =>
+    runTestCases: (testCases, { fixes = [] }) =>
       Promise.resolve(
         testCases.map((testCase) => ({
           ...rest,
-          suspects: shownBy(testCase, ({ curedAt }) => !cures.some(({ place }) => place.line === curedAt)),
+          suspects: shownBy(testCase, ({ fixedAt }) => !fixes.some(({ place }) => place.line === fixedAt)),
         })),
       ),
     trace: (testCase, { isProof }) =>
@@ -79,7 +79,7 @@ async function search(bugs: readonly Bug[], options: FindingsOptions = {}): Prom
       return { suspect: tracedFindingOf(bug, testCase), testCase, baseCase: null, isBaseCase: false };
     }),
   );
-  await findings.proveCures([]);
+  await findings.proveFixes([]);
   return findings;
 }
 
@@ -98,8 +98,8 @@ it.each<[string, Bug[], number[]]>([
   [
     'a finding goes if the cure of another one ends it',
     [
-      { ...release, curedAt: 7 },
-      { ...renewal, curedAt: 7 },
+      { ...release, fixedAt: 7 },
+      { ...renewal, fixedAt: 7 },
     ],
     [7],
   ],
@@ -113,7 +113,7 @@ it('a bug that new processes do not show is counted, and not reported', async ()
 });
 
 it('a cure is named only if the failed stories pass with it', async () => {
-  const { all } = await search([{ ...release, curedAt: 7 }, renewal]);
+  const { all } = await search([{ ...release, fixedAt: 7 }, renewal]);
   expect(all.map(({ cure }) => cure?.place)).toEqual(['lock.mjs:7', undefined]);
 });
 
@@ -128,7 +128,7 @@ it.each([[[]], [['call-fails']]])(
   async (accepted) => {
     const { all } = await search(
       [
-        { ...release, curedAt: 7 },
+        { ...release, fixedAt: 7 },
         { ...renewal, name: 'call-fails', fault: release.fault },
       ],
       { accepted },

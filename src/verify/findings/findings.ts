@@ -17,7 +17,7 @@ export interface TestCaseOptions {
   /** True to end a story early if its clients keep failing to get the lock. Default: false */
   readonly isImpatient?: boolean;
   /** The changes of commands to apply, see `fix.ts`. Only possible in virtual time. Default: none */
-  readonly cures?: readonly FixPlan[];
+  readonly fixes?: readonly FixPlan[];
 }
 
 export interface TraceOptions {
@@ -112,7 +112,7 @@ function isSameBug(one: TracedFinding, other: TracedFinding, isCompared: boolean
     return one.kind === other.kind || (isSameCommand(one, other) && !both.some(needsOwnFinding));
   }
   if (both.some(isThin)) return both.every(({ rule }) => rule === 'overlap' || rule === 'foreign-write');
-  const blamesCommand = ({ cause, cure }: TracedFinding): boolean => cause === 'changed' || cure !== null;
+  const blamesCommand = ({ cause, fix }: TracedFinding): boolean => cause === 'changed' || fix !== null;
   if (isCompared && !both.some(blamesCommand) && one.finding.isMistake)
     return one.name === other.name && one.kind === other.kind && one.signature === other.signature;
   if (one.finding.isMistake && isSameCommand(one, other)) return true;
@@ -194,7 +194,7 @@ export class Findings {
     const { tracer, options } = this;
     const { name, rule } = suspect;
     if (rule === 'unusual-name')
-      return this.#add({ ...suspect, finding: { name, isMistake: false }, cause: null, cure: null }, undefined);
+      return this.#add({ ...suspect, finding: { name, isMistake: false }, cause: null, fix: null }, undefined);
     const isProof = isBugName(name);
     const trace = async (plan: TestCase, how: TraceOptions): Promise<TracedFinding | undefined> =>
       (await tracer.trace(plan, how)).findings.find((one) => one.rule === rule);
@@ -291,16 +291,16 @@ export class Findings {
    * pass, the cure is added to the finding. Other findings whose stories now pass too are consequences of the same bug,
    * and are removed.
    */
-  async proveCures(baseCases: readonly TestCase[]): Promise<void> {
+  async proveFixes(baseCases: readonly TestCase[]): Promise<void> {
     if (this.options.isUnread === true) return;
-    const fixable = this.#entries.filter(({ traced }) => traced.cure !== null && this.#isBug(traced));
+    const fixable = this.#entries.filter(({ traced }) => traced.fix !== null && this.#isBug(traced));
     const passes = async (
       entries: readonly Entry[],
       testCases: readonly TestCase[],
       isBaseCase = false,
     ): Promise<boolean> => {
       const outcomes = await this.tracer.runTestCases(testCases, {
-        cures: entries.map(({ traced }) => traced.cure!),
+        fixes: entries.map(({ traced }) => traced.fix!),
         isImpatient: false,
       });
       // A test case in which a call still fails is not fixed, even if the user accepts that failure.
@@ -313,7 +313,7 @@ export class Findings {
       for (const some of [failed.slice(0, 1), failed.slice(1)]) if (!(await passes(entries, some))) return false;
       if (!(await passes(entries, baseCases, true))) return false;
       for (const entry of entries) {
-        const { kind, place } = entry.traced.cure!;
+        const { kind, place } = entry.traced.fix!;
         const cure = {
           kind,
           place: placeText(place),

@@ -160,7 +160,7 @@ export class Search {
 
   async run(): Promise<void> {
     await this.#search();
-    await this.#findings.proveCures(this.#allBaseCases.map(({ testCase }) => testCase));
+    await this.#findings.proveFixes(this.#allBaseCases.map(({ testCase }) => testCase));
   }
 
   async #search(): Promise<void> {
@@ -209,7 +209,7 @@ export class Search {
         'See docs/simulate.md for the faults that each clock supports.',
       );
     const { story, isUndecided } = await this.#findings.traceOne(plan);
-    await this.#findings.proveCures(this.#allBaseCases.map((baseCase) => baseCase.testCase));
+    await this.#findings.proveFixes(this.#allBaseCases.map((baseCase) => baseCase.testCase));
     this.#counts.undecided += Number(isUndecided);
     this.#counts.plots += 1;
     this.#single = story;

@@ -44,7 +44,7 @@ describe('a finding', () => {
     const found = (await traced(written)).find(({ rule }) => rule === 'overlap')!;
     expect(found.finding).toMatchObject({ name, place, isMistake: true });
     expect(found.finding.text).toMatch(sentence);
-    expect(found.cure?.kind).toBe(fix);
+    expect(found.fix?.kind).toBe(fix);
   });
 });
 
@@ -129,7 +129,7 @@ it.each([
 });
 
 it('an owner check disables the DEL of a former holder, and not that of the holder', async () => {
-  const fixes = [(await traced(lateRelease()))[0]!.cure!];
+  const fixes = [(await traced(lateRelease()))[0]!.fix!];
   const changed = (client: 'A' | 'B'): unknown => {
     const { history } = new Written().takes('A', 10).takes('B', 1100).sends(client, 1200, 'DEL the-lock', ':1');
     return changeOf(fixes, history, history.requests.at(-1)!, 1200)?.commands;

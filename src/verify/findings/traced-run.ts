@@ -23,7 +23,7 @@ export interface TracedFinding extends Suspect {
   /** The kind of cause, such as `changed`. See `Cause`. Null if no cause is known. */
   readonly cause: string | null;
   /** The change of a command that may repair the lock. Null if there is none to try. */
-  readonly cure: FixPlan | null;
+  readonly fix: FixPlan | null;
   /** True if all clients of the story are in one process. */
   readonly isOneProcess?: boolean;
   /** True if the test case injects a fault. */
@@ -100,7 +100,7 @@ export async function tracedRunOf(plan: TestCase, history: TestCaseHistory, setu
       ...suspect,
       finding,
       cause: cause?.kind ?? null,
-      cure: fixFor(history, violation),
+      fix: fixFor(history, violation),
       isOneProcess,
       hasFault: plan.faults.length > 0,
     });

@@ -79,7 +79,7 @@ interface FinishedRun {
 interface TestCaseOptions {
   readonly isTraced?: boolean;
   readonly isImpatient?: boolean;
-  readonly cures?: readonly FixPlan[] | undefined;
+  readonly fixes?: readonly FixPlan[] | undefined;
   /** Marks the run as a probe, which only detects how the lock behaves. Called just before the run starts. */
   readonly onProbe?: (driver: TestCaseDriver) => void;
 }
@@ -193,15 +193,15 @@ export class TestCaseRunner {
    * Runs one story. Returns null if state from an earlier story may have affected the result. The caller
    * must then repeat the story in a new process.
    */
-  async runTestCase(testCase: TestCase, { isImpatient = false, cures }: Asked): Promise<Outcome | null> {
+  async runTestCase(testCase: TestCase, { isImpatient = false, fixes }: Asked): Promise<Outcome | null> {
     if (this.#quickLoad === undefined && this.#hasImported)
       this.#quickLoad = (await this.options.quickLoad?.()) ?? null;
     const hasLeftovers = this.#hasLeftovers;
     const run = async (): Promise<Outcome | null> => {
       const { history, work } = await this.#run(testCase, this.#facts, {
         isImpatient,
-        cures,
-        isTraced: cures !== undefined,
+        fixes,
+        isTraced: fixes !== undefined,
       });
       const isMute = ({ call, sinceMs }: Waiter): boolean =>
         requestsOf(history, call.process, sinceMs, Infinity).length === 0;
@@ -210,7 +210,7 @@ export class TestCaseRunner {
       if (hasBug(outcome)) this.#modules.clear();
       return outcome;
     };
-    const hasOldModules = cures === undefined && !this.#isStateful && this.#modules.size > 0;
+    const hasOldModules = fixes === undefined && !this.#isStateful && this.#modules.size > 0;
     const outcome = await run();
     if (!hasOldModules || outcome === null || !hasBug(outcome)) return outcome;
     // Repeats the story with freshly loaded modules, because state from an earlier story may have caused the
@@ -256,7 +256,7 @@ export class TestCaseRunner {
   async #run(
     testCase: TestCase,
     facts: LockProfile,
-    { isTraced = false, isImpatient = false, cures, onProbe }: TestCaseOptions,
+    { isTraced = false, isImpatient = false, fixes, onProbe }: TestCaseOptions,
   ): Promise<FinishedRun> {
     const world = this.#world;
     world.reset(seededRandom(testCase.seed, 'network'));
@@ -277,7 +277,7 @@ export class TestCaseRunner {
       keys: facts.keys,
       isTraced,
       load,
-      ...(cures && { changeOf: (request) => changeOf(cures, driver.history, request, world.time.nowMs) }),
+      ...(fixes && { changeOf: (request) => changeOf(fixes, driver.history, request, world.time.nowMs) }),
     });
     const driver: TestCaseDriver = new TestCaseDriver(testCase, facts, stage, onProbe !== undefined);
     const work = (): number => Math.round(world.time.steps / eventsPerCommand) + loads * workOfLoading;
