@@ -46,12 +46,12 @@ export class CallFindings {
     return this.#entries.toSorted((a, b) => rankOf(a) - rankOf(b)).map(({ finding }) => finding);
   }
 
-  get hasMistake(): boolean {
+  get hasBug(): boolean {
     return this.#entries.some(({ finding }) => finding.isMistake);
   }
 
   /** Returns the mistakes of the calls of a story. */
-  mistakesOf(testCase: AppTestCase): readonly Draft[] {
+  bugsOf(testCase: AppTestCase): readonly Draft[] {
     return this.#entries.filter((one) => one.finding.isMistake && callsOf(one.testCase) === callsOf(testCase));
   }
 

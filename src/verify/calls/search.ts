@@ -118,7 +118,7 @@ export class CallSearch {
   }
 
   get #hasBug(): boolean {
-    return this.findings.hasMistake;
+    return this.findings.hasBug;
   }
 
   get #work(): number {
@@ -334,7 +334,7 @@ export class CallSearch {
       for (const size of callBurstSizes) {
         const calls = Array.from({ length: size }, () => ({ name, id: ids[0] }));
         const testCase = { calls, isOneProcess: true, switches: [], fault: null };
-        const isStuck = this.findings.mistakesOf(testCase).some(({ suspicion }) => suspicion.harm === undefined);
+        const isStuck = this.findings.bugsOf(testCase).some(({ suspicion }) => suspicion.harm === undefined);
         const run = isStuck ? null : await this.#runCallBurst(testCase);
         if ((run?.connections ?? 0) < size) break;
       }
@@ -446,7 +446,7 @@ export class CallSearch {
 
   /** Counts a story of calls that already have a mistake. Returns true if they get no further one. */
   #hasHadEnough(testCase: AppTestCase): boolean {
-    const bugs = this.findings.mistakesOf(testCase);
+    const bugs = this.findings.bugsOf(testCase);
     if (bugs.length === 0 || (this.options.isCompared && !this.appRunner.isSpoiled)) return false;
     // A story that hangs costs a new start of the app.
     const cost = this.appRunner.isSpoiled ? ordersAfterBug / 3 : 1;
@@ -540,7 +540,7 @@ export class CallSearch {
         this.#noise,
         testCase,
         this.#alone.get(testCase.calls[0]!.name)!,
-        this.findings.mistakesOf(testCase).length === 0,
+        this.findings.bugsOf(testCase).length === 0,
       );
       this.#callBurst = Math.max(this.#callBurst, testCase.calls.length);
       await this.appRunner.stage.withoutTimeLimit(() => this.#reportWithPool(confirmed));
@@ -556,7 +556,7 @@ export class CallSearch {
     this.faultTestCases = tasks.length;
     for (const { pair, testCase } of tasks.slice(0, faults.length > 0 ? Infinity : this.options.stories)) {
       // Notes about faults are of no use while calls fail without one.
-      const isBroken = faults.length === 0 ? this.#hasBug : this.findings.mistakesOf(testCase).length > 0;
+      const isBroken = faults.length === 0 ? this.#hasBug : this.findings.bugsOf(testCase).length > 0;
       if (isBroken || this.#work > untilWork || costly.has(testCase.fault.kind)) continue;
       const run = await this.#runTestCase(pair, testCase, testCase.fault.kind);
       // A pause without a lease has tested nothing.

@@ -119,8 +119,8 @@ it('a cure is named only if the failed stories pass with it', async () => {
 
 it('an accepted finding hides no other one', async () => {
   const accepted = [release.name];
-  expect((await search([release], { accepted })).hasMistake).toBe(false);
-  expect((await search([release, renewal], { accepted })).hasMistake).toBe(true);
+  expect((await search([release], { accepted })).hasBug).toBe(false);
+  expect((await search([release, renewal], { accepted })).hasBug).toBe(true);
 });
 
 it.each([[[]], [['call-fails']]])(

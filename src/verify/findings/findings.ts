@@ -148,7 +148,7 @@ export class Findings {
     return this.#entries.toSorted((a, b) => rankOf(a.traced) - rankOf(b.traced)).map(({ traced }) => traced.finding);
   }
 
-  get hasMistake(): boolean {
+  get hasBug(): boolean {
     return this.#entries.some(({ traced }) => this.#isBug(traced));
   }
 
@@ -178,7 +178,7 @@ export class Findings {
   async follow(suspicions: readonly Suspicion[]): Promise<void> {
     for (const suspicion of suspicions.toSorted((a, b) => rankOf(a.suspect) - rankOf(b.suspect))) {
       const { suspect, testCase, baseCase, isBaseCase } = suspicion;
-      if (this.options.isUnread === true && this.hasMistake) return;
+      if (this.options.isUnread === true && this.hasBug) return;
       // A suspect has no source line, so equal commands from two lines look the same. The key includes the plot, so
       // that the lines are checked once for each plot.
       const key = isBugName(suspect.name) ? JSON.stringify([suspect, baseCase]) : suspect.name;

@@ -45,7 +45,7 @@ export interface SearchOptions extends FindingsOptions {
   readonly work?: number;
   readonly seed?: number;
   /** True to become a quick search, without pairs and random stories, once a mistake is found. Default: false */
-  readonly isBriefAfterMistake?: boolean;
+  readonly isBriefAfterBug?: boolean;
   /** Returns true if the search must stop, for example at a time limit. */
   isOver(): boolean;
   onProgress(finished: number): void;
@@ -140,7 +140,7 @@ export class Search {
 
   get #isOver(): boolean {
     const { stories = Infinity, work = Infinity, isUnread } = this.options;
-    const isEnough = isUnread === true && this.#findings.hasMistake;
+    const isEnough = isUnread === true && this.#findings.hasBug;
     return (
       isEnough ||
       this.#testCaseCount >= stories ||
@@ -151,7 +151,7 @@ export class Search {
   }
 
   get #isBrief(): boolean {
-    return this.options.isBrief === true || (this.options.isBriefAfterMistake === true && this.#findings.hasMistake);
+    return this.options.isBrief === true || (this.options.isBriefAfterBug === true && this.#findings.hasBug);
   }
 
   get #allBaseCases(): readonly BaseCase[] {

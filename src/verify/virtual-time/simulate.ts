@@ -140,7 +140,7 @@ function optionsOf(request: SimulationRequest): SearchOptions {
     accepted: request.strategy.accepted ?? [],
     ...(forMs === undefined ? {} : { stories: Infinity }),
     ...((forMs ?? stories ?? pairs) === undefined
-      ? { work: usualWork, isBriefAfterMistake: request.isCompared !== true }
+      ? { work: usualWork, isBriefAfterBug: request.isCompared !== true }
       : {}),
     isOver: () => nowMs() > untilMs,
     onProgress: (finished) => request.onProgress?.(finished, untilMs - nowMs()),
