@@ -104,7 +104,7 @@ function isFolded(block: Block): boolean {
 /** Returns all charts, the main one first. */
 function orderedCharts(page: Page, labels: readonly string[]): readonly Part[] {
   const timelines = page.blocks
-    .flatMap((block) => (block.kind === 'timeline' ? block.contestants : []))
+    .flatMap((block) => (block.kind === 'timeline' ? block.locks : []))
     .map((one) => overTimeSection(one, labels));
   const overTime = [
     ...(page.zones === undefined ? timelines : [folded('Each lock over time', timelines)]),
@@ -217,7 +217,7 @@ function zoneSections(map: ZoneMap, labels: readonly string[]): readonly Part[] 
   ];
 }
 
-function overTimeSection(one: Timeline['contestants'][number], labels: readonly string[]): Part {
+function overTimeSection(one: Timeline['locks'][number], labels: readonly string[]): Part {
   const hints = [
     one.startedAt === undefined ? '' : `The time axis starts at ${timeOfDay(one.startedAt, 0)} UTC.`,
     one.series[0]?.planned === undefined
@@ -317,7 +317,7 @@ function blockOf(block: Block, labels: readonly string[]): Part {
     case 'matrix':
       return section('Verdicts', matrixOf(block));
     case 'timeline':
-      return html`${block.contestants.map((one) => overTimeSection(one, labels))}`;
+      return html`${block.locks.map((one) => overTimeSection(one, labels))}`;
     case 'lanes':
     case 'trace':
       return section(block.title, traceMarkup(block));

@@ -241,8 +241,8 @@ it('indents the lanes of a story, and keeps them inside the terminal', () => {
 });
 
 it('paints the axis and the violations of a timeline, and not its grants', () => {
-  const contestants = [{ label: 'a', windowMs: 1000, series: series([5, 6], { 1: 2 }), faults: [] }];
-  expect(coloured({ kind: 'timeline', title: 'Timeline', contestants })).toEqual([
+  const locks = [{ label: 'a', windowMs: 1000, series: series([5, 6], { 1: 2 }), faults: [] }];
+  expect(coloured({ kind: 'timeline', title: 'Timeline', locks })).toEqual([
     '<bold>Timeline</>',
     expect.stringMatching(/^<dim> .*<\/>$/),
     '  a',

@@ -56,8 +56,8 @@ describe.skipIf(isMissing)('locks of Python packages', () => {
     }));
     try {
       const { endpoints } = own.servers;
-      const contestant = { backend: 'zookeeper', library: null, client: null } as const;
-      const client = await openClient({ strategy: kazoo, contestant, endpoints, options: {}, name: 'test' });
+      const lockUnderTest = { backend: 'zookeeper', library: null, client: null } as const;
+      const client = await openClient({ strategy: kazoo, lockUnderTest, endpoints, options: {}, name: 'test' });
       const outcome = await client.acquire(`${keyPrefix}key`, { ttlMs: 10_000, waitMs: 5_000, cancel: noCancel });
       const leftMs = outcome.kind === 'granted' ? outcome.grant.validUntilMs - nowMs() : NaN;
       expect(leftMs).toBeGreaterThan(0);

@@ -188,7 +188,7 @@ export class ComparisonRun {
         const measured = await measureBoth({
           ...parts,
           clock,
-          contestants: { baseline, candidate },
+          locksUnderTest: { baseline, candidate },
           startedWorkers: null,
           repeat: 1,
           generation,

@@ -6,8 +6,8 @@ import { runGeneration, type LockUnderTest, type Turns } from '../run/by-turns.j
 import { windowOf, type WindowResult } from '../run/window.js';
 import { sides, type Side } from './plan.js';
 
-export interface GenerationSpec extends Omit<Turns, 'onRound' | 'contestants' | 'doubleGrantLimit'> {
-  readonly contestants: Readonly<Record<Side, LockUnderTest>>;
+export interface GenerationSpec extends Omit<Turns, 'onRound' | 'locksUnderTest' | 'doubleGrantLimit'> {
+  readonly locksUnderTest: Readonly<Record<Side, LockUnderTest>>;
   onPair(pair: WindowPair): void;
   /** Ends this set of workers early. */
   isEnough(pairs: readonly WindowPair[]): boolean;
@@ -15,7 +15,7 @@ export interface GenerationSpec extends Omit<Turns, 'onRound' | 'contestants' | 
 }
 
 export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResults> {
-  const { contestants, onPair, isEnough, onClientOptions, ...turns } = spec;
+  const { locksUnderTest, onPair, isEnough, onClientOptions, ...turns } = spec;
   const machineNoise = watchMachine();
   const timed: TimedPair[] = [];
   const waits: Record<Side, Float64Array[]> = { baseline: [], candidate: [] };
@@ -24,11 +24,11 @@ export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResult
   await runGeneration({
     ...turns,
     isComparison: true,
-    contestants: sides.map((side) => contestants[side]),
+    locksUnderTest: sides.map((side) => locksUnderTest[side]),
     doubleGrantLimit: () => Infinity,
     isOver: () => isEnough(countedPairs(timed)),
     onRound(lockUnderTest, round) {
-      const side = lockUnderTest === contestants.baseline ? 'baseline' : 'candidate';
+      const side = lockUnderTest === locksUnderTest.baseline ? 'baseline' : 'candidate';
       const [reason] = round.measured.lost;
       // Stop the comparison if a worker was lost, because the lock would look slower with fewer workers.
       if (reason !== undefined)

@@ -219,7 +219,7 @@ class Benchmark {
       startWorkers(planFor(plan, plan.measurements[0].name, strategy), strategy, machines),
     );
     let servers: ServersInUse | null = null;
-    let contestants: readonly LockUnderTest[] = [];
+    let locksUnderTest: readonly LockUnderTest[] = [];
     try {
       await opened;
       if (signal.aborted) return;
@@ -227,14 +227,14 @@ class Benchmark {
       if (needed !== '') observer.phase(`${labels}: ${needed}`);
       servers = await provisionAll(this.hosts, strategies, faults, plan.zonesMs);
       const placed = await placeLocks(plan, strategies, servers, faults);
-      contestants = placed;
+      locksUnderTest = placed;
       if (signal.aborted) return;
       const prepared = await this.subject.prepare(placed[0], servers);
       if (this.searches)
         this.lockTests = await withHeartbeat(observer, (beating) =>
           testOwnLocks(plan, placed, this.lockTests, beating, signal),
         );
-      contestants = placed.map((one) => ({
+      locksUnderTest = placed.map((one) => ({
         ...one,
         strategy: { ...withTest(one.strategy, this.lockTests), ...prepared },
       }));
@@ -248,7 +248,7 @@ class Benchmark {
         await runGeneration({
           ...this.context,
           clock: this.#clock,
-          contestants,
+          locksUnderTest,
           startedWorkers: started.length > 0 ? started : null,
           repeat,
           generation,
@@ -276,9 +276,9 @@ class Benchmark {
       await Promise.all(startedWorkers.map(killWorkers));
       try {
         // Collect the finished measurements, even if a later measurement has failed.
-        if (servers !== null) await this.#collect(contestants, rounds, servers);
+        if (servers !== null) await this.#collect(locksUnderTest, rounds, servers);
       } finally {
-        await Promise.all(contestants.map(({ serverLinks }) => serverLinks.close()));
+        await Promise.all(locksUnderTest.map(({ serverLinks }) => serverLinks.close()));
         await servers?.stop();
         this.subject.close();
       }

@@ -33,7 +33,7 @@ export interface LockUnderTest {
 }
 
 export interface Turns extends BenchmarkContext, Pick<RoundSpec, 'isComparison'> {
-  readonly contestants: readonly LockUnderTest[];
+  readonly locksUnderTest: readonly LockUnderTest[];
   /** Workers that are already running, one array for each strategy. If null, new workers are started. */
   readonly startedWorkers: readonly (readonly StartedWorker[])[] | null;
   readonly repeat: number;
@@ -130,27 +130,27 @@ async function addLightLoads(turns: Turns, rounds: ReadonlyMap<LockUnderTest, Me
 }
 
 export async function runGeneration(turns: Turns): Promise<void> {
-  const { plan, contestants, repeat, generation, signal, store, observer, clock, machines } = turns;
+  const { plan, locksUnderTest, repeat, generation, signal, store, observer, clock, machines } = turns;
   const random = seededRandom(plan.seed, `order of generation ${generation} in round ${repeat}`);
   const due = plan.measurements.filter((one) => generation >= plan.generations - one.generations);
   const startedWorkers =
     turns.startedWorkers ??
-    contestants.map(({ strategy }) => startWorkers(planFor(plan, due[0].name, strategy), strategy, machines));
+    locksUnderTest.map(({ strategy }) => startWorkers(planFor(plan, due[0].name, strategy), strategy, machines));
   try {
-    for (const [at, lockUnderTest] of contestants.entries()) await warmUp(turns, lockUnderTest, startedWorkers[at]);
+    for (const [at, lockUnderTest] of locksUnderTest.entries()) await warmUp(turns, lockUnderTest, startedWorkers[at]);
     for (const measurement of due) {
       const lastRounds = new Map<LockUnderTest, MeasuredRound>();
       const before = measurement.generations * (repeat - 1) + generation - (plan.generations - measurement.generations);
-      const samples = contestants.map(() => 0);
+      const samples = locksUnderTest.map(() => 0);
       for (
         let window = 0;
         needsWindow(measurement, plan.repeat, window, samples) && turns.isOver?.() !== true;
         window += 1
       ) {
         const round = before * measurement.windows + window + 1;
-        for (const at of shuffled([...contestants.keys()], random)) {
+        for (const at of shuffled([...locksUnderTest.keys()], random)) {
           if (signal.aborted) return;
-          const lockUnderTest = contestants[at];
+          const lockUnderTest = locksUnderTest[at];
           const { strategy, servers, serverLinks, keyPrefix } = lockUnderTest;
           const own = planFor(plan, measurement.name, strategy);
           const spec: RoundSpec = {

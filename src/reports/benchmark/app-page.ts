@@ -112,7 +112,7 @@ function callsOfMix({ calls }: RunResult): readonly CallFigures[] {
   return all.length < 2 ? [] : all.sort((a, b) => (b.responseUs?.mean ?? 0) - (a.responseUs?.mean ?? 0));
 }
 
-function timelinesOfCalls(run: RunResult): Timeline['contestants'] {
+function timelinesOfCalls(run: RunResult): Timeline['locks'] {
   const whole = timelineOf(omit(run, 'joinedSeries'));
   return callsOfMix(run).map(({ name, series = [] }) => ({ ...whole, label: name, series }));
 }

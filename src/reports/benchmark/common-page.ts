@@ -112,7 +112,7 @@ function isEventful({ faults, course, load }: RunResult): boolean {
   return faults.length > 0 || (course?.outages.length ?? 0) > 0 || load.rampToHz !== undefined;
 }
 
-export function timelineOf(run: RunResult): Timeline['contestants'][number] {
+export function timelineOf(run: RunResult): Timeline['locks'][number] {
   const { strategy: label, course, joinedSeries } = run;
   if (joinedSeries !== undefined && !isEventful(run))
     return {
@@ -149,10 +149,10 @@ export function factsBlock(title: string, facts: Facts['facts']): Facts[] {
 
 /** Returns the sections that follow the tables. */
 export function laterBlocks(result: Result, findings: readonly Block[]): readonly Block[] {
-  const contestants = result.runs.filter(isEventful).map(timelineOf);
+  const locks = result.runs.filter(isEventful).map(timelineOf);
   const title = result.runs.some(({ repeats }) => repeats.length > 1) ? 'Timeline of one round' : 'Timeline';
   return [
-    ...(contestants.length === 0 ? [] : [{ kind: 'timeline', isDetail: true, title, contestants } as const]),
+    ...(locks.length === 0 ? [] : [{ kind: 'timeline', isDetail: true, title, locks } as const]),
     ...factsBlock('Arrival rate', rateFacts(result)),
     ...findings,
     ...factsBlock('Thresholds', thresholdFacts(result)).map((block) => ({ ...block, isDetail: false })),

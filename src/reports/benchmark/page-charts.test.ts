@@ -48,7 +48,7 @@ describe('the timelines', () => {
     expect(timelineIn(page)).toBeUndefined();
   });
 
-  it.each<[string, RunChanges, Partial<Timeline['contestants'][number]>]>([
+  it.each<[string, RunChanges, Partial<Timeline['locks'][number]>]>([
     [
       'an outage without a fault',
       { course: { ...course, outages: [outage] }, outages: [measured] },
@@ -67,7 +67,7 @@ describe('the timelines', () => {
       kind: 'timeline',
       isDetail: true,
       title: 'Timeline',
-      contestants: [{ ...common, ...drawn }],
+      locks: [{ ...common, ...drawn }],
     });
     expect(page.overTime).toEqual([]);
   });

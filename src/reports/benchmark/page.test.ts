@@ -117,7 +117,7 @@ it('draws only the faults and outages of the round that it shows', () => {
     {
       title: 'Timeline of one round',
       isDetail: true,
-      contestants: [{ windowMs: 1000, faults: [{ round: 2 }], outages: [{ untilMs: 6000, silentServers: [] }] }],
+      locks: [{ windowMs: 1000, faults: [{ round: 2 }], outages: [{ untilMs: 6000, silentServers: [] }] }],
     },
     { title: 'Arrival rate', isDetail: true },
     { title: 'Findings' },

@@ -18,7 +18,7 @@ import {
 } from './drawing.js';
 import { html, type Markup } from './markup.js';
 
-type LockUnderTest = Timeline['contestants'][number];
+type LockUnderTest = Timeline['locks'][number];
 
 interface Line {
   /** The line's name in the legend. Empty if the chart's title already describes the line. */

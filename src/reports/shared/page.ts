@@ -61,7 +61,7 @@ export interface Page {
   /** Number of locks that each client got. Missing if the command does not count this. */
   readonly shares?: readonly ClientShares[];
   /** Timelines of runs without faults or outages. Only the HTML report shows them. */
-  readonly overTime?: Timeline['contestants'];
+  readonly overTime?: Timeline['locks'];
   /** Charts that show how an option changes a result. Missing if the command does not vary an option. */
   readonly trends?: readonly Trend[];
   /** Missing unless the servers were in zones. Only the HTML report draws them. */
@@ -250,7 +250,7 @@ export interface MatrixCell extends Cell {
 export interface Timeline extends AnyBlock {
   readonly kind: 'timeline';
   readonly title: string;
-  readonly contestants: readonly {
+  readonly locks: readonly {
     readonly label: string;
     readonly windowMs: number;
     readonly series: readonly SeriesPoint[];

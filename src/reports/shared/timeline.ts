@@ -22,10 +22,10 @@ const indent = 4;
 const gap = 2;
 const labelDistance = 10;
 
-export function drawTimeline({ contestants }: Timeline, width: number): readonly DrawnLine[] {
+export function drawTimeline({ locks }: Timeline, width: number): readonly DrawnLine[] {
   const limit = Math.min(labelLimit, Math.floor(width * labelShare));
-  const windowMs = Math.max(...contestants.map((one) => one.windowMs));
-  const rows = contestants.map((one) => rowsOf(one, limit));
+  const windowMs = Math.max(...locks.map((one) => one.windowMs));
+  const rows = locks.map((one) => rowsOf(one, limit));
   const labelWidth = Math.max(...rows.flat().map(({ label }) => label.length));
   const plotWidth = width - indent - labelWidth - gap;
   const scale: Scale = { columns: plotWidth, columnMs: windowMs / plotWidth };
@@ -35,7 +35,7 @@ export function drawTimeline({ contestants }: Timeline, width: number): readonly
   };
   return [
     line('', axis(scale, windowMs), 'dim'),
-    ...contestants.flatMap(({ label }, at) => [
+    ...locks.flatMap(({ label }, at) => [
       { text: `  ${label}` },
       ...rows[at].map((row) => line(row.label, row.plot(scale), row.ink)),
     ]),
@@ -53,7 +53,7 @@ interface Row {
   plot(scale: Scale): string;
 }
 
-function rowsOf({ series, faults, windowMs }: Timeline['contestants'][number], limit: number): readonly Row[] {
+function rowsOf({ series, faults, windowMs }: Timeline['locks'][number], limit: number): readonly Row[] {
   const topHz = Math.max(0, ...series.map((_, at) => rateHzAt(series, at)));
   const violations = series.reduce((sum, point) => sum + point.violations, 0);
   const label = `${plural(violations, 'violation')} (${formatCount(violations)})`;

@@ -31,7 +31,7 @@ import { ensure, NotApplicable, shown, Violation } from './verify.js';
 
 export interface ClientSpec {
   readonly strategy: LockStrategy;
-  readonly contestant: Pick<StrategyPlan, 'backend' | 'library' | 'client'>;
+  readonly lockUnderTest: Pick<StrategyPlan, 'backend' | 'library' | 'client'>;
   readonly endpoints: readonly NodeEndpoint[];
   readonly options: Options;
   /** Name of the client's connections on the servers. It is also the seed for the client's random numbers. */
@@ -48,7 +48,7 @@ const promptCallMs = 1000;
 
 export async function openClient(spec: ClientSpec): Promise<Client> {
   const scripts = spec.strategy.scripts ?? [];
-  const opened = await openBackend(spec.contestant, spec.endpoints, {
+  const opened = await openBackend(spec.lockUnderTest, spec.endpoints, {
     connectTimeoutMs,
     readyWaitMs: limits.openMs,
     clientName: keyPrefix + spec.name,

@@ -48,20 +48,20 @@ export async function conform(plan: ConformPlan): Promise<ConformDocument> {
   const queue = [...plan.contestants];
   const work = async (): Promise<void> => {
     for (let next = queue.shift(); next !== undefined && !signal.aborted; next = queue.shift()) {
-      const contestant = next;
+      const lockUnderTest = next;
       const { servers, image } = plan;
-      const setup = { contestant, servers, image };
+      const setup = { lockUnderTest, servers, image };
       const onResult = (result: CaseResult): void => {
-        found.get(contestant)?.push(result);
-        plan.onResult(contestant, result);
+        found.get(lockUnderTest)?.push(result);
+        plan.onResult(lockUnderTest, result);
       };
-      if (!isLockFile(contestant)) {
-        await runSuite(setup, plan.cases(contestant), signal, onResult);
-        if (plan.cases(contestant).length === 0)
+      if (!isLockFile(lockUnderTest)) {
+        await runSuite(setup, plan.cases(lockUnderTest), signal, onResult);
+        if (plan.cases(lockUnderTest).length === 0)
           for (const one of wantedForFiles(plan)) onResult(onlyForLockFiles(one));
       } else {
         await runLockFile({ ...setup, ...plan.lockFiles, signal }, onResult);
-        for (const one of casesForOthers(plan, contestant)) onResult(notForLockFiles(one));
+        for (const one of casesForOthers(plan, lockUnderTest)) onResult(notForLockFiles(one));
       }
     }
   };
@@ -136,7 +136,7 @@ function exitCodeOf(results: readonly LockResult[]): number {
 }
 
 export interface SuiteSetup {
-  readonly contestant: LockUnderTest;
+  readonly lockUnderTest: LockUnderTest;
   readonly servers: ServerChoice;
   readonly image: string;
 }
@@ -182,7 +182,7 @@ async function runInProcess(
       };
       const result = await run().catch((error: Error) => {
         if (!child.isLost) throw error;
-        return lostResult(one, setup.contestant, error.message, nowMs() - startMs);
+        return lostResult(one, setup.lockUnderTest, error.message, nowMs() - startMs);
       });
       if (signal.aborted) return [];
       // The error may come from a leftover timer of an earlier test case. Retry this test case in a new process.

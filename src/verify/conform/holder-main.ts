@@ -11,10 +11,10 @@ let enqueued: Promise<readonly Interval[]> | null = null;
 async function answer(request: HolderRequest): Promise<HolderAnswer> {
   switch (request.kind) {
     case 'open': {
-      const { contestant, endpoints, number } = request.spec;
-      const strategy = await loadStrategy(contestant);
-      const { options } = contestant;
-      client = await openClient({ strategy, contestant, endpoints, options, name: `process ${number}` });
+      const { lockUnderTest, endpoints, number } = request.spec;
+      const strategy = await loadStrategy(lockUnderTest);
+      const { options } = lockUnderTest;
+      client = await openClient({ strategy, lockUnderTest, endpoints, options, name: `process ${number}` });
       return { kind: 'opened' };
     }
     case 'hold': {

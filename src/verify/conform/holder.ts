@@ -5,7 +5,7 @@ import type { LockUnderTest, Contention, Interval, OtherProcess } from './types.
 import { Violation } from './verify.js';
 
 export interface HolderSpec {
-  readonly contestant: LockUnderTest;
+  readonly lockUnderTest: LockUnderTest;
   readonly endpoints: readonly NodeEndpoint[];
   readonly number: number;
 }

@@ -12,7 +12,7 @@ import type { AttemptResult } from './run-case.js';
 import type { LockUnderTest } from './types.js';
 
 export interface LockFileSetup {
-  readonly contestant: LockUnderTest;
+  readonly lockUnderTest: LockUnderTest;
   readonly servers: ServerChoice;
   readonly image: string;
   readonly signal: AbortSignal;
@@ -98,12 +98,12 @@ export const lockFileCases: readonly LockFileCase[] = (
 ).map((one) => ({ ...one, source }));
 
 export async function runLockFile(setup: LockFileSetup, onResult: (result: CaseResult) => void): Promise<void> {
-  const { contestant, servers, image, signal } = setup;
+  const { lockUnderTest, servers, image, signal } = setup;
   const startMs = nowMs();
-  const lab = await startCaseServers(contestant, servers, image);
+  const lab = await startCaseServers(lockUnderTest, servers, image);
   const endpoints = lab.servers.map(({ endpoint }) => endpoint);
-  const strategy = contestant as StrategyPlan;
-  const onPhase = (text: string): void => setup.onPhase?.(`${contestant.label}: ${text}`);
+  const strategy = lockUnderTest as StrategyPlan;
+  const onPhase = (text: string): void => setup.onPhase?.(`${lockUnderTest.label}: ${text}`);
   const test = await createTables(strategy, endpoints)
     .then(() => testLock({ strategy, endpoints, keyPrefix, signal, onPhase }))
     .finally(() => lab.close());
@@ -112,7 +112,7 @@ export async function runLockFile(setup: LockFileSetup, onResult: (result: CaseR
   const evidence = setup.sentencesOf(test).join('\n');
   onResult({ ...caseResult(realJobs, { verdict, fails, evidence }, nowMs() - startMs), lockTest: test });
   for (const one of lockFileCases.filter(({ name }) => setup.isWanted(name))) {
-    const [otherVerdict, reason] = verdictOf(one, test, contestant);
+    const [otherVerdict, reason] = verdictOf(one, test, lockUnderTest);
     onResult(caseResult(one, { verdict: otherVerdict, fails: false, evidence: reason }, 0));
   }
 }

@@ -19,7 +19,7 @@ import { isStarvedNow } from '../../base/starvation.js';
 const maxNodes = 5;
 
 const strayErrors: string[] = [];
-let opened: { readonly contestant: LockUnderTest; readonly lab: CaseServers } | null = null;
+let opened: { readonly lockUnderTest: LockUnderTest; readonly lab: CaseServers } | null = null;
 let environment: Surroundings | null = null;
 
 async function answer(request: SuiteRequest): Promise<SuiteAnswer> {
@@ -35,19 +35,19 @@ async function answer(request: SuiteRequest): Promise<SuiteAnswer> {
   }
 }
 
-async function open({ contestant, servers, image }: SuiteSetup): Promise<typeof opened> {
+async function open({ lockUnderTest, servers, image }: SuiteSetup): Promise<typeof opened> {
   void sendToParent({ kind: 'alive' });
   every(limits.heartbeatMs, () => void sendToParent({ kind: 'alive' }));
   // Loading a client blocks the event loop, which a test case would count against the lock.
-  await loadBackend(contestant);
-  const { backend, topology } = contestant;
-  return { contestant, lab: await startCaseServers({ backend, topology: labTopology(topology) }, servers, image) };
+  await loadBackend(lockUnderTest);
+  const { backend, topology } = lockUnderTest;
+  return { lockUnderTest, lab: await startCaseServers({ backend, topology: labTopology(topology) }, servers, image) };
 }
 
 async function run(name: string): Promise<CaseResult> {
-  const { contestant, lab } = opened!;
+  const { lockUnderTest, lab } = opened!;
   // Load the lock during the first test case, so that a crash while loading counts as a test failure.
-  environment ??= surroundings(contestant, await loadStrategy(contestant), lab);
+  environment ??= surroundings(lockUnderTest, await loadStrategy(lockUnderTest), lab);
   if (name !== firstCase) await environment.prepare();
   const known = await listCases();
   return runCase(

@@ -17,13 +17,13 @@ export interface CaseWorld extends CaseContext {
 let keys = 0;
 
 export function createWorld(
-  contestant: LockUnderTest,
+  lockUnderTest: LockUnderTest,
   strategy: LockStrategy,
   lab: CaseServers,
   layout: () => Promise<Layout>,
 ): CaseWorld {
-  const { topology, options } = contestant;
-  const claims = claimsWithoutFailover(contestant.claims, topology);
+  const { topology, options } = lockUnderTest;
+  const claims = claimsWithoutFailover(lockUnderTest.claims, topology);
   const masters = lockServersOf(lab.servers, topology);
   const replicas = lab.servers.filter(({ kind }) => kind === 'replica');
   const clients: Client[] = [];
@@ -37,7 +37,7 @@ export function createWorld(
     const all = [...(wanted.through ?? [...masters, ...replicas])].map(({ endpoint }) => endpoint);
     const client = await openClient({
       strategy,
-      contestant,
+      lockUnderTest,
       endpoints: wanted.nodes === undefined ? all : all.slice(0, wanted.nodes),
       options: optionsFor(options, wanted),
       name: `client ${clients.length}`,
@@ -57,7 +57,7 @@ export function createWorld(
     topology,
     claims,
     options,
-    hasOwnTokens: contestant.library !== null,
+    hasOwnTokens: lockUnderTest.library !== null,
     masters: masters.slice(0, mastersOf(topology)),
     allMasters: masters,
     replicas,
@@ -73,7 +73,7 @@ export function createWorld(
     async process(wanted = {}) {
       const endpoints = [...masters.slice(0, mastersOf(topology)), ...replicas].map(({ endpoint }) => endpoint);
       const other = await startHolder({
-        contestant: { ...contestant, options: optionsFor(options, wanted) },
+        lockUnderTest: { ...lockUnderTest, options: optionsFor(options, wanted) },
         endpoints,
         number: processes.length,
       });
