@@ -60,7 +60,7 @@ export interface Peers {
    * Like `relay` for each pair, if a server tells its peers its own address. Returns `[from][to]`.
    * @param encode Returns an address as it appears in the first message, in which the proxy replaces it by its own.
    */
-  relayPairs(upstreams: readonly Endpoint[], encode: (address: Endpoint) => string): Promise<readonly Endpoint[][]>;
+  proxyPairs(upstreams: readonly Endpoint[], encode: (address: Endpoint) => string): Promise<readonly Endpoint[][]>;
   /** Returns one address for each server, for products in which all peers must use the same one. */
   share(upstreams: readonly Endpoint[], callers: Callers): Promise<readonly Endpoint[]>;
   /** Resets all connections between the servers. */

@@ -51,7 +51,7 @@ export async function membershipsOf(nodes: number, peers?: Peers): Promise<reado
   if (nodes === 1) return [null];
   const newAddresses = (): Endpoint[] => Array.from({ length: nodes }, () => ({ host, port: nextPort(), tls: false }));
   const [forFollowers, forElections] = [newAddresses(), newAddresses()];
-  const elections = peers ? await peers.relayPairs(forElections, inFirstMessage) : null;
+  const elections = peers ? await peers.proxyPairs(forElections, inFirstMessage) : null;
   // The highest number wins an election between equal servers.
   const numberOf = (server: number): number => (peers?.hasZones ? nodes - server : server + 1);
   const lineFor = async (from: number, to: number): Promise<string> => {

@@ -34,7 +34,7 @@ export class PeerProxies implements Peers {
     return (await this.#open(from, to, upstream, redials)).endpoint;
   }
 
-  async relayPairs(upstreams: readonly Endpoint[], encode: (address: Endpoint) => string): Promise<Endpoint[][]> {
+  async proxyPairs(upstreams: readonly Endpoint[], encode: (address: Endpoint) => string): Promise<Endpoint[][]> {
     const thread = await this.#started();
     const addresses = await Promise.all(
       upstreams.map((own, from) =>

@@ -17,7 +17,7 @@ export interface ServersInUse {
   /** All servers. Servers that several strategies share are listed only once. */
   readonly all: readonly RunningServers[];
   /** TCP proxies between the servers of each strategy. Null unless zones or a fault need them. */
-  readonly peerRelays: readonly (PeerProxies | null)[];
+  readonly peerProxies: readonly (PeerProxies | null)[];
   /** The second server of an app that uses Redis and PostgreSQL. Faults do not hit it. */
   readonly second?: { readonly backend: BackendName; readonly servers: RunningServers };
   stop(): Promise<void>;
@@ -26,7 +26,7 @@ export interface ServersInUse {
 export function placeLocks(
   plan: Plan,
   strategies: readonly StrategyPlan[],
-  { byStrategy, peerRelays }: ServersInUse,
+  { byStrategy, peerProxies }: ServersInUse,
   faults: readonly Fault[] = [],
 ): Promise<readonly LockUnderTest[]> {
   const needs = faults.map((fault) => fault.needs);
@@ -34,7 +34,7 @@ export function placeLocks(
     strategies.map(async (strategy, at) => ({
       strategy,
       servers: byStrategy[at],
-      serverLinks: await openServerLinks(plan, strategy, byStrategy[at], needs, peerRelays[at]),
+      serverLinks: await openServerLinks(plan, strategy, byStrategy[at], needs, peerProxies[at]),
       keyPrefix: `${plan.strategies.indexOf(strategy) + 1}:`,
     })),
   );
@@ -83,7 +83,7 @@ export async function provisionAll(
   if (other !== undefined) groups.push({ backend: other, topology: single });
   const needsPeers = zonesMs !== undefined || faults.some(({ needs }) => needs.peerRelay === true);
   const proxies = needsPeers ? groups.map(() => new PeerProxies(zonesMs)) : [];
-  const peerRelays = groupOf.map((group) => proxies[groups.indexOf(group!)] ?? null);
+  const peerProxies = groupOf.map((group) => proxies[groups.indexOf(group!)] ?? null);
   const starting = groups.map(async ({ backend, topology }, at) =>
     (await hosts.hostFor(backend)).provision(topology, {
       ...shimsFor(faults),
@@ -113,11 +113,11 @@ export async function provisionAll(
     await stop();
     throw cause;
   }
-  if (other === undefined) return { byStrategy: seen, all, peerRelays, stop };
+  if (other === undefined) return { byStrategy: seen, all, peerProxies, stop };
   const both = Object.create(all[0], {
     families: { get: () => all.flatMap(({ families }) => families) },
   }) as RunningServers;
-  return { byStrategy: [both], all, peerRelays, second: { backend: other, servers: all[1] }, stop };
+  return { byStrategy: [both], all, peerProxies, second: { backend: other, servers: all[1] }, stop };
 }
 
 /** Returns a server setup that both locks can use, or null if there is none. */

@@ -65,7 +65,7 @@ export interface CaseContext {
   /** Opens a new client of the lock. It is closed automatically when the test case ends. */
   open(options?: OpenOptions): Promise<Client>;
   /** Starts a TCP proxy in front of each server. The proxies can delay or drop messages. */
-  relays(servers?: readonly ControlledServer[]): Promise<readonly TcpProxy[]>;
+  proxies(servers?: readonly ControlledServer[]): Promise<readonly TcpProxy[]>;
   /** Starts a client in another process. The process is killed when the test case ends. */
   process(options?: Pick<OpenOptions, 'answerWaitMs'>): Promise<OtherProcess>;
   /** Returns the lock's guarantees when it runs on `nodes` masters. Returns null if that number is not supported. */

@@ -65,7 +65,7 @@ export function createWorld(
     freshKey: (label = 'key') => `conform:${label}:${(keys += 1)}`,
     ttl: (ms) => Math.max(ms, minTtlMs(strategy, options, topology)),
     open: (wanted = {}) => open(wanted.through === undefined ? { nodes: nodesOf(topology), ...wanted } : wanted),
-    async relays(servers = [...masters.slice(0, mastersOf(topology)), ...replicas]) {
+    async proxies(servers = [...masters.slice(0, mastersOf(topology)), ...replicas]) {
       const own = await Promise.all(servers.map((server) => startProxy((server as CaseServer).endpoint)));
       proxies.push(...own);
       return own;

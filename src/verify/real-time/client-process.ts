@@ -22,7 +22,7 @@ export interface ClientSetup {
   /** Prefix of the lock names in all stories. */
   readonly namePrefix: string;
   /** True if the process connects through proxies. False if it must connect to the servers directly. */
-  readonly hasRelays: boolean;
+  readonly hasProxies: boolean;
   /** Called when the lock tries to connect to a server that it is not allowed to use. */
   onRefusal(error: LockbenchError): void;
 }
@@ -45,7 +45,7 @@ export class ClientProcess {
   /** Resolves when the lock is ready. Rejects if the user's lock file cannot be used. */
   readonly opened: Promise<Opened>;
   hasEnded = false;
-  relays: readonly ProtocolProxy[] = [];
+  proxies: readonly ProtocolProxy[] = [];
   readonly #child: Child<ToClient, FromClient>;
   readonly #calls: ((event: CallEvent) => void)[] = [];
   #onOpened: (result: Opened | LockError) => void = () => {};
@@ -72,17 +72,17 @@ export class ClientProcess {
   }
 
   async #open(warmUpName: string): Promise<Opened> {
-    const { strategy, endpoints, hasRelays, namePrefix } = this.setup;
+    const { strategy, endpoints, hasProxies, namePrefix } = this.setup;
     // Match requests to stories by lock name, because timers from a finished story can still send requests.
     const roleIn = (words: string | null): Role | undefined =>
       [...this.parts].find(({ name }) => words?.includes(name) || (!this.isShared && !words?.includes(namePrefix)));
     const result = new Promise<Opened | LockError>((resolve) => (this.#onOpened = resolve));
-    if (hasRelays)
-      this.relays = await Promise.all(
+    if (hasProxies)
+      this.proxies = await Promise.all(
         endpoints.map((endpoint, server) => ProtocolProxy.open(strategy.backend, endpoint, server, roleIn)),
       );
     const servers = lockServersAt(
-      hasRelays ? this.relays.map(({ endpoint }) => endpoint) : endpoints,
+      hasProxies ? this.proxies.map(({ endpoint }) => endpoint) : endpoints,
       strategy.backend,
     );
     this.#child.send({ kind: 'open', strategy, servers, warmUpName, clients: this.clients });
@@ -110,7 +110,7 @@ export class ClientProcess {
   pause(ms: number): void {
     this.#child.send({ kind: 'pause', ms });
     // Delay the server's replies too. Otherwise a reply could reach the child before the pause message.
-    for (const proxy of this.relays) proxy.holdAnswers(ms);
+    for (const proxy of this.proxies) proxy.holdAnswers(ms);
   }
 
   setClock(aheadMs: number): void {
@@ -123,7 +123,7 @@ export class ClientProcess {
     const stop = after(this.#calls.length === 0 ? 200 : dieLimitMs, () => void this.#child.kill());
     await this.#child.ended.finally(stop);
     await this.opened.catch(() => {});
-    for (const proxy of this.relays) proxy.close();
+    for (const proxy of this.proxies) proxy.close();
   }
 
   #crashed(error: LockError): void {
@@ -143,7 +143,7 @@ export class ClientProcess {
       case 'event':
         return this.#calls[message.id]!(message.event);
       case 'sends':
-        for (const { places } of this.relays) places.add(message.command, message.place);
+        for (const { places } of this.proxies) places.add(message.command, message.place);
         return;
       case 'stalled':
         for (const { listener, process } of this.parts) listener.stalled(process, message.fromMs, message.untilMs);

@@ -136,7 +136,9 @@ export class RealRunner implements Runner {
     const isReached = (server: NodeEndpoint): boolean =>
       [server, ...(server.sentinel?.sentinels ?? [])].some((one) => connected.includes(addressOf(one)));
     const isUsed = (at: number): boolean =>
-      this.#hasProxies ? [...this.#all].some(({ relays }) => relays[at]?.isUsed) : isReached(this.setup.endpoints[at]);
+      this.#hasProxies
+        ? [...this.#all].some(({ proxies }) => proxies[at]?.isUsed)
+        : isReached(this.setup.endpoints[at]);
     const used = [...this.setup.endpoints.keys()].filter(isUsed);
     return hasUnseenCode && !this.#hasProxies && used.length < this.setup.strategy.topology.nodes ? null : used;
   }
@@ -248,7 +250,7 @@ export class RealRunner implements Runner {
     await this.#checked(stage.runTestCase(driver, facts, this.stored).finally(() => this.#running.delete(driver)));
     for (const [number, client] of processes) {
       if (client.isShared) continue;
-      for (const proxy of client.relays) proxy.scripts = null;
+      for (const proxy of client.proxies) proxy.scripts = null;
       if (!client.hasEnded && this.#spare.length < testCasesAtOnce && hasRecovered(driver.history, number))
         this.#spare.push(client);
       else void client.kill();
@@ -302,7 +304,7 @@ export class RealRunner implements Runner {
       this.#stop();
     };
     const client = new ClientProcess(
-      { ...this.setup, hasRelays: this.#hasProxies, namePrefix: `${this.setup.keyPrefix}test`, onRefusal },
+      { ...this.setup, hasProxies: this.#hasProxies, namePrefix: `${this.setup.keyPrefix}test`, onRefusal },
       `${this.#newPrefix()}start`,
       clients,
     );

@@ -83,11 +83,11 @@ export class RealStage implements Stage {
   }
 
   disconnect(process: number, server: number): number {
-    return this.#own(process)?.relays[server]?.disconnect() ?? 0;
+    return this.#own(process)?.proxies[server]?.disconnect() ?? 0;
   }
 
   forgetScripts(server: number): void {
-    for (const process of this.processes.keys()) this.#own(process)?.relays[server]?.forgetScripts();
+    for (const process of this.processes.keys()) this.#own(process)?.proxies[server]?.forgetScripts();
   }
 
   /** Returns the client process with this number, or undefined if it is shared with other stories. */

@@ -109,7 +109,7 @@ export default {
       claims: [],
       needs: { masters: 1 },
       async run(world) {
-        const proxies = await world.relays();
+        const proxies = await world.proxies();
         const one = await world.open({ through: proxies });
         for (const proxy of proxies) proxy.set({ replyDelayMs: 8 });
         for (let i = 0; i < 6; i += 1) {

@@ -76,7 +76,7 @@ export default {
       claims: ['exclusion', 'expires'],
       needs: { masters: 1, ttl: true },
       async run(world) {
-        const proxies = await world.relays();
+        const proxies = await world.proxies();
         const one = await world.open({ through: proxies, answerWaitMs: 500 });
         for (const proxy of proxies) proxy.set({ replyDelayMs: 40 });
         const key = world.freshKey();

@@ -23,8 +23,8 @@ async function releaseAll(client: Client, outcomes: readonly AcquireOutcome[]): 
 }
 
 async function openWithProxies(world: CaseContext, answerWaitMs: number) {
-  const relays = await world.relays();
-  return { relays, client: await world.open({ through: relays, answerWaitMs }) };
+  const proxies = await world.proxies();
+  return { proxies, client: await world.open({ through: proxies, answerWaitMs }) };
 }
 
 export default {
@@ -53,8 +53,8 @@ export default {
       claims: ['exclusion', 'expires'],
       needs: { masters: 1, ttl: true },
       async run(world) {
-        const { relays, client } = await openWithProxies(world, longTimeoutMs);
-        for (const proxy of relays) proxy.set({ replyDelayMs: 150 });
+        const { proxies, client } = await openWithProxies(world, longTimeoutMs);
+        for (const proxy of proxies) proxy.set({ replyDelayMs: 150 });
         const outcome = await client.acquire(world.freshKey(), { ttlMs: shortTtlMs });
         ensure(!isGranted(outcome), 'the client acquired the lock, but the lease had already expired');
       },
@@ -84,8 +84,8 @@ export default {
       claims: ['ownerRelease'],
       needs: { masters: 1 },
       async run(world) {
-        const { relays, client } = await openWithProxies(world, 60);
-        const lossy = relays[0];
+        const { proxies, client } = await openWithProxies(world, 60);
+        const lossy = proxies[0];
         lossy.set({ replies: 'drop' });
         const outcome = await client.acquire(world.freshKey(), { ttlMs: longTtlMs });
         // `acquire` can return before all servers have replied, so wait until the proxy has dropped a reply.
@@ -129,14 +129,14 @@ export default {
       needs: { masters: 1 },
       async run(world) {
         const answerWaitMs = 30;
-        const { relays, client } = await openWithProxies(world, answerWaitMs);
+        const { proxies, client } = await openWithProxies(world, answerWaitMs);
         for (const replyDelayMs of [26, 28, 29, 30, 31, 34]) {
-          for (const proxy of relays) proxy.set({ replyDelayMs });
+          for (const proxy of proxies) proxy.set({ replyDelayMs });
           const outcome = await client.acquire(world.freshKey(), { ttlMs: longTtlMs });
           ensureNotLate(outcome);
           await releaseAll(client, [outcome]);
         }
-        for (const proxy of relays) proxy.set({ replyDelayMs: 0 });
+        for (const proxy of proxies) proxy.set({ replyDelayMs: 0 });
         await ensureNothingLeft(world, [client], 'the replies arrived exactly at the timeout');
       },
     },
@@ -148,23 +148,23 @@ export default {
       claims: ['ownerRelease'],
       needs: { masters: 1 },
       async run(world) {
-        const { relays, client } = await openWithProxies(world, 100);
-        for (const proxy of relays) proxy.set({ requestDelayMs: 2, replyDelayMs: 2 });
+        const { proxies, client } = await openWithProxies(world, 100);
+        for (const proxy of proxies) proxy.set({ requestDelayMs: 2, replyDelayMs: 2 });
         for (let i = 0; i < 6; i += 1) {
           await client.connected();
           const trying = client.acquire(world.freshKey(), { ttlMs: longTtlMs });
           await delay(i);
-          relays[i % relays.length].cut();
+          proxies[i % proxies.length].cut();
           const outcome = await trying;
           ensureNotLate(outcome);
           if (isGranted(outcome)) {
             const releasing = client.release(outcome.grant);
             await delay(i);
-            relays[(i + 1) % relays.length].cut();
+            proxies[(i + 1) % proxies.length].cut();
             await releasing;
           }
         }
-        for (const proxy of relays) proxy.set({ requestDelayMs: 0, replyDelayMs: 0 });
+        for (const proxy of proxies) proxy.set({ requestDelayMs: 0, replyDelayMs: 0 });
         await client.connected();
         await ensureNothingLeft(world, [client], 'connections broke during acquires and releases');
       },
@@ -177,8 +177,8 @@ export default {
       claims: [],
       needs: { masters: 1 },
       async run(world) {
-        const { relays, client } = await openWithProxies(world, longTimeoutMs);
-        for (const proxy of relays) proxy.set({ replyDelayMs: 60 });
+        const { proxies, client } = await openWithProxies(world, longTimeoutMs);
+        for (const proxy of proxies) proxy.set({ replyDelayMs: 60 });
         await release(client, await client.hold(world.freshKey()));
       },
     },

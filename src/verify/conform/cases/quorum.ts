@@ -71,7 +71,7 @@ async function acquireFree(client: Client, key: string, pattern: string): Return
 async function splitVote(world: CaseContext, count: number): Promise<void> {
   const clients = await Promise.all(
     Array.from({ length: count }, async (_, own) => {
-      const proxies = await world.relays();
+      const proxies = await world.proxies();
       const client = await world.open({ through: proxies });
       proxies.forEach((proxy, i) => proxy.set({ requestDelayMs: i % count === own ? 0 : 4 }));
       return client;
@@ -109,7 +109,7 @@ async function acquireOnce(client: Client, key: string): Promise<Interval> {
 
 /** Gives the servers in `occupied` to another client during a lease, as if they had lost the key of the holder. */
 async function ensureNotExtended(world: CaseContext, occupied: readonly ControlledServer[]): Promise<void> {
-  const proxies = await world.relays();
+  const proxies = await world.proxies();
   const client = await world.open({ through: proxies });
   const key = world.freshKey();
   const grant = await client.hold(key);

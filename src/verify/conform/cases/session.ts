@@ -43,7 +43,7 @@ export default {
       needs: { masters: 1 },
       async run(world) {
         ensureSession(world);
-        const proxies = await world.relays();
+        const proxies = await world.proxies();
         const one = await world.open({ through: proxies });
         const key = world.freshKey();
         const grant = await one.hold(key, { ttlMs: world.ttl(500) });
