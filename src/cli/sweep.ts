@@ -26,7 +26,7 @@ export async function prepareSweep(args: Args, options: readonly VariedOption[])
   const { id, seed, unfinished } = identify(args, plans);
   const runs = combinations.map((settings, at) => ({ settings, plan: { ...plans[at], seed } }));
   return prepare(args, planned, unfinished, {
-    study: allRuns({ id, seed, options }, runs),
+    sweep: allRuns({ id, seed, options }, runs),
     description: `${runs.length} runs, one for each combination of ${options.map(({ name, values }) => `--${name} ${values.join(',')}`).join(' and ')}`,
     plan: { id, seed, options, runs },
   });
@@ -60,7 +60,7 @@ async function prepareRateSearch(args: Args, options: readonly VariedOption[]): 
   const { id, seed, unfinished } = identify(args, [planned.plan], 'rate max');
   const plan = { ...planned.plan, seed };
   return prepare(args, [planned], unfinished, {
-    study: rateSearch(id, plan, planned.contendersAt),
+    sweep: rateSearch(id, plan, planned.contendersAt),
     description: `searching for the highest rate that ${thresholds.length === 0 ? 'is sustained' : `meets ${thresholds.map(({ text }) => text).join(' and ')}`}`,
     plan: { id, seed, search: 'rate', firstRun: plan },
   });
@@ -91,7 +91,7 @@ async function prepare(
   args: Args,
   planned: readonly PlannedRun[],
   unfinished: Sweep | null,
-  { study, description, plan }: { readonly study: PlannedSweep; readonly description: string; readonly plan: unknown },
+  { sweep, description, plan }: { readonly sweep: PlannedSweep; readonly description: string; readonly plan: unknown },
 ): Promise<PreparedCommand> {
   const reports = await chooseReports(args, false);
   const [{ external, plan: first }] = planned;
@@ -104,16 +104,16 @@ async function prepare(
     dispose: () => {},
     async run(progress, interruption) {
       const note = (text: string): void => progress.note(text);
-      const expected = unfinished === null ? expectedTime(study.next(new Map())?.openPlans ?? []) : null;
+      const expected = unfinished === null ? expectedTime(sweep.next(new Map())?.openPlans ?? []) : null;
       progress.header([
-        `seed ${study.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`,
+        `seed ${sweep.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`,
         description,
         ...estimateLines(expected),
       ]);
       warnings.forEach(note);
       if (unfinished !== null) note(`resuming the interrupted parameter sweep in ${unfinished.folder}`);
       const result = await withMachines(args, planned[0], progress, interruption, (machines) =>
-        runSweep(study, unfinished, {
+        runSweep(sweep, unfinished, {
           out: textOption(args, 'out'),
           observer: progress,
           signal: interruption.signal,

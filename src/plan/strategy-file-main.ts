@@ -59,10 +59,10 @@ async function describe({ path, file, texts, given }: DescribeRequest): Promise<
     const { options, topology } = settingsOf(text, given, strategy, new Problems());
     return options === null
       ? []
-      : [{ of: argumentsOf(options, topology), judgement: strategy.guarantees(options, topology) }];
+      : [{ of: argumentsOf(options, topology), guarantees: strategy.guarantees(options, topology) }];
   });
   // Converts to JSON and back to remove functions, because functions cannot be sent to another process.
-  return JSON.parse(JSON.stringify({ kind: 'described', facts, judged: allGuarantees })) as DescribeAnswer;
+  return JSON.parse(JSON.stringify({ kind: 'described', facts, evaluated: allGuarantees })) as DescribeAnswer;
 }
 
 /** Sends an error from the user's code as data, because its class would be lost on the way to the parent process. */

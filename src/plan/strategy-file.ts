@@ -36,7 +36,7 @@ interface Description {
   readonly kind: 'described';
   readonly facts: Omit<StrategyDescription, 'guarantees'>;
   /** Cached results of the lock's `guarantees()` function. The field `of` is the cache key: the arguments as JSON. */
-  readonly judged: readonly { readonly of: string; readonly judgement: Guarantees }[];
+  readonly evaluated: readonly { readonly of: string; readonly guarantees: Guarantees }[];
 }
 
 /** Timeout in ms for starting the child process. It is added to the timeout for loading the user's file. */
@@ -67,12 +67,12 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
       const { code, message, hint } = answer.thrownOnImport;
       throw new ThrownOnImport(code, message, hint);
     }
-    const { facts, judged } = answer;
+    const { facts, evaluated } = answer;
     return {
       ...facts,
       guarantees(options, topology) {
-        const found = judged.find(({ of }) => of === argumentsOf(options, topology));
-        if (found !== undefined) return found.judgement;
+        const found = evaluated.find(({ of }) => of === argumentsOf(options, topology));
+        if (found !== undefined) return found.guarantees;
         throw new LockbenchError(
           'INTERNAL',
           `there is no stored result of guarantees() of ${path} for the arguments ${argumentsOf(options, topology)}`,

@@ -128,8 +128,8 @@ async function probedPart(plan: AgainstPlan, exact: ExactPart, { observer, signa
   const { baseline, candidate, servers, accepted } = plan;
   if (baseline === null) return {};
   const onPhase = (text: string): void => observer.phase(text);
-  const judgesTime = plan.realTime.length > 0;
-  return runProbes({ versions: [baseline, candidate], servers, exact, accepted, judgesTime, signal, onPhase });
+  const comparesTime = plan.realTime.length > 0;
+  return runProbes({ versions: [baseline, candidate], servers, exact, accepted, comparesTime, signal, onPhase });
 }
 
 async function exactPart(

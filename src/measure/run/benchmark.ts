@@ -164,7 +164,7 @@ interface Group {
  * `redlock@fanout=sequential`.
  */
 class Benchmark {
-  readonly judged = new Map<string, EvaluatedRound[]>();
+  readonly evaluated = new Map<string, EvaluatedRound[]>();
   readonly free = new Map<string, UncontendedResults>();
   readonly warmups = new Map<string, NonNullable<RunResult['warmup']>>();
   readonly logLines = new Map<string, ErrorTable>();
@@ -187,7 +187,7 @@ class Benchmark {
   }
 
   get isEmpty(): boolean {
-    return this.judged.size === 0 && this.free.size === 0;
+    return this.evaluated.size === 0 && this.free.size === 0;
   }
 
   async run(): Promise<void> {
@@ -253,7 +253,7 @@ class Benchmark {
           repeat,
           generation,
           doubleGrantLimit: (strategy) =>
-            earlyEnd?.doubleGrantLimit(plan, strategy, this.judged.get(strategy.label) ?? []) ?? Infinity,
+            earlyEnd?.doubleGrantLimit(plan, strategy, this.evaluated.get(strategy.label) ?? []) ?? Infinity,
           onWarmup: ({ strategy: { label } }, ms, isSteady) => {
             const { longestMs = 0, count = 0, unsteady = 0 } = this.warmups.get(label) ?? {};
             this.warmups.set(label, {
@@ -354,8 +354,8 @@ class Benchmark {
     // Check the records first. On a full disk, `store.write` below moves the results folder, which changes the paths of
     // the record files.
     if (!hasJustBegun(data.round)) {
-      const earlier = this.judged.get(strategy.label) ?? [];
-      this.judged.set(strategy.label, [...earlier, await evaluateRound(this.context, strategy, data)]);
+      const earlier = this.evaluated.get(strategy.label) ?? [];
+      this.evaluated.set(strategy.label, [...earlier, await evaluateRound(this.context, strategy, data)]);
     }
     const folder = `history/${data.folder}`;
     data.kept.forEach((bytes, i) => store.write(`${folder}/kept-${String(i).padStart(3, '0')}.chunk`, bytes));

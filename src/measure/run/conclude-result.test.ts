@@ -26,7 +26,7 @@ const single = strategyOf('single');
 const harm = { one: 'update lost', many: 'updates lost', costOnly: false };
 const noGrants = { counters: { grants: 0 } };
 const noRounds: Rounds = {
-  judged: new Map(),
+  evaluated: new Map(),
   free: new Map(),
   warmups: new Map(),
   serversOf: new Map(),
@@ -55,7 +55,7 @@ function roundsOf(locks: readonly Measured[], more?: Partial<Rounds>): Rounds {
     const rounds = all.map((one, at) => evaluatedRound({ strategy: label, round: at + 1, ...one }));
     return [label, rounds] as const;
   });
-  return { ...noRounds, judged: new Map(evaluated), ...more };
+  return { ...noRounds, evaluated: new Map(evaluated), ...more };
 }
 
 function concluded(locks: readonly Measured[], { plan, context, rounds, ending }: Circumstances = {}): Promise<Result> {
@@ -142,7 +142,7 @@ describe('the result of one lock', () => {
   it('has the figures of each machine', () => {
     const machines = [{ grants: 60, acquire: histogramOf([]), wait: histogramOf([]) }];
     const context = { machines: { members: [{ name: 'left', clockErrorMs: 2, roundTripsUs: {} }] } };
-    expect(resultWith({ judged: { machines } }, { context }).machines).toMatchObject([
+    expect(resultWith({ evaluated: { machines } }, { context }).machines).toMatchObject([
       { name: 'left', throughputHz: 30 },
     ]);
   });
@@ -150,7 +150,7 @@ describe('the result of one lock', () => {
 
 describe('the control run', () => {
   const overlaps = (count: number): RoundChanges => ({
-    judged: { verdicts: [failed('mutual-exclusion', count), failed('lost-updates', 70)] },
+    evaluated: { verdicts: [failed('mutual-exclusion', count), failed('lost-updates', 70)] },
   });
   const locks: Measured[] = [
     [single, overlaps(1)],
@@ -283,7 +283,7 @@ describe('the warnings', () => {
   });
 
   it('name the locks without a grant, and those without an extension', async () => {
-    const extended = { judged: { histograms: histogramsWith({ extend: [1] }) } };
+    const extended = { evaluated: { histograms: histogramsWith({ extend: [1] }) } };
     expect(
       await warningsOf(
         { extendEveryMs: 40 },
@@ -307,7 +307,7 @@ describe('the warnings', () => {
     [99, '298ms. Use a higher --max-extensions'],
   ])('name a lease of 100 ms that is too short, with two extensions every %i ms', async (extendEveryMs, words) => {
     const plan = { holdMs: 300, ttlMs: 100, holder: 'naive', maxExtensions: 2, extendEveryMs } as const;
-    const round = { judged: { histograms: histogramsWith({ extend: [1] }) } };
+    const round = { evaluated: { histograms: histogramsWith({ extend: [1] }) } };
     const renewing = strategyOf('b', { options: {}, claims: { ...single.claims, lease: 'renewed' } });
     expect(await warningsOf(plan, [strategyOf('a', { options: {} }), round], [renewing, round])).toEqual([
       `a: jobs run longer than their lease of ${words} or a longer --ttl`,

@@ -48,7 +48,7 @@ import { subjectOf } from '../../rules/subject.js';
 
 /** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
 export interface Rounds {
-  readonly judged: ReadonlyMap<string, readonly EvaluatedRound[]>;
+  readonly evaluated: ReadonlyMap<string, readonly EvaluatedRound[]>;
   readonly free: ReadonlyMap<string, UncontendedResults>;
   readonly warmups: ReadonlyMap<string, NonNullable<RunResult['warmup']>>;
   readonly serversOf: ReadonlyMap<string, Environment['servers']>;
@@ -105,16 +105,16 @@ export async function evaluateRound(
 export function resultOf(
   { plan, workload, machines }: BenchmarkContext,
   {
-    judged,
+    evaluated,
     free,
     serversOf,
     lockTests,
     warmups,
-  }: Pick<Rounds, 'warmups' | 'judged' | 'free' | 'serversOf' | 'lockTests'>,
+  }: Pick<Rounds, 'warmups' | 'evaluated' | 'free' | 'serversOf' | 'lockTests'>,
   strategy: StrategyPlan,
   power: RunResult['detectionPower'],
 ): RunResult[] {
-  const rounds = judged.get(strategy.label) ?? [];
+  const rounds = evaluated.get(strategy.label) ?? [];
   const freeKeys = free.get(strategy.label) ?? null;
   if (rounds.length === 0 && freeKeys === null) return [];
   const durability = durabilityOf(serversOf.get(strategy.label) ?? [], strategy.claims);
@@ -149,8 +149,8 @@ function mostServers({ serversOf }: Rounds): Environment['servers'] {
 }
 
 /** If the user has measured `none`, and its jobs have overlapped, that is the control run. Otherwise returns null. */
-function powerOfMeasuredControl({ strategies }: Plan, { judged }: Rounds): RunResult['detectionPower'] {
-  const rounds = strategies.flatMap(({ name, label }) => (name === 'none' ? (judged.get(label) ?? []) : []));
+function powerOfMeasuredControl({ strategies }: Plan, { evaluated }: Rounds): RunResult['detectionPower'] {
+  const rounds = strategies.flatMap(({ name, label }) => (name === 'none' ? (evaluated.get(label) ?? []) : []));
   const verdicts = rounds.flatMap((round) => round.verdicts).filter(({ check }) => check === 'mutual-exclusion');
   const violations = verdicts.reduce((sum, verdict) => sum + verdict.violations, 0);
   const grants = rounds.reduce((sum, { round }) => sum + round.history.counters.grants, 0);
@@ -164,7 +164,7 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
   const power = control && isPossible ? (powerOfMeasuredControl(plan, rounds) ?? (await detectionPower(parts))) : null;
   const runs = plan.strategies.flatMap((strategy) => resultOf(parts, rounds, strategy, power)).map(withExportedFields);
   const interrupted = signal.aborted;
-  const evaluated = [...rounds.judged.values()].flat();
+  const evaluated = [...rounds.evaluated.values()].flat();
   const lost = evaluated.some(({ round }) => round.history.lost.length > 0);
   const result: Result = {
     schemaVersion: resultSchemaVersion,

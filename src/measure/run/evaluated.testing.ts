@@ -35,7 +35,7 @@ export interface RoundChanges extends Partial<Omit<Round, 'history' | 'measured'
   readonly ms?: number;
   readonly counters?: Partial<Counters>;
   readonly history?: Partial<Round['history']>;
-  readonly judged?: Partial<EvaluatedRound>;
+  readonly evaluated?: Partial<EvaluatedRound>;
 }
 
 /** By default, each of two clients has got the lock 50 times. */
@@ -43,7 +43,7 @@ export function evaluatedRound({
   ms = 2000,
   counters,
   history,
-  judged,
+  evaluated,
   ...changes
 }: RoundChanges = {}): EvaluatedRound {
   const measured = { ...noCounts(), attempts: 100, grants: 100, ...counters };
@@ -74,7 +74,7 @@ export function evaluatedRound({
     ...changes,
   };
   const verdicts = [passed('mutual-exclusion')];
-  return { round, histograms: noLatencies, machines: [], verdicts, harm: 0, refusedOperations: 0, ...judged };
+  return { round, histograms: noLatencies, machines: [], verdicts, harm: 0, refusedOperations: 0, ...evaluated };
 }
 
 type WindowChanges = Partial<WindowResult> & { readonly more?: Partial<MeasuredWindow> };

@@ -220,7 +220,7 @@ export async function resultOfRecords(
     else evaluated.push(await evaluateRound(context, round.spec.strategy, collect(round, left)));
   }
   const all = {
-    judged: new Map(
+    evaluated: new Map(
       plan.strategies.map(({ label }) => [label, evaluated.filter(({ round }) => round.strategy === label)]),
     ),
     free: new Map(free.windows.length === 0 ? [] : [[strategy.label, free]]),

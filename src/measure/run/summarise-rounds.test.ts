@@ -29,7 +29,7 @@ describe('several rounds', () => {
       unheld: unheld(300),
       incidents: ['a worker died'],
       clientOptions: { keepAlive: 1 },
-      judged: { harm: 2, refusedOperations: 5 },
+      evaluated: { harm: 2, refusedOperations: 5 },
     };
     const second: RoundChanges = {
       ms: 500,
@@ -37,7 +37,7 @@ describe('several rounds', () => {
       orphans: { count: 2, longestMs: 400 },
       unheld: unheld(900),
       incidents: ['a server died'],
-      judged: { harm: 7, refusedOperations: 6 },
+      evaluated: { harm: 7, refusedOperations: 6 },
     };
     const third = { unheld: { ...unheld(900), key: 1 }, ms: 1250 };
     expect(summaryOf([first, second, third, { ms: 1250 }], { plan: { rateHz: 90 } })).toMatchObject({
@@ -65,8 +65,8 @@ describe('several rounds', () => {
   it('keep their own figures', () => {
     const histograms = histogramsWith({ wait: [5, 6, 7], acquire: [2] });
     const unsent = { count: 1, failed: 0, open: 0, surplus: 0 };
-    const judged = { histograms, verdicts: [failed('mutual-exclusion', 4)] };
-    expect(summaryOf([{}, { handoffs: 30, unsent, judged }]).repeats).toMatchObject([
+    const evaluated = { histograms, verdicts: [failed('mutual-exclusion', 4)] };
+    expect(summaryOf([{}, { handoffs: 30, unsent, evaluated }]).repeats).toMatchObject([
       { round: 1, violations: 0 },
       { round: 2, throughputHz: 50, handoffHz: 15, waitUs: { count: 2, max: 7 }, acquireUs: { max: 2 }, violations: 4 },
     ]);
@@ -94,7 +94,7 @@ describe('several rounds', () => {
 
 describe('one round', () => {
   it('names its incidents without its number, and one lost update in the singular', () => {
-    const summary = summaryOf([{ incidents: ['a worker died'], judged: { harm: 1 } }]);
+    const summary = summaryOf([{ incidents: ['a worker died'], evaluated: { harm: 1 } }]);
     expect(summary).toMatchObject({ incidents: ['a worker died'], harm: { words: 'update lost' }, unheld: null });
     expect(summary.load).toStrictEqual({ shape: 'closed', targetHz: null, achievedHz: null });
     const optional = ['file', 'env', 'zones', 'timerMs', 'holdSpread', 'course', 'joinedSeries', 'calls', 'failover'];
@@ -195,8 +195,11 @@ describe('the late releases', () => {
 
   it('add their verdicts and the error replies of the servers, but no figures', () => {
     const nodeFailures = [failure('TIMEOUT'), failure('OOM', 'no memory')];
-    const rejected = late(0, { counters: { grants: 0, errors: 1 }, judged: { verdicts: [failed('accounting', 1)] } });
-    const summary = summaryOf([{}, late(9, { nodeFailures, judged: { verdicts: [passed('overstay')] } }), rejected]);
+    const rejected = late(0, {
+      counters: { grants: 0, errors: 1 },
+      evaluated: { verdicts: [failed('accounting', 1)] },
+    });
+    const summary = summaryOf([{}, late(9, { nodeFailures, evaluated: { verdicts: [passed('overstay')] } }), rejected]);
     expect(summary).toMatchObject({ grants: 100, durationMs: 2000, nodeFailures: [failure('OOM', 'no memory')] });
     expect(summary.verdicts).toEqual([passed('mutual-exclusion'), passed('overstay')]);
   });

@@ -68,7 +68,7 @@ it('adds up the calls of all rounds, and draws those of the shown round', () => 
       keptAway: new Set(),
       unfit: [],
     } as unknown as LoggedTally;
-    return { series: series([0, 0, 0, 0]), judged: { calls: { tallies: [tally], whyUnlearned: 'it threw' } } };
+    return { series: series([0, 0, 0, 0]), evaluated: { calls: { tallies: [tally], whyUnlearned: 'it threw' } } };
   };
   const { calls, leftOut } = summaryOf([roundOf(30), roundOf(50)]).calls!;
   expect(calls).toMatchObject([{ name: 'pay', throughputHz: 20, requests: { asked: 80 } }]);

@@ -32,7 +32,7 @@ async function search(limitsHz: Readonly<Record<string, number>>, threshold = 'r
     finished.set(settingsText(settings), { settings, result: result(runs, { exitCode }), exitCode, why: '' });
   }
   const content = planned.content(finished);
-  const study: Sweep = {
+  const sweep: Sweep = {
     schemaVersion: 1,
     startedAt: '2026-01-01T12:00:00.000Z',
     seed: 42,
@@ -43,17 +43,17 @@ async function search(limitsHz: Readonly<Record<string, number>>, threshold = 'r
     thresholds: planned.thresholds!,
     ...content,
   };
-  return { steps, study, answer: sweepPage(study).answer.join('\n') };
+  return { steps, sweep, answer: sweepPage(sweep).answer.join('\n') };
 }
 
 describe('the search for the highest rate', () => {
   it.each([1.5, 130, 200, 1234, 50_000])('finds a limit of %d requests per second', async (limitHz) => {
-    const { study, steps } = await search({ single: limitHz }, 'response.max<10ms');
-    const { met, missed } = rateRangeOf(study.runs, 'single');
+    const { sweep, steps } = await search({ single: limitHz }, 'response.max<10ms');
+    const { met, missed } = rateRangeOf(sweep.runs, 'single');
     expect(met!.rateHz).toBeLessThanOrEqual(limitHz);
     expect(missed!.rateHz).toBeGreaterThan(limitHz);
     expect(missed!.rateHz / met!.rateHz).toBeLessThanOrEqual(1.1);
-    expect(study.exitCode).toBe(exitCodes.ok);
+    expect(sweep.exitCode).toBe(exitCodes.ok);
     expect(steps.length).toBeLessThan(14);
     expect(steps.at(-1)!.later).toBe(0);
   });
@@ -69,7 +69,7 @@ describe('the search for the highest rate', () => {
   it('says that no rate is low enough, or that the runs are too short to know', async () => {
     const slow = await search({ single: 0 }, 'response.max<10ms');
     expect(slow.answer).toMatch(/^single: no measured rate meets response\.max<10ms\. At 1\/s, response\.max was/);
-    expect(slow.study.exitCode).toBe(exitCodes.threshold);
+    expect(slow.sweep.exitCode).toBe(exitCodes.threshold);
     expect((await search({ single: 90 })).answer).toContain('Use a longer --duration');
   });
 });

@@ -118,7 +118,7 @@ export class Pair {
     return (known ?? this.#afterTestCases.at(-1)!).run;
   }
 
-  judge(testCase: AppTestCase, run: Run): Promise<readonly Suspicion[]> {
+  evaluate(testCase: AppTestCase, run: Run): Promise<readonly Suspicion[]> {
     const { noise, appRunner, excuse } = this;
     return evaluatePair(run, {
       noise,
@@ -176,7 +176,7 @@ export class Pair {
     const runTestCase = (options: TestCaseOptions): Promise<Run> => this.appRunner.runTestCase(testCase, options);
     const evaluate = async (one: Run): Promise<Suspicion | null> => {
       if (isCareful && one !== run) this.#afterTestCases = [];
-      return (await this.judge(testCase, one)).find(isWanted) ?? null;
+      return (await this.evaluate(testCase, one)).find(isWanted) ?? null;
     };
     await this.#checkOrders(run, isCareful);
     if ((await evaluate(run)) === null) return null;

@@ -520,7 +520,9 @@ export class CallSearch {
           for (const name of this.#noise.outcomeOf(run).items.flatMap((item) => subjectsOf(item, item.fields.keys())))
             this.changed.add(name);
         const isNew = (suspicion: Suspicion): boolean => !this.findings.isKnown({ testCase, suspicion });
-        for (const suspicion of testCase.fault !== null && run.fault === null ? [] : await pair.judge(testCase, run)) {
+        for (const suspicion of testCase.fault !== null && run.fault === null
+          ? []
+          : await pair.evaluate(testCase, run)) {
           if (!isNew(suspicion)) continue;
           const isBug = this.findings.isMistake({ testCase, suspicion });
           const confirm = async (): Promise<void> =>
@@ -591,7 +593,7 @@ export class CallSearch {
     const id = first.id === second.id ? ids.find((one) => one !== first.id)! : first.id;
     const other = { ...testCase, calls: [first, { ...second, id }] };
     try {
-      return (await this.#pairOf(other).judge(other, await this.appRunner.runTestCase(other))).some(
+      return (await this.#pairOf(other).evaluate(other, await this.appRunner.runTestCase(other))).some(
         ({ name }) => name === suspicion.name,
       );
     } catch (error) {

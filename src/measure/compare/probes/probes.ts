@@ -20,7 +20,7 @@ export interface ProbePlan {
   readonly servers: Pick<Plan, 'servers' | 'image'>;
   readonly exact: Pick<ExactPart, 'costs' | 'newGrowths'>;
   readonly accepted: readonly string[];
-  readonly judgesTime: boolean;
+  readonly comparesTime: boolean;
   readonly signal: AbortSignal;
   onPhase(text: string): void;
 }
@@ -36,7 +36,7 @@ interface Probe {
 const isProgram = ({ versions }: ProbePlan): boolean => versions[1].file?.startsWith('exec:') === true;
 
 function probesFor(plan: ProbePlan): readonly Probe[] {
-  const ofWaiter: ProbeName[] = plan.judgesTime ? ['cost.wakeUp'] : [];
+  const ofWaiter: ProbeName[] = plan.comparesTime ? ['cost.wakeUp'] : [];
   const probes: Probe[] = [{ names: ofWaiter, read: handOver }];
   if (!isProgram(plan)) {
     const isCounted = plan.exact.costs.some(
@@ -78,7 +78,7 @@ async function probeAt(setups: Pair<RealSetup>, plan: ProbePlan): Promise<Probed
   const counted = { probes, ...(names && { jobsAtOnce: names.jobsAtOnce }) };
   const allowance = allowanceOf(exact, accepted, probes) ?? 1;
   const hasFailed = probes.some(isFailure);
-  if (!plan.judgesTime || isProgram(plan) || hasFailed || allowance === Infinity) return counted;
+  if (!plan.comparesTime || isProgram(plan) || hasFailed || allowance === Infinity) return counted;
   plan.onPhase('measuring client CPU time');
   return { ...counted, cpu: { ...(await cpuChange(setups, allowance)), isAccepted: accepted.includes(realTimeName) } };
 }
