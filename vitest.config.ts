@@ -97,7 +97,7 @@ export default defineConfig({
       REGISTRY_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '',
       // Fixes the command name in lockbench's messages. Otherwise, they would contain a machine-specific path.
       LOCKBENCH_COMMAND: 'npx lockbench',
-      // Limits the number of simulated stories, to save time. Tests of the simulation unset this variable.
+      // Limits the number of simulated test cases, to save time. Tests of the simulation unset this variable.
       BENCH_STORIES: '22',
       // A benchmark of a lock file counts how its costs grow only in the tests that are about that.
       BENCH_SKIPS_GROWTH: '1',

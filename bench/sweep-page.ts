@@ -1,4 +1,4 @@
-/** Measures how long a browser needs to open the HTML report of a study with 200 runs. Needs Chromium. */
+/** Measures how long a browser needs to open the HTML report of a sweep with 200 runs. Needs Chromium. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

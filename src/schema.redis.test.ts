@@ -34,7 +34,7 @@ function read(name: string): Schema {
 }
 
 function problems(name: string, document: unknown): unknown {
-  // A study contains the results of its runs.
+  // A sweep contains the results of its runs.
   const schemas = name === 'study' ? [read('summary')] : [];
   const known =
     validators.get(name) ??
@@ -87,8 +87,8 @@ describe('the schemas', () => {
   });
 });
 
-describe('the schema of studies', () => {
-  it('accepts a study, and refuses wrong results', () => {
+describe('the schema of sweeps', () => {
+  it('accepts a sweep, and refuses wrong results', () => {
     const good = sweepOf({ contenders: ['1', '16'] }, ({ contenders }) =>
       contenders === '1' ? [run('single')] : null,
     );

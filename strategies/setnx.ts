@@ -1,4 +1,4 @@
-/** A lock with a common mistake: SETNX sets no expiry. If the holder crashes, no other client can ever get the lock. */
+/** A lock with a common bug: SETNX sets no expiry. If the holder crashes, no other client can ever get the lock. */
 import { singleRedisLock } from './shared/single-redis-lock.js';
 
 export default singleRedisLock({

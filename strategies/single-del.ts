@@ -1,6 +1,6 @@
 /**
- * A lock with a common mistake: it is released by a plain DEL, without checking who holds it. If the lease has expired,
- * the DEL deletes the lock of the next holder. The Redis documentation warns of this mistake.
+ * A lock with a common bug: it is released by a plain DEL, without checking who holds it. If the lease has expired,
+ * the DEL deletes the lock of the next holder. The Redis documentation warns of this bug.
  */
 import { compareAndExpire, evalSha, setIfAbsent } from './shared/scripts.js';
 import { singleRedisLock } from './shared/single-redis-lock.js';

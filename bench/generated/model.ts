@@ -1,4 +1,4 @@
-/** Draws small apps, and labels them by playing all orders in memory. Shares no code with the judge. */
+/** Draws small apps, and labels them by running all orders in memory. Shares no code with the evaluation. */
 import type { Random } from '../../src/base/random.js';
 
 /** `set` writes the value that was read plus the amount, and `add` lets the server add it. `take` ignores a refusal. */

@@ -11,7 +11,7 @@ interface Store {
   readonly add?: string;
 }
 
-// Many of these would mislead a judge that reads names.
+// Many of these would mislead a rule that reads names.
 const names =
   'cache hits attempts entries retries audit_log lock_state stats balance orders x9 misses rate_limit status code error waited t2 ledger'.split(
     ' ',

@@ -1,4 +1,4 @@
-/** Measures how much latency a relay adds. A relay is a proxy between client and server, and runs in its own thread. */
+/** Measures how much latency a proxy adds. It sits between client and server, and runs in its own thread. */
 import { openNodes } from '../../src/backends/redis/client/open.js';
 import type { RedisConnection } from '../../src/contract/index.js';
 import { openProxyThread } from '../../src/faults/proxy/thread.js';

@@ -65,7 +65,7 @@ export async function runCommandLine(words: readonly string[], folder: string): 
   return { ...ended, problems };
 }
 
-/** Makes the screen again from the result that `play` has stored. Null if there is none. */
+/** Makes the screen again from the result that `runCommandLine` has stored. Null if there is none. */
 export function recheck(folder: string): FinishedRun | null {
   const result = storedResult(folder);
   return (

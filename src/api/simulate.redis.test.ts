@@ -1,4 +1,4 @@
-/** Tests that a search for mistakes never passes without having searched. */
+/** Tests that a search for bugs never passes without having searched. */
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import type { Simulation } from '../contract/index.js';
 import { simulateLock, type SimulateOptions } from './simulate.js';
@@ -27,7 +27,7 @@ it('refuses a list of locks, because it would test only the first', async () => 
   expect([code, err]).toEqual([2, expect.stringContaining('tests one lock')]);
 });
 
-it('plays stories also if loading takes longer than --for', { tags: ['long'] }, async () => {
+it('runs test cases also if loading takes longer than --for', { tags: ['long'] }, async () => {
   const slowStart = 'data:text/javascript,Atomics.wait(new%20Int32Array(new%20SharedArrayBuffer(4)),0,0,1100)';
   const env = { NODE_OPTIONS: `--import=${slowStart}` };
   const { out, err } = await bench(['simulate', 'single', '--for', '1s', '--format', 'json'], { env }).ended;

@@ -37,8 +37,8 @@ export interface SimulateOptions {
   readonly pairs?: number | 'all';
   /**
    * Replays test cases from an earlier result:
-   * - `Story.text` replays one test case.
-   * - `Story.number` replays all test cases of one failure category.
+   * - `TestCaseTrace.text` replays one test case.
+   * - `TestCaseTrace.number` replays all test cases of one failure category.
    */
   readonly story?: string | number;
   /** Random seed that selects the fault pairs and the random test cases. Default: 0 */

@@ -41,7 +41,7 @@ describe('the code of an app', () => {
       long(['while (!ok) await null;', /lock\.mjs:7: the lock is stuck in an infinite loop/]),
       long(['for (;;);', /lock\.mjs:7: the lock is stuck in an infinite loop/]),
     ] as const,
-    'is told with its line: %s',
+    'is shown with its line: %s',
     async (code, message) => {
       await expect(simulateLock(lockWith(code), { env, stories: 11 })).rejects.toThrow(message);
     },
@@ -63,7 +63,7 @@ describe('the code of an app', () => {
     },
   );
 
-  it('has its mistake found although its imports are slow', async () => {
+  it('has its bug found although its imports are slow', async () => {
     const path = join(makeTempFolder(), 'slow.mjs');
     writeFileSync(
       path,
@@ -145,7 +145,7 @@ describe('a machine without /proc, a compiler, taskset and apt', () => {
     };
   };
 
-  it('finds a mistake in virtual time', async () => {
+  it('finds a bug in virtual time', async () => {
     const words = ['simulate', lock('broken/global-mutex'), '--stories', '22'];
     const { code, out, err } = await bench(words, {
       env: bare({

@@ -63,29 +63,33 @@ describe.skipIf(!runsPostgres)('a load test of calls', () => {
     expect((await bench(['--plan', folder, '--dry-run']).ended).code).toBe(0);
   });
 
-  it('follows the weights, counts a status of 500 as an error, and judges each call', { tags: ['long'] }, async () => {
-    const file = join(makeTempFolder(), 'mix.mjs');
-    const write = (weights: string): void =>
-      writeFileSync(
-        file,
-        `import { Redis } from 'ioredis';
+  it(
+    'follows the weights, counts a status of 500 as an error, and evaluates each call',
+    { tags: ['long'] },
+    async () => {
+      const file = join(makeTempFolder(), 'mix.mjs');
+      const write = (weights: string): void =>
+        writeFileSync(
+          file,
+          `import { Redis } from 'ioredis';
         const redis = new Redis(process.env.REDIS_URL);
         const pay = async ({ id }) => new Response(await redis.incr('paid'), { status: id > 2 ? 503 : 200 });
         export default { calls: { browse: () => redis.get('paid'), pay }, weights: ${weights} };`,
-      );
-    write('{ browse: 3 }');
-    const limits = '--threshold browse:errors==0 --threshold pay:errors==0';
-    const { code, result } = await run(file, `--env REDIS_URL --operations 400 --keys 4 ${limits}`);
-    const [{ calls, thresholds, requests }] = result.runs;
-    const pay = calls!.calls[1].requests!;
-    expect([code, thresholds.map(({ ok }) => ok)]).toEqual([4, [true, false]]);
-    const { asked } = requests!;
-    expect([Math.round((4 * pay.asked) / asked), Math.round((2 * pay.failed) / pay.asked)]).toEqual([1, 1]);
-    expect(requests).toEqual({ asked, succeeded: asked - pay.failed, gaveUp: 0, failed: pay.failed, open: 0 });
-    write('{ brows: 3 }');
-    const refused = await bench(['--strategy', file, '--env', 'REDIS_URL']).ended;
-    expect([refused.code, refused.err]).toEqual([2, expect.stringContaining('brows,')]);
-  });
+        );
+      write('{ browse: 3 }');
+      const limits = '--threshold browse:errors==0 --threshold pay:errors==0';
+      const { code, result } = await run(file, `--env REDIS_URL --operations 400 --keys 4 ${limits}`);
+      const [{ calls, thresholds, requests }] = result.runs;
+      const pay = calls!.calls[1].requests!;
+      expect([code, thresholds.map(({ ok }) => ok)]).toEqual([4, [true, false]]);
+      const { asked } = requests!;
+      expect([Math.round((4 * pay.asked) / asked), Math.round((2 * pay.failed) / pay.asked)]).toEqual([1, 1]);
+      expect(requests).toEqual({ asked, succeeded: asked - pay.failed, gaveUp: 0, failed: pay.failed, open: 0 });
+      write('{ brows: 3 }');
+      const refused = await bench(['--strategy', file, '--env', 'REDIS_URL']).ended;
+      expect([refused.code, refused.err]).toEqual([2, expect.stringContaining('brows,')]);
+    },
+  );
 
   it('names a pool that is too small, and fails if check throws', { tags: ['long'] }, async () => {
     const small = await run(timed, '--operations 200 --contenders 30 --keys 1000', { APP: 'small-pool' });

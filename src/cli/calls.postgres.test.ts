@@ -55,7 +55,7 @@ export default {
 } } };`;
 
 describe.skipIf(!runsPostgres)('the calls of an app', () => {
-  it('are written by init, and have the story of the manual', { tags: ['long'] }, async () => {
+  it('are written by init, and have the test case of the manual', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const written = await bench(['init', 'payments.calls.mjs', '--calls'], { room }).ended;
     const words = /simulate .*/.exec(written.out)![0].split(' ');
@@ -68,7 +68,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     expect([again.code, flat(again.out)]).toEqual([0, expect.stringContaining('accepted [race] in pay')]);
   });
 
-  it('get their tables from --sql, and are judged although each of them throws', { tags: ['long'] }, async () => {
+  it('get their tables from --sql, and are evaluated although each of them throws', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     writeFileSync(
       join(room, 'schema.sql'),
@@ -107,7 +107,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     expect(new Set(lines), out).toEqual(new Set(['select 7', 'update 8']));
   });
 
-  it('get a note for a pause, which is a mistake with --fault, also in ci', { tags: ['long'] }, async () => {
+  it('get a note for a pause, which is a bug with --fault, also in ci', { tags: ['long'] }, async () => {
     const repaired = example.replace(/( {2}const \{ rows \}.*\n)([^]*? {2}try \{\n)/, '$2$1');
     const testCase = 'pay:1,pay:1,pause-holder@A.3';
     const outcome = /"charge the card" twice .* stalls for 30.0s at app.mjs:18/;
@@ -157,7 +157,7 @@ describe('calls on Redis', () => {
       ],
       long(['always throws', appWith("throw new Error('no table')"), 6, /no call succeeds\. work throws "no table"/]),
     ] as const,
-    'judges a call that %s',
+    'evaluates a call that %s',
     async (_, app, exitCode, sentence) => {
       const { code, text } = await search(app, '--env REDIS_URL');
       expect([code, text]).toEqual([exitCode, expect.stringMatching(sentence)]);
@@ -193,7 +193,7 @@ describe('calls on Redis', () => {
         /^PASS \S+ no bugs found/,
       ],
     ] as const,
-    'judge %s after a fault',
+    'evaluate %s after a fault',
     async (_, call, fault, exitCode, sentence) => {
       const options = `--env REDIS_URL --fault ${fault.split('@')[0]} --story work:1,work:1,${fault}`;
       const { code, text } = await search(appWith(call), options);
@@ -214,7 +214,7 @@ describe('calls on Redis', () => {
     expect([code, flat(err)]).toEqual([2, expect.stringContaining('checks. Rename it to check')]);
   });
 
-  it('are not called again by a stored story if they were not refused', async () => {
+  it('are not called again by a stored test case if they were not refused', async () => {
     const app = appWith("await redis.setnx('count', 0); await redis.incr('count'); await effect('mail');");
     const { code, text } = await search(app, '--env REDIS_URL --story work:1,work:1,switch@A.1,retry');
     expect(code, text).toBe(0);

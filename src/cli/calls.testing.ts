@@ -10,7 +10,7 @@ import { exitCodeOf } from './simulate.js';
 export interface Searched {
   /** The exit code that `lockbench simulate` has for this result. */
   readonly code: number;
-  /** The sentences and stories of the report, in one line. */
+  /** The sentences and traces of the report, in one line. */
   readonly text: string;
   readonly simulation: Simulation;
 }

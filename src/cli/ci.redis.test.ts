@@ -45,7 +45,7 @@ describe('a threshold', () => {
     expect(readdirSync(room)).toEqual([]);
   });
 
-  it('ends the run with --abort-on-fail when a contestant misses it', { tags: ['long'] }, async () => {
+  it('ends the run with --abort-on-fail when a lock misses it', { tags: ['long'] }, async () => {
     const args = ['--strategy', 'single,setnx', '--repeat', '3', '--abort-on-fail', '--format', 'json', ...short];
     const { code, err, out } = await run([...args, ...texts('acquire.max<1us')]).ended;
     expect(code).toBe(4);

@@ -61,7 +61,7 @@ describe('bench', () => {
     expect(out.split('\n')).toContain('redlock');
   });
 
-  it('compares several contestants, and prints the result as JSON', async () => {
+  it('compares several locks, and prints the result as JSON', async () => {
     const ended = await run(
       '--strategy',
       'single,redlock@quorum=all',

@@ -130,7 +130,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
     for (const design of designs) {
       const { lock, test } = codeLike(design, `./${design}.ts`, new Set());
       writeFileSync(join(folder, `${design}.ts`), lock);
-      // The search for mistakes has a test of its own in generated-lock.postgres.test.ts.
+      // The search for bugs has a test of its own in generated-lock.postgres.test.ts.
       writeFileSync(join(folder, `${design}.test.ts`), test.replace(/^test\('the lock holds[^]*?^\}\);/m, ''));
     }
     const options = '--strict --exactOptionalPropertyTypes --noUncheckedIndexedAccess --noUnusedLocals --skipLibCheck';

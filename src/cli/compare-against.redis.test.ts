@@ -97,7 +97,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     );
   });
 
-  it('says at once that the versions are identical, and still judges thresholds', { tags: ['long'] }, async () => {
+  it('says at once that the versions are identical, and still evaluates thresholds', { tags: ['long'] }, async () => {
     const app = appWith();
     const same = await compare(app, '--budget', '30s');
     expect(same.code, same.out + same.err).toBe(0);
@@ -175,7 +175,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
       ]),
       long(['one more round trip', changes['one more round trip'].make, 4, /2 round trips instead of 1/]),
     ] as const,
-    'beside an old release by plain DEL, judges %s',
+    'beside an old release by plain DEL, evaluates %s',
     async (_, change, exitCode, sentence) => {
       const app = appWith('a release by plain DEL');
       app.git('branch', '--force', 'main');

@@ -1,4 +1,4 @@
-/** Pull requests that only a probe at a real server can judge. */
+/** Pull requests that only a probe at a real server can evaluate. */
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Ajv2020 } from 'ajv/dist/2020.js';
@@ -132,7 +132,7 @@ describe.runIf(runsPostgres)(`the probes of compare --against${skipped}`, { time
     });
   });
 
-  it('fail one queue for all names without judging a time', async () => {
+  it('fail one queue for all names without evaluating a time', async () => {
     const queue = onRedis('return (last = last.then(set, set));');
     const document = await compared(onRedis('return set();'), queue, '--env REDIS_URL --budget 0');
     expect(failuresOf(document)).toMatchObject([4, { name: 'cost.manyNames' }]);

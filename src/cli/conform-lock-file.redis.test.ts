@@ -91,7 +91,7 @@ function conform(source: string, ...args: readonly string[]): Promise<Ended> {
 }
 
 describe('bench conform with a lock file', () => {
-  it('finds no mistake in a correct lock, and names its limits', async () => {
+  it('finds no bug in a correct lock, and names its limits', async () => {
     const { code, out, err } = await conform(correct, '--case', 'never-has-two-holders,refuses-a-held-lock');
     expect(code, out + err).toBe(0);
     expect(out).toMatch(/^mine: no bugs found in 2 tests\.\n[^]*Simulation of mine: no bugs found\n +Tested /);
@@ -100,7 +100,7 @@ describe('bench conform with a lock file', () => {
     expect(err).toMatch(/running 3 test cases \(about /);
   });
 
-  it('begins with the mistake of a broken lock, and does not run the other tests', async () => {
+  it('begins with the bug of a broken lock, and does not run the other tests', async () => {
     const { code, out, err } = await conform(lockFile('(await redis.setnx(key, token)) === 1'), '--format', 'json');
     expect(code, out + err).toBe(5);
     const { results } = JSON.parse(out) as ConformDocument;

@@ -57,7 +57,7 @@ eachCase(
       /EXEC → \[nil]/,
     ],
   ] as const,
-  'a finding names %s, and no cure',
+  'a finding names %s, and no fix',
   async (_, [right, wrong], testCase, sentence) => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'lock.mjs'), correct.replace(right, wrong));
@@ -95,7 +95,7 @@ eachCase(
   },
 );
 
-it('names a lease of years beside the mistake, and plays a story with that TTL', async () => {
+it('names a lease of years beside the bug, and runs a test case with that TTL', async () => {
   const room = makeTempFolder();
   const take = 'redis.setnx(key, token) && await redis.expire(key, Math.round(Date.now() / 1000))';
   writeFileSync(join(room, 'lock.mjs'), correct.replace(/redis\.set\(.*?\)/, take));

@@ -51,7 +51,7 @@ eachCase(
     long(['failover-sentinel', 'ioredis']),
     long(['failover-sentinel', 'redis']),
   ],
-  'lockbench finds no mistake in %s with %s',
+  'lockbench finds no bug in %s with %s',
   async (design, client) => {
     const room = await projectWith(design, client);
     expect(await run(room, compile)).toBe('');

@@ -46,7 +46,7 @@ const node = (words: readonly string[], env: NodeJS.ProcessEnv = {}) =>
   promisify(execFile)(process.execPath, words, { cwd: room, env: { ...process.env, ...env }, timeout: 2 * patienceMs });
 const envOf = (urls: readonly string[]) => ({ REDIS_URL: urls[0] ?? '', REDIS_URLS: urls.join() });
 
-/** Starts a proxy for one server. Unlike a `Relay`, it can treat old and new connections differently. */
+/** Starts a proxy for one server. Unlike a `TcpProxy`, it can treat old and new connections differently. */
 async function startProxy(target: number) {
   const pairs: (readonly [near: Socket, far: Socket])[] = [];
   let isHolding = false;

@@ -42,13 +42,13 @@ const expected: Readonly<Record<string, LockFindingName | null>> = {
   'heartbeat-by-set': 'overwrites-lock',
   'job-timeout-frees-lock': 'released-early',
   'leader-never-steps-down': 'no-command',
-  // Only --fault pause-acquire makes this a mistake.
+  // Only --fault pause-acquire makes this a bug.
   'lease-counted-from-answers': null,
   'local-mutex-kept-after-error': 'never-granted',
   'loser-overwrites-lock': 'overwrites-lock',
   'no-timeout': 'stuck',
   'noscript-swallowed': 'release-fails',
-  // Only a failover shows this mistake.
+  // Only a failover shows this bug.
   'old-primary': null,
   'one-timer': 'renewal-stops',
   'permit-lost-after-pop': 'locked-out',
@@ -75,7 +75,7 @@ const expected: Readonly<Record<string, LockFindingName | null>> = {
   'token-on-shared-object': 'late-release',
   'token-per-process': 'late-release',
   'two-clear-expired-lock': 'deletes-lock',
-  // Only a Redis Cluster shows this mistake.
+  // Only a Redis Cluster shows this bug.
   'two-keys-in-cluster': null,
   'waiter-holds-pool': 'kept-after-job',
   'waiter-marks-value': 'call-fails',

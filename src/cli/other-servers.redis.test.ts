@@ -154,7 +154,7 @@ it('shows no password that is in an error of the lock', { tags: ['long'] }, asyn
     "if (calls > 1 && calls % 2 === 0) throw new Error('no login for redis://app:hunter2@db, or ' + process.env.DB_PASS);";
   const room = project('', fails);
   const lock = join(room, 'lock.mjs');
-  // The release deletes the lock of any client, so that there is a story to tell.
+  // The release deletes the lock of any client, so that there is a trace to show.
   writeFileSync(lock, readFileSync(lock, 'utf8').replace('redis.eval(onlyMine, 1, key, token)', 'redis.del(key)'));
   const env = { DB_PASS: 'swordfish' };
   const reports = ['html', 'json', 'junit'].flatMap((format) => ['--report', `${format}=out.${format}`]);

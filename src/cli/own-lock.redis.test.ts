@@ -80,7 +80,7 @@ describe('a lock module', () => {
     expect(verdicts).toContainEqual(expect.objectContaining({ check: 'mutual-exclusion', verdict: 'pass' }));
   });
 
-  it('is not judged by results which its functions do not return', async () => {
+  it('is not evaluated by results which its functions do not return', async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'our-lock.mjs'), correct.replace('urls[0]', 'urls[0], { commandTimeout: 500 }'));
     const cases = 'release-after-expiry-returns-lost,release-without-answer-returns-unknown';
@@ -106,7 +106,7 @@ describe('a lock module', () => {
         '[not-refused]',
       ]),
     ],
-    'names its mistake first: %s',
+    'names its bug first: %s',
     async (_, from, to, message, cause) => {
       const { code, out } = await run(correct.replace(from, to), '--keys', '1', '--duration', '500ms');
       expect(code).toBe(5);

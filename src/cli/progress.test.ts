@@ -143,7 +143,7 @@ describe('progress in a log', () => {
     expect(stream.lines).toEqual(['redlock, warm-up: 12 % overall, 1,240/s']);
   });
 
-  it('starts its interval again in each round, but not for each contestant', () => {
+  it('starts its interval again in each round, but not for each lock', () => {
     const stream = new FakeStream();
     const progress = createProgress(asStream(stream), logged);
     progress.tick(tick({ elapsedMs: 2000 }));

@@ -23,7 +23,7 @@ import { callsAgainstPage } from '../reports/comparison/calls-page.js';
 
 export async function reportCommand(args: Args): Promise<number> {
   const given = [runFolder(args, 'report'), ...args._.slice(2)];
-  // `report results/*` also names comparisons, studies and other files.
+  // `report results/*` also names comparisons, sweeps and other files.
   const runs = given.filter((folder) => existsSync(join(folder, 'summary.json')) || !existsSync(folder));
   const folders = runs.length > 1 ? runs : given;
   for (const folder of given.filter((one) => !folders.includes(one)))
@@ -51,7 +51,7 @@ function isComparison(folder: string): boolean {
   return ['compare.json', againstFile, callsAgainstFile].some((file) => existsSync(join(folder, file)));
 }
 
-/** Returns the report of a stored run, comparison, study or scorecard. */
+/** Returns the report of a stored run, comparison, sweep or scorecard. */
 export function pageOf(folder: string): Page {
   if (existsSync(join(folder, scorecardFile))) {
     const card = readStored(join(folder, scorecardFile), JSON.parse) as Scorecard;

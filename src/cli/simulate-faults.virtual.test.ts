@@ -23,13 +23,13 @@ it.for([
   for (const fault of inTables) expect((await planSimulation(lock, { ...options, fault })).kinds).toEqual([fault]);
 });
 
-it('the categories of JSON reports, and the faults of stories, are accepted too', async () => {
+it('the categories of JSON reports, and the faults of test cases, are accepted too', async () => {
   const names = Object.entries(faultKinds).flatMap(([name, { trouble }]) => [name, trouble]);
   const { kinds } = await planSimulation(plain, { topology: 'replicated', fault: `${names.join(', ')} and \`Error\`` });
   expect(new Set(kinds)).toEqual(new Set(inTables));
 });
 
-it('only the chosen fault is played', async () => {
+it('only the chosen fault is run', async () => {
   const { coverage } = await simulateLock(plain, { fault: 'late-command', stories: 30 });
   expect(Object.keys(coverage.played).filter((name) => name in usualFaults)).toEqual(['late-command']);
 });

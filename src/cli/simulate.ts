@@ -100,7 +100,7 @@ export function exitCodeOf(simulation: Simulation, interruption: Interruption): 
 
 const progressEveryMs = 5_000;
 
-/** Returns a function that shows the number of stories, at most once per `progressEveryMs`. */
+/** Returns a function that shows the number of test cases, at most once per `progressEveryMs`. */
 export function showProgress(progress: Progress): (finished: number, leftMs: number) => void {
   let shownMs = nowMs();
   return (finished, leftMs) => {

@@ -1,4 +1,4 @@
-/** Plays stories with the locks of `test-data/locks/`, without the shortening and the proofs of a search. */
+/** Runs test cases with the locks of `test-data/locks/`, without the shortening and the proofs of a search. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -25,7 +25,9 @@ const planOf = (text: string): TestCase => parseTestCase(text, Object.keys(fault
 
 const strategies = new Map<string, StrategyPlan>();
 
-/** Locks with the same options share one plan, because making it starts a process, and takes as long as the stories. */
+/**
+ * Locks with the same options share one plan, because making it starts a process, and takes as long as the test cases.
+ */
 async function strategyOf({ name, path, options }: Omit<LockFile, 'expected'>): Promise<StrategyPlan> {
   const key = JSON.stringify(options);
   if (!strategies.has(key)) strategies.set(key, (await planSimulation(path, options)).strategy);
@@ -48,7 +50,10 @@ export async function expectStoredFinding(name: string): Promise<void> {
 
 const sampledFaults = 6;
 
-/** Plays the plots of a lock, the story of its broken twin, and a seeded sample of the stories with one fault. */
+/**
+ * Runs the base cases of a lock, the test case of its broken twin, and a seeded sample of the test cases with one
+ * fault.
+ */
 export async function expectNoBug(lock: LockFile): Promise<void> {
   const finished: (readonly [story: string, mistakes: readonly string[]])[] = [];
   await withLock(lock, async (runner) => {
@@ -83,7 +88,7 @@ export async function expectNoBug(lock: LockFile): Promise<void> {
   expect(finished.filter(([, bugs]) => bugs.length > 0)).toEqual([]);
 }
 
-/** The stories of `npm test`: the mistakes that people make most often. */
+/** The test cases of `npm test`: the bugs that people make most often. */
 export const commonBugs = [
   'fails-open',
   'plain-del-without-script',

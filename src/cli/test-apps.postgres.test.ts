@@ -31,13 +31,13 @@ describe.skipIf(!runsPostgres)('the test apps', () => {
 
   eachCase(
     firstOfEach(appsIn('broken'), (app) => stored[app][0]),
-    'broken/%s fails its story',
+    'broken/%s fails its test case',
     (app) => expectVerdict('broken', app, `--story ${stored[app][1]}`),
   );
   it('a correct app passes a short search', () =>
     expectVerdict('correct', 'read-before-lock', '--stories 12 --seed 1'));
 
   describe.each(['broken', 'correct'])('a whole search in %s', { tags: ['long'] }, (kind) => {
-    it.each(appsIn(kind))('judges %s', (app) => expectVerdict(kind, app, ''));
+    it.each(appsIn(kind))('evaluates %s', (app) => expectVerdict(kind, app, ''));
   });
 });

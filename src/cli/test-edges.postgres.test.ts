@@ -1,4 +1,4 @@
-/** The apps in `test-data/calls/edges/`: work in the background, clocks, and outcomes that are easy to tell wrongly. */
+/** The apps in `test-data/calls/edges/`: work in the background, clocks, and outcomes that are easy to misreport. */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -18,7 +18,7 @@ const longJob = 'ttl=1000,p1@0+1250,p2@rival,p3@rival';
 const deadHolder = 'ttl=1000,p2@0+50:dies,p1@100+200';
 const lateDel = `${oneJob},late-command@p1.4+850`;
 const slowRead = 'ttl=1000,p1@0+900,p2@200+900,slow-answer@p1.2+500';
-/** By the last word of the lock. A correct lock gets a story that breaks its twin. */
+/** By the last word of the lock. A correct lock gets a test case that breaks its twin. */
 const testCases: Readonly<Record<string, string>> = {
   'outside-transaction.mjs': oneJob,
   'outside-transaction-repaired.mjs': oneJob,
@@ -53,7 +53,7 @@ async function expectFinding(
   const { findings = [] } = JSON.parse(out || '{}') as Partial<Simulation>;
   const bugs = findings.filter(({ isMistake }) => isMistake).map(({ name }) => name);
   expect([code, bugs], err).toEqual(expected === null ? [0, []] : [5, [expected]]);
-  // A story that passes in real time proves no condition.
+  // A test case that passes in real time proves no condition.
   for (const { explanation } of findings) expect(explanation?.trigger ?? '').not.toContain('. No fault was injected');
   if (testCase === slowRead && expected !== null)
     expect(findings[0].text).toMatch(/Both read before either wrote: SELECT .*\.mjs:\d+\), then UPDATE .*\.mjs:\d+\)/);
@@ -62,6 +62,6 @@ async function expectFinding(
 const usual = realTimeLocks.filter(([, expected], at) => realTimeLocks.findIndex((one) => one[1] === expected) === at);
 const further = realTimeLocks.filter((lock) => !usual.includes(lock));
 
-// These stories mostly wait.
+// These test cases mostly wait.
 it.concurrent.for(usual)('%s gets the finding %s', expectFinding);
 it.concurrent.for(further)('%s gets the finding %s', { tags: ['long'] }, expectFinding);

@@ -1,4 +1,4 @@
-/** The findings about the broken locks in `test-data/locks/`. Each must fail its story of `stories.json`. */
+/** The findings about the broken locks in `test-data/locks/`. Each must fail its test case of `stories.json`. */
 import { describe, expect, it } from 'vitest';
 import { simulateLock } from '../api/simulate.js';
 import { eachCase, firstOfEach, long } from '../base/cases.testing.js';
@@ -10,18 +10,18 @@ const broken = lockFiles('broken');
 
 describe('the test locks', () => {
   const bugs = broken.filter(({ expected }) => expected !== null && isBugName(expected));
-  it('every lock with a mistake has a stored story', () => {
+  it('every lock with a bug has a stored test case', () => {
     expect(bugs.map(({ name }) => name).filter((name) => stored[name] === undefined)).toEqual([]);
   });
 
   const names = [...new Set([...commonBugs, ...Object.keys(stored)])];
-  // `npm test` plays the common mistakes.
+  // `npm test` runs the common bugs.
   const others = firstOfEach(names, (name) => lockNamed(name).expected).slice(commonBugs.length);
-  eachCase(others, '%s fails its story', (name) => expectStoredFinding(name));
+  eachCase(others, '%s fails its test case', (name) => expectStoredFinding(name));
 
   eachCase(
     bugs.map(({ name }) => long(name)),
-    'the search finds the mistake of %s',
+    'the search finds the bug of %s',
     async (name) => {
       const { path, options, expected } = lockNamed(name);
       const { story, text } = await firstBug(path, options);
@@ -32,13 +32,13 @@ describe('the test locks', () => {
   eachCase(
     [
       long(['broken/heartbeat-by-set', 'owner-check', '']),
-      // These two lists accepted all mistakes of the lock at af019056.
+      // These two lists accepted all bugs of the lock at af019056.
       long(['broken/timestamp-as-owner', undefined, 'fails-open,shared-token']),
       long(['broken/del-if-my-clock-says-valid', 'owner-check', 'deletes-lock,late-release']),
       ['broken/prefix-hides-missing-expiry', 'expiry', ''],
       long(['broken/zero-is-true', undefined, '']),
     ] as const,
-    '%s has one finding, with the cure %s',
+    '%s has one finding, with the fix %s',
     async (name, fix, accept) => {
       const { path, options, expected } = lockNamed(name);
       const { findings, isBroken, message } = await simulateLock(path, {
@@ -57,7 +57,7 @@ describe('the test locks', () => {
     { tags: ['long'] },
   );
 
-  it('an accepted mistake keeps its name if both holders share a process', async () => {
+  it('an accepted bug keeps its name if both holders share a process', async () => {
     const { path } = broken.find(({ name }) => name === 'broken/fails-open')!;
     const story = 'ttl=1000,seed=879250,p3@0+469,p3@0+351,errors-for-good@p3.2+35000';
     const { isBroken, findings, message } = await simulateLock(path, { story, accept: 'fails-open' });

@@ -1,11 +1,11 @@
 // @module-tag long
-/** Plays the stories of docs/known-locks.md. Each must show the known error. */
+/** Runs the test cases of docs/known-locks.md. Each must show the known error. */
 import { describe, expect } from 'vitest';
 import { eachCase, long } from '../base/cases.testing.js';
 import { simulateLock } from '../api/simulate.js';
 import { trackRecord } from './testing.js';
 
-/** The mistake in a story that stands for each check of real runs. */
+/** The bug in a test case that stands for each check of real runs. */
 const bugs: Readonly<Record<string, RegExp>> = {
   'lost-updates': /late-write/,
   'fencing-order': /fence-not-growing/,

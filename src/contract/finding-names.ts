@@ -3,7 +3,7 @@
  */
 
 /**
- * Maps the name of each lock bug to the rule that the bug breaks. JSON results store the rule in `Story.mistake`.
+ * Maps the name of each lock bug to the rule that the bug breaks. JSON results store the rule in `TestCaseTrace.mistake`.
  * docs/findings.md explains the names.
  */
 export const bugRules = {

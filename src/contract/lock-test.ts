@@ -174,7 +174,7 @@ export interface Simulation {
   /** Number of test cases that were run. */
   readonly stories: number;
   /**
-   * The test case that shows the first bug. Falls back to a test case with a warning (see `minorMistakes`).
+   * The test case that shows the first bug. Falls back to a test case with a warning (see `minorBugs`).
    * Null if no test case shows a problem.
    */
   readonly found: TestCaseTrace | null;

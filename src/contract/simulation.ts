@@ -1,6 +1,6 @@
 /**
  * Result types of `lockbench simulate`, which tests a lock in many short test cases with injected faults. The type
- * `Story` describes one test case and its trace.
+ * `TestCaseTrace` describes one test case and its trace.
  */
 import type { Scene } from './scene.js';
 
@@ -16,7 +16,7 @@ import type { Scene } from './scene.js';
  * - dead-process: a process dies between two commands
  * - different-clocks: the clocks of the processes differ
  * - restart: the server restarts. It keeps its data, but not its connections and loaded scripts
- * Do not change the order, because `Story.number` is derived from the position in this list.
+ * Do not change the order, because `TestCaseTrace.number` is derived from the position in this list.
  */
 export const troubles = [
   'none',
@@ -126,7 +126,7 @@ export interface TraceEvent {
   readonly line: number | null;
   /** Name of the source file that contains `line`. Default: the file that exports the lock */
   readonly file?: string;
-  /** Index into `Story.lanes`. Missing for a lock. */
+  /** Index into `TestCaseTrace.lanes`. Missing for a lock. */
   readonly lane?: number;
 }
 
@@ -157,7 +157,7 @@ export interface TestCaseTrace {
 /** Warnings. They do not count as bugs, because the lock stays safe and becomes available again. */
 const minorBugs: ReadonlySet<TraceBug | null> = new Set(['crashes', 'stuck', 'blocks-itself'] as const);
 
-/** Returns whether the test case revealed a bug in the lock. Warnings (`minorMistakes`) do not count. */
+/** Returns whether the test case revealed a bug in the lock. Warnings (`minorBugs`) do not count. */
 export function isBreak(testCase: Pick<TestCaseTrace, 'mistake'> | null): boolean {
   return testCase !== null && testCase.mistake !== null && !minorBugs.has(testCase.mistake);
 }

@@ -19,7 +19,7 @@ const catalogue = {
 const plan = (raw: RawOptions) => resolvePlan({ strategy: 'single', ...raw }, catalogue, 1);
 const clientsIn = (raw: RawOptions): readonly (ClientName | null)[] => plan(raw).strategies.map(({ client }) => client);
 
-it('gives each contestant the requested client, or one that it supports', () => {
+it('gives each lock the requested client, or one that it supports', () => {
   expect(clientsIn({ strategy: 'single,picky,postgres' })).toEqual(['ioredis', 'node-redis', null]);
   expect(clientsIn({ strategy: 'single,picky,postgres', client: 'node-redis' })).toEqual([
     'node-redis',

@@ -47,7 +47,7 @@ describe('a configuration', () => {
     ]);
   });
 
-  it('reports all mistakes together, with suggestions', () => {
+  it('reports all errors together, with suggestions', () => {
     const wrong = { runs: {}, run: { stratgy: 'redlock', duration: [1, 2], hold: {} }, compare: 'redlock' };
     expect(() => parse(wrong)).toThrow(
       [

@@ -28,7 +28,7 @@ export interface ConfigStep {
   readonly options: RawOptions;
 }
 
-/** Returns the steps of a configuration file. If the file has mistakes, throws one error that lists all of them. */
+/** Returns the steps of a configuration file. If the file has errors, throws one error that lists all of them. */
 export function parseConfig(text: string, file: string): readonly ConfigStep[] {
   const problems: string[] = [];
   const root = parseRoot(text, file);

@@ -52,7 +52,7 @@ describe('a plan', () => {
     expect(plan({ strategy: 'single,redlock', duration: '2m' }).generations).toBe(6);
   });
 
-  it('gives each contestant its own options, client, nodes and retry', () => {
+  it('gives each lock its own options, client, nodes and retry', () => {
     const { strategies } = plan({ strategy: 'redlock,redlock@quorum=all,client=node-redis,nodes=3,retry=fixed:20ms' });
     expect(strategies.map((one) => one.label)).toEqual([
       'redlock',
@@ -67,7 +67,7 @@ describe('a plan', () => {
     });
   });
 
-  it('can reject old fencing tokens for some contestants only', () => {
+  it('can reject old fencing tokens for some locks only', () => {
     const texts = ['redlock-fenced@fencing=writes', 'redlock-fenced', 'redlock'];
     const { strategies, resource } = plan({ strategy: texts, workload: 'inventory' });
     expect(strategies.map(({ fencing }) => fencing)).toEqual(['writes', 'off', 'off']);

@@ -128,7 +128,7 @@ function missingFor({ name }: Metric, { trials, rateHz, extendEveryMs }: Measure
   return name.startsWith('extend.') && extendEveryMs === null ? '--auto-extend or --extend-every' : null;
 }
 
-/** Reports an error if a threshold applies to no lock of the run, for example because of a spelling mistake. */
+/** Reports an error if a threshold applies to no lock of the run, for example because of a spelling error. */
 function checkLocks(text: string, label: string | null, { strategies }: MeasuredPlan, problems: Problems): void {
   if (strategies.length === 0) return;
   const labels = strategies.map((one) => one.label);

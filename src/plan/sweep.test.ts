@@ -12,7 +12,7 @@ describe('options with several values', () => {
   it.each([
     { contenders: '4', ttl: '2s' },
     { strategy: 'single,redlock', redis: 'one:6379,two:6379', fault: ['cut:1@1s', 'cut:2@2s'], latency: '1ms,20ms' },
-    // An option that is set twice by mistake must stay an error.
+    // An option that is set twice by accident must stay an error.
     { ttl: ['1s', '2s'] },
   ])('are not found in %j', (given) => expect(variedOptions(given)).toEqual([]));
 

@@ -1,5 +1,5 @@
 /**
- * Finds options with several values, such as `--contenders 1,16,64`. The run then becomes a study, which measures all
+ * Finds options with several values, such as `--contenders 1,16,64`. The run then becomes a sweep, which measures all
  * combinations of these values.
  */
 import { LockbenchError, type Settings, type VariedOption } from '../contract/index.js';

@@ -55,7 +55,7 @@ describe('a threshold', () => {
     expect(() => thresholds(text)).toThrow(words);
   });
 
-  it('is refused if it applies to no contestant', () => {
+  it('is refused if it applies to no lock', () => {
     expect(() => plan({ strategy: 'none', threshold: 'violations==0' })).toThrow('none:violations==0');
     expect(plan({ strategy: 'none', threshold: 'none:violations==0' }).thresholds).toHaveLength(1);
     expect(() => plan({ 'abort-on-fail': 'true' })).toThrow(

@@ -228,7 +228,7 @@ it('fills the columns of an application test', () => {
 
 it('fills the columns of the conformance tests', () => {
   expect(csvRowsOf(conformancePage(conformance))[2]).toEqual({
-    lockUnderTest: 'redlock@quorum=all on ioredis, 5 masters',
+    contestant: 'redlock@quorum=all on ioredis, 5 masters',
     case: 'not-promised',
     behaviour: 'It behaves.',
     verdict: 'not-claimed',

@@ -106,7 +106,7 @@ describe('csv', () => {
     return Object.fromEntries(names.map((name, at) => [name, values[at]]));
   };
 
-  it('has a row for each contestant, and the same columns for every result', () => {
+  it('has a row for each lock, and the same columns for every result', () => {
     const output = rows(result([run('single', { repeats: [round(1, 1)] }), control(1)]));
     expect(output).toHaveLength(4);
     expect(output[3]).toBe('');
@@ -201,7 +201,7 @@ describe('html', () => {
 });
 
 describe('junit', () => {
-  it('has a suite for each contestant, and a case for each check and threshold', () => {
+  it('has a suite for each lock, and a case for each check and threshold', () => {
     const verdicts = [
       passed('accounting'),
       failed('mutual-exclusion', 3, ['who & when']),
@@ -335,7 +335,7 @@ describe('formats of HdrHistogram', () => {
     }
   });
 
-  it('hgrm has a distribution for each latency of each contestant', () => {
+  it('hgrm has a distribution for each latency of each lock', () => {
     const sections = hgrm.render(page).split(/^(?=#\[Tag=)/m);
     expect(sections).toHaveLength(2 * recorded.length);
     const rows = sections

@@ -72,7 +72,7 @@ const broken = result([
   run('failover', { faults: [fault()], series: series([100, 200, 50, 400], { 2: 1 }) }),
 ]);
 
-/** A study with too many combinations for one chart, and for a short table. */
+/** A sweep with too many combinations for one chart, and for a short table. */
 const sweep = sweepOf({ rate: ['100', '200', '400', '800'], ttl: ['1s', '2s', '4s', '8s'] }, ({ rate }) =>
   [1, 3].map((factor) => {
     const us = factor * (rate === '800' ? 90_000 : 2000);
@@ -196,7 +196,7 @@ describe('the HTML report in a browser', () => {
     expect(await figures.count()).toBe(count);
   });
 
-  it('marks in a study where clients begin to wait longer, and filters its long table', async () => {
+  it('marks in a sweep where clients begin to wait longer, and filters its long table', async () => {
     const tab = await open(sweep);
     expect(await tab.locator('svg.wide .ring:visible').count()).toBe(2);
     const rows = tab.locator('.long tbody tr:not(.heading):visible');

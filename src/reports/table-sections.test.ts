@@ -228,7 +228,7 @@ describe('a list of facts', () => {
   });
 });
 
-it('indents the lanes of a story, and keeps them inside the terminal', () => {
+it('indents the lanes of a trace, and keeps them inside the terminal', () => {
   const step = (lane: number, text: string) => ({ lane, text, place: '', isTrouble: false });
   const lines = [step(0, words(5)), step(1, words(2))];
   // The second lane needs 19 of the 58 columns behind the indentation.

@@ -28,7 +28,7 @@ const widest = run('redlock', {
 });
 
 describe('the table', () => {
-  it('has two header lines and one line for each contestant', () => {
+  it('has two header lines and one line for each lock', () => {
     const [top, head, single] = details(result([run('single')]));
     expect(top).toMatch(/wait +-+ acquire -+ +-+ release -+ +fair-/);
     expect(head.replace(/ +/g, ' ')).toBe('strategy handoffs p95 p50 p99 p50 p99 ness');
@@ -118,7 +118,7 @@ describe('below the table', () => {
     );
   });
 
-  it('contestants with the same servers or the same verdicts share a line', () => {
+  it('locks with the same servers or the same verdicts share a line', () => {
     const quorum = { topology: { kind: 'quorum', nodes: 5, replicas: 0 } } as const;
     const output = lines(result([run('single'), run('redlock', quorum), run('redlock@quorum=all', quorum)]));
     const text = output.join('\n');

@@ -11,7 +11,7 @@ const wait = (fromMs: number, untilMs: number, heldUntilMs = -Infinity): Demand 
 const failure = (fromMs: number, untilMs: number): Demand => ({ ...wait(fromMs, untilMs), hasFailed: true });
 const ended = (fromMs: number, untilMs: number) => ({ fromMs, untilMs, hasEnded: true });
 
-/** Judges a time without a grant from 100 to 1,000 ms. */
+/** Evaluates a time without a grant from 100 to 1,000 ms. */
 function outageOf(demands: readonly Demand[], rules: Partial<OutageRules> = {}, isLast = false) {
   return outageIn({ ...span(100, 1000), demands, isLast }, { leastMs: 250, ...rules });
 }

@@ -23,7 +23,7 @@ export interface ScorecardCell {
    * not run.
    */
   readonly refusedOperations: number | null;
-  /** Number of benchmark runs in which the fault had an effect, or number of simulated stories. */
+  /** Number of benchmark runs in which the fault had an effect, or number of simulated test cases. */
   readonly trials: number;
   /** Number of benchmark runs with each result. Missing for simulated tests, which stop at the first failure. */
   readonly outcomes?: Readonly<Partial<Record<FaultOutcome, number>>>;

@@ -119,7 +119,7 @@ it.each(['split-brain', 'sentinel-failover', 'promote-restarted'])(
   },
 );
 
-it('excuses no broken fault if single was not tested', () => {
+it('ignores no broken fault if single was not tested', () => {
   expect(isWorseThanSingle(row('own', [cell('restart', 'BROKEN')]), [])).toBe(true);
 });
 

@@ -1,4 +1,4 @@
-/** The stories of the events that need an exact moment. */
+/** The test cases of the events that need an exact moment. */
 import { lateMs } from '../verify/test-cases/faults.js';
 import type { LockProfile } from '../verify/test-cases/history.js';
 import type { ClientPlan, TestCaseFault, TestCase } from '../verify/test-cases/test-case.js';

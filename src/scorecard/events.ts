@@ -59,7 +59,9 @@ function ownTestCase(event: SimulatedEvent): Source {
   return { cellOf: (row) => eventCell(row, event), story: (design) => (isOwn(design) ? event : null) };
 }
 
-/** For a quorum, the search for this fault includes a bare majority. So the plain event needs a story of its own. */
+/**
+ * For a quorum, the search for this fault includes a bare majority. So the plain event needs a test case of its own.
+ */
 function onAllServers(event: SimulatedEvent, fault: string): Source {
   return {
     cellOf: (row) => (isQuorum(row) ? eventCell(row, event) : faultCell(row, fault)),

@@ -1,4 +1,4 @@
-/** Measures how long a free lock takes. For a user's own lock, this also runs the search for mistakes. */
+/** Measures how long a free lock takes. For a user's own lock, this also runs the search for bugs. */
 import { LockbenchError, type LockTest } from '../contract/index.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import { reasonOf } from './cell.js';

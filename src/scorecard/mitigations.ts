@@ -1,4 +1,7 @@
-/** Tries the usual cures: the same event without the cure and with it, its price, and an event that it cannot help. */
+/**
+ * Tries the usual mitigations: the same event without the mitigation and with it, its price, and an event that it
+ * cannot help.
+ */
 import type { StrategyPlan } from '../contract/index.js';
 import { interrupted, isSafe, type ScorecardCell } from './cell.js';
 import { faultCell, serverSplit, type EventRun } from './events.js';
@@ -46,7 +49,7 @@ async function tryMitigation(plan: MitigationPlan): Promise<Mitigation | null> {
   return { ...mitigation, ...(price && { price }), ...(limit && { limit }) };
 }
 
-/** @param stories The number of stories within which the lock broke without the cure. */
+/** @param stories The number of test cases within which the lock broke without the mitigation. */
 function byFault(lock: string, fault: string, tools: MitigationTools, stories?: number): Measure {
   const test = testsOf(lock, [[fault]], tools.faults, tools.resolve, tools.trials).at(0);
   return () => test && tools.measure({ ...test, stories, prediction: null });

@@ -5,10 +5,10 @@ import type { Confirmation, LoadResult } from './load.js';
 export interface Mitigation {
   readonly name: 'fsync' | 'delayed restart' | 'WAIT' | 'synchronous replica';
   readonly against: string;
-  /** The same event without the cure and with it. */
+  /** The same event without the mitigation and with it. */
   readonly without: ScorecardCell;
   readonly with: ScorecardCell;
-  /** With the cure: an event that can show its price, and one that can still break the lock. */
+  /** With the mitigation: an event that can show its price, and one that can still break the lock. */
   readonly price?: ScorecardCell;
   readonly limit?: ScorecardCell;
   readonly freeLockUs?: number;

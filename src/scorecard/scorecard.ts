@@ -26,7 +26,7 @@ export interface Scorecard {
   /** True if each lock was tested with all faults, and not only with the most important ones. */
   readonly full: boolean;
   readonly rows: readonly ScorecardRow[];
-  /** A known lock on the backend of the user's lock, with the same events. It is never recommended or judged. */
+  /** A known lock on the backend of the user's lock, with the same events. It is never recommended or evaluated. */
   readonly known?: ScorecardRow;
   /** Missing in results of older versions. */
   readonly exitCode?: number;
@@ -106,7 +106,7 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
   const withoutFault = (strategy: string): string | undefined =>
     [...cells].find(([test, cell]) => test.strategy === strategy && cell.breaksWithoutFault)?.[1].command;
   const placeholders = tests.map((test) => cells.get(test) ?? emptyCell(test, interrupted));
-  const played = new Map<string, readonly ScorecardCell[]>();
+  const exactlyTimed = new Map<string, readonly ScorecardCell[]>();
   const rowOf = (strategy: string): ScorecardRow => {
     const [design] = resolve({ strategy }).strategies;
     const { topology, claims, backend } = design;
@@ -132,7 +132,7 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
       cells: tests
         .filter((test) => test.strategy === strategy)
         .map((test) => cells.get(test) ?? placeholders[tests.indexOf(test)])
-        .concat(searched(strategy), played.get(strategy) ?? []),
+        .concat(searched(strategy), exactlyTimed.get(strategy) ?? []),
     };
   };
   const planned = strategies.map(rowOf);
@@ -166,7 +166,7 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
   for (const [strategy, { lockTest }] of measured) {
     if (!options.withEvents.includes(strategy) || bugsOf(lockTest).length > 0) continue;
     if (lockTest !== undefined) observer.phase(`testing ${strategy} with precisely timed faults`);
-    played.set(strategy, await runEvents(resolve({ strategy }), lockTest, signal));
+    exactlyTimed.set(strategy, await runEvents(resolve({ strategy }), lockTest, signal));
   }
   const withMitigations = (row: ScorecardRow, at: number): ScorecardRow =>
     mitigations[at].length === 0 || row.breaksWithoutFault !== undefined ? row : { ...row, cures: mitigations[at] };

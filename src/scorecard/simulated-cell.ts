@@ -8,7 +8,7 @@ import { checkSimulation, simulate } from '../verify/virtual-time/simulate.js';
 
 const usualTestCases = 110;
 
-/** The search cannot judge a lock without a lease in these faults, but a benchmark shows what happens. */
+/** The search cannot evaluate a lock without a lease in these faults, but a benchmark shows what happens. */
 const shownWithoutLease = ['clock-jump', 'pause-before-write'];
 
 /** Returns whether this lock can be tested with this fault in simulated time. */

@@ -43,7 +43,7 @@ it('leaves Redlock one holder if its lock is on all servers', { tags: ['long'] }
   expect(await wordsOf(resolvePlan({ strategy: 'redlock' }, await openCatalogue(), 1))).toBe('held; held');
 });
 
-it('plays the same events on PostgreSQL', { tags: ['long'], skip: !runsPostgres }, async () => {
+it('runs the same events on PostgreSQL', { tags: ['long'], skip: !runsPostgres }, async () => {
   const inRealTime = { coverage: { time: 'real' } } as LockTest;
   expect(await wordsOf(await planOf('unwarned-job', 'DATABASE_URL'), inRealTime)).toMatch(
     /; no signal; no timeout in 12s$/,

@@ -1,4 +1,4 @@
-/** Makes the cells that come from stories: those that the search has played already, and those of the events. */
+/** Makes the cells that come from test cases: those that the search has run already, and those of the events. */
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import type { LockTest, Plan, StrategyPlan } from '../contract/index.js';
@@ -83,7 +83,7 @@ async function run(
 const slowestFirst = (a: ScorecardCell, b: ScorecardCell): number =>
   Number(isOpen(a)) - Number(isOpen(b)) || (b.ms ?? 0) - (a.ms ?? 0);
 
-/** Plays the stories of all events that apply to the first lock of the plan. */
+/** Runs the test cases of all events that apply to the first lock of the plan. */
 export async function runEvents(
   plan: Plan,
   lockTest: LockTest | undefined,

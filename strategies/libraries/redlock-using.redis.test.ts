@@ -1,5 +1,5 @@
 // @module-tag long
-/** Shows on plain servers, without lockbench's search, the mistake of `test-data/locks/broken/redlock-using.mjs`. */
+/** Shows on plain servers, without lockbench's search, the bug of `test-data/locks/broken/redlock-using.mjs`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { privateServers } from '../../src/servers/private.testing.js';

@@ -185,7 +185,7 @@ describe('programs for the version 72363dd', () => {
 describe('programs for the version d6527bca', () => {
   const documentOf = (name: string): unknown => releasedDocument(`d6527bca/documents/${name}.json`);
 
-  it('can call simulate(), also with the number of a story', async () => {
+  it('can call simulate(), also with the number of a test case', async () => {
     // The program has its own assertions.
     expect(await runProgram('d6527bca', 'simulate.mjs')).toBe('');
   });

@@ -186,7 +186,7 @@ describe.each(foldersWith('compare.json'))('the comparison %s', (folder) => {
   });
 });
 
-describe.each(foldersWith('study.json'))('the study %s', (folder) => {
+describe.each(foldersWith('study.json'))('the sweep %s', (folder) => {
   const stored = read(folder, 'study.json') as Sweep;
   const page = pageOf(join(released, folder));
 

@@ -76,7 +76,7 @@ export function fromEarlierStrategy(strategy: EarlierStrategy): StrategyWithJudg
       ...(prefix === undefined ? {} : { prefix }),
       ...(standingSuffixes === undefined ? {} : { standingSuffixes }),
     },
-    // If the user's lock lacks a method, the method stays undefined here. Validation reports the mistake later.
+    // If the user's lock lacks a method, the method stays undefined here. Validation reports that later.
     judge: strategy.judge && ((options, topology) => fromEarlierGuarantees(strategy.judge(options, topology))),
     open:
       strategy.open &&

@@ -56,7 +56,7 @@ describe('sentinels', () => {
   });
 
   test('can be external servers in the order of --redis, under other addresses, and are not changed', async () => {
-    // lockbench connects through a relay, so it uses another address for this server than the sentinels do. The same
+    // lockbench connects through a proxy, so it uses another address for this server than the sentinels do. The same
     // happens with mapped Docker ports.
     const proxy = await startProxy(servers.endpoints[2]!);
     const provisioned = await external([0, 1, 2, 3, 4, 5], { 2: proxy.endpoint });

@@ -55,7 +55,7 @@ describe.skipIf(!runsZookeeper)(`a stock ZooKeeper${skipped}`, { timeout: 120_00
     return benchUntilHit(`--strategy zookeeper ${servers} --warmup 0 --format json ${options}`.split(' '));
   };
 
-  it('is judged by the session that it grants, and not by the TTL', { tags: ['long'] }, async () => {
+  it('is evaluated by the session that it grants, and not by the TTL', { tags: ['long'] }, async () => {
     expect([400, 5_000, 60_000].map((ttlMs) => own.servers.leaseFor(ttlMs))).toEqual([
       { grantedMs: 4_000, longestMs: 6_000 },
       { grantedMs: 5_000, longestMs: 7_000 },

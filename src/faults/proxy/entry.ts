@@ -72,7 +72,7 @@ async function open(routes: readonly ProxyRoute[], seed: number): Promise<Answer
 }
 
 /**
- * Starts a TCP proxy (relay) to one server. Each proxy has its own random generator, so that traffic on one proxy does
+ * Starts a TCP proxy to one server. Each proxy has its own random generator, so that traffic on one proxy does
  * not change the random delays of another.
  */
 async function openRoute({ name, upstream, initial, redials }: ProxyRoute, seed: number): Promise<TcpProxy> {

@@ -7,7 +7,7 @@ import { maxHeldBytes } from './pipe.js';
 import { startProxy, type TcpProxy, type ProxySettings } from './proxy.js';
 import { call, listens, startPeer, type TestSocket, type Peer } from './testing.js';
 
-/** After this time without data, a test assumes that the relay holds the data. */
+/** After this time without data, a test assumes that the proxy holds the data. */
 const quietMs = 40;
 
 /** Waits in two steps. If the process stalls during the first one, it still reads its sockets before the second ends. */
@@ -278,7 +278,7 @@ describe('connections', () => {
 });
 
 describe('touched', () => {
-  it('is 0 without traffic, and for traffic that the relay does not change', async () => {
+  it('is 0 without traffic, and for traffic that the proxy does not change', async () => {
     const proxy = await open({ permanent: { delayMs: 1, jitterMs: 1 } });
     proxy.set({ requests: 'hold', replies: 'drop' });
     proxy.set({ requests: 'pass', replies: 'pass' });
@@ -313,7 +313,7 @@ describe('touched', () => {
   });
 });
 
-describe('a relay', () => {
+describe('a proxy', () => {
   it('closes its port and all connections when it is closed', async () => {
     const proxy = await open();
     const { client, server } = await connected(proxy);

@@ -1,5 +1,5 @@
 /**
- * A TCP proxy (relay) between clients and one server. It simulates network faults by delaying, holding or dropping
+ * A TCP proxy between clients and one server. It simulates network faults by delaying, holding or dropping
  * data.
  */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';

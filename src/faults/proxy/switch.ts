@@ -1,4 +1,4 @@
-/** A port that hands each new connection to one of several relays, depending on who is calling. */
+/** A port that hands each new connection to one of several proxies, depending on who is calling. */
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import type { TcpProxy } from './proxy.js';
@@ -8,14 +8,14 @@ export interface SwitchRule<Link> {
   readonly reads: 'source address' | 'first message';
   /** Each mark is a whole address, or a text that the first message contains in upper or lower case. */
   readonly routes: readonly (readonly [mark: string, link: Link])[];
-  /** The relay for connections without a mark. */
+  /** The proxy for connections without a mark. */
   readonly fallback: Link;
   /** Changes the first message of connections without a mark. Both texts are Latin-1. */
   readonly replace?: readonly [text: string, by: string];
 }
 
 export class Switch {
-  /** Null until the relays exist, which can need the port of this switch. */
+  /** Null until the proxies exist, which can need the port of this switch. */
   rule: SwitchRule<TcpProxy> | null = null;
   readonly #server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket));
 

@@ -20,7 +20,7 @@ import { openProxyThread, type ProxyLink, type ProxyThread } from './thread.js';
 const password = 'secret of the upstream';
 const open = { requests: 'pass', replies: 'pass' } as const;
 
-describe.each(clients)('through a relay thread, %s', (client) => {
+describe.each(clients)('through a proxy thread, %s', (client) => {
   let server: TestServer;
   let thread: ProxyThread;
   let link: ProxyLink;
@@ -96,7 +96,7 @@ describe.each(clients)('through a relay thread, %s', (client) => {
   });
 });
 
-describe('a relay thread', () => {
+describe('a proxy thread', () => {
   let server: TestServer;
   beforeEach(async () => {
     server = await startServer();

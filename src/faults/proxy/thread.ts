@@ -1,5 +1,5 @@
 /**
- * Runs the TCP proxies (relays) between clients and servers in a separate thread. In the main thread, other work would
+ * Runs the TCP proxies between clients and servers in a separate thread. In the main thread, other work would
  * delay the traffic.
  */
 import { Worker } from 'node:worker_threads';
@@ -32,7 +32,7 @@ interface PendingRequest {
   reject(error: LockbenchError): void;
 }
 
-/** Starts the relay thread, and waits until it is ready. Rejects with WORKER_LOST if the thread does not start. */
+/** Starts the proxy thread, and waits until it is ready. Rejects with WORKER_LOST if the thread does not start. */
 export function openProxyThread(): Promise<ProxyThread> {
   return new Promise((resolve, reject) => {
     const thread = new ProxyThread(() => resolve(thread), reject);
@@ -46,7 +46,7 @@ export class ProxyThread {
   /** The reason why the thread has ended. All later requests fail with this error. Null while the thread is running. */
   #end: LockbenchError | null = null;
 
-  /** Do not use this constructor directly. Call `openRelayThread`, which also waits until the thread is ready. */
+  /** Do not use this constructor directly. Call `openProxyThread`, which also waits until the thread is ready. */
   constructor(onReady: () => void, onLost: (error: LockbenchError) => void) {
     const lost = (reason: string, cause?: unknown): void => {
       this.#end ??= new LockbenchError('WORKER_LOST', `the proxy thread ${reason}`, '', { cause });

@@ -1,6 +1,7 @@
 /**
- * Connects the servers of one design through TCP proxies (relays), so that zones can delay their connections and faults
- * can cut them. The proxies must start before the servers, because a server reads the addresses of its peers only once.
+ * Connects the servers of one design through TCP proxies, so that zones can delay their connections and
+ * faults can cut them. The proxies must start before the servers, because a server reads the addresses of its peers
+ * only once.
  */
 import type { Endpoint, FaultLink, Topology } from '../../contract/index.js';
 import type { Callers, Peers } from '../../backends/open-servers.js';

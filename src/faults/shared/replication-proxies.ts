@@ -1,6 +1,6 @@
 /**
- * Connects replicas to their primary through TCP proxies (relays), so that faults can interrupt replication. With Redis
- * Sentinel, all replicas share one proxy, because Sentinel accepts only one address for the primary. Source:
+ * Connects replicas to their primary through TCP proxies, so that faults can interrupt replication. With
+ * Redis Sentinel, all replicas share one proxy, because Sentinel accepts only one address for the primary. Source:
  * sentinelRefreshInstanceInfo in sentinel.c.
  */
 import { nowMs } from '../../base/clock.js';
@@ -25,7 +25,7 @@ export interface ReplicationProxies {
 const linkUpLimitMs = 5000;
 
 /**
- * Connects the replicas to the primary through relays. Resolves when the replicas have received all data, and all
+ * Connects the replicas to the primary through proxies. Resolves when the replicas have received all data, and all
  * sentinels know each other.
  */
 export async function openReplicationProxies(

@@ -1,5 +1,5 @@
 /**
- * Connects workers to servers, either directly or through TCP proxies (relays) that can inject network faults. Each
+ * Connects workers to servers, either directly or through TCP proxies that can inject network faults. Each
  * worker has its own proxy to each server, so that a fault can affect a single worker.
  */
 import type { Endpoint, FaultLink, FaultNeeds, Plan, StrategyPlan } from '../../contract/index.js';

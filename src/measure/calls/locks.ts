@@ -263,7 +263,7 @@ export class Locks {
       if (server === 'redis') this.#settle(key, true);
       if (server === 'redis') this.#holders.set(key, call);
       call.enter(part.holding);
-      // The lease has begun before the reply, so an overrun is never counted by mistake.
+      // The lease has begun before the reply, so an overrun is never counted by accident.
       call.held.set(key, {
         pattern,
         sinceMs: now,

@@ -181,7 +181,7 @@ export function undecidedInRealTime({ realTime }: Evaluated): readonly RealTimeP
   });
 }
 
-/** Returns true if the search for mistakes was needed, but has no result. */
+/** Returns true if the search for bugs was needed, but has no result. */
 export function isSearchUndecided({ exact, isIdentical }: Evaluated): boolean {
   return !exact.candidate.isDecided && isIdentical !== true;
 }

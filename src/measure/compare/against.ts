@@ -147,7 +147,7 @@ async function exactPart(
   ]);
   signal.throwIfAborted();
   if (current.status === 'rejected') throw current.reason;
-  // If the old version cannot run, the report still shows the costs and mistakes of the new one.
+  // If the old version cannot run, the report still shows the costs and bugs of the new one.
   const failure =
     old.status === 'fulfilled' ? null : old.reason instanceof LockbenchError ? options.explain(old.reason) : null;
   if (old.status === 'rejected' && failure?.code !== 'BAD_PLUGIN') throw failure ?? old.reason;
@@ -161,11 +161,11 @@ async function exactPart(
   };
   const before = tested && baseline && (await counted(tested, baseline));
   const now = await counted(current.value, candidate);
-  // A note that needed a fault does not excuse the same note without one, or with a much shorter one.
+  // A note that needed a fault does not cover the same note without one, or with a much shorter one.
   const isKnown = (note: LockFinding): boolean =>
     before?.findings.some((one) => one.name === note.name && faultMsOf(one) <= 2 * faultMsOf(note)) === true;
   const bugs = now.findings.filter(({ isMistake }) => isMistake);
-  // Stories in real time cannot be repeated exactly, so there the kind of command decides alone.
+  // Test cases in real time cannot be repeated exactly, so there the kind of command decides alone.
   const oldBugs =
     before !== null && isVirtual
       ? await oldBugsOf({ ...before, strategy: baseline! }, { ...now, strategy: candidate }, signal)
@@ -188,7 +188,7 @@ async function exactPart(
   };
 }
 
-/** Returns how long the faults of a finding's story last. */
+/** Returns how long the faults of a finding's test case last. */
 function faultMsOf({ story }: LockFinding): number {
   const faults = story?.text === undefined ? [] : parseTestCase(story.text, Object.keys(faultKinds)).faults;
   return faults.reduce((ms, { forMs }) => ms + Math.max(1, forMs), 0);

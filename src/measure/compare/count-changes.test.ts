@@ -73,7 +73,7 @@ describe('the changes of counts', () => {
     ['that name and an own client', waiting(2, 2, ownClient), ['cost.releaseRoundTrips'], 'accepted accepted same'],
     ['two parts that rise within their limits', waiting(1.3, 2.3), [], 'same same same'],
     ['an own client', waiting(2, 2, ownClient), [], 'worse worse same'],
-  ])('judge the acquire, the sum and the release for %s', (_, now, accepted, verdicts) => {
+  ])('evaluate the acquire, the sum and the release for %s', (_, now, accepted, verdicts) => {
     const [acquire, sum, , release] = countChanges(waiting(1, 2), now, accepted);
     expect([acquire.verdict, sum.verdict, release.verdict].join(' ')).toBe(verdicts);
   });

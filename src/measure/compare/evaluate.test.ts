@@ -111,7 +111,7 @@ describe('the metrics of a comparison', () => {
     });
   });
 
-  it('do not judge the medians of a lock that waits by itself', () => {
+  it('do not evaluate the medians of a lock that waits by itself', () => {
     const metrics = evaluate(setsOf(6, changes, p99s), { ...floors, skipsMedian: true }, 1);
     expect(metrics.map(({ gated, verdict }) => [gated, verdict])).toEqual([
       [true, 'regression'],

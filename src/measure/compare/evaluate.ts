@@ -19,7 +19,7 @@ export interface Metric {
   readonly unit: 'hz' | 'us';
   /**
    * Whether this metric affects the verdict. The `cycle` metrics do not, because they include the acquire time, which
-   * is already judged.
+   * is already evaluated.
    */
   readonly gated: boolean;
   /** Median of all measurements of the baseline. Null if there is no value. */

@@ -94,7 +94,7 @@ function night(
   return { ...plain, environment, startedAt: `2026-03-0${day}T02:00:00.000Z` };
 }
 
-it('a stored baseline judges counts, and never times', () => {
+it('a stored baseline evaluates counts, and never times', () => {
   const evaluated = (now: Result, accepted: string[] = [], old: RunResult = night(1, 10).runs[0]): Result =>
     withBaseline(now, { path: 'old', result: night(1, 10), run: old, accepted, inconclusiveFails: false });
   expect(evaluated(night(2, 10.4, 9000)).exitCode).toBe(0);
@@ -135,7 +135,7 @@ it.each<[string, Result, Result, string[], number, RegExp]>([
   ['an older acquire', builtIn(1, 2), builtIn(2, 3), [], 4, /--accept cost.roundTrips=2$/m],
   ['an older release', builtIn(1, 2), builtIn(1, 3), [], 4, /--accept cost.releaseRoundTrips=2$/m],
   ['an older sum', night(1, 4), builtIn(2, 3), [], 4, /--accept cost.roundTrips=3$/m],
-])('a stored baseline judges %s', (_, old, now, accepted, exitCode, text) => {
+])('a stored baseline evaluates %s', (_, old, now, accepted, exitCode, text) => {
   const evaluated = withBaseline(now, {
     path: 'old',
     result: old,

@@ -12,7 +12,7 @@ export interface GrowthChange {
 /** If both versions grow, as all polling locks do, the new one must be this many times worse. */
 const leastFactor = 3;
 
-/** A heap that was not worth following has only warmed up, so its figure excuses no part of a leak. */
+/** A heap that was not worth following has only warmed up, so its figure explains no part of a leak. */
 function provenPart(baseline: GrowthFigure, candidate: GrowthFigure): number {
   return candidate.followedUpTo !== undefined && baseline.followedUpTo === undefined ? 0 : baseline.large;
 }

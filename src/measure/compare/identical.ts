@@ -58,7 +58,7 @@ async function countedFor(
   signal: AbortSignal,
 ): Promise<Pick<LockTest, 'costs' | 'growth'> | undefined> {
   // A lock that also connects to outside servers is not simulated, because such a connection could end up at a
-  // simulated server by mistake.
+  // simulated server by accident.
   if (strategy.file!.startsWith('exec:') || (await lookAtLock(strategy)).servers.length > 0) return undefined;
   try {
     return (await simulate({ strategy, signal, hasCosts: true, hasGrowth, stories: 1 })).test ?? undefined;

@@ -87,7 +87,7 @@ describe('the standing queue', () => {
     expect(standingQueueOf({ ...polled, ...changes })).toBe(expected);
   });
 
-  it('excuses only as many late starts as it holds', () => {
+  it('ignores only as many late starts as it holds', () => {
     const withLate = (count: number): RunResult => ({
       ...polled,
       load: { ...polled.load, achievedHz: 80 - count / 20 },
@@ -95,7 +95,7 @@ describe('the standing queue', () => {
     expect([39, 41].map(withLate).map(rateReached)).toEqual([true, false]);
   });
 
-  it('excuses open requests, but none that gave up', () => {
+  it('ignores open requests, but none that gave up', () => {
     expect(lostShare([{ asked: 100, succeeded: 90, gaveUp: 3, failed: 0, open: 7 }], 5)).toBe(0.05);
     expect(lostShare([{ asked: 100, succeeded: 97, gaveUp: 3, failed: 0, open: 0 }], 5)).toBe(0.03);
   });

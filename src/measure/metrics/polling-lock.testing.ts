@@ -1,6 +1,6 @@
 /**
  * A discrete-event model of clients that poll for locks under `--rate`. It gives the result of a run in a few
- * milliseconds, so a test can judge many seeds. Its true capacity follows from a long run.
+ * milliseconds, so a test can evaluate many seeds. Its true capacity follows from a long run.
  */
 import { evenArrivals, randomArrivals } from '../../rules/arrivals.js';
 import { jobMsAt } from '../../rules/hold.js';

@@ -14,7 +14,7 @@ import {
   type Overload,
 } from './capacity.js';
 
-/** A part of a ramp is judged if it has this many points and requests. */
+/** A part of a ramp is evaluated if it has this many points and requests. */
 const leastPoints = 3;
 const leastRequests = 30;
 /** One long queue of an uneven load can end a ramp early, down to this share of the lock's limit. */
@@ -35,8 +35,8 @@ export interface RampCapacity {
 const rateAt = (series: readonly SeriesPoint[], at: number): number => series[at].wantedHz ?? 0;
 
 /**
- * Judges the ramp from each of its points on. An entry is null if the load is sustained there, and undefined if too few
- * requests follow.
+ * Evaluates the ramp from each of its points on. An entry is null if the load is sustained there, and undefined if too
+ * few requests follow.
  */
 function overloadsOf(series: readonly SeriesPoint[], keyLimitHz: number): readonly (Overload | null | undefined)[] {
   const all = plannedIn(series);

@@ -69,7 +69,7 @@ it.each<[string, RunResult, ...string[]]>([
   ['an empty short round of a default run', run('a', { freeKey: freeKey(), repeats: [round(1, 5), round(2, 0)] })],
   ['too few operations', run('a', { operations: 3001, repeats: [round(1, 5)] }), 'grants-in-all'],
   ['a lost server', run('a', { unreachable: ['primary'], outages: [], series: [point(1)] }), 'servers-gone'],
-])('judges a run with %s', (_, given, ...reasons) => {
+])('evaluates a run with %s', (_, given, ...reasons) => {
   expect(invalidity(given).map((one) => ('what' in one ? one.what : 'text' in one && one.text))).toEqual(reasons);
 });
 

@@ -23,8 +23,8 @@ const endedShare = 0.98;
 const endedTooFew = (ended: number, asked: number): boolean => ended < endedShare * asked - 1.5 * Math.sqrt(asked);
 
 /**
- * Judges a result of an older version, which has no backlog. Long calls also end after the run, so the calls must have
- * spent most of their time waiting.
+ * Evaluates a result of an older version, which has no backlog. Long calls also end after the run, so the calls must
+ * have spent most of their time waiting.
  */
 function piledUpEarlier({ calls: seen, series, attempts }: RunResult): boolean {
   if (seen === undefined) return false;

@@ -92,7 +92,7 @@ describe('a threshold', () => {
     expect(evaluated(threshold('violations', '==', 0), run('a', { verdicts })).observed).toBe(9);
   });
 
-  it('applies to the contestant that it names, or to all contestants that use a lock', () => {
+  it('applies to the strategy that it names, or to all that use a lock', () => {
     const all = threshold('jain', '>', 0.9);
     const named = { ...all, strategy: 'none' };
     const labels = (label: string, one: RunResult) =>
@@ -203,7 +203,7 @@ describe('a threshold on a lock that has not recovered', () => {
     ['not decided', 'outage', { ok: false, why: 'the run ended too early to tell whether the lock recovers' }],
     ['not decided', 'errors', { ok: true }],
     ['recovered', 'outage', { ok: true }],
-  ])('judges a failover that is %s by %s as %j', (recovery, metric, expected) => {
+  ])('evaluates a failover that is %s by %s as %j', (recovery, metric, expected) => {
     const failover = { recovery } as NonNullable<RunResult['failover']>;
     expect(evaluated(threshold(metric, '<', 1), run('a', { failover }))).toMatchObject(expected);
   });

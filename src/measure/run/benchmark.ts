@@ -71,7 +71,7 @@ export interface BenchmarkOptions extends RunOptions {
    * broken lock. Default: true
    */
   readonly control?: boolean;
-  /** Whether to search a lock file for mistakes before it is measured. Default: true */
+  /** Whether to search a lock file for bugs before it is measured. Default: true */
   readonly searches?: boolean;
   /** Name of the run's folder in `out`. Default: its start time, lock and seed */
   readonly folderName?: string;

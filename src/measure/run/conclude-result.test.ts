@@ -108,7 +108,7 @@ describe('the result of one lock', () => {
     expect(resultWith({}, { rounds })).toMatchObject({ warmup, freeLockUs: 1.5, durability: 'fsync' });
   });
 
-  it('counts the mistakes of a lock file for its thresholds', () => {
+  it('counts the bugs of a lock file for its thresholds', () => {
     const findings = [{ name: 'overlap', isMistake: true }];
     const lockTest = { findings, untested: [], renews: true } as unknown as LockTest;
     const threshold = {

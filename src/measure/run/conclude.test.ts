@@ -29,7 +29,7 @@ describe('the exit code', () => {
   const load = { shape: 'rate', targetHz: 2000, achievedHz: 900 };
   const verdicts = [failed('mutual-exclusion', 1)];
 
-  it('is 4 if any contestant misses a threshold, and 0 if all thresholds are met', () => {
+  it('is 4 if any lock misses a threshold, and 0 if all thresholds are met', () => {
     expect(exitCodeOf([run('a'), run('b', { thresholds })], false)).toBe(4);
     expect(exitCodeOf([run('a', { thresholds: [{ ...crossed, ok: true }] })], false)).toBe(0);
   });

@@ -1,6 +1,6 @@
 /**
- * Runs a study: several benchmarks with different options. A `PlannedStudy` decides which one is next. The results are
- * saved after each benchmark, so that an interrupted study can be continued.
+ * Runs a sweep: several benchmarks with different options. A `PlannedSweep` decides which one is next. The results are
+ * saved after each benchmark, so that an interrupted sweep can be continued.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -39,7 +39,7 @@ export interface Sweep {
   readonly schemaVersion: 1;
   readonly startedAt: string;
   readonly seed: number;
-  /** Identifies the options of the study. An interrupted study is continued only with the same options. */
+  /** Identifies the options of the sweep. An interrupted sweep is continued only with the same options. */
   readonly id: string;
   /** True if some runs are not finished. */
   readonly partial: boolean;
@@ -47,7 +47,7 @@ export interface Sweep {
   readonly folder: string;
   readonly options: readonly VariedOption[];
   readonly runs: readonly SweepRun[];
-  /** Thresholds that the search for the highest request rate (`--rate max`) must meet. Missing in other studies. */
+  /** Thresholds that the search for the highest request rate (`--rate max`) must meet. Missing in other sweeps. */
   readonly thresholds?: readonly string[];
 }
 
@@ -66,7 +66,7 @@ export interface SweepStep {
 export interface PlannedSweep extends Pick<Sweep, 'id' | 'seed' | 'thresholds'> {
   /** Part of the name of the results folder. */
   readonly name: string;
-  /** Returns the next run. Returns null if the study is complete. */
+  /** Returns the next run. Returns null if the sweep is complete. */
   next(finished: FinishedRuns): SweepStep | null;
   /** Returns the varied options and all known runs, including runs that are not finished. */
   content(finished: FinishedRuns): Pick<Sweep, 'options' | 'runs'>;
@@ -86,7 +86,7 @@ export function mapResults(sweep: Sweep, convert: (result: Result) => Result): S
 }
 
 /**
- * Returns the newest interrupted series of benchmarks (study) with this ID in the folder `out`, or null if there is
+ * Returns the newest interrupted sweep with this ID in the folder `out`, or null if there is
  * none.
  */
 export function findUnfinished(out: string, id: string): Sweep | null {
@@ -109,7 +109,7 @@ export function usesOwnServers({ external }: Plan): boolean {
 }
 
 /**
- * Creates a study (a series of benchmarks) from a fixed list of runs. The runs execute in random order. On the user's
+ * Creates a sweep from a fixed list of runs. The runs execute in random order. On the user's
  * own servers, they execute from the lowest to the highest load.
  */
 export function allRuns(

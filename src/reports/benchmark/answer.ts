@@ -41,7 +41,7 @@ import { shareZones, zoneSettingTexts } from './zones.js';
 
 /**
  * In the answer, a violation comes first, and then a run that cannot be trusted. It is empty if nothing went wrong.
- * @param isStudy True if the runs repeat the same locks with other settings.
+ * @param isSweep True if the runs repeat the same locks with other settings.
  */
 export function summaryOfRun(result: Result, isSweep = false): Summary {
   const { runs } = result;

@@ -67,7 +67,7 @@ describe('waiting calls', () => {
       { ...waiting(0, 9000, { unfinished: 1 }), locks: [advisory] },
       'stuck',
     ],
-  ])('are judged with %s', (_, load, ...expected) => expect(problemsOf(load).map(kindOf)).toEqual(expected));
+  ])('are evaluated with %s', (_, load, ...expected) => expect(problemsOf(load).map(kindOf)).toEqual(expected));
 
   it('get the share of the holding time only if it is the larger one', () => {
     const pool = { library: 'knex', size: 1 };

@@ -224,7 +224,7 @@ it('lists the locks with the same TTL together', () => {
   expect(planLines(result(runs)).at(-1)).toBe('TTL in the late-release phase: 50ms (a, c), 70ms (b)');
 });
 
-it('does not excuse a failed check of the measurement itself', () => {
+it('does not ignore a failed check of the measurement itself', () => {
   const verdicts = [failed('accounting', 1, [], false), failed('overstay', 2)];
   expect(checkFacts(result([run('a', { verdicts })]))[0].text).toBe('FAILED: accounting (1 time), overstay (2 times)');
 });

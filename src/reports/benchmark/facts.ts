@@ -260,7 +260,7 @@ function sharedFacts(runs: readonly RunResult[], textOf: (run: RunResult) => str
   return groupBy(runs, textOf).map(([text, of]) => ({ labels: of.map(({ strategy }) => strategy), text }));
 }
 
-/** Returns the name of the load that a threshold has judged, in brackets. Calls have only one load. */
+/** Returns the name of the load that a threshold has evaluated, in brackets. Calls have only one load. */
 export function loadOfThreshold({ metric }: ThresholdResult, run: RunResult): string {
   if (run.calls !== undefined) return '';
   if (/^(cost|growth)\./.test(metric)) return ' (on the simulated clock)';

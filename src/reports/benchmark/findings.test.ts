@@ -117,7 +117,7 @@ describe('a result', () => {
     ]);
   });
 
-  it('combines the findings of checks and contestants with the same problem', () => {
+  it('combines the findings of checks and locks with the same problem', () => {
     const verdicts = [undecided('mutual-exclusion', 'worker 2 died'), undecided('overstay', 'worker 2 died')];
     expect(said(result([run('a', { verdicts }), run('b', { verdicts })]))).toContain(
       'warning a, b: the mutual-exclusion and overstay checks are inconclusive: worker 2 died',

@@ -70,7 +70,7 @@ it('a first, ordinary renewal is only a warning', () => {
   expect(diagnosticsOf(againstPage(compared(renews(0.3), renews(0.3), '')))).toEqual([]);
 });
 
-it('an old leak excuses a new one of its size, but the warm-up of the heap does not', () => {
+it('an old leak covers a new one of its size, but the warm-up of the heap does not', () => {
   const heap = { name: 'growth.names.heap' };
   const leak = scripts(250_000, { ...heap, grows: true, followedUpTo: 30_000 });
   expect(compared(leak, leak, '').exitCode).toBe(0);

@@ -196,7 +196,7 @@ describe('the page', () => {
   it.each([
     [[], 'no bugs found'],
     [['late-release'], 'no other bugs found'],
-  ])('says what the search has tried beside the mistakes %j', (mistakes, found) => {
+  ])('says what the search has tried beside the bugs %j', (mistakes, found) => {
     const coverage: Coverage = {
       time: 'virtual',
       steps: 7,
@@ -231,7 +231,7 @@ describe('the page', () => {
     ]);
   });
 
-  it('takes the line of a mistake from the end of its place', () => {
+  it('takes the line of a bug from the end of its place', () => {
     const oldMistakes = [{ ...bug, file: 'C:/lock.mjs', place: 'C:/lock.mjs:11' }, bug];
     const { cases } = againstPage(changed({}, { oldMistakes, costs: [] })).suites[0];
     expect(cases.map(({ place }) => place)).toEqual([undefined, { file: 'C:/lock.mjs', line: 11 }, undefined]);

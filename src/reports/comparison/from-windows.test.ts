@@ -185,7 +185,7 @@ it('tells the other verdicts apart', () => {
   expect(caseLinesOf(failed)[0]).toBe('error | validity | validity | it was killed; the comparison was interrupted');
 });
 
-it('judges violations, but no counts, if the clients share keys', () => {
+it('evaluates violations, but no counts, if the clients share keys', () => {
   const shared = documentOf(sets({ ...slower, violations: 2 }), { plan: { ...named, keys: 3 } });
   expect(violationSentence(shared)).toMatch(/Violations: 12 in 480 acquires of the candidate$/);
   expect(csvRowsOf(comparisonPage(shared))[0]).toMatchObject({ baselineViolations: 0, candidateViolations: 12 });

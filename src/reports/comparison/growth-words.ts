@@ -59,7 +59,7 @@ function excessOf({ baseline, candidate }: GrowthChange, accepted: readonly stri
   }
   const limit = Math.max(...limits);
   const before = baseline?.large ?? small;
-  // The warm-up of the baseline's heap excuses nothing, so its value can be above the limit.
+  // The warm-up of the baseline's heap explains nothing, so its value can be above the limit.
   const from = before < limit ? before : 0;
   return excessText(from, large, limit, growthKinds[name].unit);
 }

@@ -31,7 +31,7 @@ describe('the page of conformance', () => {
     expect(first.cases[1].evidence).toEqual(['It behaves.', 'this test is based on ours']);
   });
 
-  it('has a row for each contestant and behaviour', () => {
+  it('has a row for each lock and behaviour', () => {
     expect(page.csvTable.rows).toHaveLength(6);
     const lockUnderTest = 'redlock@quorum=all on ioredis, 5 masters';
     expect(page.csvTable.rows[0]).toEqual([lockUnderTest, 'kept', 'It behaves.', 'pass', false, '', '', 1500]);

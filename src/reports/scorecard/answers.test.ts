@@ -124,7 +124,7 @@ describe('the recommendation', () => {
     expect([alternatives(...others), alternatives(row('a'), own)]).toEqual([[], []]);
   });
 
-  it('lets synchronous replicas excuse only a promotion, and names the faults without a result', () => {
+  it('lets synchronous replicas mitigate only a promotion, and names the faults without a result', () => {
     const cells = [cell('promote-lagging', 'BROKEN'), cell('failover', 'BROKEN'), cell('kill', 'not decided')];
     const synchronous = cell('promote-synchronous', 'held');
     const lines = sharedData(fenced('etcd'), withCells(lease, ...cells, synchronous));

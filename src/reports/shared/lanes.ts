@@ -1,4 +1,4 @@
-/** Lays out a story with one column for each call as lines of text. */
+/** Lays out a trace with one column for each call as lines of text. */
 import type { Lanes } from './diagnostic-blocks.js';
 
 const gap = 3;

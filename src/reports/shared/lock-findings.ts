@@ -44,7 +44,7 @@ export function lockFindingText(finding: LockFinding): string {
   return fix === undefined ? findingSentence(finding) : `${findingSentence(finding)}. Fix: ${fix}`;
 }
 
-/** Describes what lockbench has measured about a lock without a story. Null for all other findings. */
+/** Describes what lockbench has measured about a lock without a test case. Null for all other findings. */
 function factText(finding: LockFinding): string | null {
   const time = formatLease(finding.ms ?? 0);
   const texts: Partial<Readonly<Record<LockFindingName, string>>> = {

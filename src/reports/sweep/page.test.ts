@@ -16,7 +16,7 @@ const contended = sweepOf({ contenders: ['1', '16'] }, ({ contenders }) => {
   return ['single', 'redlock'].map((name) => run(name, { ...load, waitUs: latency(us / 2, us, us), verdicts: safe }));
 });
 
-describe('the report of a study', () => {
+describe('the report of a sweep', () => {
   it('gives each lock and value a row of the ordinary table', () => {
     expect(printed(table, sweepPage(contended))).toMatch(
       /^1 client.*\n {2}single .* 2\.00ms .*\n {2}redlock .*\ncontended: 16 clients.*\n {2}single .* 900ms /m,

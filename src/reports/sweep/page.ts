@@ -1,5 +1,5 @@
 /**
- * Builds the report for a series of benchmarks (a study). Its table has a row for each combination of option values.
+ * Builds the report for a sweep. Its table has a row for each combination of option values.
  */
 import { commandLine } from '../../base/command-line.js';
 import { withEarlierNames } from '../../base/earlier-names.js';

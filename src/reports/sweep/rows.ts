@@ -1,4 +1,4 @@
-/** The tables and sentences of a study: those of one run, with a row for each lock and combination of values. */
+/** The tables and sentences of a sweep: those of one run, with a row for each lock and combination of values. */
 import type { Result, RunResult } from '../../contract/index.js';
 import { hasFailed } from '../../measure/metrics/assessment.js';
 import type { Sweep } from '../../measure/sweeps/sweep.js';
@@ -14,7 +14,7 @@ import type { Block, Page, Table } from '../shared/page.js';
 import { isValid, resultsOf, withSettings } from './measured.js';
 import { searchAnswer } from './rate-answer.js';
 
-/** The short report of a large study counts its further problems. */
+/** The short report of a large sweep counts its further problems. */
 const mostProblems = 8;
 
 function summaryOfSweep(sweep: Sweep, all: Result): Summary {

@@ -3,7 +3,7 @@ import { combinationsOf } from '../../plan/sweep.js';
 import type { Sweep } from '../../measure/sweeps/sweep.js';
 import { result } from '../benchmark/testing.js';
 
-/** Creates a study. `runsOf` returns the results for one combination, or null if it was not measured. */
+/** Creates a sweep. `runsOf` returns the results for one combination, or null if it was not measured. */
 export function sweepOf(
   values: Readonly<Record<string, readonly string[]>>,
   runsOf: (settings: Settings) => readonly RunResult[] | null,

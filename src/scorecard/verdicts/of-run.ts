@@ -1,4 +1,4 @@
-/** Judges a benchmark with a fault. */
+/** Evaluates a benchmark with a fault. */
 import { type FaultRecord, type RunResult } from '../../contract/index.js';
 import { shortestOutageMs } from '../../rules/outages.js';
 import { longestOutage } from '../../measure/metrics/outage.js';

@@ -1,4 +1,4 @@
-/** Judges the result of a search for mistakes. */
+/** Evaluates the result of a search for bugs. */
 import {
   isBreak,
   type FaultOutcome,
@@ -22,7 +22,7 @@ function outcomeOf(mistake: TraceBug | null, refusedWrites: number): FaultOutcom
   return refusedWrites > 0 ? 'refused' : 'held';
 }
 
-/** Judges a search with one fault. */
+/** Evaluates a search with one fault. */
 export function verdictOfSearch({ whyNoEffect, found, refusal, refusedWrites = 0, stories }: Simulation): Verdict {
   if (whyNoEffect !== undefined) return { ...notDecided(whyNoEffect), refusedOperations: 0, trials: stories };
   const notified = found ?? refusal;
@@ -35,7 +35,9 @@ export function verdictOfSearch({ whyNoEffect, found, refusal, refusedWrites = 0
   };
 }
 
-/** Judges one event by the whole search of a user's lock. The outcome is `not tested` if the search leaves it open. */
+/**
+ * Evaluates one event by the whole search of a user's lock. The outcome is `not tested` if the search leaves it open.
+ */
 export function verdictOfFindings(
   { findings, coverage, renews, endsWithConnection }: LockTest,
   event: SearchedEvent,

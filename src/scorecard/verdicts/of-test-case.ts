@@ -1,4 +1,4 @@
-/** Judges one story. Process 1 gets the fault, and process 2 waits for its lock. */
+/** Evaluates one test case. Process 1 gets the fault, and process 2 waits for its lock. */
 import { formatMs, formatSettingMs } from '../../base/units.js';
 import { isBreak, type TraceBug } from '../../contract/index.js';
 import type { LockProfile } from '../../verify/test-cases/history.js';

@@ -1,4 +1,4 @@
-/** Starts the app, and plays stories (test runs) on it. Before each one, restores the rows and keys of `setup`. */
+/** Starts the app, and runs test cases on it. Before each one, restores the rows and keys of `setup`. */
 import { delay, nowMs, wallClock } from '../../base/clock.js';
 import { documentPath } from '../../base/documents.js';
 import { loadLimitMs, whileLoading } from '../../user-code/load-limit.js';
@@ -36,7 +36,7 @@ export interface TestCaseOptions {
   readonly recordsStates?: boolean;
   /** True to record the leases that end while a call works. Default: false */
   readonly findsLeases?: boolean;
-  /** Extra calls to run after the story, to reveal what it has left behind. Default: none */
+  /** Extra calls to run after the test case, to reveal what it has left behind. Default: none */
   readonly later?: readonly CallPlan[];
   /** True to find the source line of each step. Default: false */
   readonly isTraced?: boolean;
@@ -70,13 +70,13 @@ export class AppRunner {
   loaded: Loaded = { names: [], hasCheck: false, ignore: [] };
   /** True if a call has never ended, so that the processes must be replaced. */
   isSpoiled = false;
-  /** Names of the calls that have ended without an error or a status of 500 in some story. */
+  /** Names of the calls that have ended without an error or a status of 500 in some test case. */
   readonly succeeded = new Set<string>();
-  /** The tables and keys whose content a call has asked for in some story, as in `Redis cart:1`. */
+  /** The tables and keys whose content a call has asked for in some test case, as in `Redis cart:1`. */
   readonly queried = new Set<string>();
   readonly stage: Stage;
   #given: unknown;
-  /** The virtual time that `setup` took. Stories begin after it, so that its rows are not from the future. */
+  /** The virtual time that `setup` took. Test cases begin after it, so that its rows are not from the future. */
   #setupMs = 0;
   #startState: StartState | null = null;
 
@@ -225,7 +225,7 @@ export class AppRunner {
       await servers.restore(false);
       await this.#startApps(() => Promise.resolve());
     }
-    // Stays true if the story throws or hangs, so that the next story gets new processes.
+    // Stays true if the test case throws or hangs, so that the next test case gets new processes.
     this.isSpoiled = true;
     stage.callers.clear();
     stage.answers.clear();
@@ -254,7 +254,7 @@ export class AppRunner {
     const actors = testCase.calls.map((call, caller) => ({
       ...call,
       caller,
-      // The jobs of a crowd have too many orders to be compared.
+      // The jobs of a burst of calls have too many orders to be compared.
       ...(isCallBurst(testCase) && { unit: 'call' as const }),
       app: stage.apps[testCase.isOneProcess ? firstProcess : caller]!,
     }));

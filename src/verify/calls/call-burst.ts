@@ -1,4 +1,4 @@
-/** Tests a crowd: many identical calls at once in one process, more than its pool has connections. */
+/** Tests a burst of calls: many identical calls at once in one process, more than its pool has connections. */
 import { aheadFor, replayed, type Confirmed } from './pair.js';
 import type { AppRunner } from './app-runner.js';
 import type { Run } from './record.js';
@@ -18,7 +18,7 @@ export const callBurstSizes = [25, 90] as const;
 /** If a run has more steps than this, its rows are not compared, because the sequential run would take too long. */
 const mostComparedSteps = 1500;
 
-/** @param alone A run in which one of the story's calls ran alone. */
+/** @param alone A run in which one of the test case's calls ran alone. */
 export async function tryCallBurst(
   appRunner: AppRunner,
   noise: Noise,

@@ -23,8 +23,8 @@ export class CallFindings {
   #entries: (Draft & { readonly finding: LockFinding })[] = [];
 
   /**
-   * @param faults The faults after which a wrong outcome is a mistake.
-   * @param isCompared True to keep a mistake for each set of harms.
+   * @param faults The faults after which a wrong outcome is a bug.
+   * @param isCompared True to keep a bug for each set of harms.
    */
   constructor(
     private readonly accepted: readonly string[],
@@ -50,7 +50,7 @@ export class CallFindings {
     return this.#entries.some(({ finding }) => finding.isMistake);
   }
 
-  /** Returns the mistakes of the calls of a story. */
+  /** Returns the bugs of the calls of a test case. */
   bugsOf(testCase: AppTestCase): readonly Draft[] {
     return this.#entries.filter((one) => one.finding.isMistake && callsOf(one.testCase) === callsOf(testCase));
   }
@@ -104,7 +104,7 @@ export class CallFindings {
     );
   }
 
-  /** @param isOfAllIds True if the story fails with one id and with two. */
+  /** @param isOfAllIds True if the test case fails with one id and with two. */
   add(found: Confirmed, isOfAllIds: boolean): void {
     const { testCase, suspicion } = found;
     const { isQuestion, ...traced } = findingOf(found, appTestCaseText(testCase));

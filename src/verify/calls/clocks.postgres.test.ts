@@ -33,7 +33,7 @@ export default {
   } },
 };`;
 
-describe.skipIf(!runsPostgres)('the clocks of a story', () => {
+describe.skipIf(!runsPostgres)('the clocks of a test case', () => {
   const appRunner = appRunnerOf(app, ['DATABASE_URL']);
 
   it('show the same time in the app, in Redis and in PostgreSQL, apart from the real time that passes', async () => {

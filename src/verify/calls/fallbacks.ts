@@ -9,7 +9,7 @@ import { wantsPreloadedClock } from '../virtual-time/server-time/server-time.js'
 export interface Fallbacks extends SnapshotOptions {
   /** Starts Redis with a library that sets its clock. Commands such as XCLAIM need it. */
   readonly hasPreloadedClock?: boolean;
-  /** Puts all keys back before each story. A script needs this if it computes the names of its keys. */
+  /** Puts all keys back before each test case. A script needs this if it computes the names of its keys. */
   readonly loadsAllKeys?: boolean;
 }
 

@@ -7,7 +7,7 @@ interface FaultTask {
   readonly testCase: AppTestCase & { readonly fault: object };
 }
 
-/** Returns a story for each fault at each step of the first call. The steps that write come first. */
+/** Returns a test case for each fault at each step of the first call. The steps that write come first. */
 export function faultTestCases(
   pairs: readonly Pair[],
   alone: ReadonlyMap<string, Run>,

@@ -6,7 +6,7 @@ export const conflicts = (step: Step, others: readonly Step[]): boolean =>
   others.some(({ access }) => areInConflict(step.access, access));
 
 /**
- * Returns the rank of a switch at `fork`, from 0 to 4. The lowest rank is played first. Returns null if the switch
+ * Returns the rank of a switch at `fork`, from 0 to 4. The lowest rank is run first. Returns null if the switch
  * would give the same result as an earlier switch, or as no switch.
  * @param usual The steps of both sequential runs. They predict what the other call may do after the switch.
  */

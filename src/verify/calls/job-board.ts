@@ -1,6 +1,6 @@
 /**
- * The jobs of one story. Each call has a lane: the call, then the jobs that it has queued, and then the tick of the story.
- * Calls and jobs are units, named like `A`, `A.1` (the first job of A), `A.1.1` and `A.tick`.
+ * The jobs of one test case. Each call has a lane: the call, then the jobs that it has queued, and then the tick of the
+ * test case. Calls and jobs are units, named like `A`, `A.1` (the first job of A), `A.1.1` and `A.tick`.
  */
 import type { HandlerFacts, Owner } from './app/protocol.js';
 import type { RedisSnapshot } from './gates/redis-snapshot.js';
@@ -13,7 +13,7 @@ export interface Job {
   /** Its place in the queue of BullMQ. Null for a tick. */
   readonly entry: { readonly database: string; readonly prefix: string; readonly id: string } | null;
   lane: number;
-  /** The time of the story at which it can start. */
+  /** The time of the test case at which it can start. */
   dueMs: number;
   /** Null until it has started. */
   owner: Owner | null;
@@ -27,12 +27,12 @@ const mostJobs = 8;
 
 export class JobBoard {
   handlers: readonly HandlerFacts[] = [];
-  /** The time at which each story with a tick of a cron job starts, in ms since 1970. */
+  /** The time at which each test case with a tick of a cron job starts, in ms since 1970. */
   epochMs = 0;
   all: Job[] = [];
   /** The calls that end without their jobs. The jobs of other calls start as soon as the call waits. */
   readonly independent = new Set<string>();
-  /** The queued jobs that no story has run, in words. */
+  /** The queued jobs that no test case has run, in words. */
   readonly leftOut = new Set<string>();
   /** The handlers that were kept from a file or a program, with the reason. Their jobs run only for calls in `awaiting`. */
   readonly stopped = new Map<number, string>();
@@ -64,7 +64,7 @@ export class JobBoard {
     return this.all.find((job) => job.owner === owner);
   }
 
-  /** Returns the time in ms from the start of a story to the tick of a handler. */
+  /** Returns the time in ms from the start of a test case to the tick of a handler. */
   dueMsOf(tick: number): number {
     const facts = this.handlers[tick]!;
     return facts.kind === 'cron' ? facts.atMs - this.epochMs : facts.kind === 'timer' ? facts.everyMs : 0;

@@ -1,4 +1,4 @@
-/** Keeps track of what runs in each lane of a story, and of the jobs that can start there. */
+/** Keeps track of what runs in each lane of a test case, and of the jobs that can start there. */
 import type { CallPlan } from '../../contract/index.js';
 import type { Owner } from './app/protocol.js';
 import { Undecided, Untestable } from './gates/gate.js';

@@ -9,7 +9,7 @@ const longestLeaseMs = 900_000;
 const leastSleepMs = 20;
 const mostArrivals = 8;
 
-/** Returns the leases that the steps of the story have written, and that have not ended. */
+/** Returns the leases that the steps of the test case have written, and that have not ended. */
 export async function leasesOf(stage: Stage, longestMs = longestLeaseMs): Promise<readonly Lease[]> {
   const { servers, steps, testCaseMs, clockMs, jobs } = stage;
   const written = new Set(steps.flatMap(({ access }) => access.writes));

@@ -20,7 +20,7 @@ export interface Confirmed {
   readonly testCase: AppTestCase;
   readonly run: Run;
   readonly suspicion: Suspicion;
-  /** A run of one call, with source lines. Only set for a crowd, and for the holder in an exhausted pool. */
+  /** A run of one call, with source lines. Only set for a burst of calls, and for the holder in an exhausted pool. */
   readonly alone?: Run;
   /** True if the calls ran one after the other. */
   readonly isInTurn?: true;
@@ -35,7 +35,7 @@ export const twoWays = (what: string, where: string, followsMemory = false): Und
     `${what} is not deterministic: two runs from the same rows and keys differ in ${where}. ${followsMemory ? 'The app keeps something in memory. Turn that off for the test, or' : 'The cause is not known. If the difference is harmless,'} name it in ignore`,
   );
 
-/** Plays and judges a story twice more. Returns null unless both replays give a suspicion with the same name. */
+/** Runs and evaluates a test case twice more. Returns null unless both replays give a suspicion with the same name. */
 export async function replayed(
   testCase: AppTestCase,
   { name }: Suspicion,
@@ -54,10 +54,10 @@ export class Pair {
   /** The sequential runs, by their options. */
   readonly #orders = new Map<string, { readonly run: Run; readonly options: TestCaseOptions }>();
   readonly #checked = new Set<Run>();
-  /** The runs with later calls. Stories that have left the same data share them. */
+  /** The runs with later calls. Test cases that have left the same data share them. */
   #afterTestCases: { readonly actual: Run; readonly key: string; readonly run: Run }[] = [];
 
-  /** @param later Extra calls to run after a story, to reveal what it has left behind. */
+  /** @param later Extra calls to run after a test case, to reveal what it has left behind. */
   constructor(
     private readonly appRunner: AppRunner,
     private readonly noise: Noise,
@@ -164,8 +164,8 @@ export class Pair {
 
   /**
    * Confirms the problem in `run` by replays. Returns null if it came only from values that differ between runs.
-   * @param isCareful True to throw `Undecided` if a replay does not show a mistake again. False returns null instead,
-   * because a finding that does not count as a mistake should not make the search undecided.
+   * @param isCareful True to throw `Undecided` if a replay does not show a bug again. False returns null instead,
+   * because a finding that does not count as a bug should not make the search undecided.
    */
   async confirm(
     testCase: AppTestCase,
@@ -180,8 +180,8 @@ export class Pair {
     };
     await this.#checkOrders(run, isCareful);
     if ((await evaluate(run)) === null) return null;
-    // Learns noise from a replay too, because some values are written only in this story. This needs a replay with the
-    // same steps, because otherwise a difference may be the race itself.
+    // Learns noise from a replay too, because some values are written only in this test case. This needs a replay with
+    // the same steps, because otherwise a difference may be the race itself.
     const again = await runTestCase({});
     const stepsOf = ({ steps }: Run): string => steps.map(({ caller, access }) => `${caller}${access.verb}`).join();
     if (stepsOf(again) === stepsOf(run)) {

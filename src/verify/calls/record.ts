@@ -1,4 +1,4 @@
-/** The record of one run of calls: what they did, and which data they changed. The code in `rule/` judges it. */
+/** The record of one run of calls: what they did, and which data they changed. The code in `rule/` evaluates it. */
 import type { TableChanges } from '../../backends/postgres/snapshot/postgres-snapshot.js';
 import type { Place } from '../../user-code/user-code.js';
 import type { CallPlan } from '../../contract/index.js';
@@ -28,7 +28,7 @@ export interface Step {
   /** The commands as a short text, or the name of the effect. */
   readonly text: string;
   readonly places: readonly Place[];
-  /** Virtual time since the start of the story. */
+  /** Virtual time since the start of the test case. */
   readonly atMs: number;
   /** Null until the reply has come. */
   result: Result | null;
@@ -114,7 +114,7 @@ export interface Run {
   readonly effects: readonly string[];
   readonly rows: readonly TableChanges[];
   readonly keys: readonly KeyChange[];
-  /** Extra calls that ran after the story. They reveal what it left behind in Redis or in PostgreSQL sessions. */
+  /** Extra calls that ran after the test case. They reveal what it left behind in Redis or in PostgreSQL sessions. */
   readonly later: readonly LaterCall[];
   /** The message of `check`. Null if it passed or did not run. */
   readonly failedCheck: string | null;

@@ -1,4 +1,4 @@
-/** Plays stories on one app and one server, and looks at the order of the steps. */
+/** Runs test cases on one app and one server, and looks at the order of the steps. */
 import { expect, it } from 'vitest';
 import { appRunnerOf } from './app-runner.testing.js';
 import { findingOf } from './finding.js';
@@ -39,7 +39,7 @@ it.each([
   expect([keys, hanging]).toMatchObject([[{ name: 'n', value }], null]);
 });
 
-it('names a call that never ends, and plays the next story as usual', async () => {
+it('names a call that never ends, and runs the next test case as usual', async () => {
   expect((await appRunner.runTestCase(parseAppTestCase('add:1,hang:1'))).hanging).toBe('hang');
   expect((await appRunner.runTestCase(parseAppTestCase('add:1,add:1'))).keys).toMatchObject([{ value: '12' }]);
 });

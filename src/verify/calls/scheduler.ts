@@ -1,6 +1,6 @@
 /**
  * Runs calls concurrently, one step (a request or an effect) at a time. A call continues until it ends, until it has to
- * wait, or until the story switches to the other call. Virtual time advances only if no call can continue.
+ * wait, or until the test case switches to the other call. Virtual time advances only if no call can continue.
  */
 import { delay } from '../../base/clock.js';
 import type { Owner } from './app/protocol.js';
@@ -45,7 +45,9 @@ export class Scheduler {
   readonly #lanes: Lanes;
   readonly #calls: readonly Running[];
   #last: Running;
-  /** The call that was waiting for a timer when the story switched to it. It keeps its turn during further sleeps. */
+  /**
+   * The call that was waiting for a timer when the test case switched to it. It keeps its turn during further sleeps.
+   */
   #sleeper: Running | null = null;
   /** The call or job that has moved last. */
   #mover: Owner = -1;
@@ -366,7 +368,7 @@ export class Scheduler {
     );
   }
 
-  /** Injects the fault of the story if its moment has come. Returns true if it did. */
+  /** Injects the fault of the test case if its moment has come. Returns true if it did. */
   async #injectFault(): Promise<boolean> {
     const { stage } = this;
     const { fault } = this.testCase;
@@ -388,7 +390,7 @@ export class Scheduler {
     return true;
   }
 
-  /** Returns the time in ms until the first or the last lease of the story has ended. 0 if there is none. */
+  /** Returns the time in ms until the first or the last lease of the test case has ended. 0 if there is none. */
   async #leaseMs(choose: typeof Math.min): Promise<number> {
     const ends = (await leasesOf(this.stage)).map(({ endMs }) => endMs - this.stage.testCaseMs + 1);
     return ends.length === 0 ? 0 : choose(...ends);
@@ -423,7 +425,9 @@ export class Scheduler {
     return true;
   }
 
-  /** A simulated crash only freezes a process. This finishes its call, so that the next story can reuse the process. */
+  /**
+   * A simulated crash only freezes a process. This finishes its call, so that the next test case can reuse the process.
+   */
   async revive(): Promise<string | null> {
     this.#calls[0]!.app.isFrozen = false;
     await this.stage.flow();

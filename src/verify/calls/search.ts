@@ -1,7 +1,7 @@
 /**
- * Searches for mistakes in an app's calls. It first runs each call alone. Then it plays
+ * Searches for bugs in an app's calls. It first runs each call alone. Then it runs
  * interleavings of all pairs of calls, the most promising ones first. Then it runs many copies of each call at once (a
- * crowd), and injects faults. Last, it plays a seeded sample of interleavings with more than two switches.
+ * burst of calls), and injects faults. Last, it runs a seeded sample of interleavings with more than two switches.
  */
 import { nowMs } from '../../base/clock.js';
 import { seededRandom } from '../../base/random.js';
@@ -30,19 +30,19 @@ import { failureText, warmUp, whySqlFails } from './warm-up.js';
 import { Untested } from './untested.js';
 
 export interface SearchOptions {
-  /** Faults after which a wrong outcome counts as a mistake. If the list is not empty, no other faults are injected. */
+  /** Faults after which a wrong outcome counts as a bug. If the list is not empty, no other faults are injected. */
   readonly faults: readonly CallFault[];
   /** Names of findings that do not count, such as `race`, `race:pay+refund` or `race:pay@one-id`. */
   readonly accepted: readonly string[];
   readonly seed: number;
   /**
-   * Number of interleavings to play. Default: all with up to two switches between the calls, and a sample of those with
+   * Number of interleavings to run. Default: all with up to two switches between the calls, and a sample of those with
    * more switches, within a budget of requests
    */
   readonly stories?: number;
-  /** Limits the time of the whole search. Only the replays that confirm a mistake can take longer. */
+  /** Limits the time of the whole search. Only the replays that confirm a bug can take longer. */
   readonly forMs?: number;
-  /** True for a comparison of two versions: a mistake shortens no search, and no fault is tried. Default: false */
+  /** True for a comparison of two versions: a bug shortens no search, and no fault is tried. Default: false */
   readonly isCompared?: boolean;
   /** Searches only the pairs of these calls, in all orders with up to this number of switches. Default: no such limit */
   readonly only?: { readonly calls: readonly string[]; readonly mostSwitches: number };
@@ -61,22 +61,22 @@ interface Task {
 /** The default budgets for interleavings and for faults, as numbers of requests that the app sends. */
 const orderWork = 15_000;
 const faultWork = 3000;
-/** Share of `forMs` after which crowds and faults get their turn. */
+/** Share of `forMs` after which bursts of calls and faults get their turn. */
 const orderShare = 0.7;
 /** Number of interleavings for each call if no call succeeds. They find the lost count of failed logins, for example. */
 const ordersIfAllFail = 6;
 const leastSample = 10;
 const mostSwitches = 6;
-/** Number of orders that a pair of calls still gets after a mistake, with one id and with two, to find a graver one. */
+/** Number of orders that a pair of calls still gets after a bug, with one id and with two, to find a graver one. */
 const ordersAfterBug = 12;
 
 export class CallSearch {
   readonly findings: CallFindings;
-  /** The reason for each story without a result. */
+  /** The reason for each test case without a result. */
   readonly undecided: string[] = [];
-  /** Number of stories by their kind. */
+  /** Number of test cases by their kind. */
   readonly played: Record<string, number> = {};
-  /** Number of planned stories with a fault, including those that were not played. */
+  /** Number of planned test cases with a fault, including those that were not run. */
   faultTestCases = 0;
   /** With `isCompared`: all that the calls have changed. */
   readonly changed = new Set<string>();
@@ -89,11 +89,11 @@ export class CallSearch {
   readonly #open: Task[] = [];
   readonly #deeper: Task[] = [];
   readonly #untested: Untested;
-  /** The pairs of calls, such as `pay+refund`, whose requests have been interleaved in some story. */
+  /** The pairs of calls, such as `pay+refund`, whose requests have been interleaved in some test case. */
   readonly #interleaved = new Set<string>();
   /** The parts of the search that have not ended, besides the interleavings. */
   readonly #unfinished = new Set<'crowds' | 'faults'>();
-  /** A run of each call that has failed in all stories. */
+  /** A run of each call that has failed in all test cases. */
   #throwing: readonly Run[] = [];
   readonly #secondConnections: { name: string; place: string | null }[] = [];
   #callBurst = 0;
@@ -167,7 +167,7 @@ export class CallSearch {
     return this.#conflicts.get(key)!;
   }
 
-  /** The pairs of calls that have conflicting requests, but whose first interleaving is still to be played. */
+  /** The pairs of calls that have conflicting requests, but whose first interleaving is still to be run. */
   get #pairsLeftOut(): readonly (readonly string[])[] {
     const testCases = this.#open
       .filter(({ pair, testCase }) => this.#rankOfPair(pair) === 0 && !this.#interleaved.has(callsOf(testCase)))
@@ -202,7 +202,8 @@ export class CallSearch {
   #pairOf(testCase: Pick<AppTestCase, 'calls' | 'isOneProcess' | 'tick' | 'early'>): Pair {
     const isWriting = ({ name }: CallPlan): number => writesIn(this.#alone.get(name)!.steps).length;
     const used = [...new Set(testCase.calls.map(({ id }) => id))];
-    // Calls that write less come first, because a call that writes may repair the wrong data that the story has left.
+    // Calls that write less come first, because a call that writes may repair the wrong data that the test case has
+    // left.
     const later = [...this.#alone.keys()].flatMap((name) => used.map((id) => ({ name, id })));
     return new Pair(
       this.appRunner,
@@ -213,7 +214,7 @@ export class CallSearch {
     );
   }
 
-  /** Plays one given story. */
+  /** Runs one given test case. */
   async replay(testCase: AppTestCase): Promise<void> {
     await this.#warmUp(this.appRunner.loaded.names);
     const names = testCase.calls.map(({ name }) => name);
@@ -264,7 +265,9 @@ export class CallSearch {
     this.#noteThrowing([...this.#alone.keys()]);
   }
 
-  /** Throws if the calls do nothing that can be judged. Returns true if all of them fail, but still change something. */
+  /**
+   * Throws if the calls do nothing that can be evaluated. Returns true if all of them fail, but still change something.
+   */
   #checkAlone(): boolean {
     const runs = [...this.#alone.values()];
     const first = `${runs[0]!.calls[0]!.name} ${failureText(runs[0]!)}`;
@@ -303,7 +306,7 @@ export class CallSearch {
             this.#open.push({ rank: this.#rankOfPair(pair) - 1, pair, testCase: pair.testCase });
           }
     const starts = this.#open.map(({ pair }) => pair);
-    // Adds stories in which both calls start together. If the calls share a connection, only such a start can put a
+    // Adds test cases in which both calls start together. If the calls share a connection, only such a start can put a
     // request of the second call between two requests of the first call.
     for (const pair of starts.filter(({ testCase }) => testCase.isOneProcess))
       this.#open.push({ rank: this.#rankOfPair(pair), pair, testCase: { ...pair.testCase, isTogether: true } });
@@ -351,7 +354,7 @@ export class CallSearch {
     if (!this.#hasBug && options.forMs === undefined) await this.#untested.watchBackground();
   }
 
-  /** Adds the stories in which B arrives late, a job meets its own call, or a timer ticks. */
+  /** Adds the test cases in which B arrives late, a job meets its own call, or a timer ticks. */
   async #addTimedTestCases(starts: readonly Pair[]): Promise<void> {
     const { appRunner } = this;
     const { handlers, independent } = appRunner.stage.jobs;
@@ -397,7 +400,7 @@ export class CallSearch {
   }
 
   /**
-   * @param stories One for each second call, with the same first call and the same tick.
+   * @param testCases One for each second call, with the same first call and the same tick.
    * @param arrivals The times at which the first call sleeps.
    */
   async #addTickTestCases(testCases: readonly AppTestCase[], arrivals: readonly number[]): Promise<void> {
@@ -444,11 +447,11 @@ export class CallSearch {
     return (isOneProcess ? 2.2 : 0) + (calls[0]!.id === calls[1]!.id ? 0 : 0.1);
   }
 
-  /** Counts a story of calls that already have a mistake. Returns true if they get no further one. */
+  /** Counts a test case of calls that already have a bug. Returns true if they get no further one. */
   #hasHadEnough(testCase: AppTestCase): boolean {
     const bugs = this.findings.bugsOf(testCase);
     if (bugs.length === 0 || (this.options.isCompared && !this.appRunner.isSpoiled)) return false;
-    // A story that hangs costs a new start of the app.
+    // A test case that hangs costs a new start of the app.
     const cost = this.appRunner.isSpoiled ? ordersAfterBug / 3 : 1;
     const count = (this.#afterBug.get(narrowName('', testCase)) ?? 0) + cost;
     this.#afterBug.set(narrowName('', testCase), count);
@@ -486,7 +489,7 @@ export class CallSearch {
     }
   }
 
-  /** Counts a story, and runs it. Returns null if it has no result. */
+  /** Counts a test case, and runs it. Returns null if it has no result. */
   async #counted<T>(kind: string, runTestCase: () => Promise<T>, tick?: number): Promise<T | null> {
     if (tick !== undefined && this.#untested.failedTicks.has(tick)) return null;
     const count = (): void => void (this.played[kind] = (this.played[kind] ?? 0) + 1);
@@ -567,7 +570,7 @@ export class CallSearch {
         if ((this.played[testCase.fault.kind]! -= 1) === 0) Reflect.deleteProperty(this.played, testCase.fault.kind);
       }
       // If a fault forces a restart of the app, skips further faults of its kind, unless the user has asked for them. A
-      // restart can take many seconds, which is too long for findings that do not count as mistakes.
+      // restart can take many seconds, which is too long for findings that do not count as bugs.
       if (this.appRunner.isSpoiled && faults.length === 0) costly.add(testCase.fault.kind);
     }
   }
@@ -586,7 +589,7 @@ export class CallSearch {
     });
   }
 
-  /** Returns whether the story also fails with two ids in place of one, or the other way round. */
+  /** Returns whether the test case also fails with two ids in place of one, or the other way round. */
   async #failsWithOtherIds({ testCase, suspicion }: Confirmed): Promise<boolean> {
     if (isCallBurst(testCase) || suspicion.subject !== undefined) return false;
     const [first, second] = testCase.calls as [CallPlan, CallPlan];

@@ -109,7 +109,7 @@ export class CallServers {
     Object.assign(this.variables, serverVariables(names, { kind: 'single' }, { urls: [url] }));
   }
 
-  /** Saves the state from which each story starts. */
+  /** Saves the state from which each test case starts. */
   async save(): Promise<void> {
     this.redis?.snapshot.save();
     if (this.postgres !== null) this.postgres.readsClock = await this.postgres.snapshot.adaptDefinitions();

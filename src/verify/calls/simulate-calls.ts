@@ -1,4 +1,4 @@
-/** Starts the servers and the app, searches for concurrency mistakes in the app's calls, and returns the result. */
+/** Starts the servers and the app, searches for concurrency bugs in the app's calls, and returns the result. */
 import { unescape } from 'node:querystring';
 import { LockbenchError, type Simulation, type TestCaseTrace } from '../../contract/index.js';
 import { GuardFolder } from '../../user-code/guard/guard-folder.js';
@@ -10,7 +10,7 @@ import { CallServers, type CallsPlan } from './servers.js';
 import { callFaults, type AppTestCase } from './test-case.js';
 
 export interface CallsRequest extends Omit<CallsPlan, 'folder'>, SearchOptions {
-  /** One story to play instead of a search. */
+  /** One test case to run instead of a search. */
   readonly story?: AppTestCase;
   readonly signal: AbortSignal;
 }

@@ -93,11 +93,13 @@ export class Stage {
   readonly apps: App[] = [];
   /** Virtual time. It never goes back. */
   nowMs = 0;
-  /** Virtual time since the start of the story. */
+  /** Virtual time since the start of the test case. */
   testCaseMs = 0;
   /** Number of requests so far. */
   requests = 0;
-  /** Maps each call that the scheduler controls to its index in the story. Requests of other work are not delayed. */
+  /**
+   * Maps each call that the scheduler controls to its index in the test case. Requests of other work are not delayed.
+   */
   readonly callers = new Map<Owner, number>();
   readonly answers = new Map<Owner, Answer>();
   readonly jobs = new JobBoard(() => this.servers.redis?.snapshot);
@@ -109,7 +111,7 @@ export class Stage {
   crash: { readonly app: App; readonly error: string; readonly thrown: Thrown } | null = null;
   /** Addresses outside the test to which background work has tried to connect. */
   readonly keptAway = new Set<string>();
-  /** The owners of the work that was kept from a file or a program in this story. */
+  /** The owners of the work that was kept from a file or a program in this test case. */
   stopped: Owner[] = [];
   /** The first such work outside a job, in words. */
   stoppedWork: string | null = null;
@@ -155,7 +157,7 @@ export class Stage {
     [this.steps, this.effects, this.backgroundSteps, this.crash] = [[], [], [], null];
   }
 
-  /** Runs work that must end although the time is up, because a suspected mistake would otherwise count as a pass. */
+  /** Runs work that must end although the time is up, because a suspected bug would otherwise count as a pass. */
   withoutTimeLimit<T>(work: () => Promise<T>): Promise<T> {
     const { endMs } = this;
     this.endMs = Infinity;

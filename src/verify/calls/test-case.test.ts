@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { seededRandom } from '../../base/random.js';
 import { callFaults, appTestCaseText, narrowName, parseAppTestCase } from './test-case.js';
 
-it('a story about calls survives its text, whatever the calls are named', () => {
+it('a test case about calls survives its text, whatever the calls are named', () => {
   const random = seededRandom(1);
   const upTo = (most: number): number => Math.floor(random() * (most + 1));
   const letters = Array.from("ax2:,@.%' ü😀-_");
@@ -28,10 +28,10 @@ it.each([
   ['pay:1,pay:1,ship:1', 'two calls, or one burst'],
   ['pay:1,pay:1,together,switch@A.1', 'has no switch'],
   ['pay:1,pay:1,retry', 'has one switch'],
-])('the story %s is refused', (text, why) => expect(() => parseAppTestCase(text)).toThrow(why));
+])('the test case %s is refused', (text, why) => expect(() => parseAppTestCase(text)).toThrow(why));
 
 it.each([
   ['ship:1,pay:1', 'race:pay+ship@one-id'],
   ['pay:1, pay:2.', 'race:pay@two-ids'],
   ['a%20b:1x25', 'race:a%20b@one-id'],
-])('the story %s is accepted by %s', (text, name) => expect(narrowName('race', parseAppTestCase(text))).toBe(name));
+])('the test case %s is accepted by %s', (text, name) => expect(narrowName('race', parseAppTestCase(text))).toBe(name));

@@ -1,6 +1,6 @@
 /**
- * A story describes one test run: its calls, their interleaving and a fault. This file converts stories to and from
- * text, such as `pay:1,refund:1,switch@A.2`.
+ * A test case describes one test run: its calls, their interleaving and a fault. This file converts test cases to and
+ * from text, such as `pay:1,refund:1,switch@A.2`.
  */
 import { unescape } from 'node:querystring';
 import { LockbenchError, type CallPlan } from '../../contract/index.js';
@@ -15,21 +15,21 @@ export interface Switch {
 }
 
 export interface AppTestCase {
-  /** Two calls, or a crowd (many identical calls in one process). */
+  /** Two calls, or a burst of calls (many identical calls in one process). */
   readonly calls: readonly CallPlan[];
   readonly isOneProcess: boolean;
-  /** True if both calls start in the same moment, and their requests take turns. Such a story has no switches. */
+  /** True if both calls start in the same moment, and their requests take turns. Such a test case has no switches. */
   readonly isTogether?: true;
   readonly switches: readonly Switch[];
-  /** True if B is called a second time as soon as it has ended. Such a story has one switch. See `retry.ts`. */
+  /** True if B is called a second time as soon as it has ended. Such a test case has one switch. See `retry.ts`. */
   readonly hasRetry?: true;
-  /** The time of the story in ms at which B arrives. Default: as soon as A waits or ends */
+  /** The time of the test case in ms at which B arrives. Default: as soon as A waits or ends */
   readonly arrivesMs?: number;
   /** True if every other job of A runs in the lane of B, so that it can meet A and its other jobs. */
   readonly isCrossed?: true;
   /** The index of a handler that runs once in each process, after its call. */
   readonly tick?: number;
-  /** If set, the story begins at the time of the tick, which runs only in this lane, before its call. */
+  /** If set, the test case begins at the time of the tick, which runs only in this lane, before its call. */
   readonly early?: number;
   /** The fault to inject into the first call after it has done `step` steps. */
   readonly fault: { readonly kind: CallFault; readonly step: number } | null;
@@ -57,7 +57,9 @@ export const callsOf = ({ calls }: { readonly calls: readonly Pick<CallPlan, 'na
     .map((name) => encoded(name, /[^\p{L}\d_./:-]|\.$/gu))
     .join('+');
 
-/** Returns the most specific value for `--accept` that covers a finding in this story, such as `race:pay@one-id`. */
+/**
+ * Returns the most specific value for `--accept` that covers a finding in this test case, such as `race:pay@one-id`.
+ */
 export function narrowName(name: string, testCase: Pick<AppTestCase, 'calls'>): string {
   return `${name}:${callsOf(testCase)}@${testCase.calls[0]!.id === testCase.calls[1]!.id ? 'one-id' : 'two-ids'}`;
 }

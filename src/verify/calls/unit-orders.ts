@@ -1,4 +1,4 @@
-/** Lists the sequential runs of whole calls and whole jobs. Which jobs exist shows only while such a run is played. */
+/** Lists the sequential runs of whole calls and whole jobs. Which jobs exist shows only while such a run is in progress. */
 import { anything, Undecided } from './gates/gate.js';
 import type { TestCaseOptions } from './app-runner.js';
 import type { Run, UnitState } from './record.js';
@@ -37,7 +37,7 @@ function refusedJobs(run: Run): readonly string[] {
 }
 
 /**
- * Yields the most likely orders first. Throws if there are too many to play them all.
+ * Yields the most likely orders first. Throws if there are too many to run them all.
  * @param refused The callers that may be missing.
  */
 export async function* unitOrders(

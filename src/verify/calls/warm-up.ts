@@ -23,7 +23,7 @@ async function waitsForJobs(appRunner: AppRunner, testCase: AppTestCase, usual: 
   return (hanging !== null || ms > usual.ms) && independent.delete(name);
 }
 
-/** Plays the first call of a story. Throws `Undecided` if it does not end. */
+/** Runs the first call of a test case. Throws `Undecided` if it does not end. */
 export async function runOneAlone(
   appRunner: AppRunner,
   testCase: AppTestCase,

@@ -54,7 +54,7 @@ function othersSilent(
   { silentServers }: History,
   { claims: { toleratesDown: tolerated }, hasElections }: CheckContext,
 ): Evidence | null {
-  // In an election, healthy servers do not answer either. `slowElection` judges those.
+  // In an election, healthy servers do not answer either. `slowElection` evaluates those.
   if (hasElections === true) return null;
   const others = silentServers - new Set(all.flatMap(({ servers }) => servers)).size;
   const seen = outage.servers.length + others;

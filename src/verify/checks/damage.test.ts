@@ -1,4 +1,4 @@
-/** The evidence and the excuses of the checks that look at the protected data. */
+/** The evidence and the exceptions of the checks that look at the protected data. */
 import { describe, expect, it } from 'vitest';
 import type { Check, CheckContext, History, Verdict } from '../../contract/index.js';
 import contiguity from './contiguity.js';
@@ -60,7 +60,7 @@ describe('lost updates', () => {
     expect(verdictOf(lostUpdates, history, { holdMs: null })).toMatchObject({ verdict: 'fail', violations: 2 });
   });
 
-  it('in memory are excused by a delay, but not by a job that is too long', () => {
+  it('in memory are ignored by a delay, but not by a job that is too long', () => {
     const history = historyOf([], { resource: { kind: 'memory', believed: [4, 9], found: [4, 6] } });
     const missing = { kind: 'count', what: 'updates', seen: 6, expected: 9, key: 1 } as const;
     const evaluated = (holdMs: number) => verdictOf(lostUpdates, history, { holder: 'naive', holdMs });

@@ -111,7 +111,7 @@ describe('a token that is smaller than an earlier one', () => {
     expect(problemsOf(evaluated(tokens(5, 3, 4), steps))).toEqual(['token-fell: c2 after c0']);
   });
 
-  it('is told at the time of its grant, although other grants of its client did not use the data', () => {
+  it('is shown at the time of its grant, although other grants of its client did not use the data', () => {
     const steps = [turn(0), ...[1, 2, 3, 4].map((at) => turn(at, { contender: 1 }))];
     const verdict = evaluated([{ fence: 5 }, { fence: 6 }, { at: 320, contender: 1, grant: 2, fence: 3 }], steps);
     expect(verdict.evidence).toMatchObject([

@@ -67,7 +67,7 @@ describe('a lock that is gone at its release', () => {
     expect(evaluated([{ ...gone, validUntil: Infinity }])?.evidence).toEqual([{ ...vanished, leaseLeftMs: null }]);
   });
 
-  it('is excused by a wrong clock, if the design tolerates a loss', () => {
+  it('is ignored by a wrong clock, if the design tolerates a loss', () => {
     const faults = [cut, wrongClock];
     expect(evaluated([gone, gone], { faults })).toEqual(
       notDecided(name, counted('locks-lost-with-data', 2, 1), vanished),
@@ -106,7 +106,7 @@ describe('holders that work after their lease', () => {
   it.each([
     [rowFlags.extended, 'undecided'],
     [0, 'fail'],
-  ])('are excused only if each one is (case %#)', (flags, verdict) => {
+  ])('are ignored only if each one is (case %#)', (flags, verdict) => {
     const history = historyOf([...late(1, rowFlags.extended), ...late(2, flags)]);
     expect(verdictOf(overstay, history, given)?.verdict).toBe(verdict);
   });

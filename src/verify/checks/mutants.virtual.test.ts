@@ -16,7 +16,7 @@ interface Case {
 
 const seeds = 20;
 const soundSeeds = 1;
-/** No check judges the order of waiting contenders, so only the conformance tests detect this broken lock. */
+/** No check evaluates the order of waiting contenders, so only the conformance tests detect this broken lock. */
 const outOfOrder = 'last-come-first';
 
 const cases: readonly Case[] = [

@@ -1,6 +1,6 @@
 /**
  * Checks that holders stop when their lease ends. If a holder continues and the next contender gets the lock, two
- * contenders work at the same time. This is a mistake of the holder, not of the lock.
+ * contenders work at the same time. This is a bug of the holder, not of the lock.
  */
 import type { Check } from '../../contract/index.js';
 import {

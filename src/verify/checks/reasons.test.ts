@@ -91,7 +91,7 @@ it.each([
   ['renewal-stops', 'BROKEN'],
   ['renewal-too-rare', 'BROKEN'],
   ['never-expires', 'never'],
-])('after the mistake %s, "held twice" is %s', (name, answer) => {
+])('after the bug %s, "held twice" is %s', (name, answer) => {
   const finding = { name, isMistake: true } as LockFinding;
   const verdicts: Verdict[] = [
     { ...failed, check: 'mutual-exclusion', verdict: 'pass' },

@@ -30,7 +30,7 @@ it('allows the time of a failover only in a run with faults', () => {
   expect(limits).toEqual([2500, 6500]);
 });
 
-it('excuses a stall if lockbench stood still for more than a second', () => {
+it('ignores a stall if lockbench stood still for more than a second', () => {
   expect([1000, 1001].map((standstillMs) => whyStallIsIgnored(historyOf([], { standstillMs })))).toEqual([
     null,
     counted('standstill-ms', 1001, 1000),
@@ -44,7 +44,7 @@ it.each<[number | null, ...[number, number][]]>([
   [6501, [11_000, 17_501]],
   [6700, [11_000, 12_000], [13_300, 19_000]],
   [8000, [9000, 10_000], [11_000, 19_000], [20_000, 21_000]],
-])('a gap from second 10 to 20 is excused by %s ms without a leader (case %#)', (ms, ...spans) => {
+])('a gap from second 10 to 20 is ignored by %s ms without a leader (case %#)', (ms, ...spans) => {
   const gap = { key: 0, fromNs: ns(10_000), toNs: ns(20_000) };
   expect(slowElection(gap, historyOf([], noLeader(...spans)), context)).toEqual(
     ms && counted('leaderless-ms', ms, 2500),
@@ -99,7 +99,7 @@ describe('deadlock freedom', () => {
       { faults: [kill(1000, 7000, 1), kill(7500, 9000, 1, 2)] },
       stuck,
     ],
-  ])('judges a stall of 8 s in which %s', (_, more, verdict) => expect(evaluated(more)).toEqual(verdict));
+  ])('evaluates a stall of 8 s in which %s', (_, more, verdict) => expect(evaluated(more)).toEqual(verdict));
 
   it('counts servers that are too far as silent', () => {
     expect(evaluated({}, { tooFar: ['master 2', 'master 3'] })).toEqual(silent(2));
@@ -142,16 +142,16 @@ describe('availability', () => {
       [kill(2000, 3000, 1), kill(6000, 8501, 1, 2, 3)],
       notDecided(name, counted('servers-down', 3, 1)),
     ],
-  ])('judges %s', (_, faults, verdict) => expect(evaluated(faults)).toEqual(verdict));
+  ])('evaluates %s', (_, faults, verdict) => expect(evaluated(faults)).toEqual(verdict));
 
-  it('lets an election excuse only its own outage', () => {
+  it('lets an election explain only its own outage', () => {
     expect(evaluated(twice, noLeader([2000, 5000]))).toEqual(failed(name, 1, 2, down(10_000, 15_000, 'master 2')));
     expect(evaluated(twice, noLeader([2000, 5000], [10_000, 14_000]))).toEqual(
       notDecided(name, counted('leaderless-ms', 3000, 2500)),
     );
   });
 
-  it('needs the excuse of a standstill only for a stall', () => {
+  it('cites a standstill only to explain a stall', () => {
     expect(evaluated(twice, { standstillMs: 1500 })).toEqual(notDecided(name, counted('standstill-ms', 1500, 1000)));
     expect(evaluated(twice, { standstillMs: 1500, waits: [] })).toEqual(passed(name, 2));
   });
@@ -173,5 +173,5 @@ describe('keys that are left', () => {
     ['ends later, but no key is left', { ...noLeader([57_000, 59_000]), keysLeft: [] }, passed(name, 1)],
     ['ends before a short run', { ...noLeader([-900, 0]), windowNs: [ns(0), ns(1000)] }, left],
     ['is missing in a short run', { windowNs: [ns(0), ns(1000)], hasWaiters: false }, left],
-  ])('are judged after an election that %s', (_, more, verdict) => expect(evaluated(more)).toEqual(verdict));
+  ])('are evaluated after an election that %s', (_, more, verdict) => expect(evaluated(more)).toEqual(verdict));
 });

@@ -30,7 +30,7 @@ export interface Described {
 }
 
 interface LockFileCase extends Described {
-  /** Names of the stories and faults that cover this test case. At least one must have run for it to pass. */
+  /** Names of the test cases and faults that cover this check. At least one must have run for it to pass. */
   readonly needs: readonly string[];
   readonly needsQuorum?: true;
 }

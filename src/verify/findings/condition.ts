@@ -1,7 +1,7 @@
 /**
- * Finds the condition that a mistake needs if its story has no fault, such as a long job. A condition counts only if
- * the story passes without it. Two clients that ask at the same moment must pass too, because the condition may only
- * have made them meet.
+ * Finds the condition that a bug needs if its test case has no fault, such as a long job. A condition counts only if
+ * the test case passes without it. Two clients that ask at the same moment must pass too, because the condition may
+ * only have made them meet.
  */
 import { isBugName } from '../../contract/finding-names.js';
 import { meetingTestCases } from '../test-cases/enumerate.js';
@@ -15,7 +15,7 @@ export type Condition = 'failed-job' | 'long-job' | 'one-process';
 
 const isInOneProcess = ({ clients }: TestCase): boolean => clients[0].process === clients[1].process;
 
-/** Returns each condition that a story has met before its violation, with a story that lacks it. */
+/** Returns each condition that a test case has met before its violation, with a test case that lacks it. */
 function candidates(
   testCase: TestCase,
   history: TestCaseHistory,
@@ -41,18 +41,18 @@ function candidates(
   return found;
 }
 
-/** @param play Plays a story in virtual time. A story that passes in real time may only have been lucky. */
+/** @param runTestCase Runs a test case in virtual time. A test case that passes in real time may only have been lucky. */
 export async function provenCondition(
   testCase: TestCase,
   history: TestCaseHistory,
   violation: Violation,
-  runTestCases: (testCase: TestCase) => Promise<TestCaseHistory>,
+  runTestCase: (testCase: TestCase) => Promise<TestCaseHistory>,
   strict: StrictRules,
 ): Promise<Condition | undefined> {
   if (history.faults.some(({ atMs }) => atMs <= violation.atMs)) return undefined;
   const allPass = async (testCases: readonly TestCase[]): Promise<boolean> => {
     for (const one of testCases) {
-      const replay = await runTestCases(one);
+      const replay = await runTestCase(one);
       const { violations } = evaluate(replay, strict);
       if (hasNoResult(replay) || violations.some(({ rule, name }) => rule === violation.rule || isBugName(name)))
         return false;

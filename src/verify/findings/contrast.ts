@@ -1,6 +1,6 @@
 /**
- * Explains a failure by a comparison with a similar story that passes. Finds the first command whose effect on the lock
- * differs between the two.
+ * Explains a failure by a comparison with a similar test case that passes. Finds the first command whose effect on the
+ * lock differs between the two.
  */
 import type { TestCaseHistory, KeyState } from '../test-cases/history.js';
 import type { TestCase } from '../test-cases/test-case.js';
@@ -9,13 +9,13 @@ import { effects, senderOf, sentText } from './words.js';
 
 export interface NearTestCase {
   readonly testCase: TestCase;
-  /** The difference to the failing story, such as "Without the fault". */
+  /** The difference to the failing test case, such as "Without the fault". */
   readonly without: string;
 }
 
 /**
- * Returns variants of a story that lack one thing. That is the last fault, if the story has faults. Otherwise it is the
- * failure of its jobs, or else one client.
+ * Returns variants of a test case that lack one thing. That is the last fault, if the test case has faults. Otherwise
+ * it is the failure of its jobs, or else one client.
  */
 export function nearTestCases(testCase: TestCase): readonly NearTestCase[] {
   const { clients, rivals, faults } = testCase;

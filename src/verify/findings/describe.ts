@@ -13,9 +13,9 @@ import { bothReadText, ranTwiceText } from './request-order.js';
 import { describeFailedCall } from './failed-call-text.js';
 import { explained, type Explained, type Sentence } from './explanation.js';
 
-/** The results of replays with similar stories. */
+/** The results of replays with similar test cases. */
 export interface Replayed {
-  /** A sentence that compares the story with a similar one that passes. See `contrast.ts`. */
+  /** A sentence that compares the test case with a similar one that passes. See `contrast.ts`. */
   readonly contrast?: string | undefined;
   readonly condition?: Condition | undefined;
 }
@@ -56,7 +56,7 @@ function provesCause({ rule, cause, ms }: Violation): boolean {
   return rule === 'crashes' || (rule === 'never-expires' && ms === Infinity);
 }
 
-/** Returns true if the facts name no command as the cause. A comparison with a passing story may then find one. */
+/** Returns true if the facts name no command as the cause. A comparison with a passing test case may then find one. */
 export function needsContrast({ rule, cause, request, job, ms }: Violation): boolean {
   if (rule === 'overlap') return cause === undefined;
   if (rule === 'renewal-stops') return request === undefined && ms === undefined && !job!.isAborted;

@@ -1,4 +1,4 @@
-/** Turns the record of a test run into the timeline that HTML reports play. */
+/** Turns the record of a test run into the timeline that HTML reports animate. */
 import type { Scene, SceneBar } from '../../contract/index.js';
 import type { TestCaseHistory } from '../test-cases/history.js';
 import { leaseOf } from '../test-cases/lease.js';

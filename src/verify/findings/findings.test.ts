@@ -13,9 +13,9 @@ interface Bug {
   readonly fault: string;
   readonly command: string;
   readonly line: number;
-  /** The line at which a cure makes the bug disappear. */
+  /** The line at which a fix makes the bug disappear. */
   readonly fixedAt?: number;
-  /** True if it needs the state of earlier stories. */
+  /** True if it needs the state of earlier test cases. */
   readonly isFlaky?: true;
   /** Replaces fields of the finding. */
   readonly differs?: Partial<TracedFinding>;
@@ -86,7 +86,7 @@ async function search(bugs: readonly Bug[], options: FindingsOptions = {}): Prom
 const release: Bug = { name: 'late-release', fault: 'error', command: 'DEL', line: 7 };
 const renewal: Bug = { name: 'overwrites-lock', fault: 'crash-holder', command: 'SET', line: 5 };
 
-it('a story loses the clients and faults that its bug does not need', async () => {
+it('a test case loses the clients and faults that its bug does not need', async () => {
   const { clients, faults } = parseTestCase((await search([release])).all[0]!.story!.text!, Object.keys(faultKinds));
   expect([clients.length, faults.map(({ kind }) => kind)]).toEqual([2, ['error']]);
 });
@@ -112,7 +112,7 @@ it('a bug that new processes do not show is counted, and not reported', async ()
   expect([all, unproven]).toEqual([[], 1]);
 });
 
-it('a cure is named only if the failed stories pass with it', async () => {
+it('a fix is named only if the failed test cases pass with it', async () => {
   const { all } = await search([{ ...release, fixedAt: 7 }, renewal]);
   expect(all.map(({ cure }) => cure?.place)).toEqual(['lock.mjs:7', undefined]);
 });
@@ -124,7 +124,7 @@ it('an accepted finding hides no other one', async () => {
 });
 
 it.each([[[]], [['call-fails']]])(
-  'names no cure that leaves a failed call in its story (accepted: %j)',
+  'names no fix that leaves a failed call in its test case (accepted: %j)',
   async (accepted) => {
     const { all } = await search(
       [

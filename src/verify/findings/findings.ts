@@ -1,6 +1,6 @@
 /**
  * Collects the findings of a search, one for each bug. A finding names one command at one line of the user's code, the
- * most serious rule that the command breaks, and the shortest story that shows this. A bug is reported only if it
+ * most serious rule that the command breaks, and the shortest test case that shows this. A bug is reported only if it
  * happens again in new processes.
  */
 import { isBugName, ruleTexts } from '../../contract/finding-names.js';
@@ -14,28 +14,28 @@ import type { TracedRun, TracedFinding } from './traced-run.js';
 import { placeText } from './words.js';
 
 export interface TestCaseOptions {
-  /** True to end a story early if its clients keep failing to get the lock. Default: false */
+  /** True to end a test case early if its clients keep failing to get the lock. Default: false */
   readonly isImpatient?: boolean;
   /** The changes of commands to apply, see `fix.ts`. Only possible in virtual time. Default: none */
   readonly fixes?: readonly FixPlan[];
 }
 
 export interface TraceOptions {
-  /** True to use fresh processes, so that no state from earlier stories can affect the result. Default: false */
+  /** True to use fresh processes, so that no state from earlier test cases can affect the result. Default: false */
   readonly isProof?: boolean;
-  /** True to explain a finding by a comparison with a similar story that passes. Default: false */
+  /** True to explain a finding by a comparison with a similar test case that passes. Default: false */
   readonly hasContrast?: boolean;
 }
 
-/** Runs stories against a lock, in simulated or in real time. */
+/** Runs test cases against a lock, in simulated or in real time. */
 export interface TestCaseTracer {
   readonly time: Coverage['time'];
   readonly facts: LockProfile;
-  /** Runs the stories and returns a short result for each. */
+  /** Runs the test cases and returns a short result for each. */
   runTestCases(testCases: readonly TestCase[], options: TestCaseOptions): Promise<readonly Outcome[]>;
-  /** Runs one story and returns a detailed account for the report. */
+  /** Runs one test case and returns a detailed account for the report. */
   trace(testCase: TestCase, options: TraceOptions): Promise<TracedRun>;
-  /** Announces that `tell` will soon be called with `isProof`, so that the new process can start early. */
+  /** Announces that `trace` will soon be called with `isProof`, so that the new process can start early. */
   expectProof?(): void;
 }
 
@@ -44,25 +44,25 @@ export interface FindingsOptions {
   readonly accepted?: readonly string[];
   /** True to report only problems that the selected faults cause. Default: false */
   readonly isOnlyFaults?: boolean;
-  /** True to stop the search at the first bug. Tries no cure, and shortens only random stories. Default: false */
+  /** True to stop the search at the first bug. Tries no fix, and shortens only random test cases. Default: false */
   readonly isUnread?: boolean;
   /** True to merge fewer similar findings, because a comparison of two versions must check each one. Default: false */
   readonly isCompared?: boolean;
 }
 
-/** A story that has broken a rule. */
+/** A test case that has broken a rule. */
 export interface Suspicion {
   readonly suspect: Suspect;
   readonly testCase: TestCase;
-  /** Name of the plot that the story is derived from. Null for a random story. */
+  /** Name of the base case that the test case is derived from. Null for a random test case. */
   readonly baseCase: string | null;
-  /** True if the story is the unchanged plot, without added faults. */
+  /** True if the test case is the unchanged base case, without added faults. */
   readonly isBaseCase: boolean;
 }
 
 interface Entry {
   traced: TracedFinding;
-  /** All stories that have failed with this finding. */
+  /** All test cases that have failed with this finding. */
   readonly testCases: TestCase[];
 }
 
@@ -164,7 +164,7 @@ export class Findings {
     return isBugName(name) && this.options.accepted?.includes(name) !== true;
   }
 
-  /** Plays one story without shortening it, and adds its findings to the list. */
+  /** Runs one test case without shortening it, and adds its findings to the list. */
   async traceOne(testCase: TestCase): Promise<TracedRun> {
     const tracedRun = await this.tracer.trace(testCase, { isProof: true, hasContrast: true });
     for (const traced of tracedRun.findings) {
@@ -174,15 +174,18 @@ export class Findings {
     return tracedRun;
   }
 
-  /** Assigns each failed story to a known finding. If the story shows a new problem, confirms it and adds a finding. */
+  /**
+   * Assigns each failed test case to a known finding. If the test case shows a new problem, confirms it and adds a
+   * finding.
+   */
   async follow(suspicions: readonly Suspicion[]): Promise<void> {
     for (const suspicion of suspicions.toSorted((a, b) => rankOf(a.suspect) - rankOf(b.suspect))) {
       const { suspect, testCase, baseCase, isBaseCase } = suspicion;
       if (this.options.isUnread === true && this.hasBug) return;
-      // A suspect has no source line, so equal commands from two lines look the same. The key includes the plot, so
-      // that the lines are checked once for each plot.
+      // A suspect has no source line, so equal commands from two lines look the same. The key includes the base case,
+      // so that the lines are checked once for each base case.
       const key = isBugName(suspect.name) ? JSON.stringify([suspect, baseCase]) : suspect.name;
-      // Always try to confirm a bug in a plot. A bug that was flaky so far may be reproducible in this one.
+      // Always try to confirm a bug in a base case. A bug that was flaky so far may be reproducible in this one.
       const entry = this.#known.get(key) ?? (this.hasGivenUp && !isBaseCase ? null : await this.#entryFor(suspicion));
       if (entry === null) continue;
       this.#known.set(key, entry);
@@ -249,8 +252,8 @@ export class Findings {
   }
 
   /**
-   * Returns a story without a fault that shows the same finding. There is one if the faults of `story` have only made
-   * two clients ask at the same moment.
+   * Returns a test case without a fault that shows the same finding. There is one if the faults of `testCase` have only
+   * made two clients ask at the same moment.
    */
   async #meetingFor(testCase: TestCase, traced: TracedFinding): Promise<TestCase | undefined> {
     const { tracer, options } = this;
@@ -266,7 +269,9 @@ export class Findings {
     return findings.some((one) => isSame(one) && one.finding.place === traced.finding.place) ? meeting : undefined;
   }
 
-  /** Removes clients and faults from a failing story for as long as the same kind of command breaks the same rule. */
+  /**
+   * Removes clients and faults from a failing test case for as long as the same kind of command breaks the same rule.
+   */
   async #shorten(testCase: TestCase, suspect: Suspect): Promise<TestCase> {
     let shortest = testCase;
     let work = 0;
@@ -287,9 +292,9 @@ export class Findings {
   }
 
   /**
-   * Tests the cure of each finding: plays all plots and the failed stories again, with the command changed. If they
-   * pass, the cure is added to the finding. Other findings whose stories now pass too are consequences of the same bug,
-   * and are removed.
+   * Tests the fix of each finding: runs all base cases and the failed test cases again, with the command changed. If
+   * they pass, the fix is added to the finding. Other findings whose test cases now pass too are consequences of the
+   * same bug, and are removed.
    */
   async proveFixes(baseCases: readonly TestCase[]): Promise<void> {
     if (this.options.isUnread === true) return;
@@ -309,7 +314,7 @@ export class Findings {
     };
     const prove = async (entries: readonly Entry[]): Promise<boolean> => {
       const failed = [...new Set(entries.flatMap(({ testCases }) => testCases))];
-      // Plays the first story alone to save time, because a wrong cure usually fails there already.
+      // Runs the first test case alone to save time, because a wrong fix usually fails there already.
       for (const some of [failed.slice(0, 1), failed.slice(1)]) if (!(await passes(entries, some))) return false;
       if (!(await passes(entries, baseCases, true))) return false;
       for (const entry of entries) {

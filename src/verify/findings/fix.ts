@@ -1,6 +1,6 @@
 /**
- * A cure is a change of one command that may repair a lock: an owner check, or an expiry. This file chooses the cure,
- * and applies it to the requests while a story is played.
+ * A fix is a change of one command that may repair a lock: an owner check, or an expiry. This file chooses the fix,
+ * and applies it to the requests while a test case is run.
  */
 import type { Place } from '../../user-code/user-code.js';
 import type { LockFix } from '../../contract/index.js';
@@ -18,7 +18,7 @@ export interface FixPlan {
 export function fixFor(history: TestCaseHistory, violation: Violation): FixPlan | null {
   const { rule, cause, request, ms } = violation;
   const place = request?.sender.place;
-  // A pipeline gets no cure, because its commands share one request, and the change would affect all of them.
+  // A pipeline gets no fix, because its commands share one request, and the change would affect all of them.
   if (place == null || request!.commands.length > 1 || !knowsWriters(history, 0)) return null;
   const { signature } = request!;
   if (rule === 'never-expires' && ms === Infinity) return { kind: 'expiry', signature, place };
@@ -39,13 +39,13 @@ export interface Change {
 }
 
 /**
- * A key that no lock uses. A cure disables a command by redirecting it to this key. The command then does not affect
+ * A key that no lock uses. A fix disables a command by redirecting it to this key. The command then does not affect
  * the lock, and answers as if the lock were gone.
  */
 const otherKey = 'lockbench:cure';
 const expireIfEndless = "if redis.call('pttl', KEYS[1]) == -1 then redis.call('pexpire', KEYS[1], ARGV[1]) end";
 
-/** Returns how the cures change a request that the server is about to execute at `nowMs`. Null if they do not. */
+/** Returns how the fixes change a request that the server is about to execute at `nowMs`. Null if they do not. */
 export function changeOf(
   fixes: readonly FixPlan[],
   history: TestCaseHistory,
@@ -74,7 +74,7 @@ export function changeOf(
       (sender.client ?? take.sender.client) === (take.sender.client ?? sender.client);
     return isOwner ? null : elsewhere;
   }
-  // The cure `expiry` sets the expiry when the lock is taken. So a separate EXPIRE before the job is disabled.
+  // The fix `expiry` sets the expiry when the lock is taken. So a separate EXPIRE before the job is disabled.
   const isMoved =
     /^P?EXPIRE$/.test(signature) && fixes.some((fix) => fix.kind === 'expiry') && roleOf(history, request) === 'asks';
   return isMoved ? { ...elsewhere, before: [['SET', otherKey, '1']] } : null;

@@ -22,7 +22,7 @@ export interface Searched {
 }
 
 /**
- * In reports, the number of a story identifies its fault category. Some categories share a number: for example,
+ * In reports, the number of a test case identifies its fault category. Some categories share a number: for example,
  * `partition` uses the number of `lost-command`.
  */
 const numberedAs: Partial<Readonly<Record<Trouble, Trouble>>> = {
@@ -30,7 +30,7 @@ const numberedAs: Partial<Readonly<Record<Trouble, Trouble>>> = {
   partition: 'lost-command',
 };
 
-/** Returns the fault categories for a story number from a report. */
+/** Returns the fault categories for a test case number from a report. */
 export function troublesOfNumber(number: number, asked: readonly Trouble[] | null): readonly Trouble[] {
   const all = asked ?? troubles;
   const trouble = all[number % all.length]!;
@@ -43,7 +43,7 @@ function numberOf(trouble: Trouble, asked: readonly Trouble[] | null): number {
   return Math.max(0, all.indexOf(asked === null ? (numberedAs[trouble] ?? trouble) : trouble)) || all.length;
 }
 
-/** The stories that cover each test topic. The report lists a topic as untested if none of its stories ran. */
+/** The test cases that cover each test topic. The report lists a topic as untested if none of its test cases ran. */
 const baseCasesOfPart: Partial<Readonly<Record<LockTestPart, readonly string[]>>> = {
   'long-jobs': ['late-job', 'long-job'],
   'dead-client': ['dead-holder'],
@@ -67,7 +67,7 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
     ...(story === undefined ? {} : { story: { ...story, number: numberOf(story.trouble, asked) } }),
     ...(story === undefined ? {} : { lockWords }),
   }));
-  // A trial run shows the same problem as a story with the same rule, and needs no fault.
+  // A trial run shows the same problem as a test case with the same rule, and needs no fault.
   const findings = [...traced.filter(({ rule }) => !notes.some((note) => note.rule === rule)), ...notes].map(
     (finding): LockFinding =>
       strategy.accepted?.includes(finding.name) === true ? { ...finding, isMistake: false, isAccepted: true } : finding,

@@ -1,6 +1,6 @@
 /**
- * Searches for bugs in a lock by fault injection. The search first runs a fixed set of plots. It then repeats
- * them with one fault, then with two faults, and finally runs random stories. A bug is reported only if fresh
+ * Searches for bugs in a lock by fault injection. The search first runs a fixed set of base cases. It then repeats
+ * them with one fault, then with two faults, and finally runs random test cases. A bug is reported only if fresh
  * processes reproduce it.
  */
 import { seededRandom, type Random } from '../../base/random.js';
@@ -24,9 +24,9 @@ import { hasBlockingBug, type Outcome } from '../test-cases/outcome.js';
 import { baseCasesFor, randomTestCase, type BaseCase } from '../test-cases/base-cases.js';
 import type { TestCaseFault, TestCase } from '../test-cases/test-case.js';
 
-/** Runs stories against a lock, in simulated or in real time. */
+/** Runs test cases against a lock, in simulated or in real time. */
 export interface Runner extends TestCaseTracer {
-  /** Maximum number of stories to pass to one call of `play`. */
+  /** Maximum number of test cases to pass to one call of `runTestCases`. */
   readonly groupSize: number;
   canRun(testCase: TestCase): boolean;
 }
@@ -36,7 +36,7 @@ export interface SearchOptions extends FindingsOptions {
   readonly troubles?: readonly Trouble[];
   /** Limits the faults of these categories to the ones with the given names. Default: no limit */
   readonly kinds?: readonly string[];
-  /** Number of stories to run. By default, the search decides, within the `work` limit. */
+  /** Number of test cases to run. By default, the search decides, within the `work` limit. */
   readonly stories?: number;
   readonly pairs?: number | 'all';
   /** True for a quick search, which injects each fault only once per kind of command. Default: false */
@@ -44,7 +44,7 @@ export interface SearchOptions extends FindingsOptions {
   /** Limit for the total cost of the search, roughly in Redis commands. Default: no limit */
   readonly work?: number;
   readonly seed?: number;
-  /** True to become a quick search, without pairs and random stories, once a mistake is found. Default: false */
+  /** True to become a quick search, without pairs and random test cases, once a bug is found. Default: false */
   readonly isBriefAfterBug?: boolean;
   /** Returns true if the search must stop, for example at a time limit. */
   isOver(): boolean;
@@ -61,7 +61,7 @@ export interface SearchResult {
   readonly isConclusive: boolean;
   readonly refusedWrites: number;
   readonly refusal: TestCaseTrace | null;
-  /** The single story that was asked for. */
+  /** The single test case that was asked for. */
   readonly played?: TestCaseTrace;
 }
 
@@ -106,7 +106,7 @@ export class Search {
   };
   readonly #kinds: readonly string[];
   readonly #baseCases: FinishedBaseCase[] = [];
-  /** Stories with one fault that the lock passed. `steps` lists the points at which to inject a second fault. */
+  /** Test cases with one fault that the lock passed. `steps` lists the points at which to inject a second fault. */
   readonly #firsts: { readonly candidate: Candidate; readonly steps: Outcome['steps'] }[] = [];
   readonly #random: Random;
   #allSingles = 0;
@@ -167,7 +167,7 @@ export class Search {
     const { runner, options } = this;
     const { facts } = runner;
     const baseCases = this.#allBaseCases.filter(({ targets }) => targets.length > 0 || options.isOnlyFaults !== true);
-    // Postpone the slow plots, so that even a short search has time to inject faults.
+    // Postpone the slow base cases, so that even a short search has time to inject faults.
     const early =
       runner.time === 'real'
         ? Math.min(baseCases.length, Math.ceil((options.stories ?? Infinity) / 2))
@@ -200,7 +200,7 @@ export class Search {
     }
   }
 
-  /** Runs a single given story, without searching or shrinking. */
+  /** Runs a single given test case, without searching or shrinking. */
   async runOne(plan: TestCase): Promise<void> {
     if (!this.runner.canRun({ ...plan, clients: [] }))
       throw new LockbenchError(
@@ -258,7 +258,7 @@ export class Search {
         this.runner.facts.renewal !== null ||
         baseCase.testCase.clients.every(({ jobMs }) => jobMs < baseCase.testCase.ttlMs);
       if (hasCrash(outcome) && isCalm && isWithinLease && baseCase.targets.length > 0) this.#crashesEarly = true;
-      // Inject no faults into a story that already fails, because every variant would show the same bug.
+      // Inject no faults into a test case that already fails, because every variant would show the same bug.
       if (!hasBlockingBug(outcome)) this.#baseCases.push({ ...baseCase, steps: outcome.steps });
     });
   }
@@ -316,7 +316,7 @@ export class Search {
         for (const name of [candidate.baseCase ?? [], kinds].flat())
           this.#runCounts[name] = (this.#runCounts[name] ?? 0) + 1;
         onOutcome(candidate, outcome);
-        // With `isOnlyFaults`, report only problems that the selected faults cause. The first two stories are an
+        // With `isOnlyFaults`, report only problems that the selected faults cause. The first two test cases are an
         // exception, because they check that the lock works at all.
         if (options.isOnlyFaults === true && phase === 'plots' && counts.plots > 2) continue;
         for (const suspect of outcome.suspects) suspects.push({ suspect, ...candidate, isBaseCase: phase === 'plots' });

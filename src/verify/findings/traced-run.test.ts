@@ -40,7 +40,7 @@ describe('a finding', () => {
       undefined,
       /DEL the-lock/i,
     ],
-  ])('%s has its line, and a cure only if one fits', async (name, written, place, fix, sentence) => {
+  ])('%s has its line, and a fix only if one fits', async (name, written, place, fix, sentence) => {
     const found = (await traced(written)).find(({ rule }) => rule === 'overlap')!;
     expect(found.finding).toMatchObject({ name, place, isMistake: true });
     expect(found.finding.text).toMatch(sentence);
@@ -85,7 +85,7 @@ describe('a failed call', () => {
   });
 });
 
-describe('a long job as the condition of a mistake', () => {
+describe('a long job as the condition of a bug', () => {
   const plan = planOf('p1@0+1250,p2@rival,p3@rival');
   const passing = new Written().holds('A', 10, 100).deletes('A', 101).history;
   const isMeeting = ({ rivals }: TestCase): boolean => rivals.length === 0;
@@ -94,7 +94,7 @@ describe('a long job as the condition of a mistake', () => {
     ['only with a long job', ({ clients }) => clients[0].jobMs >= 1000, true],
     ['with a short job too', (testCase) => !isMeeting(testCase), false],
     ['if two clients meet', isMeeting, false],
-  ])('is judged by replays of a lock that fails %s', async (_, fails, isNamed) => {
+  ])('is evaluated by replays of a lock that fails %s', async (_, fails, isNamed) => {
     const runTestCase = (testCase: TestCase) => Promise.resolve(fails(testCase) ? lateRelease().history : passing);
     const { findings } = await tracedRunOf(plan, lateRelease().history, { strict: {}, lockFile: null, runTestCase });
     expect(findings[0].finding.explanation?.trigger?.includes('longer than the TTL')).toBe(isNamed);
@@ -141,7 +141,7 @@ it.each([
   ['p1@0+50,error@p1.1,error@p1.2', ['p1@0+50,error@p1.1']],
   ['p1@0+50:dies,p2@9+50', ['p1@0+50,p2@9+50']],
   ['p1@0+50,p2@9+50', ['p2@9+50', 'p1@0+50']],
-])('%s is contrasted with stories that lack one thing', (text, near) => {
+])('%s is contrasted with test cases that lack one thing', (text, near) => {
   expect(nearTestCases(planOf(text)).map(({ testCase }) => testCaseText(testCase))).toEqual(
     near.map((one) => testCaseText(planOf(one))),
   );

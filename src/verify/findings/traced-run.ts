@@ -1,4 +1,4 @@
-/** Turns the record of a test run into findings with their stories. */
+/** Turns the record of a test run into findings with their traces. */
 import { relative } from 'node:path';
 import { isBugName, bugRules } from '../../contract/finding-names.js';
 import type { LockFinding, LockFindingName, TestCaseTrace, Trouble } from '../../contract/index.js';
@@ -24,7 +24,7 @@ export interface TracedFinding extends Suspect {
   readonly cause: string | null;
   /** The change of a command that may repair the lock. Null if there is none to try. */
   readonly fix: FixPlan | null;
-  /** True if all clients of the story are in one process. */
+  /** True if all clients of the test case are in one process. */
   readonly isOneProcess?: boolean;
   /** True if the test case injects a fault. */
   readonly hasFault?: boolean;
@@ -32,7 +32,7 @@ export interface TracedFinding extends Suspect {
 
 /** The detailed account of one test run, for the report. */
 export interface TracedRun {
-  /** The problems found, each with the events that lead to it. The story numbers are filled in later. */
+  /** The problems found, each with the events that lead to it. The test case numbers are filled in later. */
   readonly findings: readonly TracedFinding[];
   /** The events of the run. If a fencing token blocked a write, the events end there. */
   readonly story: TestCaseTrace;
@@ -44,7 +44,7 @@ export interface TraceSetup {
   readonly strict: StrictRules;
   /** The user's lock file. Source locations in this file are shown without the file name. */
   readonly lockFile: string | null;
-  /** Plays a similar story, to explain a finding by the difference. Default: no such comparison */
+  /** Runs a similar test case, to explain a finding by the difference. Default: no such comparison */
   readonly runTestCase?: (testCase: TestCase) => Promise<TestCaseHistory>;
 }
 

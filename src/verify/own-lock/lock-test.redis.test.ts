@@ -1,4 +1,4 @@
-/** Tests locks as people write them, correct ones and ones with common mistakes. */
+/** Tests locks as people write them, correct ones and ones with common bugs. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -80,7 +80,7 @@ describe('the test of a lock in real time', options, () => {
       long(['that extends its lease', renewed('ttlMs / 3'), true]),
       long(['with fencing tokens', fenced('await redis.incr(`${key}:fence`)'), false]),
     ] as const,
-    'finds no mistake in a lock %s',
+    'finds no bug in a lock %s',
     async (_, body, renews) => {
       const result = await inRealTime(body);
       expect(bugsIn(result)).toEqual([]);
@@ -96,7 +96,7 @@ describe('the test of a lock in real time', options, () => {
     ] as const,
     'finds %s, as in virtual time',
     async (bug, body) => {
-      // A busy machine can spoil the one story of a short search that shows the mistake.
+      // A busy machine can spoil the one test case of a short search that shows the bug.
       vi.stubEnv('BENCH_STORIES', '');
       expect(bugsIn(await inRealTime(body))).toContain(bug);
       expect(bugsIn(await test(lockFile(body)))).toContain(bug);
@@ -124,7 +124,7 @@ describe('the test of a lock in virtual time', options, () => {
   );
 });
 
-describe('the number of stories', options, () => {
+describe('the number of test cases', options, () => {
   it('is set by BENCH_STORIES', async () => {
     vi.stubEnv('BENCH_STORIES', '12');
     const { coverage } = await test(lockFile(handles()));

@@ -36,7 +36,7 @@ function whyRealTime({ file, backend }: StrategyPlan): string | null {
   return file!.startsWith('exec:') ? 'a program cannot run on a simulated clock' : null;
 }
 
-/** Maximum number of stories in real time, so that the search takes about a minute. */
+/** Maximum number of test cases in real time, so that the search takes about a minute. */
 const mostRealTestCases = 130;
 /** The three runs of the fault `failover` take a minute by themselves, so their search in real time is short. */
 const testCasesBeforeFailover = 22;
@@ -89,7 +89,7 @@ function allowsFallback(error: unknown, signal: AbortSignal): error is Lockbench
   return error instanceof LockbenchError && error.code !== 'INTERNAL' && !isEndlessLoop(error) && !signal.aborted;
 }
 
-/** Returns true if the user can cause a failover. During the search, it would look like a mistake of the lock. */
+/** Returns true if the user can cause a failover. During the search, it would look like a bug of the lock. */
 function mayBeInDrill({ isExternal = false, strategy: { backend, topology } }: LockTestRequest): boolean {
   return isExternal && backend === 'redis' && topology.replicas > 0;
 }

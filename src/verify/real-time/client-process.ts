@@ -19,7 +19,7 @@ import { lockServersAt } from '../../backends/registry.js';
 export interface ClientSetup {
   readonly strategy: StrategyPlan;
   readonly endpoints: readonly NodeEndpoint[];
-  /** Prefix of the lock names in all stories. */
+  /** Prefix of the lock names in all test cases. */
   readonly namePrefix: string;
   /** True if the process connects through proxies. False if it must connect to the servers directly. */
   readonly hasProxies: boolean;
@@ -28,7 +28,7 @@ export interface ClientSetup {
 }
 
 /**
- * Assigns a client process to a story. Several stories can share a process if they inject no faults into it.
+ * Assigns a client process to a test case. Several test cases can share a process if they inject no faults into it.
  */
 export interface Part extends Role {
   readonly listener: StageListener;
@@ -50,7 +50,7 @@ export class ClientProcess {
   readonly #calls: ((event: CallEvent) => void)[] = [];
   #onOpened: (result: Opened | LockError) => void = () => {};
 
-  /** @param clients Number of stories that can use this process at the same time. */
+  /** @param clients Number of test cases that can use this process at the same time. */
   constructor(
     private readonly setup: ClientSetup,
     warmUpName: string,
@@ -66,14 +66,14 @@ export class ClientProcess {
     this.opened.catch(() => {});
   }
 
-  /** True if several stories use this process. Faults are never injected into a shared process. */
+  /** True if several test cases use this process. Faults are never injected into a shared process. */
   get isShared(): boolean {
     return this.clients > 1;
   }
 
   async #open(warmUpName: string): Promise<Opened> {
     const { strategy, endpoints, hasProxies, namePrefix } = this.setup;
-    // Match requests to stories by lock name, because timers from a finished story can still send requests.
+    // Match requests to test cases by lock name, because timers from a finished test case can still send requests.
     const roleIn = (words: string | null): Role | undefined =>
       [...this.parts].find(({ name }) => words?.includes(name) || (!this.isShared && !words?.includes(namePrefix)));
     const result = new Promise<Opened | LockError>((resolve) => (this.#onOpened = resolve));

@@ -1,5 +1,5 @@
 /**
- * Finds the line of the user's code that has sent a command. The relay sees only bytes, so the client process reports
+ * Finds the line of the user's code that has sent a command. The proxy sees only bytes, so the client process reports
  * the line when the lock passes the command to `pg`, ioredis or node-redis.
  */
 import { around } from '../../user-code/guard/started-code.js';

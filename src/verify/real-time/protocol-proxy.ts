@@ -14,15 +14,15 @@ import { PostgresConversation } from './postgres-conversation.js';
 import { loadSqlParser } from '../../base/sql/parse-sql.js';
 import { CommandPlaces } from './command-places.js';
 
-/** The place of a client process in one story. */
+/** The place of a client process in one test case. */
 export interface Role {
   readonly process: number;
   readonly listener: Pick<StageListener, 'arrives' | 'connects' | 'greeted'>;
-  /** Prefix of all lock names in the story. */
+  /** Prefix of all lock names in the test case. */
   readonly name: string;
 }
 
-/** Looks up the story for a request. `words` is the text of the request, or null for a new connection. */
+/** Looks up the test case for a request. `words` is the text of the request, or null for a new connection. */
 type RoleIn = (words: string | null) => Role | undefined;
 
 /** Protocol parsers for the server types that the proxy supports. */

@@ -1,4 +1,4 @@
-/** Runs stories with real processes and real time, for locks that cannot be simulated. Many run concurrently. */
+/** Runs test cases with real processes and real time, for locks that cannot be simulated. Many run concurrently. */
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
 import { addressOf } from '../../user-code/connections.js';
@@ -39,7 +39,7 @@ export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints'> {
 const startAttempts = 3;
 const testCasesAtOnce = 14;
 /**
- * Number of concurrent clients in a shared process. One for every two stories is enough, because clients are often
+ * Number of concurrent clients in a shared process. One for every two test cases is enough, because clients are often
  * idle.
  */
 const sharedClients = testCasesAtOnce / 2;
@@ -59,7 +59,7 @@ export class RealRunner implements Runner {
   first!: Opened;
   readonly #all = new Set<ClientProcess>();
   readonly #spare: ClientProcess[] = [];
-  /** Processes for clients without faults, by process number. All stories share them. */
+  /** Processes for clients without faults, by process number. All test cases share them. */
   readonly #shared = new Map<number, ClientProcess>();
   readonly #running = new Set<TestCaseDriver>();
   readonly #histories = new WeakMap<TestCase, TestCaseHistory>();
@@ -186,7 +186,7 @@ export class RealRunner implements Runner {
     await Promise.all([...this.#all].map((client) => client.kill()));
   }
 
-  /** Returns a copy of the story in which long jobs and faults are cut to a few seconds. */
+  /** Returns a copy of the test case in which long jobs and faults are cut to a few seconds. */
   #fitted(testCase: TestCase): TestCase {
     const limitOf = (kind: string): number =>
       kind.endsWith('-clock') ? Infinity : (longestFaultMs[kind] ?? longestFaultMs['usual']!);
@@ -217,8 +217,9 @@ export class RealRunner implements Runner {
   }
 
   /**
-   * Runs one story and returns its recorded events.
-   * @param kind Selects the client processes: shared with other stories, exclusive (`own`), or newly started (`new`).
+   * Runs one test case and returns its recorded events.
+   * @param kind Selects the client processes: shared with other test cases, exclusive (`own`), or newly started
+   * (`new`).
    */
   async #runTestCases(
     testCase: TestCase,

@@ -1,5 +1,5 @@
 /**
- * Runs one story with real processes. Each story has unique lock names, so several can share the servers.
+ * Runs one test case with real processes. Each test case has unique lock names, so several can share the servers.
  */
 import { after, delay, nowMs } from '../../base/clock.js';
 import type { TestCaseDriver } from '../test-cases/driver.js';
@@ -20,13 +20,13 @@ export class RealStage implements Stage {
   readonly after = after;
   #driver!: TestCaseDriver;
 
-  /** @param prefix Prefix of all lock names in this story. */
+  /** @param prefix Prefix of all lock names in this test case. */
   constructor(
     private readonly processes: ReadonlyMap<number, ClientProcess>,
     private readonly prefix: string,
   ) {}
 
-  /** Runs the story to its end, and polls the lock's key in the meantime. */
+  /** Runs the test case to its end, and polls the lock's key in the meantime. */
   async runTestCase(driver: TestCaseDriver, facts: LockProfile, stored: StoredLocks): Promise<void> {
     this.#driver = driver;
     const parts = [...this.processes].map(([process, client]): [ClientProcess, Part] => [
@@ -90,7 +90,7 @@ export class RealStage implements Stage {
     for (const process of this.processes.keys()) this.#own(process)?.proxies[server]?.forgetScripts();
   }
 
-  /** Returns the client process with this number, or undefined if it is shared with other stories. */
+  /** Returns the client process with this number, or undefined if it is shared with other test cases. */
   #own(process: number): ClientProcess | undefined {
     const client = this.processes.get(process);
     return client?.isShared === false ? client : undefined;

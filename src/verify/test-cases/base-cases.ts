@@ -1,6 +1,6 @@
 /**
- * Defines the plots. A plot is a basic story, such as one holder and one waiting client. The search runs each plot
- * unchanged, and then again with faults injected.
+ * Defines the base cases. Each is a simple test case, such as one holder and one waiting client. The search runs
+ * each base case unchanged, and then again with faults injected.
  */
 import type { Random } from '../../base/random.js';
 import { faultKinds, lastMomentMs, lateMs, longMs } from './faults.js';
@@ -10,7 +10,7 @@ import type { ClientPlan, TestCaseFault, TestCase } from './test-case.js';
 export interface BaseCase {
   readonly name: string;
   readonly testCase: TestCase;
-  /** The processes into which the search injects faults. Empty if the search adds no faults to this story. */
+  /** The processes into which the search injects faults. Empty if the search adds no faults to this test case. */
   readonly targets: readonly number[];
 }
 
@@ -18,7 +18,7 @@ export interface BaseCase {
 export const longTtlMs = 600_000;
 const jobMs = 400;
 
-/** Returns the plots that apply to a lock, the simplest ones first. */
+/** Returns the base cases that apply to a lock, the simplest ones first. */
 export function baseCasesFor(facts: LockProfile): readonly BaseCase[] {
   const { leaseMs, canExtend, servers } = facts;
   const keepsLease = facts.renewal !== null || canExtend;
@@ -188,7 +188,7 @@ export function baseCasesFor(facts: LockProfile): readonly BaseCase[] {
 }
 
 /**
- * Returns a story with random clients, timings and faults.
+ * Returns a test case with random clients, timings and faults.
  * @param kinds Names of the faults to choose from.
  */
 export function randomTestCase(facts: LockProfile, kinds: readonly string[], random: Random): TestCase {

@@ -1,5 +1,5 @@
 /**
- * Runs one story against a lock and records the events. There are three kinds of clients:
+ * Runs one test case against a lock and records the events. There are three kinds of clients:
  * - Planned clients start at fixed times and retry until they get the lock.
  * - Rivals try to take the lock at risky moments, such as the start of a fault.
  * - Final clients run after the last fault and check that the lock still works.
@@ -292,7 +292,7 @@ export class TestCaseDriver implements StageListener {
     if (this.#isWorking(lock, 'rival') || (isAtRisk && !isReleasing)) this.#wakeRival(lock, false);
   }
 
-  /** True if the only faults so far are `slow-answer`. Plots use this fault only to control the timing. */
+  /** True if the only faults so far are `slow-answer`. Base cases use this fault only to control the timing. */
   get #isQuiet(): boolean {
     return this.history.faults.every(({ kind }) => kind === 'slow-answer');
   }
@@ -527,7 +527,7 @@ function clientOf(role: Client['role'], plan: ClientPlan): Client {
   return { name: null, role, plan, state, call: null, sinceMs: Infinity, refusals: 0, jobs: 0, stopSleep() {} };
 }
 
-/** Returns the process numbers of a story. Includes one spare process, in case all the others crash. */
+/** Returns the process numbers of a test case. Includes one spare process, in case all the others crash. */
 export function processesOf({ clients, rivals }: TestCase): readonly number[] {
   const named = [...new Set([...clients.map(({ process }) => process), ...rivals])];
   const hasSpare = rivals.some((process) => clients.every((client) => client.process !== process));

@@ -1,4 +1,7 @@
-/** Generates stories. Each one is a plot (a basic scenario from `base-cases.ts`) with a fault at one of its steps. */
+/**
+ * Generates test cases. Each one is a base case with a fault at one of its
+ * steps.
+ */
 import type { Trouble } from '../../contract/index.js';
 import { faultKinds, severeFaults, usualFaults } from './faults.js';
 import type { LockProfile } from './history.js';
@@ -7,10 +10,12 @@ import type { BaseCase } from './base-cases.js';
 import type { TestCaseFault, TestCase } from './test-case.js';
 
 export interface Candidate {
-  /** Name of the plot that the story is derived from. Null for a random story. */
+  /** Name of the base case that the test case is derived from. Null for a random test case. */
   readonly baseCase: string | null;
   readonly testCase: TestCase;
-  /** False if an earlier story injects the same fault at a similar command. A quick search skips such stories. */
+  /**
+   * False if an earlier test case injects the same fault at a similar command. A quick search skips such test cases.
+   */
   readonly isFirstOfKind?: boolean;
 }
 
@@ -49,8 +54,8 @@ export function withFault({ baseCase, testCase }: Candidate, fault: TestCaseFaul
 }
 
 /**
- * Returns all stories that consist of a plot plus one fault. Near-duplicates come last.
- * @param isBrief True for a quick search. The first few stories then cover every kind of fault.
+ * Returns all test cases that consist of a base case plus one fault. Near-duplicates come last.
+ * @param isBrief True for a quick search. The first few test cases then cover every kind of fault.
  */
 export function singlesOf(
   baseCases: readonly FinishedBaseCase[],
@@ -88,7 +93,7 @@ export function singlesOf(
 }
 
 /**
- * Returns smaller variants of a failed story, to find a minimal example. Each variant removes one fault, one
+ * Returns smaller variants of a failed test case, to find a minimal example. Each variant removes one fault, one
  * client or one job failure, or gives a client a process of its own.
  */
 export function shorterTestCases(testCase: TestCase): readonly TestCase[] {
@@ -117,7 +122,10 @@ export function shorterTestCases(testCase: TestCase): readonly TestCase[] {
 /** The seed decides the network delays, and with them the order in which the commands of two clients arrive. */
 const meetingSeeds = 24;
 
-/** Returns stories without a fault in which two clients ask at the same moment: first from two processes, then from one. */
+/**
+ * Returns test cases without a fault in which two clients ask at the same moment: first from two processes, then from
+ * one.
+ */
 export function meetingTestCases({ ttlMs }: TestCase): readonly TestCase[] {
   const meeting = (other: number, seed: number): TestCase => {
     const clients = [1, other].map((process) => ({ process, atMs: 0, jobMs: 50 }));

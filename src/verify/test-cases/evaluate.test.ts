@@ -1,4 +1,6 @@
-/** Gives the judge small histories that are written out. Each rule has one that it passes and one that it fails. */
+/**
+ * Gives the evaluation small histories that are written out. Each rule has one that it passes and one that it fails.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Job, LockProfile } from './history.js';
 import { evaluate, type StrictRules } from './evaluate.js';

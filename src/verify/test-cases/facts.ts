@@ -1,6 +1,6 @@
 /**
  * Observes a lock in a few short trial runs, to learn its lease time, its Redis key and whether it renews itself. The
- * timing of all later stories is based on these facts.
+ * timing of all later test cases is based on these facts.
  */
 import type { LockFinding, LockTest } from '../../contract/index.js';
 import { lowExtensionLimit, type RunJob } from './extension-limit.js';
@@ -52,7 +52,7 @@ const probeJobMs = 100;
 const usualTtlMs = 1_000;
 /** If a lock renews too rarely for the test's TTL, the TTL is increased, but only for renewal intervals below this. */
 const rareMs = 60_000;
-/** Real-time tests skip the stories that wait for a lease to expire if the lease is longer than this, in ms. */
+/** Real-time tests skip the test cases that wait for a lease to expire if the lease is longer than this, in ms. */
 export const longestRealLeaseMs = 3_000;
 
 export type LockShape = Pick<

@@ -1,4 +1,4 @@
-/** Starts and ends the injected faults of one story, and records when each process was affected. */
+/** Starts and ends the injected faults of one test case, and records when each process was affected. */
 import { faultKinds, type FaultKind, type Hit } from './faults.js';
 import { majorityOf, type Fate, type TestCaseHistory, type Impairment } from './history.js';
 import type { Stage } from './stage.js';

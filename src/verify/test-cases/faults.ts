@@ -1,5 +1,5 @@
 /**
- * Defines the faults that stories can inject, such as crashes, pauses and lost replies. Where `src/faults/` has
+ * Defines the faults that test cases can inject, such as crashes, pauses and lost replies. Where `src/faults/` has
  * the same fault for benchmarks, both use the same name.
  */
 import type { Trouble } from '../../contract/index.js';
@@ -77,7 +77,7 @@ export interface FaultKind {
  */
 export const lateMs = 250;
 /**
- * Some stories act this many ms before the lease expires. A short delay is then enough to miss the expiry, and does
+ * Some test cases act this many ms before the lease expires. A short delay is then enough to miss the expiry, and does
  * not trigger a client timeout.
  */
 export const lastMomentMs = 100;
@@ -292,7 +292,7 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
   },
 };
 
-/** Helper faults that plots use for their setup. The search never adds these faults by itself. */
+/** Helper faults that base cases use for their setup. The search never adds these faults by itself. */
 const baseCaseFaults: Readonly<Record<string, FaultKind>> = {
   'slow-answer': { ...usualFaults['late-answer']!, rival: 'never' },
   'bare-majority': {

@@ -211,7 +211,7 @@ export interface TestCaseHistory {
   readonly waiters: Waiter[];
   readonly steps: Step[];
   readonly agings: Aging[];
-  /** The keys on the first server at the end. Only listed in virtual time, when a story is recorded in detail. */
+  /** The keys on the first server at the end. Only listed in virtual time, when a test case is recorded in detail. */
   leftKeys: readonly StoredKey[];
   /** The injected faults. The checks mostly use `impairments` instead. This list mainly serves to explain a failure. */
   readonly faults: {

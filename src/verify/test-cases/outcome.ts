@@ -45,12 +45,15 @@ export function hasBug({ suspects }: Pick<Outcome, 'suspects'>): boolean {
   return suspects.some(({ name }) => isBugName(name));
 }
 
-/** Returns whether a story has a bug after which further faults would show nothing new. A failed call is no such bug. */
+/**
+ * Returns whether a test case has a bug after which further faults would show nothing new. A failed call is no such
+ * bug.
+ */
 export function hasBlockingBug({ suspects }: Outcome): boolean {
   return hasBug({ suspects: suspects.filter(({ rule }) => rule !== 'call-fails') });
 }
 
-/** Returns whether only a long wait shows that a rule is broken. After one such violation, stories skip the wait. */
+/** Returns whether only a long wait shows that a rule is broken. After one such violation, test cases skip the wait. */
 export function needsLongWait({ rule }: { readonly rule?: LockRule }): boolean {
   return /^(locked-out|never-returns|never-expires|renewal-goes-on)$/.test(rule ?? '');
 }

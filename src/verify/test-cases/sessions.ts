@@ -19,7 +19,7 @@ const forTransaction: Kind = ({ endsWithTransaction }) => endsWithTransaction;
 const unlockAll: Kind = ({ kind }) => kind === 'unlock-all';
 const unlock: Kind = (lock) => lock.kind === 'unlock' || unlockAll(lock);
 
-/** Only a relay to PostgreSQL loads the parser, so the requests to other servers are not read. */
+/** Only a proxy to PostgreSQL loads the parser, so the requests to other servers are not read. */
 const does = (what: Kind, { commands }: Request): boolean =>
   hasSqlParser() &&
   commands.some(([sql]) => readSql(sql!).some(({ locks }) => locks.some((one) => !one.isShared && what(one))));

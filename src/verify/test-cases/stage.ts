@@ -1,4 +1,4 @@
-/** Interfaces between a story and the environment that runs it: a simulation, or real processes. */
+/** Interfaces between a test case and the environment that runs it: a simulation, or real processes. */
 import type { LockError } from '../../user-code/user-code.js';
 import type { CallEvent, CallOrder } from './call.js';
 import type { Fate, Request, Sender } from './history.js';

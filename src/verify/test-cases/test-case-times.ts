@@ -1,4 +1,6 @@
-/** The times of a story, as plain data that can go to another process. What has not ended has the story's end. */
+/**
+ * The times of a test case, as plain data that can go to another process. What has not ended has the test case's end.
+ */
 import { knowsWriters, statesOn, takenSpans, type TestCaseHistory } from './history.js';
 
 export interface JobTimes {
@@ -17,7 +19,7 @@ export interface TestCaseTimes {
   readonly jobs: readonly JobTimes[];
   readonly faultsMs: readonly number[];
   readonly deadProcesses: readonly number[];
-  /** The end of the story, or the moment at which lockbench made the lock's data old. */
+  /** The end of the test case, or the moment at which lockbench made the lock's data old. */
   readonly watchedUntilMs: number;
   /** The end of the first period in which the keys blocked the lock. Null if unknown. */
   readonly freeMs: number | null;

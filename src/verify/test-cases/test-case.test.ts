@@ -8,7 +8,7 @@ import { parseTestCase, testCaseText } from './test-case.js';
 const kinds = Object.keys(faultKinds);
 const facts = firstGuess({ servers: 5, mayBeDown: 2, canExtend: true, runsJobs: true });
 
-it('reads each story that it has printed', () => {
+it('reads each test case that it has printed', () => {
   const random = seededRandom(1);
   const testCases = [
     ...baseCasesFor(facts).map(({ testCase }) => testCase),
@@ -17,7 +17,7 @@ it('reads each story that it has printed', () => {
   for (const testCase of testCases) expect(parseTestCase(testCaseText(testCase), kinds)).toEqual(testCase);
 });
 
-it('reads a story that users have stored', () => {
+it('reads a test case that users have stored', () => {
   expect(parseTestCase('ttl=2000,seed=3,p1@0+400:fails, p2@100+50:lock2:dies,p3@rival,pause@p1.2+1250', kinds)).toEqual(
     {
       ttlMs: 2000,
@@ -36,4 +36,4 @@ it.each([
   ['p1@0+400,pawse@p1.2', '"pawse@p1.2" is not a valid part'],
   ['ttl=1000', 'no client'],
   ['ttl=5,p1@0+400', 'at least 1000 ms'],
-])('refuses the story %s', (text, message) => expect(() => parseTestCase(text, kinds)).toThrow(message));
+])('refuses the test case %s', (text, message) => expect(() => parseTestCase(text, kinds)).toThrow(message));

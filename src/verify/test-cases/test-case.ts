@@ -1,6 +1,6 @@
 /**
- * A story is one test scenario for a lock. This file describes it as plain data: when each client requests the lock,
- * how its job ends, and which faults are injected.
+ * A test case is one test scenario for a lock. This file describes it as plain data: when each client requests the
+ * lock, how its job ends, and which faults are injected.
  */
 import { LockbenchError } from '../../contract/index.js';
 
@@ -16,7 +16,7 @@ export interface ClientPlan {
   readonly end?: 'fails' | 'dies';
   /** When the job calls `extend`: early in each lease, or just before the lease expires. Default: never */
   readonly extends?: 'early' | 'late';
-  /** Interval in ms at which the job calls `extend`. Only for trial runs, because `storyText` omits it. */
+  /** Interval in ms at which the job calls `extend`. Only for trial runs, because `testCaseText` omits it. */
   readonly extendEveryMs?: number;
   /** True if the client gives up after one call. Default: false */
   readonly once?: boolean;
@@ -28,7 +28,7 @@ export interface TestCaseFault {
   readonly process: number;
   /**
    * The step at which to inject the fault. Each command and each job start is one step. Step 0 is the start of
-   * the story.
+   * the test case.
    */
   readonly step: number;
   readonly forMs: number;
@@ -51,7 +51,7 @@ export interface TestCase {
 export const lockNames = ['the-lock', 'other-lock', `a "b' \\ {c}[d]*?\r\n$5 鍵🔒${'x'.repeat(300)}`] as const;
 
 /**
- * Serialises a story, for example as `ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250`. The format is
+ * Serialises a test case, for example as `ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250`. The format is
  * described in docs/simulate.md.
  */
 export function testCaseText({ ttlMs, seed, clients, rivals, faults }: TestCase): string {
@@ -76,7 +76,7 @@ export function testCaseText({ ttlMs, seed, clients, rivals, faults }: TestCase)
 
 const mostClients = 20;
 
-/** Aliases for fault names, kept for compatibility with saved stories. */
+/** Aliases for fault names, kept for compatibility with saved test cases. */
 export const earlierFaultNames = new Map<string | undefined, string>([
   ['die', 'crash-holder'],
   ['pause', 'pause-holder'],
@@ -85,7 +85,7 @@ export const earlierFaultNames = new Map<string | undefined, string>([
 ]);
 
 /**
- * Parses a story in the format that `storyText` writes.
+ * Parses a test case in the format that `testCaseText` writes.
  * @param kinds The names of all valid faults.
  */
 export function parseTestCase(text: string, kinds: readonly string[]): TestCase {

@@ -7,7 +7,7 @@ import { earlierFaultNames } from '../test-cases/test-case.js';
 
 const searched = Object.keys({ ...usualFaults, ...severeFaults });
 
-/** Maps faults of benchmarks, and faults that plots use, to the most similar faults of the search. */
+/** Maps faults of benchmarks, and faults that base cases use, to the most similar faults of the search. */
 const similar: Readonly<Record<string, readonly string[]>> = {
   'delayed-restart:all': ['all-restart-late'],
   'client-clock-step': ['fast-clock', 'slow-clock'],

@@ -1,4 +1,4 @@
-/** Finds out which mistakes of a lock already exist in an older version of it. */
+/** Finds out which bugs of a lock already exist in an older version of it. */
 import type { LockFinding, StrategyPlan } from '../../contract/index.js';
 import { faultKinds } from '../test-cases/faults.js';
 import type { Outcome } from '../test-cases/outcome.js';
@@ -11,15 +11,15 @@ export interface Version {
   readonly findings: readonly LockFinding[];
 }
 
-/** The delays of the network decide some races, so a story without a fault is tried with several seeds. */
+/** The delays of the network decide some races, so a test case without a fault is tried with several seeds. */
 const seeds = 6;
-/** Maximum number of stories to play for each fault of a mistake. Only mistakes that need several faults reach it. */
+/** Maximum number of test cases to run for each fault of a bug. Only bugs that need several faults reach it. */
 const mostTestCases = 400;
 
 const planOf = ({ story }: LockFinding): TestCase => parseTestCase(story!.text!, Object.keys(faultKinds));
 
 /**
- * Returns the mistakes of `now` that `before` has too. A mistake is the same if the same kind of command breaks a rule
+ * Returns the bugs of `now` that `before` has too. A bug is the same if the same kind of command breaks a rule
  * with the same clients and faults. The faults may be at any step, because source lines and step numbers can differ
  * between the versions.
  */
@@ -33,8 +33,8 @@ export async function oldBugsOf(before: Version, now: Version, signal: AbortSign
     await withRunner({ strategy: before.strategy, signal }, async (runner) => {
       for (const bug of open()) if (await breaksAtAnyStep(runner, planOf(bug), bug.kind!)) old.add(bug);
     });
-  // A shortened story may fail only with the timing of one version of the lock. So the stories that fail with `before`
-  // are also played with `now`.
+  // A shortened test case may fail only with the timing of one version of the lock. So the test cases that fail with
+  // `before` are also run with `now`.
   if (open().some((one) => alike(one).length > 0))
     await withRunner({ strategy: now.strategy, signal }, async (runner) => {
       for (const bug of open())

@@ -1,5 +1,5 @@
 /**
- * Runs stories in virtual time. Nothing else may run in the same process, because the clocks of
+ * Runs test cases in virtual time. Nothing else may run in the same process, because the clocks of
  * Node.js are replaced.
  */
 import { loadLimitMs } from '../../user-code/load-limit.js';
@@ -190,8 +190,8 @@ export class TestCaseRunner {
   }
 
   /**
-   * Runs one story. Returns null if state from an earlier story may have affected the result. The caller
-   * must then repeat the story in a new process.
+   * Runs one test case. Returns null if state from an earlier test case may have affected the result. The caller
+   * must then repeat the test case in a new process.
    */
   async runTestCase(testCase: TestCase, { isImpatient = false, fixes }: Asked): Promise<Outcome | null> {
     if (this.#quickLoad === undefined && this.#hasImported)
@@ -213,7 +213,7 @@ export class TestCaseRunner {
     const hasOldModules = fixes === undefined && !this.#isStateful && this.#modules.size > 0;
     const outcome = await run();
     if (!hasOldModules || outcome === null || !hasBug(outcome)) return outcome;
-    // Repeats the story with freshly loaded modules, because state from an earlier story may have caused the
+    // Repeats the test case with freshly loaded modules, because state from an earlier test case may have caused the
     // failure.
     const again = await run();
     if (again?.suspects[0]?.rule !== outcome.suspects[0]!.rule) this.#isStateful = true;
@@ -266,7 +266,7 @@ export class TestCaseRunner {
     let loads = 0;
     const load = async (process: SimProcess): Promise<LockModule> => {
       // Count the loading cost only for stateful modules, which are always reloaded. For cached modules, the cost would
-      // depend on earlier stories.
+      // depend on earlier test cases.
       loads += Number(this.#isStateful);
       return this.#modules.get(process.number) ?? this.#load(process, !isTraced);
     };
@@ -285,7 +285,7 @@ export class TestCaseRunner {
     const isTooLong = (): boolean =>
       work() > limit &&
       (driver.idleMs > 3 * facts.leaseMs ? isImpatient || work() > mostWork.waiting : work() > mostWork.usual);
-    // If the lock leaks connections, end the story before the connection limit is reached. A lock that reaches the
+    // If the lock leaks connections, end the test case before the connection limit is reached. A lock that reaches the
     // limit in its first calls gets an error instead.
     const isFull = (): boolean =>
       driver.history.calls.length > leakingCalls &&

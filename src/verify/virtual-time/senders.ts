@@ -43,7 +43,7 @@ function keyOf(process: number, words: readonly string[]): string {
   return `${process} ${(isScript ? [signatureOf([words]), ...words.slice(2)] : words).join()}`;
 }
 
-/** Remembers the last sender of each command, for one story. */
+/** Remembers the last sender of each command, for one test case. */
 export class Senders {
   readonly #senders = new Map<string, Sender>();
 

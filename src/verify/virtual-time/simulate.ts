@@ -1,6 +1,6 @@
 /**
- * Searches for bugs in a lock by running stories in virtual time. The real Redis servers follow the same virtual
- * clock, so a story always gives the same result.
+ * Searches for bugs in a lock by running test cases in virtual time. The real Redis servers follow the same virtual
+ * clock, so a test case always gives the same result.
  */
 import { availableParallelism } from 'node:os';
 import { clockShimAvailable } from '../../servers/preload/clock.js';
@@ -35,16 +35,16 @@ export interface SimulationRequest extends Pick<
   readonly asked?: readonly Trouble[] | null;
   /** Whether to also measure the lock's round trips, commands and waiting times. Default: false */
   readonly hasCosts?: boolean;
-  /** Whether to also count how the costs grow, unless the lock has a mistake and is not compared. Default: false */
+  /** Whether to also count how the costs grow, unless the lock has a bug and is not compared. Default: false */
   readonly hasGrowth?: boolean;
-  /** A single story to run instead of a search. */
+  /** A single test case to run instead of a search. */
   readonly story?: TestCase;
   /**
    * Duration of the search in ms. If set, the search uses all CPU cores. The time for loading the lock is not counted.
    */
   readonly forMs?: number;
   readonly signal: AbortSignal;
-  /** Receives the number of stories run so far, and the remaining time in ms. */
+  /** Receives the number of test cases run so far, and the remaining time in ms. */
   onProgress?(finished: number, leftMs: number): void;
 }
 
@@ -91,7 +91,7 @@ export async function withRunner(setup: VirtualSetup, use: (runner: VirtualRunne
   await use(runner).finally(() => runner.close());
 }
 
-/** Returns the optional rules that the chosen faults, or the faults of the chosen story, ask for. */
+/** Returns the optional rules that the chosen faults, or the faults of the chosen test case, ask for. */
 export function strictRulesOf({ troubles = [], story }: Pick<SimulationRequest, 'troubles' | 'story'>): StrictRules {
   const has = (name: Trouble): boolean =>
     troubles.includes(name) || story?.faults.some(({ kind }) => kind === name) === true;

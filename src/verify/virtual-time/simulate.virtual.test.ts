@@ -1,4 +1,4 @@
-/** Plays stories with locks as people write them. The same lock must always break in the same story, or never. */
+/** Runs test cases with locks as people write them. The same lock must always break in the same test case, or never. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
@@ -296,7 +296,7 @@ export async function withLock(key, ttlMs, job) {
 
   eachCase(
     [long(['pipelined']), long(['node-redis']), long(['ioredis'])] as const,
-    'plays the locks of lockbench with the client %s',
+    'runs the locks of lockbench with the client %s',
     async (client) => {
       expect(await simulateLock('single', { client, stories: 33 })).toMatchObject({ isBroken: false });
       expect(await simulateLock('single-del', { client, stories: testCases })).toMatchObject({
@@ -361,7 +361,7 @@ export default async () => {
       long(['failover@waitReplicas=1', 'promote-lagging', 'overlap']),
       long(['failover@waitReplicas=all', 'promote-lagging', undefined]),
     ] as const,
-    'plays stories on several servers: %s with %s',
+    'runs test cases on several servers: %s with %s',
     async (lock, fault, bug) => {
       const { found, message } = await simulateLock(lock, { fault, stories: 33 });
       expect(found?.mistake, message).toBe(bug);
@@ -392,7 +392,7 @@ export default async () => {
       long(['quorum-off-by-one', 'overlap']),
       long(['release-without-owner', 'overlap']),
     ] as const,
-    'finds the mistake of the broken design %s',
+    'finds the bug of the broken design %s',
     async (design, bug) => {
       const file = fileURLToPath(new URL(`../../../test-data/mutants/${design}.js`, import.meta.url));
       const first = await simulateLock(file, { stories: testCases });
@@ -419,8 +419,8 @@ export default async () => {
     expect(new Set(tokens).size).toBe(tokens.length);
   });
 
-  it('plays the same story again', { tags: ['long'] }, async () => {
-    // The story must not depend on the real process, or on the time that an import takes.
+  it('runs the same test case again', { tags: ['long'] }, async () => {
+    // The test case must not depend on the real process, or on the time that an import takes.
     const file = {
       ...before("await redis.echo((await import('node:os')).hostname() + process.pid)"),
       release: 'redis.del(key)',
@@ -485,7 +485,7 @@ export default async () => {
     });
   });
 
-  it('tells all different mistakes, except for the accepted ones', { tags: ['long'] }, async () => {
+  it('reports all different bugs, except for the accepted ones', { tags: ['long'] }, async () => {
     const acquire = `try { return ${take} && { key, token }; } catch { return { key, token }; }`;
     const file = { acquire, release: 'redis.del(key)' };
     const bugs = ({ findings }: SimulatedLock): unknown =>

@@ -50,7 +50,7 @@ export class VirtualBench {
     await this.running.close();
   }
 
-  /** Runs a benchmark with a lock under the given conditions, and judges it. */
+  /** Runs a benchmark with a lock under the given conditions, and evaluates it. */
   async run(strategy: string, conditions: Conditions, seed: number): Promise<Outcome> {
     const random = seededRandom(seed, conditions.name);
     const hold = `${Math.round(between(conditions.holdMs, random))}ms`;

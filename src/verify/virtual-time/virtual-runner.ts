@@ -31,7 +31,7 @@ import type { Growth } from '../../contract/growth.js';
  * because its number of events is limited.
  */
 const limitMs = (): number => 180_000 + loadLimitMs();
-/** The search looks at the results after this many stories for each process, or for two if there is only one. */
+/** The search looks at the results after this many test cases for each process, or for two if there is only one. */
 const testCasesPerGroup = 25;
 
 export interface VirtualSetup {
@@ -187,7 +187,7 @@ export class VirtualRunner implements Runner {
     return true;
   }
 
-  /** The processes get the stories by turns, because neighbours take about the same time. */
+  /** The processes get the test cases by turns, because neighbours take about the same time. */
   async runTestCases(testCases: readonly TestCase[], options: TestCaseOptions): Promise<readonly Outcome[]> {
     const { length } = this.seats;
     const finished = await Promise.all(
@@ -246,7 +246,7 @@ export class VirtualRunner implements Runner {
     return typeof leaks === 'string' ? [] : leaks;
   }
 
-  /** Runs the demonstration story in which two workers try to charge the same bill. */
+  /** Runs the demonstration in which two workers try to charge the same bill. */
   async pay(choice: PaymentChoice): Promise<PaymentStory> {
     return (await (await this.#first.process()).ask({ kind: 'pay', choice }, limitMs(), 'paid')).story;
   }

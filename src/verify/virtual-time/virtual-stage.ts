@@ -1,5 +1,5 @@
 /**
- * The virtual-time environment for one story. It applies faults, and reports the actions of clients and servers
+ * The virtual-time environment for one test case. It applies faults, and reports the actions of clients and servers
  * to a listener.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -27,7 +27,7 @@ export interface StageSetup {
   readonly keys: readonly (string | null)[];
   /** Whether to record which client and which source line sends each command. This is slow. */
   readonly isTraced: boolean;
-  /** Returns how a request is changed to try a cure. Default: no request is changed */
+  /** Returns how a request is changed to try a fix. Default: no request is changed */
   readonly changeOf?: (request: Request) => Change | null;
   /** Loads the lock's module for a simulated process. */
   load(process: SimProcess): Promise<LockModule>;

@@ -1,4 +1,4 @@
-/** Decides whether a mistake of the work tree is new, by what it harms. Lines and stories change with every edit. */
+/** Decides whether a bug of the work tree is new, by what it harms. Lines and test cases change with every edit. */
 import type { LockFinding } from '../../../contract/index.js';
 import { parseAppTestCase } from '../../../verify/calls/test-case.js';
 
@@ -15,7 +15,7 @@ export function hasTwoIds({ story }: LockFinding): boolean {
   return new Set(parseAppTestCase(story!.text!).calls.map(({ id }) => id)).size > 1;
 }
 
-/** Returns what mistakes like this one harm. A race of calls with one id does not cover one of calls with two. */
+/** Returns what bugs like this one harm. A race of calls with one id does not cover one of calls with two. */
 export function harmsLike(bug: LockFinding, all: readonly LockFinding[]): readonly string[] {
   return all
     .filter((one) => one.name === bug.name && (hasTwoIds(one) || !hasTwoIds(bug)))
@@ -24,7 +24,7 @@ export function harmsLike(bug: LockFinding, all: readonly LockFinding[]): readon
 
 /**
  * @param old The search of the same calls in the baseline.
- * @param now The search in the work tree, with the mistakes of these calls.
+ * @param now The search in the work tree, with the bugs of these calls.
  */
 export function ageOf(bug: LockFinding, old: Searched, now: Searched): 'new' | 'old' | 'unclear' {
   const [own, before, after] = [[bug], old.mistakes, now.mistakes].map((all) => harmsLike(bug, all)) as [

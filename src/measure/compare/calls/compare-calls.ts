@@ -1,4 +1,4 @@
-/** Compares the calls of an app with their version at a git revision: their costs, and their mistakes. */
+/** Compares the calls of an app with their version at a git revision: their costs, and their bugs. */
 import { wallClock } from '../../../base/clock.js';
 import { folderInRevision } from '../../../user-code/revision-folder.js';
 import {
@@ -37,7 +37,7 @@ export interface CallsAgainstPlan {
   readonly baseline: Settings | null;
   readonly candidate: Settings;
   readonly thresholds: readonly ThresholdPlan[];
-  /** True if a mistake that may be old fails the comparison. */
+  /** True if a bug that may be old fails the comparison. */
   readonly inconclusiveFails: boolean;
 }
 
@@ -92,7 +92,7 @@ function withNewHarms(bug: LockFinding, harms: readonly string[]): LockFinding {
   return { ...bug, text: `${bug.text}. New is the harm to ${harms.join(', ')}`, ...(explanation && { explanation }) };
 }
 
-/** Searches the baseline only for the calls that have a mistake or a regression in the work tree. */
+/** Searches the baseline only for the calls that have a bug or a regression in the work tree. */
 async function testBaseline(appRunner: AppRunner, request: CallsRequest, now: Searched, found: Found): Promise<void> {
   const baseline = await countCosts(appRunner, folderInRevision(request.file) ?? '');
   const { names } = appRunner.loaded;
@@ -119,7 +119,7 @@ async function testBaseline(appRunner: AppRunner, request: CallsRequest, now: Se
     const calls = kept.length === bug.calls!.length ? kept : [...kept, ...gone];
     const switches = parseAppTestCase(bug.story!.text!).switches.length;
     const usual = await search(calls, Math.max(2, switches));
-    // In a large app, only the orders with one switch may all have been played.
+    // In a large app, only the orders with one switch may all have been run.
     const isComplete = usual.isComplete || (switches < 2 && (await search(calls, 1)).isComplete);
     const isSamePair = (one: LockFinding): boolean => calls !== kept || one.calls!.length === kept.length;
     const old = { ...usual, isComplete, mistakes: usual.mistakes.filter(isSamePair) };
@@ -164,7 +164,7 @@ async function testBaseline(appRunner: AppRunner, request: CallsRequest, now: Se
     Object.assign(found, { whyUndecided: `${failing.name} now fails even if it runs alone: ${failing.failure}` });
 }
 
-/** Keeps one mistake for each set of calls and harms. A story that harms less tells more. */
+/** Keeps one bug for each set of calls and harms. A test case that harms less tells more. */
 function distinct(bugs: readonly LockFinding[]): readonly LockFinding[] {
   const kept: LockFinding[] = [];
   for (const one of bugs.toSorted((a, b) => (a.harms?.length ?? 0) - (b.harms?.length ?? 0))) {

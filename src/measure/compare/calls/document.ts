@@ -94,7 +94,7 @@ export interface CallsAgainstDocument extends Pick<
   readonly kind: 'calls-against';
   readonly isIdentical: boolean;
   readonly whyUndecided: string | null;
-  /** The command that plays a story, without `--story`. */
+  /** The command that runs a test case, without `--story`. */
   readonly replay: string;
   readonly baseline: readonly CallCosts[] | null;
   readonly candidate: readonly CallCosts[];
@@ -106,8 +106,8 @@ export interface CallsAgainstDocument extends Pick<
   readonly notTested?: readonly string[];
   readonly newMistakes: readonly LockFinding[];
   readonly oldMistakes: readonly LockFinding[];
-  /** Mistakes that may be new or old. */
+  /** Bugs that may be new or old. */
   readonly unclearMistakes: readonly LockFinding[];
-  /** Accepted mistakes, questions and other notes. */
+  /** Accepted bugs, questions and other notes. */
   readonly notes: readonly LockFinding[];
 }

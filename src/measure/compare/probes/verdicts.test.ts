@@ -19,7 +19,7 @@ it.each<readonly [string, Pair<Readings>, Pair<Readings>, string | undefined]>([
   ['a repair', ms(800, 2), ms(800, 2), 'better'],
   ['a confirmation that cannot finish', ms(2, 800), [ms(2, 2)[0], { [name]: 'it hung' }], 'unknown'],
   ['locks that do not wait', [{}, {}], [{}, {}], undefined],
-])('a probe judges %s', (_, first, second, verdict) => {
+])('a probe evaluates %s', (_, first, second, verdict) => {
   expect(changeOf(name, first, second)?.verdict).toBe(verdict);
 });
 

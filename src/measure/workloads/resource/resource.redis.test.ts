@@ -45,8 +45,8 @@ function fencing(name: string, token: string): string {
       name: ${JSON.stringify(name)},
       scripts: [...single.scripts, take],
       guarantees(options, topology) {
-        const judgement = single.guarantees(options, topology);
-        return { ...judgement, claims: { ...judgement.claims, fences: true } };
+        const usual = single.guarantees(options, topology);
+        return { ...usual, claims: { ...usual.claims, fences: true } };
       },
       async open([node], env, options) {
         const fences = new Map();

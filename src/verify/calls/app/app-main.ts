@@ -50,7 +50,7 @@ const events: AppEvent[] = [];
 const sockets = new GatedSockets(time, (event) => events.push(event));
 const effects = new Map<number, () => void>();
 const programs = new Set<ChildProcess>();
-/** The names of the calls of this story, by their owner. */
+/** The names of the calls of this test case, by their owner. */
 const callNames = new Map<number, string>();
 watchPools(
   () => time.current.number,

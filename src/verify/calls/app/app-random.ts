@@ -1,4 +1,4 @@
-/** Gives each call its own seeded random numbers, so that it draws the same ones in every story. */
+/** Gives each call its own seeded random numbers, so that it draws the same ones in every test case. */
 import { randomFillSync } from 'node:crypto';
 import { seededRandom, type Random } from '../../../base/random.js';
 import type { Replacements } from '../../virtual-time/replacements.js';

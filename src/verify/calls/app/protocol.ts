@@ -52,7 +52,7 @@ export interface AppRequest {
   readonly aheadMs: number;
 }
 
-/** A function of the app whose runs are jobs. `atMs` is the tick that stories use, in ms since 1970. */
+/** A function of the app whose runs are jobs. `atMs` is the tick that test cases use, in ms since 1970. */
 export type HandlerFacts = { readonly name: string } & (
   | { readonly kind: 'queue'; readonly prefix: string; readonly concurrency: number }
   | { readonly kind: 'cron'; readonly atMs: number; readonly everyMs: number }

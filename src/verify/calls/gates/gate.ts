@@ -97,10 +97,10 @@ export interface Gate {
   settle(): Promise<void>;
 }
 
-/** Thrown if a story cannot have a result. The message is the reason. */
+/** Thrown if a test case cannot have a result. The message is the reason. */
 export class Undecided extends Error {}
 
-/** Thrown if no further story can have a result either. */
+/** Thrown if no further test case can have a result either. */
 export class Untestable extends Undecided {}
 
 /** Decodes raw bytes as UTF-8, and shortens the text for the report. */

@@ -179,7 +179,7 @@ class PostgresConnection implements Connection {
       );
   }
 
-  /** Returns the request that gives the next transaction the present time of the story, if one is needed. */
+  /** Returns the request that gives the next transaction the present time of the test case, if one is needed. */
   #clockRequest({ type, body }: WireMessage): string {
     const { aheadMs } = this.gate.snapshot;
     // A simple query would destroy the unnamed statement that a Bind refers to.

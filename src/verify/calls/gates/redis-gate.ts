@@ -171,7 +171,7 @@ export class RedisGate implements Gate {
   readonly snapshot: RedisSnapshot;
   /** True if keys do not get older while the app sleeps. Blocking commands still time out. */
   keepsKeys = false;
-  /** True until the first story. Requests then take no time, because each ms costs a search for expired keys. */
+  /** True until the first test case. Requests then take no time, because each ms costs a search for expired keys. */
   #isSeeding = true;
   readonly #accesses = new WeakMap<readonly string[], Access | null>();
   readonly #app = new SimProcess(1);

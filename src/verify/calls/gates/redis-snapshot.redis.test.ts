@@ -66,7 +66,7 @@ it('keys that come back on demand give the same replies and changes as keys that
   expect(lazy).toEqual(whole);
 });
 
-it('a story has only the keys that it names, and a script that needs others is noticed', () => {
+it('a test case has only the keys that it names, and a script that needs others is noticed', () => {
   const { gate, app } = seeded(false);
   expect([send(app, 'INCR k4'), gate.keys().length]).toEqual([':5\r\n', 1]);
   expect(() => send(app, "EVAL return(redis.call('get','k'..5)) 0")).toThrow(NeedsFallback);

@@ -1,6 +1,6 @@
 /**
  * Saves the keys of a Redis server, lists what has changed since, and puts the keys back. If there are many keys, each one
- * is put back only when a command names it, so a story costs nothing for the keys that it does not touch.
+ * is put back only when a command names it, so a test case costs nothing for the keys that it does not touch.
  */
 import type { Network } from '../../virtual-time/network.js';
 import { request, valueOfReply, type Commands } from '../../virtual-time/resp.js';
@@ -38,7 +38,7 @@ const readers: Readonly<Record<string, readonly string[]>> = {
   zset: ['ZRANGE', '0', '-1', 'WITHSCORES'],
   stream: ['XRANGE', '-', '+'],
 };
-/** Up to this number of keys, all are put back before each story. */
+/** Up to this number of keys, all are put back before each test case. */
 const fewKeys = 50;
 /** Commands that use keys without naming them. */
 const ofAllKeys = /^(keys|scan|dbsize|randomkey|flushall|flushdb|swapdb|sort|sort_ro|ft\..*|ts\.(m|query).*)$/i;
@@ -68,9 +68,9 @@ export class RedisSnapshot {
   readonly databases = new Set(['0']);
   /** The saved keys by their names. Several databases can have the same name. */
   readonly #saved = new Map<string, readonly SavedKey[]>();
-  /** The names of the saved keys that this story has got. */
+  /** The names of the saved keys that this test case has got. */
   #loaded = new Set<string>();
-  /** The keys that this story has got, as they were then, by their database and name. */
+  /** The keys that this test case has got, as they were then, by their database and name. */
   #start = new Map<string, SavedKey>();
   #startMs = 0;
   /** The id of the last entry that each stream had while XREAD was waiting for it. */
@@ -125,7 +125,7 @@ export class RedisSnapshot {
     this.#loaded = new Set(this.#saved.keys());
   }
 
-  /** Returns the commands that put back the keys with these names, unless this story has got them already. */
+  /** Returns the commands that put back the keys with these names, unless this test case has got them already. */
   #loading(names: Iterable<string>): Commands {
     const passedMs = Math.floor(this.#clockMs) - Math.floor(this.#startMs);
     const missing = [...new Set(names)].filter((name) => this.#saved.has(name) && !this.#loaded.has(name));
@@ -142,7 +142,7 @@ export class RedisSnapshot {
 
   /**
    * Returns a command for each stream that a reader waits for. XREADGROUP needs its group. XREAD remembers the last id that
-   * it has seen, so the entries of the next story need higher ids.
+   * it has seen, so the entries of the next test case need higher ids.
    */
   #forReader({ database, words }: BlockedCommand): readonly { database: string; name: string; command: string[] }[] {
     if (!/^xread/i.test(words[0]!)) return [];
@@ -209,7 +209,7 @@ export class RedisSnapshot {
     return lines.filter((line) => /^\S+ \[\d+ lua\]/.test(line)).map(monitoredWords);
   }
 
-  /** Runs commands of lockbench within a story, and returns their replies. */
+  /** Runs commands of lockbench within a test case, and returns their replies. */
   send(database: string, commands: Commands): readonly unknown[] {
     return this.#batch([...this.#loading(commands.flat()), ['SELECT', database], ...commands]).slice(-commands.length);
   }

@@ -1,4 +1,4 @@
-/** Judges the answers of a story whose effects, rows and keys are right. */
+/** Evaluates the answers of a test case whose effects, rows and keys are right. */
 import { failureOf } from '../record.js';
 import { letterOf } from '../test-case.js';
 import { either, fieldText } from './contrast.js';
@@ -74,7 +74,7 @@ async function firstAnswerRace(context: Context, fitting: readonly Outcome[]): P
   };
 }
 
-/** @param fitting The sequential runs whose effects, rows and keys the story has. */
+/** @param fitting The sequential runs whose effects, rows and keys the test case has. */
 export async function answerSuspicions(context: Context, fitting: readonly Outcome[]): Promise<readonly Suspicion[]> {
   const { actual, usual, refused, evidence } = context;
   const race = refused.length > 0 || !usual.includes(fitting[0]!) ? null : await firstAnswerRace(context, fitting);

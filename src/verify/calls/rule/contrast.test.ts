@@ -4,7 +4,7 @@ import { differenceOf } from './difference.js';
 import { Noise } from './noise.js';
 import { runOf, startMs } from './written.testing.js';
 
-it('a row that mixes both orders is told with a column of each, and without its time stamp', () => {
+it('a row that mixes both orders is shown with a column of each, and without its time stamp', () => {
   const [testCase, ...orders] = [
     { sent: true, back: true, at: new Date(startMs).toISOString() },
     { sent: true },

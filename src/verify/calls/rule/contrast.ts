@@ -86,12 +86,12 @@ const timesText = (count: number): string => ['never', 'once', 'twice'][count] ?
 const rowsText = (count: number): string => ['no row', '1 row'][count] ?? `${count} rows`;
 const isAlike = (one: Item, other: Item): boolean => isSameThing(one, other) && one.change === other.change;
 
-function effectContrast(item: Item, testCase: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
+function effectContrast(item: Item, actual: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
   const countsOf = (isCounted: (one: Item) => boolean): number[] =>
-    [testCase, ...orders].map((items) => items.filter(isCounted).length);
+    [actual, ...orders].map((items) => items.filter(isCounted).length);
   const alike = countsOf((one) => isAlike(one, item));
   const isOneName =
-    new Set([testCase, ...orders].flat().flatMap((one) => (isAlike(one, item) ? itemText(one) : []))).size === 1;
+    new Set([actual, ...orders].flat().flatMap((one) => (isAlike(one, item) ? itemText(one) : []))).size === 1;
   const isByKind = !isOneName && !alike.slice(1).includes(alike[0]!);
   const [count, ...usual] = isByKind ? alike : countsOf((one) => isSameItem(one, item));
   const name = `"${isByKind ? item.source : item.name}"`;
@@ -109,12 +109,12 @@ function columnValue(item: Item | undefined, before: Item['before'], column: str
   return listed.length === 0 ? all.get(column) : `[${listed.map(([, value]) => value).join(', ')}]`;
 }
 
-function rowContrast(item: Item, testCase: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
+function rowContrast(item: Item, actual: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
   const { name, row, change, before } = item;
-  const [mine, ...others] = [testCase, ...orders].map((items) => items.filter((one) => isAlike(one, item)));
+  const [mine, ...others] = [actual, ...orders].map((items) => items.filter((one) => isAlike(one, item)));
   const isRemoved = (items: readonly Item[]): boolean =>
     items.some((one) => one.change === 'removed' && one.source === item.source && one.row === row);
-  if (change === 'changed' && isRemoved(testCase)) return { atOnce: `delete ${name} (${row})`, inTurn: 'keep it' };
+  if (change === 'changed' && isRemoved(actual)) return { atOnce: `delete ${name} (${row})`, inTurn: 'keep it' };
   if (change === 'changed' && orders.every(isRemoved)) return { atOnce: `keep ${name} (${row})`, inTurn: 'delete it' };
   if (change === 'changed') {
     const paths = [mine!, ...others].flat().flatMap(({ fields }) => [...fields.keys()]);
@@ -171,8 +171,8 @@ function rowContrast(item: Item, testCase: readonly Item[], orders: readonly (re
   return { atOnce: `${verb} ${here} ${where}`, inTurn: `${verb} ${here === there ? 'other rows' : there}` };
 }
 
-function keyContrast(item: Item, testCase: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
-  const [mine, ...all] = [testCase, ...orders].map((items) => items.filter((one) => isSameThing(one, item)));
+function keyContrast(item: Item, actual: readonly Item[], orders: readonly (readonly Item[])[]): Contrast {
+  const [mine, ...all] = [actual, ...orders].map((items) => items.filter((one) => isSameThing(one, item)));
   const others = all.filter((keys) => keys.length !== mine!.length || differenceOf(mine!, keys).extra.length > 0);
   const [path = ''] = differingPaths(mine![0], others[0]?.[0]).filter((one) => !one.startsWith('#'));
   const countOf = (keys: readonly Item[] = []): number => keys.flatMap(entriesOf).length;
@@ -187,15 +187,15 @@ function keyContrast(item: Item, testCase: readonly Item[], orders: readonly (re
 
 /**
  * Describes the gravest difference: effects first, then data that calls read, and then other data, such as a log.
- * @param orders The items of each sequential run. The run that is most similar to `story` comes first.
+ * @param orders The items of each sequential run. The run that is most similar to the test case comes first.
  */
 export function contrastOf(
   { extra, missing }: Difference,
-  testCase: readonly Item[],
+  actual: readonly Item[],
   orders: readonly (readonly Item[])[],
   isQueried: (item: Item) => boolean = () => true,
 ): Contrast & Required<Pick<Suspicion, 'focus' | 'harm' | 'harms' | 'ignore'>> {
-  const extras = orders.map((items) => differenceOf(testCase, items).extra);
+  const extras = orders.map((items) => differenceOf(actual, items).extra);
   const isUnique = (item: Item): boolean => extras.every((one) => one.includes(item));
   const rankOf = (item: Item): number =>
     (item.kind === 'effect' ? 0 : (isQueried(item) ? 2 : 6) + 2 * Number(item.change !== 'changed')) +
@@ -212,7 +212,7 @@ export function contrastOf(
   const trace = (item: Item, against: typeof orders): ReturnType<typeof contrastOf> => {
     const traced = (item.kind === 'effect' ? effectContrast : item.kind === 'key' ? keyContrast : rowContrast)(
       item,
-      testCase,
+      actual,
       against,
     );
     // A pattern without a word would ignore everything.

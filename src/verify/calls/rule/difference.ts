@@ -8,7 +8,7 @@ export interface Difference<T = Item> {
   readonly missing: readonly T[];
 }
 
-/** A time in ms since 1970, and the least and the most that it can be ahead of the clock of its story. */
+/** A time in ms since 1970, and the least and the most that it can be ahead of the clock of its test case. */
 type Time = readonly [ms: number, least: number, most: number];
 
 export const timeValue = (time: Time): string => `@${JSON.stringify(time)}`;

@@ -1,4 +1,4 @@
-/** Finds out what a key means to the app, by calls that run after a story. Each of these calls runs twice. */
+/** Finds out what a key means to the app, by calls that run after a test case. Each of these calls runs twice. */
 import { contrastOf, either, fieldText } from './contrast.js';
 import { agreeOn, differenceOf, differingPaths, isNumber, isSameItem, sizeOf } from './difference.js';
 import type { Item } from './items.js';
@@ -38,7 +38,7 @@ export async function cacheTest(
   return readers.length === 0 ? 'unused' : isRebuilt ? flags : 'data';
 }
 
-/** Returns a mistake if later calls hang, or act as they do after none of the sequential runs. */
+/** Returns a bug if later calls hang, or act as they do after none of the sequential runs. */
 export async function laterSuspicion(
   testCase: Outcome,
   orders: readonly Outcome[],

@@ -1,4 +1,4 @@
-/** The rules that excuse a difference in effects, rows or keys. docs/calls-rules.md has their table. None reads a name. */
+/** The rules that ignore a difference in effects, rows or keys. docs/calls-rules.md has their table. None reads a name. */
 import type { IgnoredDifference } from '../../../contract/index.js';
 import { anything } from '../gates/gate.js';
 import type { Step } from '../record.js';
@@ -20,7 +20,7 @@ import type { Outcome } from './noise.js';
 import { kindOf, stepsOf } from './refusals.js';
 import type { Evidence } from './suspicion.js';
 
-/** The difference in one thing between a story and one sequential run. */
+/** The difference in one thing between a test case and one sequential run. */
 export interface Gap extends Difference {
   /** The first of the items that differ. */
   readonly item: Item;
@@ -28,7 +28,7 @@ export interface Gap extends Difference {
   readonly order: Outcome;
   /** The sequential runs: A before B, B before A, A alone, and B alone. */
   readonly usual: readonly Outcome[];
-  /** The sequential runs that the story may match. */
+  /** The sequential runs that the test case may match. */
   readonly allowed: readonly Outcome[];
   readonly refused: readonly number[];
   readonly evidence: Evidence;
@@ -154,7 +154,7 @@ async function unreadKey(gap: Gap): Promise<Ruling> {
   return !outlivesBoth && !isQueue && (await laterSuspicion(actual, allowed, evidence)) === null && 'question';
 }
 
-/** In the order in which they are tried. The last two play further stories. */
+/** In the order in which they are tried. The last two run further test cases. */
 export const ignoredDifferences: readonly (readonly [
   IgnoredDifference['rule'],
   (gap: Gap) => Ruling | Promise<Ruling>,

@@ -22,7 +22,7 @@ export interface Item {
    * are fields too, with the paths `#0`, `#1` and so on.
    */
   readonly fields: Fields;
-  /** The fields of a changed row before the story. */
+  /** The fields of a changed row before the test case. */
   readonly before?: Fields;
   /** The primary key of a new row, if that is one column. */
   readonly id?: string;

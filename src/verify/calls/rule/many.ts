@@ -1,7 +1,7 @@
 /**
- * Judges the rows and effects of a crowd: many identical calls at once. There are too many sequential orders to play
- * them all, so it compares only values that are equal in the forward and the reverse order. Some calls may also be
- * refused. So it compares only if all calls have succeeded, or more calls than in the sequential run.
+ * Evaluates the rows and effects of a burst of calls: many identical calls at once. There are too many sequential
+ * orders to run them all, so it compares only values that are equal in the forward and the reverse order. Some calls
+ * may also be refused. So it compares only if all calls have succeeded, or more calls than in the sequential run.
  */
 import type { Run } from '../record.js';
 import { contrastOf } from './contrast.js';

@@ -29,7 +29,7 @@ describe('noise', () => {
   });
 });
 
-describe('a value in two stories that start 5 s apart, and take 100 ms', () => {
+describe('a value in two test cases that start 5 s apart, and take 100 ms', () => {
   const date = (ms: number): string => new Date(startMs + ms).toISOString();
   const runWith = (value: unknown, laterMs: number): Run => ({
     ...runOf({ log: [{ value }], answers: [1, 1] }),

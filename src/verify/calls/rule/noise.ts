@@ -30,7 +30,9 @@ export const storedValue = '?stored';
 
 const pathKey = ({ kind, source }: Item, path: string): string => JSON.stringify([kind, source, generalPath(path)]);
 
-/** Returns a date, or a number that can be a time since 1970, in the form that counts from the clock of its story. */
+/**
+ * Returns a date, or a number that can be a time since 1970, in the form that counts from the clock of its test case.
+ */
 function asTime(json: string, [fromMs, toMs]: Run['clock']): string | undefined {
   const [, date, zone] = /^"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?)(Z|[+-][\d:]+)?"$/.exec(json) ?? [];
   const number = Number(json.replaceAll('"', ''));
@@ -201,7 +203,7 @@ export class Noise {
 
   /**
    * Learns which fields hold values of sequences, because concurrent calls may take these in any order.
-   * @param play Plays the calls of `run` again, with sequences that start at other values each time.
+   * @param runTestCase Runs the calls of `run` again, with sequences that start at other values each time.
    */
   async learnSequences(run: Run, runTestCase: () => Promise<Run>): Promise<void> {
     if (!run.usesSequences) return;

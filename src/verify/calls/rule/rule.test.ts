@@ -1,4 +1,7 @@
-/** Each rule gets a story that it excuses, and a similar one that it must not. The sentences of races are pinned here. */
+/**
+ * Each rule gets a test case that it ignores, and a similar one that it must not. The sentences of races are pinned
+ * here.
+ */
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { contrastOf } from './contrast.js';
@@ -16,12 +19,12 @@ interface App {
   /** The answers of the first and the second call. */
   readonly answers: readonly [unknown, unknown];
   readonly steps: readonly [string, string];
-  /** Plays a later call that finds this content in the key. */
+  /** Runs a later call that finds this content in the key. */
   later?(key: unknown): Data;
   readonly ignore?: readonly string[];
 }
 
-/** The story has the data, answers and steps of A before B, unless it says otherwise. */
+/** The test case has the data, answers and steps of A before B, unless it says otherwise. */
 async function verdictOf(app: App, testCase: Data): Promise<string> {
   const noise = new Noise(app.ignore ?? []);
   const inOrder = (order: readonly number[]): Written => ({
@@ -52,7 +55,7 @@ const evaluates = (
   app: App,
   cases: readonly (readonly [what: string, actual: Data, verdict: string, change?: Partial<App>])[],
 ): void =>
-  it.for(cases)('judges %s', async ([, testCase, verdict, change]) =>
+  it.for(cases)('evaluates %s', async ([, testCase, verdict, change]) =>
     expect(await verdictOf({ ...app, ...change }, testCase)).toBe(verdict),
   );
 

@@ -1,6 +1,6 @@
 /**
  * The rule for two calls: at once, they must end as they can one after the other. A refused call may be missing from that
- * order. Everything is compared, and a difference counts unless a named rule excuses it.
+ * order. Everything is compared, and a difference counts unless a named rule ignores it.
  */
 import { isCallBug } from '../../../contract/finding-names.js';
 import type { IgnoredDifference } from '../../../contract/index.js';
@@ -25,7 +25,7 @@ export const bothOrders = [
 type Context = Omit<Gap, 'item' | 'extra' | 'missing' | 'order'>;
 type Ruled = Gap & { readonly rule?: IgnoredDifference['rule']; readonly isQuestion?: boolean };
 
-/** Returns each difference from a sequential run, with the rule that excuses it. Skips keys if something else is wrong. */
+/** Returns each difference from a sequential run, with the rule that ignores it. Skips keys if something else is wrong. */
 async function gapsTo(order: Outcome, context: Context): Promise<readonly Ruled[]> {
   const { extra, missing } = differenceOf(context.actual.items, order.items);
   const gaps: Ruled[] = [];
@@ -42,7 +42,7 @@ async function gapsTo(order: Outcome, context: Context): Promise<readonly Ruled[
   return gaps;
 }
 
-/** Tells the gravest difference from the two whole orders that has no excuse. */
+/** Describes the gravest difference from the two whole orders that no rule ignores. */
 async function raceOf(context: Context, gaps: readonly Ruled[]): Promise<Suspicion> {
   const { actual, usual, allowed, evidence } = context;
   const open = gaps.filter(({ rule, order }) => rule === undefined && usual.slice(0, 2).includes(order));
@@ -74,7 +74,7 @@ async function raceOf(context: Context, gaps: readonly Ruled[]): Promise<Suspici
   };
 }
 
-/** Returns a mistake if the repeat of a failed call succeeds, although some work of a single call is missing altogether. */
+/** Returns a bug if the repeat of a failed call succeeds, although some work of a single call is missing altogether. */
 function lostWork({ run, items }: Outcome, alone: Outcome, evidence: Evidence): Suspicion | null {
   const missing = alone.items.filter(
     (item) => item.ttlMs === undefined && !items.some((one) => one.kind === item.kind && one.source === item.source),

@@ -5,15 +5,15 @@ import type { Run } from '../record.js';
 import type { Item } from './items.js';
 import type { Noise, Outcome } from './noise.js';
 
-/** The data and the extra runs that are available for judging a run. */
+/** The data and the extra runs that are available for evaluating a run. */
 export interface Evidence {
   readonly noise: Noise;
   readonly postgres: Pick<PostgresGate, 'readsClock' | 'hasTimeouts'> | null;
   /** Returns a run in which only these callers run, one after the other. */
   inOrder(order: readonly number[]): Promise<Outcome>;
-  /** Yields the other sequential runs of a story with jobs, with and without the refused callers. */
+  /** Yields the other sequential runs of a test case with jobs, with and without the refused callers. */
   otherOrders(refused: readonly number[]): AsyncIterable<Run>;
-  /** Plays a run again, followed by all calls. With `only`, by one call, whose rows and keys then count too. */
+  /** Repeats a run, followed by all calls. With `only`, by one call, whose rows and keys then count too. */
   afterwards(of: Outcome, only?: { readonly call: CallPlan; readonly deleted?: string }): Promise<Outcome>;
   /** Returns whether any call has asked for the content of this table or key. */
   isQueried(item: Item): boolean;

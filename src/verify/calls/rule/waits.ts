@@ -1,4 +1,4 @@
-/** Judges calls that wait for each other: a deadlock, or a pool whose connections are all taken by waiting calls. */
+/** Evaluates calls that wait for each other: a deadlock, or a pool whose connections are all taken by waiting calls. */
 import { formatMs } from '../../../base/units.js';
 import { Undecided } from '../gates/gate.js';
 import type { Run, Standstill } from '../record.js';

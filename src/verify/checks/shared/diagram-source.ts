@@ -37,7 +37,7 @@ export interface DiagramMoment extends Pick<Moment, 'event' | 'text'> {
 export const answerNs = 20e6;
 
 /**
- * Finds a client that released the next holder's lock by mistake, after its own lease had ended. Returns null if there
+ * Finds a client that released the next holder's lock by accident, after its own lease had ended. Returns null if there
  * is none.
  */
 export function findWrongRelease(source: DiagramSource, { inside, entering }: Overlap): HoldingPeriod | null {

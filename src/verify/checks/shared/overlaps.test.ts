@@ -52,7 +52,7 @@ describe('two grants', () => {
     ['the second got no answer', held(10, 90, 90), held(50, 60, 200, unknown), 0, 0],
     ['the first was not confirmed', held(10, 90, 80, { flags: rowFlags.leftLate }), held(50, 60, 200), 0, 0],
     ['the times are negative', held(-90, -80, -10), held(-50, -40, -10), 0, 0],
-  ])('are judged if %s', (_, first, second, brokenLeases, overstays) => {
+  ])('are evaluated if %s', (_, first, second, brokenLeases, overstays) => {
     expect(sweepOf(rowsOf([first, second])).sweep).toMatchObject({ brokenLeases, overstays });
     expect(sweepOf(rowsOf([first]), rowsOf([second])).sweep).toMatchObject({ brokenLeases, overstays });
   });

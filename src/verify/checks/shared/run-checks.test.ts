@@ -147,7 +147,7 @@ describe('an outside cause', () => {
     ]);
   });
 
-  it('does not excuse a late holder if the lock itself is broken', () => {
+  it('does not ignore a late holder if the lock itself is broken', () => {
     expect(verdictsOf([broken, ignored, trusted])).toEqual([broken, late, trusted]);
     expect(verdictsOf([exclusive, ignored]).map(({ verdict }) => verdict)).toEqual(['pass', 'undecided']);
   });
@@ -175,7 +175,7 @@ describe('a fault without effect', () => {
     expect(verdictsOf([passed(check, 9)], { faults: [hit, missed] })).toEqual([notDecided(check, why)]);
   });
 
-  it('is told with its reason', () => {
+  it('is shown with its reason', () => {
     const hit = { ...missed, effective: true };
     expect(missedFaults([{ ...missed, whyNoEffect: 'no holder' }, hit, { ...hit, whyUntested: 'too late' }])).toEqual([
       { ...why, text: 'no holder' },

@@ -16,13 +16,13 @@ it.each<[string, boolean, Partial<CheckContext>, Parameters<typeof whyLatenessIs
   ['has extended its lease', true, { holdMs: 900 }, { ...lease, flags: rowFlags.extended }],
   ['watches its lease', true, { holdMs: 900, holder: 'guarded' }, lease],
   ['is simulated', false, { holdMs: null, holder: 'guarded' }, lease],
-])('a late holder that %s is excused: %s', (_, isIgnored, more, section) => {
+])('a late holder that %s is ignored: %s', (_, isIgnored, more, section) => {
   expect(whyLatenessIsIgnored({ faults: [] }, { ...context, holder: 'naive', ...more }, section, false)).toEqual(
     isIgnored ? reason('late-holder') : null,
   );
 });
 
-it('excuses no late holder in a run with a fault', () => {
+it('ignores no late holder in a run with a fault', () => {
   expect(
     whyLatenessIsIgnored({ faults: [faultOf('cut', [], 0, 1)] }, { ...context, holdMs: 5 }, lease, false),
   ).toBeNull();

@@ -77,7 +77,7 @@ export function leaseEvidence(
   };
 }
 
-/** A job that needs this share of its lease or more has too little safety margin. An overrun is then not excused. */
+/** A job that needs this share of its lease or more has too little safety margin. An overrun is then not ignored. */
 const riskyShare = 0.8;
 
 /**

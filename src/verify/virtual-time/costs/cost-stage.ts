@@ -285,7 +285,7 @@ export class CostStage {
 }
 
 /**
- * Plays the same jobs twice with fresh modules. If the second time needs fewer connections, a package has kept one.
+ * Runs the same jobs twice with fresh modules. If the second time needs fewer connections, a package has kept one.
  * Call it before any other job has run in this process.
  */
 export async function withKeptConnections(setup: CostSetup): Promise<CostSetup> {

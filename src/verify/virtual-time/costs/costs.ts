@@ -37,8 +37,8 @@ export async function measureCosts(given: CostSetup): Promise<Costs> {
   const values: Partial<Record<CostName, number[]>> = {};
   let whyMissing: string | null = null;
   /**
-   * Runs a story once per random seed, and collects the measurements. Returns the result for the first seed. Returns
-   * null if any run fails.
+   * Runs a test case once per random seed, and collects the measurements. Returns the result for the first seed.
+   * Returns null if any run fails.
    */
   const measure = async <T extends { readonly values: Values }>(
     jitterMs: number,

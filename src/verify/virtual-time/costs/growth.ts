@@ -42,7 +42,7 @@ const conditions: Readonly<Record<string, Condition>> = {
 
 const usualEvents = 300_000;
 
-/** @param only The keys of the conditions to play. Default: all */
+/** @param only The keys of the conditions to run. Default: all */
 export async function measureGrowth(given: CostSetup, only?: readonly string[]): Promise<Growth> {
   const setup = await withKeptConnections(given);
   const figures: GrowthFigure[] = [];

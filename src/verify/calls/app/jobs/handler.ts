@@ -9,7 +9,7 @@ export interface Handler {
   readonly timer?: object;
   /** From now on, only the scheduler starts its jobs. */
   takeOver?(): void;
-  /** True while a story has its tick. A timer then does not fire by itself. */
+  /** True while a test case has its tick. A timer then does not fire by itself. */
   isMuted?: boolean;
 }
 

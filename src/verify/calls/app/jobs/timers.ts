@@ -1,4 +1,7 @@
-/** Finds the timers that the app starts while it loads. In other stories they fire by themselves, because a call can depend on one. */
+/**
+ * Finds the timers that the app starts while it loads. In other test cases they fire by themselves, because a call can
+ * depend on one.
+ */
 import { types } from 'node:util';
 import { around } from '../../../../user-code/guard/started-code.js';
 import { packagesIn, placeIn, placeText } from '../../../../user-code/user-code.js';
