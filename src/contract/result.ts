@@ -465,6 +465,8 @@ export interface Result {
   readonly runs: readonly RunResult[];
   /** Comparisons of the fastest lock design with each of the others. Empty if only one lock design was measured. */
   readonly comparisons: readonly Comparison[];
+  /** The same for the p99 of the wait. `ratio` says how many times as long the other's is. Missing in older results. */
+  readonly tailComparisons?: readonly Comparison[];
   /** Missing unless the run was compared with a stored one. */
   readonly baseline?: StoredBaseline;
 }

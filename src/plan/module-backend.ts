@@ -19,9 +19,9 @@ export function backendOfModule(given: GivenOptions, spoken: BackendName | null 
 }
 
 export function moduleOn(backend: BackendName, module: StrategyDescription): StrategyDescription {
-  const evaluated: StrategyDescription = { ...module, guarantees: (_, topology) => adapterGuarantees(topology) };
+  const withGuarantees: StrategyDescription = { ...module, guarantees: (_, topology) => adapterGuarantees(topology) };
   const [topology, ...topologies] = backends[backend].ownLockTopologies ?? [];
-  if (topology === undefined) return evaluated;
-  const { library: _, ...others } = evaluated;
+  if (topology === undefined) return withGuarantees;
+  const { library: _, ...others } = withGuarantees;
   return { ...others, backend, topology, topologies };
 }

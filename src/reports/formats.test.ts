@@ -188,7 +188,7 @@ describe('html', () => {
     const one = { result: result([run('single')]), histograms: () => [] };
     const other = { result: result([run('single', { contenders: 64 })]), histograms: () => [] };
     const text = printed(html, severalRunsPage([one, other]));
-    expect(text).toContain('single (2026-03-02, run 2)');
+    expect(text).toContain('single (64 clients)');
     expect(text).toContain('These are 2 separate runs');
     expect(text).toContain('contended: 16 clients');
   });

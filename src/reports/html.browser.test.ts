@@ -11,7 +11,7 @@ import { latencyNames, type Result, type StoredHistograms } from '../contract/in
 import { encodeHistogram, summariseLatency } from '../measure/record/hdr.js';
 import { emptyHistogram, recordNs } from '../measure/record/histogram.js';
 import { runPage } from './benchmark/page.js';
-import { fault, latency, result, resultWithFaults, run, series } from './benchmark/testing.js';
+import { fault, latency, replicated, result, resultWithFaults, run, series } from './benchmark/testing.js';
 import html from './html.js';
 import { findChromium, openBrowser } from './html/browser.testing.js';
 import { scorecardPage } from './scorecard/page.js';
@@ -158,6 +158,32 @@ describe('the HTML report in a browser', () => {
     }
   });
 
+  it('shows the title, the verdict, the conclusions and both charts on the first screen', async () => {
+    const names = ['setnx', 'single', 'failover', 'redlock'];
+    const ratio = { low: 1.5, estimate: 2, high: 3 };
+    const compared = (measurement: 'free' | 'hot') =>
+      names.slice(1).map((other) => ({ measurement, fastest: 'setnx', other, ratio }));
+    const runs = names.map((name) => run(name, name === 'failover' ? replicated : {}));
+    const of = result(runs, {
+      comparisons: [...compared('free'), ...compared('hot')],
+      tailComparisons: compared('hot'),
+    });
+    const both = names.map((name) => latencies(name, 100)).map((one) => ({ ...one, freeKey: one.histograms.wait }));
+    const tab = await openPage(
+      runPage(of, () => both),
+      { viewport: { width: 1280, height: 800 } },
+    );
+    expect(await tab.locator('h1').innerText()).toBe('Benchmark of setnx, single, failover and redlock');
+    expect(await tab.locator('.verdict').innerText()).toMatch(/^PASS No violations/);
+    expect(await tab.locator('.conclusions li').count()).toBe(3);
+    const charts = await tab.locator('.charts svg:visible').all();
+    const [left, right] = await Promise.all(charts.map((chart) => chart.boundingBox()));
+    expect(right!.y).toBe(left!.y);
+    expect(left!.y + left!.height).toBeLessThan(800);
+    expect(await tab.getByText('Control run with no lock').isVisible()).toBe(false);
+    await tab.close();
+  });
+
   it('draws how many acquires each client got, and marks every violation', async () => {
     const shares = (await open(plain)).locator('svg.wide[aria-label^="Acquires per client"] text.soft');
     expect(await shares.allTextContents()).toEqual([
@@ -203,10 +229,7 @@ describe('the HTML report in a browser', () => {
     // Four rates, four TTLs and two locks.
     expect(await rows.count()).toBe(32);
     await tab.getByRole('searchbox').fill('800 4s');
-    expect(await rows.locator('th').allInnerTexts()).toEqual([
-      'single --rate 800 --ttl 4s',
-      'redlock --rate 800 --ttl 4s',
-    ]);
+    expect(await rows.locator('th').allInnerTexts()).toEqual(['800, 4s, single', '800, 4s, redlock']);
   });
 
   it('shows everything without scripts', async () => {

@@ -1,35 +1,27 @@
 /** Writes the report as a web page. The page is a single file and loads nothing from the network. */
-import { timeOfDay } from '../base/clock.js';
-import { shellQuoted } from '../base/shell-text.js';
 import { commandLine } from '../base/command-line.js';
-import type { Block, Finding, Note, Page, Reporter, Table, Timeline, Trend, ZoneMap } from './shared/page.js';
-import { groupBy, plural } from './shared/text.js';
-import { sharesChart } from './html/clients.js';
-import { percentileChart, trendChart } from './html/curves.js';
-import { timelineChart } from './html/over-time.js';
-import { aroundFaultChart, zonesChart } from './html/zones.js';
+import { shellQuoted } from '../base/shell-text.js';
+import { browserScript, policyFor } from './html/browser-script.js';
+import { breakdownSections, orderedCharts, overTimeSection } from './html/charts.js';
+import { diagnosticCard, labelledList, traceMarkup } from './html/diagnostic.js';
+import { headerOf } from './html/header.js';
 import { drawOperations } from './html/lanes.js';
 import { html, Markup, nothing, prose, type Markup as Part } from './html/markup.js';
-import { browserScript, policyFor } from './html/browser-script.js';
 import { playerStyle } from './html/player-style.js';
 import { script } from './html/script.js';
-import { colourOf, style } from './html/style.js';
+import { folded, foldedList, listOf, section } from './html/sections.js';
+import { style } from './html/style.js';
 import { everyFigure, filterOf, isLong, matrixOf, mostColumns, tableOf } from './html/tables.js';
-import { firstScreenOf, shownOutcomeOf } from './shared/first-screen.js';
-import { failoverChart } from './html/failover-chart.js';
-import { stackedBars } from './html/stacked-bars.js';
-import { diagnosticCard, labelledList, traceMarkup } from './html/diagnostic.js';
-import { lockSubject } from '../rules/subject.js';
+import { notesAfterOverview, shownOverviewOf } from './shared/first-screen.js';
+import type { Block, Finding, Note, Page, Reporter, Table } from './shared/page.js';
+import { plural } from './shared/text.js';
 
 export default {
   name: 'html',
   help: 'an HTML report with charts',
   render(page) {
-    const { title, intro, blocks, environment, startedAt, repeat, folder, partial, outcome, suites, csvTable } = page;
+    const { title, blocks, repeat, folder, suites, csvTable } = page;
     const labels = suites.map(({ name }) => name);
-    const [[headline = page.notes === undefined ? title : 'Benchmark results', ...reasons] = [], ...more] =
-      firstScreenOf(page).top.map((line) => (page.status ? [line] : line.split(/(?<=\.) (?=[A-Z])/)));
-    const details = [reasons, ...more].filter((sentences) => sentences.length > 0);
     const hasAnimations = blocks.some(hasScene);
     const scripts = [script, ...(hasAnimations ? [browserScript('stories')] : [])];
     const { text } = html`<!doctype html>
@@ -41,26 +33,8 @@ export default {
         <style>
           ${new Markup(hasAnimations ? style + playerStyle : style)}
         </style>
-        <main>
-          <header>
-            <p class="top">
-              ${[startedAt === null ? '' : `${startedAt.slice(0, 16).replace('T', ' ')} UTC`, environment].filter((part) => part !== '').join(' · ')}
-            </p>
-            <h1 class="${outcome === 'failed' ? 'failed' : ''}">${statusMarkup(page) ?? prose(headline)}</h1>
-            ${details.map((sentences) => html`<p class="lead">${prose(sentences.join(' '))}</p>`)}
-            ${partial === null ? nothing : html`<p><b class="pill warning">incomplete</b> ${partial}</p>`}
-          </header>
-          ${bodyOf(page, labels)} ${everyFigure(page, labels)}
-          ${
-            intro.length === 0
-              ? nothing
-              : section(
-                  'What was measured',
-                  html`<ul>
-                    ${intro.map((line) => html`<li>${prose(line)}</li>`)}
-                  </ul>`,
-                )
-          }
+        <main class="${shownOverviewOf(page) ? 'overview' : ''}">
+          ${headerOf(page)} ${bodyOf(page, labels)} ${everyFigure(page, labels)} ${introOf(page)}
           ${
             repeat === null
               ? nothing
@@ -83,13 +57,6 @@ export default {
   },
 } satisfies Reporter;
 
-function statusMarkup(page: Page): Part | undefined {
-  const { status } = page;
-  const outcome = shownOutcomeOf(page);
-  const look = { passed: 'good', failed: 'violation', 'not valid': 'warning', undecided: 'warning' }[outcome];
-  return status && html`<b class="pill ${look}">${status.verdict}</b> ${prose(status.text)}`;
-}
-
 function hasScene(block: Block): boolean {
   const trace = block.kind === 'diagnostic' ? block.trace : block;
   return trace?.kind === 'trace' && trace.scene !== undefined;
@@ -101,27 +68,7 @@ function isFolded(block: Block): boolean {
   return block.kind === 'table' && block.isDetail === true && block.isUnfolded !== true;
 }
 
-/** Returns all charts, the main one first. */
-function orderedCharts(page: Page, labels: readonly string[]): readonly Part[] {
-  const timelines = page.blocks
-    .flatMap((block) => (block.kind === 'timeline' ? block.locks : []))
-    .map((one) => overTimeSection(one, labels));
-  const overTime = [
-    ...(page.zones === undefined ? timelines : [folded('Each lock over time', timelines)]),
-    ...calmCharts(page, labels),
-  ];
-  // The curve of a ramp against its rate, and a chart of several locks, say more than one lock over time.
-  const hasSeveralLocks = labels.length > 1 && (page.overTime?.length ?? 0) > 1;
-  const isTimeLast = timelines.length > 0 ? page.trends !== undefined : hasSeveralLocks;
-  const others = chartsOf(page, labels);
-  return [
-    failoverSection(page),
-    ...(page.zones === undefined ? [] : zoneSections(page.zones, labels)),
-    ...(isTimeLast ? [...others, ...overTime] : [...overTime, ...others]),
-  ].filter((part) => part !== nothing);
-}
-
-/** Returns the first table, the main chart and the notes, and then the rest. The trace of a failure precedes the chart. */
+/** The main chart follows an overview. Without one, it follows the first table and the trace of a failure. */
 function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
   const partsOf = (blocks: readonly Block[]): Part[] => blocks.map((block) => blockOf(block, labels));
   const explainsOutcome = ({ level }: Finding): boolean =>
@@ -146,143 +93,46 @@ function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
   const others = later.filter((block) => !urgent.includes(block) && !figures.includes(block));
   const [chart = nothing, ...charts] = orderedCharts(page, labels);
   const main = [chart, ...breakdownSections(page)];
-  const notes = notesOf(firstScreenOf(page).notes);
+  const notes = notesOf(notesAfterOverview(page));
+  const overview = shownOverviewOf(page);
+  const rest = partsOf([...others, ...page.blocks.filter(isFolded)]);
+  if (overview !== undefined) {
+    const more = overview.more.length === 0 ? nothing : section('More results', listOf(overview.more));
+    const tables = partsOf([...first, ...urgent, ...figures]);
+    return [chart, more, ...tables, notes, ...breakdownSections(page), ...charts, ...rest];
+  }
   return [
     ...partsOf(first),
     ...(urgent.length > 0 ? [notes, ...partsOf(urgent), ...main] : [...main, notes]),
     ...partsOf(figures),
     ...charts,
-    ...partsOf([...others, ...page.blocks.filter(isFolded)]),
+    ...rest,
   ];
+}
+
+function introOf(page: Page): Part {
+  const title = 'What was measured';
+  if (page.intro.length === 0) return nothing;
+  return shownOverviewOf(page) ? foldedList(title, page.intro) : section(title, listOf(page.intro));
 }
 
 function notesOf(notes: readonly Note[]): Part {
   if (notes.length === 0) return nothing;
-  const listOf = (some: readonly Note[]): Part =>
-    html`<ul>
-      ${some.map(({ text }) => html`<li>${prose(text)}</li>`)}
-    </ul>`;
-  const details = notes.filter(({ shown }) => shown === 'in full report');
+  const textsOf = (some: readonly Note[]): Part => listOf(some.map(({ text }) => text));
+  const details = notes.filter(({ shown, isMethod }) => isMethod || shown === 'in full report');
   const main = notes.filter((note) => !details.includes(note));
-  if (main.length === 0 || details.length === 0) return section('Notes', listOf(notes));
+  if (main.length === 0)
+    return foldedList(
+      'Notes',
+      details.map(({ text }) => text),
+    );
+  if (details.length === 0) return section('Notes', textsOf(notes));
   const summary = html`<summary>${details.length} more ${plural(details.length, 'note')}</summary>`;
   return section(
     'Notes',
-    html`${listOf(main)}
-      <details class="notes">${summary}${listOf(details)}</details>`,
+    html`${textsOf(main)}
+      <details class="notes">${summary}${textsOf(details)}</details>`,
   );
-}
-
-function section(title: string, content: Part, hint = ''): Part {
-  return html`<h2>${prose(title)}</h2>
-    ${hint === '' ? nothing : html`<p class="hint">${prose(hint)}</p>`}
-    <div class="card" tabindex="0" role="group" aria-label="${title}">${content}</div>`;
-}
-
-function folded(title: string, parts: readonly Part[]): Part {
-  return parts.length === 0
-    ? nothing
-    : html`<details>
-        <summary><h2>${title}</h2></summary>
-        ${parts}
-      </details>`;
-}
-
-function breakdownSections({ blocks }: Page): readonly Part[] {
-  return blocks.flatMap((block) => {
-    if (block.kind !== 'table') return [];
-    const parts = block.columns.filter(({ isStacked }) => isStacked);
-    if (parts.length === 0) return [];
-    const title = 'Where the mean wait went';
-    const chart = section(title, stackedBars(title, block.rows, parts), 'Shorter is better.');
-    return [isLong(block) ? folded(title, [chart]) : chart];
-  });
-}
-
-function failoverSection({ failovers }: Page): Part {
-  if (failovers === undefined) return nothing;
-  const hint =
-    'Time from the start of the failover until the servers were ready, and until every existing client process could acquire the lock again.';
-  return section('Time to recover', failoverChart(failovers), hint);
-}
-
-function zoneSections(map: ZoneMap, labels: readonly string[]): readonly Part[] {
-  const hint =
-    'Acquires per second. Each lock has its own scale. Red marks an outage, in which no client acquired the lock.';
-  return [
-    map.designs.some(({ course }) => course?.series.length)
-      ? section(`Around ${map.faultTitle}`, aroundFaultChart(map, labels), hint)
-      : nothing,
-    section('Zones', zonesChart(map, labels), 'All times are round trips. They are simulated on one machine.'),
-  ];
-}
-
-function overTimeSection(one: Timeline['locks'][number], labels: readonly string[]): Part {
-  const hints = [
-    one.startedAt === undefined ? '' : `The time axis starts at ${timeOfDay(one.startedAt, 0)} UTC.`,
-    one.series[0]?.planned === undefined
-      ? ''
-      : 'Successes and failures are plotted when they happen, and latencies at the scheduled start of their request.',
-    one.faults.length === 0 ? '' : 'Yellow marks the fault.',
-    (one.outages ?? []).length === 0
-      ? ''
-      : `Red marks an outage, in which ${(one.subject ?? lockSubject).words.outage}.`,
-    one.isJoined === true ? 'The rounds are shown back to back, without the gaps between them.' : '',
-  ];
-  return section(
-    `${one.label} over time`,
-    timelineChart(one, colourOf(Math.max(0, labels.indexOf(one.label)))),
-    hints.filter(Boolean).join(' '),
-  );
-}
-
-/** Draws the timelines of runs that had no faults or outages. Only the first is expanded, because they look alike. */
-function calmCharts({ overTime = [], subject = lockSubject }: Page, labels: readonly string[]): readonly Part[] {
-  const [first, ...more] = overTime.map((one) => overTimeSection(one, labels));
-  const title = `The other ${plural(more.length, subject.words.part)} over time`;
-  return [first ?? nothing, folded(title, more)];
-}
-
-function chartsOf(
-  { histograms, shares = [], trends = [], subject = lockSubject }: Page,
-  labels: readonly string[],
-): readonly Part[] {
-  if (trends.length > 0) {
-    const drawn = (of: readonly Trend[], suffix: (others: string) => string): readonly Part[] =>
-      of.map((trend) => section(`${trend.title}${suffix(trend.others)}`, trendChart(trend), trend.hint));
-    // If several charts have the same title, only the first one is expanded.
-    const first = trends.filter(({ title }, at) => trends.findIndex((one) => one.title === title) === at);
-    const more = trends.filter((trend) => !first.includes(trend));
-    return [
-      ...drawn(first, (others) => (others === '' ? '' : `, with ${others}`)),
-      ...groupBy(more, ({ others }) => others).map(
-        ([others, of]) =>
-          html`<details>
-            <summary><h2>With ${prose(others)}</h2></summary>
-            ${drawn(of, () => '')}
-          </details>`,
-      ),
-    ];
-  }
-  const stored = histograms?.() ?? [];
-  const latencies = (
-    [
-      [subject.words.latencyChart, 'wait'],
-      stored.some(({ freeKey }) => freeKey !== undefined)
-        ? (['How long an uncontended acquire takes', 'freeKey'] as const)
-        : (['How long the successful attempt takes', 'acquire'] as const),
-    ] as const
-  ).flatMap(([title, latency]) => {
-    const drawn = percentileChart(stored, latency, labels);
-    return drawn === null ? [] : [section(title, drawn.chart, drawn.hint)];
-  });
-  if (shares.length === 0) return latencies;
-  const shareHint =
-    'Each bar is one client in one round. Equal bars mean that all clients acquired the lock equally often.';
-  const waitHint = shares.some(({ waitUsOf }) => waitUsOf.length > 0)
-    ? ' The second chart shows the mean wait of the same clients.'
-    : '';
-  return [...latencies, section('Acquires per client', sharesChart(shares, labels), shareHint + waitHint)];
 }
 
 function legendOf(legend: NonNullable<Table['legend']>): Part {

@@ -8,13 +8,14 @@ import {
   type Fact,
   type Finding,
   type Matrix,
+  type Overview,
   type Reporter,
   type Table,
 } from './shared/page.js';
 import { type Diagnostic, type LabelledLine } from './shared/diagnostic-blocks.js';
 import { traceLines } from './shared/diagnostic-text.js';
 import { drawTimeline } from './shared/timeline.js';
-import { firstScreenOf } from './shared/first-screen.js';
+import { firstScreenOf, notesAfterOverview, shownOverviewOf } from './shared/first-screen.js';
 
 /** Maximum width of the timeline in characters. GitHub shows this width without scrolling. */
 const timelineWidth = 90;
@@ -24,13 +25,14 @@ export default {
   help: 'Markdown text, for a pull request or a document',
   render(page) {
     const { title, intro, environment, repeat, folder } = page;
-    const { top, tables, notes, rest } = firstScreenOf(page);
+    const { top, tables, rest } = firstScreenOf(page);
+    const overview = shownOverviewOf(page);
     const isFolded = page.isForReview === true;
     // A reviewer must see why the check has failed without unfolding anything.
     const unfolded = isFolded ? tables.filter(explainsFailure) : [];
     const details = [
       ...tables.filter((block) => !unfolded.includes(block)).map(blockLines),
-      notes.map(({ text }) => `- ${escaped(text)}`),
+      notesAfterOverview(page).map(({ text }) => `- ${escaped(text)}`),
       intro.map((line) => `${escaped(line)}  `),
       ...rest.map(blockLines),
       [escaped(environment)],
@@ -46,13 +48,23 @@ export default {
     ];
     const isBold = (at: number): boolean => at === 0 || page.status === undefined;
     const opening = top.map((text, at) => (isBold(at) ? `**${escaped(text)}**  ` : `${escaped(text)}  `));
-    const parts = [[`## ${title}`], opening, ...(isFolded ? folded : details)];
+    const start = overview === undefined ? [[`## ${title}`], opening] : overviewLines(overview);
+    const parts = [...start, ...(isFolded ? folded : details)];
     return `${parts
       .filter((lines) => lines.length > 0)
       .map((lines) => lines.join('\n'))
       .join('\n\n')}\n`;
   },
 } satisfies Reporter;
+
+function overviewLines({ title, status, conclusions, more, caveats }: Overview): readonly (readonly string[])[] {
+  return [
+    [`## ${escaped(title)}`],
+    [`**${status.verdict}** ${escaped(status.text)}`],
+    [...conclusions, ...more].map((text) => `- ${escaped(text)}`),
+    caveats.map((text) => `${escaped(text)}  `),
+  ];
+}
 
 function explainsFailure(block: Block): boolean {
   return block.kind === 'diagnostic' && block.level === 'violation' && block.isDetail !== true;

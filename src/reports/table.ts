@@ -1,4 +1,4 @@
-import { allPrintable, painter, type TextStyle, type Paint } from '../base/terminal-text.js';
+import { allPrintable, painter, printable, type TextStyle, type Paint } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import { withoutDetails, withWrappedColumn } from './shared/fit-table.js';
 import { inks, layOut } from './shared/grid.js';
@@ -104,9 +104,12 @@ function serversLine({ servers }: Page): readonly string[] {
 }
 
 function exitLines(page: Page, width: number, paint: Paint): readonly string[] {
-  const { exitLine, status } = page;
+  const { exitLine, status, closing = [] } = page;
   if (exitLine === undefined || status !== undefined) return [];
-  return wrap(exitLine, width).map((line) => paint(answerInks[shownOutcomeOf(page)], line));
+  return [
+    ...closing.flatMap((text) => wrap(printable(text), width, '', 2)),
+    ...wrap(exitLine, width).map((line) => paint(answerInks[shownOutcomeOf(page)], line)),
+  ];
 }
 
 function joined(parts: readonly (readonly string[])[]): string {
@@ -118,12 +121,12 @@ function noteLines(notes: readonly Note[], width: number): readonly string[] {
   return notes.flatMap(({ text }) => wrap(text, width, '', 2));
 }
 
-/** Returns the last lines of the short report, which count the notes that it leaves out. */
+/** Returns the last lines of the short report, which lead to the notes that it leaves out. */
 function closingLines(page: Page, notes: number): readonly string[] {
   const { folder, htmlFile } = page;
   const lines = [...serversLine(page), ...(folder === null ? [] : [`Results: ${folder}`])];
-  if (notes > 0) return [...lines, `${notes} more ${plural(notes, 'note')}: ${htmlFile ?? 'add --verbose'}`];
-  return htmlFile === undefined ? lines : [...lines, `HTML report: ${htmlFile}`];
+  if (htmlFile !== undefined) return [...lines, `HTML report: ${htmlFile}`];
+  return notes === 0 ? lines : [...lines, `${notes} more ${plural(notes, 'note')}: add --verbose`];
 }
 
 /** Names the diagnostics that the short report omits, so that the counts in its first line add up. */

@@ -122,7 +122,7 @@ export function collect(
     grantsInWindow: live(liveIndex.grantsInWindow),
     startedInWindow: live(liveIndex.startedInWindow),
     handoffs: handoffs.count,
-    ...(cutShort.count > 0 && spec.plan.holder === 'guarded' && { cutShortJobs: cutShort.count }),
+    ...(recordsHolders && cutShort.count > 0 && spec.plan.holder === 'guarded' && { cutShortJobs: cutShort.count }),
     grantsOf: alive.flatMap(({ grantsOf }) => [...grantsOf]),
     waitUsOf: alive.flatMap(({ requestsOf, waitNsOf }) =>
       [...waitNsOf].map((ns, client) => (requestsOf[client] === 0 ? null : Math.round(ns / requestsOf[client] / 1000))),

@@ -1,6 +1,10 @@
 /** Checks the recorded lock operations of a run, and creates the result with its exit code. */
+import { faultWithTarget, verdictsWithEarlierNames, withEarlierNames } from '../../base/earlier-names.js';
+import { formatSettingMs } from '../../base/units.js';
 import {
   errorCodes,
+  exitCodes,
+  latencyNames,
   resultSchemaVersion,
   type Check,
   type CheckContext,
@@ -9,42 +13,38 @@ import {
   type Plan,
   type Result,
   type RunResult,
+  type StoredHistograms,
   type StrategyPlan,
   type Workload,
-  exitCodes,
-  latencyNames,
-  type StoredHistograms,
 } from '../../contract/index.js';
+import { lockLabelOf } from '../../rules/failover-runs.js';
 import { longestJobMs } from '../../rules/hold.js';
+import { subjectOf } from '../../rules/subject.js';
 import { tooFarServers } from '../../rules/zones.js';
 import { listPlugins } from '../../user-code/plugins.js';
-import { planFor, type BenchmarkContext } from './round-spec.js';
-import type { UncontendedResults } from './window.js';
 import { countHarm, countRefused } from '../../verify/checks/shared/resource-operations.js';
 import { contextOf, evaluateHistory } from '../../verify/checks/shared/run-checks.js';
+import { exitCodeOf } from '../metrics/assessment.js';
+import { withExportedFields } from '../metrics/exported.js';
 import { invalidityWarnings } from '../metrics/invalidity-warnings.js';
+import { longestOutage } from '../metrics/outage.js';
+import { capacityOfRamp } from '../metrics/ramp-capacity.js';
 import { hasLostTooManyServers } from '../metrics/run-validity.js';
 import { evaluateThreshold, thresholdsFor } from '../metrics/thresholds.js';
+import { encodeHistogram, toHdr } from '../record/hdr.js';
 import type { Round } from '../record/round.js';
+import type { RunStore } from '../record/run-folder.js';
 import type { CollectedRound } from './collect.js';
-import { comparisonsOf } from './ranking.js';
 import { detectionPower } from './detection.js';
 import { durabilityOf } from './durability.js';
 import { environment } from './environment.js';
 import { machineResults } from './machine-results.js';
 import { verdictOf, withTest, type LockTests } from './own-locks.js';
+import { comparisonsOf, tailComparisonsOf } from './ranking.js';
+import { planFor, type BenchmarkContext } from './round-spec.js';
 import { loadWithSuggestion } from './suggested-clients.js';
 import { summarise, type EvaluatedRound } from './summarise.js';
-import { faultWithTarget, verdictsWithEarlierNames, withEarlierNames } from '../../base/earlier-names.js';
-import { formatSettingMs } from '../../base/units.js';
-import { encodeHistogram } from '../record/hdr.js';
-import type { RunStore } from '../record/run-folder.js';
-import { longestOutage } from '../metrics/outage.js';
-import { capacityOfRamp } from '../metrics/ramp-capacity.js';
-import { lockLabelOf } from '../../rules/failover-runs.js';
-import { exitCodeOf } from '../metrics/assessment.js';
-import { withExportedFields } from '../metrics/exported.js';
-import { subjectOf } from '../../rules/subject.js';
+import type { UncontendedResults } from './window.js';
 
 /** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
 export interface Rounds {
@@ -163,6 +163,7 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
   const isPossible = !signal.aborted && failure === null && parts.machines?.isComplete !== false;
   const power = control && isPossible ? (powerOfMeasuredControl(plan, rounds) ?? (await detectionPower(parts))) : null;
   const runs = plan.strategies.flatMap((strategy) => resultOf(parts, rounds, strategy, power)).map(withExportedFields);
+  const compared = runs.filter(({ failover }) => failover === undefined);
   const interrupted = signal.aborted;
   const evaluated = [...rounds.evaluated.values()].flat();
   const lost = evaluated.some(({ round }) => round.history.lost.length > 0);
@@ -181,9 +182,9 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
       ...warningsOf(plan, runs),
     ],
     runs,
-    comparisons: comparisonsOf(
-      runs.filter(({ failover }) => failover === undefined),
-      plan.measurements,
+    comparisons: comparisonsOf(compared, plan.measurements),
+    tailComparisons: tailComparisonsOf(compared, plan.measurements, ({ strategy }) =>
+      (rounds.evaluated.get(strategy) ?? []).map(({ histograms }) => toHdr(histograms.wait).getValueAtPercentile(99)),
     ),
   };
   return writeResult(store, ending.amend?.(result) ?? result, evaluated, rounds.free);

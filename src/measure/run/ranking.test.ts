@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Measurement, RunResult } from '../../contract/index.js';
-import { control, freeKey, round, run } from '../../reports/benchmark/testing.js';
-import { comparisonsOf } from './ranking.js';
+import { control, failing, freeKey, latency, round, run } from '../../reports/benchmark/testing.js';
+import { comparisonsOf, tailComparisonsOf } from './ranking.js';
 
 const free: Measurement = { name: 'free', windows: 1, generations: 6, windowMs: 125, settings: {} };
 
@@ -75,4 +75,20 @@ it('counts each of six sets of workers as one sample', () => {
 
 it('includes the last set of workers if it has not finished', () => {
   expect(ratioOf([200, 400, 600], [100, 200, 300], 2)).toEqual(interval(2, (t * 0.02) / Math.SQRT2));
+});
+
+it('compares the p99 round by round, without the locks whose slow requests failed', () => {
+  const p99s: Record<string, number[]> = { long: [400, 800, 1200], short: [100, 200, 300], failing: [1, 2, 3] };
+  const runs = Object.entries(p99s).map(([name, [, p99]]) =>
+    run(name, { waitUs: latency(1, p99, 2000), ...failing(name === 'failing' ? 1 : 0) }),
+  );
+  const found = tailComparisonsOf(
+    [...runs, control(5)],
+    [free, measurement('hot', 3)],
+    ({ strategy }) => p99s[strategy],
+  );
+  expect(found).toMatchObject([{ measurement: 'hot', fastest: 'short', other: 'long' }]);
+  expect(found[0].ratio!.estimate).toBeCloseTo(4);
+  // Equal ratios leave only the assumed deviation between workers, times Student's t for three rounds.
+  expect(found[0].ratio!.high).toBeCloseTo(4 * Math.exp(0.08 * 4.303));
 });

@@ -4,6 +4,7 @@
  */
 import type { Comparison, Measurement, RunResult } from '../../contract/index.js';
 import { meanInterval, median, pooledInterval } from '../../base/statistics.js';
+import { rankedTails } from '../metrics/tail.js';
 
 interface LockRates {
   readonly strategy: string;
@@ -39,6 +40,29 @@ export function comparisonsOf(runs: readonly RunResult[], measurements: readonly
     });
     return compareToFastest(locksUnderTest, name);
   });
+}
+
+/**
+ * Compares the lowest p99 of the wait with each other one, round by round.
+ * @param p99sOf Returns the p99 of each round. Rounds with few samples scatter more, which widens the interval.
+ */
+export function tailComparisonsOf(
+  runs: readonly RunResult[],
+  measurements: readonly Pick<Measurement, 'name' | 'windows'>[],
+  p99sOf: (run: RunResult) => readonly number[],
+): Comparison[] {
+  const main = measurements.find(({ name }) => name === 'hot' || name === 'chosen');
+  if (main === undefined) return [];
+  const [lowest, ...others] = rankedTails(runs.filter(({ claims }) => claims.exclusion)).map(({ run }) => {
+    const inverses = p99sOf(run).map((p99) => (p99 > 0 ? 1 / p99 : 0));
+    return { strategy: run.strategy, ratesHz: inGroups(inverses, main.windows) };
+  });
+  return others.map((other) => ({
+    measurement: main.name,
+    fastest: lowest.strategy,
+    other: other.strategy,
+    ratio: ratioOf(lowest, other, workerDeviation.free),
+  }));
 }
 
 /**

@@ -32,7 +32,7 @@ import { overlapWithoutLock, refusalAnswer, uniqueKeyAnswer } from './refusals.j
 import { faultTexts, lostRequestsText } from './requests.js';
 import { scorecardWords } from './same-locks.js';
 import { bugAnswer, bugsOf, simulatedLocks, simulationCaveats } from './simulated.js';
-import { speedAnswer } from './speed.js';
+import { speedFindings } from './speed.js';
 import { unconfirmedText, understatedAnswer } from './starvation.js';
 import { invalidityFindings } from './verdicts.js';
 import { violationAnswer } from './violations.js';
@@ -63,8 +63,9 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
     ...runs.flatMap(lateAnswer),
     ...failureAnswer(broken.filter(runsWithoutLock)),
   ];
+  const speed = speedFindings(result);
   const notes = [
-    ...noted('always', speedAnswer(result)),
+    ...noted('always', [...speed.conclusions, ...speed.caveats]),
     ...tableNotes(runs),
     ...noted('always', [
       ...new Set(
@@ -87,19 +88,19 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
 
 /** Returns the notes that change how to read the tables. */
 export function tableNotes(runs: readonly RunResult[]): readonly Note[] {
-  const risky = runs.filter(({ topology, claims }) => topology.replicas > 0 && claims.toleratesLoss === 0);
-  const designs = [...new Set(risky.map(({ design }) => design))];
   return [
     ...outageNotes(runs.filter(({ failover }) => failover === undefined)),
     ...waitNotes(runs, mainTable(runs).columns),
-    ...noted('always', [
-      ...processAnswer(runs),
-      ...controlAnswer(runs),
-      ...(risky.length > 0
-        ? [`${designs.join(', ')}: by design, a failover to a lagging replica can leave two holders.`]
-        : []),
-    ]),
+    ...noted('always', processAnswer(runs)),
+    ...controlNotes(runs),
+    ...noted('always', replicaAnswer(runs)),
   ];
+}
+
+export function replicaAnswer(runs: readonly RunResult[]): readonly string[] {
+  const risky = runs.filter(({ topology, claims }) => topology.replicas > 0 && claims.toleratesLoss === 0);
+  const designs = [...new Set(risky.map(({ design }) => design))].join(', ');
+  return risky.length === 0 ? [] : [`${designs}: by design, a failover to a lagging replica can leave two holders.`];
 }
 
 function untriedAnswer(runs: readonly RunResult[]): readonly string[] {
@@ -133,7 +134,7 @@ function isOnlyTooSlow(run: RunResult): boolean {
 
 /** Returns a summary that covers only correctness, and says nothing about speed. */
 export function safetyAnswer({ runs }: Result): readonly string[] {
-  return [...failureAnswer(runs), ...cleanAnswer(runs), ...controlAnswer(runs)];
+  return [...failureAnswer(runs), ...cleanAnswer(runs), ...controlNotes(runs).map(({ text }) => text)];
 }
 
 /** Says what failed, and then which runs are not valid. The diagnostics below these sentences have the details. */
@@ -229,7 +230,7 @@ const untestedTexts: Partial<Record<WhyUntested, string>> = {
 };
 
 /** Says whether this load could show a violation at all. */
-function controlAnswer(runs: readonly RunResult[]): string[] {
+export function controlNotes(runs: readonly RunResult[]): readonly Note[] {
   const locks = runs.filter(
     (run) => !runsWithoutLock(run) && !assess(run).hasTwoHolders && assess(run).whyUntested !== 'not-checked',
   );
@@ -240,12 +241,13 @@ function controlAnswer(runs: readonly RunResult[]): string[] {
   });
   const controls = runs.filter(runsWithoutLock);
   const shares = locks.flatMap((run) => (run.detectionPower ?? detectionPowerOf(controls))?.violationsPer1000 || []);
-  if (shares.length === 0) return texts;
+  if (shares.length === 0) return noted('always', texts);
   const range = rangeText(
     shares.map((per1000) => per1000 / 1000),
     (share) => formatPercent(share, 2),
   );
-  return [...texts, `Control run with no lock: ${range} of jobs overlapped, so violations are detectable.`];
+  const text = `Control run with no lock: ${range} of jobs overlapped, so violations are detectable.`;
+  return [...noted('always', texts), { text, shown: 'always', isMethod: true }];
 }
 
 function cleanAnswer(runs: readonly RunResult[]): string[] {

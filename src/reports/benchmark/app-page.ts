@@ -1,24 +1,18 @@
 /** The report of an application's load test. */
 import { omit } from '../../base/omit.js';
-import { formatNumber, formatUs } from '../../base/units.js';
+import { formatNumber, formatSettingMs, formatUs } from '../../base/units.js';
 import type { CallFigures, Result, RunResult } from '../../contract/index.js';
-import { reasonOf, sentence } from '../shared/evidence.js';
-import { type Table, type Timeline } from '../shared/page.js';
-import { callsTables } from './calls.js';
-import { explained } from './common-page.js';
-import { throughputOf } from './run-facts.js';
-import { errorTables } from './errors.js';
-import { metricCell } from './main-table.js';
-import { warningsOf } from './warnings.js';
-
-import { formatSettingMs } from '../../base/units.js';
-import { missedFaults } from '../../verify/checks/shared/run-checks.js';
+import { exitCodes } from '../../contract/index.js';
 import { appSubject } from '../../rules/subject.js';
+import { missedFaults } from '../../verify/checks/shared/run-checks.js';
+import { reasonOf, sentence } from '../shared/evidence.js';
 import { noted, summaryOf, type Summary } from '../shared/first-screen.js';
+import { type Table, type Timeline } from '../shared/page.js';
 import { partialAnswer, thresholdAnswer } from './answer.js';
-import { callsAnswer } from './calls.js';
+import { callsAnswer, callsTables } from './calls.js';
 import {
   commonPage,
+  explained,
   findingsBlock,
   laterBlocks,
   rampTrends,
@@ -26,12 +20,16 @@ import {
   type RampLine,
   type SubjectReport,
 } from './common-page.js';
-import { hasPassed } from './run-facts.js';
+import { errorTables } from './errors.js';
 import { clientsText, keysAndTimeText, versionLine } from './facts.js';
 import type { SuiteTexts } from './for-ci.js';
+import { metricCell } from './main-table.js';
 import { outageColumns } from './outages.js';
+import { overviewOf, titleOf } from './overview.js';
+import { hasPassed, throughputOf } from './run-facts.js';
 import { understatedAnswer } from './starvation.js';
 import { lossColumns, waitNotes } from './waits.js';
+import { warningsOf } from './warnings.js';
 
 const suiteTexts: SuiteTexts = {
   summary: (run) => `${formatNumber(throughputOf(run))} calls per second, p99 ${formatUs(run.waitUs.p99)}`,
@@ -56,6 +54,14 @@ export const appReport: SubjectReport = {
       ...rampTrends(runs.flatMap(rampLines), appSubject),
     };
   },
+  overview: (page, result) =>
+    overviewOf(page, {
+      title: titleOf('Load test of', result.runs),
+      exitCode: result.exitCode,
+      statements: [...appReport.verdict(result), ...page.answer, ...(page.notes ?? []).map(({ text }) => text)],
+      caveats: [],
+    }),
+  verdict: ({ exitCode, runs }) => (exitCode === exitCodes.threshold ? thresholdAnswer(runs) : []),
   sweepSummary: (all) => summaryOfApp({ ...all, runs: all.runs.filter((run) => !hasPassed(run)) }),
   sweepTables: ({ runs }) => [callsTable(runs)],
   findings: (result) => findingsBlock(warningsOf(result)),

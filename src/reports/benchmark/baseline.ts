@@ -14,7 +14,8 @@ import { baselineLimits } from './baseline-limits.js';
 import { throughputOf } from './run-facts.js';
 import { metricCell } from './main-table.js';
 import { countText } from './further-tables.js';
-import { changeText, labels, shortCommit, shownCounts } from './history.js';
+import { changeText, labels, shownCounts } from './history.js';
+import { shortCommit } from './run-names.js';
 
 /** The names of the JUnit test cases, which CI servers use as identifiers. */
 const caseNames: Readonly<Record<CountChange['name'], string>> = {

@@ -6,19 +6,23 @@ import { formatNumber } from '../../base/units.js';
 import type { Result, RunResult } from '../../contract/index.js';
 import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { withExportedFields } from '../../measure/metrics/exported.js';
+import type { Subject } from '../../rules/subject.js';
+import { subjectOf } from '../../rules/subject.js';
+import type { Summary } from '../shared/first-screen.js';
 import {
   outcomeOf,
   type Block,
   type Facts,
   type Finding,
+  type Overview,
   type Page,
   type Table,
   type Timeline,
 } from '../shared/page.js';
+import { capitalised } from '../shared/text.js';
 import { isCutOff } from '../shared/timeline.js';
 import { partialText } from './answer.js';
 import { csvTableOf } from './columns.js';
-import { runsWithoutLock, windowMs } from './run-facts.js';
 import { growthOf } from './diagnosis.js';
 import { type LogLines } from './errors.js';
 import { exitLineOf } from './exit-line.js';
@@ -27,19 +31,18 @@ import { failoverSummary } from './failover-answer.js';
 import { failoverBars, failoverRuns } from './failover-table.js';
 import { faultFacts } from './faults.js';
 import { firstVersionOf } from './first-version.js';
+import { pointsOf, suiteOf, type SuiteTexts } from './for-ci.js';
+import { runsWithoutLock, windowMs } from './run-facts.js';
 import { simulatedLocks, withDiagnostics } from './simulated.js';
 import { withViolations } from './violations.js';
 import { shareZones, zoneMapOf } from './zones.js';
 
-import type { Subject } from '../../rules/subject.js';
-import { subjectOf } from '../../rules/subject.js';
-import type { Summary } from '../shared/first-screen.js';
-import { capitalised } from '../shared/text.js';
-import { pointsOf, suiteOf, type SuiteTexts } from './for-ci.js';
-
 /** Builds the reports of one subject. A sweep passes all its runs as one result. */
 export interface SubjectReport {
   page(result: Result, logLines?: LogLines): Page;
+  overview(page: Page, result: Result): Overview;
+  /** Returns the sentence that explains the exit code. Empty if the answer starts with it. */
+  verdict(result: Result): readonly string[];
   sweepSummary(all: Result): Summary;
   sweepTables(all: Result): readonly Table[];
   findings(result: Result): readonly Block[];

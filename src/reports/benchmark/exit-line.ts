@@ -76,7 +76,7 @@ function warningOf(runs: readonly RunResult[]): { readonly facts: string; readon
   return { facts: facts.join('; '), advice: options.length === 0 ? [] : [`To fail on that, add ${options.join(' ')}`] };
 }
 
-function untestedTexts(runs: readonly RunResult[]): readonly string[] {
+export function untestedTexts(runs: readonly RunResult[]): readonly string[] {
   const untested = runs.filter(isSafetyInconclusive).length;
   const where = untested === runs.length ? '' : ` in ${untested} of ${runs.length} runs`;
   return untested === 0 ? [] : [`Mutual exclusion was not tested${where}`];

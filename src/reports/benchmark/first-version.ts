@@ -10,7 +10,7 @@ import { evidenceItemsOf } from '../shared/evidence.js';
  */
 export function firstVersionOf(result: Result): unknown {
   const document = withoutEarlierVerdicts(withEarlierNames(result));
-  return { ...omit(document, 'comparisons'), schemaVersion: 1, runs: document.runs.map(runOf) };
+  return { ...omit(document, 'comparisons', 'tailComparisons'), schemaVersion: 1, runs: document.runs.map(runOf) };
 }
 
 function runOf(run: RunResult): unknown {

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { FreeKey, Result, RunResult } from '../../contract/index.js';
-import { historyAnswer, historyTrends, shortCommit } from './history.js';
+import { historyAnswer, historyTrends } from './history.js';
 import { freeKey, latency, result, round, run, type RunChanges } from './testing.js';
+import { shortCommit } from './run-names.js';
 
 it.each([
   ['abcdef012345', 'abcdef0'],

@@ -26,17 +26,17 @@ it('sorts runs by their date, and names the commit that changed a count', () => 
     'Control run with no lock: 41 % of jobs overlapped, so violations are detectable.',
   ]);
   expect(page.suites.map(({ name }) => name)).toEqual([
-    'lock (abcdef0, 2026-03-09)',
-    'lock (2026-03-01 08:00)',
-    'lock (2026-03-01 09:30)',
+    'lock (abcdef0, 3 servers)',
+    'lock (1 server, 2026-03-01 08:00)',
+    'lock (1 server, 2026-03-01 09:30)',
   ]);
-  expect(page.intro[1]).toMatch(/^Run 2 \(lock \(2026-03-01 08:00\)\): lockbench/);
+  expect(page.intro[1]).toMatch(/^Run 2 \(lock \(1 server, 2026-03-01 08:00\)\): lockbench/);
   expect(page.csvTable.rows).toHaveLength(3);
   expect(page.trends).toMatchObject([
     {
       title: 'Commands per uncontended acquire + release, run by run',
       unit: 'number',
-      xAxis: ['03-01', '03-01', 'abcdef0'],
+      xAxis: ['1 server, 03-01 08:00', '1 server, 03-01 09:30', 'abcdef0, 3 servers'],
       curves: [
         {
           points: [

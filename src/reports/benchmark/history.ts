@@ -5,6 +5,7 @@ import { countChanges, freeCountOf } from '../../measure/compare/count-changes.j
 import type { Trend } from '../shared/page.js';
 import { groupBy, inWords } from '../shared/text.js';
 import { throughputOf } from './run-facts.js';
+import { runTags, shortCommit } from './run-names.js';
 import { countText } from './further-tables.js';
 
 export const labels: Readonly<Record<CountChange['name'], string>> = {
@@ -16,8 +17,6 @@ export const labels: Readonly<Record<CountChange['name'], string>> = {
 
 export const changeText = ({ name, baseline, candidate }: CountChange): string =>
   `${countText(candidate)} ${labels[name]} instead of ${countText(baseline)}`;
-
-export const shortCommit = (commit: string): string => commit.replace(/^(\w{7})\w*/, '$1');
 
 /** Sorts the counts. Leaves out the sum of the round trips, unless it is known and its parts are not. */
 export function shownCounts(counts: readonly CountChange[]): readonly CountChange[] {
@@ -68,9 +67,12 @@ export function historyAnswer(results: readonly Result[]): readonly string[] {
 export function historyTrends(results: readonly Result[]): readonly Trend[] {
   const series = seriesOf(results);
   const byDate = results.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt));
-  const xAxis = byDate.map(
-    ({ environment, startedAt }) => environment.projectCommit?.slice(0, 7) ?? startedAt.slice(5, 10),
-  );
+  const tagOf = runTags(results);
+  const xAxis = byDate.map((result) => {
+    const tag = result.runs.map(({ strategy }) => tagOf(result, strategy)).find((one) => one !== '');
+    // An axis has no room for the year.
+    return (tag ?? result.startedAt.slice(0, 10)).replace(/\b\d{4}-(?=\d\d-)/, '');
+  });
   const times = 'The runs were separate, so other load on the machine can cause differences.';
   const charts = [
     [

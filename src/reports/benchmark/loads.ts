@@ -29,11 +29,12 @@ export function loadName({ load, contenders, keys, keyChoice }: RunResult): stri
   return `${rates.join(' to ')} requests/s${load.shape === 'rate' ? '' : ` (${load.shape})`}, ${clients}`;
 }
 
+export function faultNamesOf({ faults }: RunResult): readonly string[] {
+  return [...new Set(faults.map(({ name, zone }) => (zone === undefined ? name : `${name}:zone-${zone}`)))];
+}
+
 export function loadHeading(run: RunResult): string {
   const { load, thinkMs, ttlMs, workload, holder } = run;
-  const faults = new Set(
-    run.faults.map(({ name, zone }) => `fault ${name}${zone === undefined ? '' : `:zone-${zone}`}`),
-  );
   const settings = [
     loadName(run),
     `hold ${holdOption(run)}`,
@@ -43,7 +44,7 @@ export function loadHeading(run: RunResult): string {
     workload !== 'hold' && `workload ${workload}`,
     holder === 'naive' && 'holder naive',
     ...distancesOf(run),
-    ...faults,
+    ...faultNamesOf(run).map((name) => `fault ${name}`),
   ];
   return settings.filter(Boolean).join(', ');
 }
@@ -68,8 +69,21 @@ export function retryHeading(runs: readonly RunResult[]): string {
   return policies
     .map(([policy, of]) => {
       if (of.length === locks.length) return `, retry ${policy}`;
-      const names = of.map(({ strategy }) => strategy).filter((name) => !name.includes(policy));
+      const names = [...new Set(of.map(({ strategy }) => strategy))].filter((name) => !name.includes(policy));
       return names.length === 0 ? '' : `, retry ${policy} (${names.join(', ')})`;
     })
     .join('');
+}
+
+/** Like `retryHeading`, for the runs of a sweep. Empty if it varies the policy. */
+export function sharedRetryHeading(runs: readonly RunResult[]): string {
+  const policies = new Set(runs.filter(usesRetryPolicy).map(({ retry }) => formatRetry(retry)));
+  return policies.size > 1 ? '' : retryHeading(runs.map((run) => ({ ...run, strategy: run.design })));
+}
+
+/** Returns the phase and the settings that all these headings have. */
+export function sharedHeading(headings: readonly string[]): string {
+  const [first = [], ...others] = headings.map((heading) => heading.split(/(?<=:) |, /));
+  const shared = first.filter((part) => others.every((parts) => parts.includes(part)));
+  return shared.join(', ').replace(':,', ':');
 }

@@ -2,10 +2,19 @@
 import { formatCount } from '../../base/units.js';
 import type { Result, RunResult } from '../../contract/index.js';
 import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
+import { lockSubject } from '../../rules/subject.js';
 import { levels, type Block, type Table } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 import { summaryOfRun } from './answer.js';
-import { explained } from './common-page.js';
+import {
+  commonPage,
+  explained,
+  factsBlock,
+  findingsBlock,
+  laterBlocks,
+  rampTrends,
+  type SubjectReport,
+} from './common-page.js';
 import { contentionTables } from './contention.js';
 import { errorTables, type LogLines } from './errors.js';
 import { checkFacts, planLines, setupFacts } from './facts.js';
@@ -15,12 +24,10 @@ import { figuresOf } from './figures.js';
 import { costTables, troubleTables } from './further-tables.js';
 import { machinesOf } from './machines.js';
 import { mainTable, metricCell } from './main-table.js';
+import { lockOverview, verdictTexts } from './overview.js';
 import { refusalFindings } from './refusals.js';
 import { cleanFindings, harmFindings, invalidityFindings, undecidedFindings } from './verdicts.js';
 import { warningsOf } from './warnings.js';
-
-import { lockSubject } from '../../rules/subject.js';
-import { commonPage, factsBlock, findingsBlock, laterBlocks, rampTrends, type SubjectReport } from './common-page.js';
 
 export const lockReport: SubjectReport = {
   page: (result, logLines) => ({
@@ -32,13 +39,26 @@ export const lockReport: SubjectReport = {
       grantsOf.length < 2 ? [] : [{ label: strategy, grantsOf, waitUsOf }],
     ),
   }),
+  overview: lockOverview,
+  verdict: verdictTexts,
   sweepSummary: (all) => summaryOfRun(all, true),
-  sweepTables: mainTables,
+  sweepTables,
   findings: findingsOf,
 };
 
 export function mainTables({ runs, baseline }: Result): readonly Table[] {
   return [mainTable(runs), ...troubleTables(runs), ...contentionTables(runs), ...(baseline ? [] : costTables(runs))];
+}
+
+/** The short report of a sweep has one table, and a second only for the recovery times of failovers. */
+function sweepTables({ runs }: Result): readonly Table[] {
+  const asDetail = (table: Table): Table => ({ ...table, isDetail: true, isUnfolded: true, isLeading: false });
+  const hasFailovers = runs.some(({ failover }) => failover !== undefined);
+  return [
+    mainTable(runs, true),
+    ...(hasFailovers ? troubleTables(runs) : troubleTables(runs).map(asDetail)),
+    ...[...contentionTables(runs), ...costTables(runs)].map(asDetail),
+  ];
 }
 
 function blocksOf(result: Result, logLines?: LogLines): readonly Block[] {

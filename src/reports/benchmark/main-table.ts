@@ -10,7 +10,14 @@ import { countOf, groupBy, inWords, rangeText } from '../shared/text.js';
 import { isRamp, lateViolationsOf } from './run-facts.js';
 import { countOfIncident, namedCount } from './failed-checks.js';
 import { violationsOf, type Incident } from './incidents.js';
-import { lateHeading, loadHeading, retryHeading, uncontendedHeading } from './loads.js';
+import {
+  lateHeading,
+  loadHeading,
+  retryHeading,
+  sharedHeading,
+  sharedRetryHeading,
+  uncontendedHeading,
+} from './loads.js';
 import { atLeast, notableShare } from './waits.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { sum } from '../../measure/metrics/capacity.js';
@@ -100,24 +107,27 @@ function missingPercentiles(loads: readonly Load[]): readonly string[] {
   return [`-: ${inWords(needs)} samples, but this run had ${rangeText(counts)}. Use a longer run.`];
 }
 
-function mainLoads(runs: readonly RunResult[]): readonly Load[] {
-  return groupBy(runs, loadHeading).flatMap(([settings, of]) => {
-    const heading = settings + retryHeading(of);
-    return of.map((run): Load => ({ run, heading, phase: 'main' }));
+const headings = { uncontended: uncontendedHeading, main: loadHeading, late: lateHeading };
+
+function loadsOf(phase: Load['phase'], runs: readonly RunResult[], isSweep: boolean): readonly Load[] {
+  const groups = isSweep ? [[sharedHeading(runs.map(headings[phase])), runs] as const] : groupBy(runs, headings[phase]);
+  const retryOf = isSweep ? sharedRetryHeading : retryHeading;
+  return groups.flatMap(([settings, of]) => {
+    const heading = phase === 'main' ? settings + retryOf(of) : settings;
+    return of.map((run) => ({ run, heading, phase }));
   });
 }
 
-export function mainTable(runs: readonly RunResult[]): Table {
-  const all = [
-    ...runs
-      .filter(({ freeKey }) => freeKey !== null)
-      .map((run): Load => ({ run, heading: uncontendedHeading(run), phase: 'uncontended' })),
-    ...mainLoads(runs.filter((run) => !endedBeforeMetrics(run))),
-    ...runs
-      .filter((run) => lateViolationsOf(run) > 0)
-      .map((run): Load => ({ run, heading: lateHeading(run), phase: 'late' })),
+/** @param isSweep True gives each phase one heading, without the settings that vary. */
+export function mainTable(runs: readonly RunResult[], isSweep = false): Table {
+  const uncontended = runs.filter(({ freeKey }) => freeKey !== null);
+  const measured = runs.filter((run) => !endedBeforeMetrics(run));
+  const late = runs.filter((run) => lateViolationsOf(run) > 0);
+  const loads = [
+    ...loadsOf('uncontended', uncontended, isSweep),
+    ...loadsOf('main', measured, isSweep),
+    ...loadsOf('late', late, isSweep),
   ];
-  const loads = groupBy(all, ({ heading }) => heading).flatMap(([, of]) => of);
   const cellsOf = (name: string): Cell[] => loads.map((load) => cellOf(load, name));
   const violations = loads.map(violationsIn);
   const kinds = new Set(violations.map(({ counts }) => counts));

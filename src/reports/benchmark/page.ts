@@ -1,20 +1,19 @@
 import { omit } from '../../base/omit.js';
 import type { Result, RunResult, StoredHistograms } from '../../contract/index.js';
+import { appSubject, subjectOf } from '../../rules/subject.js';
 import { type Facts, type Page } from '../shared/page.js';
 import { safetyAnswer } from './answer.js';
+import { appReport } from './app-page.js';
 import { withBaselineAnswer } from './baseline.js';
-import { createFinding } from './run-facts.js';
+import { findingsBlock, type SubjectReport } from './common-page.js';
 import { type LogLines } from './errors.js';
 import { checkFacts } from './facts.js';
+import { lockReport } from './lock-page.js';
+import { createFinding } from './run-facts.js';
 import { uncheckedBugs } from './simulated.js';
 import { harmFindings, invalidityFindings, undecidedFindings } from './verdicts.js';
 import { withViolations } from './violations.js';
 import { storedWarningTexts } from './warnings.js';
-
-import { appSubject, subjectOf } from '../../rules/subject.js';
-import { appReport } from './app-page.js';
-import { findingsBlock, type SubjectReport } from './common-page.js';
-import { lockReport } from './lock-page.js';
 
 /** Only `lockbench report` with several folders can mix locks and applications. */
 export function reportFor(runs: readonly RunResult[]): SubjectReport {
@@ -30,7 +29,9 @@ export function runPage(
   histograms: () => readonly StoredHistograms[] = () => [],
   logLines?: LogLines,
 ): Page {
-  return withBaselineAnswer({ ...reportFor(result.runs).page(result, logLines), histograms }, result);
+  const report = reportFor(result.runs);
+  const page = report.page(result, logLines);
+  return withBaselineAnswer({ ...page, overview: report.overview(page, result), histograms }, result);
 }
 
 /** Creates the report of `bench check`, which contains only the results of the checks. */
@@ -40,7 +41,7 @@ export function checkedPage(result: Result, histograms: () => readonly StoredHis
   const invalid = result.runs.flatMap(invalidityFindings);
   const findings = [...result.runs.flatMap(harmFindings), ...invalid, ...missing, ...undecidedFindings(result)];
   return {
-    ...omit(runPage(result, histograms), 'notes', 'status', 'exitLine', 'exitWarning'),
+    ...omit(runPage(result, histograms), 'notes', 'status', 'overview', 'exitLine', 'exitWarning'),
     answer: [...safetyAnswer(result), ...uncheckedBugs(result.runs)],
     blocks: [...withViolations(result.runs, [checks]), ...findingsBlock(findings)],
   };

@@ -113,3 +113,23 @@ it.each<[Page['outcome'], ...number[]]>([
 ])('is "%s" for runs without a violation that ended with %d and %d', (outcome, ...codes) => {
   expect(pageOf(...codes.map((exitCode) => result([run('a')], { exitCode }))).outcome).toBe(outcome);
 });
+
+it('names the rows by what differs between the runs, and by time only where nothing does', () => {
+  const on = (day: string, projectCommit: string, ...versions: string[]): Result => ({
+    ...at(`${day}T08:00:00`, 'a'),
+    environment: {
+      ...environment,
+      projectCommit,
+      servers: versions.map((version) => ({ ...environment.servers[0], version })),
+    },
+  });
+  const namesOf = (...results: Result[]) => pageOf(...results).suites.map(({ name }) => name);
+  const redis = on('01', '1111111111', 'Redis 7');
+  expect(namesOf(redis, on('02', '1111111111', 'Valkey 8'))).toEqual(['a (Redis 7)', 'a (Valkey 8)']);
+  expect(namesOf(redis, on('02', '2222222222', 'Redis 7', 'etcd 3'))).toEqual(['a (1111111)', 'a (2222222)']);
+  expect(namesOf(redis, on('02', '1111111111', 'Redis 7'), on('03', '1111111111', 'Redis 8'))).toEqual([
+    'a (Redis 7, 2026-03-01)',
+    'a (Redis 7, 2026-03-02)',
+    'a (Redis 8)',
+  ]);
+});

@@ -3,24 +3,15 @@ import type { Page } from '../shared/page.js';
 import { omit } from '../../base/omit.js';
 import { noted } from '../shared/first-screen.js';
 import { failureAnswer, partialAnswer, tableNotes } from './answer.js';
-import { historyAnswer, historyTrends, shortCommit } from './history.js';
-import { runPage } from './page.js';
+import { historyAnswer, historyTrends } from './history.js';
+import { figureTexts, overviewOf, safetyCaveats, titleOf } from './overview.js';
+import { reportFor, runPage } from './page.js';
+import { runTags } from './run-names.js';
 import { hasFailed } from '../../measure/metrics/assessment.js';
 
 export interface StoredRun {
   readonly result: Result;
   readonly histograms: () => readonly StoredHistograms[];
-}
-
-/** Names a lock that is in several runs by commit and date, such as "redlock (1a2b3c4, 2026-01-31)". */
-function nameAmong(results: readonly Result[], own: Result, strategy: string): string {
-  const others = results.filter((one) => one !== own && one.runs.some((run) => run.strategy === strategy));
-  if (others.length === 0) return strategy;
-  const tagOf = ({ environment: { projectCommit }, startedAt }: Result, length: number): string =>
-    `${projectCommit === undefined ? '' : `${shortCommit(projectCommit)}, `}${startedAt.slice(0, length).replace('T', ' ')}`;
-  // The day is enough unless another run has it too. Then come the minute and the second.
-  const length = [10, 16, 19].find((one) => others.every((other) => tagOf(other, one) !== tagOf(own, one)));
-  return `${strategy} (${length === undefined ? `${tagOf(own, 10)}, run ${results.indexOf(own) + 1}` : tagOf(own, length)})`;
 }
 
 /** A violation comes first, also if its run or another one was interrupted. */
@@ -35,12 +26,12 @@ function jointExitCode(results: readonly Result[]): number {
  */
 export function severalRunsPage(stored: readonly StoredRun[]): Page {
   const originals = stored.map(({ result }) => result);
+  const tagOf = runTags(originals);
   const renamed = stored.map(({ result, histograms }) => {
-    const names = new Map(result.runs.map(({ strategy }) => [strategy, nameAmong(originals, result, strategy)]));
-    const rename = <T extends { readonly strategy: string }>(one: T): T => ({
-      ...one,
-      strategy: names.get(one.strategy) ?? one.strategy,
-    });
+    const rename = <T extends { readonly strategy: string }>(one: T): T => {
+      const tag = tagOf(result, one.strategy);
+      return tag === '' ? one : { ...one, strategy: `${one.strategy} (${tag})` };
+    };
     return { result: { ...result, runs: result.runs.map(rename) }, histograms: () => histograms().map(rename) };
   });
   const results = renamed.map(({ result }) => result);
@@ -56,13 +47,20 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
     comparisons: [],
   };
   const chance = `These are ${results.length} separate runs, so small differences in speed between them may be noise.`;
+  const joint = runPage(all, () => renamed.flatMap(({ histograms }) => histograms()));
+  const answer = [...failureAnswer(all.runs), ...partialAnswer(all), ...historyAnswer(originals)];
   return {
-    ...omit(
-      runPage(all, () => renamed.flatMap(({ histograms }) => histograms())),
-      'exitLine',
-      'exitWarning',
-    ),
-    answer: [...failureAnswer(all.runs), ...partialAnswer(all), ...historyAnswer(originals)],
+    ...omit(joint, 'exitLine', 'exitWarning'),
+    answer,
+    overview: overviewOf(joint, {
+      title: titleOf(
+        `${results.length} runs of`,
+        originals.flatMap(({ runs }) => runs),
+      ),
+      exitCode: all.exitCode,
+      statements: [...reportFor(all.runs).verdict(all), ...answer, ...figureTexts(all.runs)],
+      caveats: [chance, ...safetyCaveats(all.runs)],
+    }),
     notes: [...noted('always', [chance]), ...tableNotes(all.runs)],
     intro: results.map(({ folder, runs }, at) =>
       [`${folder ?? `Run ${at + 1}`} (${runs.map(({ strategy }) => strategy).join(', ')})`, ...pages[at].intro].join(

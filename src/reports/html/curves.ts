@@ -4,11 +4,21 @@ import { formatCount, formatFigure, formatSettingMs } from '../../base/units.js'
 import { percentileCurve } from '../../measure/record/hdr-text.js';
 import type { Trend } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
-import { capacityText, forBothLayouts, labelHeight, pathOf, shortened, type Layout, type Point } from './drawing.js';
+import {
+  capacityText,
+  forBothLayouts,
+  labelHeight,
+  letterWidth,
+  pathOf,
+  shortened,
+  type ChartSize,
+  type Layout,
+  type Point,
+} from './drawing.js';
 import { html, nothing, type Markup } from './markup.js';
 import { colourOf } from './style.js';
 
-/** Width reserved for the labels to the right of the curves. On phones, the labels are below the chart. */
+/** Width reserved for the labels to the right of the curves. In a smaller chart, the labels are below it. */
 const nameWidth = 216;
 
 interface Curve {
@@ -19,6 +29,8 @@ interface Curve {
   readonly points: readonly Point[];
   /** Points of an additional thin line without a label, such as the median. */
   readonly thin?: readonly Point[];
+  /** Points that get a red cross. */
+  readonly failed?: readonly Point[];
   /** A point that gets a ring around it. */
   readonly marked?: Point;
   /** The position and the label of a vertical line. */
@@ -29,7 +41,7 @@ interface Curve {
 interface Axes {
   /** Labels of the x-axis. `x` is 0 at the left end and 1 at the right end, as in the points of the curves. */
   readonly labels: readonly { readonly x: number; readonly text: string }[];
-  /** The unit of the x-axis. Only a wide chart has room for it. */
+  /** The unit of the x-axis. */
   readonly unit?: string;
   readonly format: (y: number) => string;
   /** True to draw a dot at every data point. False draws a dot only at the end of each curve. */
@@ -41,7 +53,7 @@ export function percentileChart(
   stored: readonly StoredHistograms[],
   latency: LatencyName | 'freeKey',
   labels: readonly string[],
-): { readonly chart: Markup; readonly hint: string } | null {
+): { readonly draw: (size: ChartSize) => Markup; readonly hint: string } | null {
   const found = groupBy(stored, ({ strategy }) => strategy)
     .map(([label, of]) => ({
       label,
@@ -62,7 +74,7 @@ export function percentileChart(
     example === undefined
       ? ''
       : ` At ${100 - 100 / example} %, 1 in ${example} requests took longer than the curve shows.`;
-  const chart = forBothLayouts('Latency by percentile', (layout) => {
+  const drawIn = (layout: Layout): ReturnType<typeof drawCurves> => {
     const percentiles = [
       ...(layout.name === 'wide' && mostNines < 2.5 ? [0] : []),
       0.5,
@@ -82,17 +94,20 @@ export function percentileChart(
       format: (us) => formatSettingMs(us / 1000),
       hasMarks: false,
     });
-  });
-  return { chart, hint: `Lower is better.${meaning} Both axes are logarithmic.` };
+  };
+  return {
+    draw: (size) => forBothLayouts('Latency by percentile', drawIn, size),
+    hint: `Lower is better.${meaning} Both axes are logarithmic.`,
+  };
 }
 
 /** Draws how a measured value depends on an option or on the load. */
-export function trendChart({ title, unit, xAxis, curves }: Trend): Markup {
+export function trendChart({ title, unit, xAxis, curves }: Trend, size: ChartSize): Markup {
   const isLoad = typeof xAxis === 'string';
   const { ticks, shareOf } = isLoad
     ? logAxis(curves.flatMap(({ points }) => points.map(({ x }) => x)))
     : { ticks: xAxis.map((_, at) => at), shareOf: (at: number) => (at + 0.5) / xAxis.length };
-  const drawn = curves.map(({ label, detail, points, bend, capacityHz }, index): Curve => {
+  const drawn = curves.map(({ label, detail, points, bend, capacityHz, failed = [] }, index): Curve => {
     const values = points.map(({ x, value }): Point => [shareOf(x), value]);
     return {
       label,
@@ -100,18 +115,19 @@ export function trendChart({ title, unit, xAxis, curves }: Trend): Markup {
       colour: colourOf(index),
       // Drops zero values, because a logarithmic axis cannot show them.
       points: values.filter(([, value]) => value > 0),
+      failed: values.filter(([, value], at) => value > 0 && failed.includes(points[at].x)),
       thin: points.flatMap(({ x, median = 0 }): Point[] => (median > 0 ? [[shareOf(x), median]] : [])),
       ...(bend === undefined ? {} : { marked: values[bend] }),
       ...(capacityHz !== undefined && { limit: [Math.max(0, shareOf(capacityHz)), capacityText(capacityHz)] }),
     };
   });
-  return forBothLayouts(title, (layout) =>
+  const drawIn = (layout: Layout): ReturnType<typeof drawCurves> =>
     drawCurves(
       drawn.filter(({ points }) => points.length > 0),
       layout,
       {
         labels: ticks.flatMap((tick, at) => {
-          const letters = layout.name === 'wide' ? 80 : 40;
+          const letters = { wide: 80, half: 60, narrow: 40 }[layout.name];
           // With many labels, every second or third one stays readable.
           const every = isLoad ? 1 : Math.ceil((Math.min(9, xAxis[0].length + 1) * xAxis.length) / letters);
           const text = isLoad ? formatCount(tick) : shortened(xAxis[at], (every * letters) / xAxis.length);
@@ -121,8 +137,8 @@ export function trendChart({ title, unit, xAxis, curves }: Trend): Markup {
         hasMarks: true,
         ...(isLoad && { unit: xAxis }),
       },
-    ),
-  );
+    );
+  return forBothLayouts(title, drawIn, size);
 }
 
 /** Numbers such as 1, 2, 5, 10 and 20, which look good on a logarithmic axis. */
@@ -152,22 +168,25 @@ function drawCurves(
   const right = isWide ? layout.right - nameWidth : layout.right;
   const detailHeight = curves.some(({ detail = '' }) => detail !== '') ? labelHeight : 0;
   const top = 14;
-  const bottom = Math.max(250, isWide ? top + curves.length * (labelHeight + detailHeight) : 0);
+  const bottom = Math.max(
+    layout.name === 'half' ? 200 : 250,
+    isWide ? top + curves.length * (labelHeight + detailHeight) : 0,
+  );
   const { ticks, shareOf } = logAxis(
     curves.flatMap(({ points, thin = [] }) => [...points, ...thin].map(([, value]) => value)),
   );
   const x = (share: number): number => left + share * (right - left);
   const y = (value: number): number => bottom - shareOf(value) * (bottom - top);
-  const ends = isWide
-    ? spread(
-        curves.map(({ points }) => y(points.at(-1)![1])),
-        labelHeight + detailHeight,
-        bottom - detailHeight,
-      )
-    : curves.map((_, at) => bottom + 48 + at * labelHeight);
-  const nameX = isWide ? right + 16 : 4;
+  const names = curves.map(({ label, detail = '' }) =>
+    shortened(isWide || detail === '' ? label : `${label}, ${detail}`, isWide ? 26 : 44),
+  );
+  const ends = curves.map(({ points }) => y(points.at(-1)![1]));
+  const hasUnitBelow = !isWide && unit !== undefined;
+  const places = isWide
+    ? spread(ends, labelHeight + detailHeight, bottom - detailHeight).map((end): Point => [right + 16, end])
+    : legendPlaces(names, layout.width, bottom + 46 + (hasUnitBelow ? labelHeight : 0));
   return {
-    height: isWide ? bottom + 30 : bottom + 40 + curves.length * labelHeight,
+    height: isWide ? bottom + 30 : (places.at(-1)?.[1] ?? bottom + 20) + 10,
     content: [
       ...ticks.map(
         (step) =>
@@ -185,10 +204,13 @@ function drawCurves(
             class="soft x-label"
             x="${x(label.x)}"
             y="${bottom + 24}"
-            text-anchor="${label.x === 0 ? 'start' : label.x > 0.99 && !isWide ? 'end' : 'middle'}"
+            text-anchor="${label.x === 0 ? 'start' : label.x > 0.95 && !isWide ? 'end' : 'middle'}"
             >${label.text}</text
           >`,
       ),
+      hasUnitBelow
+        ? html`<text class="soft" x="${right}" y="${bottom + 42}" text-anchor="end">${unit}</text>`
+        : nothing,
       isWide && unit !== undefined
         ? html`<text class="soft" x="${right + 36}" y="${bottom + 24}">${unit}</text>`
         : nothing,
@@ -229,16 +251,25 @@ function drawCurves(
           ([share, value]) => html`<circle cx="${x(share)}" cy="${y(value)}" r="3.5" fill="${colour}" />`,
         ),
       ),
+      ...curves.flatMap(({ failed = [] }) =>
+        failed.map(
+          ([share, value]) => html`<path class="crossed" d="M${x(share) - 7},${y(value) - 7}l14,14m0,-14l-14,14" />`,
+        ),
+      ),
       ...curves.map(
-        ({ label, detail = '', colour }, at) =>
-          html`<rect x="${nameX}" y="${ends[at] - 5}" width="10" height="10" rx="3" fill="${colour}" /><text
-              class="name"
-              x="${nameX + 16}"
-              y="${ends[at] + 4}"
-              >${shortened(isWide || detail === '' ? label : `${label}, ${detail}`, isWide ? 26 : 44)}</text
-            >${
+        ({ detail = '', colour }, at) =>
+          html`<rect
+              x="${places[at][0]}"
+              y="${places[at][1] - 5}"
+              width="10"
+              height="10"
+              rx="3"
+              fill="${colour}"
+            /><text class="name" x="${places[at][0] + 16}" y="${places[at][1] + 4}">${names[at]}</text>${
               isWide && detail !== ''
-                ? html`<text class="soft" x="${nameX + 16}" y="${ends[at] + 20}">${shortened(detail, 30)}</text>`
+                ? html`<text class="soft" x="${places[at][0] + 16}" y="${places[at][1] + 20}"
+                    >${shortened(detail, 30)}</text
+                  >`
                 : nothing
             }`,
       ),
@@ -262,4 +293,16 @@ function spread(heights: readonly number[], distance: number, bottom: number): r
     moved[at] = Math.min(moved[at], place === 0 ? bottom : moved[order[place - 1]] - distance);
   });
   return moved;
+}
+
+/** Places the names of a legend in rows, the first of which is at the height `top`. */
+function legendPlaces(names: readonly string[], width: number, top: number): readonly Point[] {
+  const [margin, swatchAndGap] = [4, 32];
+  let [x, y] = [margin, top];
+  return names.map((name) => {
+    const needed = name.length * letterWidth + swatchAndGap;
+    if (x > margin && x + needed > width) [x, y] = [margin, y + labelHeight];
+    x += needed;
+    return [x - needed, y];
+  });
 }

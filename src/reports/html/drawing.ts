@@ -5,15 +5,19 @@
 import { formatCount } from '../../base/units.js';
 import { html, type Markup } from './markup.js';
 
+/** The width of a chart on a wide screen. `half` is for two charts side by side. */
+export type ChartSize = 'wide' | 'half';
+
 /** Horizontal dimensions of a chart, in SVG units. The data is drawn between `left` and `right`. */
 export interface Layout {
-  readonly name: 'wide' | 'narrow';
+  readonly name: ChartSize | 'narrow';
   readonly width: number;
   readonly left: number;
   readonly right: number;
 }
 
 const wide: Layout = { name: 'wide', width: 860, left: 64, right: 840 };
+const half: Layout = { name: 'half', width: 500, left: 58, right: 490 };
 const narrow: Layout = { name: 'narrow', width: 360, left: 58, right: 350 };
 /** Height of a line of text. */
 export const labelHeight = 18;
@@ -25,8 +29,9 @@ export type Point = readonly [x: number, y: number];
 export function forBothLayouts(
   label: string,
   draw: (layout: Layout) => { height: number; content: readonly Markup[] },
+  size: ChartSize = 'wide',
 ): Markup {
-  return html`${[wide, narrow].map((layout) => {
+  return html`${[size === 'half' ? half : wide, narrow].map((layout) => {
     const { height, content } = draw(layout);
     return html`<svg class="${layout.name}" viewBox="0 0 ${layout.width} ${height}" role="img" aria-label="${label}">
       ${content}

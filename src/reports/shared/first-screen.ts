@@ -1,5 +1,5 @@
 /** Puts a report in the order of its first screen: the answer, the tables, and then the notes. */
-import type { Block, Note, Page } from './page.js';
+import type { Block, Note, Overview, Page } from './page.js';
 import { statusLine } from './status.js';
 
 export const noted = (shown: Note['shown'], texts: readonly string[]): Note[] => texts.map((text) => ({ text, shown }));
@@ -47,4 +47,15 @@ export function firstScreenOf({ status, answer, notes, blocks, gaps }: Page): Fi
     notes,
     rest: blocks.filter((block) => !tables.includes(block)),
   };
+}
+
+export const shownOverviewOf = ({ status, overview }: Page): Overview | undefined => (status ? undefined : overview);
+
+/** Returns the notes that the overview does not already show. */
+export function notesAfterOverview(page: Page): readonly Note[] {
+  const { notes = [] } = page;
+  const overview = shownOverviewOf(page);
+  if (overview === undefined) return notes;
+  const shown = new Set([overview.status.text, ...overview.conclusions, ...overview.caveats, ...overview.more]);
+  return notes.filter(({ text }) => !shown.has(text));
 }

@@ -23,7 +23,7 @@ export interface Grid {
 }
 
 export function layOut(
-  { label: title, rows, columns }: Pick<Table, 'label' | 'rows' | 'columns'>,
+  { label: title, rows, columns, hasValueLabels = false }: Pick<Table, 'label' | 'rows' | 'columns' | 'hasValueLabels'>,
   width: number,
   paint: Paint,
 ): Grid {
@@ -35,17 +35,18 @@ export function layOut(
   const breakAt = totalWidth(shown) <= width ? -1 : shown.findLastIndex((_, at) => fits(at));
   if (breakAt > 0) {
     const [left, right] = [shown.slice(0, breakAt), shown.slice(breakAt)].map(
-      (part) => layOut({ label: title, rows, columns: part }, width, paint).lines,
+      (part) => layOut({ label: title, rows, columns: part, hasValueLabels }, width, paint).lines,
     );
     return { lines: [...left, '', ...right], leftOut };
   }
   const freeWidth = width - totalWidth(shown);
   // Below headings, the labels are names, which need no title. Those of a table with wrapped text are counts.
-  const needsTitle = indent === '' || columns.some(({ isWrapped }) => isWrapped);
+  const needsTitle = indent === '' || hasValueLabels || columns.some(({ isWrapped }) => isWrapped);
   const corner = needsTitle && indent.length + title.length <= freeWidth ? indent + title : '';
   const labelWidth = Math.max(corner.length, ...labels.filter((length) => length <= freeWidth));
   const [top, bottom] = heads(shown);
-  const lines = [' '.repeat(labelWidth) + top, corner.padEnd(labelWidth) + bottom]
+  const titleAbove = hasValueLabels && corner === '' ? wrap(title, width) : [];
+  const lines = [...titleAbove, ' '.repeat(labelWidth) + top, corner.padEnd(labelWidth) + bottom]
     .map((line) => line.trimEnd())
     .filter((line) => line !== '')
     .map((line) => paint('bold', line));

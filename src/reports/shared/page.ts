@@ -20,6 +20,10 @@ export interface Page {
   readonly outcome: 'passed' | 'failed' | 'not valid' | 'undecided';
   /** The first line, above `answer`. A page that has one keeps its blocks in the given order. */
   readonly status?: Status;
+  /** The start of the HTML and Markdown reports of a load test. A `status` takes its place. */
+  readonly overview?: Overview;
+  /** The answer of a sweep. A terminal prints it last, before `exitLine`. */
+  readonly closing?: readonly string[];
   /** The verdict and exit code of a page without a `status`. A terminal prints it last. */
   readonly exitLine?: string;
   /** What went wrong although the exit code is 0. `exitLine` then starts with WARN. */
@@ -70,6 +74,19 @@ export interface Page {
   readonly failovers?: readonly FailoverBars[];
 }
 
+/** The result, for a reader who has not seen the command. */
+export interface Overview {
+  /** Names the locks. */
+  readonly title: string;
+  readonly status: Status;
+  /** At most three. */
+  readonly conclusions: readonly string[];
+  /** The limits of the conclusions. */
+  readonly caveats: readonly string[];
+  /** The statements after the third conclusion. They follow the first chart, and are never folded. */
+  readonly more: readonly string[];
+}
+
 export interface FailoverBar {
   readonly ms: number;
   readonly text: string;
@@ -87,6 +104,8 @@ export interface Note {
   readonly text: string;
   /** Says when the short report prints this note. It counts the others, and the full report has all notes. */
   readonly shown: 'always' | 'in full report';
+  /** True if it only describes the method. The HTML report then folds it. Default: false */
+  readonly isMethod?: boolean;
 }
 
 export interface ZoneMap {
@@ -132,6 +151,8 @@ export interface TrendCurve {
   readonly detail: string;
   /** The data points. `x` is an index into the labels of the x-axis, or a value on a logarithmic x-axis. */
   readonly points: readonly { readonly x: number; readonly value: number; readonly median?: number }[];
+  /** The `x` of each point whose run had a violation or missed a threshold. */
+  readonly failed?: readonly number[];
   /** Index of the point at which waiting times begin to rise sharply. Missing if they never do. */
   readonly bend?: number;
   /** The highest rate that a ramp has sustained. Missing if it has not found the limit. */
@@ -165,6 +186,8 @@ export interface Table extends AnyBlock {
   /** Printed above the table. Default: none */
   readonly title?: string;
   readonly label: string;
+  /** True if the rows are labelled with values, which mean nothing without `label`. Default: false */
+  readonly hasValueLabels?: boolean;
   readonly rows: readonly Row[];
   readonly columns: readonly Column[];
   readonly remarks: readonly string[];

@@ -2,7 +2,7 @@
 import type { RunResult } from '../../contract/index.js';
 import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
 import { settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
-import { throughputOf } from '../benchmark/run-facts.js';
+import { hasPassed, throughputOf } from '../benchmark/run-facts.js';
 import type { Trend, TrendCurve } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { bendFactor, bendOf, highPercentile, loadHz, runsWith } from './load.js';
@@ -59,6 +59,7 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
             curves: curves.map(({ label, detail, found }) => ({
               label,
               detail,
+              failed: found.flatMap((run, x) => (run !== null && hasMissed(run) ? x : [])),
               points: validOnly(found).flatMap((run, x) => {
                 const [value, median] = [run?.waitUs[percentile] ?? null, run?.waitUs.p50 ?? null];
                 if (run === null || value === null || median === null || hasUnderstatedWaits(run)) return [];
@@ -74,6 +75,7 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
             curves: curves.map(({ label, detail, found }) => ({
               label,
               detail,
+              failed: found.flatMap((run, x) => (run !== null && hasMissed(run) ? x : [])),
               points: validOnly(found).flatMap((run, x) => {
                 const value = run === null ? null : throughputOf(run);
                 return value === null ? [] : { x, value };
@@ -84,6 +86,8 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
     ...(load === undefined ? [] : chartsOf(sweep, load, (curves) => loadTrend(curves, load, percentile, lines))),
   ];
 }
+
+const hasMissed = (run: RunResult): boolean => isValid(run) && !hasPassed(run);
 
 function validOnly(found: SweepCurve['found']): SweepCurve['found'] {
   return found.map((run) => (run !== null && isValid(run) ? run : null));
@@ -126,6 +130,7 @@ function loadTrend(
       label,
       detail,
       points: runs.map((run) => ({ x: loadHz(run)!, value: run.waitUs[percentile]!, median: run.waitUs.p50! })),
+      failed: runs.filter(hasMissed).flatMap((run) => loadHz(run) ?? []),
       ...(bend === null ? {} : { bend: runs.indexOf(bend) }),
     };
   });

@@ -6,6 +6,8 @@ import { assess } from '../../measure/metrics/assessment.js';
 export interface Measured {
   readonly settings: Settings;
   readonly run: RunResult;
+  /** True if records are missing. A run that `--abort-on-fail` has ended is complete. */
+  readonly isIncomplete: boolean;
 }
 
 export function resultsOf({
@@ -17,8 +19,11 @@ export function resultsOf({
 /** Groups the results of a series of benchmarks by lock name. */
 export function measuredLocks(sweep: Pick<Sweep, 'runs'>): ReadonlyMap<string, readonly Measured[]> {
   const locks = new Map<string, Measured[]>();
-  for (const { settings, result } of resultsOf(sweep))
-    for (const run of result.runs) locks.set(run.strategy, [...(locks.get(run.strategy) ?? []), { settings, run }]);
+  for (const { settings, result } of resultsOf(sweep)) {
+    const isIncomplete = result.partial && result.endedEarly === null;
+    for (const run of result.runs)
+      locks.set(run.strategy, [...(locks.get(run.strategy) ?? []), { settings, run, isIncomplete }]);
+  }
   return locks;
 }
 

@@ -19,7 +19,7 @@ const contended = sweepOf({ contenders: ['1', '16'] }, ({ contenders }) => {
 describe('the report of a sweep', () => {
   it('gives each lock and value a row of the ordinary table', () => {
     expect(printed(table, sweepPage(contended))).toMatch(
-      /^1 client.*\n {2}single .* 2\.00ms .*\n {2}redlock .*\ncontended: 16 clients.*\n {2}single .* 900ms /m,
+      /^ {2}--contenders, strategy .*\n1 key, hold 20ms.*\n {2}1, single .* 2\.00ms .*\n {2}1, redlock .*\n {2}16, single .* 900ms /m,
     );
   });
 
@@ -31,7 +31,7 @@ describe('the report of a sweep', () => {
       ]),
     );
     expect(page.answer).toEqual(['single --ttl 100ms had to stop 24 of its jobs early, because their lease expired.']);
-    expect(printed(table, page)).toMatch(/--ttl 5s\s+0 %\n.*--ttl 100ms\s+12.0 %$/m);
+    expect(printed(table, page)).toMatch(/^5s\s+0 %\n100ms\s+12.0 %$/m);
   });
 
   it('names the servers of all runs, each one once', () => {
@@ -48,7 +48,7 @@ describe('the report of a sweep', () => {
     const sweep = sweepOf({ contenders: ['1', '4'], ttl: ['1s', '2s'] }, () => [run('single')]);
     const page = sweepPage(sweep);
     expect(printed(table, page)).toMatch(/1 --ttl 1s[^]*1 --ttl 2s[^]*4 --ttl 1s[^]*4 --ttl 2s/);
-    expect(printed(markdown, page)).toContain('| `single --contenders 4 --ttl 2s` |');
+    expect(printed(markdown, page)).toContain('| `4, 2s` |');
     expect(printed(csv, page)).toMatch(/^option contenders,option ttl,.*\r?\n1,1s,/);
   });
 
@@ -66,12 +66,12 @@ describe('the report of a sweep', () => {
     expect(page.outcome).toBe('failed');
     expect(page.answer[0]).toMatch(/^setnx --ttl 50ms: two clients held/);
     expect(page.blocks[0]).toMatchObject({ kind: 'diagnostic', name: '[mutual-exclusion]' });
-    expect(printed(table, page)).toMatch(/^ {2}setnx --ttl 50ms .* 3 of 31,204$/m);
+    expect(printed(table, page)).toMatch(/^ {2}50ms, setnx .* 3 of 31,204$/m);
   });
 
   it('draws each measured value, with the option on the x-axis', () => {
     const text = printed(html, sweepPage(contended));
-    const [, drawing] = /<svg class="wide"[^>]*aria-label="Wait by --contenders"([\s\S]*?)<\/svg>/.exec(text)!;
+    const [, drawing] = /<svg class="half"[^>]*aria-label="Wait by --contenders"([\s\S]*?)<\/svg>/.exec(text)!;
     expect([...drawing.matchAll(/class="soft x-label"[^>]*>([^<]*)</g)].map(([, label]) => label)).toEqual(['1', '16']);
     const heights = [...drawing.matchAll(/<circle cx="[^"]*" cy="([^"]*)"/g)].map(([, y]) => Number(y));
     expect(heights).toHaveLength(4);

@@ -8,6 +8,7 @@ import { rateRangeOf } from '../../measure/sweeps/rate-search.js';
 import { mapResults, settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
 import { csvTableOf } from '../benchmark/columns.js';
 import { exitLineOf } from '../benchmark/exit-line.js';
+import { overviewOf, safetyCaveats, titleOf } from '../benchmark/overview.js';
 import { runPage } from '../benchmark/page.js';
 import { runsWithoutLock } from '../benchmark/run-facts.js';
 import { noted } from '../shared/first-screen.js';
@@ -19,6 +20,8 @@ import { goalText } from './rate-answer.js';
 import { reportOfRows } from './rows.js';
 import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 
+const noiseRemark = 'Each value was measured in a separate run, so small differences may be noise.';
+
 export function sweepPage(sweep: Sweep): Page {
   const { options, runs, seed, exitCode, partial, folder, startedAt } = sweep;
   const results = resultsOf(sweep);
@@ -29,15 +32,23 @@ export function sweepPage(sweep: Sweep): Page {
     result.runs.every((run) => runsWithoutLock(run) || !isSafetyInconclusive(run)),
   );
   const missing = runs.filter(({ exitCode: code, result }) => code !== null && result === null);
-  const report = reportOfRows(sweep);
+  const { statements, ...report } = reportOfRows(sweep);
+  const isSearch = sweep.thresholds !== undefined;
+  const named = results.flatMap(({ settings, result }) => withSettings(result, settings).runs);
+  const exit = exitLineOf(exitCode, named, isSearch);
+  const kind = isSearch ? 'Highest rate of' : `Sweep of ${inWords(options.map(({ name }) => `--${name}`))} for`;
+  const title = titleOf(
+    kind,
+    results.flatMap(({ result }) => result.runs),
+  );
   const servers = [...new Set(pages.flatMap((page) => page.servers?.split(', ') ?? []))];
   return {
-    title: sweep.thresholds === undefined ? 'Parameter sweep' : 'Highest rate',
+    title: isSearch ? 'Highest rate' : 'Parameter sweep',
     outcome: outcomeOf(exitCode, isDecided),
-    ...exitLineOf(
-      exitCode,
-      results.flatMap(({ settings, result }) => withSettings(result, settings).runs),
-      sweep.thresholds !== undefined,
+    ...exit,
+    overview: overviewOf(
+      { ...exit, ...report },
+      { title, exitCode, statements, caveats: [noiseRemark, ...safetyCaveats(named)] },
     ),
     ...report,
     notes: [...(report.notes ?? []), ...noted('always', repeatRemark(sweep))],

@@ -1,5 +1,5 @@
 /** The tables and sentences of a sweep: those of one run, with a row for each lock and combination of values. */
-import type { Result, RunResult } from '../../contract/index.js';
+import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { hasFailed } from '../../measure/metrics/assessment.js';
 import type { Sweep } from '../../measure/sweeps/sweep.js';
 import { failureAnswer, tableNotes } from '../benchmark/answer.js';
@@ -11,11 +11,13 @@ import { failoverRuns } from '../benchmark/failover-table.js';
 import { reportFor } from '../benchmark/page.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import type { Block, Page, Table } from '../shared/page.js';
+import { sweepAnswer } from './answer.js';
 import { isValid, resultsOf, withSettings } from './measured.js';
 import { searchAnswer } from './rate-answer.js';
 
 /** The short report of a large sweep counts its further problems. */
 const mostProblems = 8;
+const noRun = ['No run has finished yet.'];
 
 function summaryOfSweep(sweep: Sweep, all: Result): Summary {
   const { runs } = all;
@@ -29,35 +31,59 @@ function summaryOfSweep(sweep: Sweep, all: Result): Summary {
   };
 }
 
-/** Leaves the values out of a row's name if its heading tells the rows of that lock apart, and marks invalid runs. */
-function withShortLabels(table: Table, sweep: Sweep, runs: readonly RunResult[]): Table {
-  const names = resultsOf(sweep).flatMap(({ result }) => result.runs.map(({ strategy }) => strategy));
-  const places = table.rows.map(({ label }) => runs.findIndex(({ strategy }) => strategy === label));
-  const keys = table.rows.map(({ heading }, at) => `${heading} ${names[places[at]]}`);
-  const rows = table.rows.map((row, at) => {
-    const isClear = row.heading !== undefined && keys.indexOf(keys[at]) === keys.lastIndexOf(keys[at]);
-    const label = isClear ? names[places[at]] : row.label;
-    return { ...row, label: isValid(runs[places[at]]) ? label : `${label} (inconclusive)` };
+/** Makes the varied values the first column, and marks invalid runs. A single lock is named in the heading instead. */
+function withValueLabels(table: Table, sweep: Sweep, runs: readonly RunResult[]): Table {
+  const origins = resultsOf(sweep).flatMap(({ settings, result }) =>
+    result.runs.map(({ strategy }) => ({ strategy, values: sweep.options.map(({ name }) => settings[name]) })),
+  );
+  const isOneLock = origins.every(({ strategy }) => strategy === origins[0].strategy);
+  const rows = table.rows.map((row) => {
+    const at = runs.findIndex((run) => run.strategy === row.label);
+    const { strategy, values } = origins[at];
+    const label = (isOneLock ? values : [...values, strategy]).join(', ');
+    return {
+      ...row,
+      label: isValid(runs[at]) ? label : `${label} (inconclusive)`,
+      ...(isOneLock && row.heading !== undefined && { heading: `${strategy}, ${row.heading}` }),
+    };
   });
-  return { ...table, rows, isLeading: rows[0].heading !== undefined };
+  const options = sweep.options.map(({ name }) => `--${name}`);
+  return { ...table, rows, label: (isOneLock ? options : [...options, 'strategy']).join(', '), hasValueLabels: true };
 }
 
-export function reportOfRows(sweep: Sweep): Pick<Page, 'answer' | 'notes' | 'blocks'> {
+function conclusionsOf(sweep: Sweep, all: Result, { answer }: Summary): Pick<SweepRows, 'closing' | 'statements'> {
+  if (sweep.thresholds !== undefined) return { closing: [], statements: answer };
+  const { verdicts, best, missing } = sweepAnswer(sweep);
+  const reasons = sweep.exitCode === exitCodes.ok ? reportFor(all.runs).verdict(all) : [];
+  const headline = [...verdicts, ...missing].join(' ');
+  return {
+    closing: [...verdicts, ...best, ...missing],
+    statements: [...(headline === '' ? [] : [headline]), ...reasons, ...best, ...answer],
+  };
+}
+
+export interface SweepRows extends Pick<Page, 'answer' | 'notes' | 'blocks' | 'closing'> {
+  /** The statements of the overview. */
+  readonly statements: readonly string[];
+}
+
+export function reportOfRows(sweep: Sweep): SweepRows {
   const results = resultsOf(sweep).map(({ settings, result }) => withSettings(result, settings));
   const runs = results.flatMap((result) => result.runs);
-  if (runs.length === 0) return { answer: ['No run has finished yet.'], blocks: [] };
+  if (runs.length === 0) return { answer: noRun, statements: noRun, blocks: [] };
   const all = {
     ...(results.find(({ partial }) => partial) ?? results[0]),
     runs,
     warnings: results.flatMap(({ warnings }) => warnings),
   };
   const report = reportFor(runs);
-  const labelled = report.sweepTables(all).map((table) => withShortLabels(table, sweep, runs));
+  const labelled = report.sweepTables(all).map((table) => withValueLabels(table, sweep, runs));
   const blocks: Block[] = [...explained(runs, [...labelled, ...errorTables(runs)], true)];
   const facts = thresholdFacts(all);
   // The search for the highest rate overloads the lock on purpose.
   const isDetail = sweep.thresholds !== undefined;
   if (facts.length > 0) blocks.push({ kind: 'facts', title: 'Thresholds', facts, isDetail });
   blocks.push(...report.findings(all).map((block) => ({ ...block, isDetail })));
-  return { ...summaryOfSweep(sweep, all), blocks };
+  const summary = summaryOfSweep(sweep, all);
+  return { ...summary, ...conclusionsOf(sweep, all, summary), blocks };
 }

@@ -1,0 +1,92 @@
+import { describe, expect, it } from 'vitest';
+import type { Comparison, Result, RunResult } from '../../contract/index.js';
+import html from '../html.js';
+import markdown from '../markdown.js';
+import table from '../table.js';
+import { runPage } from './page.js';
+import { control, failed, failing, fault, latency, rendered, result, run, type RunChanges } from './testing.js';
+
+const overviewOf = (runs: readonly RunResult[], changes: Partial<Result> = {}) =>
+  runPage(result(runs, changes)).overview!;
+const broken = { verdicts: [failed('mutual-exclusion', 3)] };
+
+describe('the overview of a benchmark', () => {
+  it.each<[string, number, RunChanges]>([
+    ['PASS No violations in 31,204 acquires.', 0, {}],
+    ['PASS Mutual exclusion was not tested.', 0, { contenders: 1 }],
+    ['PASS Mutual exclusion was not checked.', 0, { verdicts: [] }],
+    ['WARN (exit 0) 20.0 % of requests failed.', 0, failing(20)],
+    ['FAIL a: two clients held the lock at the same time (3 times).', 5, broken],
+  ])('starts with: %s', (expected, exitCode, changes) => {
+    const { verdict, text } = overviewOf([run('a', changes)], { exitCode }).status;
+    expect(`${verdict} ${text}`).toBe(expected);
+  });
+
+  it('does not blame a lock for the overlaps of the strategy none', () => {
+    expect(overviewOf([run('a', failing(20)), control(5)], { exitCode: 5 }).status.text).toMatch(/^With no lock/);
+  });
+
+  it('names the locks and the faults, or says that there was no fault', () => {
+    const calm = overviewOf([run('a'), run('b')]);
+    const hit = overviewOf([run('a', { faults: [fault({ name: 'kill' })] })]);
+    expect([calm.title, hit.title]).toEqual(['Benchmark of a and b', 'Benchmark of a, with the fault kill']);
+    expect([calm, hit].map(({ caveats }) => caveats.join().includes('No faults were injected'))).toEqual([true, false]);
+  });
+
+  it('has at most three conclusions, and loses no further problem', () => {
+    const runs = [...'abcdef'].map((name) => run(name, { faults: [fault({ effective: false })] }));
+    const page = runPage(result(runs, { exitCode: 6 }));
+    const { status, conclusions, more } = page.overview!;
+    expect(conclusions).toHaveLength(3);
+    expect([status.text, ...conclusions, ...more]).toEqual(page.answer);
+    for (const format of [html, markdown])
+      expect(rendered(format, result(runs, { exitCode: 6 }))).toContain(more.at(-1));
+  });
+
+  it('points to the warnings', () => {
+    expect(overviewOf([run('a')], { warnings: ['disk full'] }).caveats.at(-1)).toBe('Warning, see below: disk full.');
+  });
+
+  it('starts the Markdown report', () => {
+    expect(rendered(markdown, result([run('a_b')])).split('\n\n', 3)).toEqual([
+      '## Benchmark of a\\_b',
+      '**PASS** No violations in 31,204 acquires.',
+      '- Contended (16 clients, 1 key): throughput 3,120/s, wait p50 8.12ms, wait p99 41.2ms.',
+    ]);
+  });
+});
+
+describe('the conclusion about p99', () => {
+  const textOf = (ratio: Comparison['ratio'], changes: RunChanges = {}): string | undefined => {
+    const runs = [
+      run('b', { waitUs: latency(1, 4000, 9000) }),
+      run('a', { waitUs: latency(1, 2000, 9000), ...changes }),
+    ];
+    const comparisons = [{ measurement: 'chosen', fastest: 'a', other: 'b', ratio } as const];
+    const { notes } = runPage(result(runs, { comparisons, tailComparisons: comparisons }));
+    return notes?.find(({ text }) => text.startsWith('Wait p99'))?.text;
+  };
+  const clear = { low: 1.5, estimate: 2, high: 3 };
+
+  it.each([
+    [clear, 'longer with b (4.00ms, 95 % interval: 1.5 to 3.0 times as long)'],
+    [{ ...clear, low: 0.9 }, 'not clearly longer with b (4.00ms, 95 % interval: 0.9 to 3.0 times as long)'],
+    [null, '4.00ms with b (this run has no interval for the difference)'],
+  ])('claims only what the interval %j shows', (ratio, text) => {
+    expect(textOf(ratio)).toBe(`Wait p99: 2.00ms with a; ${text}.`);
+  });
+
+  it.each<[string, RunChanges]>([
+    ['requests failed', failing(1)],
+    ['requests were still waiting', { waitUs: { ...latency(1, 2000, 9000), atLeast: ['p99'] } }],
+    ['too few samples', { waitUs: latency(1, null, 9000, 500) }],
+  ])('does not let a lock win with this reason: %s', (why, changes) => {
+    expect(textOf(clear, changes)).toBe(`Wait p99: 4.00ms with b; not compared: a (${why}).`);
+  });
+});
+
+it('labels the path of the HTML report, also if it has more notes', () => {
+  const notes = [{ text: 'hidden', shown: 'in full report' } as const];
+  const page = { ...runPage(result([run('a')])), notes, htmlFile: 'report.html' };
+  expect(table.render(page, { columns: 100, colour: false, brief: true })).toContain('\nHTML report: report.html\n');
+});

@@ -1,0 +1,158 @@
+/** The first screen of a load test's HTML and Markdown reports: a title, the verdict and up to three conclusions. */
+import { withFullStop } from '../../base/command-line.js';
+import { formatRate } from '../../base/units.js';
+import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
+import { assess } from '../../measure/metrics/assessment.js';
+import { sum } from '../../measure/metrics/capacity.js';
+import type { Overview, Page } from '../shared/page.js';
+import { verdictOf } from '../shared/status.js';
+import { capitalised, countOf, inWords, plural } from '../shared/text.js';
+import { controlNotes, failureAnswer, partialAnswer, replicaAnswer, thresholdAnswer } from './answer.js';
+import { rampDetails } from './diagnosis.js';
+import { untestedTexts } from './exit-line.js';
+import { faultNamesOf, loadHeading, loadName, retryHeading, sharedHeading } from './loads.js';
+import { metricCell } from './main-table.js';
+import { hasFaults, isRamp, runsWithoutLock } from './run-facts.js';
+import { speedFindings } from './speed.js';
+
+const mostConclusions = 3;
+/** A title counts its further locks after this many. */
+const mostNames = 5;
+const explainingLabels = new Set(['Fault', 'Trigger', 'Cause', 'Design', 'Fix', 'Advice']);
+
+export interface OverviewParts extends Pick<Overview, 'title' | 'caveats'> {
+  readonly exitCode: number;
+  /** The most important first. The first one explains the verdict, unless the page has a warning. */
+  readonly statements: readonly string[];
+}
+
+/** Names the first warning, and counts the others. */
+function warningTexts(blocks: Page['blocks'], verdict: string): readonly string[] {
+  const [first, ...others] = blocks.flatMap((block) => {
+    if (block.kind === 'diagnostic') return block.level === 'warning' ? [block.summary] : [];
+    if (block.kind !== 'findings' || block.isDetail === true) return [];
+    return block.findings.filter(({ level }) => level === 'warning').map(({ text }) => text);
+  });
+  if (first === undefined || (others.length === 0 && verdict.includes(first))) return [];
+  const [summary] = first.split(/\.$|\. (?=[A-Z])/);
+  return [
+    others.length === 0
+      ? `Warning, see below: ${summary}.`
+      : `${others.length + 1} warnings below, such as: ${summary}.`,
+  ];
+}
+
+export function overviewOf(
+  { exitWarning, blocks }: Pick<Page, 'exitWarning' | 'blocks'>,
+  parts: OverviewParts,
+): Overview {
+  const { title, caveats, exitCode, statements } = parts;
+  const hasWarning = exitWarning !== undefined;
+  const [text = '', ...others] = new Set(hasWarning ? [`${exitWarning}.`, ...statements] : statements);
+  return {
+    title,
+    status: { verdict: verdictOf({ exitCode, hasWarning }), text },
+    conclusions: others.slice(0, mostConclusions),
+    caveats: [...caveats, ...warningTexts(blocks, text)],
+    more: others.slice(mostConclusions),
+  };
+}
+
+/** Returns a title such as "Benchmark of single and redlock, with the fault kill". */
+export function titleOf(kind: string, runs: readonly RunResult[]): string {
+  const all = [...new Set(runs.map(({ strategy, failover }) => failover?.lock ?? strategy))];
+  if (all.length === 0) return 'Nothing was measured';
+  const names = all.length > mostNames ? [...all.slice(0, mostNames), `${all.length - mostNames} more`] : all;
+  const faults = [...new Set(runs.flatMap(faultNamesOf))];
+  const ending = faults.length === 0 ? '' : `, with the ${plural(faults.length, 'fault')} ${inWords(faults)}`;
+  return `${kind} ${inWords(names)}${ending}`;
+}
+
+/** Says what a pass means for these locks. */
+function passText(runs: readonly RunResult[]): string {
+  const assessments = runs.map(assess);
+  const [untested] = untestedTexts(runs);
+  if (untested !== undefined) return `${untested}.`;
+  if (assessments.some(({ violations }) => violations === null)) return 'Mutual exclusion was not checked.';
+  if (assessments.some(({ hasTwoHolders }) => hasTwoHolders))
+    return 'Holders overlapped, but no guarantee was violated.';
+  const checked = sum(assessments, ({ checkedAcquires }) => checkedAcquires);
+  const hasThresholds = runs.some(({ thresholds }) => thresholds.length > 0);
+  return `No violations in ${countOf(checked, 'acquire')}${hasThresholds ? ', and all thresholds were met' : ''}.`;
+}
+
+/** Returns the sentence that explains the exit code of a lock's benchmark. */
+export function verdictTexts(result: Result): readonly string[] {
+  const { exitCode, runs } = result;
+  if (exitCode === exitCodes.ok) return [passText(runs)];
+  if (exitCode === exitCodes.threshold) return thresholdAnswer(runs);
+  if (exitCode !== exitCodes.violation) return partialAnswer(result);
+  // The answer starts with the violation of a lock, but ends with that of the strategy `none`.
+  const failed = runs.filter((run) => assess(run).outcome === 'failed');
+  return failed.every(runsWithoutLock) ? failureAnswer(failed).slice(0, 1) : [];
+}
+
+/** Returns the fault and the cause of a violation. Empty for several violations, which can have different causes. */
+function causeTexts({ blocks }: Page): readonly string[] {
+  const violations = blocks.filter((block) => block.kind === 'diagnostic').filter(({ level }) => level === 'violation');
+  if (violations.length !== 1) return [];
+  return violations[0].explanation
+    .filter(({ label, text, code }) => text && !code && explainingLabels.has(label))
+    .map(({ label, text = '' }) => withFullStop(`${label}: ${text.replace(/\.$/, '')}`));
+}
+
+/** Returns text such as "throughput 217/s, wait p50 1.31ms, wait p99 424ms". Empty if nothing was measured. */
+function figuresText(run: RunResult, prefix = ''): string {
+  const tail = metricCell(`${prefix}wait.p99`, run).value === undefined ? 'wait.max' : 'wait.p99';
+  return ['throughput', 'wait.p50', tail, 'failed']
+    .map((name) => ({ name, cell: metricCell(prefix + name, run) }))
+    .filter(({ cell }) => (cell.value ?? 0) > 0)
+    .map(({ name, cell }) => `${name.replace('.', ' ')} ${cell.text}`)
+    .join(', ');
+}
+
+/** Returns the main figures of each load, for runs that have no ratios. */
+export function figureTexts(runs: readonly RunResult[]): readonly string[] {
+  if (runs.length > mostConclusions) return [];
+  const rows = runs.flatMap((run) => {
+    if (isRamp(run)) return [[run.strategy, run.capacityHz ? `capacity ${formatRate(run.capacityHz)}` : '']];
+    if (runs.length > 1) return [[run.strategy, figuresText(run)]];
+    return [
+      ['Uncontended', figuresText(run, 'uncontended.')],
+      [capitalised(loadName(run).replace(/: (.*)/, ' ($1)')), figuresText(run)],
+    ];
+  });
+  return rows.filter(([, figures]) => figures !== '').map(([name, figures]) => `${name}: ${figures}.`);
+}
+
+export function safetyCaveats(runs: readonly RunResult[]): readonly string[] {
+  const untried =
+    'No faults were injected under load, so these figures do not show what happens when something breaks.';
+  return [...(runs.length === 0 || hasFaults(runs) ? [] : [untried]), ...replicaAnswer(runs)];
+}
+
+function loadTexts(runs: readonly RunResult[]): readonly string[] {
+  if (runs.length === 0) return [];
+  const load = sharedHeading(runs.map(loadHeading)) + retryHeading(runs);
+  return [`Load: ${load.replace('contended: ', '')}.`];
+}
+
+export function lockOverview(page: Page, result: Result): Overview {
+  const { runs, exitCode } = result;
+  const speed = speedFindings(result);
+  const recoveries = page.failovers?.map(({ label, lock }) => `Time to recover, ${label}: ${lock.text}.`);
+  const figures = recoveries ?? (speed.conclusions.length > 0 ? speed.conclusions : figureTexts(runs));
+  const whyUntested = controlNotes(runs).flatMap(({ text, isMethod }) => (isMethod ? [] : text));
+  const answer = [...new Set([...verdictTexts(result), ...page.answer])];
+  // The diagnostics, tables and notes have these too, so they only fill the places that the answer leaves.
+  const places = mostConclusions - answer.length + (page.exitWarning === undefined ? 1 : 0);
+  return overviewOf(page, {
+    title: titleOf('Benchmark of', runs),
+    exitCode,
+    statements: [
+      ...answer,
+      ...[...causeTexts(page), ...whyUntested, ...figures, ...rampDetails(runs)].slice(0, Math.max(0, places)),
+    ],
+    caveats: [...safetyCaveats(runs), ...loadTexts(runs), ...speed.caveats],
+  });
+}

@@ -1,0 +1,166 @@
+/** Chooses the charts of the HTML report, and their order. */
+import { timeOfDay } from '../../base/clock.js';
+import { lockSubject } from '../../rules/subject.js';
+import { shownOverviewOf } from '../shared/first-screen.js';
+import type { Page, Timeline, Trend, ZoneMap } from '../shared/page.js';
+import { groupBy, plural } from '../shared/text.js';
+import { sharesChart } from './clients.js';
+import { percentileChart, trendChart } from './curves.js';
+import type { ChartSize } from './drawing.js';
+import { failoverChart } from './failover-chart.js';
+import { html, nothing, prose, type Markup } from './markup.js';
+import { timelineChart } from './over-time.js';
+import { folded, section } from './sections.js';
+import { stackedBars } from './stacked-bars.js';
+import { colourOf } from './style.js';
+import { isLong } from './tables.js';
+import { aroundFaultChart, zonesChart } from './zones.js';
+
+/** Returns all charts, the main one first. */
+export function orderedCharts(page: Page, labels: readonly string[]): readonly Markup[] {
+  const timelines = page.blocks
+    .flatMap((block) => (block.kind === 'timeline' ? block.locks : []))
+    .map((one) => overTimeSection(one, labels));
+  const overTime = [
+    ...(page.zones === undefined ? timelines : [folded('Each lock over time', timelines)]),
+    ...calmCharts(page, labels),
+  ];
+  const { trends = [], zones, failovers } = page;
+  const isLeading = shownOverviewOf(page) !== undefined && failovers === undefined && zones === undefined;
+  const [main = nothing, ...others] =
+    trends.length > 0 ? trendSections(trends, isLeading) : latencySections(page, labels, isLeading);
+  return [
+    failoverSection(page),
+    ...(zones === undefined ? [] : zoneSections(zones, labels)),
+    main,
+    ...overTime,
+    ...others,
+    trends.length > 0 ? nothing : shareSection(page, labels),
+  ].filter((part) => part !== nothing);
+}
+
+export function breakdownSections({ blocks }: Page): readonly Markup[] {
+  return blocks.flatMap((block) => {
+    if (block.kind !== 'table') return [];
+    const parts = block.columns.filter(({ isStacked }) => isStacked);
+    if (parts.length === 0) return [];
+    const title = 'Where the mean wait went';
+    const chart = section(title, stackedBars(title, block.rows, parts), 'Shorter is better.');
+    return [isLong(block) ? folded(title, [chart]) : chart];
+  });
+}
+
+function failoverSection({ failovers }: Page): Markup {
+  if (failovers === undefined) return nothing;
+  const hint =
+    'Time from the start of the failover until the servers were ready, and until every existing client process could acquire the lock again.';
+  return section('Time to recover', failoverChart(failovers), hint);
+}
+
+function zoneSections(map: ZoneMap, labels: readonly string[]): readonly Markup[] {
+  const hint =
+    'Acquires per second. Each lock has its own scale. Red marks an outage, in which no client acquired the lock.';
+  return [
+    map.designs.some(({ course }) => course?.series.length)
+      ? section(`Around ${map.faultTitle}`, aroundFaultChart(map, labels), hint)
+      : nothing,
+    section('Zones', zonesChart(map, labels), 'All times are round trips. They are simulated on one machine.'),
+  ];
+}
+
+export function overTimeSection(one: Timeline['locks'][number], labels: readonly string[]): Markup {
+  const hints = [
+    one.startedAt === undefined ? '' : `The time axis starts at ${timeOfDay(one.startedAt, 0)} UTC.`,
+    one.series[0]?.planned === undefined
+      ? ''
+      : 'Successes and failures are plotted when they happen, and latencies at the scheduled start of their request.',
+    one.faults.length === 0 ? '' : 'Yellow marks the fault.',
+    (one.outages ?? []).length === 0
+      ? ''
+      : `Red marks an outage, in which ${(one.subject ?? lockSubject).words.outage}.`,
+    one.isJoined === true ? 'The rounds are shown back to back, without the gaps between them.' : '',
+  ];
+  return section(
+    `${one.label} over time`,
+    timelineChart(one, colourOf(Math.max(0, labels.indexOf(one.label)))),
+    hints.filter(Boolean).join(' '),
+  );
+}
+
+/** Draws the timelines of runs that had no faults or outages. Only the first is expanded, because they look alike. */
+function calmCharts({ overTime = [], subject = lockSubject }: Page, labels: readonly string[]): readonly Markup[] {
+  const [first, ...more] = overTime.map((one) => overTimeSection(one, labels));
+  const title = `The other ${plural(more.length, subject.words.part)} over time`;
+  return [first ?? nothing, folded(title, more)];
+}
+
+interface Chart {
+  readonly title: string;
+  readonly hint: string;
+  draw(size: ChartSize): Markup;
+}
+
+const sectionOf = ({ title, hint, draw }: Chart): Markup => section(title, draw('wide'), hint);
+
+/** Draws the first two charts side by side, with their titles and hints inside, so that they fit the first screen. */
+function withLeadingPair(charts: readonly Chart[]): readonly Markup[] {
+  const size = charts.length > 1 ? 'half' : 'wide';
+  const figures = charts.slice(0, 2).map(
+    ({ title, hint, draw }) =>
+      html`<figure class="card">
+        <h2>${prose(title)}</h2>
+        ${draw(size)}
+        <figcaption>${prose(hint)}</figcaption>
+      </figure>`,
+  );
+  return charts.length === 0 ? [] : [html`<div class="charts">${figures}</div>`, ...charts.slice(2).map(sectionOf)];
+}
+
+function trendSections(trends: readonly Trend[], isLeading: boolean): readonly Markup[] {
+  const chartOf = (trend: Trend, others = ''): Chart => ({
+    title: others === '' ? trend.title : `${trend.title}, with ${others}`,
+    hint: trend.curves.some(({ failed }) => failed?.length)
+      ? `${trend.hint} A red cross marks a run that failed.`
+      : trend.hint,
+    draw: (size) => trendChart(trend, size),
+  });
+  // If several charts have the same title, only the first one is expanded.
+  const first = trends.filter(({ title }, at) => trends.findIndex((one) => one.title === title) === at);
+  const more = trends.filter((trend) => !first.includes(trend));
+  const charts = first.map((trend) => chartOf(trend, trend.others));
+  return [
+    ...(isLeading ? withLeadingPair(charts) : charts.map(sectionOf)),
+    ...groupBy(more, ({ others }) => others).map(
+      ([others, of]) =>
+        html`<details>
+          <summary><h2>With ${prose(others)}</h2></summary>
+          ${of.map((trend) => sectionOf(chartOf(trend)))}
+        </details>`,
+    ),
+  ];
+}
+
+function latencySections(page: Page, labels: readonly string[], isLeading: boolean): readonly Markup[] {
+  const { histograms, subject = lockSubject } = page;
+  const stored = histograms?.() ?? [];
+  const chartOf = (title: string, latency: 'freeKey' | 'wait' | 'acquire'): readonly Chart[] => {
+    const chart = percentileChart(stored, latency, labels);
+    return chart === null ? [] : [{ title, ...chart }];
+  };
+  const uncontended = chartOf('Uncontended: time to acquire, by percentile', 'freeKey');
+  const hasBoth = uncontended.length > 0;
+  const waitTitle = hasBoth ? 'Contended: time to acquire, by percentile' : subject.words.latencyChart;
+  const main = [...uncontended, ...chartOf(waitTitle, 'wait')];
+  const attempt = hasBoth ? [] : chartOf('How long the successful attempt takes', 'acquire');
+  return [...(isLeading ? withLeadingPair(main) : main.map(sectionOf)), ...attempt.map(sectionOf)];
+}
+
+function shareSection({ shares = [] }: Page, labels: readonly string[]): Markup {
+  if (shares.length === 0) return nothing;
+  const shareHint =
+    'Each bar is one client in one round. Equal bars mean that all clients acquired the lock equally often.';
+  const waitHint = shares.some(({ waitUsOf }) => waitUsOf.length > 0)
+    ? ' The second chart shows the mean wait of the same clients.'
+    : '';
+  return section('Acquires per client', sharesChart(shares, labels), shareHint + waitHint);
+}

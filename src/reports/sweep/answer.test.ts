@@ -1,0 +1,80 @@
+import { expect, it } from 'vitest';
+import type { ThresholdResult } from '../../contract/index.js';
+import { failed, failing, fault, latency, run, type RunChanges } from '../benchmark/testing.js';
+import table from '../table.js';
+import { sweepPage } from './page.js';
+import { sweepOf } from './testing.js';
+
+/** Null stands for a value that was not measured. */
+const pageOf = (byTtl: Record<string, RunChanges | null>) =>
+  sweepPage(
+    sweepOf(
+      { ttl: Object.keys(byTtl) },
+      ({ ttl }) => byTtl[ttl] && [run('single', { ttlMs: parseInt(ttl) * 1000, ...byTtl[ttl] })],
+    ),
+  );
+const speed = (p99Us: number | null, throughputHz: number): RunChanges => ({
+  waitUs: latency(1, p99Us, 9000),
+  throughputHz,
+});
+const faults = [fault()];
+const verdicts = [failed('mutual-exclusion', 1)];
+
+it('prints one table with one heading, and ends with the best values', () => {
+  const page = pageOf({ '1s': speed(3000, 90), '2s': { ...speed(2000, 50), cutShortJobs: 2 }, '3s': speed(4000, 70) });
+  const text = table.render(page, { columns: 140, colour: false, brief: true });
+  expect(text).toMatch(
+    /\nsingle, contended: 16 clients, 1 key, hold 2ms, think 10ms, workload .*\n  1s .*\n  2s .*\n  3s /,
+  );
+  expect(text.match(/^ *--ttl /gm)).toHaveLength(1);
+  expect(text.trimEnd().split('\n').slice(-3)).toEqual([
+    'Lowest p99 in this run: 2.00ms with --ttl 2s (2 jobs cut short).',
+    'Highest throughput in this run: 90.0/s with --ttl 1s.',
+    'PASS (exit 0)',
+  ]);
+});
+
+it('lets no value win through a violation, or through requests that failed', () => {
+  const page = pageOf({
+    '1s': { ...speed(10, 900), verdicts },
+    '2s': { ...speed(20, 50), ...failing(30) },
+    '3s': speed(4000, 70),
+  });
+  expect(page.closing).toEqual([
+    'Failed with --ttl 1s. Passed with --ttl 2s (30.0 % of requests failed) and 3s.',
+    'Lowest p99 in this run: 4.00ms with --ttl 3s; not compared: --ttl 2s (requests failed).',
+    'Highest throughput in this run: 70.0/s with --ttl 3s.',
+  ]);
+  expect(page.trends?.[0].curves[0].failed).toEqual([0]);
+});
+
+it('ranks no throughput at a given rate, and no p99 without enough samples', () => {
+  const load = { shape: 'rate', targetHz: 50, achievedHz: 50 };
+  const page = pageOf({ '1s': { ...speed(null, 50), load }, '2s': { ...speed(null, 50.1), load } });
+  expect(page.closing).toEqual(['Too few samples for a p99: use a longer --duration.']);
+});
+
+it('with a fault, passes only the values that were tested', () => {
+  const page = pageOf({
+    '1s': { faults, verdicts },
+    '2s': { faults },
+    '3s': { faults: [fault({ effective: false })] },
+    '4s': { faults, contenders: 1 },
+    '5s': null,
+  });
+  const texts = [
+    'Failed with --ttl 1s. Inconclusive with --ttl 3s and 4s. Passed with --ttl 2s.',
+    'Not measured: --ttl 5s.',
+  ];
+  expect(page.closing).toEqual(texts);
+  expect(page.overview?.status.text).toBe(texts.join(' '));
+});
+
+it('says which values met the thresholds', () => {
+  const threshold = { text: 'wait.p99<1s', metric: 'wait.p99', unit: 'us', observed: 1, why: '' } as ThresholdResult;
+  const met = (ok: boolean): RunChanges => ({ thresholds: [{ ...threshold, ok }] });
+  expect(pageOf({ '1s': met(true), '2s': met(true) }).closing).toEqual(['Passed with --ttl 1s and 2s.']);
+  expect(pageOf({ '1s': met(true), '2s': met(false) }).closing).toEqual([
+    'Failed with --ttl 2s. Passed with --ttl 1s.',
+  ]);
+});
