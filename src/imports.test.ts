@@ -210,7 +210,8 @@ describe('imports', () => {
 
   it('have a place in the order for every folder of src/', () => {
     const folders = readdirSync(join(root, 'src'), { withFileTypes: true }).filter((entry) => entry.isDirectory());
-    expect(folders.map(({ name }) => `src/${name}`).sort()).toEqual([...order].sort());
+    // src/bin has only links to the entry point.
+    expect(folders.map(({ name }) => `src/${name}`).sort()).toEqual([...order, 'src/bin'].sort());
   });
 
   it('follow the order of the folders, so that the folders form no circle', () => {

@@ -23,9 +23,15 @@ export function commandLine(words: string): string {
   return `${programName()} ${words}`.trim();
 }
 
+/** Tells a command from a sentence about the program, such as "lockbench killed the primary". */
+const firstArgument =
+  /^(-|(run|scorecard|simulate|compare|calibrate|conform|ci|worker|check|report|list|init|debate|doctor)\b)/;
+
 /** Splits a message into its text and the shell command at its end. The command is null if there is none. */
 export function splitAtCommand(text: string): readonly [before: string, command: string | null] {
-  const at = text.indexOf(`: ${programName()} `);
+  const start = `: ${programName()} `;
+  let at = text.indexOf(start);
+  while (at !== -1 && !firstArgument.test(text.slice(at + start.length))) at = text.indexOf(start, at + 1);
   return at === -1 ? [text, null] : [text.slice(0, at + 1), text.slice(at + 2).replace(/(?<=[\w'])\.$/, '')];
 }
 
@@ -39,12 +45,13 @@ export function withFullStop(text: string): string {
  * @param script Path of the script that Node.js is running.
  */
 export function nameOfProgram(script: string, cwd: string, env: NodeJS.ProcessEnv): string {
-  const [, manager] = /^(pnpm|yarn)\//.exec(env['npm_config_user_agent'] ?? '') ?? [];
-  if (manager !== undefined && isInstalledFor(cwd)) return `${manager} lockbench`;
+  // A package manager puts node_modules on the PATH only while it runs a command.
+  const isOnPath = (env['PATH'] ?? '').split(delimiter).includes(dirname(script)) && !script.includes('node_modules');
+  if (isOnPath) return basename(script);
   // Suggests npx only for a local installation. Without one, npx would try to download lockbench.
-  if (isInstalledFor(cwd)) return usualName;
-  const isOnPath = (env['PATH'] ?? '').split(delimiter).includes(dirname(script));
-  return isOnPath && !script.includes('node_modules') ? basename(script) : `node ${shellQuoted(script)}`;
+  if (!isInstalledFor(cwd)) return `node ${shellQuoted(script)}`;
+  const [, manager] = /^(pnpm|yarn)\//.exec(env['npm_config_user_agent'] ?? '') ?? [];
+  return manager === undefined ? usualName : `${manager} lockbench`;
 }
 
 function isInstalledFor(folder: string): boolean {
