@@ -1,23 +1,23 @@
 # Test servers for running lockbench against external servers. They listen on loopback only, and persist no data.
 #
 #   docker compose --profile quorum up -d --wait
-#   npx lockbench --redis localhost:7001,localhost:7002,localhost:7003,localhost:7004,localhost:7005
+#   lockbench --redis localhost:7001,localhost:7002,localhost:7003,localhost:7004,localhost:7005
 #
 #   docker compose --profile replicated up -d --wait
-#   npx lockbench --strategy failover --replicas 2 --redis localhost:7010,localhost:7011,localhost:7012
+#   lockbench --strategy failover --replicas 2 --redis localhost:7010,localhost:7011,localhost:7012
 #
 #   docker compose --profile postgres up -d --wait
-#   npx lockbench --strategy postgres --postgres postgres://lockbench@localhost:7030/postgres
+#   lockbench --strategy postgres --postgres postgres://lockbench@localhost:7030/postgres
 #
 #   docker compose --profile sentinel up -d --wait
-#   npx lockbench --strategy failover-sentinel --redis \
+#   lockbench --strategy failover-sentinel --redis \
 #     localhost:7020,localhost:7021,localhost:7022,localhost:7023,localhost:7024,localhost:7025
 #
 #   docker compose --profile etcd up -d --wait
-#   npx lockbench --strategy etcd --etcd localhost:7041,localhost:7042,localhost:7043
+#   lockbench --strategy etcd --etcd localhost:7041,localhost:7042,localhost:7043
 #
 #   docker compose --profile zookeeper up -d --wait
-#   npx lockbench --strategy zookeeper --zookeeper localhost:7051,localhost:7052,localhost:7053
+#   lockbench --strategy zookeeper --zookeeper localhost:7051,localhost:7052,localhost:7053
 #
 #   docker build -f docs/deploy/Dockerfile -t lockbench .
 #   docker compose --profile machines up --scale worker=4 --abort-on-container-exit

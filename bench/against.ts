@@ -18,6 +18,7 @@ import { openCatalogue } from '../src/plan/catalogue.js';
 import { resolvePlan } from '../src/plan/resolve.js';
 import { retryMs } from '../src/verify/virtual-time/costs/cost-stage.js';
 import { VirtualRunner } from '../src/verify/virtual-time/virtual-runner.js';
+import { growthKinds, type GrowthName } from '../src/contract/growth.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-against-'));
@@ -45,6 +46,16 @@ function appWith(name: ChangeName): string {
   return app.folder;
 }
 
+/** Leaves out the scaling metrics that come from a real clock or heap, because they differ in every run. */
+function withoutMeasured(_: string, value: { readonly name?: GrowthName } | null): unknown {
+  return value?.name !== undefined && growthKinds[value.name]?.isMeasured ? null : value;
+}
+
+/** Returns a report in one line, without its code frames. The expected diagnostic need not be the first. */
+function withAllDiagnostics(report: string): string {
+  return report.replace(/^[ >]+\d+ \|.*$/gm, '').replace(/\s+/g, ' ');
+}
+
 async function verdictRow(name: ChangeName, runs: number): Promise<{ row: string; isRight: boolean }> {
   const { exitCode, says } = changes[name];
   const cwd = appWith(name);
@@ -55,10 +66,10 @@ async function verdictRow(name: ChangeName, runs: number): Promise<{ row: string
     const { code, out } = await whileBusy(run % 2 === 1, () => lockbench(cwd, 'compare', ...lock, '--against', 'main'));
     const stored = await lockbench(cwd, 'report', /^Results: (.*)/m.exec(out)![1]!, '--format', 'json');
     const document = JSON.parse(stored.out) as AgainstDocument;
-    exactParts.add(JSON.stringify(document.exact));
+    exactParts.add(JSON.stringify(document.exact, withoutMeasured));
     realTime.push(...document.realTime.map(({ verdict }) => verdict));
     sentence = openingOf(out);
-    right += Number(code === exitCode && says.test(sentence));
+    right += Number(code === exitCode && [sentence, withAllDiagnostics(out)].some((text) => says.test(text)));
     process.stderr.write(`${name}: exit ${String(code)}. ${sentence} ${realTime.slice(-2).join(', ')}\n`);
   }
   const decided = realTime.filter((verdict) => verdict !== 'inconclusive' && verdict !== 'invalid').length;

@@ -273,10 +273,13 @@ async function main(): Promise<void> {
   for (const variant of positionals.length > 0 ? positionals : variants) {
     process.stderr.write(`measuring ${variant}\n`);
     const result = evaluate(await measure(variant, durationMs, seed));
-    results.push(result);
-    if (result.open.length === 0) continue;
+    if (result.open.length === 0) {
+      results.push(result);
+      continue;
+    }
     const slower = await measure(variant, durationMs, seed, usualRateHz / 2);
-    results.push(evaluate({ ...slower, variant: `${variant}, half the rate` }));
+    const repeated = evaluate({ ...slower, variant: `${variant}, half the rate` });
+    results.push({ ...repeated, wrong: [...result.wrong, ...repeated.wrong] });
   }
   const wrong = results.flatMap((one) => one.wrong);
   const open = results.flatMap((one) => one.open);
@@ -284,7 +287,7 @@ async function main(): Promise<void> {
     'No check failed. No run had two holders, a job that was done twice or an incorrect result, and every variant recovered from the freeze.';
   const answers = [
     wrong.length > 0 ? `**These checks failed:**\n\n${wrong.join('\n')}` : passed,
-    ...(open.length > 0 ? [`**Inconclusive**, and therefore repeated at half the rate:\n\n${open.join('\n')}`] : []),
+    ...(open.length > 0 ? [`**Inconclusive:**\n\n${open.join('\n')}`] : []),
   ];
   const page = `# Generated locks under load
 
@@ -303,7 +306,7 @@ ${results.map(({ row }) => row).join('\n')}
 - **incorrect results** counts calls whose result contradicts the files or rows, such as a call that failed although it had committed. An error that reports an **unknown** outcome is correct in both cases.
 - **peak connections** is the highest count on one server, and then its limit: ${processes} processes times the number that the header of the generated file states. The count is sampled every ${sampleMs} ms unless the server is frozen. The first ${graceMs} ms after the freeze are shown separately and have no limit, because the server still counts connections that clients closed during the freeze.
 - **failed in freeze and recovery** counts calls that failed between the start of the freeze and ${recoveryLimitMs / 1000} s after its end. These failures are allowed.
-- **failed outside** counts all other failed calls, which are not allowed. Such a failure is inconclusive if the CPU was more than ${formatPercent(fullMachine, 2)} busy in the ${waitMs / 1000} s before it. The variant then gets a second row at half the rate.
+- **failed outside** counts all other failed calls, which are not allowed. Such a failure is inconclusive if the CPU was more than ${formatPercent(fullMachine, 2)} busy in the ${waitMs / 1000} s before it. A row marked _half the rate_ is a variant that this machine could not sustain at the full rate.
 - **recovery** is the time from the end of the freeze until the allowed failures have stopped, and no more calls are pending than in the ${(100 * sampleMs) / 1000} s before the freeze.
 - **p50** and **p99** are the time from a call's scheduled start to its end. They include the job, the freeze and the failed calls.
 - **max start delay** is the longest time by which a call started late. A high value means that the machine was too busy.

@@ -23,7 +23,7 @@ export function reportOf(command: string, ...options: readonly string[]): Report
   const { status, stdout } = spawnSync(process.execPath, words, {
     cwd,
     encoding: 'utf8',
-    env: { ...process.env, ...variables, LOCKBENCH_COMMAND: 'npx lockbench' },
+    env: { ...process.env, ...variables, LOCKBENCH_COMMAND: 'lockbench' },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   // Exit code 5 says that a lock has failed a test, which is a result.

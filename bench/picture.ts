@@ -1,5 +1,5 @@
 /**
- * Creates `docs/report.png`, a screenshot of the top of the HTML report. `npm run docs:picture` first measures four
+ * Creates `docs/report.png`, a screenshot of the first screen of the HTML report. `npm run docs:picture` first measures four
  * locks. `npm run docs:picture -- --folder results/NAME` uses the results of an earlier run instead. Needs Chromium.
  */
 import { spawnSync } from 'node:child_process';
@@ -25,7 +25,7 @@ try {
   const page = join(temporary, 'report.html');
   writeFileSync(page, bench('report', folder, '--format', 'html'));
   const browser = await openBrowser(executable);
-  const tab = await browser.newPage({ viewport: { width: 1000, height: 1440 }, deviceScaleFactor: 1.5 });
+  const tab = await browser.newPage({ viewport: { width: 1280, height: 800 }, deviceScaleFactor: 1.5 });
   await tab.goto(`file://${page}`);
   await tab.screenshot({ path: picture });
   await browser.close();
@@ -41,7 +41,7 @@ function measure(): string {
 function bench(...args: readonly string[]): string {
   const { status, stdout } = spawnSync(process.execPath, [program, ...args], {
     encoding: 'utf8',
-    env: { ...process.env, LOCKBENCH_COMMAND: 'npx --no-install bench' },
+    env: { ...process.env, LOCKBENCH_COMMAND: 'bench' },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   if (status !== 0) throw new Error(`bench ${args.join(' ')} ended with exit code ${status}`);

@@ -41,7 +41,7 @@ ${recoveries.join('\n')}
 With lockbench [installed](../../docs/install.md), this command repeats it:
 
 \`\`\`sh
-npx lockbench ${commandFor(far)}
+lockbench ${commandFor(far)}
 \`\`\`
 
 \`\`\`text

@@ -1,4 +1,4 @@
-// Run it with: npx lockbench --strategy ./our-lock.mjs
+// Run it with: lockbench --strategy ./our-lock.mjs
 import { randomUUID } from 'node:crypto';
 import Redis from 'ioredis';
 

@@ -1,4 +1,4 @@
-// Run it with: npx lockbench --strategy ./our-postgres-lock.mjs
+// Run it with: lockbench --strategy ./our-postgres-lock.mjs
 import { randomUUID } from 'node:crypto';
 import pg from 'pg';
 

@@ -57,14 +57,13 @@ it.each(claims)('the published page has the figures of: %s', (claim) => {
 });
 
 it('the README has no command that can fetch a package', () => {
-  expect(textOf('README.md').match(/(^|`)npx (?!--no-install ).*/gm)).toBeNull();
+  expect(textOf('README.md').match(/(^|`)npx .*/gm)).toBeNull();
 });
 
-// npx would download a package of that name, which is not ours.
 it.each(documents.filter((page) => page.startsWith('docs')))('%s installs lockbench before it runs it', (page) => {
   const text = textOf(page);
-  const firstRun = text.search(/^npx (lock)?bench/m);
-  const install = text.search(/install\.md|^npm install \S*lockbench/m);
+  const firstRun = text.search(/^```sh\n(lock)?bench /m);
+  const install = text.search(/install\.md|^export PATH/m);
   expect(firstRun === -1 || (install !== -1 && install < firstRun)).toBe(true);
 });
 

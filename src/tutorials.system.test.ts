@@ -1,17 +1,17 @@
 // @module-tag long
-/** Follows each tutorial in an empty folder: runs its commands with the packed file, and checks the output that it shows. */
+/** Follows each tutorial from a clone: runs its commands, and checks the output that it shows. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { npmEnvironment, offlinePattern, pack, root } from './package.testing.js';
+import { npmEnvironment, offlinePattern, root } from './package.testing.js';
 
 const tutorials = join(root, 'docs', 'tutorials');
 const home = mkdtempSync(join(tmpdir(), 'lockbench-tutorials-'));
-let packedFile = '';
+const clone = join(home, 'clone');
 
-beforeAll(() => void (packedFile = pack(home)));
+beforeAll(() => cpSync(join(root, 'docs'), join(clone, 'docs'), { recursive: true }));
 afterAll(() => rmSync(home, { recursive: true, force: true, maxRetries: 3 }));
 
 /** The exit code of each command that tests a lock, in the order of the page. */
@@ -60,6 +60,7 @@ function userEnvironment(): NodeJS.ProcessEnv {
   const [name, email] = ['test', 'test@localhost'];
   return {
     ...npmEnvironment(),
+    PATH: [join(root, 'src', 'bin'), process.env['PATH']].join(delimiter),
     BENCH_STORIES: undefined,
     BENCH_SKIPS_GROWTH: undefined,
     LOCKBENCH_COMMAND: undefined,
@@ -75,15 +76,15 @@ function userEnvironment(): NodeJS.ProcessEnv {
 
 const pages = readdirSync(tutorials).filter((name) => name.endsWith('.md'));
 
-it.for(pages)('%s works from the packed file', (page, { skip }) => {
-  const cwd = mkdtempSync(join(home, 'project-'));
+it.for(pages)('%s works from a clone', (page, { skip }) => {
+  let cwd = clone;
   const expectedCodes = [...exitCodes[page]];
   for (const { commands, shown } of stepsOf(page)) {
-    const script = commands.replace(/PATH\/TO\/\S+\.tgz/, packedFile);
-    const ended = spawnSync('sh', ['-ec', script], { cwd, env: userEnvironment(), encoding: 'utf8' });
+    const ended = spawnSync('sh', ['-ec', commands], { cwd, env: userEnvironment(), encoding: 'utf8' });
+    cwd = join(cwd, /^cd (\S+)$/m.exec(commands)?.[1] ?? '.');
     const output = ended.stdout + ended.stderr;
     skip(ended.status !== 0 && commands.includes('npm install') && offlinePattern.test(output), 'npm is offline');
-    const testsLock = /^npx lockbench/m.test(commands);
+    const testsLock = /^(lock)?bench /m.test(commands);
     expect(ended.status, commands + output).toBe(testsLock ? expectedCodes.shift() : 0);
     const printed = withoutMeasurements(output);
     const missing = shown.filter((line) => !printed.includes(withoutMeasurements(line)));

@@ -37,7 +37,7 @@ const documents = [
 const textOf = (document: string): string => readFileSync(join(root, document), 'utf8');
 
 /** Commands that are not tested, because they need a stored run or a git history, or have no --dry-run option. */
-const untried = /^(check|report|doctor|list|init|worker|--plan)\b|@git=|--against|results\/RUN/;
+const untried = /^(check|report|doctor|list|init|worker|--plan|--version)\b|@git=|--against|results\/RUN/;
 
 function commandsIn(document: string): readonly string[] {
   const blocks = [...textOf(document).matchAll(/```sh\n([\s\S]*?)```/g)].map(([, code]) =>
@@ -45,7 +45,7 @@ function commandsIn(document: string): readonly string[] {
   );
   const inBlocks = blocks
     .flatMap((code) => code.split('\n'))
-    .flatMap((line) => /^npx (?:--no-install )?(?:lock)?bench ([^#]*)/.exec(line)?.[1].trim() ?? []);
+    .flatMap((line) => /^(?:lock)?bench ([^#]*)/.exec(line)?.[1].trim() ?? []);
   const inTables = [...textOf(document).matchAll(/\?.*\| `(--strategy [^`]+)` +\|$/gm)].map(([, options]) => options);
   return [...inBlocks, ...inTables].filter((command) => !untried.test(command));
 }
@@ -74,6 +74,7 @@ function roomWithLocks(): string {
     // Two versions of redlock are installed in this repository, so version 5 has another package name.
     writeFileSync(join(room, name), code.replace("'redlock'", "'redlock-v5'"));
   writeFileSync(join(room, 'payments.calls.mjs'), textOf('docs/payments.calls.mjs'));
+  writeFileSync(join(room, 'lock.mjs'), textOf('docs/lock.mjs'));
   writeFileSync(join(room, 'schema.sql'), '');
   return room;
 }

@@ -24,7 +24,7 @@ const errors = trackRecord().map((one) => (checkOf(one[1]) === 'fencing-order' ?
 
 describe('the track record', () => {
   eachCase(errors, '%s', async (_, section) => {
-    const [, check, command] = /Detected\s+by\s+`(.+?)`[^]*```sh\nnpx lockbench (.+)/.exec(section) ?? [];
+    const [, check, command] = /Detected\s+by\s+`(.+?)`[^]*```sh\nlockbench (.+)/.exec(section) ?? [];
     const words = [...command.split(' '), ...(command.startsWith('conform') ? [] : short)];
     const { out, err } = await benchUntilHit([...words, '--format', 'json', '--quiet']);
     expect(out, err).not.toBe('');

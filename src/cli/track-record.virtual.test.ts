@@ -23,8 +23,9 @@ const errors = trackRecord().map((one) => (one[1].includes('`granted-in-time`') 
 
 describe('the track record in virtual time', () => {
   eachCase(errors, '%s', async (_, section) => {
-    const [, check, lock, option, value] =
-      /Detected\s+by\s+`(.+?)`[^]*`npx lockbench simulate (\S+) --(\S+) (\S+)`/.exec(section)!;
+    const [, check, lock, option, value] = /Detected\s+by\s+`(.+?)`[^]*`lockbench simulate (\S+) --(\S+) (\S+)`/.exec(
+      section,
+    )!;
     const { found, findings, message } = await simulateLock(lock!, {
       [option!]: option === 'nodes' ? Number(value) : value,
     });

@@ -322,6 +322,10 @@ describe('the HTML report in a browser', () => {
     expect(await brightness()).toBeLessThan(60);
     await tab.emulateMedia({ media: 'print' });
     expect(await brightness()).toBeGreaterThan(200);
+    await tab.setViewportSize({ width: 700, height: 900 });
+    const clipped =
+      '[...document.querySelectorAll("main>.card")].filter((one) => one.scrollWidth > one.clientWidth).length';
+    expect(await tab.evaluate(clipped)).toBe(0);
     expect((await tab.pdf({ format: 'A4' })).subarray(0, 5).toString()).toBe('%PDF-');
   });
 });

@@ -1,6 +1,7 @@
 import type { LatencySummary, RunResult } from '../../contract/index.js';
 import { formatPercent } from '../../base/units.js';
 import { requestsOf } from './capacity.js';
+import { subjectOf } from '../../rules/subject.js';
 
 /**
  * Returns the share of the finished requests that did not get the lock. In an outage, a closed loop counts at its
@@ -26,7 +27,8 @@ export function sharesOf(run: RunResult): Record<'open' | 'cutShort', number | n
   const share = (count: number): number | null => (all === 0 ? null : count / all);
   return {
     open: share(open + unsent.open + unserved),
-    cutShort: share(run.cutShortJobs ?? 0),
+    // Older results of an application count every call.
+    cutShort: share(subjectOf(run).recordsHolders ? (run.cutShortJobs ?? 0) : 0),
   };
 }
 

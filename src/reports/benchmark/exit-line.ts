@@ -25,6 +25,10 @@ interface Trouble {
 
 const uncontendedFailures = ({ freeKey }: RunResult): number => freeKey?.failedShare ?? 0;
 
+/** Starvation is counted for each round, so the client may have acquired the lock in the others. */
+const roundsSuffix = (runs: readonly RunResult[]): string =>
+  runs.some(({ repeats }) => repeats.length > 1) ? ' during at least one round' : '';
+
 const troubles: readonly Trouble[] = [
   {
     metric: 'outage',
@@ -49,7 +53,7 @@ const troubles: readonly Trouble[] = [
     threshold: 'starved==0',
     applies: (run) => starvedClients(run) > 0,
     text: (runs) =>
-      `${rangeText(runs.map(starvedClients))} of ${rangeText(runs.map(({ contenders }) => contenders))} clients never acquired the lock`,
+      `${rangeText(runs.map(starvedClients))} of ${rangeText(runs.map(({ contenders }) => contenders))} clients never acquired the lock${roundsSuffix(runs)}`,
   },
   {
     metric: 'starved',

@@ -4,7 +4,7 @@ import html from '../html.js';
 import markdown from '../markdown.js';
 import table from '../table.js';
 import { runPage } from './page.js';
-import { control, failed, failing, fault, latency, rendered, result, run, type RunChanges } from './testing.js';
+import { control, failed, failing, fault, latency, rendered, result, round, run, type RunChanges } from './testing.js';
 
 const overviewOf = (runs: readonly RunResult[], changes: Partial<Result> = {}) =>
   runPage(result(runs, changes)).overview!;
@@ -15,7 +15,12 @@ describe('the overview of a benchmark', () => {
     ['PASS No violations in 31,204 acquires.', 0, {}],
     ['PASS Mutual exclusion was not tested.', 0, { contenders: 1 }],
     ['PASS Mutual exclusion was not checked.', 0, { verdicts: [] }],
-    ['WARN (exit 0) 20.0 % of requests failed.', 0, failing(20)],
+    ['WARN (exit 0) 20.0 % of requests failed. No violations in 31,204 acquires.', 0, failing(20)],
+    [
+      'WARN (exit 0) 1 of 16 clients never acquired the lock during at least one round. No violations in 31,204 acquires.',
+      0,
+      { fairness: { jain: 0.9, starved: 1 }, repeats: [round(1, 9), round(2, 9)] },
+    ],
     ['FAIL a: two clients held the lock at the same time (3 times).', 5, broken],
   ])('starts with: %s', (expected, exitCode, changes) => {
     const { verdict, text } = overviewOf([run('a', changes)], { exitCode }).status;
@@ -34,7 +39,7 @@ describe('the overview of a benchmark', () => {
   });
 
   it('has at most three conclusions, and loses no further problem', () => {
-    const runs = [...'abcdef'].map((name) => run(name, { faults: [fault({ effective: false })] }));
+    const runs = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => run(name, { faults: [fault({ effective: false })] }));
     const page = runPage(result(runs, { exitCode: 6 }));
     const { status, conclusions, more } = page.overview!;
     expect(conclusions).toHaveLength(3);
@@ -71,7 +76,7 @@ describe('the conclusion about p99', () => {
   it.each([
     [clear, 'longer with b (4.00ms, 95 % interval: 1.5 to 3.0 times as long)'],
     [{ ...clear, low: 0.9 }, 'not clearly longer with b (4.00ms, 95 % interval: 0.9 to 3.0 times as long)'],
-    [null, '4.00ms with b (this run has no interval for the difference)'],
+    [null, '4.00ms with b (no interval: to confirm a difference, use --repeat 3)'],
   ])('claims only what the interval %j shows', (ratio, text) => {
     expect(textOf(ratio)).toBe(`Wait p99: 2.00ms with a; ${text}.`);
   });

@@ -18,11 +18,12 @@ import { speedFindings } from './speed.js';
 const mostConclusions = 3;
 /** A title counts its further locks after this many. */
 const mostNames = 5;
+const longestJoined = 80;
 const explainingLabels = new Set(['Fault', 'Trigger', 'Cause', 'Design', 'Fix', 'Advice']);
 
 export interface OverviewParts extends Pick<Overview, 'title' | 'caveats'> {
   readonly exitCode: number;
-  /** The most important first. The first one explains the verdict, unless the page has a warning. */
+  /** The most important first. The first one explains the verdict. */
   readonly statements: readonly string[];
 }
 
@@ -48,7 +49,11 @@ export function overviewOf(
 ): Overview {
   const { title, caveats, exitCode, statements } = parts;
   const hasWarning = exitWarning !== undefined;
-  const [text = '', ...others] = new Set(hasWarning ? [`${exitWarning}.`, ...statements] : statements);
+  const [first = '', ...rest] = new Set(statements);
+  // A short statement shares the line of the warning, and leaves its place to a conclusion.
+  const isJoined = !hasWarning || first.length <= longestJoined;
+  const text = [hasWarning && `${exitWarning}.`, isJoined && first].filter(Boolean).join(' ');
+  const others = isJoined ? rest : [first, ...rest];
   return {
     title,
     status: { verdict: verdictOf({ exitCode, hasWarning }), text },
@@ -145,7 +150,7 @@ export function lockOverview(page: Page, result: Result): Overview {
   const whyUntested = controlNotes(runs).flatMap(({ text, isMethod }) => (isMethod ? [] : text));
   const answer = [...new Set([...verdictTexts(result), ...page.answer])];
   // The diagnostics, tables and notes have these too, so they only fill the places that the answer leaves.
-  const places = mostConclusions - answer.length + (page.exitWarning === undefined ? 1 : 0);
+  const places = mostConclusions + 1 - answer.length;
   return overviewOf(page, {
     title: titleOf('Benchmark of', runs),
     exitCode,

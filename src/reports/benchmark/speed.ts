@@ -64,7 +64,7 @@ type Ratio = NonNullable<Comparison['ratio']>;
 const isEqual = ({ low, high }: Ratio): boolean => low >= 1 / equalRatio && high <= equalRatio;
 
 function timesOf(ratio: Ratio, value: number): string {
-  return value.toFixed(ratio.high - ratio.low < 0.2 || ratio.estimate < equalRatio ? 2 : 1);
+  return value.toFixed(ratio.high - ratio.low < 0.2 || (ratio.estimate < equalRatio && ratio.high < 1.5) ? 2 : 1);
 }
 
 function intervalText(ratio: Ratio, isFirst: boolean): string {
@@ -124,6 +124,6 @@ function tailTexts({ runs, comparisons, tailComparisons = [] }: Result): readonl
   const clauses = [`${formatUs(lowest.p99Us)} with ${lowest.run.strategy}`];
   if (longer.length > 0) clauses.push(`longer with ${inWords(longer)}`);
   if (unclear.length > 0) clauses.push(`not clearly longer with ${inWords(unclear, 'or')}`);
-  if (unknown.length > 0) clauses.push(`${inWords(unknown)} (this run has no interval for the difference)`);
+  if (unknown.length > 0) clauses.push(`${inWords(unknown)} (no interval: to confirm a difference, use --repeat 3)`);
   return [...clauses, ...unrankedTexts(locks)];
 }

@@ -143,5 +143,6 @@ svg .silent{fill:var(--card);stroke:var(--red)}
 table.wraps tbody tr+tr{border-top:1px solid var(--line)}table.wraps tbody th{grid-column:1/-1;border:0;padding:3px 5px}table.wraps .bar{display:none}
 table.wraps td{border:0;padding:3px 5px;text-align:left;white-space:normal}table.wraps td::before{content:attr(data-title);display:block;color:var(--soft);font-size:11px;line-height:1.2}}
 @page{margin:12mm}
-@media print{table.wide th,table.wide td{padding:5px 2px;font-size:10px}table.wide .pill{font-size:10px;padding:1px 2px;max-width:6em}table.wide .swatch{margin-right:3px}.long{max-height:none}main{padding:0;max-width:none}.card,li,svg{break-inside:avoid}h2{break-after:avoid}input{display:none}}
+@media print{th,td,thead th,td .pill{font-size:11px}th,td{padding:5px 4px}thead th,tbody th{white-space:normal}.charts svg.half{display:none}.charts svg.half+svg.narrow{display:block}
+table.wide th,table.wide td{padding:5px 2px;font-size:10px}table.wide .pill{font-size:10px;padding:1px 2px;max-width:6em}table.wide .swatch{margin-right:3px}.long{max-height:none}main{padding:0;max-width:none}.card,li,svg{break-inside:avoid}h2{break-after:avoid}input{display:none}}
 `;

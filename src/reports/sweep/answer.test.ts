@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import type { ThresholdResult } from '../../contract/index.js';
+import type { RunResult, ThresholdResult } from '../../contract/index.js';
+import { sharesOf } from '../../measure/metrics/failed.js';
 import { failed, failing, fault, latency, run, type RunChanges } from '../benchmark/testing.js';
 import table from '../table.js';
 import { sweepPage } from './page.js';
@@ -76,5 +77,13 @@ it('says which values met the thresholds', () => {
   expect(pageOf({ '1s': met(true), '2s': met(true) }).closing).toEqual(['Passed with --ttl 1s and 2s.']);
   expect(pageOf({ '1s': met(true), '2s': met(false) }).closing).toEqual([
     'Failed with --ttl 2s. Passed with --ttl 1s.',
+  ]);
+});
+
+it('does not take the calls of an application for jobs that were cut short', () => {
+  const calls = { calls: [], leftOut: [] } as unknown as NonNullable<RunResult['calls']>;
+  const changes = { ...failing(0), cutShortJobs: 100 };
+  expect([run('lock', changes), run('app', { ...changes, calls })].map((one) => sharesOf(one).cutShort)).toEqual([
+    1, 0,
   ]);
 });

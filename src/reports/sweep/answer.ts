@@ -20,7 +20,10 @@ type Outcome = (typeof outcomes)[number];
 const mostValues = 12;
 
 /** Returns text such as "--ttl 500ms and 1s". */
-function valuesText<T extends Pick<Measured, 'settings'>>(of: readonly T[], suffixOf = (_: T) => ''): string {
+function valuesText<T extends Pick<Measured, 'settings'>>(
+  of: readonly T[],
+  suffixOf: (one: T) => string = () => '',
+): string {
   const texts = of.slice(0, mostValues).map((one, at) => {
     const values = Object.values(one.settings);
     return (at > 0 && values.length === 1 ? values[0] : settingsText(one.settings)) + suffixOf(one);
