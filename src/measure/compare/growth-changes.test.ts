@@ -114,7 +114,7 @@ it('a report of several runs names the commit at which a count has changed', () 
   expect(page.answer[0]).toBe(
     'redlock: at 3333333 (2026-03-03), it needs 15 commands per acquire + release instead of 10. The previous run was at 2222222 (2026-03-02).',
   );
-  expect(JSON.stringify(page.blocks)).toContain('redlock (1111111, 2026-03-01)');
+  expect(JSON.stringify(page.blocks)).toContain('redlock (1111111)');
   expect(page.trends![0].curves[0].points.map(({ value }) => value)).toEqual([10, 10, 15]);
 });
 

@@ -11,7 +11,7 @@ import { rangeText } from '../shared/text.js';
 import { runsWithoutLock, shortNamesOf } from './run-facts.js';
 import { durationAdvice, unconfirmedText } from './starvation.js';
 import { notableShare } from './waits.js';
-import { starvedClients } from './warnings.js';
+import { starvedClients, starvedText } from './warnings.js';
 
 /** Something that went wrong, but changes the exit code only if a threshold says so. */
 interface Trouble {
@@ -24,10 +24,6 @@ interface Trouble {
 }
 
 const uncontendedFailures = ({ freeKey }: RunResult): number => freeKey?.failedShare ?? 0;
-
-/** Starvation is counted for each round, so the client may have acquired the lock in the others. */
-const roundsSuffix = (runs: readonly RunResult[]): string =>
-  runs.some(({ repeats }) => repeats.length > 1) ? ' during at least one round' : '';
 
 const troubles: readonly Trouble[] = [
   {
@@ -52,8 +48,7 @@ const troubles: readonly Trouble[] = [
     metric: 'starved',
     threshold: 'starved==0',
     applies: (run) => starvedClients(run) > 0,
-    text: (runs) =>
-      `${rangeText(runs.map(starvedClients))} of ${rangeText(runs.map(({ contenders }) => contenders))} clients never acquired the lock${roundsSuffix(runs)}`,
+    text: starvedText,
   },
   {
     metric: 'starved',

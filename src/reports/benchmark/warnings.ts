@@ -95,8 +95,7 @@ const ofLocks: readonly Warning[] = [
   },
   {
     applies: (run) => starvedClients(run) > 0,
-    text: (range) =>
-      `${range((run) => run.fairness.starved)} of ${range((run) => run.contenders)} clients never acquired the lock`,
+    text: (_, runs) => starvedText(runs),
   },
   {
     applies: (run) => showsFairness(run) && hasUnequalShares(run),
@@ -151,6 +150,13 @@ function showsFairness(run: RunResult): boolean {
 
 export function starvedClients(run: RunResult): number {
   return subjectOf(run).recordsHolders && showsFairness(run) ? (run.fairness.starved ?? 0) : 0;
+}
+
+export function starvedText(runs: readonly RunResult[]): string {
+  // Starvation is counted for each round, so a client may have acquired the lock in the others.
+  const when = runs.some(({ repeats }) => repeats.length > 1) ? ' during at least one round' : '';
+  const clients = rangeText(runs.map(({ contenders }) => contenders));
+  return `${rangeText(runs.map(starvedClients))} of ${clients} clients never acquired the lock${when}`;
 }
 
 const hasUnequalShares = ({ fairness: { jain } }: RunResult): boolean => jain !== null && jain < limits.jain;
