@@ -29,6 +29,7 @@ import { lockTestSentences } from '../reports/shared/lock-findings.js';
 import { conformancePage } from '../reports/conformance/page.js';
 import { chooseReports, publish } from './write-reports.js';
 import type { PrepareCommand } from './step.js';
+import { countOf } from '../reports/shared/text.js';
 
 /** Placeholder TTL, used only to validate the options. Each test case sets its own TTL. */
 const planTtl = '10s';
@@ -149,7 +150,7 @@ function progressOf(progress: Pick<Progress, 'phase'>): Pick<ConformPlan, 'onSta
   return {
     onStart(count, seconds) {
       total = count;
-      progress.phase(`running ${count} test cases (about ${formatMs(seconds * 1000)})`);
+      progress.phase(`running ${countOf(count, 'test case')} (about ${formatMs(seconds * 1000)})`);
     },
     onResult() {
       done += 1;

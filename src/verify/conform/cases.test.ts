@@ -59,5 +59,8 @@ describe('results of a lock design', () => {
     expect(shown(round)).toBe('[object Object]');
     expect(shown({ text: 'x'.repeat(5_000), list: Array(5_000).fill(1) }).length).toBeLessThan(400);
     expect(shown({ kind: 'refused', why: 'busy' })).toBe('"refused" (reason: busy)');
+    expect(shown({ kind: 'unknown', failure: { code: 'ERR', message: 'ERR syntax' } })).toBe(
+      '"unknown" (reason: ERR syntax)',
+    );
   });
 });

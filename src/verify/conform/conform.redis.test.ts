@@ -80,6 +80,7 @@ const mutants = new Map<string, readonly string[]>([
   ['split-vote-hangs', ['refuses-if-half-the-servers-refuse']],
   ['no-expiry', ['expires-after-its-ttl', 'sets-requested-ttl-on-every-server', 'expires-even-if-holder-is-killed']],
   ['extend-without-owner', ['previous-holder-cannot-extend-the-lease']],
+  ['extend-checks-only-clock', ['previous-holder-cannot-extend-the-lease']],
   ['last-come-first', ['grants-in-order-of-requests', 'grants-in-order-after-expiry']],
   ['worker-local', ['refuses-a-held-lock', 'excludes-clients-in-other-processes']],
 ]);

@@ -40,9 +40,14 @@ export function shownAsJson(value: unknown): string {
  */
 function outcomeText(value: unknown): string | null {
   if (typeof value !== 'object' || value === null) return null;
-  const { kind, why, failure } = value as { kind?: unknown; why?: unknown; failure?: { code?: unknown } };
+  const { kind, why, failure } = value as {
+    kind?: unknown;
+    why?: unknown;
+    failure?: { code?: unknown; message?: unknown };
+  };
   if (typeof kind !== 'string' || kind.length > 20) return null;
-  const more = why ?? failure?.code;
+  // The code ERR alone does not say what the server has rejected.
+  const more = why ?? (failure?.code === 'ERR' ? failure.message : undefined) ?? failure?.code;
   return typeof more === 'string' ? `"${kind}" (reason: ${more})` : `"${kind}"`;
 }
 

@@ -99,7 +99,7 @@ export default {
     },
     {
       name: 'previous-holder-cannot-extend-the-lease',
-      behaviour: "A client whose lease has expired cannot renew the next holder's lease.",
+      behaviour: "A client whose lease has expired, or whose key was deleted, cannot renew the next holder's lease.",
       source: 'based on tests of the libraries redsync and redis-semaphore (refresh)',
       claims: ['exclusion', 'expires'],
       needs: { masters: 1, ttl: true },
@@ -121,7 +121,16 @@ export default {
           ttls.every((left) => left <= limits.leaseMs),
           `the previous holder called extend(), and this changed the TTLs of the next holder (in ms): ${shown(ttls)}`,
         );
-        await release(other, next);
+        // A client can refuse to renew an expired lease by its own clock. Only the server knows about a deleted key.
+        await world.remove(key);
+        const last = await one.hold(key, { waitMs, ttlMs: limits.leaseMs });
+        await one.quiesce();
+        const renewal = await other.extend(next, limits.leaseMs);
+        ensure(
+          renewal.kind !== 'extended',
+          "the lock's key was deleted and another client acquired the lock, but the previous holder's extend() succeeded",
+        );
+        await release(one, last);
       },
     },
     {
