@@ -44,6 +44,8 @@ it.each([
   [{ guarantees: { exclusion: true } }, 'guarantees.expires'],
   [{ release: undefined }, 'function release'],
   [{ acquire: () => ['SET'] }, 'function acquire'],
+  [{ acquire: async () => ({ name: 'SET', args: [] }) }, 'is not async'],
+  [{ release: (key: string) => ({ name: 'DEL', args: [[key]] }) }, 'release command, but got an array'],
 ])('names what is wrong with %o', (changes, text) => {
   expect(() => singleRedisLock({ ...lock, ...changes } as unknown as SingleRedisLock)).toThrow(text);
 });

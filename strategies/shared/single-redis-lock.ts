@@ -33,8 +33,13 @@ function commandsOf(lock: SingleRedisLock): readonly Command[] {
     const commandOf = lock[name];
     if (name === 'extend' && commandOf === undefined) return [];
     const command = typeof commandOf === 'function' ? commandOf('key', 'token', 1000) : undefined;
-    if (typeof command?.name === 'string' && Array.isArray(command.args)) return command;
-    throw incomplete(`a function ${name} that returns a command: { name, args }`);
+    if (command instanceof Promise) throw incomplete(`a function ${name} that returns a command, and is not async`);
+    if (typeof command?.name !== 'string' || !Array.isArray(command.args))
+      throw incomplete(`a function ${name} that returns a command: { name, args }`);
+    // ioredis would flatten an array, and node-redis would not.
+    if (command.args.some((one) => one === undefined || Array.isArray(one)))
+      throw incomplete(`strings or numbers as the arguments of the ${name} command, but got an array or undefined`);
+    return command;
   });
 }
 

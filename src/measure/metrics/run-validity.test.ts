@@ -62,6 +62,11 @@ it.each<[string, RunResult, ...string[]]>([
     run('a', { ...nothing, durationMs: 9, errors: { DOWN: 0, RESET: 1 } }),
     'nothing-granted',
   ],
+  [
+    'only error replies in a short time',
+    run('a', { ...nothing, durationMs: 9, nodeFailures: [{ node: 0, code: 'ERR', count: 1 }] }),
+    'nothing-granted',
+  ],
   ['no answer in a short time', run('a', { ...nothing, durationMs: 9, unknown: 1 }), 'nothing-granted'],
   ['only free keys so far', run('a', { ...nothing, freeKey: freeKey() })],
   ['only grants of free keys', run('a', { ...nothing, freeKey: freeKey(), repeats: [round(1, 0)] }), 'nothing-granted'],

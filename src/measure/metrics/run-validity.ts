@@ -13,6 +13,7 @@ import {
   type Overload,
 } from './capacity.js';
 import { subjectOf } from '../../rules/subject.js';
+import { isUnanswered } from '../record/counters.js';
 
 /** The planned request rate counts as reached if the measured rate is at least this share of the planned rate. */
 const reachedShare = 0.99;
@@ -215,7 +216,14 @@ function endedWhileBlocked({ grants, grantsInWindow, faults, verdicts }: RunResu
   return grants === 0 && grantsInWindow > 0 && faults.length > 0 && isOpen;
 }
 
-function wasTooShort({ durationMs, holdMs, unknown, errors, refused, lockTest }: RunResult): boolean {
+/** Returns whether no client ever acquired the lock, and a server replied with errors. */
+export function wasOnlyRejected({ grants, grantsInWindow, freeKey, nodeFailures }: RunResult): boolean {
+  return grants + grantsInWindow + (freeKey?.grants ?? 0) === 0 && nodeFailures.some((one) => !isUnanswered(one));
+}
+
+function wasTooShort(run: RunResult): boolean {
+  const { durationMs, holdMs, unknown, errors, refused, lockTest } = run;
+  if (wasOnlyRejected(run)) return false;
   const keptMs = lockTest?.handOverMs ?? lockTest?.findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
   const hasFailed = unknown !== 0 || (refused.unreachable ?? 0) > 0 || Object.values(errors).some((count) => count > 0);
   return !hasFailed && durationMs < Math.max(minMeasuredMs, minHoldsPerMeasurement * (holdMs + keptMs));

@@ -5,7 +5,7 @@ import { exitCodes, type Result, type RunResult } from '../../contract/index.js'
 import { isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { assess, hasFailed, isSafetyInconclusive, type WhyUntested } from '../../measure/metrics/assessment.js';
 import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
-import { rateReached } from '../../measure/metrics/run-validity.js';
+import { rateReached, wasOnlyRejected } from '../../measure/metrics/run-validity.js';
 import { lacksSamples } from '../../measure/metrics/thresholds.js';
 import { isUnanswered } from '../../measure/record/counters.js';
 import { sentence } from '../shared/evidence.js';
@@ -59,7 +59,7 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
     ...runs.flatMap(refusalAnswer),
     ...simulated.flatMap(simulationCaveats),
     ...troubleAnswer(sound),
-    ...understatedAnswer(runs),
+    ...understatedAnswer(runs.filter((run) => !wasOnlyRejected(run))),
     ...runs.flatMap(lateAnswer),
     ...failureAnswer(broken.filter(runsWithoutLock)),
   ];
