@@ -74,8 +74,8 @@ describe('the conclusion about p99', () => {
   const clear = { low: 1.5, estimate: 2, high: 3 };
 
   it.each([
-    [clear, 'longer with b (4.00ms, 95 % interval: 1.5 to 3.0 times as long)'],
-    [{ ...clear, low: 0.9 }, 'not clearly longer with b (4.00ms, 95 % interval: 0.9 to 3.0 times as long)'],
+    [clear, 'longer with b (4.00ms, ratio 2.0, 95 % interval: 1.5 to 3.0)'],
+    [{ ...clear, low: 0.9 }, 'not clearly longer with b (4.00ms, ratio 2.0, 95 % interval: 0.9 to 3.0)'],
     [null, '4.00ms with b (no interval: to confirm a difference, use --repeat 3)'],
   ])('claims only what the interval %j shows', (ratio, text) => {
     expect(textOf(ratio)).toBe(`Wait p99: 2.00ms with a; ${text}.`);

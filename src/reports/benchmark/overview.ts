@@ -14,6 +14,7 @@ import { faultNamesOf, loadHeading, loadName, retryHeading, sharedHeading } from
 import { metricCell } from './main-table.js';
 import { hasFaults, isRamp, runsWithoutLock } from './run-facts.js';
 import { speedFindings } from './speed.js';
+import { subjectOf } from '../../rules/subject.js';
 
 const mostConclusions = 3;
 /** A title counts its further locks after this many. */
@@ -136,9 +137,9 @@ export function safetyCaveats(runs: readonly RunResult[]): readonly string[] {
   return [...(runs.length === 0 || hasFaults(runs) ? [] : [untried]), ...replicaAnswer(runs)];
 }
 
-function loadTexts(runs: readonly RunResult[]): readonly string[] {
-  if (runs.length === 0) return [];
-  const load = sharedHeading(runs.map(loadHeading)) + retryHeading(runs);
+export function loadTexts(runs: readonly RunResult[], retryOf = retryHeading): readonly string[] {
+  if (!runs.some((run) => subjectOf(run).recordsHolders)) return [];
+  const load = sharedHeading(runs.map(loadHeading)) + retryOf(runs);
   return [`Load: ${load.replace('contended: ', '')}.`];
 }
 

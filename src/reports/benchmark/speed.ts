@@ -119,7 +119,9 @@ function tailTexts({ runs, comparisons, tailComparisons = [] }: Result): readonl
     }
     const group = ratio.low > leastRatio ? longer : unclear;
     const isFirst = group.length === 0;
-    group.push(`${tail.run.strategy} (${value}, ${intervalText(ratio, isFirst)} times${isFirst ? ' as long' : ''})`);
+    group.push(
+      `${tail.run.strategy} (${value}, ratio ${timesOf(ratio, ratio.estimate)}, ${intervalText(ratio, isFirst)})`,
+    );
   }
   const clauses = [`${formatUs(lowest.p99Us)} with ${lowest.run.strategy}`];
   if (longer.length > 0) clauses.push(`longer with ${inWords(longer)}`);

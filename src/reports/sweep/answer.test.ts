@@ -87,3 +87,9 @@ it('does not take the calls of an application for jobs that were cut short', () 
     1, 0,
   ]);
 });
+
+it('does not pass a value whose run ended early', () => {
+  const sweep = sweepOf({ ttl: ['1s', '2s'] }, () => [run('single', { faults })]);
+  const runs = sweep.runs.map((one, at) => ({ ...one, result: { ...one.result!, partial: at === 0 } }));
+  expect(sweepPage({ ...sweep, runs }).closing).toEqual(['Inconclusive with --ttl 1s. Passed with --ttl 2s.']);
+});

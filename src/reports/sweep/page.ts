@@ -8,7 +8,8 @@ import { rateRangeOf } from '../../measure/sweeps/rate-search.js';
 import { mapResults, settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
 import { csvTableOf } from '../benchmark/columns.js';
 import { exitLineOf } from '../benchmark/exit-line.js';
-import { overviewOf, safetyCaveats, titleOf } from '../benchmark/overview.js';
+import { sharedRetryHeading } from '../benchmark/loads.js';
+import { loadTexts, overviewOf, safetyCaveats, titleOf } from '../benchmark/overview.js';
 import { runPage } from '../benchmark/page.js';
 import { runsWithoutLock } from '../benchmark/run-facts.js';
 import { noted } from '../shared/first-screen.js';
@@ -48,7 +49,12 @@ export function sweepPage(sweep: Sweep): Page {
     ...exit,
     overview: overviewOf(
       { ...exit, ...report },
-      { title, exitCode, statements, caveats: [noiseRemark, ...safetyCaveats(named)] },
+      {
+        title,
+        exitCode,
+        statements,
+        caveats: [noiseRemark, ...safetyCaveats(named), ...loadTexts(named, sharedRetryHeading)],
+      },
     ),
     ...report,
     notes: [...(report.notes ?? []), ...noted('always', repeatRemark(sweep))],
