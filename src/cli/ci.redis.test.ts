@@ -132,7 +132,7 @@ describe('in GitHub Actions', () => {
     expect(ended.code).toBe(4);
     expect(json(ended).runs).toHaveLength(1);
     expect(ended.err).toMatch(/^::error title=single%3A acquire\.mean<1us::/m);
-    expect(readFileSync(summary, 'utf8')).toMatch(/^before\n## lockbench/);
+    expect(readFileSync(summary, 'utf8')).toMatch(/^before\n## Benchmark of single/);
     expect(existsSync(join(runFolders(room)[0], 'summary.json'))).toBe(true);
   });
 });

@@ -160,8 +160,8 @@ describe('a proxy thread', () => {
 
   test('does not keep the process alive after it was closed', async () => {
     const program = `
-      import { openRelayThread } from ${JSON.stringify(new URL('./thread.js', import.meta.url).href)};
-      const thread = await openRelayThread();
+      import { openProxyThread } from ${JSON.stringify(new URL('./thread.js', import.meta.url).href)};
+      const thread = await openProxyThread();
       await thread.open([{ name: 'a', upstream: { host: '127.0.0.1', port: 1, tls: false } }], 1);
       await thread.close();`;
     const worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(program)}`));

@@ -80,7 +80,6 @@ const mutants = new Map<string, readonly string[]>([
   ['split-vote-hangs', ['refuses-if-half-the-servers-refuse']],
   ['no-expiry', ['expires-after-its-ttl', 'sets-requested-ttl-on-every-server', 'expires-even-if-holder-is-killed']],
   ['extend-without-owner', ['previous-holder-cannot-extend-the-lease']],
-  ['extend-checks-only-clock', ['previous-holder-cannot-extend-the-lease']],
   ['last-come-first', ['grants-in-order-of-requests', 'grants-in-order-after-expiry']],
   ['worker-local', ['refuses-a-held-lock', 'excludes-clients-in-other-processes']],
 ]);
@@ -98,6 +97,16 @@ describe('broken locks', () => {
       '%s fails %s',
       (mutant, name) => expect(found.get(mutant)?.get(name)).toMatchObject({ fails: true }),
     );
+  });
+});
+
+it('a renewal that checks only its own clock fails', async () => {
+  const [name, test] = ['extend-checks-only-clock', 'previous-holder-cannot-extend-the-lease'];
+  const file = fileURLToPath(new URL(`../../../../test-data/${name}.mjs`, import.meta.url));
+  const found = await findings(new Map([[name, [test]]]), () => file);
+  expect(found.get(name)?.get(test)).toMatchObject({
+    fails: true,
+    evidence: expect.stringContaining('key was deleted'),
   });
 });
 

@@ -1,8 +1,7 @@
-/** A deliberately broken lock, for tests. It renews without checking the owner, unless its own lease has expired. */
-import { compareAndDelete, evalSha, setIfAbsent, singleRedisLock } from '../../src/index.js';
+// Renews without checking the owner, unless its own lease has expired. This shows only after its key was deleted.
+import { compareAndDelete, evalSha, setIfAbsent, singleRedisLock } from '../dist/src/index.js';
 
 export default singleRedisLock({
-  name: 'extend-checks-only-clock',
   guarantees: { exclusion: true, expires: true, ownerRelease: true },
   acquire: setIfAbsent,
   release: (key, token) => evalSha(compareAndDelete, key, token),
