@@ -11,7 +11,8 @@ afterAll(removeTempFolders);
 
 const document = fileURLToPath(new URL('../../../docs/ci.md', import.meta.url));
 const short = { duration: '400ms', warmup: '50ms', contenders: 2 };
-const good = { ...short, strategy: 'single', threshold: ['violations==0'] };
+// The default backoff can outlast so short a run. A client would then starve, and the step would get a warning.
+const good = { ...short, strategy: 'single', retry: 'fixed:2ms', threshold: ['violations==0'] };
 
 function ci(config: unknown, args: readonly string[] = []): Running {
   const room = makeTempFolder();

@@ -180,7 +180,16 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'breaks a lock that was not synced to disk, in at least one trial',
-      plan: { strategy: 'single', fault: 'power-loss@100ms', persistence: 'everysec', trials: '3', ...outlastsRestart },
+      // Redis can sync the run's first SET without its release. That key then comes back, and keeps other clients out
+      // for one TTL. The fault is late enough for the holder to outlast it.
+      plan: {
+        strategy: 'single',
+        fault: 'power-loss@600ms',
+        persistence: 'everysec',
+        trials: '3',
+        ...outlastsRestart,
+        duration: '2500ms',
+      },
       fails: [exclusion],
     },
   ],
