@@ -92,3 +92,16 @@ it('compares the p99 round by round, without the locks whose slow requests faile
   // Equal ratios leave only the assumed deviation between workers, times Student's t for three rounds.
   expect(found[0].ratio!.high).toBeCloseTo(4 * Math.exp(0.08 * 4.303));
 });
+
+it.each([
+  ['above', 1000, 4, 10],
+  ['below', 110, 1.1, 4],
+])('gives the ratio of the p99s of the whole runs, also if it is %s that of the rounds', (_, p99, least, most) => {
+  const runs = [run('short', { waitUs: latency(1, 100, 2000) }), run('long', { waitUs: latency(1, p99, 2000) })];
+  const p99sOf = ({ strategy }: RunResult): number[] => (strategy === 'short' ? [100, 100, 100] : [400, 400, 400]);
+  const [{ ratio }] = tailComparisonsOf(runs, [measurement('hot', 3)], p99sOf);
+  const margin = Math.exp(0.08 * 4.303);
+  expect(ratio!.estimate).toBeCloseTo(p99 / 100);
+  expect(ratio!.low).toBeCloseTo(least / margin);
+  expect(ratio!.high).toBeCloseTo(most * margin);
+});

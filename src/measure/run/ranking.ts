@@ -43,7 +43,7 @@ export function comparisonsOf(runs: readonly RunResult[], measurements: readonly
 }
 
 /**
- * Compares the lowest p99 of the wait with each other one, round by round.
+ * Compares the lowest p99 of the wait with each other one. The variation between rounds gives the interval.
  * @param p99sOf Returns the p99 of each round. Rounds with few samples scatter more, which widens the interval.
  */
 export function tailComparisonsOf(
@@ -53,16 +53,26 @@ export function tailComparisonsOf(
 ): Comparison[] {
   const main = measurements.find(({ name }) => name === 'hot' || name === 'chosen');
   if (main === undefined) return [];
-  const [lowest, ...others] = rankedTails(runs.filter(({ claims }) => claims.exclusion)).map(({ run }) => {
+  const [lowest, ...others] = rankedTails(runs.filter(({ claims }) => claims.exclusion)).map(({ run, p99Us }) => {
     const inverses = p99sOf(run).map((p99) => (p99 > 0 ? 1 / p99 : 0));
-    return { strategy: run.strategy, ratesHz: inGroups(inverses, main.windows) };
+    return { strategy: run.strategy, p99Us, ratesHz: inGroups(inverses, main.windows) };
   });
   return others.map((other) => ({
     measurement: main.name,
     fastest: lowest.strategy,
     other: other.strategy,
-    ratio: ratioOf(lowest, other, workerDeviation.free),
+    ratio: widenedTo(other.p99Us / lowest.p99Us, ratioOf(lowest, other, workerDeviation.free)),
   }));
+}
+
+/**
+ * Gives the ratio of two whole runs the margin of their rounds, and keeps the rounds' own interval inside the result.
+ * Percentiles cannot be averaged: one slow round can set the p99 of a run, and barely move the mean of its rounds.
+ */
+function widenedTo(estimate: number, ofRounds: Comparison['ratio']): Comparison['ratio'] {
+  if (ofRounds === null) return null;
+  const margin = ofRounds.high / ofRounds.estimate;
+  return { estimate, low: Math.min(ofRounds.low, estimate / margin), high: Math.max(ofRounds.high, estimate * margin) };
 }
 
 /**
