@@ -11,8 +11,7 @@ afterAll(removeTempFolders);
 
 const document = fileURLToPath(new URL('../../../docs/ci.md', import.meta.url));
 const short = { duration: '400ms', warmup: '50ms', contenders: 2 };
-// The default backoff can outlast so short a run. A client would then starve, and the step would get a warning.
-const good = { ...short, strategy: 'single', retry: 'fixed:2ms', threshold: ['violations==0'] };
+const good = { ...short, strategy: 'single', threshold: ['violations==0'] };
 
 function ci(config: unknown, args: readonly string[] = []): Running {
   const room = makeTempFolder();
@@ -41,7 +40,8 @@ describe('bench ci', () => {
   it('runs every step, and the worst result decides the exit code', async () => {
     const config = {
       run: [
-        { ...good, name: 'met', report: ['junit=out/met.xml', 'json=out/met.json'] },
+        // The default backoff can outlast so short a run. A client would then starve, which gives WARN.
+        { ...good, name: 'met', retry: 'fixed:2ms', report: ['junit=out/met.xml', 'json=out/met.json'] },
         { ...good, name: 'not met', threshold: 'acquire.mean<1us', report: 'junit=out/not-met.xml' },
         { ...short, strategy: 'none', workload: 'counter', keys: 1 },
       ],
