@@ -20,7 +20,7 @@ const [lagging] = testsOf('failover', [['promote-lagging']], catalogue.faults, r
 const cellOf = (test: Test, outcome: ScorecardCell['outcome']): ScorecardCell => ({ ...emptyCell(test, ''), outcome });
 
 it('starts the highest priority first, and never more tests than it has slots', async () => {
-  const queue = new TestQueue(2, 0, new AbortController().signal);
+  const queue = new TestQueue(() => 2, 0, new AbortController().signal);
   const started: number[] = [];
   let running = 0;
   const work = async (priority: number): Promise<number> => {
@@ -43,6 +43,33 @@ it('ranks the longest tests first, and names their folders by lock and fault', (
     'single-failover-crash',
     'single-crash-holder',
   ]);
+});
+
+it('runs one simulation at a time alongside a wall-clock test, and otherwise one for each core', async () => {
+  const schedule = new Schedule(silent, new AbortController().signal, 2);
+  const ends: (() => void)[] = [];
+  const started: string[] = [];
+  const queue = (title: string): Promise<ScorecardCell> =>
+    schedule.run({
+      test: lagging,
+      title,
+      isTimed: title === 'timed',
+      run: () => {
+        started.push(title);
+        return new Promise((done) => ends.push(() => done(cellOf(lagging, 'held'))));
+      },
+    });
+  const cells = ['timed', 'first', 'second', 'third', 'fourth'].map(queue);
+  const expectStarted = async (titles: readonly string[]): Promise<void> => {
+    await expect.poll(() => started.length, { timeout: 30_000 }).toBeGreaterThanOrEqual(titles.length);
+    await delay(20);
+    expect(started).toEqual(titles);
+  };
+  await expectStarted(['timed', 'first']);
+  for (const end of ends.splice(0)) end();
+  await expectStarted(['timed', 'first', 'second', 'third']);
+  for (const end of ends.splice(0)) end();
+  await Promise.all(cells.slice(0, 4));
 });
 
 it('discards the result of an interrupted test, and starts no further one', async () => {

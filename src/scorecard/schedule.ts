@@ -1,4 +1,5 @@
 /** Decides when each test of a scorecard runs, and shows the progress. */
+import { availableParallelism } from 'node:os';
 import { yieldTurn } from '../base/clock.js';
 import type { Observer } from '../base/observer.js';
 import { emptyCell, interrupted, type ScorecardCell } from './cell.js';
@@ -9,6 +10,8 @@ import type { Test } from './tests.js';
 /** Number of wall-clock tests that run concurrently. These tests need little CPU time, because they mostly wait. */
 const timedSlots = 6;
 const startGapMs = 700;
+/** Limit for concurrent simulations. Each keeps one core busy. */
+const mostSimulated = 4;
 
 export interface ScheduledTest {
   readonly test: Test;
@@ -36,9 +39,11 @@ export class Schedule {
   constructor(
     private readonly observer: Observer,
     private readonly signal: AbortSignal,
+    cores = availableParallelism(),
   ) {
-    this.#simulated = new TestQueue(1, 0, signal);
-    this.#timed = new TestQueue(timedSlots, startGapMs, signal);
+    this.#timed = new TestQueue(() => timedSlots, startGapMs, signal);
+    // A wall-clock test that gets no CPU time reports an outage, so simulations use all cores only while none runs.
+    this.#simulated = new TestQueue(() => (this.#timed.isIdle ? Math.min(cores, mostSimulated) : 1), 0, signal);
   }
 
   /** Runs a test when its turn comes. A test that Ctrl-C interrupts counts as not tested. */

@@ -11,12 +11,19 @@ export class TestQueue {
   #running = 0;
   #isPaused = false;
 
-  /** @param gapMs Least time between two starts. Starting servers and workers takes most of a test's CPU time. */
+  /**
+   * @param slots Returns how many tests may run concurrently. It is asked whenever a test of this queue starts or ends.
+   * @param gapMs Least time between two starts. Starting servers and workers takes most of a test's CPU time.
+   */
   constructor(
-    private readonly slots: number,
+    private readonly slots: () => number,
     private readonly gapMs: number,
     private readonly signal: AbortSignal,
   ) {}
+
+  get isIdle(): boolean {
+    return this.#running + this.#waiting.length === 0;
+  }
 
   /** Calls `work` when it has the highest priority of all waiting tests, and a slot is free. */
   async run<T>(priority: number, work: () => Promise<T>): Promise<T> {
@@ -38,7 +45,7 @@ export class TestQueue {
     this.#isPaused = true;
     after(ms, () => {
       this.#isPaused = false;
-      if (this.#running >= this.slots) return;
+      if (this.#running >= this.slots()) return;
       const next = this.#waiting.sort((one, other) => other.priority - one.priority).shift();
       if (next === undefined) return;
       this.#running += 1;
