@@ -38,6 +38,14 @@ describe('the overview of a benchmark', () => {
     expect([calm, hit].map(({ caveats }) => caveats.join().includes('No faults were injected'))).toEqual([true, false]);
   });
 
+  it('warns of a lock that never expires, but not of the strategy none', () => {
+    const lasting = run('a', { claims: { ...run('a').claims, expires: false } });
+    const { caveats } = overviewOf([lasting, run('b'), control(5)]);
+    expect(caveats.filter((text) => text.includes('never expires'))).toEqual([
+      'a: by design, the lock never expires, so a crashed holder blocks it permanently.',
+    ]);
+  });
+
   it('has at most three conclusions, and loses no further problem', () => {
     const runs = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => run(name, { faults: [fault({ effective: false })] }));
     const page = runPage(result(runs, { exitCode: 6 }));

@@ -131,10 +131,19 @@ export function figureTexts(runs: readonly RunResult[]): readonly string[] {
   return rows.filter(([, figures]) => figures !== '').map(([name, figures]) => `${name}: ${figures}.`);
 }
 
+/** Warns of a lock without an expiry, which is often the fastest in a run without faults. */
+function expiryCaveats(runs: readonly RunResult[]): readonly string[] {
+  const lasting = runs.filter((run) => subjectOf(run).recordsHolders && run.claims.exclusion && !run.claims.expires);
+  const designs = [...new Set(lasting.map(({ design }) => design))].join(', ');
+  return designs === ''
+    ? []
+    : [`${designs}: by design, the lock never expires, so a crashed holder blocks it permanently.`];
+}
+
 export function safetyCaveats(runs: readonly RunResult[]): readonly string[] {
   const untried =
     'No faults were injected under load, so these figures do not show what happens when something breaks.';
-  return [...(runs.length === 0 || hasFaults(runs) ? [] : [untried]), ...replicaAnswer(runs)];
+  return [...(runs.length === 0 || hasFaults(runs) ? [] : [untried]), ...expiryCaveats(runs), ...replicaAnswer(runs)];
 }
 
 export function loadTexts(runs: readonly RunResult[], retryOf = retryHeading): readonly string[] {
