@@ -49,6 +49,11 @@ it.each(kinds)('one warning with "%s" names the locks that it applies to', (word
   expect(found).toMatchObject([{ labels: ['a', 'c'], text: expect.stringContaining(words) }]);
 });
 
+it('does not say that --retry had no effect if its delay has starved a client', () => {
+  const starving = run('a', { retry, attempts: 900, tries: 900, fairness: { jain: 0.9, starved: 1 } });
+  expect(warningsOf(result([starving]))).toMatchObject([{ text: '1 of 16 clients never acquired the lock' }]);
+});
+
 it('the short report drops no warning, and has each kind once', () => {
   const runs = kinds.map(([, changes], at) => run(`l${at}`, changes));
   const warnings = ['l0: 3 jobs were slow', 'l1: 4 jobs were slow'];

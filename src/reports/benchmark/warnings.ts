@@ -166,9 +166,12 @@ function ignoresRetry(run: RunResult): boolean {
   const { retry, options, attempts, tries, contenders, keys, throughputHz, holdMs, latencyUs } = run;
   const isDefault = (['kind', 'minMs', 'maxMs', 'limit'] as const).every((name) => retry[name] === defaultRetry[name]);
   if (isDefault || runsWithoutLock(run)) return false;
+  if (options['profile'] === 'default') return true;
+  // The retries of a client that never acquires the lock are not counted, so few retries prove nothing then.
+  if (starvedClients(run) > 0) return false;
   const cycleMs = holdMs + ((latencyUs.acquire.p50 ?? 0) + (latencyUs.release.p50 ?? 0)) / 1000;
   const conflicts = contenders > keys ? (attempts * (throughputHz ?? 0) * cycleMs) / 1000 / keys : 0;
-  return options['profile'] === 'default' || (retry.limit !== 0 && tries <= attempts && conflicts >= limits.conflicts);
+  return retry.limit !== 0 && tries <= attempts && conflicts >= limits.conflicts;
 }
 
 function textOf(warning: Warning, runs: readonly RunResult[]): string {
