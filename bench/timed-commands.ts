@@ -67,11 +67,11 @@ export function publishTimes(root: string, other: string, pairs: number): void {
   const rows = withProject(root, (project) => commands.map((command) => rowOf(command, project)));
   const text = `# How long the commands take
 
-| command | time | at ${commit} | ratio (range) |
+| command | time | earlier version | ratio (range) |
 | --- | --: | --: | --: |
 ${rows.join('\n')}
 
-Each value is the median of ${pairs} runs of the whole process. The two versions were built beforehand, and ran alternately. \`lock.mjs\` is [the tutorial's fixed lock](../../docs/tutorials/fixed-lock.mjs), and \`compare\` sees a harmless change to it. A lock that renews its lease or uses several servers takes longer to simulate. Each version runs its own selection of tests in \`npm test\`.
+Each time is the median of ${pairs} runs of the whole process. Times depend on the machine, so each run was paired with a run of an earlier version, commit ${commit}. The ratio is the median over these pairs. Both versions were built beforehand. \`lock.mjs\` is [the tutorial's fixed lock](../../docs/tutorials/fixed-lock.mjs), and \`compare\` sees a harmless change to it. A lock that renews its lease or uses several servers takes longer to simulate. Each version runs its own selection of tests in \`npm test\`.
 `;
   publish('times', text, 'bench:start -- --against OTHER-CLONE');
 }
