@@ -13,7 +13,7 @@ export default singleRedisLock({
   help: 'like single, but each acquire also returns a fencing token',
   guarantees: { exclusion: true, expires: true, ownerRelease: true },
   acquire: takeWithFenceCommand,
-  fenceOf: (reply) => BigInt(Number(reply)),
+  fenceOf: Number,
   release: (key, token) => evalSha(compareAndDelete, key, token),
   extend: (key, token, ttlMs) => evalSha(compareAndExpire, key, token, ttlMs),
   check: checkSeveralKeys,

@@ -1,7 +1,8 @@
 /** Opens the client connections that a lock uses. Each client library is imported only when it is needed. */
-import type { PortName, StrategyPlan } from '../contract/index.js';
+import { LockbenchError, type PortName, type StrategyPlan } from '../contract/index.js';
 import { once } from '../base/once.js';
 import type { NodeEndpoint } from '../servers/endpoint.js';
+import { InvalidStrategy } from '../user-code/invalid-strategy.js';
 import type { ClientOpener, ClientSettings, BackendClient } from './shared/client.js';
 import { backendNames, backends } from './registry.js';
 
@@ -41,6 +42,10 @@ export async function openBackend(
     isPrimaryOnly,
     hasMovingAddress,
     isRedisCluster: topology?.kind === 'redis-cluster',
+  }).catch((error: unknown) => {
+    // The server has rejected one of the strategy's scripts.
+    const isOfStrategy = error instanceof LockbenchError && error.code === 'BAD_PLUGIN';
+    throw isOfStrategy && typeof file === 'string' ? new InvalidStrategy(file, error.message) : error;
   });
 }
 

@@ -5,7 +5,7 @@ import { withGuarantees, withJudge } from '../api/earlier/strategy.js';
 import { completeStrategy, type UserStrategy } from './user-strategy.js';
 
 const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
-const claims = { exclusion: true };
+const claims = { exclusion: true, expires: true, ownerRelease: false, toleratesDown: 0, toleratesLoss: 1 };
 const grant = new Lease('lock', 'token', 1000, 0);
 const least = { acquire: async () => ({ kind: 'granted', grant }), release: async () => ({ kind: 'released' }) };
 const complete = (fields: object) => completeStrategy(fields as UserStrategy, 'locks/mine.mjs');
@@ -25,6 +25,20 @@ it.each(['guarantees', 'judge'])('lets a copy of a strategy from the catalogue o
 
 it.each([undefined, claims, { claims: { exclusive: true } }])('rejects the guarantees %j', (result) => {
   expect(() => complete({ guarantees: () => result }).guarantees({}, topology)).toThrow(/mine.mjs .* claims.exclusion/);
+});
+
+it.each([
+  ['no guarantee ownerRelase', { exclusion: true, expires: true, ownerRelase: false }],
+  ['ownerRelease must be true or false', { exclusion: true, expires: true }],
+])('says "%s", but accepts the same claims from an older strategy', (text, given) => {
+  const claim = (): object => ({ claims: given });
+  expect(() => complete({ guarantees: claim }).guarantees({}, topology)).toThrow(text);
+  expect(complete({ judge: claim }).guarantees({}, topology)).toMatchObject({ claims: given });
+});
+
+it('assumes that a lock tolerates no failed server, unless it claims that', () => {
+  const strategy = complete({ guarantees: () => ({ claims: { exclusion: true, expires: true, ownerRelease: true } }) });
+  expect(strategy.guarantees({}, topology)).toMatchObject({ claims: { toleratesDown: 0, toleratesLoss: 0 } });
 });
 
 it('supplies the methods that a session lacks', async () => {

@@ -4,6 +4,7 @@ import {
   defaultTtlRules,
   type AcquireOutcome,
   type AdapterSession,
+  type Claims,
   type LockStrategy,
   type StrategyDefinition,
 } from '../contract/index.js';
@@ -51,14 +52,44 @@ function checkedGuarantees(
     if (typeof result === 'object' && result !== null) {
       if ('refused' in result) return result;
       // Without this claim, two holders would silently be no violation.
-      if (fieldsOf(result.claims)['exclusion'] !== undefined)
-        return { ...result, ttl: { ...defaultTtlRules, ...result.ttl } };
+      if (fieldsOf(result.claims)['exclusion'] !== undefined) {
+        // Strategies with `judge` are older than the check of the other claims, and must keep working.
+        const claims = method === 'judge' ? result.claims : checkedClaims(result.claims, file);
+        return { ...result, claims, ttl: { ...defaultTtlRules, ...result.ttl } };
+      }
     }
     throw new InvalidStrategy(
       file,
       `${method}() returned ${shown(result)}, which has neither claims.exclusion nor refused`,
     );
   };
+}
+
+const isClaimRequired: Readonly<Record<keyof Claims, boolean>> = {
+  exclusion: true,
+  expires: true,
+  ownerRelease: true,
+  toleratesDown: false,
+  toleratesLoss: false,
+  recoversMs: false,
+  fences: false,
+  lease: false,
+  volatile: false,
+  fifo: false,
+  needsNoSession: false,
+  honoursWaitTime: false,
+};
+
+/** Rejects a misspelt or missing claim, because the lock would be tested against guarantees that it did not make. */
+function checkedClaims(claims: Claims, file: string): Claims {
+  const names = Object.keys(isClaimRequired) as (keyof Claims)[];
+  const unknown = Object.keys(claims).find((name) => !Object.hasOwn(isClaimRequired, name));
+  if (unknown !== undefined)
+    throw new InvalidStrategy(file, `there is no guarantee ${unknown}. Use one of ${names.join(', ')}`);
+  const missing = names.find((name) => isClaimRequired[name] && typeof claims[name] !== 'boolean');
+  if (missing !== undefined) throw new InvalidStrategy(file, `the guarantee ${missing} must be true or false`);
+  const { toleratesDown = 0, toleratesLoss = 0 } = claims;
+  return { ...claims, toleratesDown, toleratesLoss };
 }
 
 function checkKind(result: unknown, method: string, kinds: readonly string[], file: string): void {

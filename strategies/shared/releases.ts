@@ -25,8 +25,8 @@ export interface Release {
 
 const canRepeat = ({ command, isRepeatable }: Release): boolean => isRepeatable ?? checksOwner(command);
 
-/** Called with the reply of a server, or with undefined if the server did not reply. */
-export type OnAnswer = (reply: Reply | undefined) => void;
+/** Called with the reply of a server, or with undefined and the failure if the release was not confirmed. */
+export type OnAnswer = (reply: Reply | undefined, failure?: Failure | null) => void;
 
 export class Releases {
   readonly #unconfirmed = new UnconfirmedReleases();
@@ -54,7 +54,7 @@ export class Releases {
     this.#unconfirmed.begin(nodes.length);
     const incarnations = nodes.map((node) => node.shared.connectionNumber);
     sendToAll(nodes, release.command, this.timeoutMs, (index, failure, reply) => {
-      onAnswer(failure === null ? reply : undefined);
+      onAnswer(failure === null ? reply : undefined, failure);
       if (failure === null) this.#unconfirmed.end();
       else
         void this.#unconfirmed.finish(

@@ -33,8 +33,18 @@ it.each([
   expect([(await outcome).kind, session.backlog().pending]).toEqual(['unknown', count]);
 });
 
+it('passes on the error with which the server rejects a release', async () => {
+  const { session, connection } = await open({});
+  const acquired = session.acquire('lock', oneAttempt(1000));
+  await connection.answer('OK');
+  const released = session.release(grantOf(await acquired));
+  const failure = { code: 'ERR', fate: 'maybe-executed', message: 'ERR unknown command' } as const;
+  await connection.answer(failure);
+  expect(await released).toEqual({ kind: 'unknown', failure });
+});
+
 it('reads a fencing token from the reply', async () => {
-  const { session, connection } = await open({ fenceOf: (reply) => BigInt(Number(reply)) });
+  const { session, connection } = await open({ fenceOf: Number });
   const outcome = session.acquire('lock', oneAttempt(1000));
   await connection.answer(7);
   expect(grantOf(await outcome).fence).toBe(7n);
@@ -42,6 +52,7 @@ it('reads a fencing token from the reply', async () => {
 
 it.each([
   [{ guarantees: { exclusion: true } }, 'guarantees.expires'],
+  [{ renew: setIfAbsent }, 'no field renew'],
   [{ release: undefined }, 'function release'],
   [{ acquire: () => ['SET'] }, 'function acquire'],
   [{ acquire: async () => ({ name: 'SET', args: [] }) }, 'is not async'],

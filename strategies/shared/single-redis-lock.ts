@@ -20,8 +20,10 @@ export interface SingleRedisLock extends Partial<Pick<LockStrategy<'redis'>, 'na
   /** Returns the command that renews the lease. A reply of "OK" or 1 means success. Default: no renewal */
   readonly extend?: (key: string, token: string, ttlMs: number) => Command;
   /** Reads the fencing token from the reply to `acquire`. Default: no fencing tokens */
-  readonly fenceOf?: (reply: Reply) => bigint;
+  readonly fenceOf?: (reply: Reply) => bigint | number;
 }
+
+const fields = 'guarantees acquire release extend fenceOf redisKeys name help check'.split(' ');
 
 const incomplete = (what: string): Error => new IncompleteDescription(`singleRedisLock() needs ${what}`);
 
@@ -49,6 +51,9 @@ function commandsOf(lock: SingleRedisLock): readonly Command[] {
  */
 export function singleRedisLock(lock: SingleRedisLock): LockStrategy<'redis', SingleOptions> {
   const scripts = [...new Set(commandsOf(lock).flatMap(({ script }) => script ?? []))];
+  const unknown = Object.keys(lock).find((field) => !fields.includes(field));
+  if (unknown !== undefined)
+    throw new IncompleteDescription(`singleRedisLock() has no field ${unknown}. Its fields are ${fields.join(', ')}`);
   const { guarantees, acquire, release, extend, fenceOf, ...description } = lock;
   const claims = { ...guarantees, toleratesDown: 0, toleratesLoss: 0, ...(fenceOf && { fences: true }) };
   return {
@@ -66,7 +71,7 @@ export function singleRedisLock(lock: SingleRedisLock): LockStrategy<'redis', Si
         take: (key, token, ttlMs) => call(node.shared, acquire(key, token, ttlMs), options.timeout),
         releaseCommand: release,
         ...(extend && { extendCommand: extend }),
-        ...(fenceOf && { fenceOf }),
+        ...(fenceOf && { fenceOf: (reply) => BigInt(fenceOf(reply)) }),
         expires: claims.expires,
         checksOwner: claims.ownerRelease,
       });

@@ -97,11 +97,10 @@ export class SingleSession implements LockSession {
   release(grant: Grant): Promise<ReleaseOutcome> {
     letGo(grant);
     return new Promise((resolve) =>
-      this.giveBack(grant as Lease, (reply) =>
-        resolve(
-          reply === undefined ? { kind: 'unknown', failure: noAnswer } : { kind: reply === 1 ? 'released' : 'lost' },
-        ),
-      ),
+      this.giveBack(grant as Lease, (reply, failure) => {
+        if (reply !== undefined) resolve({ kind: reply === 1 ? 'released' : 'lost' });
+        else resolve({ kind: 'unknown', failure: failure?.code === 'ERR' ? failure : noAnswer });
+      }),
     );
   }
 

@@ -18,8 +18,15 @@ export type ModelledScript = ScriptDecl & { readonly model: Model };
 
 const withModel = (decl: ScriptDecl, model: Model): ModelledScript => ({ ...decl, model });
 
-export function script(name: string, lua: string, model: Model = () => null, keys = 1): ModelledScript {
-  return withModel(currentScript(name, lua, keys), model);
+const noModel: Model = () => null;
+
+/** Declares a Lua script. `keys` is the number of its arguments that are keys. Default: 1 */
+export function script(name: string, lua: string, keys?: number): ModelledScript;
+/** The older form, with a model that lockbench does not use. */
+export function script(name: string, lua: string, model?: Model, keys?: number): ModelledScript;
+export function script(name: string, lua: string, modelOrKeys: Model | number = noModel, keys = 1): ModelledScript {
+  if (typeof modelOrKeys === 'number') return withModel(currentScript(name, lua, modelOrKeys), noModel);
+  return withModel(currentScript(name, lua, keys), modelOrKeys);
 }
 
 export const compareAndDelete = withModel(currentCompareAndDelete, (db, [key = ''], [token]) =>
