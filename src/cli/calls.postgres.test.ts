@@ -59,7 +59,7 @@ describe.skipIf(!runsPostgres)('the calls of an app', () => {
     const room = makeTempFolder();
     const written = await bench(['init', 'payments.calls.mjs', '--calls'], { room }).ended;
     const words = /simulate .*/.exec(written.out)![0].split(' ');
-    const { code, out, err } = await bench(words, { room }).ended;
+    const { code, out, err } = await bench(words, { room, env: { LOCKBENCH_COMMAND: 'lockbench' } }).ended;
     expect(code, out + err).toBe(5);
     const [, shown] = /```text\n(FAIL[^]*?)```/.exec(readFileSync(pathOf('docs/calls.md'), 'utf8'))!;
     for (const line of shown!.replaceAll('\n...\n', '\n').split('\n')) expect(flat(out)).toContain(flat(line));

@@ -89,7 +89,7 @@ describe('a run whose main process was paused', () => {
       const pausesOnce = `const write = process.stderr.write.bind(process.stderr);
       let leftMs = 4000;
       process.stderr.write = (text, ...rest) => {
-        if (/ left, /.test(text)) { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, leftMs); leftMs = 0; }
+        if (/ % overall/.test(text)) { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, leftMs); leftMs = 0; }
         return write(text, ...rest);
       };`;
       const env = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(pausesOnce)}` };

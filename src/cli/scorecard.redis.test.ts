@@ -123,8 +123,7 @@ describe('bench scorecard', () => {
     const room = makeTempFolder();
     const args = ['scorecard', '--full', '--strategy', 'single', '--format', 'json'];
     const first = bench(args, { room });
-    // Five tests begin at once, so the sixth begins after one has finished.
-    await first.says('6 of');
+    await first.says(/^[1-9]\d* done, /m);
     first.kill('SIGINT');
     const { code, err, out } = await first.ended;
     expect(code).toBe(130);
@@ -135,7 +134,7 @@ describe('bench scorecard', () => {
       );
     expect(finished(out)).not.toEqual([]);
     const second = bench(args, { room });
-    await second.says(' of ');
+    await second.says(' to go: ');
     second.kill('SIGINT');
     expect(finished((await second.ended).out)).toEqual(expect.arrayContaining([...finished(out)]));
   });

@@ -84,9 +84,9 @@ describe.skipIf(manager === undefined || other === undefined)(
       const servers = ['coordinator', 'master-1', 'master-2', 'master-3', 'master-4', 'master-5', 'bench'];
       writeFileSync(file, `version: '3.8'\nservices:\n${servers.map((name) => `  ${name}: { ${here} }\n`).join('')}`);
       const running = run('lost', swarmFile, file);
-      // The progress line contains "left, " as soon as the measurement runs.
+      // The progress line contains "% overall" as soon as the measurement runs.
       await until(async () =>
-        (await docker('service', 'logs', '--raw', 'lost_bench').catch(() => '')).includes(' left, '),
+        (await docker('service', 'logs', '--raw', 'lost_bench').catch(() => '')).includes(' % overall'),
       );
       const containers = (await onOther('ps', '--quiet')).split('\n');
       const pids = await onOther('inspect', '--format', '{{.State.Pid}}', ...containers);
