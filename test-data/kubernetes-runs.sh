@@ -18,7 +18,7 @@ run correct ''
 run threshold 's/--duration=20s/--duration=3s, --threshold=throughput>1000/'
 run broken 's/our-lock/broken-lock/; s/=20s/=3s/'
 run deleted '' &
-until [ -d deleted ] || kubectl logs job/lockbench 2>&1 | grep -q ' left, '; do sleep 1; done
+until [ -d deleted ] || kubectl logs job/lockbench 2>&1 | grep -q ' % overall'; do sleep 1; done
 kubectl delete pod --selector batch.kubernetes.io/job-completion-index=1 --now
 wait
 kubectl get jobs,pods,secrets,services -o name >left.log

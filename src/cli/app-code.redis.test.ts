@@ -77,7 +77,8 @@ describe('the code of an app', () => {
     const path = lockWith("console.error('APPLOG'); (await import('node:fs')).writeSync(1, 'PINO\\n');");
     const { ended, room } = bench(['--strategy', path, '--env', env, '--keys', '1', '--duration', '300ms']);
     const { out, err } = await ended;
-    expect(out + err).not.toMatch(/APPLOG|PINO/);
+    // The table of errors counts the line on stderr. Nothing else of the output reaches the terminal.
+    expect((out + err).match(/.*(APPLOG|PINO).*/g)).toEqual([expect.stringMatching(/^ *[\d,]+ +- +APPLOG +stderr$/)]);
     expect(err).toMatch(/the output of your lock is in results\/\S+\/lock\.log/);
     expect(readFileSync(join(runFolders(room)[0]!, 'lock.log'), 'utf8')).toContain('APPLOG\nPINO\n');
   });

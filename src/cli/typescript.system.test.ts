@@ -21,7 +21,7 @@ const measure = '--keys 1 --duration 200ms --warmup 0 --workers 1 --strategy';
 const search = 'simulate --env REDIS_URL --story add:1,add:1,switch@A.1';
 const lockFile = readFileSync(join(root, 'docs/our-lock.mjs'), 'utf8');
 const kinds = [
-  ['a full strategy', measure, strategy!.replace(/name: '.*?'/, "name: 'our'"), 0],
+  ['a full strategy', measure, strategy!, 0],
   ['a lock file', 'simulate --stories 11', lockFile, 0],
   // The last two tests of this file run a benchmark on each Node.
   long(['a lock file in a benchmark', measure, lockFile, 0]),

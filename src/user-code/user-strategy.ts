@@ -88,8 +88,8 @@ function checkedClaims(claims: Claims, file: string): Claims {
     throw new InvalidStrategy(file, `there is no guarantee ${unknown}. Use one of ${names.join(', ')}`);
   const missing = names.find((name) => isClaimRequired[name] && typeof claims[name] !== 'boolean');
   if (missing !== undefined) throw new InvalidStrategy(file, `the guarantee ${missing} must be true or false`);
-  const { toleratesDown = 0, toleratesLoss = 0 } = claims;
-  return { ...claims, toleratesDown, toleratesLoss };
+  const given: Partial<Claims> = claims;
+  return { ...claims, toleratesDown: given.toleratesDown ?? 0, toleratesLoss: given.toleratesLoss ?? 0 };
 }
 
 function checkKind(result: unknown, method: string, kinds: readonly string[], file: string): void {

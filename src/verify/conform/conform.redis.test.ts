@@ -125,7 +125,10 @@ const impossible = new Map<string, readonly [code: string, failing: string, evid
   ['hangs', [`design('hangs', () => new Promise(() => {}))`, firstCase, /acquire\(\) did not finish within/]],
   ['throws', [`design('throws', () => { throw new Error('no lock today'); })`, firstCase, /no lock today/]],
   ['rejects', [`design('rejects', async () => { throw 7; })`, firstCase, /acquire\(\) threw 7/]],
-  ['garbage', [`design('garbage', async () => ({ kind: 'granted' }))`, firstCase, /garbage.js .* returned the grant undefined/]],
+  [
+    'garbage',
+    [`design('garbage', async () => ({ kind: 'granted' }))`, firstCase, /garbage.js .* returned the grant undefined/],
+  ],
   ['no-promise', [`design('no-promise', () => 'yes')`, firstCase, /no-promise.js .* returned 'yes'/]],
   ['spins', [`design('spins', () => { for (;;); })`, firstCase, /event loop of the process was blocked/]],
   ['exits', [`design('exits', () => process.exit(3))`, firstCase, /the process ended with exit code 3/]],
