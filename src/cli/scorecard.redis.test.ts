@@ -123,7 +123,8 @@ describe('bench scorecard', () => {
     const room = makeTempFolder();
     const args = ['scorecard', '--full', '--strategy', 'single', '--format', 'json'];
     const first = bench(args, { room });
-    await first.says(/^[1-9]\d* done, /m);
+    // The first tests to finish can be mitigations, which fill no cell.
+    await first.says(/^([6-9]|\d\d) done, /m);
     first.kill('SIGINT');
     const { code, err, out } = await first.ended;
     expect(code).toBe(130);
