@@ -47,7 +47,7 @@ function linkTo({ part: { title } }: Section): string {
 function missesText(sections: readonly Section[]): string {
   const withMisses = sections.filter((section) => count([section], miss) > 0);
   const places = withMisses.map((section) => `${count([section], miss)} in ${linkTo(section)}`);
-  return places.length === 0 ? 'No row misses.' : `Misses: ${places.join(', and ')}.`;
+  return places.length === 0 ? 'No row misses.' : `Misses: ${new Intl.ListFormat('en').format(places)}.`;
 }
 
 function overviewRow(section: Section): string {
