@@ -81,7 +81,7 @@ ${[...external, ...internal].map(overviewRow).join('\n')}
 
 **ratio** is the measured value divided by the expected one. A row is a **match** if the two are within the **tolerance**, and a **miss** otherwise. The tolerance "at most" means that the measured value must not exceed the expected one.
 
-Each section is measured on its own, and ends with its method, command, commit and machine. The results apply to that machine: timings can vary more on a busy one.
+Each section is measured on its own, and ends with its method, command, commit and machine. Sections can come from different machines, so do not compare their absolute values. Timings can vary more on a busy machine.
 
 ## Checks against an independent reference
 
