@@ -344,7 +344,7 @@ export interface Fault<O = Options> {
   readonly defaultTarget: string;
   /** Whether a network fault affects the connections of one worker or of all workers by default. */
   readonly clients?: 'one' | 'all';
-  /** Events that can trigger the fault. The first one is the default. Missing if no event triggers the fault. */
+  /** Events that can trigger the fault. For a fault that hits a client, the first one is the default. */
   readonly events?: readonly [FaultEvent, ...FaultEvent[]];
   /** True if the fault changes clocks. Some lock designs are only safe if clocks are correct. */
   readonly breaksClocks?: boolean;

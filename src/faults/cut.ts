@@ -3,7 +3,8 @@
  * again.
  */
 import type { Fault } from '../contract/index.js';
-import { changeLinks } from './shared/links.js';
+import { describeHolder } from './shared/held-lock.js';
+import { changeLinks, holderBehind } from './shared/links.js';
 
 export default {
   name: 'cut',
@@ -12,6 +13,7 @@ export default {
   defaultTarget: '1',
   clients: 'one',
   takesZones: true,
+  events: ['granted'],
   options: {},
   scorecard: {
     lasts: '3s',
@@ -31,10 +33,15 @@ export default {
     ],
   },
   needs: { relay: true },
-  strike: (lab) =>
-    changeLinks(lab, { requests: 'hold', replies: 'hold' }, (clients, servers) =>
+  async strike(lab) {
+    const holder = lab.fault.event === null ? null : await holderBehind(lab, lab.links(lab.targets));
+    const cut = await changeLinks(lab, { requests: 'hold', replies: 'hold' }, (clients, servers) =>
       lab.zone === undefined
         ? `a network partition separated ${clients} from ${servers}`
         : `zone ${lab.zone} (${servers}) was cut off from the clients and from the other zones`,
-    ),
+    );
+    if (holder === null) return cut;
+    holder.letGo();
+    return { ...cut, what: `${cut.what}, while ${describeHolder(holder)}` };
+  },
 } satisfies Fault;

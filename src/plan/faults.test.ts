@@ -12,6 +12,14 @@ beforeAll(async () => {
 const plan = (raw: RawOptions) => resolvePlan({ workers: '2', ...raw }, catalogue, 1);
 
 describe('the text of a fault', () => {
+  it.each([
+    ['cut@1s', null],
+    ['cut@granted', 'granted'],
+    ['pause-holder@1s', 'granted'],
+  ])('%s waits for the event %s', (fault, event) => {
+    expect(plan({ strategy: 'single', fault }).faults[0].event).toBe(event);
+  });
+
   it('has a name, a target, a start, a duration and options', () => {
     expect(parseFault('delay:2/all@1500ms+2s,by=20ms,jitter=5ms')).toEqual({
       name: 'delay',
@@ -103,6 +111,7 @@ describe('a plan with faults', () => {
     ],
     [{ strategy: 'single', fault: 'pause-holder:2' }, 'pause-holder always affects a random client. Remove :2'],
     [{ strategy: 'single', fault: 'freeze@granted' }, 'freeze can start only at a time'],
+    [{ strategy: 'single', fault: 'cut@granted#2' }, 'cut cannot count events. Remove #2'],
     [{ strategy: 'single', fault: 'crash-holder@acquire-sent' }, '@granted or @checked'],
     [{ strategy: 'failover', fault: ['promote-current@1s', 'kill@2s'] }, 'changes the roles of the servers'],
     [{ strategy: 'single', latency: '1ms,2ms' }, 'at most 1'],

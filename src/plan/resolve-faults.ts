@@ -64,6 +64,8 @@ function planOf(
     problems.refuse('--fault', text, `${fault.name} can start only at a time, such as ${fault.name}@2s`);
   if (parsed.event !== null && fault.events?.includes(parsed.event) === false)
     problems.refuse('--fault', text, `${fault.name} can start only at @${fault.events.join(' or @')}`);
+  if (parsed.nth > 1 && fault.hits === 'network')
+    problems.refuse('--fault', text, `${fault.name} cannot count events. Remove #${parsed.nth}`);
   if (parsed.durationMs !== null && fault.instant === true)
     problems.refuse('--fault', text, `${fault.name} has no duration. Remove the +DURATION`);
   const options: Record<string, OptionValue> = Object.fromEntries(
@@ -84,7 +86,7 @@ function planOf(
     name: fault.name,
     target: parsed.target ?? fault.defaultTarget,
     startMs: parsed.startMs,
-    event: parsed.event ?? fault.events?.[0] ?? null,
+    event: parsed.event ?? (fault.hits === 'contender' ? fault.events?.[0] : null) ?? null,
     nth: parsed.nth,
     durationMs: parsed.durationMs,
     options,

@@ -17,6 +17,8 @@ eachCase(
   [
     ['redlock', 'server dies', 'held'],
     ['failover', 'network splits', 'BROKEN'],
+    ['setnx', 'network splits', 'no lock'],
+    ['single', 'network splits', 'held'],
     ['postgres-lease', 'server dies', 'held'],
     ['etcd', 'server dies', 'held'],
     long(['zookeeper', 'server dies', 'held']),

@@ -86,7 +86,8 @@ export const serverSplit = { fault: 'split-brain@500ms', duration: '8s' };
 
 function clientSplit(design: StrategyPlan): EventRun['options'] {
   if (hasRedisReplicas(design)) return serverSplit;
-  return { fault: `cut:${design.topology.kind === 'quorum' ? 'majority' : 'all'}/one@500ms+4s`, duration: '6s' };
+  // A partition can block a lock only if it cuts off the holder.
+  return { fault: `cut:${design.topology.kind === 'quorum' ? 'majority' : 'all'}/one@granted+4s`, duration: '6s' };
 }
 
 export const events: readonly ScorecardEvent[] = [

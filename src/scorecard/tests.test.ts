@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { missingLibrary } from '../base/packages.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import { resolvePlan } from '../plan/resolve.js';
-import { gatingFaults, testsOf } from './tests.js';
+import { eventTestsOf, gatingFaults, testsOf } from './tests.js';
 
 const catalogue = await openCatalogue();
 const names = catalogue.faults.map(({ name }) => name);
@@ -21,6 +21,16 @@ describe('the scorecard', () => {
     // The last prediction of a fault is for all locks without an earlier one.
     for (const { name, scorecard } of catalogue.faults)
       expect(scorecard.predictions.at(-1)?.locks, name).toBeUndefined();
+  });
+
+  it('cuts off a holder when it partitions the clients', () => {
+    const tests = eventTestsOf('setnx', {
+      faults: catalogue.faults,
+      resolve: (options) => resolvePlan(options, catalogue, 1),
+      trials: 1,
+    });
+    const partition = tests.find(({ event }) => event === 'network splits');
+    expect(partition?.plan.faults).toMatchObject([{ name: 'cut', event: 'granted' }]);
   });
 
   it('has only columns with known faults', () => {

@@ -1,22 +1,7 @@
 /** A network partition of servers that decide by majority. One worker stays with the minority, which has the leader. */
-import type { AffectedContender, FaultLab, FaultServer, InjectedFault } from '../../contract/index.js';
-import { describeHolder, keepHolderInside, names } from './held-lock.js';
-import { noSuitableHolder } from './missed-event.js';
-import { clientsOf, countTouchedChunks, passing } from './links.js';
-
-async function holderIn(lab: FaultLab, worker: string): Promise<AffectedContender> {
-  const untilMs = lab.nowMs() + lab.eventTimeoutMs;
-  let rejected = 0;
-  while (lab.nowMs() < untilMs) {
-    const holder = await keepHolderInside(lab, untilMs - lab.nowMs());
-    if (holder === null) break;
-    if (worker === `worker ${holder.worker}`) return holder;
-    rejected += 1;
-    holder.letGo();
-    await holder.over;
-  }
-  throw noSuitableHolder(rejected, lab.eventTimeoutMs, `was in ${worker}`);
-}
+import type { FaultLab, FaultServer, InjectedFault } from '../../contract/index.js';
+import { describeHolder, names } from './held-lock.js';
+import { clientsOf, countTouchedChunks, holderBehind, passing } from './links.js';
 
 async function leaderFirst(lab: FaultLab): Promise<readonly FaultServer[]> {
   if (lab.topology.kind !== 'cluster') return lab.servers;
@@ -34,7 +19,7 @@ export async function splitOffMinority(lab: FaultLab): Promise<InjectedFault> {
   // A link that two servers of the minority share stays open.
   const between = ofMinority.filter((link) => ofMinority.indexOf(link) === ofMinority.lastIndexOf(link));
   const links = [...between, ...lab.links(majority), ...lab.links(minority, 'others')];
-  const holder = await holderIn(lab, worker);
+  const holder = await holderBehind(lab, lab.links(majority));
   await countTouchedChunks(links);
   lab.onHeal(() => Promise.all(links.map((link) => link.set(passing))));
   const atMs = lab.nowMs();
