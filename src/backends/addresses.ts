@@ -1,5 +1,5 @@
 /** Parses options such as `--etcd`, which list the addresses of servers that are already running. */
-import type { NodeEndpoint } from '../servers/endpoint.js';
+import { type NodeEndpoint, rememberPasswords } from '../servers/endpoint.js';
 import { LockbenchError, type Addresses, type BackendName } from '../contract/index.js';
 import { ownVariable } from '../base/own-variable.js';
 import { readRedisAuth } from './redis/external-url.js';
@@ -18,6 +18,7 @@ export function addressesOf(raw: Readonly<Record<string, string>>): Addresses<No
     if (text === '') continue;
     const answer = backends[backend].parseAddresses!(text);
     if ('problem' in answer) throw new LockbenchError('BAD_ARGUMENT', `--${backend}: ${answer.problem}`);
+    rememberPasswords(answer.endpoints);
     found.push([backend, answer.endpoints]);
   }
   return Object.fromEntries(found);

@@ -1,5 +1,5 @@
-import { expect, it } from 'vitest';
-import { hidePasswords, hideSecrets } from './passwords.js';
+import { describe, expect, it } from 'vitest';
+import { hidePasswords, hideSecrets, rememberPassword, streamMasker } from './passwords.js';
 
 it.each([
   ['postgres://user:secret@host:5432/db', 'postgres://user:***@host:5432/db'],
@@ -7,6 +7,7 @@ it.each([
   ['redis://:secret@host', 'redis://:***@host'],
   ['postgres://user@host:5432/db', 'postgres://user@host:5432/db'],
   ['host:5432', 'host:5432'],
+  ['at redis://:p@ss@host and a:b@c', 'at redis://:***@host and a:b@c'],
 ])('turns %s into %s', (address, shown) => expect(hidePasswords(address)).toBe(shown));
 
 it.each([
@@ -17,7 +18,43 @@ it.each([
     {},
     "{ password: '***' } and host=db PGPASSWORD=*** port=1",
   ],
+  ['{ host: db, password: abc, port: 1 }', {}, '{ host: db, password: ***, port: 1 }'],
+  ['the check did not pass: twice', {}, 'the check did not pass: twice'],
+  ['--postgres postgres://db as postgres', { PGPASSWORD: 'postgres' }, '--postgres postgres://db as ***'],
   ['AUTH hunter2 failed', { REDIS_PASSWORD: 'hunter2' }, 'AUTH *** failed'],
   ['AUTH hunter/2 failed', { CACHE: 'redis://:hunter%2F2@host' }, 'AUTH *** failed'],
   ['WRONGPASS invalid username-password pair: 1', { USE_AUTH: '1' }, 'WRONGPASS invalid username-password pair: 1'],
 ])('hides the secrets in %s', (text, env, shown) => expect(hideSecrets(text, env)).toBe(shown));
+
+describe('a password that lockbench has read', () => {
+  const password = 'Qz7-0123456789-abcdefghij"k/w-Q';
+  rememberPassword(password);
+  rememberPassword('Qz7');
+
+  it.each([
+    ['as it is', password],
+    ['encoded for a URL', encodeURIComponent(password)],
+    ['escaped for JSON', JSON.stringify(password).slice(1, -1)],
+    ['cut by the server', password.slice(0, 20)],
+    ['if it is short', 'Qz7'],
+  ])('is masked %s', (_, spelling) => {
+    expect(hideSecrets(`args: 'AUTH' '${spelling}' '${spelling}'`, {})).toBe("args: 'AUTH' '***' '***'");
+  });
+
+  it('is masked wherever the chunks of a stream end', () => {
+    const line = `login with ${password} failed\n`;
+    for (let cut = 0; cut <= line.length; cut += 1) {
+      const masked = streamMasker();
+      expect(masked(line.slice(0, cut)) + masked(line.slice(cut)), `cut at ${cut}`).not.toMatch(/Qz|k\/w|abc|0123/);
+    }
+  });
+});
+
+// Quadratic masking would take hours for each of these texts, so the test would run into its timeout.
+it.each(['{"u":"http://api.example:8080/v1/a"},', '//a:', 'password', "pwd:'\n", 'secret   '])(
+  'masks 10 MB of %j',
+  (part) => {
+    const text = `@ ${part.repeat(1e7 / part.length)}`;
+    expect(hideSecrets(`${text}\npassword=x`, {}).slice(-13)).toBe('\npassword=***');
+  },
+);

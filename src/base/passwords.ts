@@ -1,32 +1,130 @@
+/**
+ * Masks secrets in text that lockbench did not write, such as a server's reply or the output of a user's lock. Every
+ * password that lockbench reads or generates is collected here. All functions take time in proportion to the text.
+ */
 import { unescape } from 'node:querystring';
 
-/** Matches the password in an address such as `postgres://user:password@host`. The scheme can be missing. */
-const passwordInAddress = /((?:^|\/\/)[^\s/:@]*):(?!\/\/)[^\s]+@/g;
+const mask = '***';
+
+/** Passes the known passwords to a child process on this machine. Programs that the child starts do not get it. */
+export const passwordsVariable = 'LOCKBENCH_KNOWN_PASSWORDS';
+
+const passwords = new Set(JSON.parse(process.env[passwordsVariable] ?? '[]') as string[]);
+delete process.env[passwordsVariable];
+
+/** Makes `hideSecrets` mask a password from now on, in this thread and in the processes that it starts. */
+export function rememberPassword(password: string | undefined): void {
+  if (password === undefined || password === '') return;
+  // A lock gets its password inside a URL, and a logger can print it as JSON.
+  for (const spelling of [password, encodeURIComponent(password), JSON.stringify(password).slice(1, -1)])
+    passwords.add(spelling);
+}
+
+export const knownPasswords = (): readonly string[] => [...passwords];
+
+/** Matches the part of an address before its password, as in `postgres://user:`. The scheme can be missing. */
+const userAtStart = /(?:^|\/\/)[^\s/:@]*:(?!\/\/)/;
+const userAfterScheme = /\/\/[^\s/:@]*:(?!\/\/)/;
 
 /** Replaces passwords in addresses by `***`. */
 export function hidePasswords(text: string): string {
-  return text.replace(passwordInAddress, '$1:***@');
+  if (!text.includes('@')) return text;
+  return text.replace(/\S+/g, (word, offset: number) => {
+    // A password can contain an @ itself, so it ends at the last one.
+    const end = word.lastIndexOf('@');
+    const user = end < 0 ? null : (offset === 0 ? userAtStart : userAfterScheme).exec(word);
+    if (user === null) return word;
+    const start = user.index + user[0].length;
+    return start < end ? `${word.slice(0, start)}${mask}${word.slice(end)}` : word;
+  });
 }
 
 /** Matches a password after its name, as in `password=x`, `"password":"x"` or `password: 'x'`. */
 const namedPassword =
   /(\b(?:\w*pass(?:word|wd)|pass|pwd|\w*secret)\\?["']?\s*(?:=\s*|:\s*(?=\\?["'])))(?:(\\?["']).*?\2|[^\s&;,)]+)/gi;
+/** Matches `password: x`. The name `pass` does not count here, because it also ends ordinary sentences. */
+const unquotedPassword = /(\b(?:\w*pass(?:word|wd)|pwd|\w*secret)["']?:[ \t]*)(?!\\?["'])[^\s,;)}]+/gi;
 const secretVariable = /PASS|SECRET|TOKEN|AUTH$|API_?KEY/i;
-/** Minimum length of a secret that is masked. Shorter values, such as `1` or `true`, also occur in harmless text. */
+/** A shorter value, such as `1` or `true`, also occurs inside harmless words. */
 const shortestSecret = 6;
+/** Matches a password such as `postgres`, which is also a part of options and addresses. */
+const plainWord = /^[a-z]{1,9}$/;
+/** The start of a secret is masked if it has this many characters, because Redis cuts the arguments that it quotes. */
+const shortestPrefix = 16;
 
-/**
- * Masks passwords in text from a user's lock, such as an error message. Covers passwords in URLs, pairs such as
- * `password=x`, and the values of secret environment variables.
- */
-export function hideSecrets(text: string, env: NodeJS.ProcessEnv = process.env): string {
-  const secrets = Object.entries(env).flatMap(([name, value = '']) => {
+function secretsIn(env: NodeJS.ProcessEnv): string[] {
+  const values = Object.entries(env).flatMap(([name, value = '']) => {
     const [, inAddress] = /\/\/[^\s/:@]*:(\S+)@/.exec(value) ?? [];
     if (inAddress !== undefined) return [inAddress, unescape(inAddress)];
     return secretVariable.test(name) ? [value] : [];
   });
-  return secrets
-    .filter(({ length }) => length >= shortestSecret)
-    .reduce((rest, secret) => rest.replaceAll(secret, '***'), hidePasswords(text))
-    .replace(namedPassword, '$1$2***$2');
+  return values.filter(({ length }) => length >= shortestSecret);
+}
+
+/** Masks a password where it stands alone, but not inside a word, an option or the scheme of a URL. */
+function hideWord(text: string, password: string): string {
+  const escaped = password.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  return text.replace(new RegExp(`(?<![\\w-])${escaped}(?![\\w-]|://)`, 'g'), mask);
+}
+
+function hideWhole(text: string, secret: string): string {
+  return secret.length < shortestSecret || plainWord.test(secret)
+    ? hideWord(text, secret)
+    : text.replaceAll(secret, mask);
+}
+
+/** Masks the start of a long secret, where its end was cut off. */
+function hideStart(text: string, secret: string): string {
+  if (secret.length <= shortestPrefix) return text;
+  const prefix = secret.slice(0, shortestPrefix);
+  let masked = '';
+  let done = 0;
+  for (let at = text.indexOf(prefix); at >= 0; at = text.indexOf(prefix, done)) {
+    let length = prefix.length;
+    while (length < secret.length && text[at + length] === secret[length]) length += 1;
+    masked += `${text.slice(done, at)}${mask}`;
+    done = at + length;
+  }
+  return masked + text.slice(done);
+}
+
+/**
+ * Masks the known passwords, the values of secret environment variables, passwords in URLs, and pairs such as
+ * `password=x`. Call it before cutting a text, because the cut could leave a part of a secret that is not recognised.
+ */
+export function hideSecrets(text: string, env: NodeJS.ProcessEnv = process.env): string {
+  // The longest comes first, because one secret can contain another.
+  const secrets = [...passwords, ...secretsIn(env)].sort((a, b) => b.length - a.length);
+  let masked = text;
+  for (const secret of secrets) masked = hideWhole(masked, secret);
+  for (const secret of secrets) masked = hideStart(masked, secret);
+  return hidePasswords(masked).replace(namedPassword, `$1$2${mask}$2`).replace(unquotedPassword, `$1${mask}`);
+}
+
+/** Returns the index from which the rest of a chunk could belong to a password that continues in the next chunk. */
+function startOfOpenPassword(text: string): number {
+  let start = text.length;
+  for (const password of passwords)
+    for (let at = Math.max(0, text.length - password.length + 1); at < start; at += 1)
+      if (password.startsWith(text.slice(at))) start = at;
+  // The end of a complete password can look like the start of the next one.
+  for (const password of passwords) {
+    const at = text.lastIndexOf(password, start - 1);
+    if (at >= 0 && at < start && at + password.length > start) start = at;
+  }
+  return start;
+}
+
+/**
+ * Returns a function that masks the chunks of one output stream. A chunk can end inside a password, so the function
+ * holds back such an end until the next chunk.
+ */
+export function streamMasker(): (chunk: string) => string {
+  let heldBack = '';
+  return (chunk) => {
+    const text = heldBack + chunk;
+    const end = startOfOpenPassword(text);
+    heldBack = text.slice(end);
+    return hideSecrets(text.slice(0, end));
+  };
 }

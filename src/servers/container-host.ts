@@ -12,6 +12,7 @@ import {
 } from './backend-servers.js';
 import { Fleet, type Member } from './fleet.js';
 import { rolesOf, startOrder, type Role } from './roles.js';
+import { rememberPassword } from '../base/passwords.js';
 
 const startLimitMs = 120_000;
 
@@ -29,6 +30,7 @@ export class ContainerHost implements ServerHost {
     if (topology.kind === 'sentinel') throw notInContainers('Redis Sentinel');
     if (topology.kind === 'redis-cluster') throw notInContainers('a Redis Cluster');
     const { adminCommands, port: containerPort, login } = this.containers;
+    rememberPassword(login?.password);
     const roles = rolesOf(topology);
     const started: StartedTestContainer[] = [];
     try {

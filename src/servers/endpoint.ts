@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import type { Endpoint } from '../contract/index.js';
+import { rememberPassword } from '../base/passwords.js';
 
 /**
  * Address, user name and password of a server. Keep passwords in this type only: objects of other types may end up in
@@ -64,4 +65,12 @@ export type SslMode = (typeof sslModes)[number];
  */
 export function serverNameOption(host: string): { readonly servername?: string } {
   return isIP(host) === 0 ? { servername: host } : {};
+}
+
+/** Makes lockbench mask the passwords of these servers in all output. */
+export function rememberPasswords(endpoints: readonly NodeEndpoint[]): void {
+  for (const { password, sentinel } of endpoints) {
+    rememberPassword(password);
+    rememberPasswords(sentinel?.sentinels ?? []);
+  }
 }

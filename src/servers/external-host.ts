@@ -8,7 +8,7 @@ import { unlessForbidden } from './admin-commands.js';
 import { type BackendServers, prefixesOf, type ServerSettings } from './backend-servers.js';
 import { remoteControl, runningServersOf, type RunningServers, type ServerHost } from './host.js';
 import { watchDisturbances } from './disturbances.js';
-import type { NodeEndpoint } from './endpoint.js';
+import { type NodeEndpoint, rememberPasswords } from './endpoint.js';
 import { adminLimitMs, Fleet, type Member } from './fleet.js';
 import { rolesOf, sentinelRolesOf } from './roles.js';
 
@@ -23,6 +23,7 @@ export class ExternalHost implements ServerHost {
     private readonly endpoints: readonly NodeEndpoint[],
     private readonly settings: ServerSettings,
   ) {
+    rememberPasswords(endpoints);
     this.#otherRuns = backend.watchOtherRuns?.(settings) ?? null;
   }
 

@@ -7,12 +7,12 @@ import { placeIn, placeText } from './user-code.js';
 const mostLines = 30;
 const longestLine = 1000;
 
-/** Returns the message of an error in one line. */
+/** Returns the message of an error in one line, without secrets. */
 export function messageOf(error: unknown): string {
   const { message, cause } = Object(error) as Partial<Error>;
   // Prefers the cause, because ORMs wrap the error of the database in an error that only repeats the statement.
   const inner = cause instanceof Error && cause !== error ? cause.message : '';
-  const text = String(inner || message || error).trim();
+  const text = hideSecrets(String(inner || message || error)).trim();
   // ORMs put the reason below an excerpt of the code. A message that is JSON ends with a bracket.
   const last = text.split('\n').at(-1)!;
   return /\p{L}/u.test(last) ? last : text.replace(/\s+/g, ' ');
@@ -25,9 +25,9 @@ function chainOf(error: unknown, depth = 0): readonly unknown[] {
   return [error, ...inner.slice(0, 5).flatMap((one) => chainOf(one, depth + 1))];
 }
 
-/** Removes stack frames, colours and empty lines from the output of a program. Of a long text, keeps both ends. */
+/** Removes secrets, stack frames, colours and empty lines from a program's output. Of a long text, keeps both ends. */
 function readable(text: string): string {
-  const lines = stripVTControlCharacters(text)
+  const lines = hideSecrets(stripVTControlCharacters(text))
     .split(/\r?\n/)
     .map((line) => (/^\s+at .*[:(].* \{$/.test(line) ? '{' : line.trimEnd().slice(0, longestLine)))
     .filter((line) => !/^(\s+at .*[:(].*|\s*\^*|Node\.js v[\d.]+)$/.test(line));
@@ -43,7 +43,7 @@ export function wholeMessageOf(error: unknown): string {
   });
   const texts = parts.map((part) => String(part ?? '').trim());
   const whole = texts.reduce((all, text) => (all.includes(text) ? all : `${all}\n${text}`));
-  return hideSecrets(readable(whole) || String(error));
+  return readable(whole) || hideSecrets(String(error));
 }
 
 export interface Thrown {
@@ -65,7 +65,7 @@ export const thrownText = ({ text, place }: Thrown): string => `${place === null
 /** Adds the last output of the app to an error of its start, because a program often prints its reason and exits. */
 export function withOutput(error: unknown, output: string): unknown {
   if (!(error instanceof LockbenchError) || error.code !== 'BAD_PLUGIN') return error;
-  const lines = hideSecrets(readable(output)).split('\n');
+  const lines = readable(output).split('\n');
   const more = lines.filter((line) => !error.message.includes(line.trim())).map((line) => `\n  ${line}`);
   if (more.length === 0) return error;
   return new LockbenchError(error.code, `${error.message}\nLast output from the app:${more.join('')}`, error.hint);

@@ -16,7 +16,7 @@ import { loopWatchSource, progress, watchEndlessLoops } from './endless-loops.js
 import { backupVariable, currentBackupRun, type BackupRun } from './backups/backup-run.js';
 import { loadLimitVariable } from './load-limit.js';
 import { loaderFlags } from './loader-flags.js';
-import { hideSecrets } from '../base/passwords.js';
+import { hideSecrets, knownPasswords, passwordsVariable, streamMasker } from '../base/passwords.js';
 import { foundVariable } from '../base/python-packages.js';
 import { checkPipes } from '../base/system-errors.js';
 import { passWarningsTo, warnUser, type Warning } from './warnings.js';
@@ -103,7 +103,7 @@ export class Child<Sent, Received extends Message> {
    * "the process was killed by SIGKILL".
    */
   readonly ended: Promise<string>;
-  /** The end of the output of a `quiet` process. */
+  /** The end of the output of a `quiet` process, without secrets. */
   output = '';
   /** Receives all output of a `quiet` process. */
   onOutput: (data: Buffer) => void = () => {};
@@ -123,6 +123,7 @@ export class Child<Sent, Received extends Message> {
         ...extraEnv,
         [backupVariable]: JSON.stringify(backups ?? currentBackupRun()),
         [parentVariable]: String(ownPid),
+        [passwordsVariable]: JSON.stringify(knownPasswords()),
       },
       stdio: ['ignore', ...(quiet ? ([isApp ? 'pipe' : 'ignore', 'pipe'] as const) : [2, 2]), 'ipc', 'pipe'],
     });
@@ -136,12 +137,14 @@ export class Child<Sent, Received extends Message> {
     };
     child.on('message', receive);
     receiveFromPipe(child.stdio[directPipeFd] as Readable, receive);
-    for (const stream of [child.stdout, child.stderr])
+    for (const stream of [child.stdout, child.stderr]) {
+      const masked = streamMasker();
       stream?.on('data', (data: Buffer) => {
-        const all = `${this.output}${data.toString()}`;
+        const all = `${this.output}${masked(data.toString())}`;
         this.output = all.length > keptOutputBytes ? all.slice(-keptOutputBytes).replace(/^.*\n(?=.)/, '') : all;
         this.onOutput(data);
       });
+    }
     if (isApp) child.once('exit', () => killGroup(child.pid!));
     this.ended = new Promise((resolve) => {
       child.on('error', (error) => resolve(`${error.name}: ${error.message}`));

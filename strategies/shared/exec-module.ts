@@ -9,6 +9,7 @@ import { serverVariables } from '../../src/user-code/server-variables.js';
 import type { LockFacts, LockServers } from '../../src/contract/index.js';
 import { parseAnswer, type Answer } from './exec-answer.js';
 import type { ProgramLock, RenewedLock } from './lock-module.js';
+import { hideSecrets, streamMasker } from '../../src/base/passwords.js';
 
 interface Request {
   readonly do: 'start' | 'acquire' | 'release' | 'extend';
@@ -57,7 +58,10 @@ class LockProcess {
     });
     const { stdin, stdout, stderr } = this.#child;
     stdin!.on('error', () => {});
-    stderr!.on('data', (data: Buffer) => (this.#error = `${this.#error}${data.toString()}`.slice(-keptErrorBytes)));
+    const masked = streamMasker();
+    stderr!.on('data', (data: Buffer) => {
+      this.#error = `${this.#error}${masked(data.toString())}`.slice(-keptErrorBytes);
+    });
     createInterface({ input: stdout! }).on('line', (line) => this.#receive(line));
     const ended = (how: string): void => {
       const text = typeof command === 'string' ? command : command.join(' ');
@@ -103,7 +107,7 @@ class LockProcess {
     if (answer !== null) return this.#waiting.shift()?.(answer);
     const [asker] = this.#waiting;
     if (asker === undefined || line.trim() === '') return;
-    const error = `the command printed a line that is not JSON: ${line.slice(0, keptErrorBytes)}`;
+    const error = `the command printed a line that is not JSON: ${hideSecrets(line).slice(0, keptErrorBytes)}`;
     after(logLineMs, () => {
       if (this.#waiting[0] === asker) this.#waiting.shift()!({ error });
     });

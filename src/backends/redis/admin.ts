@@ -9,6 +9,7 @@ import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { connectPipelined } from './client/pipelined-connection.js';
 import { passwordHint, accessError } from './server-errors.js';
 import type { CloseCause, RawConnection, RawConnectionEvents } from './client/raw-connection.js';
+import { hideSecrets, rememberPassword } from '../../base/passwords.js';
 
 export interface RedisAdmin extends Admin {
   /**
@@ -224,8 +225,8 @@ function unreachable(endpoint: NodeEndpoint, timeoutMs: number, error: unknown):
   const { message } = error as Error;
   const problem = error instanceof ConnectionError ? error.problem : undefined;
   const match = problem === undefined ? reasons.find(([pattern]) => pattern.test(message))?.[1] : problems[problem];
-  const secret = endpoint.password;
-  const text = secret === undefined || secret === '' ? message : message.replaceAll(secret, '***');
+  rememberPassword(endpoint.password);
+  const text = hideSecrets(message);
   const limit = match === problems.timeout ? ` within ${timeoutMs} ms` : '';
   const reason = match === undefined ? text : `${match[0]}${limit} (${text})`;
   // A timeout or a closed connection during the TLS handshake often means that the server does not use TLS.

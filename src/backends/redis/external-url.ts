@@ -10,6 +10,7 @@ import { shellQuoted } from '../../base/shell-text.js';
 import { readSmallFile, whyUnreadable } from '../../base/small-file.js';
 import { passwordHint } from './server-errors.js';
 import { LockbenchError } from '../../contract/index.js';
+import { rememberPassword } from '../../base/passwords.js';
 
 export interface RedisAuth {
   readonly username?: string;
@@ -85,7 +86,9 @@ const othersMayRead = 0o044;
 
 /** Reads the user name and password for Redis from `file`. If `file` is null, reads them from environment variables. */
 export function readRedisAuth(file: string | null, env: Readonly<Record<string, string | undefined>>): ReadAuth {
-  return file === null ? { auth: authFromEnvironment(env), warnings: [] } : authFromFile(file);
+  const read = file === null ? { auth: authFromEnvironment(env), warnings: [] } : authFromFile(file);
+  rememberPassword(read.auth.password);
+  return read;
 }
 
 function authFromEnvironment(env: Readonly<Record<string, string | undefined>>): RedisAuth {

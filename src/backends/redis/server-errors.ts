@@ -1,5 +1,6 @@
 import { LockbenchError } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
+import { hideSecrets, rememberPassword } from '../../base/passwords.js';
 
 export const passwordHint =
   'Set the variable LOCKBENCH_REDIS_PASSWORD, and LOCKBENCH_REDIS_USERNAME if the server needs a user name. ' +
@@ -13,11 +14,12 @@ export function accessError(
   message: string,
 ): LockbenchError {
   const { host, port, username = 'default', password } = endpoint;
-  const safeMessage = password ? message.replaceAll(password, '***') : message;
+  rememberPassword(password);
+  const safeMessage = hideSecrets(message);
   if (!/\bNOPERM\b/.test(message))
     return new LockbenchError(
       'UNREACHABLE',
-      `the Redis server ${host}:${port} refuses this user name or password: ${safeMessage}`,
+      `the Redis server ${host}:${port} refuses this user name or password (${safeMessage})`,
       passwordHint,
     );
   const command = /'([^']+)' command/.exec(message)?.[1]?.toLowerCase().replace('|', ' ');

@@ -2,7 +2,6 @@
 import { foreignServerError } from '../../backends/postgres/foreign-servers.js';
 import { watchSessions, type SessionWatch } from '../../backends/postgres/postgres-waits.js';
 import { nowMs, nowNs } from '../../base/clock.js';
-import { hideSecrets } from '../../base/passwords.js';
 import { messageOf, serverErrorIn, wholeMessageOf } from '../../user-code/app-errors.js';
 import { plainData } from '../../user-code/calls-file.js';
 import { effect, handleEffects } from '../../user-code/effect.js';
@@ -176,7 +175,7 @@ export class CallsSession implements LockSession, CallMix {
       const refusal = counts.errors === 0 ? foreignServerError(wholeMessageOf(error)) : null;
       if (refusal !== null) endWorker(refusal);
       if (call.isMeasured)
-        [counts.errors, counts.firstError] = [counts.errors + 1, counts.firstError ?? hideSecrets(messageOf(error))];
+        [counts.errors, counts.firstError] = [counts.errors + 1, counts.firstError ?? messageOf(error)];
       if (this.#outcomes !== null && !(error instanceof ServerError))
         this.#count('answers', JSON.stringify([name, id, { error: messageOf(error) }]));
       throw error;

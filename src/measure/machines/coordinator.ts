@@ -10,6 +10,7 @@ import { ownVariable } from '../../base/own-variable.js';
 import { serverNameOption, type NodeEndpoint } from '../../servers/endpoint.js';
 import { addressText } from '../../backends/redis/admin.js';
 import { ioredisOptions } from '../../backends/redis/client/client-options.js';
+import { rememberPassword } from '../../base/passwords.js';
 
 const defaultPort = 6379;
 const connectTimeoutMs = 5000;
@@ -43,6 +44,7 @@ export function coordinatorEndpoint(text: string, env: NodeJS.ProcessEnv): NodeE
     );
   const username = ownVariable('LOCKBENCH_JOIN_USERNAME', env);
   const password = ownVariable('LOCKBENCH_JOIN_PASSWORD', env);
+  rememberPassword(password);
   return {
     host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
     port: Number(url.port || defaultPort),

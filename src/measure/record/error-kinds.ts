@@ -49,7 +49,8 @@ export function redactor(keyPrefix: string): (message: string) => string {
   return (message) => {
     // Reading a copy is many times faster than reading `process.env`.
     environment ??= { ...process.env };
-    return withoutTokens(hideSecrets(keyPrefix === '' ? message : message.replace(key, 'KEY'), environment));
+    const masked = hideSecrets(message, environment);
+    return withoutTokens(keyPrefix === '' ? masked : masked.replace(key, 'KEY'));
   };
 }
 

@@ -94,6 +94,7 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
   const recorder = traceFile === null && !task.isTracedLater ? null : new TraceRecorder(index, plan.keyPrefix);
   if (index === 0 && task.round === 1) await checkStrategy(design, task, opened.client);
   if (design.isModule === true) watchLockFile(task);
+  else if (strategy.file !== null) logInto(null);
   // Set the PostgreSQL application name, so that fault injection can find the sessions of this worker.
   if (design.isModule === true && strategy.backend === 'postgres') process.env['PGAPPNAME'] = clientName;
   // A full strategy from a file can open connections of its own too. Only its session says so.
@@ -190,7 +191,7 @@ async function connectCalls(task: WorkerTask): Promise<Connection> {
 }
 
 function watchLockFile({ logFile }: WorkerTask): void {
-  if (logFile !== null) logInto(logFile);
+  logInto(logFile);
   // In the user's code, `process.exit` throws an error instead of exiting. That code could catch the error, so throw it
   // again in the next tick.
   replaceExit((call) =>

@@ -1,7 +1,7 @@
-/** Redirects the console output of the user's lock code to a file, so that it does not flood the terminal. */
+/** Redirects the console output of the user's lock code to a file, so that it does not flood the terminal, and masks its secrets. */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { hideSecrets } from '../../base/passwords.js';
+import { streamMasker } from '../../base/passwords.js';
 import { printable } from '../../base/terminal-text.js';
 import { currentErrors } from './error-log.js';
 
@@ -21,6 +21,7 @@ const bufferOf = (view: NodeJS.ArrayBufferView): Buffer => Buffer.from(view.buff
 
 /** Returns a function that appends to a file, up to `mostBytes`. That function returns the size of its chunk. */
 export function logWriter(path: string): Log {
+  const masked = streamMasker();
   let bytes = 0;
   return (chunk) => {
     const data = typeof chunk === 'string' ? Buffer.from(chunk) : bufferOf(chunk);
@@ -28,7 +29,7 @@ export function logWriter(path: string): Log {
       bytes += data.length;
       const end = bytes < mostBytes ? '' : '\nFurther output of this worker is omitted.\n';
       try {
-        fs.appendFileSync(path, hideSecrets(data.toString()) + end);
+        fs.appendFileSync(path, masked(data.toString()) + end);
       } catch {
         // A full disk must not make the lock fail.
       }
@@ -37,17 +38,31 @@ export function logWriter(path: string): Log {
   };
 }
 
+/** Returns a function that prints to standard error, for a worker that has no log file. */
+function terminalWriter(): Log {
+  const masked = streamMasker();
+  return (chunk) => {
+    const data = typeof chunk === 'string' ? Buffer.from(chunk) : bufferOf(chunk);
+    writeToTerminal(masked(data.toString()));
+    return data.length;
+  };
+}
+
 function countLines(chunk: string | NodeJS.ArrayBufferView): void {
+  if (logFile === null) return;
   currentErrors.log.logged(typeof chunk === 'string' ? chunk : bufferOf(chunk).toString());
 }
 
-let logFile: string | null = null;
+let logFile: string | null | undefined;
 let log: Log;
+let writeToTerminal: (text: string) => void;
 
-export function logInto(file: string): void {
-  const isFirst = logFile === null;
-  if (file !== logFile) [logFile, log] = [file, logWriter(file)];
+/** Redirects all console output of this thread to a file, or to standard error if `file` is null. */
+export function logInto(file: string | null): void {
+  const isFirst = logFile === undefined;
+  if (file !== logFile) [logFile, log] = [file, file === null ? terminalWriter() : logWriter(file)];
   if (!isFirst) return;
+  writeToTerminal = process.stderr.write.bind(process.stderr);
   const callBack = (done: unknown, ...results: readonly unknown[]): void => {
     if (typeof done === 'function') process.nextTick(done, ...results);
   };

@@ -9,6 +9,7 @@ import { connect, type Connection } from './connection.js';
 import type { Contender } from './contender.js';
 import type { Port, WorkerPlugins, ToWorker, WorkerTask } from './protocol.js';
 import { WorkerRound } from './work.js';
+import { rememberPasswords } from '../../servers/endpoint.js';
 
 export class RoundRunner {
   #connecting: Promise<Connection> | null = null;
@@ -24,6 +25,7 @@ export class RoundRunner {
 
   begin(task: WorkerTask, port: Port): void {
     this.#task = task;
+    rememberPasswords(task.endpoints);
     this.#connecting ??= this.#connect(task);
     this.#work = new WorkerRound(task, port, this.#waiting);
     this.#work.run(this.#connecting).catch(this.onError);

@@ -8,6 +8,7 @@ import type { AppRunner, TestCaseOptions } from './app-runner.js';
 import { failureOf, hangText, type Run } from './record.js';
 import { onlyTexts, type Noise } from './rule/noise.js';
 import { ids, type AppTestCase } from './test-case.js';
+import { hideSecrets } from '../../base/passwords.js';
 
 const rounds = 3;
 
@@ -64,7 +65,7 @@ export async function warmUp(appRunner: AppRunner, noise: Noise, name: string): 
 
 /** Says how the only call of a run has failed, such as `throws "no such user" (users.js:12)`. */
 export function failureText({ answers: [answer] }: Run): string {
-  if (answer!.thrown === undefined) return `returns ${JSON.stringify(answer!.value).slice(0, 200)}`;
+  if (answer!.thrown === undefined) return `returns ${hideSecrets(JSON.stringify(answer!.value)).slice(0, 200)}`;
   const { text, place } = answer!.thrown;
   return `throws "${text.replace(/\s+/g, ' ')}"${place === null ? '' : ` (${place})`}`;
 }

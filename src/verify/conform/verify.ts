@@ -1,4 +1,6 @@
 /** Thrown if the lock fails the test. The message says what happened. */
+import { hideSecrets } from '../../base/passwords.js';
+
 export class Violation extends Error {
   override readonly name = 'Violation';
 }
@@ -55,8 +57,9 @@ function plain(key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return `${value}n`;
   if (typeof value === 'function') return 'function';
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value);
-  if (typeof value === 'string' && value.length > 60 && key !== 'message') return `${value.slice(0, 57)}...`;
-  return value;
+  if (typeof value !== 'string') return value;
+  const text = hideSecrets(value);
+  return text.length > 60 && key !== 'message' ? `${text.slice(0, 57)}...` : text;
 }
 
 /** Returns a duration for a message, such as "for 250 ms" or "without end". */

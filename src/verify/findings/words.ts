@@ -25,9 +25,7 @@ export function requestText({ commands, answers, fate }: Request): string {
   const text = shortTokens(commands.map(commandText).join('; ')).replaceAll(/\s+/g, ' ').trimEnd();
   const answer =
     fate === 'refuse' ? 'an error' : answerText(answers.find((one) => one.startsWith('-')) ?? answers.at(-1) ?? '');
-  return hideSecrets(
-    `${shortened(text, /\s/.test(commands[0]?.[0] ?? '') ? maxStatementLength : maxCommandLength)} → ${answer}`,
-  );
+  return `${shortened(text, /\s/.test(commands[0]?.[0] ?? '') ? maxStatementLength : maxCommandLength)} → ${answer}`;
 }
 
 /** Like `requestText`, but with Redis command names in capitals, so that they stand out in a sentence. */
@@ -39,12 +37,15 @@ export function displayText(request: Request): string {
   return requestText({ ...request, commands });
 }
 
+/** Decodes bytes from the wire, and masks their secrets before anything cuts them. */
+const readableText = (bytes: string): string => hideSecrets(Buffer.from(bytes, 'latin1').toString());
+
 function shortened(text: string, length: number): string {
   return text.length > length ? `${text.slice(0, length)}…` : text;
 }
 
 function commandText(words: readonly string[]): string {
-  const [name = '', second = '', ...rest] = words.map((word) => Buffer.from(word, 'latin1').toString());
+  const [name = '', second = '', ...rest] = words.map(readableText);
   // For SQL, the first element is the whole statement, and the other elements are its parameters.
   if (/\s/.test(name.trim()))
     return words.length === 1
@@ -55,7 +56,7 @@ function commandText(words: readonly string[]): string {
 }
 
 function answerText(answer: string): string {
-  const [first = '', second = ''] = Buffer.from(answer, 'latin1').toString().split('\r\n');
+  const [first = '', second = ''] = readableText(answer).split('\r\n');
   if (first === '') return 'no reply';
   if (first === '$-1' || first === '*-1' || first === '_') return 'nil';
   // Shows a short list of one-line answers, such as those of EXEC, because they say whether the lock was taken.
