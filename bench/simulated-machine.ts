@@ -36,6 +36,7 @@ const rowsPerTurn = 10_000;
 
 const report: WorkerReport = {
   requests: [],
+  missedRequests: [],
   errors: {},
   backlog: { pending: 0, peak: 0, dropped: 0 },
   commands: 0,

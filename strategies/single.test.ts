@@ -107,11 +107,13 @@ describe('an attempt at 100 ms with a TTL of 1000 ms', () => {
 
 describe('a release', () => {
   const message = 'the server did not confirm the release';
+  const readOnly = { code: 'READONLY', fate: 'not-executed', message: 'READONLY on a replica' } as const;
 
   it.each([
     [1, { kind: 'released' }],
     [0, { kind: 'lost' }],
     [timedOut, { kind: 'unknown', failure: { code: 'DOWN', fate: 'maybe-executed', message } }],
+    [readOnly, { kind: 'unknown', failure: readOnly }],
   ])('reports the result %j', async (result, expected) => {
     expect(await answered(session.release(await hold()), result)).toEqual(expected);
     expect(node.shared).toMatchObject({ sent: [take, release], timeoutsMs: [50, 50] });

@@ -5,7 +5,7 @@ import { rateRangeOf } from '../../src/measure/sweeps/rate-search.js';
 import type { Sweep } from '../../src/measure/sweeps/sweep.js';
 import { overloadTexts } from '../../src/reports/benchmark/diagnosis.js';
 import type { ScorecardRow } from '../../src/scorecard/row.js';
-import { factorOf, freeKeys, lockbench, medians, run, turns, type Part, type Row } from './part.js';
+import { factorOf, freeKeys, lockbench, medians, run, turns, type Part, type Row, versions } from './part.js';
 import { queuePart } from './queue.js';
 import { plainRateHz } from './redis-benchmark.js';
 
@@ -70,6 +70,13 @@ function capacityRows(): readonly Row[] {
   });
 }
 
+function latencyCapacityRow(keys: number, holdMs: number, latencyMs: number): Row {
+  const load = `--keys ${keys} --hold ${holdMs}ms --latency ${latencyMs}ms`;
+  const { runs } = lockbench<Sweep>(`--strategy single-fair ${load} --rate max`);
+  for (const { version } of runs[0].result?.environment.servers ?? []) versions.add(version);
+  return [`\`${load}\``, (1000 * keys) / (holdMs + latencyMs), rateRangeOf(runs, 'single-fair').met?.rateHz ?? 0];
+}
+
 export const loadParts: Readonly<Record<string, Part>> = {
   client: {
     title: 'One client against redis-benchmark',
@@ -90,6 +97,13 @@ export const loadParts: Readonly<Record<string, Part>> = {
         run('--strategy single-fair --keys 50 --key-choice hot --hold 20ms --think 0 --duration 30s').throughputHz!,
       ],
     ],
+  },
+  latency: {
+    title: 'Capacity with network latency',
+    subject:
+      'A fair lock passes a busy key on in one round trip: the release travels to the server, and the grant to the next client. So each key allows one job per hold time plus round trip. The rows give the highest sustained rate that `--rate max` reports for `single-fair`, with the number of clients that lockbench chooses.',
+    method: 'Each rate runs for 10 s, and the search ends within 10 % of the limit.',
+    rows: () => [latencyCapacityRow(10, 10, 5), latencyCapacityRow(4, 20, 10)],
   },
   freeze: {
     title: 'A freeze of known length',

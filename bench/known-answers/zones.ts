@@ -1,7 +1,7 @@
 /** Known answers for `--zones`, from the protocols. */
 import { median } from '../../src/base/statistics.js';
 import type { RunResult } from '../../src/contract/index.js';
-import { atMost, lockbench, turns, type Part, type Row, type Tolerance } from './part.js';
+import { atMost, run as runOf, turns, type Part, type Row, type Tolerance } from './part.js';
 
 export type Zones = readonly [number, number, number];
 /** Returns the time of an uncontended acquire, and that after the loss of zone 1. Null if the design cannot recover. */
@@ -30,7 +30,6 @@ const region: Zones = [1, 1, 1];
 const together: Zones = [0, 0, 0];
 /** These servers need several ms for a lock themselves, and that time changes with the speed of the machine. */
 const slowDesigns = ['etcd', 'zookeeper'];
-const quickDesigns = Object.keys(paper).filter((design) => !slowDesigns.includes(design));
 
 export function commandFor(zones: Zones, designs = Object.keys(paper), workers = 8): string {
   const clients = `--workers ${workers} --contenders 1`;
@@ -51,27 +50,31 @@ function leaderZoneOf({ zones }: RunResult): number {
   return (zones?.servers ?? []).findIndex((names) => names.includes(leader)) + 1;
 }
 
-/** @param near The same run with no distance between the zones, several times. It shows the time that the programs need. */
-function rowsOf(zones: Zones, run: RunResult, near: readonly RunResult[]): readonly Row[] {
+/**
+ * @param reference The same run with no distance between the zones. It shows the time that the programs need.
+ * @param references All reference runs of the design, in case `reference` has elected another leader.
+ */
+function rowsOf(zones: Zones, run: RunResult, reference: RunResult, references: readonly RunResult[]): readonly Row[] {
   const zone = leaderZoneOf(run);
   const [before, after] = paper[run.strategy](zones, zone === 3);
   const name = `${zones.join(', ')} ms: \`${run.strategy}\``;
-  const first: Row = [name, before, beforeMs(run) - median(near.map(beforeMs)), close];
+  const first: Row = [name, before, beforeMs(run) - beforeMs(reference), close];
   if (after === null) {
     const hasRecovered = run.faults[0].longestGap?.untilMs !== null;
     return [first, [`${name}, recoveries without zone 1`, 0, Number(hasRecovered), atMost]];
   }
   // A forwarded write also costs more CPU time.
-  const withSameLeader = near.filter((one) => leaderZoneOf(one) === zone);
-  const ownMs = median((withSameLeader.length > 0 ? withSameLeader : near).map(afterMs));
+  const withSameLeader = references.filter((one) => leaderZoneOf(one) === zone);
+  const isPaired = withSameLeader.includes(reference) || withSameLeader.length === 0;
+  const ownMs = median((isPaired ? [reference] : withSameLeader).map(afterMs));
   const led = zone === 0 ? '' : `, leader in zone ${zone}`;
   return [first, [`${name}, without zone 1${led}`, after, afterMs(run) - ownMs, close]];
 }
 
-/** Measures each design once. The slow ones get fewer clients, so that they do not wait for a core. */
-function measureAll(zones: Zones): readonly RunResult[] {
-  const quick = lockbench(commandFor(zones, quickDesigns)).runs;
-  return [...quick, ...lockbench(`${commandFor(zones, slowDesigns, 3)} --duration 6s`).runs];
+/** Measures one design. The slow ones get fewer clients, so that they do not wait for a core. */
+function measure(zones: Zones, design: string): RunResult {
+  const isSlow = slowDesigns.includes(design);
+  return runOf(isSlow ? `${commandFor(zones, [design], 3)} --duration 6s` : commandFor(zones, [design]));
 }
 
 /** Returns each row from the turn with the median error. Every turn counts for a row of recoveries. */
@@ -83,14 +86,13 @@ function usualRows(all: readonly (readonly Row[])[]): readonly Row[] {
   });
 }
 
-function zoneRows(): readonly Row[] {
-  const inFar = lockbench(commandFor(far));
-  const pairs = turns.map(() => ({ inRegion: measureAll(region), atZero: measureAll(together) }));
-  return inFar.runs.flatMap((run, at) => {
-    const near = pairs.map(({ atZero }) => atZero[at]);
-    const inRegion = usualRows(pairs.map((pair) => rowsOf(region, pair.inRegion[at], near)));
-    return [...rowsOf(far, run, near), ...inRegion];
-  });
+/** Measures each run of a design directly after its reference run, so that both find the machine in the same state. */
+function rowsOfDesign(design: string): readonly Row[] {
+  const farPair = { reference: measure(together, design), run: runOf(commandFor(far, [design])) };
+  const regionPairs = turns.map(() => ({ reference: measure(together, design), run: measure(region, design) }));
+  const references = [farPair, ...regionPairs].map(({ reference }) => reference);
+  const inRegion = regionPairs.map(({ run, reference }) => rowsOf(region, run, reference, references));
+  return [...rowsOf(far, farPair.run, farPair.reference, references), ...usualRows(inRegion)];
 }
 
 export const zoneParts: Readonly<Record<string, Part>> = {
@@ -102,7 +104,7 @@ export const zoneParts: Readonly<Record<string, Part>> = {
 - Redlock waits for the server with the median distance.
 - etcd needs two writes (a lease and a key), and ZooKeeper needs a write and a read. A write takes the client's round trip plus one from the leader to a majority, and one more if a follower must forward it.`,
     method:
-      'The measured value is the time with these distances, minus the time of the same command with distances of 0. This removes the processing time of clients and servers. For the rows without zone 1, the subtracted time comes from runs that elected the same leader, if there are any. The processing time varies by about 1 ms, so the runs at 1 ms and at 0 are made three times, and the median counts. In those runs, etcd and ZooKeeper have 3 clients. Each client has its own worker, because a ZooKeeper session replies in order.',
-    rows: zoneRows,
+      'The measured value is the time with these distances, minus the time of a reference run with distances of 0 directly before it. This removes the processing time of clients and servers. For the rows without zone 1, the reference must have elected the same leader, and is otherwise replaced by other reference runs that did. The processing time varies by about 1 ms, so the pair of runs for 1 ms is made three times, and the median counts. In those runs and in all references, etcd and ZooKeeper have 3 clients. Each client has its own worker, because a ZooKeeper session replies in order.',
+    rows: () => Object.keys(paper).flatMap(rowsOfDesign),
   },
 };

@@ -37,7 +37,7 @@ const noErrors: Changes = {
     { text: 'errors==0', metric: 'errors', operator: '==', limit: 0, unit: 'count', observed: 0, ok: true, why: '' },
   ],
 };
-const overloaded: Changes = { load: { ...rate, targetHz: 900 } };
+const overloaded: Changes = { load: { ...rate, targetHz: 900 }, throughputHz: 480 };
 const inZones: Changes = { zones: { roundTripsMs: [2, 35], servers: [['primary'], []], raisedMs: {} } };
 
 const oneOf = (...all: Changes[]): fc.Arbitrary<Changes> => fc.constantFrom(...all);
@@ -66,6 +66,20 @@ it('the sentences of generated results match their figures', () => {
 it('finds a false sentence', () => {
   const swapped = screenOf(resultOf(stuck, unharmed));
   expect(contradictionsOf(resultOf(unharmed, stuck), swapped)).toEqual(['single: "did not recover" is true']);
+});
+
+it('finds a ceiling that is below the measured throughput', () => {
+  const rule = 'single: no "at most" is below the measured value';
+  expect(contradictionsOf(resultOf({ ...overloaded, throughputHz: 510 }))).toEqual([rule]);
+});
+
+it('finds a fivefold difference that is called unclear without a reason', () => {
+  const ratio = { estimate: 33, low: 0.01, high: 10_000 };
+  const compared = { measurement: 'hot', fastest: 'single', other: 'failover-sentinel', ratio } as const;
+  const unclear = { ...resultOf({}, {}), comparisons: [{ ...compared, ratio: null }], tailComparisons: [compared] };
+  const rule = 'a fivefold difference is not called unclear without a reason';
+  expect(contradictionsOf(unclear, screenOf(resultOf({}, {})))).toEqual([rule]);
+  expect(contradictionsOf(unclear, `${screenOf(resultOf({}, {}))}too few samples`)).toEqual([]);
 });
 
 it.each([

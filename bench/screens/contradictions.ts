@@ -51,6 +51,25 @@ function isMeanTooLow(run: RunResult): boolean {
   return expectedMs !== null && (run.waitUs.mean ?? 0) / 1000 < 0.45 * expectedMs - marginMs;
 }
 
+/** Returns each rate that the screen calls a ceiling. */
+function ceilingsIn(text: string): readonly number[] {
+  const ceilings = text.matchAll(/(?:at most|limits the total(?: rate)? to) ([\d,.]+)(?: \w+ per second|\/s)/g);
+  return [...ceilings].map(([, hz]) => Number(hz.replaceAll(',', '')));
+}
+
+/** A ceiling is printed with three digits. */
+const roundingMargin = 1.005;
+/** Each holder can begin one job that ends after the measurement, which no ceiling forbids. */
+const edgeHzOf = ({ keys, contenders, durationMs, repeats }: RunResult): number =>
+  (1000 * Math.min(keys, contenders) * repeats.length) / durationMs;
+
+/** Returns whether the intervals leave a difference of five times or more open. */
+function hasUnclearFivefold({ comparisons, tailComparisons = [], runs }: Result): boolean {
+  const isCompared = runs.every(({ faults, load }) => faults.length === 0 && load.rampToHz === undefined);
+  const all = isCompared ? [...comparisons, ...tailComparisons] : [];
+  return all.some(({ ratio }) => ratio !== null && ratio.estimate >= 5 && ratio.low <= 1.05);
+}
+
 const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
   'the table shows the outage': ({ run, cells }) => {
     const outage = longestOutage(run);
@@ -96,11 +115,17 @@ const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
   'each failed check is named': ({ run, text }) =>
     assess(run).failures.every(({ check }) => check === simulationCheck || text.includes(`[${check}]`)),
   'one client proves no exclusion': ({ run, cells }) => run.contenders > 1 || !cells['violations']?.startsWith('0'),
+  'no "at most" is below the measured value': ({ run, text }) =>
+    run.thresholds.every(({ isUpperBound, observed, metric }) => {
+      const maximum = run.metrics?.[metric.replace(/p\d+$/, 'max')] ?? 0;
+      return isUpperBound !== true || (observed ?? 0) >= maximum;
+    }) && ceilingsIn(text).every((hz) => hz * roundingMargin >= (run.throughputHz ?? 0) - edgeHzOf(run)),
   'every request is counted once': ({ run: { requests } }) =>
     requests === undefined || requests.asked === requests.succeeded + requests.gaveUp + requests.failed + requests.open,
 };
 
-function layoutRules({ runs }: Result, screen: string): Readonly<Record<string, boolean>> {
+function layoutRules(result: Result, screen: string): Readonly<Record<string, boolean>> {
+  const { runs } = result;
   const [conclusion] = screen.split('\n\n');
   const sentence = conclusion.replaceAll('\n', ' ');
   const broken = runs.filter((run) => !runsWithoutLock(run) && run.verdicts.some(isViolation));
@@ -110,6 +135,8 @@ function layoutRules({ runs }: Result, screen: string): Readonly<Record<string, 
     'the columns never change': /throughput +mean +p50 +p90 +p99 +max +failed +violations\n/.test(screen),
     'a violation or an invalid run leads':
       leading.length === 0 || (namesProblem && leading.some(({ strategy }) => sentence.includes(strategy))),
+    'a fivefold difference is not called unclear without a reason':
+      !hasUnclearFivefold(result) || /too\sfew\ssamples|lower\sbound/.test(screen),
     'all values are numbers': !/\b(NaN|undefined|null|Infinity)\b|\[object|\s-\d[\d.]*(us|ms|s)\b/.test(screen),
   };
 }

@@ -21,9 +21,10 @@
 // with the same key.
 //
 // Synchronous replication: this file raises `synchronous_commit` to `on` for its own transactions, so they wait while
-// the only synchronous replica is down. Each timed-out commit then leaves a connection open on the server, in addition
-// to the 24, until the database refuses new clients. If you cancel a waiting commit, it takes effect without having
-// been replicated.
+// the only synchronous replica is down. A commit that has timed out here keeps waiting on the server, and keeps the
+// job's rows locked, so the rest of your app cannot update them either. It also keeps its connection, in addition to
+// the 24, until the database refuses new clients. If you cancel a waiting commit, it takes effect without having been
+// replicated.
 import { closePools, createTable, transaction, type Work } from './pg.js';
 
 /**

@@ -156,7 +156,3 @@ export function jainIndex(shares: readonly number[]): number | null {
   const squares = shares.reduce((total, share) => total + share * share, 0);
   return squares === 0 ? null : (sum * sum) / (shares.length * squares);
 }
-
-export function starvedCount(shares: readonly number[]): number {
-  return shares.some((share) => share > 0) ? shares.filter((share) => share === 0).length : 0;
-}

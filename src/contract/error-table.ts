@@ -22,6 +22,8 @@ export interface ErrorKind {
   readonly place?: string;
   /** A code such as `TIMEOUT` or `NOPERM`. Missing for the sources `thrown` and `unhandled`. */
   readonly code?: string;
+  /** Set only for the two kinds of thrown error that show a bug in the code, and never mean that the lock is busy. */
+  readonly programmingError?: 'TypeError' | 'ReferenceError';
   /** The servers, counted from 0. Missing if unknown. */
   readonly servers?: readonly number[];
 }

@@ -39,6 +39,8 @@ export const errorCodes = {
   OTHER_SERVER: exitCodes.usage,
   NO_REDIS: exitCodes.environment,
   NO_SERVER: exitCodes.environment,
+  /** The user's lock needs a command or an option that the server is too old for. */
+  OLD_SERVER: exitCodes.environment,
   NO_LIBRARY: exitCodes.environment,
   SERVER_FAILED: exitCodes.environment,
   UNREACHABLE: exitCodes.environment,

@@ -23,6 +23,8 @@ export interface LockFix {
   readonly stories: number;
   /** False if the test cases pass only together with the fix of another finding. */
   readonly isAlone: boolean;
+  /** True if a holder sends the command during its job. Missing otherwise. */
+  readonly isRenewal?: true;
 }
 
 /** The parts of a finding that reports print as labelled lines. No part ends with a full stop. */

@@ -269,4 +269,6 @@ export interface ThresholdResult extends Omit<ThresholdPlan, 'strategy'> {
   readonly why: string;
   /** True if the measured value meets the limit, but the requests that were still waiting could exceed it. */
   readonly isUnconfirmed?: true;
+  /** True if `observed` is the maximum, because the percentile has too few samples. */
+  readonly isUpperBound?: true;
 }

@@ -226,6 +226,8 @@ export interface RunResult extends Hold {
     readonly rampToHz?: number;
     /** A value for `--clients` that is enough for this load. Missing unless the run had too few clients. */
     readonly suggestedClients?: number;
+    /** True if requests waited for an idle client, and more clients could have reached a higher rate. Else missing. */
+    readonly mayLackClients?: true;
   };
   readonly workload: string;
   readonly resource: ResourcePath;
@@ -298,8 +300,13 @@ export interface RunResult extends Hold {
   readonly roundTripsPerGrant: number | null;
   readonly fairness: {
     readonly jain: number | null;
-    /** Number of clients that never acquired the lock while others did. Null if no client acquired it. */
+    /** Number of overtaken clients that never acquired the lock. Null if no client acquired it. */
     readonly starved: number | null;
+    /**
+     * Number of clients that waited while another client acquired the same key twice, or that gave up. Like `starved`,
+     * it is the highest count of any set of workers. Missing in older results.
+     */
+    readonly overtaken?: number;
     /**
      * Number of successful acquires per client, with one entry for each client and measurement interval. Missing in
      * older results.

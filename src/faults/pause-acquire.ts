@@ -1,8 +1,8 @@
 /**
  * Pauses a client just after it has requested the lock. The pause lasts until the lease has ended. A client that does
  * not check the clock afterwards uses the lock without a valid lease.
- * Sources: Kleppmann, "How to do distributed locking", "Making Redlock safe" (second example), and antirez.com/news/101
- * on step 3.
+ * Sources: Kleppmann, "How to do distributed locking", "Breaking Redlock with bad timings" (second example), and
+ * antirez.com/news/101 on step 3.
  */
 import type { AffectedContender, Fault, FaultLab } from '../contract/index.js';
 import { copiesOf, serversWithLock } from './shared/held-lock.js';

@@ -3,7 +3,7 @@
  * file.
  */
 import type { OptionField } from '../contract/index.js';
-import { canVary, configSections, fieldsOf, type ConfigSection } from './config.js';
+import { canVary, configSections, fieldsOf, type ConfigSection, camelCase } from './config.js';
 import { defaultOf } from './command-options.js';
 import type { Option, TextField } from './options.js';
 
@@ -43,6 +43,9 @@ function oneOrMore(section: ConfigSection): Schema {
 
 function sectionSchema(section: ConfigSection): Schema {
   const fields = Object.entries(fieldsOf(section));
+  const aliases = fields
+    .filter(([name]) => name.includes('-'))
+    .map(([name]) => [camelCase(name), { $ref: `#/$defs/${section}/properties/${name}` }] as const);
   return {
     type: 'object',
     additionalProperties: false,
@@ -53,6 +56,7 @@ function sectionSchema(section: ConfigSection): Schema {
     properties: {
       name: { type: 'string', pattern: '\\S', description: 'name of this step in the output' },
       ...Object.fromEntries(fields.map(([name, field]) => [name, optionSchema(section, field)])),
+      ...Object.fromEntries(aliases),
     },
   };
 }

@@ -26,6 +26,13 @@ const full = {
 };
 
 describe('a configuration', () => {
+  it('accepts an option in camelCase, but not in both spellings', () => {
+    const config = { run: { keyPrefix: 'ci:', abortOnFail: true } };
+    expect(parse(config)[0].options).toEqual({ 'key-prefix': 'ci:', 'abort-on-fail': true });
+    expect(new Ajv2020({ strict: false }).validate(configSchema(), config)).toBe(true);
+    expect(() => parse({ run: { keyPrefix: 'a', 'key-prefix': 'b' } })).toThrow('are the same option');
+  });
+
   it('returns the steps in the order of the file, with unchanged options', () => {
     expect(parse(full)).toEqual([
       {

@@ -22,6 +22,9 @@ export function canVary(section: ConfigSection, { severalValues }: Option): bool
   return section === 'run' && severalValues !== undefined;
 }
 
+/** Returns the other spelling that the file accepts for an option, such as `keyPrefix` for `key-prefix`. */
+export const camelCase = (name: string): string => name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
+
 export interface ConfigStep {
   readonly section: ConfigSection;
   readonly title: string;
@@ -82,11 +85,14 @@ function parseOptions(
 ): ConfigStep['options'] {
   const fields = fieldsOf(section);
   const options: Record<string, RawOptions[string]> = {};
-  for (const [option, value] of Object.entries(given)) {
-    if (!Object.hasOwn(fields, option)) {
-      problems.push(`${place}: ${unknown(option, 'option', ['name', ...Object.keys(fields)])}`);
+  for (const [typed, value] of Object.entries(given)) {
+    const option = Object.keys(fields).find((name) => name === typed || camelCase(name) === typed);
+    if (option === undefined) {
+      problems.push(`${place}: ${unknown(typed, 'option', ['name', ...Object.keys(fields)])}`);
       continue;
     }
+    if (option !== typed && Object.hasOwn(given, option))
+      problems.push(`${place}: ${typed} and ${option} are the same option. Remove one of them`);
     const { kind, severalValues } = fields[option];
     if (canVary(section, fields[option]) && isListOfValues(value) && !value.some(isBlank)) {
       options[option] = severalValues === 'repeated' ? value : value.map((one) => withUnit(kind, one)).join(',');

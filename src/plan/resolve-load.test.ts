@@ -29,8 +29,7 @@ it.each<[RawOptions, number]>([
   [{ hold: '2ms' }, 8],
   [{ hold: '2ms', fault: 'crash-holder' }, 8],
   [{ keys: 1 }, 8],
-  [{ keys: 12 }, 12],
-  [{ 'key-choice': 'hot' }, 8],
+  [{ keys: 1, rate: 100_000, fault: 'freeze@1s+2s' }, 8],
   [{ rate: 100_000 }, 2000],
   [{ rate: 100_000, strategy: 'postgres' }, 128],
   [{ rate: 100_000, strategy: 'postgres,postgres-lease', workers: 8 }, 240],
@@ -42,6 +41,21 @@ it.each<[RawOptions, number]>([
 ])('%j is limited to %i clients', (raw, clients) => {
   const { workers, contenders } = plan(raw);
   expect(workers * contenders).toBe(clients);
+});
+
+it.each<RawOptions>([
+  { keys: 10, hold: '10ms', latency: '5ms' },
+  { keys: 4, hold: '20ms' },
+  { keys: 50, 'key-choice': 'zipf', load: 'bursts' },
+  { keys: 20, fault: 'freeze@1s+2s' },
+])('with %j, a higher rate never gets fewer clients', (raw) => {
+  const counts = Array.from({ length: 60 }, (_, at) => plan({ ...raw, rate: Math.ceil(1.2 ** at) }).contenders);
+  expect(counts).toEqual(counts.toSorted((a, b) => a - b));
+  expect(counts.at(-1)).toBeGreaterThan(50);
+});
+
+it('gives an overload the clients of the rate that saturates the keys', () => {
+  expect(plan({ keys: 12, rate: 100_000 }).contenders).toBe(plan({ keys: 12, rate: 60 }).contenders);
 });
 
 it("adds no clients on the user's servers", () => {

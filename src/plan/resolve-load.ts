@@ -1,6 +1,6 @@
 /** Reads the options that describe the load: the clients, their rate, and the length of their jobs. */
 import { parseHold } from '../rules/hold.js';
-import { neededContenders } from '../rules/needed-clients.js';
+import { neededContenders, sharesOneKey } from '../rules/needed-clients.js';
 import { isPythonPackage } from '../base/python-packages.js';
 import { acceptedContenders } from '../backends/registry.js';
 import type { Hold, Plan } from '../contract/index.js';
@@ -93,6 +93,7 @@ export function withEnoughClients(plan: Settings, given: GivenOptions): Settings
   const isFixed =
     given.contenders !== undefined ||
     plan.keyChoice === 'own' ||
+    sharesOneKey(plan) ||
     Object.keys(plan.external).length > 0 ||
     plan.thresholds.some(({ metric }) => fairnessMetrics.includes(metric));
   if (isFixed) return plan;

@@ -150,10 +150,10 @@ it('gives the same figures to spreadsheets, charts and the stored files', async 
   });
 });
 
-it('takes the median rate of several rounds, and the worst starvation', async () => {
+it('takes the median rate of several rounds', async () => {
   const only = (count: number): WrittenRound => ({ ms: 2000, requests: inTurn(20, [count, { worker: 0, wait: 1 }]) });
   const result = await run([hot, only(90), only(28)]);
-  expect(result.runs).toMatchObject([{ throughputHz: 14, grants: 158, durationMs: 8000, fairness: { starved: 2 } }]);
+  expect(result.runs).toMatchObject([{ throughputHz: 14, grants: 158, durationMs: 8000 }]);
   expect(printed(table, runPage(result))).toContain('3 rounds: throughput 10.0..45.0/s');
 });
 

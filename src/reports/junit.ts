@@ -5,6 +5,7 @@
 import { visible } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import type { Reporter, JunitCase, TestSuite } from './shared/page.js';
+import { omit } from '../base/omit.js';
 
 export default {
   name: 'junit',
@@ -12,7 +13,8 @@ export default {
   render({ suites, startedAt }) {
     const attributes = {
       name: 'lockbench',
-      ...counts(suites.flatMap(({ cases }) => cases)),
+      // junit-10.xsd, against which Jenkins validates, allows `skipped` only on a single suite.
+      ...omit(counts(suites.flatMap(({ cases }) => cases)), 'skipped'),
       time: seconds(suites.reduce((sum, { durationMs }) => sum + durationMs, 0)),
     };
     const lines = linesOfXml(

@@ -6,6 +6,7 @@ import { planOf } from '../measure/run/testing.js';
 import type { RawOptions } from '../plan/options.js';
 import { partsOfMeanWait } from './benchmark/contention.js';
 import { runPage } from './benchmark/page.js';
+import { thresholdFacts } from './benchmark/facts.js';
 
 /** Client 0 acquires the lock 40 times in 2 s, and waits 1 ms each time. */
 const winner = Array.from({ length: 40 }, (_, at): WrittenRequest => ({ worker: 0, at: 50 * at, wait: 1, hold: 48 }));
@@ -60,11 +61,58 @@ describe('seven clients that starve from the warm-up on', () => {
     ]);
   });
 
-  it('get a warning without a threshold, unless one on starved allows them', async () => {
+  it('get a warning, and a threshold that allows them does not hide the understated waits', async () => {
     expect(runPage(await resultOf(starving, { threshold: 'violations==0' })).exitLine).toBe(
       "WARN (exit 0): 7 of 8 clients never acquired the lock. To fail on that, add --threshold 'starved==0'.",
     );
-    expect(runPage(await resultOf(starving, { threshold: 'starved<8' })).exitLine).toBe('PASS (exit 0)');
+    expect(runPage(await resultOf(starving, { threshold: 'starved<8' })).exitLine).toBe(
+      'WARN (exit 0): the waits are only lower bounds.',
+    );
+  });
+
+  it('are also found in a run that ends after a number of acquires', async () => {
+    const plan = await planOf({ strategy: 'single', workers: 8, contenders: 1, keys: 1, operations: 40 });
+    // The time limit is 600 s, and the last of the 40 acquires ends the measurement at 1,951 ms.
+    const requests = [...winner, ...others({ at: -300, wait: 2200, refusal: 'busy' })];
+    const { runs } = await resultOfRecords(plan, [{ ms: 600_000, requests }]);
+    expect(runs[0].waitCheck).toMatchObject({ carriedOver: 7, isUnderstated: true });
+  });
+});
+
+it("Little's law adds up the waiting of all rounds", async () => {
+  const plan = await planOf({ strategy: 'single', workers: 8, contenders: 1, keys: 1 });
+  const rounds = [winner, [...winner, ...starving]].map((requests) => ({ ms: 2000, requests }));
+  const { waitCheck } = (await resultOfRecords(plan, rounds)).runs[0];
+  expect(waitCheck).toMatchObject({ waitingMs: 14_080, reportedMs: 80, carriedOver: 7, isUnderstated: true });
+});
+
+it('the worst case of a mean counts every open request', async () => {
+  // (40 * 1 ms + 3 * 5 s) / 43 = 349.8 ms
+  const open = others({ at: 1900, wait: 200, refusal: 'cancelled' }, 3);
+  expect(await passes(open, 'wait.mean<349ms', 'wait.mean<350ms')).toEqual([false, true]);
+});
+
+describe('a p90 with too few samples', () => {
+  it('passes an upper limit that the maximum meets, and says that the value is a bound', async () => {
+    const result = await resultOf(others({ at: 48.5, wait: 1.5 }, 1), { threshold: 'wait.p90<2ms' });
+    expect(result.runs[0].thresholds).toMatchObject([
+      { metric: 'wait.p90', ok: true, isUpperBound: true, observed: 1500 },
+    ]);
+    expect(thresholdFacts(result)[0].text).toContain('at most 1.50ms (the maximum');
+  });
+
+  it('needs 30 samples, an upper limit, and a maximum that meets it', async () => {
+    expect(await passes([], 'wait.p90<2ms', 'wait.p95<2ms', 'wait.p90>0ms', 'wait.p90<1ms')).toEqual([
+      true,
+      false,
+      false,
+      false,
+    ]);
+  });
+
+  it('must also hold for an open request', async () => {
+    const open = others({ at: 1999, wait: 2, refusal: 'cancelled' }, 1);
+    expect(await passes(open, 'wait.p90<1s', 'wait.p90<6s')).toEqual([false, true]);
   });
 });
 

@@ -42,28 +42,29 @@ function outageWaitMs({ faults, durationMs, waitMs, keyChoice, keys }: Load): nu
 }
 
 /**
- * Returns the number of clients that each worker needs. With one key or an overload, they are limited to the keys. 0 for a closed loop.
+ * Returns the number of clients that each worker needs. It never falls as the rate rises. 0 for a closed loop.
  * @param measuredLockMs Time to get and release a lock, if a run has measured it.
  */
 export function neededContenders(plan: Load, measuredLockMs = 0): number {
   const { rateHz, rampToHz, holdMs, keyChoice, keys, workers } = plan;
   if (rateHz === null) return 0;
-  const hasOwnKeys = keyChoice === 'own';
   const requestsPerMs = (rampToHz ?? rateHz) / 1000;
   const requestMs = holdMs + Math.max(expectedLockMs(plan), measuredLockMs);
-  // With more holders than this, the hottest key is never free. Further clients would only wait for that key.
-  const mostHolders = hasOwnKeys ? Infinity : 1 / hottestShare(keyChoice, keys);
-  const holders = Math.min(requestsPerMs * requestMs, mostHolders);
+  // With more holders than this, the hottest key is never free.
+  const mostHolders = keyChoice === 'own' ? Infinity : 1 / hottestShare(keyChoice, keys);
+  // The queue of an overload has no limit, so a higher rate gets the clients of the rate that saturates the keys.
+  const servedPerMs = Math.min(requestsPerMs, mostHolders / requestMs);
+  const holders = servedPerMs * requestMs;
   const hottestUse = holders / mostHolders;
-  const canCarry = keys > 1 && hottestUse < 1;
   // This share of the requests finds its key taken, and waits for the rest of a job and for a retry delay.
-  const waiters = canCarry
-    ? (requestsPerMs * (requestMs + usualRetryMs) * hottestUse) / Math.max(leastFreeShare, 1 - hottestUse)
-    : 0;
+  const waiters = (servedPerMs * (requestMs + usualRetryMs) * hottestUse) / Math.max(leastFreeShare, 1 - hottestUse);
   const burst = plan.load === 'bursts' ? requestsPerMs * plan.thinkMs : 0;
   const killedWorkers = plan.faults.filter(killsWorker).length;
   const busy = (holders + waiters + burst + requestsPerMs * outageWaitMs(plan)) / Math.max(1, workers - killedWorkers);
   const needed = Math.ceil(reserveFactor * busy + reserveDeviations * Math.sqrt(busy));
-  const usable = hasOwnKeys || canCarry ? mostClients : Math.min(keys, mostClients);
-  return Math.min(needed, Math.floor(usable / workers));
+  return Math.min(needed, Math.floor(mostClients / workers));
 }
+
+/** Returns whether all clients compete for one key. Their number is then a part of the load, so lockbench adds none. */
+export const sharesOneKey = ({ keys, keyChoice }: Pick<Plan, 'keys' | 'keyChoice'>): boolean =>
+  keys === 1 && keyChoice !== 'own';

@@ -69,7 +69,7 @@ export async function measureFreeLocks(
       }
     } catch (error) {
       // Without the user's own lock, there is nothing to compare.
-      if (error instanceof LockbenchError && error.code === 'BAD_PLUGIN') throw error;
+      if (error instanceof LockbenchError && ['BAD_PLUGIN', 'OLD_SERVER'].includes(error.code)) throw error;
       // An error of one lock, such as a missing server program, must not stop the others.
       if (group.length === 1) missing.set(group[0], reasonOf(error));
       else for (const strategy of group) await measure([strategy]);

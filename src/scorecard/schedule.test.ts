@@ -68,6 +68,11 @@ it('runs one simulation at a time alongside a wall-clock test, and otherwise one
   await expectStarted(['timed', 'first']);
   for (const end of ends.splice(0)) end();
   await expectStarted(['timed', 'first', 'second', 'third']);
+  // A wall-clock test that is added now waits until only one simulation runs.
+  cells.push(queue('timed'));
+  await expectStarted(['timed', 'first', 'second', 'third']);
+  ends.shift()!();
+  await expectStarted(['timed', 'first', 'second', 'third', 'timed']);
   for (const end of ends.splice(0)) end();
   await Promise.all(cells.slice(0, 4));
 });

@@ -41,8 +41,9 @@ export class Schedule {
     private readonly signal: AbortSignal,
     cores = availableParallelism(),
   ) {
-    this.#timed = new TestQueue(() => timedSlots, startGapMs, signal);
-    // A wall-clock test that gets no CPU time reports an outage, so simulations use all cores only while none runs.
+    // A wall-clock test that gets no CPU time reports an outage. So simulations use all cores only while none runs, and
+    // a wall-clock test that is added later waits until only one simulation is left.
+    this.#timed = new TestQueue(() => (this.#simulated.running > 1 ? 0 : timedSlots), startGapMs, signal);
     this.#simulated = new TestQueue(() => (this.#timed.isIdle ? Math.min(cores, mostSimulated) : 1), 0, signal);
   }
 
@@ -52,11 +53,12 @@ export class Schedule {
     const isOnSimulatedClock =
       isTimed !== true && test.event === undefined && isSimulated(test.plan.strategies[0], test.fault);
     this.#waiting += 1;
-    return (isOnSimulatedClock ? this.#simulated : this.#timed).run(priorityOf(scheduled), async () => {
+    const done = (isOnSimulatedClock ? this.#simulated : this.#timed).run(priorityOf(scheduled), async () => {
       this.#waiting -= 1;
       const cell = this.signal.aborted ? null : await this.#runNow(scheduled);
       return cell === null || this.signal.aborted ? emptyCell(test, interrupted) : cell;
     });
+    return done.finally(() => (isOnSimulatedClock ? this.#timed : this.#simulated).wake());
   }
 
   async #runNow(scheduled: ScheduledTest): Promise<ScorecardCell | null> {

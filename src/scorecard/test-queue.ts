@@ -12,7 +12,8 @@ export class TestQueue {
   #isPaused = false;
 
   /**
-   * @param slots Returns how many tests may run concurrently. It is asked whenever a test of this queue starts or ends.
+   * @param slots Returns how many tests may run concurrently. It is asked whenever a test of this queue starts or ends,
+   *   and after `wake`.
    * @param gapMs Least time between two starts. Starting servers and workers takes most of a test's CPU time.
    */
   constructor(
@@ -23,6 +24,15 @@ export class TestQueue {
 
   get isIdle(): boolean {
     return this.#running + this.#waiting.length === 0;
+  }
+
+  get running(): number {
+    return this.#running;
+  }
+
+  /** Starts further tests if there are now more slots. */
+  wake(): void {
+    this.#startAfter(0);
   }
 
   /** Calls `work` when it has the highest priority of all waiting tests, and a slot is free. */

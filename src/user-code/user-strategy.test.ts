@@ -81,3 +81,8 @@ it.each([
   await expect(use()).rejects.toMatchObject({ code: 'BAD_PLUGIN', message: expect.stringContaining(text) });
   await expect(use()).rejects.toThrow('locks/mine.mjs is not a valid strategy');
 });
+
+it('does not take refused: undefined for a refusal', () => {
+  const strategy = complete({ guarantees: () => ({ refused: undefined, claims }) });
+  expect(Object.keys(strategy.guarantees({}, topology))).toEqual(['claims', 'ttl']);
+});

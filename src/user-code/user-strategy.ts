@@ -10,6 +10,7 @@ import {
 } from '../contract/index.js';
 import { InvalidStrategy } from './invalid-strategy.js';
 import { nameOfFile } from './lock-file.js';
+import { omit } from '../base/omit.js';
 
 /** `judge` is the older name of `guarantees`. */
 export type UserStrategy = StrategyDefinition & { readonly judge?: StrategyDefinition['guarantees'] };
@@ -50,12 +51,16 @@ function checkedGuarantees(
       throw new InvalidStrategy(file, `${method}() threw ${String(error)}`);
     }
     if (typeof result === 'object' && result !== null) {
-      if ('refused' in result) return result;
+      if ('refused' in result && fieldsOf(result)['refused'] !== undefined) return result;
       // Without this claim, two holders would silently be no violation.
-      if (fieldsOf(result.claims)['exclusion'] !== undefined) {
+      if ('claims' in result && fieldsOf(result.claims)['exclusion'] !== undefined) {
         // Strategies with `judge` are older than the check of the other claims, and must keep working.
         const claims = method === 'judge' ? result.claims : checkedClaims(result.claims, file);
-        return { ...result, claims, ttl: { ...defaultTtlRules, ...result.ttl } };
+        return {
+          ...omit(result as typeof result & { refused?: undefined }, 'refused'),
+          claims,
+          ttl: { ...defaultTtlRules, ...result.ttl },
+        };
       }
     }
     throw new InvalidStrategy(

@@ -99,7 +99,7 @@ export class SingleSession implements LockSession {
     return new Promise((resolve) =>
       this.giveBack(grant as Lease, (reply, failure) => {
         if (reply !== undefined) resolve({ kind: reply === 1 ? 'released' : 'lost' });
-        else resolve({ kind: 'unknown', failure: failure?.code === 'ERR' ? failure : noAnswer });
+        else resolve({ kind: 'unknown', failure: failure && !noReplyCodes.has(failure.code) ? failure : noAnswer });
       }),
     );
   }
@@ -150,6 +150,7 @@ export class SingleSession implements LockSession {
   close = (): Promise<void> => Promise.resolve(this.releases.close());
 }
 
+const noReplyCodes: ReadonlySet<string> = new Set(['TIMEOUT', 'DOWN', 'RESET']);
 const noAnswer = {
   code: 'DOWN',
   fate: 'maybe-executed',

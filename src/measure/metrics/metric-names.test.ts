@@ -31,7 +31,7 @@ it.each([
     'highest number of violations found by any one check, such as two holders of the same lock',
   ],
   ['jain', 'ratio', undefined, "fairness from 0 to 1 (Jain's index). 1: all clients acquired the lock equally often"],
-  ['starved', 'count', undefined, 'clients that never acquired the lock'],
+  ['starved', 'count', undefined, 'clients that never acquired the lock while others overtook them'],
   ['attempts', 'count', undefined, 'number of lock requests, not counting retries'],
   ['grants', 'count', undefined, 'number of successful acquires'],
   ['unknown', 'count', undefined, 'acquires whose outcome is unknown, because no reply arrived'],

@@ -138,7 +138,7 @@ const allMetrics: readonly Metric[] = [
   },
   {
     name: 'starved',
-    help: 'clients that never acquired the lock',
+    help: 'clients that never acquired the lock while others overtook them',
     unit: 'count',
     of: ({ fairness: { jain, starved } }) => (jain === null ? null : starved) ?? nobodyGotIt,
   },
@@ -250,10 +250,11 @@ export function combineRounds(rounds: readonly Round[]): FieldsOfRounds {
 /**
  * Returns the minimum number of samples for a percentile metric, such as 1000 for `wait.p99`. Returns 0 for other
  * metrics.
+ * @param samplesAbove How many of the samples must be expected above the percentile.
  */
-export function neededSamples(metric: string): number {
+export function neededSamples(metric: string, samplesAbove = minSamplesAbove): number {
   const digits = /\.p(\d+)$/.exec(metric)?.[1];
-  return digits === undefined ? 0 : Math.round(minSamplesAbove / (1 - Number(`0.${digits}`)));
+  return digits === undefined ? 0 : Math.round(samplesAbove / (1 - Number(`0.${digits}`)));
 }
 
 /** Returns whether a metric is a latency, such as `acquire.p99`. */

@@ -59,11 +59,32 @@ function valueFor({ metric: name, call }: Pick<ThresholdPlan, 'metric' | 'call'>
   return scope === null ? `no call of ${call} was measured` : valueOrReason(metric, scope);
 }
 
+const withStatistic = (metric: string, statistic: string): string => metric.replace(/\.p\d+$/, `.${statistic}`);
+
+/** Returns the number of samples behind a percentile. */
+function samplesOf(threshold: Pick<ThresholdPlan, 'metric' | 'call'>, run: RunResult): number {
+  const locks = run.calls?.locks ?? [];
+  if (threshold.metric.startsWith('hold.') && locks.length > 0)
+    return Math.min(...locks.map(({ holdUs }) => holdUs.count));
+  const samples = valueFor({ ...threshold, metric: withStatistic(threshold.metric, 'count') }, run);
+  return typeof samples === 'number' ? samples : 0;
+}
+
 /** Returns whether a threshold on a percentile has no value because the run has samples, but too few. */
 export function lacksSamples(threshold: ThresholdResult, run: RunResult): boolean {
-  const { metric, observed } = threshold;
-  const samples = valueFor({ ...threshold, metric: metric.replace(/\.p\d+$/, '.count') }, run);
-  return observed === null && typeof samples === 'number' && samples > 0 && samples < neededSamples(metric);
+  const samples = samplesOf(threshold, run);
+  return threshold.observed === null && samples > 0 && samples < neededSamples(threshold.metric);
+}
+
+/**
+ * Passes an upper limit on a percentile if the maximum meets it. By the rule of three, the percentile p then meets it
+ * with 95 % confidence if there are 3 / (1 − p) samples. Returns null if the maximum does not settle the threshold.
+ */
+function passedByMaximum(threshold: ThresholdPlan, run: RunResult): ThresholdResult | null {
+  const { metric, operator } = threshold;
+  if (!operator.startsWith('<') || samplesOf(threshold, run) < neededSamples(metric, 3)) return null;
+  const ofMaximum = evaluateThreshold({ ...threshold, metric: withStatistic(metric, 'max') }, run);
+  return ofMaximum.ok ? { ...ofMaximum, metric, isUpperBound: true } : null;
 }
 
 /** Returns why a figure meets no upper limit: the lock has not recovered, so the figure would have grown. Else null. */
@@ -80,6 +101,8 @@ function whyUnbounded({ metric, operator }: ThresholdPlan, run: RunResult): stri
 export function evaluateThreshold(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
   const evaluated = evaluateFigure(threshold, valueFor(threshold, run));
   if (!evaluated.ok && evaluated.observed !== null) return evaluated;
+  const bounded = lacksSamples(evaluated, run) ? passedByMaximum(threshold, run) : null;
+  if (bounded !== null) return bounded;
   const why = whyUnbounded(threshold, run);
   if (why !== null) return evaluateFigure(threshold, why);
   // With a rising request rate, the overall value can pass although the last seconds were too slow. In that case, use

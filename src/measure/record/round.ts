@@ -59,6 +59,8 @@ export interface Round {
   readonly handoffs: number;
   /** Number of times that each client got the lock during the measurement. */
   readonly grantsOf: readonly number[];
+  /** The clients that were overtaken, as indices of `grantsOf`. See `Overtaking`. Missing in older results. */
+  readonly overtakenClients?: readonly number[];
   /**
    * Average time in us that each client waited for the lock, including requests without success. Null for a client
    * without requests. Missing in results of older versions.

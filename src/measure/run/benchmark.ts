@@ -44,8 +44,8 @@ import { withoutUnusedServers } from './unused-servers.js';
 import { placeLocks, provisionAll, type ServersInUse } from './servers-in-use.js';
 import { stepsOf, type SubjectSteps } from './subject-steps.js';
 import { windowOf, UncontendedResults } from './window.js';
-import type { EvaluatedRound } from './summarise.js';
 import { lockLabelOf, runsOfPlan } from '../../rules/failover-runs.js';
+import { allRoundsOf, noRounds, withRound, type LockRounds } from './lock-rounds.js';
 
 export interface RunOptions {
   /** Path of the folder in which a new folder for this run is created. */
@@ -164,7 +164,7 @@ interface Group {
  * `redlock@fanout=sequential`.
  */
 class Benchmark {
-  readonly evaluated = new Map<string, EvaluatedRound[]>();
+  readonly evaluated = new Map<string, LockRounds>();
   readonly free = new Map<string, UncontendedResults>();
   readonly warmups = new Map<string, NonNullable<RunResult['warmup']>>();
   readonly logLines = new Map<string, ErrorTable>();
@@ -253,7 +253,8 @@ class Benchmark {
           repeat,
           generation,
           doubleGrantLimit: (strategy) =>
-            earlyEnd?.doubleGrantLimit(plan, strategy, this.evaluated.get(strategy.label) ?? []) ?? Infinity,
+            earlyEnd?.doubleGrantLimit(plan, strategy, allRoundsOf(this.evaluated.get(strategy.label) ?? noRounds)) ??
+            Infinity,
           onWarmup: ({ strategy: { label } }, ms, isSteady) => {
             const { longestMs = 0, count = 0, unsteady = 0 } = this.warmups.get(label) ?? {};
             this.warmups.set(label, {
@@ -354,8 +355,8 @@ class Benchmark {
     // Check the records first. On a full disk, `store.write` below moves the results folder, which changes the paths of
     // the record files.
     if (!hasJustBegun(data.round)) {
-      const earlier = this.evaluated.get(strategy.label) ?? [];
-      this.evaluated.set(strategy.label, [...earlier, await evaluateRound(this.context, strategy, data)]);
+      const earlier = this.evaluated.get(strategy.label) ?? noRounds;
+      this.evaluated.set(strategy.label, withRound(earlier, await evaluateRound(this.context, strategy, data)));
     }
     const folder = `history/${data.folder}`;
     data.kept.forEach((bytes, i) => store.write(`${folder}/kept-${String(i).padStart(3, '0')}.chunk`, bytes));

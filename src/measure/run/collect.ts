@@ -25,6 +25,7 @@ import { exactMaxNs, sampleCount } from '../record/histogram.js';
 import { trafficBetween } from '../record/traffic.js';
 import { WaitSplitter } from './wait-breakdown.js';
 import { subjectOf } from '../../rules/subject.js';
+import { Overtaking } from './fairness.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
@@ -78,7 +79,8 @@ export function collect(
   const workerGaps = new WorkerGaps(windowNs, spec.plan);
   const cutShort = new CutShortJobs();
   const splitter = new WaitSplitter(read.rows, spec.plan.workers * spec.plan.contenders);
-  readRows(read, [...recoveries, gaps, workerGaps, cutShort, handoffs, orphans, unheld, series, splitter]);
+  const overtaking = new Overtaking(read.rows.keys, columns.length * spec.plan.contenders, windowNs);
+  readRows(read, [...recoveries, gaps, workerGaps, cutShort, handoffs, orphans, unheld, series, splitter, overtaking]);
   const { recordsHolders } = subjectOf(spec.strategy);
   // On several machines the job times include messages to a central clock.
   const hasJobTimes = recordsHolders && spec.plan.machines === undefined && read.lost.length === 0;
@@ -89,6 +91,10 @@ export function collect(
   const dead = new Set(orphans.dead.map(({ contender }) => Math.floor(contender / spec.plan.contenders)));
   // Clients of killed workers are left out, because they got fewer locks and the lock would look unfair.
   const alive = columns.filter((_, worker) => worker < spec.plan.workers && !dead.has(worker));
+  const overtaken = overtaking.result(reports.flatMap(({ missedRequests }) => missedRequests));
+  const aliveClients = alive.flatMap((worker) =>
+    Array.from(worker.grantsOf, (_, client) => columns.indexOf(worker) * spec.plan.contenders + client),
+  );
   // In a failover, the connections also carry the requests for each worker's own keys.
   const sent = (what: 'commands' | 'roundTrips'): number | null =>
     measured.failover !== undefined
@@ -124,6 +130,7 @@ export function collect(
     handoffs: handoffs.count,
     ...(recordsHolders && cutShort.count > 0 && spec.plan.holder === 'guarded' && { cutShortJobs: cutShort.count }),
     grantsOf: alive.flatMap(({ grantsOf }) => [...grantsOf]),
+    overtakenClients: aliveClients.flatMap((client, at) => (overtaken.has(client) ? at : [])),
     waitUsOf: alive.flatMap(({ requestsOf, waitNsOf }) =>
       [...waitNsOf].map((ns, client) => (requestsOf[client] === 0 ? null : Math.round(ns / requestsOf[client] / 1000))),
     ),

@@ -21,6 +21,7 @@ import {
   type RoundChanges,
 } from './evaluated.testing.js';
 import type { BenchmarkContext } from './round-spec.js';
+import { withRound } from './lock-rounds.js';
 
 const single = strategyOf('single');
 const harm = { one: 'update lost', many: 'updates lost', costOnly: false };
@@ -53,7 +54,7 @@ interface Circumstances {
 function roundsOf(locks: readonly Measured[], more?: Partial<Rounds>): Rounds {
   const evaluated = locks.map(([{ label }, ...all]) => {
     const rounds = all.map((one, at) => evaluatedRound({ strategy: label, round: at + 1, ...one }));
-    return [label, rounds] as const;
+    return [label, rounds.reduce(withRound, { timed: [], lateRelease: [] })] as const;
   });
   return { ...noRounds, evaluated: new Map(evaluated), ...more };
 }

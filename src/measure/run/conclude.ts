@@ -43,12 +43,13 @@ import { verdictOf, withTest, type LockTests } from './own-locks.js';
 import { comparisonsOf, tailComparisonsOf } from './ranking.js';
 import { planFor, type BenchmarkContext } from './round-spec.js';
 import { loadWithSuggestion } from './suggested-clients.js';
-import { summarise, type EvaluatedRound } from './summarise.js';
+import { summarise } from './summarise.js';
 import type { UncontendedResults } from './window.js';
+import { type EvaluatedRound, allRoundsOf, noRounds, type LockRounds } from './lock-rounds.js';
 
 /** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
 export interface Rounds {
-  readonly evaluated: ReadonlyMap<string, readonly EvaluatedRound[]>;
+  readonly evaluated: ReadonlyMap<string, LockRounds>;
   readonly free: ReadonlyMap<string, UncontendedResults>;
   readonly warmups: ReadonlyMap<string, NonNullable<RunResult['warmup']>>;
   readonly serversOf: ReadonlyMap<string, Environment['servers']>;
@@ -114,13 +115,13 @@ export function resultOf(
   strategy: StrategyPlan,
   power: RunResult['detectionPower'],
 ): RunResult[] {
-  const rounds = evaluated.get(strategy.label) ?? [];
+  const rounds = evaluated.get(strategy.label) ?? noRounds;
   const freeKeys = free.get(strategy.label) ?? null;
-  if (rounds.length === 0 && freeKeys === null) return [];
+  if (allRoundsOf(rounds).length === 0 && freeKeys === null) return [];
   const durability = durabilityOf(serversOf.get(strategy.label) ?? [], strategy.claims);
   const detection = strategy.name === 'none' ? null : power;
   const tested = withTest(strategy, lockTests);
-  const summary = summarise(plan, tested, { rounds, free: freeKeys }, detection, durability, workload.harm);
+  const summary = summarise(plan, tested, { ...rounds, free: freeKeys }, detection, durability, workload.harm);
   const lockTest = lockTests.get(lockLabelOf(strategy)) ?? null;
   const evaluatedRun =
     lockTest === null ? summary : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
@@ -136,7 +137,9 @@ export function resultOf(
     ...(plan.rampToHz !== undefined && { capacityHz: hadOutage ? null : (capacityOfRamp(summary)?.hz ?? null) }),
   };
   return [
-    machines === null ? result : { ...result, machines: machineResults(plan, strategy, rounds, machines.members) },
+    machines === null
+      ? result
+      : { ...result, machines: machineResults(plan, strategy, rounds.timed, machines.members) },
   ];
 }
 
@@ -150,7 +153,9 @@ function mostServers({ serversOf }: Rounds): Environment['servers'] {
 
 /** If the user has measured `none`, and its jobs have overlapped, that is the control run. Otherwise returns null. */
 function powerOfMeasuredControl({ strategies }: Plan, { evaluated }: Rounds): RunResult['detectionPower'] {
-  const rounds = strategies.flatMap(({ name, label }) => (name === 'none' ? (evaluated.get(label) ?? []) : []));
+  const rounds = strategies.flatMap(({ name, label }) =>
+    name === 'none' ? allRoundsOf(evaluated.get(label) ?? noRounds) : [],
+  );
   const verdicts = rounds.flatMap((round) => round.verdicts).filter(({ check }) => check === 'mutual-exclusion');
   const violations = verdicts.reduce((sum, verdict) => sum + verdict.violations, 0);
   const grants = rounds.reduce((sum, { round }) => sum + round.history.counters.grants, 0);
@@ -165,8 +170,7 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
   const runs = plan.strategies.flatMap((strategy) => resultOf(parts, rounds, strategy, power)).map(withExportedFields);
   const compared = runs.filter(({ failover }) => failover === undefined);
   const interrupted = signal.aborted;
-  const evaluated = [...rounds.evaluated.values()].flat();
-  const lost = evaluated.some(({ round }) => round.history.lost.length > 0);
+  const lost = [...rounds.evaluated.values()].flatMap(allRoundsOf).some(({ round }) => round.history.lost.length > 0);
   const result: Result = {
     schemaVersion: resultSchemaVersion,
     seed: plan.seed,
@@ -184,10 +188,12 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
     runs,
     comparisons: comparisonsOf(compared, plan.measurements),
     tailComparisons: tailComparisonsOf(compared, plan.measurements, ({ strategy }) =>
-      (rounds.evaluated.get(strategy) ?? []).map(({ histograms }) => toHdr(histograms.wait).getValueAtPercentile(99)),
+      (rounds.evaluated.get(strategy) ?? noRounds).timed.map(({ histograms }) =>
+        toHdr(histograms.wait).getValueAtPercentile(99),
+      ),
     ),
   };
-  return writeResult(store, ending.amend?.(result) ?? result, evaluated, rounds.free);
+  return writeResult(store, ending.amend?.(result) ?? result, rounds);
 }
 
 /** Returns a warning for each lock that was not measured, or only partly, because the run ended early. */
@@ -245,9 +251,16 @@ function timeoutWarnings(plan: Plan, runs: readonly RunResult[]): string[] {
  * Writes the result files, and returns the result with the path of their folder. If the files cannot be written to the
  * requested folder, a successful run gets exit code 3.
  */
-function writeResult(store: RunStore, result: Result, rounds: readonly EvaluatedRound[], free: Rounds['free']): Result {
+function writeResult(store: RunStore, result: Result, { evaluated, free }: Rounds): Result {
+  const rounds = [...evaluated.values()].flatMap(allRoundsOf);
   store.writeJson('environment.json', result.environment);
-  store.writeJson('histograms.json', storedHistograms(rounds, free));
+  store.writeJson(
+    'histograms.json',
+    storedHistograms(
+      [...evaluated.values()].flatMap(({ timed }) => timed),
+      free,
+    ),
+  );
   store.writeJson(
     'series.json',
     rounds.map(({ round }) => ({ strategy: round.strategy, round: round.round, series: round.series })),
@@ -276,11 +289,8 @@ function writeResult(store: RunStore, result: Result, rounds: readonly Evaluated
   return stored();
 }
 
-function storedHistograms(rounds: readonly EvaluatedRound[], free: Rounds['free']): StoredHistograms[] {
-  const firstNs = Math.min(...rounds.map(({ round }) => round.history.windowNs[0]));
-  // Leave out the measurement `late`, in which some holders release their lock too late on purpose. Its latencies do
-  // not show how fast the lock is.
-  const timed = rounds.filter(({ round }) => round.measurement !== 'late');
+function storedHistograms(timed: readonly EvaluatedRound[], free: Rounds['free']): StoredHistograms[] {
+  const firstNs = Math.min(...timed.map(({ round }) => round.history.windowNs[0]));
   return timed.map(({ round, histograms }) => {
     const [openNs, closeNs] = round.history.windowNs;
     const isFirst = timed.find((one) => one.round.strategy === round.strategy)!.round === round;

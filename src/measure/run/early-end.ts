@@ -5,7 +5,7 @@
 import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
 import { formatFigure } from '../../base/units.js';
 import { firstImpossibleThreshold, thresholdsFor } from '../metrics/thresholds.js';
-import type { EvaluatedRound } from './summarise.js';
+import type { EvaluatedRound } from './lock-rounds.js';
 
 const shownRounds = 5;
 const recheck = 'mutual-exclusion-recheck';

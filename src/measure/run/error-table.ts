@@ -22,7 +22,8 @@ export function errorTableOf(tables: readonly ErrorTable[], { kind: topology }: 
     const shown = operations.filter((operation) => shows(operation, command));
     return { ...command, count: shown.reduce((left, { count }) => left - count, command.count) };
   });
-  const kinds = [...operations, ...commands.filter(({ count }) => count > 0)];
-  if (kinds.length === 0) return { kinds: all, otherCount };
+  // With one server, "too few servers" only repeats a failed command. It stays if no such command was counted.
+  const unexplained = commands.length === 0 ? all.filter(({ code }) => code === tooFewServers) : [];
+  const kinds = [...operations, ...unexplained, ...commands.filter(({ count }) => count > 0)];
   return { kinds: kinds.sort((a, b) => b.count - a.count), otherCount };
 }

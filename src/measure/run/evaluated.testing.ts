@@ -5,10 +5,11 @@ import { calm, passed } from '../../reports/benchmark/testing.js';
 import { noCounts } from '../record/counters.js';
 import { emptyHistogram, recordNs } from '../record/histogram.js';
 import { mergeHistograms, type Histograms, type Round } from '../record/round.js';
-import { summarise, type EvaluatedRound } from './summarise.js';
+import { summarise } from './summarise.js';
 import { planOf } from './testing.js';
 import { UncontendedResults, type MeasuredWindow, type WindowResult } from './window.js';
 import { requestsIn } from '../record/request-series.js';
+import { type EvaluatedRound, noRounds, withRound } from './lock-rounds.js';
 
 /** The plan of the lock `single`, with the measurements `free`, `hot` and `late`. */
 export const usualPlan = await planOf({ strategy: 'single' });
@@ -104,6 +105,6 @@ export function summaryOf(changes: readonly RoundChanges[], { plan, strategy, fr
   const rounds = changes.map((one, at) => evaluatedRound({ round: at + 1, ...one }));
   const durability = { persistence: 'none', durability: 'none' } as const;
   const harm = { one: 'update lost', many: 'updates lost', costOnly: false };
-  const measured = { rounds, free: free ?? null };
+  const measured = { ...rounds.reduce(withRound, noRounds), free: free ?? null };
   return summarise({ ...usualPlan, ...plan }, strategyOf('single', strategy), measured, null, durability, harm);
 }

@@ -18,11 +18,9 @@ export function machineRounds({ machines = 0 }: Plan, workers: readonly WorkerCo
 export function machineResults(
   { external }: Plan,
   { backend, topology }: StrategyPlan,
-  all: readonly { readonly round: Round; readonly machines: readonly MachineRound[] }[],
+  rounds: readonly { readonly round: Round; readonly machines: readonly MachineRound[] }[],
   members: readonly Machine[],
 ): readonly MachineResult[] {
-  // Leave out the measurement `late`, because its holders release their locks too late on purpose.
-  const rounds = all.filter(({ round }) => round.measurement !== 'late');
   const ms = rounds.reduce((sum, { round: { history } }) => sum + (history.windowNs[1] - history.windowNs[0]) / 1e6, 0);
   const servers = (external[backend] ?? []).slice(0, topology.nodes + topology.replicas);
   return members.map(({ name, clockErrorMs, roundTripsUs }, at) => {

@@ -13,7 +13,7 @@ import { mergeErrorTables, noErrors } from '../record/error-kinds.js';
 import { slotMsOf } from '../record/request-log.js';
 import { withRequests } from '../record/request-series.js';
 import { chunkFile } from '../record/run-folder.js';
-import { allocateShared, controlOf } from '../record/shared.js';
+import { allocateShared, controlOf, controlIndex } from '../record/shared.js';
 import { ContenderLog } from '../worker/contender-log.js';
 import { atMs } from '../worker/contender.testing.js';
 import type { WorkerReport } from '../worker/protocol.js';
@@ -24,7 +24,7 @@ import type { Measured, MeasuredRound } from './measure.js';
 import type { BenchmarkContext, RoundSpec } from './round-spec.js';
 import { noServers } from './servers-in-use.js';
 import { UncontendedResults, windowOf } from './window.js';
-import type { EvaluatedRound } from './summarise.js';
+import { type EvaluatedRound, noRounds, withRound } from './lock-rounds.js';
 
 /** One request of a client. */
 export interface WrittenRequest {
@@ -95,9 +95,11 @@ async function reportOf(
   { tally, waits, writer, expectedUpdates }: WorkerContext,
   more: Partial<WorkerReport> = {},
 ): Promise<WorkerReport> {
+  tally.finish();
   return {
     ...(await writer.close()),
     requests: tally.requests.list(),
+    missedRequests: [...tally.missedRequests.values()],
     failures: tally.failures.list(),
     waits: waits.list(),
     errors: tally.errors,
@@ -142,6 +144,7 @@ async function record(context: BenchmarkContext, written: WrittenRound, round: n
   onTestFinished(() => rmSync(historyFolder, { recursive: true }));
   const shared = allocateShared(plan);
   controlOf(shared).window.set([openMs * 1e6, (openMs + written.ms) * 1e6, 0]);
+  controlOf(shared).words[controlIndex.grantsLeft] = plan.operations ?? 0;
   const tasks = shared.workers.map((_, index) => ({
     plan,
     strategy,
@@ -202,7 +205,6 @@ export async function resultOfRecords(
   rounds: readonly WrittenRound[],
   { servers, ending, files, signal = new AbortController().signal }: Circumstances = {},
 ): Promise<Result> {
-  const [strategy] = plan.strategies;
   const store = {
     where: 'results/run',
     isAsRequested: true,
@@ -212,18 +214,25 @@ export async function resultOfRecords(
   const shape = await loadPlugin<LoadShape>('load shape', plan.load);
   const context = { plan, store, signal, workload, shape, faults: [], machines: null } as unknown as BenchmarkContext;
   const left = { keysLeft: [], hasWaiters: false, unreachable: [], disturbances: [], doubts: [], ...servers };
-  const free = new UncontendedResults();
+  const free = new Map<string, UncontendedResults>();
   const evaluated: EvaluatedRound[] = [];
   for (const [at, written] of rounds.entries()) {
     const round = await record(context, written, at + 1);
-    if (written.measurement === 'free') free.add(0, windowOf(round), []);
-    else evaluated.push(await evaluateRound(context, round.spec.strategy, collect(round, left)));
+    const { label } = round.spec.strategy;
+    if (written.measurement === 'free') {
+      const results = free.get(label) ?? new UncontendedResults();
+      results.add(0, windowOf(round), []);
+      free.set(label, results);
+    } else evaluated.push(await evaluateRound(context, round.spec.strategy, collect(round, left)));
   }
   const all = {
     evaluated: new Map(
-      plan.strategies.map(({ label }) => [label, evaluated.filter(({ round }) => round.strategy === label)]),
+      plan.strategies.map(({ label }) => [
+        label,
+        evaluated.filter(({ round }) => round.strategy === label).reduce(withRound, noRounds),
+      ]),
     ),
-    free: new Map(free.windows.length === 0 ? [] : [[strategy.label, free]]),
+    free,
     warmups: new Map(),
     serversOf: new Map(),
     lockTests: new Map(),

@@ -4,6 +4,7 @@ import type { NodeFailure, Result } from '../../contract/index.js';
 import { attemptsOf, noCounts, nodeFailuresSince } from '../record/counters.js';
 import { resultOfRecords, type Circumstances, type WrittenRequest, type WrittenRound } from './records.testing.js';
 import { planOf } from './testing.js';
+import { runPage } from '../../reports/benchmark/page.js';
 
 async function run(rounds: WrittenRound[], options = {}, circumstances?: Circumstances): Promise<Result> {
   const load = { strategy: 'single', workers: '2', contenders: '1', keys: '1', duration: '4s', workload: 'hold' };
@@ -72,17 +73,36 @@ it('otherwise shows the round in which a server was silent', async () => {
 });
 
 it.each([
-  [1750, 0.8, 0],
-  [2000, 0.5, 1],
-])('two rounds of %d ms, each with another client, have the fairness %d', async (ms, jain, starved) => {
-  expect((await run([even(ms, 30), even(1000, 10, { worker: 1 })])).runs[0].fairness).toMatchObject({ jain, starved });
+  [1750, 0.8],
+  [2000, 0.5],
+])('two rounds of %d ms, each with another client, have the fairness %d', async (ms, jain) => {
+  expect((await run([even(ms, 30), even(1000, 10, { worker: 1 })])).runs[0].fairness.jain).toBe(jain);
 });
 
-it.each([
-  [3, 0],
-  [4, 1],
-])('with %d requests at a given rate, %d of two clients starves', async (count, starved) => {
-  expect((await run([even(1000, count)], { rate: String(count) })).runs[0].fairness.starved).toBe(starved);
+it('confirms a tenfold p99, whatever the late-release phase has measured', async () => {
+  const strategy = 'single-fair,single';
+  const plan = await planOf({ strategy, workers: 2, contenders: 1, hold: '0', think: '0', duration: '10s' });
+  /** One request in 50 is slow, so that the slow ones set the p99. */
+  const roundOf = (lock: number, measurement: 'free' | 'hot' | 'late', slowMs: number): WrittenRound => {
+    const requests = Array.from({ length: 500 }, (_, at) => ({ worker: 0, at: 40 * at, wait: at % 50 ? 1 : slowMs }));
+    return { lock, measurement, ms: 20_000, requests };
+  };
+  const rounds = [0, 1].flatMap((lock) => [
+    roundOf(lock, 'free', 1),
+    ...[2.9, 3, 3.1].map((ms) => roundOf(lock, 'hot', lock === 0 ? ms : 10 * ms)),
+    roundOf(lock, 'late', lock === 0 ? 39 : 2),
+  ]);
+  const result = await resultOfRecords(plan, rounds);
+  expect(result.tailComparisons).toMatchObject([
+    { fastest: 'single-fair', ratio: { estimate: expect.closeTo(10, 0) } },
+  ]);
+  expect(result.tailComparisons?.[0].ratio?.low).toBeGreaterThan(5);
+  expect(result.runs.map(({ lateHolders }) => lateHolders?.grants)).toEqual([500, 500]);
+  expect(
+    runPage(result)
+      .notes?.map(({ text }) => text)
+      .join(),
+  ).toMatch(/with single-fair; longer with single \(3\d\.\dms/);
 });
 
 it('adds up errors, and takes the median of the CPU figures', async () => {

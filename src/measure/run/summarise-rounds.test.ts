@@ -125,7 +125,7 @@ it('a run with --rate that ended before its first round has reached no known rat
 it('a run without rounds has no figures', () => {
   const { resources, ...summary } = summaryOf([], { free: freeKeysOf([{}]) });
   expect(summary).toMatchObject({ throughputHz: null, series: [], seriesRound: 1, repeats: [], verdicts: [] });
-  expect(summary.fairness).toEqual({ jain: null, starved: null, grantsOf: [], waitUsOf: [] });
+  expect(summary.fairness).toEqual({ jain: null, starved: null, overtaken: 0, grantsOf: [], waitUsOf: [] });
   const unknown = Object.fromEntries(Object.keys(calm).map((name) => [name, null]));
   expect(resources).toEqual({ ...unknown, limitedBy: 'unknown' });
 });
@@ -135,17 +135,17 @@ describe('the fairness', () => {
   const short = { ms: 1000 };
   const idle = { counters: { attempts: 5 }, waitUsOf: [null, 900, null] };
 
-  it.each<[string, RoundChanges[], number | null, number | null, number | null]>([
-    ['is the median of the rounds', [of([1, 3]), of([4, 0]), of([2, 2])], null, 0.8, 1],
-    ['leaves out a round without grants', [of([0, 0]), of([1, 3])], null, 0.8, 0],
-    ['is unknown without grants', [of([0, 0])], null, null, null],
-    ['keeps short rounds apart if a worker has died', [of([2, 2], short), of([4, 0, 0, 0], short)], null, 0.625, 3],
-    ['leaves out the clients that a rate has never used', [of([4, 0, 0], idle)], 5, 0.5, 1],
-    ['does so in one short round too', [of([4, 0, 0], { ...idle, ...short })], 5, 0.5, 1],
-    ['counts all clients of a closed loop', [of([4, 0, 0], idle)], null, 1 / 3, 2],
-    ['counts all clients of an earlier result', [of([4, 0, 0], { counters: idle.counters })], 5, 1 / 3, 2],
-  ])('%s', (_, rounds, rateHz, jain, starved) => {
-    expect(summaryOf(rounds, { plan: { rateHz } }).fairness).toMatchObject({ jain, starved });
+  it.each<[string, RoundChanges[], number | null, number | null]>([
+    ['is the median of the rounds', [of([1, 3]), of([4, 0]), of([2, 2])], null, 0.8],
+    ['leaves out a round without grants', [of([0, 0]), of([1, 3])], null, 0.8],
+    ['is unknown without grants', [of([0, 0])], null, null],
+    ['keeps short rounds apart if a worker has died', [of([2, 2], short), of([4, 0, 0, 0], short)], null, 0.625],
+    ['leaves out the clients that a rate has never used', [of([4, 0, 0], idle)], 5, 0.5],
+    ['does so in one short round too', [of([4, 0, 0], { ...idle, ...short })], 5, 0.5],
+    ['counts all clients of a closed loop', [of([4, 0, 0], idle)], null, 1 / 3],
+    ['counts all clients of an earlier result', [of([4, 0, 0], { counters: idle.counters })], 5, 1 / 3],
+  ])('%s', (_, rounds, rateHz, jain) => {
+    expect(summaryOf(rounds, { plan: { rateHz } }).fairness.jain).toBe(jain);
   });
 
   it('lists the clients of all rounds', () => {

@@ -10,11 +10,10 @@ import {
   type Resources,
   type RunResult,
   type StrategyPlan,
-  type Verdict,
 } from '../../contract/index.js';
 import { standstillEvidence } from '../../verify/checks/assumptions.js';
 import { combineVerdicts, violationsOf } from '../../verify/checks/shared/run-checks.js';
-import { callsLoadOf, type LoggedTally } from '../calls/figures.js';
+import { callsLoadOf } from '../calls/figures.js';
 import { slotMsOf } from '../record/request-log.js';
 import { hasNoRate } from '../metrics/run-validity.js';
 import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
@@ -23,9 +22,9 @@ import type { UncontendedResults, WindowResult } from './window.js';
 import { accountOf } from './outages/account.js';
 import { planFor } from './round-spec.js';
 import type { Durability } from './durability.js';
-import { mergeHistograms, windowMs, type Histograms, type MachineRound, type Round } from '../record/round.js';
+import { mergeHistograms, windowMs, type Round } from '../record/round.js';
 import { formatMs } from '../../base/units.js';
-import { jainIndex, starvedCount, median } from '../../base/statistics.js';
+import { median } from '../../base/statistics.js';
 import { summariseLatency } from '../record/hdr.js';
 import { combineRounds } from '../metrics/metrics.js';
 import { failureTimerOf } from '../../backends/registry.js';
@@ -36,23 +35,14 @@ import { noErrors } from '../record/error-kinds.js';
 import { errorTableOf } from './error-table.js';
 import { waitsOf } from './waits.js';
 import { combineBreakdowns } from './wait-breakdown.js';
-
-export interface EvaluatedRound {
-  readonly round: Round;
-  readonly histograms: Histograms;
-  readonly machines: readonly MachineRound[];
-  readonly verdicts: readonly Verdict[];
-  /** Missing for a lock. */
-  readonly calls?: { readonly tallies: readonly LoggedTally[]; readonly whyUnlearned: string | null };
-  readonly harm: number;
-  readonly refusedOperations: number;
-}
+import { fairnessOf } from './fairness.js';
+import { allRoundsOf, type EvaluatedRound, type LockRounds } from './lock-rounds.js';
 
 /** Combines all measurements of one lock into its result. The caller evaluates the thresholds afterwards. */
 export function summarise(
   plan: Plan,
   strategy: StrategyPlan,
-  { rounds: all, free }: { readonly rounds: readonly EvaluatedRound[]; readonly free: UncontendedResults | null },
+  { free, ...checked }: LockRounds & { readonly free: UncontendedResults | null },
   detectionPower: RunResult['detectionPower'],
   { persistence, durability }: Durability,
   harm: Harm | null,
@@ -60,9 +50,8 @@ export function summarise(
   const freeKey =
     free === null ? null : { ...summariseFreeKeys(free), isLocal: plan.external[strategy.backend] === undefined };
   const freeIncidents = [...new Set(free?.incidents), ...standstillNote(freeKey)];
-  const late = all.filter(({ round }) => round.measurement === 'late');
-  const rounds = all.filter((one) => !late.includes(one));
-  const evaluated = all.filter(({ round }) => isEvaluated(round));
+  const { timed: rounds, lateRelease: late } = checked;
+  const evaluated = allRoundsOf(checked).filter(({ round }) => isEvaluated(round));
   const histograms = mergeHistograms(rounds.map(({ histograms: one }) => one));
   const counters = Object.fromEntries(
     counterNames.map((name) => [name, sum(rounds, ({ round }) => round.measured[name])]),
@@ -133,10 +122,13 @@ export function summarise(
         ({ nodeFailures }) => nodeFailures.filter((one) => !isUnanswered(one)),
       ),
     ]),
-    errorTable: errorTableOf(errorTablesOf(all, free), strategy.topology),
+    errorTable: errorTableOf(errorTablesOf(checked, free), strategy.topology),
     claims: strategy.claims,
     unreachable: [...new Set(rounds.flatMap(({ round }) => round.history.unreachable))],
-    fairness: fairness(rounds, plan.rateHz !== null),
+    fairness: fairnessOf(
+      plan,
+      rounds.map(({ round }) => round),
+    ),
     ...accountOf(rounds.map(({ round }) => round)),
     ...waitsOf(
       plan,
@@ -199,13 +191,10 @@ export function summarise(
 }
 
 /** Returns the errors of all phases. In the late-release phase, a correct lock may throw, so only replies count. */
-function errorTablesOf(rounds: readonly EvaluatedRound[], free: UncontendedResults | null): readonly ErrorTable[] {
-  const tables = rounds.map(({ round: { measurement, errorTable = noErrors } }) =>
-    measurement === 'late'
-      ? { kinds: errorTable.kinds.filter(({ source }) => source === 'reply'), otherCount: 0 }
-      : errorTable,
-  );
-  return [...tables, ...(free?.errorTables ?? [])];
+function errorTablesOf({ timed, lateRelease }: LockRounds, free: UncontendedResults | null): readonly ErrorTable[] {
+  const tableOf = ({ round }: EvaluatedRound): ErrorTable => round.errorTable ?? noErrors;
+  const replies = lateRelease.flatMap((one) => tableOf(one).kinds.filter(({ source }) => source === 'reply'));
+  return [...timed.map(tableOf), { kinds: replies, otherCount: 0 }, ...(free?.errorTables ?? [])];
 }
 
 function contentionOf(rounds: readonly Round[]): Pick<RunResult, 'waitBreakdown' | 'serverLoad'> {
@@ -373,34 +362,6 @@ function repeatResult(one: EvaluatedRound): RepeatResult {
     acquireUs: summariseLatency(one.histograms.acquire),
     violations: violationsOf(one),
   };
-}
-
-/** In a round below this length in ms, one retry delay can leave a client without any lock. */
-const leastFairMs = 2000;
-
-/**
- * Fairness is calculated for each round, because an average would hide that a client got no lock in one of them. Short
- * rounds count as one.
- */
-function fairness(rounds: readonly EvaluatedRound[], isOpenLoop: boolean): RunResult['fairness'] {
-  const each = rounds.map(({ round }) => (isOpenLoop ? withoutIdleClients(round) : round.grantsOf));
-  const areShort =
-    rounds.length > 1 &&
-    rounds.every(({ round }) => windowMs(round) < leastFairMs && round.grantsOf.length === each[0].length);
-  const shares = areShort ? [each[0].map((_, client) => sum(rounds, ({ round }) => round.grantsOf[client]))] : each;
-  const indices = shares.flatMap((grants) => jainIndex(grants) ?? []);
-  return {
-    jain: indices.length > 0 ? median(indices) : null,
-    starved: indices.length === 0 ? null : Math.max(0, ...shares.map((grants) => starvedCount(grants))),
-    grantsOf: rounds.flatMap(({ round }) => round.grantsOf),
-    waitUsOf: rounds.flatMap(({ round }) => round.waitUsOf ?? round.grantsOf.map(() => null)),
-  };
-}
-
-/** Returns the grants of each client. If an open loop has few requests, some clients get none, and are not starved. */
-function withoutIdleClients({ grantsOf, waitUsOf, measured }: Round): readonly number[] {
-  if (measured.attempts >= 2 * grantsOf.length) return grantsOf;
-  return grantsOf.filter((grants, client) => grants > 0 || waitUsOf?.[client] !== null);
 }
 
 const nothingMeasured: Resources = {

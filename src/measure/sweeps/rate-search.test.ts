@@ -70,7 +70,25 @@ describe('the search for the highest rate', () => {
     const slow = await search({ single: 0 }, 'response.max<10ms');
     expect(slow.answer).toMatch(/^single: no measured rate meets response\.max<10ms\. At 1\/s, response\.max was/);
     expect(slow.sweep.exitCode).toBe(exitCodes.threshold);
-    expect((await search({ single: 90 })).answer).toContain('Use a longer --duration');
+    expect((await search({ single: 90 }, 'response.p99<1ms')).answer).toContain('Use a longer --duration');
+  });
+
+  it('accepts a rate with too few samples for a p99, if the maximum meets the limit', async () => {
+    expect((await search({ single: 90 })).answer).toMatch(/meets response\.p99<10ms is (8\d|90) requests/);
+  });
+
+  it('shows the number of clients, and says if it may have decided the result', async () => {
+    const { sweep, answer } = await search({ single: 700 });
+    const runs = sweep.runs.map(({ result: own, ...rest }) => {
+      const changed = own!.runs.map((one) => {
+        return { ...one, contenders: one.load.targetHz! / 10, load: { ...one.load, mayLackClients: true as const } };
+      });
+      return { ...rest, result: { ...own!, runs: changed } };
+    });
+    const page = sweepPage({ ...sweep, runs });
+    expect(page.blocks[0]).toMatchObject({ columns: { 0: { title: 'clients', cells: { 0: { value: 20 } } } } });
+    expect(page.answer.join()).toMatch(/The limit may be the 7\d clients and not the lock/);
+    expect(answer).not.toContain('clients');
   });
 });
 

@@ -238,7 +238,7 @@ export class ContenderLog {
     tally.requests.add(call, this.#intendedNs, endNs, counted, this.measured);
     tally.waited(this.#intendedNs, endNs, counted);
     tally.acquireEnded(this.id, this.#intendedNs, this.#startNs, endNs, this.measured, this.open);
-    if (outcome !== outcomeIndex.succeeded) tally.notGranted(this.row.key, this.#startNs, endNs);
+    if (outcome !== outcomeIndex.succeeded) tally.notGranted(this.id, this.row.key, this.#startNs, endNs, outcome);
     waits.attempt(this.id, this.row.key, this.#startNs, endNs, outcome === outcomeIndex.succeeded);
   }
 

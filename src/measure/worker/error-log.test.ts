@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest';
 import { noCancel } from '../../base/cancel.js';
 import { acquireWithRetry, type Try } from '../../base/retry.js';
-import type { ErrorTable, StrategyEnv } from '../../contract/index.js';
+import type { ErrorTable, StrategyEnv, NodeFailure } from '../../contract/index.js';
 import { FailureCounts } from '../../backends/shared/failure-counts.js';
 import { serverFailure } from '../../backends/shared/failures.js';
 import { errorTableOf } from '../run/error-table.js';
 import { ErrorLog } from './error-log.js';
+import { rememberPassword } from '../../base/passwords.js';
 
 const rowsOf = ({ kinds }: ErrorTable): string[] =>
   kinds.map(({ count, during, source, message }) => `${count} ${during} ${source}: ${message}`);
@@ -68,4 +69,26 @@ it('counts the lines on stderr apart from the errors, without stack traces', () 
   const log = new ErrorLog('');
   for (const job of [1, 2]) log.logged(`Error: job ${job} failed {\n    at run (a.js:1:1)\n}\n`);
   expect([rowsOf(log.logLines()), log.table().kinds]).toEqual([['2 null thrown: Error: job N failed {'], []]);
+});
+
+it('names all servers of one kind of error', () => {
+  const failures = [2, 0].map((node) => ({ node, code: 'TIMEOUT', count: 1 }) as const);
+  expect(new ErrorLog('').table(failures).kinds).toMatchObject([{ count: 2, servers: [0, 2] }]);
+});
+
+it('keeps "too few servers" alongside another error, unless a failed command explains it', () => {
+  const log = new ErrorLog('');
+  log.failed('acquire', { code: 'unreachable', message: 'too few servers' });
+  log.thrown('release', 'other');
+  const codesWith = (...failures: NodeFailure[]) =>
+    errorTableOf([log.table(failures)], single).kinds.map(({ code }) => code);
+  expect(codesWith()).toContain('unreachable');
+  expect(codesWith({ node: 0, code: 'DOWN', count: 1 })).not.toContain('unreachable');
+});
+
+it('masks a password before it cuts a long message', () => {
+  rememberPassword('Kw8-cut-in-the-middle');
+  const log = new ErrorLog('');
+  log.thrown('acquire', `${'. '.repeat(147)}Kw8-cut-in-the-middle`);
+  expect(log.table().kinds[0].message).toMatch(/\. \*\*\*$/);
 });

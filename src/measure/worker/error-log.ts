@@ -12,6 +12,8 @@ function textOf(error: unknown): string {
   return typeof error === 'string' ? error : inspect(error, { breakLength: Infinity, depth: 1 });
 }
 
+const programmingErrors = ['TypeError', 'ReferenceError'] as const;
+
 export class ErrorLog {
   readonly #kinds = new ErrorKinds();
   readonly #logLines = new ErrorKinds();
@@ -24,7 +26,15 @@ export class ErrorLog {
   thrown(during: string | null, error: unknown, source: 'thrown' | 'unhandled' = 'thrown'): void {
     const place = placeIn(error);
     const message = this.#redact(textOf(error));
-    this.#kinds.add({ count: 1, source, during, message, ...(place !== null && { place: placeText(place) }) });
+    const programmingError = programmingErrors.find((name) => error instanceof Error && error.name === name);
+    this.#kinds.add({
+      count: 1,
+      source,
+      during,
+      message,
+      ...(place !== null && { place: placeText(place) }),
+      ...(programmingError && { programmingError }),
+    });
   }
 
   failed(during: string, failure: Pick<Failure, 'message' | 'cause'> & { readonly code: string }): void {

@@ -137,8 +137,18 @@ export type FromWorker =
     }
   | { readonly kind: 'stepped'; readonly id: number; readonly movedMs: number };
 
+/** A client's first request in a round that did not acquire the lock. */
+export interface MissedRequest {
+  readonly client: number;
+  readonly key: number;
+  readonly startNs: number;
+  /** False if the request was still waiting at the end of the measured time. */
+  readonly hasFailed: boolean;
+}
+
 export interface WorkerReport {
   readonly requests: readonly LoggedRequests[];
+  readonly missedRequests: readonly MissedRequest[];
   readonly errors: Readonly<Record<string, number>>;
   readonly backlog: Backlog;
   /** Number of commands that the lock sent to the servers. Null if lockbench cannot observe the lock's connections. */

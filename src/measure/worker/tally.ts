@@ -7,6 +7,7 @@ import { controlIndex, liveIndex, windowIndex, type Control, type WorkerColumns 
 import { outcomeIndex, RequestLog, slotMsOf, type OutcomeIndex } from '../record/request-log.js';
 import { ErrorLog } from './error-log.js';
 import type { CallMix, CallRequest } from '../calls/mix.js';
+import type { MissedRequest } from './protocol.js';
 
 /** Result of a release. `error` means that the lock strategy threw an error. */
 export type ReleaseKind = ReleaseOutcome['kind'] | 'error';
@@ -24,14 +25,22 @@ const lockRequest: CallRequest = { call: 0, hasGivenUp: false };
 /** A request from the warm-up counts as carried over if it waits for this share of the measurement. */
 const carriedOverShare = 0.25;
 
+interface EndedRequest {
+  readonly intendedNs: number;
+  readonly endNs: number;
+  readonly outcome: OutcomeIndex;
+}
+
 export class Tally {
   readonly requests: RequestLog;
   readonly failures = new FailureLog();
+  readonly missedRequests = new Map<number, MissedRequest>();
   readonly errors: Record<string, number> = {};
   /** Sentences about problems that no row of the table of errors explains, by their kind. */
   readonly remarks = new Map<string, string>();
   /** For each time slot: requests that threw although enough servers replied to them without an error. */
   readonly lostToOthers: number[] = [];
+  readonly #fromWarmup: EndedRequest[] = [];
 
   constructor(
     private readonly plan: Pick<Plan, 'contenders' | 'operations' | 'machines' | 'durationMs' | 'faults' | 'waitMs'>,
@@ -78,7 +87,22 @@ export class Tally {
       if (outcome === outcomeIndex.open) live[liveIndex.unfinishedWaitNs] += endNs - intendedNs;
       return;
     }
-    if (insideNs < carriedOverShare * (closeNs - openNs)) return;
+    const request = { intendedNs, endNs, outcome };
+    // With `--operations`, the length of the measurement is known only after its last acquire.
+    if (this.plan.operations === null) this.#countFromWarmup(request);
+    else this.#fromWarmup.push(request);
+  }
+
+  /** Completes the counters. Call it when the measurement has ended. */
+  finish(): void {
+    for (const request of this.#fromWarmup.splice(0)) this.#countFromWarmup(request);
+  }
+
+  #countFromWarmup({ intendedNs, endNs, outcome }: EndedRequest): void {
+    const { live } = this.columns;
+    const openNs = this.control.window[windowIndex.openNs];
+    const closeNs = this.control.window[windowIndex.closeNs];
+    if (Math.min(endNs, closeNs) - openNs < carriedOverShare * (closeNs - openNs)) return;
     const wholeNs = Math.max(endNs - intendedNs, outcome === outcomeIndex.open ? this.plan.waitMs * 1e6 : 0);
     live[liveIndex.carriedOver] += 1;
     live[liveIndex.carriedOverNs] += wholeNs;
@@ -126,8 +150,13 @@ export class Tally {
     }
   }
 
-  notGranted(key: number, startNs: number, endNs: number): void {
+  notGranted(client: number, key: number, startNs: number, endNs: number, outcome: OutcomeIndex): void {
     const openNs = this.control.window[windowIndex.openNs];
+    const closeNs = this.control.window[windowIndex.closeNs];
+    if (endNs >= openNs && startNs < closeNs && !this.missedRequests.has(client)) {
+      const hasFailed = outcome !== outcomeIndex.open && endNs < closeNs;
+      this.missedRequests.set(client, { client, key, startNs, hasFailed });
+    }
     this.failures.failed(key, (startNs - openNs) / 1e6, (endNs - openNs) / 1e6);
   }
 

@@ -238,6 +238,7 @@ export class WorkerRound {
   }
 
   #report(context: WorkerContext): Pick<WorkerReport, Exclude<keyof WorkerReport, FinalFields>> {
+    context.tally.finish();
     const usage = this.#takeUsage!();
     const { errorLog, remarks, lostToOthers } = context.tally;
     return {
@@ -245,6 +246,7 @@ export class WorkerRound {
       traffic: this.#traffic,
       stillWaiting: this.#stillWaiting,
       requests: context.tally.requests.list(),
+      missedRequests: [...context.tally.missedRequests.values()],
       errors: context.tally.errors,
       expectedUpdates: context.expectedUpdates,
       failures: context.tally.failures.list(),

@@ -17,8 +17,11 @@ function sideOf(lock: string, side: 'baseline' | 'candidate', { optionChanges = 
   return `--${side} ${shellQuoted(settings.length === 0 ? lock : lock + separator + settings.join())}`;
 }
 
-/** Returns the command that measures both versions in turns. */
-export function timedCommand(baseline: StoredBaseline, { file, env = [], strategy, topology }: RunResult): string {
+/** Returns the command that measures both versions in turns. Null if both sides would be the same lock. */
+export function timedCommand(
+  baseline: StoredBaseline,
+  { file, env = [], strategy, topology }: RunResult,
+): string | null {
   const commit = baseline.projectCommit?.replace(/-dirty$/, '') ?? 'main';
   const words =
     file !== undefined && file === (baseline.file ?? (baseline.strategy === strategy && file))
@@ -27,6 +30,7 @@ export function timedCommand(baseline: StoredBaseline, { file, env = [], strateg
           sideOf(baseline.file ?? baseline.strategy, 'baseline', baseline),
           sideOf(file ?? strategy, 'candidate', baseline),
         ];
+  if (words[0].replace('--baseline', '--candidate') === words[1]) return null;
   if (env.length > 0) words.push(`--env ${shellQuoted(env.join())}`);
   if (topology.kind === 'quorum') words.push(`--nodes ${topology.nodes}`);
   return commandLine(`compare ${words.join(' ')}`);
@@ -38,5 +42,7 @@ export function baselineLimits(baseline: StoredBaseline, run: RunResult): readon
   const changes = optionChanges?.map((one) => `${one.option} ${one.baseline} → ${one.candidate}`) ?? [];
   if (changes.length > 0) texts.push(`Options that differ: ${changes.join(', ')}.`);
   else if (otherLoad !== undefined) texts.push(`The baseline used a different load (${otherLoad}).`);
-  return [...texts, `The timings above were not compared. To compare them too: ${timedCommand(baseline, run)}`];
+  const command = timedCommand(baseline, run);
+  const advice = command === null ? ', because separate runs differ by chance.' : `. To compare them too: ${command}`;
+  return [...texts, `The timings above were not compared${advice}`];
 }

@@ -44,7 +44,7 @@ it('checks the counts of a stored run, and only shows its times', () => {
   ]);
   expect(remarksOf(page.blocks[0])).toEqual([
     expect.stringContaining('--nodes'),
-    expect.stringContaining('compare --baseline lock --candidate lock'),
+    'The timings above were not compared, because separate runs differ by chance.',
   ]);
   expect(page.suites[0].cases.filter(({ outcome }) => outcome !== 'passed')).toMatchObject([
     { outcome: 'failure', group: 'baseline', name: 'round trips to lock' },

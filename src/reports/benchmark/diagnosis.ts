@@ -19,6 +19,7 @@ import { countOf, inWords, plural } from '../shared/text.js';
 import type { Cell, Column } from '../shared/page.js';
 import { faultTitle } from './fault-answer.js';
 import { subjectOf } from '../../rules/subject.js';
+import { mostClients } from '../../rules/needed-clients.js';
 
 /** With a rising `--rate`, the report says when waiting times have grown by this factor and stay that high. */
 const growthFactor = 3;
@@ -126,7 +127,17 @@ function overloadText(run: RunResult): string {
     overloadOfRun(run) === 'key'
       ? `cannot sustain ${wanted} ${nounOf(run)}s per second, and reached only ${reached}`
       : `reached only ${reached} of ${wanted} ${nounOf(run)}s per second`;
-  return `${result}, so the run is inconclusive${when}${backlogText(run)}${ceilingText(run, dueHzOf(run))}`;
+  // A suggested number of clients has a note of its own.
+  const clients = load.suggestedClients === undefined ? clientLimitText(run) : '';
+  return `${result}, so the run is inconclusive${when}${backlogText(run)}${ceilingText(run, dueHzOf(run))}${clients}`;
+}
+
+/** Returns a further sentence if the number of clients may have limited the rate. Otherwise it is empty. */
+export function clientLimitText({ load, contenders }: RunResult): string {
+  if (load.mayLackClients !== true) return '';
+  const advice = load.suggestedClients === undefined ? 'a higher -c' : `-c ${load.suggestedClients}`;
+  const check = contenders < mostClients ? `. To check, use ${advice}` : '';
+  return `. The limit may be the ${countOf(contenders, 'client')} and not the lock, because requests waited for an idle client${check}`;
 }
 
 /** Returns the index in `series` from which clients wait much longer than at the start. Null if they never do. */

@@ -4,6 +4,7 @@ import type { ErrorKind, ErrorTable, RunResult } from '../../contract/index.js';
 import { kindOfCommands } from '../../measure/record/error-kinds.js';
 import type { Table } from '../shared/page.js';
 import { countOf, inWords, plural } from '../shared/text.js';
+import { subjectOf } from '../../rules/subject.js';
 
 /** What the user's code wrote to stderr, by the label of its lock. */
 export type LogLines = ReadonlyMap<string, ErrorTable>;
@@ -33,6 +34,31 @@ function tableOf({ errorTable, errors, nodeFailures, calls }: RunResult): ErrorT
     Object.entries(errors).map(([code, count]) => thrown(null, code, count));
   const kinds = [...operations, ...nodeFailures.map(kindOfCommands)].filter(({ count }) => count > 0);
   return { kinds: kinds.sort((a, b) => b.count - a.count), otherCount: 0 };
+}
+
+function thrownByLock(run: RunResult): readonly ErrorKind[] {
+  if (!subjectOf(run).recordsHolders) return [];
+  return (run.errorTable?.kinds ?? []).filter(({ source, during }) => source === 'thrown' && during !== 'job');
+}
+
+const totalOf = (kinds: readonly ErrorKind[]): number => kinds.reduce((total, { count }) => total + count, 0);
+
+/** Returns the end of the line of a threshold on `errors`: the thrown errors that this metric leaves out. */
+export function retriedErrorsText(run: RunResult): string {
+  const kinds = thrownByLock(run);
+  const retried = totalOf(kinds) - Object.values(run.errors).reduce((total, count) => total + count, 0);
+  if (retried <= 0) return '';
+  return `, not counting ${countOf(retried, 'retried error')} (${kinds.length > 1 ? 'mostly ' : ''}${kinds[0].message})`;
+}
+
+export const programmingErrorsOf = (run: RunResult): readonly ErrorKind[] =>
+  thrownByLock(run).filter(({ programmingError }) => programmingError !== undefined);
+
+export function programmingErrorsText(runs: readonly RunResult[]): string {
+  const kinds = runs.flatMap(programmingErrorsOf);
+  const names = [...new Set(kinds.flatMap(({ programmingError }) => programmingError ?? []))];
+  const place = kinds[0].place === undefined ? '' : `, ${kinds.length > 1 ? 'for example ' : ''}at ${kinds[0].place}`;
+  return `the lock threw a ${names.join(' or ')} ${countOf(totalOf(kinds), 'time')}${place}`;
 }
 
 const replyCodes = /^(ERR|NOPERM|READONLY|LOADING|BUSY|OOM|MISCONF|NOREPLICAS)$/;

@@ -12,11 +12,12 @@ import { runsWithoutLock, shortNamesOf } from './run-facts.js';
 import { durationAdvice, unconfirmedText } from './starvation.js';
 import { notableShare } from './waits.js';
 import { starvedClients, starvedText } from './warnings.js';
+import { programmingErrorsOf, programmingErrorsText } from './errors.js';
 
 /** Something that went wrong, but changes the exit code only if a threshold says so. */
 interface Trouble {
-  /** A threshold on this metric decides whether the trouble is acceptable. */
-  readonly metric: string;
+  /** A threshold on this metric decides whether the trouble is acceptable. Missing if no threshold can. */
+  readonly metric?: string;
   /** A threshold that fails on this trouble. Missing if there is none. */
   readonly threshold?: string;
   applies(run: RunResult): boolean;
@@ -51,13 +52,17 @@ const troubles: readonly Trouble[] = [
     text: starvedText,
   },
   {
-    metric: 'starved',
-    applies: (run) => hasUnderstatedWaits(run) && starvedClients(run) === 0,
+    // The warning about starved clients says the same, unless a threshold has removed it.
+    applies: (run) => hasUnderstatedWaits(run) && (starvedClients(run) === 0 || hasThreshold(run, 'starved')),
     text: () => `the waits are only lower bounds`,
+  },
+  {
+    applies: (run) => programmingErrorsOf(run).length > 0,
+    text: programmingErrorsText,
   },
 ];
 
-const hasThreshold = ({ thresholds }: RunResult, metric: string): boolean =>
+const hasThreshold = ({ thresholds }: RunResult, metric: string | undefined): boolean =>
   thresholds.some((one) => one.metric === metric && one.call === undefined);
 
 /** Returns what went wrong without a threshold that allows it, and how to fail on it. Null if nothing did. */

@@ -24,6 +24,7 @@ import { loadName } from './loads.js';
 import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { openShareFor } from '../../measure/metrics/thresholds.js';
 import { isMetricLowerBound } from '../../measure/metrics/exported.js';
+import { retriedErrorsText } from './errors.js';
 
 export const versionLine = ({ environment, seed, startedAt }: Result): string =>
   `lockbench ${environment.lockbench}, seed ${seed}, ${startedAt}`;
@@ -225,6 +226,8 @@ export function thresholdFacts({ runs }: Result): readonly Fact[] {
 /** Returns the measured value of a threshold, such as `631us` or `at least 2.00s`. */
 export function measuredText(threshold: ThresholdResult, run?: RunResult): string {
   const { observed, unit, metric } = threshold;
+  if (threshold.isUpperBound)
+    return `at most ${formatFigure(observed, unit)} (the maximum, because there are too few samples for the percentile)`;
   const bound = run !== undefined && isMetricLowerBound(metric, run) ? 'at least ' : '';
   const scope = /^acquire\.(?!count)/.test(metric) ? ' without waiting' : '';
   return bound + formatFigure(observed, unit) + scope;
@@ -237,12 +240,14 @@ export function thresholdText(threshold: ThresholdResult, run?: RunResult): stri
     return `inconclusive, because this run ${ok ? 'could not have shown a violation' : 'cannot be trusted'}`;
   if (threshold.isUnconfirmed) return `cannot be confirmed, because ${why}`;
   if (observed === null) return `failed, because ${why}`;
-  const value = measuredText(threshold, run) + openText(threshold, run);
+  const value = measuredText(threshold, run) + omittedText(threshold, run);
   if (!ok) return `${value}, failed`;
   return run === undefined ? value : value + failedHint(threshold, run);
 }
 
-function openText(threshold: ThresholdResult, run: RunResult | undefined): string {
+/** Says what the metric of a threshold leaves out. */
+function omittedText(threshold: ThresholdResult, run: RunResult | undefined): string {
+  if (run !== undefined && threshold.metric === 'errors') return retriedErrorsText(run);
   if (threshold.metric !== 'failed' || run === undefined) return '';
   const open = openShareFor(threshold, run);
   return open === 0 ? ' (0 % unfinished)' : ` (${sharesText(open, threshold.observed ?? 0)})`;

@@ -126,6 +126,11 @@ function tailTexts({ runs, comparisons, tailComparisons = [] }: Result): readonl
   const clauses = [`${formatUs(lowest.p99Us)} with ${lowest.run.strategy}`];
   if (longer.length > 0) clauses.push(`longer with ${inWords(longer)}`);
   if (unclear.length > 0) clauses.push(`not clearly longer with ${inWords(unclear, 'or')}`);
+  if (
+    unclear.length > 0 &&
+    [lowest, ...others].some(({ run }) => run.repeats.some(({ waitUs }) => waitUs.p99 === null))
+  )
+    clauses.push('the rounds have too few samples for a narrower interval, so use a longer --duration');
   if (unknown.length > 0) clauses.push(`${inWords(unknown)} (no interval: to confirm a difference, use --repeat 3)`);
   return [...clauses, ...unrankedTexts(locks)];
 }

@@ -98,7 +98,7 @@ const ofLocks: readonly Warning[] = [
     text: (_, runs) => starvedText(runs),
   },
   {
-    applies: (run) => showsFairness(run) && hasUnequalShares(run),
+    applies: (run) => showsFairness(run) && hasUnequalShares(run) && run.fairness.overtaken !== 0,
     text: (range) =>
       `the lock was shared unevenly: Jain's fairness index is ${range(
         (run) => run.fairness.jain,
@@ -153,8 +153,9 @@ export function starvedClients(run: RunResult): number {
 }
 
 export function starvedText(runs: readonly RunResult[]): string {
-  // Starvation is counted for each round, so a client may have acquired the lock in the others.
-  const when = runs.some(({ repeats }) => repeats.length > 1) ? ' during at least one round' : '';
+  // Older results count starvation for each round, so a client may have acquired the lock in the others.
+  const isPerRound = runs.some(({ repeats, fairness }) => repeats.length > 1 && fairness.overtaken === undefined);
+  const when = isPerRound ? ' during at least one round' : '';
   const clients = rangeText(runs.map(({ contenders }) => contenders));
   return `${rangeText(runs.map(starvedClients))} of ${clients} clients never acquired the lock${when}`;
 }

@@ -83,10 +83,12 @@ function storedText({ name, story, place, command, error, ms }: LockFinding): st
 /** Describes the fix that a replay has proven. Undefined if there is none. */
 export function fixText({ cure }: LockFinding): string | undefined {
   if (cure === undefined) return undefined;
+  // NX would make a renewal fail, because the key exists.
+  const example = cure.isRenewal ? 'by adding PX and the TTL to it' : 'as in SET key token NX PX 10000';
   const change =
     cure.kind === 'owner-check'
       ? `Store a random token in the key on each acquire, and run the command at ${cure.place} only if the token matches, in one atomic step`
-      : `Set the expiry in the same command as the key at ${cure.place}, as in SET key token NX PX 10000`;
+      : `Set the expiry in the same command as the key at ${cure.place}, ${example}`;
   const changes = cure.isAlone ? 'this change' : 'all fixes in this report';
   return `${change}. With ${changes} simulated, the failing test cases pass. Your file was not modified`;
 }

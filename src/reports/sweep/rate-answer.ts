@@ -5,7 +5,7 @@ import { overloadOfRun, startedOnTime } from '../../measure/metrics/run-validity
 import { rateRangeOf, type RatedRun } from '../../measure/sweeps/rate-search.js';
 import type { Sweep } from '../../measure/sweeps/sweep.js';
 import { keyLimitOf } from '../../measure/metrics/capacity.js';
-import { overloadTexts } from '../benchmark/diagnosis.js';
+import { overloadTexts, clientLimitText } from '../benchmark/diagnosis.js';
 import { thresholdText } from '../benchmark/facts.js';
 import { inWords } from '../shared/text.js';
 import { measuredLocks } from './measured.js';
@@ -25,16 +25,18 @@ export function searchAnswer(sweep: Sweep): readonly string[] {
     const thresholds = run.thresholds.map(({ text }) => text.replace(`${strategy}:`, ''));
     const goal = goalText(thresholds);
     if (met !== null) {
-      const next = missed === null ? 'Higher rates were not measured.' : `At ${reasonOf(missed)}.`;
+      const next = missed === null ? 'Higher rates were not measured.' : missedText(missed);
       return `${strategy}: the highest rate that ${goal} is ${rateText(met.run)} requests per second. ${next}`;
     }
     const why = undecided?.run.thresholds.find(({ ok }) => !ok)?.why;
     if (missed === null)
       return `${strategy}: ${inWords(thresholds)} could not be evaluated at any rate, because ${why}.`;
     const lower = why === undefined ? '' : ` Lower rates are inconclusive, because ${why}. Use a longer --duration.`;
-    return `${strategy}: no measured rate ${goal}. At ${reasonOf(missed)}.${lower}`;
+    return `${strategy}: no measured rate ${goal}. ${missedText(missed)}${lower}`;
   });
 }
+
+const missedText = (missed: RatedRun): string => `At ${reasonOf(missed)}${clientLimitText(missed.run)}.`;
 
 /** Returns text such as `1,700/s, response.p99 was 12.4ms`. */
 function reasonOf({ run }: RatedRun): string {

@@ -10,10 +10,11 @@ import { failoverSummary } from '../benchmark/failover-answer.js';
 import { failoverRuns } from '../benchmark/failover-table.js';
 import { reportFor } from '../benchmark/page.js';
 import { noted, type Summary } from '../shared/first-screen.js';
-import type { Block, Page, Table } from '../shared/page.js';
+import { type Block, type Page, type Table, numberCell } from '../shared/page.js';
 import { sweepAnswer } from './answer.js';
 import { isValid, resultsOf, withSettings } from './measured.js';
 import { searchAnswer } from './rate-answer.js';
+import { formatCount } from '../../base/units.js';
 
 /** The short report of a large sweep counts its further problems. */
 const mostProblems = 8;
@@ -51,6 +52,15 @@ function withValueLabels(table: Table, sweep: Sweep, runs: readonly RunResult[])
   return { ...table, rows, label: (isOneLock ? options : [...options, 'strategy']).join(', '), hasValueLabels: true };
 }
 
+/** Adds the number of clients to a table, if lockbench has chosen it for each run. */
+function withClients(table: Table, { options }: Sweep, runs: readonly RunResult[]): Table {
+  const isVaried = options.some(({ name }) => ['clients', 'contenders', 'workers'].includes(name));
+  if (isVaried || runs.every(({ contenders }) => contenders === runs[0].contenders)) return table;
+  const clientsOf = (label: string): number | null => runs.find((run) => run.strategy === label)?.contenders ?? null;
+  const cells = table.rows.map(({ label }) => numberCell(clientsOf(label), formatCount));
+  return { ...table, columns: [{ title: 'clients', cells }, ...table.columns] };
+}
+
 function conclusionsOf(sweep: Sweep, all: Result, { answer }: Summary): Pick<SweepRows, 'closing' | 'statements'> {
   if (sweep.thresholds !== undefined) return { closing: [], statements: answer };
   const { verdicts, best, missing } = sweepAnswer(sweep);
@@ -77,7 +87,8 @@ export function reportOfRows(sweep: Sweep): SweepRows {
     warnings: results.flatMap(({ warnings }) => warnings),
   };
   const report = reportFor(runs);
-  const labelled = report.sweepTables(all).map((table) => withValueLabels(table, sweep, runs));
+  const [main, ...others] = report.sweepTables(all);
+  const labelled = [withClients(main, sweep, runs), ...others].map((table) => withValueLabels(table, sweep, runs));
   const blocks: Block[] = [...explained(runs, [...labelled, ...errorTables(runs)], true)];
   const facts = thresholdFacts(all);
   // The search for the highest rate overloads the lock on purpose.

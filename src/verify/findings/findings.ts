@@ -318,12 +318,13 @@ export class Findings {
       for (const some of [failed.slice(0, 1), failed.slice(1)]) if (!(await passes(entries, some))) return false;
       if (!(await passes(entries, baseCases, true))) return false;
       for (const entry of entries) {
-        const { kind, place } = entry.traced.fix!;
+        const { kind, place, isRenewal } = entry.traced.fix!;
         const cure = {
           kind,
           place: placeText(place),
           stories: failed.length + baseCases.length,
           isAlone: entries.length === 1,
+          ...(isRenewal === true && { isRenewal }),
         };
         entry.traced = { ...entry.traced, finding: { ...entry.traced.finding, cure } };
       }

@@ -13,6 +13,8 @@ export interface FixPlan {
   /** The signature and the source line of the command that is changed. */
   readonly signature: string;
   readonly place: Place;
+  /** True if a holder sends the command during its job. Default: false */
+  readonly isRenewal?: boolean;
 }
 
 export function fixFor(history: TestCaseHistory, violation: Violation): FixPlan | null {
@@ -21,7 +23,8 @@ export function fixFor(history: TestCaseHistory, violation: Violation): FixPlan 
   // A pipeline gets no fix, because its commands share one request, and the change would affect all of them.
   if (place == null || request!.commands.length > 1 || !knowsWriters(history, 0)) return null;
   const { signature } = request!;
-  if (rule === 'never-expires' && ms === Infinity) return { kind: 'expiry', signature, place };
+  if (rule === 'never-expires' && ms === Infinity)
+    return { kind: 'expiry', signature, place, isRenewal: roleOf(history, request!) !== 'asks' };
   // An owner check cannot tell two clients with the same token apart.
   if (commonToken(history, violation) !== undefined) return null;
   const isForeign = cause?.kind === 'changed' && request!.sender.client !== cause.job.call.client;

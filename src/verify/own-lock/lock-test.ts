@@ -75,8 +75,11 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
       return withServerNotes(test!, request, []);
     } catch (error) {
       if (!allowsFallback(error, signal)) throw error;
+      // Only the user's own servers can be newer than those of the simulation.
+      if (error.code === 'OLD_SERVER' && request.isExternal !== true) throw error;
       // Only the first sentence of the message fits into the note.
-      [reason] = error.message.split(/\.(?: (?=[A-Z])|$)/);
+      const [sentence] = error.message.split(/\.(?: (?=[A-Z])|$)/);
+      reason = error.code === 'OLD_SERVER' ? 'the Redis on this machine is too old for this lock' : sentence;
     }
   onPhase?.(realTimePhase);
   const search = other === undefined && mayBeInDrill(request) ? testOnOwnServers : testInRealTime;

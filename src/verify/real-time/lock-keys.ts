@@ -5,6 +5,7 @@ import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { nowMs } from '../../base/clock.js';
 import type { LibraryServers, StrategyPlan } from '../../contract/index.js';
 import { aged, type FoundKey, type StoredLocks } from './stored-locks.js';
+import { parseInfo, versionIn } from '../../backends/redis/redis-facts.js';
 
 /** The part of an ioredis client that is needed here. */
 interface Redis {
@@ -70,6 +71,10 @@ export class LockKeys implements StoredLocks {
     const infos = await Promise.all(primaries.map((server) => server.call('INFO', 'errorstats').catch(() => '')));
     const counts = infos.map((info) => Number(/errorstat_MOVED:count=(\d+)/.exec(String(info))?.[1] ?? 0));
     return counts.reduce((sum, count) => sum + count, 0);
+  }
+
+  async version(): Promise<string> {
+    return versionIn(parseInfo(String(await this.clients[0].call('INFO', 'server').catch(() => ''))));
   }
 
   close(): Promise<void> {

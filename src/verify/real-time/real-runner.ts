@@ -101,6 +101,7 @@ export class RealRunner implements Runner {
     const mayBeDown = servers > 1 && this.usedServers?.length === servers ? claims.toleratesDown : 0;
     const prober = {
       isVirtual: false,
+      serverVersion: (await this.stored.version?.()) ?? '',
       keptText,
       refuseUnusable: (history: TestCaseHistory) => refuseUnusable(history, this.#hasProxies),
       probe: (testCase: TestCase, facts: LockProfile) => this.#probe(testCase, facts),

@@ -20,6 +20,8 @@ export interface StoredLocks {
   age?(name: string, commands: string): Promise<Aging['row']>;
   /** Returns how often the servers of a Redis Cluster have answered MOVED. Returns 0 if that is unknown. */
   countMoved?(): Promise<number>;
+  /** Returns the version of a Redis server, such as "Redis 7.0.15". */
+  version?(): Promise<string>;
   close?(): Promise<void>;
 }
 

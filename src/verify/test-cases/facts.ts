@@ -19,6 +19,7 @@ import { leaseFromOutside } from './outside-lease.js';
 import { longTtlMs } from './base-cases.js';
 import { codeOf } from './recorder.js';
 import type { ClientPlan, TestCase } from './test-case.js';
+import { refuseOldServer } from './old-server.js';
 
 /** Result of a trial run that only observes how the lock works. */
 export interface Probe {
@@ -32,6 +33,8 @@ export interface Probe {
 
 export interface Prober {
   readonly isVirtual: boolean;
+  /** Such as "Redis 7.0.15". Empty for other backends, or if it is unknown. */
+  readonly serverVersion: string;
   probe(testCase: TestCase, facts: LockProfile): Promise<Probe>;
   /** Throws if the first trial run shows that the lock does not work at all. */
   refuseUnusable(history: TestCaseHistory): void;
@@ -78,8 +81,20 @@ export function probeTestCase(ttlMs: number, ...clients: readonly Partial<Client
   return { ttlMs, seed: 0, clients: plans, rivals: [], faults: [] };
 }
 
+function refusingOldServer(prober: Prober): Prober {
+  return {
+    ...prober,
+    async probe(testCase, facts) {
+      const probe = await prober.probe(testCase, facts);
+      refuseOldServer(probe.history, prober.serverVersion, probe.name);
+      return probe;
+    },
+  };
+}
+
 /** Measures the lease, the keys and the renewal of a lock in trial runs. Throws if the lock does not work at all. */
-export async function learn(prober: Prober, shape: LockShape): Promise<Learned> {
+export async function learn(given: Prober, shape: LockShape): Promise<Learned> {
+  const prober = refusingOldServer(given);
   const guess = firstGuess(shape);
   const first = await prober.probe(probeTestCase(usualTtlMs, {}), guess);
   prober.refuseUnusable(first.history);

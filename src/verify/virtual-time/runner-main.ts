@@ -37,6 +37,7 @@ export interface RunnerSetup {
   readonly strategy: StrategyPlan;
   readonly servers: readonly VirtualServer[];
   readonly strict: StrictRules;
+  readonly serverVersion: string;
   /** Cached facts about the lock from an earlier child process. If null, this process detects them itself. */
   readonly known: Knowledge | null;
 }
@@ -89,7 +90,7 @@ const v8Flags = [
 let runner: TestCaseRunner | null = null;
 let firstBytes: number | null = null;
 
-async function open({ strategy, servers, strict, known }: RunnerSetup): Promise<RunnerAnswer> {
+async function open({ strategy, servers, strict, serverVersion, known }: RunnerSetup): Promise<RunnerAnswer> {
   const { file, env } = strategy;
   // Changes the working directory, because the user's code may read files, such as Lua scripts, by relative paths.
   if (file !== null) process.chdir(folderInRevision(file) ?? '.');
@@ -97,6 +98,7 @@ async function open({ strategy, servers, strict, known }: RunnerSetup): Promise<
   runner = new TestCaseRunner({
     strategy,
     strict,
+    serverVersion,
     servers: await Promise.all(servers.map((server) => ServerLink.open(server))),
     // Only a user's lock module has `env`. Every other lock is wrapped with `moduleOfDesign`.
     load: async () =>

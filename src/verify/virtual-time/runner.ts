@@ -30,6 +30,8 @@ import { virtualUrls, World } from './world.js';
 export interface RunnerOptions {
   readonly strategy: StrategyPlan;
   readonly servers: readonly ServerLink[];
+  /** Such as "Redis 7.0.15". Default: unknown */
+  readonly serverVersion?: string;
   readonly strict: StrictRules;
   /** Loads a fresh copy of the lock's module, because simulated processes must not share module state. */
   load(): Promise<LockModule>;
@@ -151,6 +153,7 @@ export class TestCaseRunner {
     const learned = await learn(
       {
         isVirtual: true,
+        serverVersion: this.options.serverVersion ?? '',
         keptText,
         refuseUnusable: (history) => refuseUnusable(history, true),
         probe: (testCase, facts) => this.#probe(testCase, facts),

@@ -81,8 +81,8 @@ class Seat {
     this.startSpare();
     const child = this.#spare!;
     this.#spare = null;
-    const { servers } = await this.running;
-    const setup = { strategy, servers, strict, known: this.known };
+    const { servers, redisVersion } = await this.running;
+    const setup = { strategy, servers, serverVersion: redisVersion, strict, known: this.known };
     const opened = await child.ask({ kind: 'open', setup }, limitMs(), 'opened');
     if (this.known === null) ({ known: this.known, clients: this.clients } = opened);
     return child;

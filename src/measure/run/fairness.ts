@@ -1,0 +1,117 @@
+/**
+ * Decides whether a lock treated its clients unfairly. Unequal counts alone do not show that, because a client's turn
+ * may not have come yet. The evidence is overtaking: while one client waited, another acquired the same key twice.
+ */
+import { jainIndex, median } from '../../base/statistics.js';
+import { rowFlags, type GrantRows, type Plan, type RunResult } from '../../contract/index.js';
+import { windowMs, type Round } from '../record/round.js';
+import type { MissedRequest } from '../worker/protocol.js';
+
+/** Finds the clients that were overtaken in one round. It must read the acquires in time order. */
+export class Overtaking {
+  readonly #overtaken = new Set<number>();
+  /** For each client: the key and the time of its latest acquire within the round. */
+  readonly #lastKey: Int32Array;
+  readonly #lastNs: Float64Array;
+  /** For each key: the latest acquire whose client has since acquired the key again, and that client. */
+  readonly #repeatedNs: Float64Array;
+  readonly #repeatedBy: Uint16Array;
+  readonly #acquiredTwice = new Set<number>();
+
+  constructor(
+    keys: number,
+    clients: number,
+    private readonly windowNs: readonly [openNs: number, closeNs: number],
+  ) {
+    this.#lastKey = new Int32Array(clients).fill(-1);
+    this.#lastNs = new Float64Array(clients);
+    this.#repeatedNs = new Float64Array(keys).fill(-Infinity);
+    this.#repeatedBy = new Uint16Array(keys);
+  }
+
+  rows({ count, flags, key: keys, contender, enterNs, acquireUs }: GrantRows): void {
+    const [openNs, closeNs] = this.windowNs;
+    for (let row = 0; row < count; row += 1) {
+      if ((flags[row] & rowFlags.unknown) !== 0 || enterNs[row] < openNs) continue;
+      const client = contender[row];
+      const key = keys[row];
+      this.#waitedSince(client, key, enterNs[row] - 1000 * acquireUs[row]);
+      if (enterNs[row] >= closeNs) continue;
+      if (this.#lastKey[client] >= 0) this.#acquiredTwice.add(client);
+      if (this.#lastKey[client] === key && this.#lastNs[client] > this.#repeatedNs[key]) {
+        this.#repeatedNs[key] = this.#lastNs[client];
+        this.#repeatedBy[key] = client;
+      }
+      this.#lastKey[client] = key;
+      this.#lastNs[client] = enterNs[row];
+    }
+  }
+
+  /** @param missed The requests that did not acquire the lock. The records have no rows for them. */
+  result(missed: readonly MissedRequest[]): ReadonlySet<number> {
+    for (const { client, key, startNs, hasFailed } of missed) {
+      this.#waitedSince(client, key, startNs);
+      // A client that gives up at once has no wait in which it could be overtaken, but it has lost its turn.
+      const others = this.#acquiredTwice.size - Number(this.#acquiredTwice.has(client));
+      if (hasFailed && others > 0) this.#overtaken.add(client);
+    }
+    return this.#overtaken;
+  }
+
+  #waitedSince(client: number, key: number, askedNs: number): void {
+    if (this.#repeatedNs[key] > askedNs && this.#repeatedBy[key] !== client) this.#overtaken.add(client);
+  }
+}
+
+/** Groups the rounds that the same workers ran. Only within such a group does an index mean the same client. */
+function bySetOfWorkers({ measurements }: Plan, rounds: readonly Round[]): readonly (readonly Round[])[] {
+  const sets = new Map<number, Round[]>();
+  for (const round of rounds) {
+    const roundsPerSet = measurements.find(({ name }) => name === round.measurement)?.windows ?? 1;
+    const set = Math.floor((round.round - 1) / roundsPerSet);
+    sets.set(set, [...(sets.get(set) ?? []), round]);
+  }
+  return [...sets.values()];
+}
+
+const overtakenIn = (rounds: readonly Round[]): readonly number[] => [
+  ...new Set(rounds.flatMap(({ overtakenClients = [] }) => overtakenClients)),
+];
+
+const starvedIn = (rounds: readonly Round[]): readonly number[] =>
+  overtakenIn(rounds).filter((client) => rounds.every(({ grantsOf }) => !grantsOf[client]));
+
+/** In a round below this length in ms, one retry delay can leave a client without any acquire. */
+const shortRoundMs = 2000;
+
+/** Returns each client's acquires. If an open loop has few requests, it leaves out the clients that got no request. */
+function withoutIdleClients({ grantsOf, waitUsOf, measured }: Round): readonly number[] {
+  if (measured.attempts >= 2 * grantsOf.length) return grantsOf;
+  return grantsOf.filter((grants, client) => grants > 0 || waitUsOf?.[client] !== null);
+}
+
+/** Returns the median of the rounds' indices, because their sum would hide an unfair round. Short rounds count as one. */
+function jainOf(rounds: readonly Round[], isOpenLoop: boolean): number | null {
+  const each = rounds.map((round) => (isOpenLoop ? withoutIdleClients(round) : round.grantsOf));
+  const areShort =
+    rounds.length > 1 &&
+    rounds.every((round) => windowMs(round) < shortRoundMs && round.grantsOf.length === each[0].length);
+  const totalOf = (client: number): number => rounds.reduce((total, { grantsOf }) => total + grantsOf[client], 0);
+  const shares = areShort ? [each[0].map((_, client) => totalOf(client))] : each;
+  const indices = shares.flatMap((grants) => jainIndex(grants) ?? []);
+  return indices.length > 0 ? median(indices) : null;
+}
+
+export function fairnessOf(plan: Plan, rounds: readonly Round[]): RunResult['fairness'] {
+  const jain = jainOf(rounds, plan.rateHz !== null);
+  const sets = bySetOfWorkers(plan, rounds);
+  const mostIn = (clientsOf: (set: readonly Round[]) => readonly number[]): number =>
+    Math.max(0, ...sets.map((set) => clientsOf(set).length));
+  return {
+    jain,
+    starved: jain === null ? null : mostIn(starvedIn),
+    overtaken: mostIn(overtakenIn),
+    grantsOf: rounds.flatMap(({ grantsOf }) => grantsOf),
+    waitUsOf: rounds.flatMap(({ grantsOf, waitUsOf }) => waitUsOf ?? grantsOf.map(() => null)),
+  };
+}
