@@ -1,13 +1,14 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startRedis } from '../backends/redis/redis-process.testing.js';
 import { makeRunFolder, removeRunFolder } from '../servers/guardian.js';
 import type { ServerProcess } from '../servers/server-process.js';
 import { bench, makeTempFolder, removeTempFolders } from './testing.js';
 
 const password = `wy/qu+${'zx.'.repeat(50)}`;
+const lock = fileURLToPath(new URL('../../../test-data/adapters/quotes-password.mjs', import.meta.url));
 const dir = makeRunFolder();
 let server: ServerProcess;
 
@@ -21,7 +22,6 @@ afterAll(async () => {
 });
 
 it.each(['thread', 'process'])('keeps the password of --redis-auth-file out of all output of a %s', async (isolate) => {
-  const lock = fileURLToPath(new URL('../../../test-data/adapters/quotes-password.mjs', import.meta.url));
   const room = makeTempFolder();
   writeFileSync(join(room, 'login'), `password=${password}\n`, { mode: 0o600 });
   const options = `--redis 127.0.0.1:${server.endpoint.port} --redis-auth-file login --isolate ${isolate}`;
@@ -35,4 +35,17 @@ it.each(['thread', 'process'])('keeps the password of --redis-auth-file out of a
   expect(texts.get('summary.json')).toContain("unknown command 'LOGIN'");
   for (const [name, text] of [...files, ['stdout', out], ['stderr', err]])
     expect(text, name).not.toMatch(/wy.{1,3}qu|zx\.zx/);
+});
+
+it('a worker on another machine masks its own password', async () => {
+  const coordinator = await startRedis({ dir, name: 'coordinator' });
+  onTestFinished(() => coordinator.stop());
+  const shared = ['--join', `redis://127.0.0.1:${coordinator.endpoint.port}`, '--strategy', lock];
+  const env = { LOCKBENCH_REDIS_PASSWORD: password };
+  const worker = bench(['worker', '--once', ...shared], { env }).ended;
+  const options = `--redis 127.0.0.1:${server.endpoint.port} --machines 1 --keys 1 --warmup 0 --duration 1s`;
+  const main = await bench([...shared, ...options.split(' ')], { env }).ended;
+  const { err } = await worker;
+  expect(err, main.err).toContain('logging in with ***');
+  expect(err + main.out + main.err).not.toMatch(/wy.{1,3}qu|zx\.zx/);
 });
