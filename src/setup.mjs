@@ -19,7 +19,16 @@ const installedLock = join(root, 'node_modules', '.package-lock.json');
 const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
 const dist = join(root, 'dist');
 const stampFile = join(dist, '.built-from.json');
-const sources = ['src', 'strategies', 'bench', 'test-data/mutants', 'docs/code', 'tsconfig.json', 'package.json'];
+const sources = [
+  'src',
+  'strategies',
+  'bench',
+  'test-data/mutants',
+  'docs/code',
+  'docs/stock',
+  'tsconfig.json',
+  'package.json',
+];
 /** @type {(text: string) => void} */
 const say = (text) => void process.stderr.write(`lockbench: ${text}\n`);
 

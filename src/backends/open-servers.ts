@@ -53,6 +53,13 @@ export async function openServers(name: BackendName, settings: ServerSettings): 
   return new ContainerHost(backend, backend.containers(settings), settings);
 }
 
+export function persistenceFor(
+  name: BackendName,
+  { persistence, postgresPersistence = persistence }: Pick<ServerSettings, 'persistence' | 'postgresPersistence'>,
+): ServerSettings['persistence'] {
+  return name === 'postgres' ? postgresPersistence : persistence;
+}
+
 type DesignWithServers = Pick<StrategyPlan, 'backend'> & { readonly topology: Topology };
 
 /** Provides the servers for a benchmark run. Each backend, such as Redis or etcd, is set up on first use. */
@@ -64,7 +71,9 @@ export class ServerHosts {
   /** Returns the `ServerHost` that provides the servers of a backend, such as Redis. Creates it on the first call. */
   hostFor(name: BackendName): Promise<ServerHost> {
     let host = this.#open.get(name);
-    if (host === undefined) this.#open.set(name, (host = openServers(name, this.settings)));
+    if (host !== undefined) return host;
+    host = openServers(name, { ...this.settings, persistence: persistenceFor(name, this.settings) });
+    this.#open.set(name, host);
     return host;
   }
 

@@ -101,6 +101,13 @@ export function hideSecrets(text: string, env: NodeJS.ProcessEnv = process.env):
   return hidePasswords(masked).replace(namedPassword, `$1$2${mask}$2`).replace(unquotedPassword, `$1${mask}`);
 }
 
+const secretField = /pass(word|wd)|secret|token|auth(orization)?$|api_?key|cookie|credential|session/i;
+
+/** Masks the value of a field whose name suggests a secret, such as `apiKey`. Keeps `true`, `false` and `null`. */
+export function maskIfSecret(name: string, json: string): string {
+  return secretField.test(name) && !['true', 'false', 'null'].includes(json) ? mask : json;
+}
+
 /** Returns the index from which the rest of a chunk could belong to a password that continues in the next chunk. */
 function startOfOpenPassword(text: string): number {
   let start = text.length;

@@ -1,5 +1,15 @@
 import { createHash } from 'node:crypto';
-import { existsSync, lstatSync, mkdtempSync, readdirSync, readlinkSync, realpathSync, rmSync, statSync } from 'node:fs';
+import {
+  existsSync,
+  lstatSync,
+  mkdtempSync,
+  readdirSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+  statfsSync,
+  statSync,
+} from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LockbenchError } from '../contract/index.js';
@@ -23,6 +33,13 @@ export function systemTempFolder(): string {
     `lockbench cannot write temporary files, because ${tmpdir()} ${problem}`,
     'Create this folder, or set the variable TMPDIR to another folder.',
   );
+}
+
+/** The file system type that Linux reports for tmpfs. */
+const tmpfsType = 0x01021994;
+
+export function isTempFolderInMemory(): boolean {
+  return statfsSync(systemTempFolder()).type === tmpfsType;
 }
 
 /** Creates a new folder for temporary files, and returns its path. Its name begins with `prefix`. */

@@ -4,7 +4,7 @@ import { freshSeed } from '../base/random.js';
 import type { NodeEndpoint } from '../servers/endpoint.js';
 import type { ComparePlan, SidePlan } from '../measure/compare/plan.js';
 import type { Revisions } from '../measure/compare/revision.js';
-import { catalogueFor, openCatalogue, type Catalogue } from '../plan/catalogue.js';
+import { catalogueFor, openCatalogue, type Catalogue, refuseCalls } from '../plan/catalogue.js';
 import { allOptions, optionsOf } from '../plan/command-options.js';
 import type { RawOptions } from '../plan/options.js';
 import { missingUnits } from '../plan/missing-units.js';
@@ -12,10 +12,11 @@ import { clientsOf } from '../plan/resolve-client.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { topologiesByOption } from '../plan/resolve-strategies.js';
 import type { StrategyDescription } from '../plan/strategy-file.js';
-import { fileKey, isPath, parseStrategies, type StrategyText } from '../plan/strategy-text.js';
+import { fileKey, isPath, parseStrategies, type StrategyText, isCommand } from '../plan/strategy-text.js';
 import { parsedOption, textOption, type Args } from './args.js';
 import { externalServers, givenOptions } from './make-plan.js';
 import { backendNames } from '../backends/registry.js';
+import { isCallsFile } from '../user-code/calls-file.js';
 
 export interface Comparison {
   readonly plan: ComparePlan;
@@ -40,6 +41,9 @@ export async function chooseComparison(
 ): Promise<Comparison> {
   const given = givenOptions(args);
   const [baseline, candidate] = textsOf(kind, args, given);
+  refuseCalls(
+    [...new Set([baseline, candidate])].filter((text) => isPath(text) && !isCommand(text) && isCallsFile(text)),
+  );
   const { external, warnings } = externalServers(given);
   const { strategy: _, ...raw } = { ...defaults, ...given };
   const resolving = { raw, revisions, external, seed: freshSeed(), onPhase, catalogue, other: candidate };

@@ -1,5 +1,6 @@
 /** The result of running an application test under load. See docs/load-test.md. */
 import type { LatencySummary } from './latency.js';
+import type { LockFinding } from './lock-test.js';
 import type { Requests, SeriesPoint } from './requests.js';
 
 /**
@@ -76,8 +77,43 @@ export interface SessionFigures {
   readonly statement: string | null;
 }
 
+/** What some of the calls returned or threw. Values that vary from call to call appear as `…`, and secrets are masked. */
+export interface CallResult {
+  readonly text: string;
+  /** Fraction of the sampled calls with this result. */
+  readonly ratio: number;
+}
+
+export interface CallResults {
+  /** Number of calls in the sample. */
+  readonly sampled: number;
+  /** Up to ten results, the most frequent one first. */
+  readonly frequent: readonly CallResult[];
+}
+
+export interface AppServer {
+  readonly backend: 'redis' | 'postgres';
+  /** True if `--latency` delayed this server. */
+  readonly isDelayed: boolean;
+  /** True if this server syncs each write to disk before it replies. */
+  readonly hasFsync: boolean;
+}
+
+/** The result of the simulation that runs before application tests are compared. */
+export interface AppTest {
+  readonly findings: readonly LockFinding[];
+  /** The reason why the simulation has no verdict. Null if it has one. */
+  readonly whyUntested: string | null;
+  /** The parts that the simulation left out, such as "120 of 400 interleavings". */
+  readonly skipped: readonly string[];
+}
+
 export interface CallsLoad {
   readonly calls: readonly CallFigures[];
+  /** Missing unless the run compared application tests. */
+  readonly results?: CallResults;
+  /** Missing in results of older versions. */
+  readonly servers?: readonly AppServer[];
   readonly locks: readonly LockFigures[];
   readonly hottestKeys: readonly KeyFigures[];
   /** The pool for which calls waited longest. `size` is for one worker. Null if no pool was seen. */

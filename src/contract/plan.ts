@@ -165,6 +165,10 @@ export interface Plan extends Hold {
   readonly servers: ServersKind;
   readonly image: string;
   readonly persistence: Persistence;
+  /** Replaces `persistence` for PostgreSQL. Only a comparison of application tests without `--persistence` sets it. */
+  readonly postgresPersistence?: Persistence;
+  /** Set if the run compares application tests. One step of `--rate max` can then still have only one of them. */
+  readonly comparesApps?: true;
   readonly external: Addresses;
   readonly keyPrefix: string;
 

@@ -3,7 +3,7 @@
  * the meaning of a field changes, increase `resultSchemaVersion`.
  */
 import type { StoredBaseline } from './baseline.js';
-import type { CallsLoad } from './calls-load.js';
+import type { AppTest, CallsLoad } from './calls-load.js';
 import type { Verdict } from './check.js';
 import type { ErrorTable } from './error-table.js';
 import type { LatencySummary } from './latency.js';
@@ -408,6 +408,8 @@ export interface RunResult extends Hold {
    * lock.
    */
   readonly calls?: CallsLoad;
+  /** Missing unless the run compared application tests. */
+  readonly appTest?: AppTest;
   /** Results for each client machine. Missing if all clients ran on one machine. */
   readonly machines?: readonly MachineResult[];
   readonly thresholds: readonly ThresholdResult[];

@@ -78,12 +78,7 @@ async function loadCatalogue(
   const callsFiles = new Set(
     paths.map(({ name }) => name).filter((path) => !isCommand(path) && isCallsFile(resolve(path))),
   );
-  for (const path of takesCalls ? [] : callsFiles)
-    throw new LockbenchError(
-      'BAD_ARGUMENT',
-      `${path} is an application test, but this command needs a lock`,
-      `Run it with ${commandLine(`simulate ${shellQuoted(path)}`)}, or load-test it with ${commandLine(`--strategy ${shellQuoted(path)}`)}`,
-    );
+  if (!takesCalls) refuseCalls([...callsFiles]);
   const texts = paths.filter(({ name }) => !callsFiles.has(name));
   for (const key of new Set(texts.map(fileKey))) {
     const same = texts.filter((text) => fileKey(text) === key);
@@ -96,6 +91,20 @@ async function loadCatalogue(
     plugins<Fault>('fault'),
   ]);
   return { strategies, files, callsFiles, workloads, shapes, faults };
+}
+
+/** Throws if a command that needs locks has got application tests. */
+export function refuseCalls(paths: readonly string[]): void {
+  if (paths.length === 0) return;
+  const [path] = paths;
+  const loadTest = commandLine(`--strategy ${shellQuoted(paths.join())}`);
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    `${path} is an application test, but this command needs a lock`,
+    paths.length > 1
+      ? `To compare application tests: ${loadTest}`
+      : `Run it with ${commandLine(`simulate ${shellQuoted(path)}`)}, or load-test it with ${loadTest}`,
+  );
 }
 
 async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile> {

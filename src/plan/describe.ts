@@ -8,7 +8,7 @@ function durationText(plan: Plan): string {
   const length = `${plan.endsWhenDecided ? 'at most ' : ''}${formatSettingMs(plan.durationMs)}`;
   const runs = runsOfPlan(plan).length;
   if (runs > plan.strategies.length) return `${length} for each of ${runs} failovers`;
-  return runs > 1 ? `${length} for each lock` : length;
+  return runs > 1 ? `${length} for each ${plan.comparesApps ? 'file' : 'lock'}` : length;
 }
 
 /** Describes a run before it starts. Scripts wait for the later word "measuring", so these lines must not contain it. */
@@ -21,6 +21,7 @@ export function describePlan(plan: Plan): string[] {
     ...(hasCalls ? [`${clientsText(plan, 'id')}, ${paceText(plan, 'calls')}`] : lockLines(plan)),
     `${plan.steadyLimitMs === undefined ? `${formatSettingMs(plan.warmupMs)} warm-up` : 'warm-up until performance is steady'}, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
     ...lateLines(plan),
+    ...(plan.postgresPersistence ? ['PostgreSQL runs with fsync, and Redis without persistence'] : []),
     ...(plan.extendEveryMs === null
       ? []
       : [`holders renew their lease every ${formatSettingMs(plan.extendEveryMs)}, at most ${extensionLimits(plan)}`]),

@@ -119,7 +119,7 @@ function hotWindowMs({ holdMs }: Pick<Plan, 'holdMs'>): number {
 
 /** Returns a single measurement with the user's options, instead of the three default measurements. */
 function chosenMeasurement(plan: Settings, isSteady: boolean): Measured {
-  const turns = turnsOf(plan, plan.durationMs, isSteady && plan.strategies.length > 1);
+  const turns = turnsOf(plan, plan.durationMs, isSteady && plan.strategies.length > 1 && !plan.comparesApps);
   return { generations: turns.generations, measurements: [{ name: 'chosen', ...turns, settings: {} }] };
 }
 

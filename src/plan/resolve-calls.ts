@@ -1,15 +1,17 @@
 /** Builds and checks the plan of a load test if `--strategy` names a file with the calls of an app, not a lock. */
 import { existsSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
+import { basename, dirname, resolve, sep } from 'node:path';
 import { backendOfVariables } from '../backends/registry.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
-import { defaultRetry, LockbenchError, type Addresses, type StrategyPlan } from '../contract/index.js';
+import { defaultRetry, LockbenchError, type Addresses, type Plan, type StrategyPlan } from '../contract/index.js';
 import type { Catalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 import type { Problems } from './problems.js';
 import { defaultValues, type GivenOptions } from './read-options.js';
 import type { ChosenFault } from './resolve-faults.js';
+import { acceptedIn } from './accepted-calls.js';
+import { callFindingNames } from '../contract/finding-names.js';
 
 /** Options that are refused for a file of calls, because the app's own code decides these settings. */
 const onlyForLocks = [
@@ -29,6 +31,11 @@ const onlyForLocks = [
 
 /** The faults that a load test of calls supports. The others need a lock that lockbench holds, or several servers. */
 const faultsOfLoad = ['kill', 'freeze', 'cut', 'cut-replies', 'blackhole', 'reset', 'delay', 'script-flush'];
+
+/** Options that set the length of a run, or that need one long round. */
+const setLength = ['duration', 'repeat', 'trials', 'operations', 'rate', 'fault', 'threshold'] as const;
+/** The default length of a comparison. A confidence interval needs three rounds. */
+const rankedRounds = { repeat: 3, duration: 3000 };
 
 export const labelOfCalls = (path: string): string => basename(path).replace(/(\.calls)?\.[cm]?[jt]s$/, '');
 
@@ -81,21 +88,48 @@ export function ownServersError(): LockbenchError {
  * Returns the default options for a file of calls. With `--rate` there are many clients, because a real app server
  * accepts every request, even while earlier ones still run. Idle clients cost nothing.
  */
-export function callsDefaults({ rate }: GivenOptions, { callsFiles }: Catalogue): GivenOptions {
-  return callsFiles.size === 0 ? {} : { keys: 100, hold: 0, contenders: rate === undefined ? 8 : 250 };
+export function callsDefaults(given: GivenOptions, { callsFiles }: Catalogue): GivenOptions {
+  if (callsFiles.size === 0) return {};
+  const isRanked = callsFiles.size > 1 && setLength.every((name) => given[name] === undefined);
+  return { keys: 100, hold: 0, contenders: given.rate === undefined ? 8 : 250, ...(isRanked && rankedRounds) };
 }
 
-export function callsStrategy(file: string, { env = [], backend, sql }: GivenOptions): StrategyPlan {
+/** Returns the settings in which a comparison of application tests differs from the load test of a single one. */
+export function comparisonSettings(
+  strategies: readonly StrategyPlan[],
+  { persistence }: GivenOptions,
+): Pick<Plan, 'comparesApps' | 'postgresPersistence'> {
+  if (strategies.length < 2 || strategies[0].calls === undefined) return {};
+  // Without fsync, a commit is nearly free, which would favour the designs that commit while they hold a lock.
+  return { comparesApps: true, ...(persistence === undefined && { postgresPersistence: 'always' }) };
+}
+
+/** Names a file. If another one has the same name, adds as many folders as it takes to tell the two apart. */
+function uniqueLabel(file: string, files: readonly string[]): string {
+  const namesakes = files.filter((other) => other !== file && labelOfCalls(other) === labelOfCalls(file));
+  if (namesakes.length === 0) return labelOfCalls(file);
+  if (namesakes.some((other) => dirname(other) === dirname(file))) return basename(file);
+  const foldersOf = (path: string, count: number): string => dirname(path).split(sep).slice(-count).join('/');
+  let count = 1;
+  while (namesakes.some((other) => foldersOf(other, count) === foldersOf(file, count))) count += 1;
+  return `${foldersOf(file, count)}/${labelOfCalls(file)}`;
+}
+
+export function callsStrategy(path: string, given: GivenOptions, { callsFiles }: Catalogue): StrategyPlan {
+  const { env = [], backend, sql, accept } = given;
+  const file = resolve(path);
+  const files = [...callsFiles].map((one) => resolve(one));
   if (!existsSync(file))
     throw new LockbenchError('BAD_ARGUMENT', `there is no file ${file}`, `Paths are relative to ${process.cwd()}.`);
   const calls = variablesOf(env, backend, sql !== undefined);
   const isOnPostgres = calls.redis.length === 0 || (backend === 'postgres' && calls.postgres.length > 0);
   return {
-    label: labelOfCalls(file),
+    label: uniqueLabel(file, files),
     name: labelOfCalls(file),
     file,
     calls,
     ...(sql !== undefined && { sql: resolve(sql) }),
+    ...(accept !== undefined && files.length > 1 && { accepted: acceptedIn(accept.join(' '), callFindingNames) }),
     options: {},
     backend: isOnPostgres ? 'postgres' : 'redis',
     library: null,
@@ -127,8 +161,13 @@ export function checkCalls(
   const app = strategies.find(({ calls }) => calls !== undefined);
   if (app === undefined) return;
   if (Object.keys(external).length > 0 || given.servers === 'external') throw ownServersError();
-  if (strategies.length > 1)
-    problems.refuse('--strategy', app.label, 'an application test cannot be combined with other strategies');
+  const lock = strategies.find(({ calls }) => calls === undefined);
+  if (lock !== undefined)
+    problems.refuse(
+      '--strategy',
+      app.label,
+      `an application test can be compared only with other application tests, but ${lock.label} is a lock`,
+    );
   const isSet = (name: keyof GivenOptions): boolean => ![undefined, defaultValues[name]].includes(given[name]);
   for (const name of [...onlyForLocks.filter(isSet), ...((given.hold ?? 0) > 0 ? ['hold' as const] : [])])
     problems.refuse(

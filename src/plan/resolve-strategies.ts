@@ -74,7 +74,7 @@ export function resolveStrategies(
   for (const name of given.env ?? [])
     if (!/^[A-Za-z_]\w*$/.test(name))
       problems.add('--env', name, 'only the name of an environment variable, such as REDIS_URL');
-  for (const text of given.accept ?? []) checkAccepted(text, problems);
+  if (catalogue.callsFiles.size < 2) for (const text of given.accept ?? []) checkAccepted(text, problems);
   const labels = plans.map((plan) => plan.label);
   const duplicate = labels.find((label, index) => labels.indexOf(label) !== index);
   if (duplicate !== undefined)
@@ -192,7 +192,7 @@ function resolveStrategy(
   problems: Problems,
   farthestMs: number,
 ): StrategyPlan | null {
-  if (catalogue.callsFiles.has(text.name)) return callsStrategy(resolve(text.name), given);
+  if (catalogue.callsFiles.has(text.name)) return callsStrategy(text.name, given, catalogue);
   const found = isPath(text.name) ? catalogue.files.get(fileKey(text)) : undefined;
   const design = found?.strategy ?? problems.find('--strategy', text.name, 'strategy', catalogue.strategies);
   if (design === undefined) return null;

@@ -103,8 +103,8 @@ function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems):
   const missing = missingFor(metric, plan);
   if (missing !== null) problems.refuse(option, text, `${metric.name} is measured only with ${missing}`);
   const threshold = { text, strategy: label, metric: metric.name, operator, limit: limit.value, unit: metric.unit };
-  const app = plan.strategies.find(({ calls }) => calls !== undefined);
-  if (app === undefined || label === null || label === app.label) {
+  const apps = plan.strategies.filter(({ calls }) => calls !== undefined).map((app) => app.label);
+  if (apps.length === 0 || label === null || apps.includes(label)) {
     checkLocks(text, label, plan, problems);
     return threshold;
   }
@@ -114,12 +114,10 @@ function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems):
       text,
       'a per-call threshold supports only the metrics response, wait, throughput, attempts, grants, errors and failed',
     );
-  // The name is checked when the app has loaded.
-  return {
-    ...threshold,
-    strategy: app.label,
-    call: label.startsWith(`${app.label}:`) ? label.slice(app.label.length + 1) : label,
-  };
+  // The name of the call is checked when the app has loaded.
+  const app = apps.find((one) => label.startsWith(`${one}:`));
+  if (app !== undefined) return { ...threshold, strategy: app, call: label.slice(app.length + 1) };
+  return { ...threshold, strategy: apps.length === 1 ? apps[0] : null, call: label };
 }
 
 function missingFor({ name }: Metric, { trials, rateHz, extendEveryMs }: MeasuredPlan): string | null {

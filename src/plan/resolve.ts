@@ -19,7 +19,7 @@ import { minMsWithoutUnit, missingUnits } from './missing-units.js';
 import { Problems } from './problems.js';
 import { defaultValues, type GivenOptions } from './read-options.js';
 import { checkFaults, resolveFaults, type ChosenFault } from './resolve-faults.js';
-import { callsDefaults, checkCalls } from './resolve-calls.js';
+import { callsDefaults, checkCalls, comparisonSettings } from './resolve-calls.js';
 import { resolveResource } from './resolve-resource.js';
 import { resolveStrategies } from './resolve-strategies.js';
 import { refuseMissingLoad, resolveThresholds } from './resolve-thresholds.js';
@@ -94,6 +94,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     seed: given.seed ?? seed,
     strategies,
     ...plain,
+    ...comparisonSettings(strategies, given),
     ...hold,
     ...ramp,
     servers,

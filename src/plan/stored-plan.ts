@@ -73,7 +73,11 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
     throw new LockbenchError('BAD_PLAN', `the plan contains invalid options:\n${(error as Error).message}`, hint);
   }
   // The stored options no longer show which of them the user has typed.
-  const pick = ({ label, raisedMs }: StrategyPlan) => ({ label, ...(raisedMs && { raisedMs }) });
+  const pick = ({ label, raisedMs, calls, accepted }: StrategyPlan) => ({
+    label,
+    ...(raisedMs && { raisedMs }),
+    ...(calls && accepted && { accepted }),
+  });
   const strategies = resolved.strategies.map((one, i) => ({ ...one, ...pick(stored.strategies[i]) }));
   const plan: Plan = {
     ...resolved,
@@ -81,6 +85,8 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
     strategies,
     thresholds,
     abortOnFail: stored.abortOnFail ?? false,
+    ...(stored.comparesApps === true && { comparesApps: true }),
+    ...(stored.postgresPersistence === 'always' && { postgresPersistence: 'always' }),
     ...(stored.endsWhenDecided === true && { endsWhenDecided: true }),
     ...(Number(stored.steadyLimitMs) > 0 && { steadyLimitMs: Number(stored.steadyLimitMs) }),
   };
@@ -118,7 +124,7 @@ export function storedOptions(plan: Plan): RawOptions {
         : [...calls.redis, ...calls.postgres],
     backend: calls && backend,
     sql: plan.strategies.find(({ sql }) => sql !== undefined)?.sql,
-    accept: plan.strategies[0]?.accepted,
+    accept: calls === undefined ? plan.strategies[0]?.accepted : undefined,
     seed: plan.seed,
     [plan.trials ? 'trials' : 'repeat']: plan.repeat,
     isolate: plan.isolate,

@@ -222,6 +222,8 @@ describe('junit', () => {
     expect(outcomesOf(runPage(of).suites[0])).toEqual(outcomes);
     const xml = parseXml(rendered(junit, of));
     expect(xml.attributes).toMatchObject({ tests: '12', failures: '3' });
+    // The JUnit schema allows `skipped` only on a single suite.
+    expect(xml.attributes).not.toHaveProperty('skipped');
     expect(xml.children.map(({ attributes }) => attributes.name)).toEqual(['single', 'redlock']);
     const [{ attributes, children }] = xml.children;
     expect(attributes).toMatchObject({ tests: '8', failures: '3', errors: '0', skipped: '2', time: '10.000' });

@@ -155,7 +155,10 @@ function briefly(
     hiddenDiagnostics(page, width),
     closingLines(page, notes.length - printed.length),
   ];
-  const hasScrolledAway = (page.notes ?? page.status) !== undefined && joined(parts).split('\n').length > screenLines;
+  // The load test of an application starts with a description even if nothing went wrong.
+  const isVerdict = page.subject?.hasOwnCheck !== true || page.outcome !== 'passed';
+  const isLong = joined(parts).split('\n').length > screenLines;
+  const hasScrolledAway = (page.notes ?? page.status) !== undefined && isVerdict && isLong;
   return joined([...parts, [...(hasScrolledAway ? (answer[0] ?? []) : []), ...exitLines(page, width, paint)]]);
 }
 

@@ -1,4 +1,5 @@
 /** What a load test measures: a lock, or the calls of an application. Code that serves both asks for a trait. */
+import type { AppServer, StrategyPlan } from '../contract/index.js';
 
 export interface Subject {
   readonly noun: 'lock' | 'app';
@@ -60,3 +61,10 @@ export const appSubject: Subject = {
 /** Returns the subject of a planned strategy, or of its result. */
 export const subjectOf = ({ calls }: { readonly calls?: unknown }): Subject =>
   calls === undefined ? lockSubject : appSubject;
+
+/** Returns the servers of an application test, first the one that faults hit. Empty for a lock. */
+export function backendsOfApp({ calls, backend }: Pick<StrategyPlan, 'calls' | 'backend'>): AppServer['backend'][] {
+  if (calls === undefined) return [];
+  const all = backend === 'postgres' ? (['postgres', 'redis'] as const) : (['redis', 'postgres'] as const);
+  return all.filter((one) => calls[one].length > 0);
+}

@@ -114,6 +114,8 @@ export interface ServerSettings {
   readonly image: string;
   /** Controls when the servers save their data to disk. Does not affect external servers. */
   readonly persistence: Persistence;
+  /** Replaces `persistence` for PostgreSQL in `ServerHosts`. Default: the same for all backends */
+  readonly postgresPersistence?: Persistence | undefined;
   /**
    * For each backend, the addresses of servers that the user has already started. lockbench starts the servers of the
    * other backends itself.

@@ -48,9 +48,12 @@ export type OnErrorReply = (call: string, message: string) => void;
 
 let onErrorReply: OnErrorReply = () => {};
 
-/** Reports an error if it is a reply of Redis or PostgreSQL. Clients answer NOSCRIPT by sending the whole script. */
+/** Replies that clients expect: a script must be sent in full, or an older server lacks a command of the handshake. */
+const expectedReply = /^NOSCRIPT|^ERR unknown subcommand.*\b(SETINFO|MAINT_NOTIFICATIONS)\b/i;
+
+/** Reports an error if it is a reply of Redis or PostgreSQL. */
 function reportReply(call: Stopwatch | undefined, error: unknown): void {
-  if (call === undefined || !(error instanceof Error) || error.message.startsWith('NOSCRIPT')) return;
+  if (call === undefined || !(error instanceof Error) || expectedReply.test(error.message)) return;
   const isReply = /^(ReplyError|ErrorReply|SimpleError|BlobError)$/.test(error.constructor.name) || 'severity' in error;
   if (isReply) onErrorReply(call.name, error.message);
 }

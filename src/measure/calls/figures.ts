@@ -6,6 +6,7 @@ import type { CallsTally } from './session.js';
 import { part } from './stopwatch.js';
 import type { LoggedRequests } from '../record/request-log.js';
 import { requestsIn, seriesOfCall } from '../record/request-series.js';
+import { frequentResults } from './results.js';
 
 export interface LoggedTally extends CallsTally {
   readonly requests: readonly LoggedRequests[];
@@ -94,12 +95,17 @@ export function callsLoadOf(
     sum(calls, ({ timeUs }) => timeUs.count),
     sum(keys, ([, all]) => sum(all, (one) => one.waitMs)),
   ];
+  const succeeded = sum(calls, ({ timeUs, errors, unfinished }) => timeUs.count - errors - unfinished);
+  const succeededHz = sum(calls, ({ throughputHz = 0 }) => throughputHz);
   const hottestKeys = keys
     .map(([key, all]): KeyFigures => {
       const [heldMs, taken] = [sum(all, (one) => one.heldMs), sum(all, (one) => one.taken)];
       const longestMs = Math.max(...calls.map(({ timeUs }) => timeUs.max ?? 0)) / 1000;
       // Calls that began in the measurement can hold the key after its end.
       const isShared = heldMs > sharedRatio * (durationMs + longestMs);
+      // A holder learns of its release only from the reply, when the next holder may already have started. The hold
+      // times of a busy key therefore overlap, and alone would give a capacity below the rate that the key has served.
+      const servedHz = succeededHz * Math.min(1, taken / Math.max(1, succeeded));
       return {
         key,
         server: all[0]!.server,
@@ -107,7 +113,7 @@ export function callsLoadOf(
         askedRatio: sum(all, (one) => one.asked) / allCalls,
         waitRatio: sum(all, (one) => one.waitMs) / (allWaitMs || 1),
         busyRatio: Math.min(1, heldMs / durationMs),
-        mostHz: taken === 0 || isShared ? null : (1000 * taken) / heldMs,
+        mostHz: taken === 0 || isShared ? null : Math.max((1000 * taken) / heldMs, servedHz),
       };
     })
     .sort((a, b) => b.askedRatio - a.askedRatio)
@@ -141,8 +147,10 @@ export function callsLoadOf(
       ]),
     ),
   ];
+  const samples = tallies.flatMap(({ results }) => results ?? []);
   return {
     calls,
+    ...(samples.length > 0 && { results: frequentResults(samples, calls.length > 1) }),
     locks,
     hottestKeys,
     pool: pool === undefined ? null : { library: pool[0], size: pool[1][0]!.size },

@@ -16,6 +16,7 @@ import type { AppAnswer, AppRequest } from './app-main.js';
 import type { AppSource } from './load-app.js';
 import { learnLocks } from './quiet-run.js';
 import { mostOutcomes, type CallsTally } from './session.js';
+import { thresholdsFor } from '../metrics/thresholds.js';
 
 async function ask(label: string, request: AppRequest, signal: AbortSignal): Promise<AppAnswer> {
   const child = new RequestChild<AppRequest, AppAnswer>(label, new URL('./app-main.js', import.meta.url), {
@@ -58,15 +59,19 @@ async function hasPolicies(endpoint: NodeEndpoint): Promise<boolean> {
   return relations.some((table) => table.hasPolicies);
 }
 
+/** @param earlier The result for the same file in an earlier round, whose trial run is not repeated. */
 export async function prepareCalls(
   strategy: StrategyPlan,
-  { keys, thresholds }: Plan,
+  plan: Plan,
   endpoints: Readonly<Partial<Record<'redis' | 'postgres', NodeEndpoint>>>,
   folder: string,
   observer: Observer,
   signal: AbortSignal,
+  earlier?: CallsRun,
 ): Promise<CallsRun> {
   const { label, file, calls, sql = null } = strategy;
+  const { keys } = plan;
+  const thresholds = thresholdsFor(plan, strategy);
   const ids = Array.from({ length: keys }, (_, at) => at + 1);
   const urls = Object.fromEntries(
     Object.entries(endpoints).map(([server, one]) => [server, serverUrl(one, server as 'redis')]),
@@ -80,7 +85,7 @@ export async function prepareCalls(
       (locks) => ({ locks }),
       (error: Error) => ({ locks: [], error }),
     );
-  let learning = calls!.redis.length === 0 ? null : learn();
+  let learning = calls!.redis.length === 0 || earlier !== undefined ? null : learn();
   try {
     // The quiet run calls `setup` too. Two at once could damage the files that it writes.
     await learning;
@@ -92,6 +97,7 @@ export async function prepareCalls(
       { kind: 'setup', app: sourceOf(strategy, urls, folder), ids, thresholds },
       signal,
     );
+    if (earlier !== undefined) return { ...earlier, given, urls, folder };
     // The quiet run also shows whether the calls bypass row-level security.
     if (learning === null && (await hasPolicies(endpoints.postgres!))) learning = learn();
     const { locks = [], error } = (await learning) ?? {};

@@ -14,6 +14,7 @@ import { currentCall, Stopwatch } from './stopwatch.js';
 import { callChooser, sharesOf, type CallMix, type CallRequest } from './mix.js';
 import { loadSqlParser } from '../../base/sql/parse-sql.js';
 import { runAs, stoppedText } from '../../user-code/guard/background-work.js';
+import type { EndedCall, ResultSample, SampledCalls } from './results.js';
 
 export interface CallCounts {
   readonly share: number;
@@ -36,6 +37,8 @@ export interface CallsTally extends Seen, Pick<Locks, 'keys'> {
   readonly locks: Locks['counts'];
   /** Null if the file has no `check`. */
   readonly outcomes: Outcomes | 'too many' | null;
+  /** Null unless the run compares application tests. */
+  readonly results: SampledCalls | null;
   /** Number of calls that have not ended, also of the warm-up. */
   readonly running: number;
   /** Sentences about work in the background that was kept from other servers, from files or from programs. */
@@ -52,6 +55,8 @@ export interface SessionSetup {
   readonly callers: number[];
   /** True if the requests come at even intervals. Default: false */
   readonly isEven?: boolean;
+  /** Gets the result of each measured call. Default: results are not sampled */
+  readonly results?: ResultSample;
   readonly onErrorReply?: OnErrorReply;
   random(): number;
   isMeasured(ns: number): boolean;
@@ -153,13 +158,16 @@ export class CallsSession implements LockSession, CallMix {
   }
 
   async acquire(key: string): Promise<AcquireOutcome> {
-    const { keyPrefix, callers, run } = this.setup;
+    const { keyPrefix, callers, run, results } = this.setup;
     const request = this.#next;
     const name = this.names[request.call]!;
     const [id, caller] = [Number(key.slice(keyPrefix.length)) + 1, callers.pop()!];
     const call = new Stopwatch(name, request.isMeasured);
     this.#running.add(call);
     running.add(call);
+    const sample = (kind: EndedCall['kind'], value: unknown): void => {
+      if (call.isMeasured) results?.add({ name, id, kind, value, hasGivenUp: call.wanted.size > 0 });
+    };
     try {
       const value: unknown = await currentCall.run(call, () =>
         runAs('call', () => this.file.calls[name]!({ id, caller, given: run.given, effect })),
@@ -168,6 +176,7 @@ export class CallsSession implements LockSession, CallMix {
       // A body that nobody reads keeps its connection.
       const answer = isResponse ? await answerOf(value as Response) : value;
       if (this.#outcomes !== null) this.#count('answers', JSON.stringify([name, id, plainData(answer)]));
+      sample('returned', answer);
       const status = serverErrorIn(answer);
       if (status !== null) throw new ServerError(status);
     } catch (error) {
@@ -178,6 +187,7 @@ export class CallsSession implements LockSession, CallMix {
         [counts.errors, counts.firstError] = [counts.errors + 1, counts.firstError ?? messageOf(error)];
       if (this.#outcomes !== null && !(error instanceof ServerError))
         this.#count('answers', JSON.stringify([name, id, { error: messageOf(error) }]));
+      if (!(error instanceof ServerError)) sample('threw', messageOf(error));
       throw error;
     } finally {
       callers.push(caller);
@@ -226,6 +236,7 @@ export class CallsSession implements LockSession, CallMix {
       clients: clients.clients,
       pools: clients.pools,
       outcomes: this.#outcomes,
+      results: this.setup.results?.finish() ?? null,
       running: size,
       keptAway,
       unfit: clients.unfit,

@@ -46,6 +46,9 @@ import { stepsOf, type SubjectSteps } from './subject-steps.js';
 import { windowOf, UncontendedResults } from './window.js';
 import { lockLabelOf, runsOfPlan } from '../../rules/failover-runs.js';
 import { allRoundsOf, noRounds, withRound, type LockRounds } from './lock-rounds.js';
+import { testApps, type AppTests } from './app-tests.js';
+import { backendsOfApp } from '../../rules/subject.js';
+import { isTempFolderInMemory } from '../../base/temp-folder.js';
 
 export interface RunOptions {
   /** Path of the folder in which a new folder for this run is created. */
@@ -61,6 +64,8 @@ export interface RunOptions {
   readonly machines?: Machines | null;
   /** Results of earlier correctness tests of the user's locks. These locks are not tested again. Default: none */
   readonly lockTests?: LockTests;
+  /** The same for application tests. Default: none */
+  readonly appTests?: AppTests;
   /** Returns the exit code for a run that was interrupted, for example with Ctrl+C. Default: 130 */
   readonly interruptedExitCode?: () => number;
 }
@@ -108,11 +113,14 @@ export async function runBenchmark(given: Plan, options: BenchmarkOptions): Prom
     faults: await faultsOf(given),
     machines: options.machines ?? null,
   };
-  const { servers: kind, image, persistence } = given;
+  const { servers: kind, image, persistence, postgresPersistence } = given;
   const external = options.external ?? given.external;
-  const hosts = new ServerHosts({ kind, image, persistence, ...keys, note: warn, external, clients: given });
+  const settings = { kind, image, persistence, postgresPersistence, ...keys, note: warn, external, clients: given };
+  const hosts = new ServerHosts(settings);
+  if (postgresPersistence !== undefined && isTempFolderInMemory())
+    warn('the temporary folder is in memory, so fsync costs PostgreSQL nothing. Set TMPDIR to a folder on a disk');
   const subject = stepsOf(context);
-  const benchmark = new Benchmark(context, hosts, subject, options.lockTests ?? new Map(), options.searches ?? true);
+  const benchmark = new Benchmark(context, hosts, subject, options);
   let failure: LockbenchError | null = null;
   try {
     await benchmark.run();
@@ -173,6 +181,8 @@ class Benchmark {
   readonly clients: Record<string, string> = {};
   /** Explains why `--abort-on-fail` has ended the run early. Null if it has not. */
   endedEarly: string | null = null;
+  lockTests: LockTests;
+  appTests: AppTests;
   readonly #clock: RunClock;
   #reachedLimit = false;
 
@@ -180,9 +190,10 @@ class Benchmark {
     private readonly context: BenchmarkContext,
     private readonly hosts: ServerHosts,
     private readonly subject: SubjectSteps,
-    public lockTests: LockTests,
-    private readonly searches: boolean,
+    private readonly options: BenchmarkOptions,
   ) {
+    this.lockTests = options.lockTests ?? new Map();
+    this.appTests = options.appTests ?? new Map();
     this.#clock = new RunClock(context.plan);
   }
 
@@ -195,7 +206,12 @@ class Benchmark {
     const opened = this.hosts.all(plan.strategies).then((all) => refuseForeignServers(all, faults, 'zonesMs' in plan));
     // Prevent an unhandled rejection. `opened` is awaited later, but it can fail before that.
     opened.catch(() => {});
-    const groups = groupsOf(plan);
+    if (plan.comparesApps === true) {
+      // A missing server must be reported before the simulation, which would only call each file untested.
+      await Promise.all(backendsOfApp(plan.strategies[0]).map((backend) => this.hosts.hostFor(backend)));
+      this.appTests = await withHeartbeat(observer, (beating) => testApps(plan, this.appTests, beating, signal));
+    }
+    const groups = groupsOf(plan, this.appTests);
     for (const [at, group] of groups.entries()) {
       if (signal.aborted) return;
       await this.#measure(group, opened);
@@ -230,7 +246,7 @@ class Benchmark {
       locksUnderTest = placed;
       if (signal.aborted) return;
       const prepared = await this.subject.prepare(placed[0], servers);
-      if (this.searches)
+      if (this.options.searches !== false)
         this.lockTests = await withHeartbeat(observer, (beating) =>
           testOwnLocks(plan, placed, this.lockTests, beating, signal),
         );
@@ -397,12 +413,19 @@ function hasJustBegun({ interrupted, measured, history: { windowNs } }: RoundDat
 
 /**
  * Normally, all strategies are measured together on the same servers. With faults, each strategy is measured alone,
- * because a fault would also affect the other strategies.
+ * because a fault would also affect the others. So is each application test, which needs its own data, and whose
+ * background work would slow down the others.
  */
-function groupsOf({ seed, strategies, repeat: repeats, faults }: Plan): readonly Group[] {
+function groupsOf(
+  { seed, strategies, repeat: repeats, faults, comparesApps }: Plan,
+  tests: AppTests,
+): readonly Group[] {
+  // A file that cannot be simulated may not load at all. It goes first, so that the run then fails at once.
+  const isUntested = ({ label }: StrategyPlan): number => Number(tests.get(label)?.whyUntested != null);
   return Array.from({ length: repeats }, (_, at) => at + 1).flatMap((repeat) => {
-    if (faults.length === 0) return [{ strategies, repeat }];
+    if (faults.length === 0 && comparesApps !== true) return [{ strategies, repeat }];
     const order = repeats > 1 ? shuffled(strategies, seededRandom(seed, `order of round ${repeat}`)) : strategies;
-    return order.map((strategy) => ({ strategies: [strategy], repeat }));
+    const checked = repeat === 1 ? order.toSorted((a, b) => isUntested(b) - isUntested(a)) : order;
+    return checked.map((strategy) => ({ strategies: [strategy], repeat }));
   });
 }

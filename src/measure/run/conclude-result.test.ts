@@ -32,6 +32,7 @@ const noRounds: Rounds = {
   warmups: new Map(),
   serversOf: new Map(),
   lockTests: new Map(),
+  appTests: new Map(),
   clients: {},
 };
 

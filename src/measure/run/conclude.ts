@@ -46,6 +46,7 @@ import { loadWithSuggestion } from './suggested-clients.js';
 import { summarise } from './summarise.js';
 import type { UncontendedResults } from './window.js';
 import { type EvaluatedRound, allRoundsOf, noRounds, type LockRounds } from './lock-rounds.js';
+import { withAppTest, type AppTests } from './app-tests.js';
 
 /** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
 export interface Rounds {
@@ -55,6 +56,7 @@ export interface Rounds {
   readonly serversOf: ReadonlyMap<string, Environment['servers']>;
   readonly clients: Environment['clients'];
   readonly lockTests: LockTests;
+  readonly appTests: AppTests;
 }
 
 export interface Ending {
@@ -105,13 +107,7 @@ export async function evaluateRound(
  */
 export function resultOf(
   { plan, workload, machines }: BenchmarkContext,
-  {
-    evaluated,
-    free,
-    serversOf,
-    lockTests,
-    warmups,
-  }: Pick<Rounds, 'warmups' | 'evaluated' | 'free' | 'serversOf' | 'lockTests'>,
+  { evaluated, free, serversOf, lockTests, appTests, warmups }: Omit<Rounds, 'clients'>,
   strategy: StrategyPlan,
   power: RunResult['detectionPower'],
 ): RunResult[] {
@@ -124,7 +120,9 @@ export function resultOf(
   const summary = summarise(plan, tested, { ...rounds, free: freeKeys }, detection, durability, workload.harm);
   const lockTest = lockTests.get(lockLabelOf(strategy)) ?? null;
   const evaluatedRun =
-    lockTest === null ? summary : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
+    lockTest === null
+      ? withAppTest(summary, appTests.get(strategy.label))
+      : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
   // Evaluate the thresholds last. The metric `violations` must include the findings of the correctness test.
   const thresholds = thresholdsFor(plan, strategy).map((threshold) => evaluateThreshold(threshold, evaluatedRun));
   const hadOutage = longestOutage(summary, summary.faults) !== null;
@@ -199,9 +197,9 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
 /** Returns a warning for each lock that was not measured, or only partly, because the run ended early. */
 function unmeasured({ strategies, measurements }: Plan, runs: readonly RunResult[]): string[] {
   if (runs.length === 0) return [];
-  return strategies.flatMap(({ label }) => {
+  return strategies.flatMap(({ label, calls }) => {
     const run = runs.find(({ strategy }) => strategy === label);
-    if (run === undefined) return [`${label}: this lock was not measured`];
+    if (run === undefined) return [`${label}: this ${calls === undefined ? 'lock' : 'file'} was not measured`];
     const isPlanned = measurements.some(({ name }) => name === 'hot');
     return run.repeats.length > 0 || !isPlanned ? [] : [`${label}: the contended phase was not measured`];
   });

@@ -18,6 +18,9 @@ export interface RunPart {
 /** Time to start and stop the clients of one window. */
 const switchTime: TimeRange = [40, 100];
 
+/** Time to simulate one application test of a comparison. */
+const appTestTime: TimeRange = [3000, 15_000];
+
 function setupTime({ backend, topology }: StrategyPlan): TimeRange {
   const isPlain = backend === 'redis' && topology.replicas === 0 && topology.kind !== 'redis-cluster';
   return isPlain ? [300, 1200] : [600, 5000];
@@ -42,8 +45,8 @@ function windowTime(plan: Plan, measurement: Measurement): TimeRange {
 export function partsOf(plan: Plan): readonly RunPart[] {
   const { measurements, generations, repeat, faults, strategies, steadyLimitMs = 0 } = plan;
   const runs = strategies.length * repeat;
-  // With faults, each lock runs on servers of its own.
-  const groups = faults.length > 0 ? runs : repeat;
+  // With faults, each lock runs on servers of its own. So does each application test.
+  const groups = faults.length > 0 || plan.comparesApps ? runs : repeat;
   const free = measurements.find(({ name }) => name === 'free');
   return [
     { name: 'setup', count: groups, each: repeated(sumOfRanges(strategies.map(setupTime)), repeat / groups) },
@@ -69,6 +72,7 @@ export function expectedTime(plans: readonly Plan[], isSearched = false): TimeRa
   const searches = isSearched ? [] : plans[0].strategies.map(lockTestTime);
   // The searches can run concurrently, but they share the cores.
   const search: TimeRange = [Math.max(0, ...searches.map(([leastMs]) => leastMs)), sumOfRanges(searches)[1]];
+  const appTests = repeated(appTestTime, plans[0].comparesApps && !isSearched ? plans[0].strategies.length : 0);
   const parts = plans.flatMap((plan) => partsOf({ ...plan, strategies: runsOfPlan(plan) }));
-  return sumOfRanges([search, ...parts.map(({ each, count }) => repeated(each, count))]);
+  return sumOfRanges([search, appTests, ...parts.map(({ each, count }) => repeated(each, count))]);
 }

@@ -5,6 +5,7 @@
 import type { Comparison, Measurement, RunResult } from '../../contract/index.js';
 import { meanInterval, median, pooledInterval } from '../../base/statistics.js';
 import { rankedTails } from '../metrics/tail.js';
+import { comparableRuns } from '../metrics/ranked-apps.js';
 
 interface LockRates {
   readonly strategy: string;
@@ -25,7 +26,7 @@ const inGroups = (values: readonly number[], size: number): number[][] =>
   Array.from({ length: Math.ceil(values.length / size) }, (_, at) => values.slice(at * size, (at + 1) * size));
 
 export function comparisonsOf(runs: readonly RunResult[], measurements: readonly Measurement[]): Comparison[] {
-  const locks = runs.filter(({ claims }) => claims.exclusion);
+  const locks = comparableRuns(runs);
   return measurements.flatMap(({ name, windows }) => {
     if (name === 'late') return [];
     const locksUnderTest = locks.flatMap((run) => {
@@ -53,7 +54,7 @@ export function tailComparisonsOf(
 ): Comparison[] {
   const main = measurements.find(({ name }) => name === 'hot' || name === 'chosen');
   if (main === undefined) return [];
-  const [lowest, ...others] = rankedTails(runs.filter(({ claims }) => claims.exclusion)).map(({ run, p99Us }) => {
+  const [lowest, ...others] = rankedTails(comparableRuns(runs)).map(({ run, p99Us }) => {
     const inverses = p99sOf(run).map((p99) => (p99 > 0 ? 1 / p99 : 0));
     return { strategy: run.strategy, p99Us, ratesHz: inGroups(inverses, main.windows) };
   });

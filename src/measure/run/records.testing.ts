@@ -236,6 +236,7 @@ export async function resultOfRecords(
     warmups: new Map(),
     serversOf: new Map(),
     lockTests: new Map(),
+    appTests: new Map(),
     clients: {},
   };
   const usual = {

@@ -7,9 +7,10 @@ import { createTables } from '../../verify/own-lock/tables.js';
 import type { RunningServers, ServerHosts } from '../../backends/open-servers.js';
 import { sharedSessionsError, shimsFor } from '../../faults/shared/fault-needs.js';
 import { PeerProxies } from '../../faults/shared/peer-proxies.js';
-import { openServerLinks } from '../../faults/shared/server-links.js';
+import { openServerLinks, type ServerLinks } from '../../faults/shared/server-links.js';
 import type { LockUnderTest } from './by-turns.js';
 import { failureTimerOf } from '../../backends/registry.js';
+import { backendsOfApp } from '../../rules/subject.js';
 
 export interface ServersInUse {
   /** Servers of each strategy, in the same order as the strategies. */
@@ -26,18 +27,31 @@ export interface ServersInUse {
 export function placeLocks(
   plan: Plan,
   strategies: readonly StrategyPlan[],
-  { byStrategy, peerProxies }: ServersInUse,
+  { byStrategy, peerProxies, second }: ServersInUse,
   faults: readonly Fault[] = [],
 ): Promise<readonly LockUnderTest[]> {
   const needs = faults.map((fault) => fault.needs);
   return Promise.all(
-    strategies.map(async (strategy, at) => ({
-      strategy,
-      servers: byStrategy[at],
-      serverLinks: await openServerLinks(plan, strategy, byStrategy[at], needs, peerProxies[at]),
-      keyPrefix: `${plan.strategies.indexOf(strategy) + 1}:`,
-    })),
+    strategies.map(async (strategy, at) => {
+      const links = await openServerLinks(plan, strategy, byStrategy[at], needs, peerProxies[at]);
+      const delaysBoth = plan.comparesApps === true && second !== undefined;
+      return {
+        strategy,
+        servers: byStrategy[at],
+        serverLinks: delaysBoth ? joined(links, await openServerLinks(plan, strategy, second.servers, [])) : links,
+        keyPrefix: `${plan.strategies.indexOf(strategy) + 1}:`,
+      };
+    }),
   );
+}
+
+/** Adds the endpoint of an app's second server. Faults still hit only the first one. */
+function joined(first: ServerLinks, second: ServerLinks): ServerLinks {
+  return {
+    ...first,
+    endpointsOf: (worker) => [...first.endpointsOf(worker), ...second.endpointsOf(worker)],
+    close: async () => void (await Promise.all([first.close(), second.close()])),
+  };
 }
 
 interface Group {
@@ -78,9 +92,8 @@ export async function provisionAll(
     groups.push(group);
     return group;
   });
-  const { calls, backend: first, topology: single } = strategies[0]!;
-  const other = (['redis', 'postgres'] as const).find((one) => one !== first && (calls?.[one].length ?? 0) > 0);
-  if (other !== undefined) groups.push({ backend: other, topology: single });
+  const [, other] = backendsOfApp(strategies[0]);
+  if (other !== undefined) groups.push({ backend: other, topology: strategies[0].topology });
   const needsPeers = zonesMs !== undefined || faults.some(({ needs }) => needs.peerRelay === true);
   const proxies = needsPeers ? groups.map(() => new PeerProxies(zonesMs)) : [];
   const peerProxies = groupOf.map((group) => proxies[groups.indexOf(group!)] ?? null);

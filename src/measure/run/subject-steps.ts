@@ -33,6 +33,7 @@ const lock: SubjectSteps = {
 
 function app({ plan, observer, signal }: BenchmarkContext): SubjectSteps {
   let guard: GuardFolder | undefined;
+  const earlier = new Map<string, CallsRun>();
   return {
     ...appSubject,
     serversText: () => 'starting its servers',
@@ -44,7 +45,10 @@ function app({ plan, observer, signal }: BenchmarkContext): SubjectSteps {
       const { GuardFolder } = await import('../../user-code/guard/guard-folder.js');
       guard = new GuardFolder((text) => observer.note(text));
       const { prepareCalls } = await import('../calls/prepare.js');
-      return { callsRun: await prepareCalls(strategy, plan, endpoints, guard.path, observer, signal) };
+      const { label } = strategy;
+      const callsRun = await prepareCalls(strategy, plan, endpoints, guard.path, observer, signal, earlier.get(label));
+      earlier.set(label, callsRun);
+      return { callsRun };
     },
     close: () => guard?.close(),
   };

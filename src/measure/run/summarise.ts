@@ -1,5 +1,6 @@
 import { isAbsolute, relative } from 'node:path';
 import {
+  type AppServer,
   type Counters,
   type ErrorTable,
   type FreeKey,
@@ -37,6 +38,8 @@ import { waitsOf } from './waits.js';
 import { combineBreakdowns } from './wait-breakdown.js';
 import { fairnessOf } from './fairness.js';
 import { allRoundsOf, type EvaluatedRound, type LockRounds } from './lock-rounds.js';
+import { backendsOfApp } from '../../rules/subject.js';
+import { persistenceFor } from '../../backends/open-servers.js';
 
 /** Combines all measurements of one lock into its result. The caller evaluates the thresholds afterwards. */
 export function summarise(
@@ -175,19 +178,30 @@ export function summarise(
     freeKey,
     lateHolders: late.length === 0 ? null : lateHoldersOf(late, planFor(plan, 'late', strategy).ttlMs),
     ...(rounds[0]?.calls && {
-      calls: callsLoadOf(
-        rounds.flatMap(({ calls }) => calls!.tallies),
-        durationMs,
-        rounds[0].calls.whyUnlearned,
-        {
-          points: shown.round.series,
-          tallies: shown.calls!.tallies,
-          slotMs: slotMsOf(planFor(plan, shown.round.measurement, strategy)),
-        },
-      ),
+      calls: {
+        ...callsLoadOf(
+          rounds.flatMap(({ calls }) => calls!.tallies),
+          durationMs,
+          rounds[0].calls.whyUnlearned,
+          {
+            points: shown.round.series,
+            tallies: shown.calls!.tallies,
+            slotMs: slotMsOf(planFor(plan, shown.round.measurement, strategy)),
+          },
+        ),
+        servers: appServersOf(plan, strategy),
+      },
     }),
     thresholds: [],
   };
+}
+
+function appServersOf(plan: Plan, strategy: StrategyPlan): readonly AppServer[] {
+  return backendsOfApp(strategy).map((backend, at) => ({
+    backend,
+    isDelayed: plan.latencyMs.some(Boolean) && (at === 0 || plan.comparesApps === true),
+    hasFsync: persistenceFor(backend, plan) === 'always',
+  }));
 }
 
 /** Returns the errors of all phases. In the late-release phase, a correct lock may throw, so only replies count. */

@@ -23,6 +23,7 @@ import { runBenchmark, type RunOptions } from '../run/benchmark.js';
 import { lockTestsOf } from '../run/own-locks.js';
 import { expectedTime } from '../run/expected-time.js';
 import { runSteps, type Step } from './steps.js';
+import { appTestsOf } from '../run/app-tests.js';
 
 export interface SweepRun {
   readonly settings: Settings;
@@ -159,7 +160,7 @@ export async function runSweep(
     machines,
     interruptedExitCode,
     startedAt,
-  }: Required<Omit<RunOptions, 'lockTests'>> & { readonly startedAt: Date },
+  }: Required<Omit<RunOptions, 'lockTests' | 'appTests'>> & { readonly startedAt: Date },
 ): Promise<Sweep> {
   const { id, seed, thresholds } = planned;
   const store =
@@ -186,6 +187,7 @@ export async function runSweep(
   };
   let failure: LockbenchError | null = null;
   const measure = async ({ settings, plan }: SweepStep, runObserver: Observer): Promise<SweepRun> => {
+    const earlier = [...finished.values()].flatMap((run) => run.result?.runs ?? []);
     try {
       const result = await runBenchmark(plan, {
         out: store.where,
@@ -195,7 +197,8 @@ export async function runSweep(
         external,
         machines,
         interruptedExitCode,
-        lockTests: lockTestsOf([...finished.values()].flatMap((run) => run.result?.runs ?? [])),
+        lockTests: lockTestsOf(earlier),
+        appTests: appTestsOf(earlier),
       });
       return { settings, result, exitCode: result.exitCode, why: '' };
     } catch (error) {

@@ -31,6 +31,7 @@ import type { WorkerReport, WorkerTask } from './protocol.js';
 import { randomOf, realEnv } from './worker-context.js';
 import { inRealTime, withClientClock } from './client-clock-session.js';
 import type { CallMix } from '../calls/mix.js';
+import { backendsOfApp } from '../../rules/subject.js';
 
 const connectTimeoutMs = 1000;
 /** Maximum time to wait for all connections. After that, the run starts with the connections that are open. */
@@ -158,21 +159,25 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
 async function connectCalls(task: WorkerTask): Promise<Connection> {
   const { plan, strategy, endpoints, index, shared } = task;
   const { CallsSession } = await import('../calls/session.js');
+  const { ResultSample } = await import('../calls/results.js');
   const run = strategy.callsRun!;
   const { window } = controlOf(shared);
+  const backends = backendsOfApp(strategy);
+  const ownUrls = Object.fromEntries(endpoints.map((one, at) => [backends[at], serverUrl(one, backends[at])]));
   watchLockFile(task);
   const session = await CallsSession.open({
     app: {
       file: strategy.file!,
       calls: strategy.calls!,
       folder: run.folder,
-      urls: { ...run.urls, [strategy.backend]: serverUrl(endpoints[0]!, strategy.backend) },
+      urls: { ...run.urls, ...ownUrls },
     },
     run,
     keyPrefix: plan.keyPrefix,
     callers: Array.from({ length: plan.contenders }, (_, at) => (plan.contenders - 1 - at) * plan.workers + index),
     random: randomOf(task, 'calls'),
     isEven: plan.load === 'rate',
+    ...(plan.comparesApps && { results: new ResultSample(randomOf(task, 'results')) }),
     onErrorReply: (call, message) => currentErrors.log.reply(call, message),
     isMeasured: (ns) => ns >= window[windowIndex.openNs] && ns < window[windowIndex.closeNs],
   });

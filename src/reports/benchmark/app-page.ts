@@ -7,7 +7,7 @@ import { appSubject } from '../../rules/subject.js';
 import { missedFaults } from '../../verify/checks/shared/run-checks.js';
 import { reasonOf, sentence } from '../shared/evidence.js';
 import { noted, summaryOf, type Summary } from '../shared/first-screen.js';
-import { type Table, type Timeline } from '../shared/page.js';
+import type { Timeline, Overview, Page } from '../shared/page.js';
 import { partialAnswer, thresholdAnswer } from './answer.js';
 import { callsAnswer, callsTables } from './calls.js';
 import {
@@ -20,50 +20,114 @@ import {
   type RampLine,
   type SubjectReport,
 } from './common-page.js';
-import { errorTables } from './errors.js';
+import { errorTables, type LogLines } from './errors.js';
 import { clientsText, keysAndTimeText, versionLine } from './facts.js';
 import type { SuiteTexts } from './for-ci.js';
-import { metricCell } from './main-table.js';
-import { outageColumns } from './outages.js';
 import { overviewOf, titleOf } from './overview.js';
 import { hasPassed, throughputOf } from './run-facts.js';
 import { understatedAnswer } from './starvation.js';
-import { lossColumns, waitNotes } from './waits.js';
+import { waitNotes } from './waits.js';
 import { warningsOf } from './warnings.js';
+import {
+  appsPassText,
+  appsProblems,
+  appsTables,
+  detailsOfApp,
+  orderText,
+  simulationTexts,
+  simulationWarnings,
+  summaryOfApps,
+} from './apps-page.js';
+import { appsRanking, pacingTexts } from './apps-ranking.js';
+import { appHeading, appsTable, sameResultsText } from './apps-table.js';
+import { bugAnswer, simulatedLocks } from './simulated.js';
+import { uncheckedDataTexts } from './exit-line.js';
+import { withFullStop } from '../../base/command-line.js';
 
 const suiteTexts: SuiteTexts = {
   summary: (run) => `${formatNumber(throughputOf(run))} calls per second, p99 ${formatUs(run.waitUs.p99)}`,
   failure: (_, verdict) => reasonOf(verdict),
 };
 
+/** Returns whether a result has several application tests, or is one step of their search for the highest rate. */
+const hasSeveral = ({ runs }: Result): boolean => runs.length > 1 || runs.some(({ appTest }) => appTest !== undefined);
+
+function pageOfSeveral(result: Result, logLines?: LogLines): Page {
+  const { runs } = result;
+  return {
+    ...commonPage(result, () => summaryOfApps(result), suiteTexts),
+    subject: appSubject,
+    shares: [],
+    intro: [versionLine(result), loadLine(runs[0])],
+    blocks: [
+      ...explained(runs, [...appsTables(result), ...errorTables(runs, logLines)]),
+      ...simulationWarnings(runs),
+      ...runs.flatMap(detailsOfApp),
+      ...laterBlocks(result, appReport.findings(result)),
+    ],
+    ...rampTrends(runs, appSubject),
+  };
+}
+
+function pageOfOne(result: Result, logLines?: LogLines): Page {
+  const { runs } = result;
+  const common = commonPage(result, () => summaryOfApp(result), suiteTexts);
+  const tables = runs.flatMap((run) => run.calls ?? []).flatMap((calls) => callsTables(calls, runs[0]));
+  return {
+    ...common,
+    subject: appSubject,
+    shares: [],
+    intro: [versionLine(result), loadLine(runs[0])],
+    blocks: [
+      ...explained(runs, [...tables, ...errorTables(runs, logLines)]),
+      ...laterBlocks(result, appReport.findings(result)),
+    ],
+    overTime: [...(common.overTime ?? []), ...runs.flatMap(timelinesOfCalls)],
+    ...rampTrends(runs.flatMap(rampLines), appSubject),
+  };
+}
+
+function overviewOfSeveral(page: Page, result: Result): Overview {
+  const { runs, exitCode } = result;
+  const conclusions = [...appReport.verdict(result), ...page.answer, ...appsRanking(result)];
+  return overviewOf(page, {
+    title: titleOf('Comparison of', runs),
+    exitCode,
+    statements: conclusions,
+    caveats: [...pacingTexts(runs), ...simulationTexts(runs), `Load: ${appHeading(runs[0])}.`, orderText(runs)],
+  });
+}
+
+function overviewOfOne(page: Page, result: Result): Overview {
+  return overviewOf(page, {
+    title: titleOf('Load test of', result.runs),
+    exitCode: result.exitCode,
+    statements: [...appReport.verdict(result), ...page.answer, ...(page.notes ?? []).map(({ text }) => text)],
+    caveats: result.exitCode === exitCodes.ok ? uncheckedDataTexts(result.runs).map(withFullStop) : [],
+  });
+}
+
+function sweepSummary(all: Result): Summary {
+  const failed = { ...all, runs: all.runs.filter((run) => !hasPassed(run)) };
+  if (all.runs.every(({ appTest }) => appTest === undefined)) return summaryOfApp(failed);
+  const files = simulatedLocks(all.runs, true);
+  const sameResults = sameResultsText(all.runs);
+  const bugs = files.flatMap(bugAnswer);
+  const others = appsProblems(failed).filter((text) => !failed.runs.flatMap(bugAnswer).includes(text));
+  const notes = [...simulationTexts(files), ...(sameResults === null ? [] : [sameResults]), orderText(all.runs)];
+  return { answer: [...bugs, ...others], notes: noted('always', notes) };
+}
+
 export const appReport: SubjectReport = {
-  page(result, logLines) {
-    const { runs } = result;
-    const common = commonPage(result, () => summaryOfApp(result), suiteTexts);
-    const tables = runs.flatMap((run) => run.calls ?? []).flatMap((calls) => callsTables(calls, runs[0]));
-    return {
-      ...common,
-      subject: appSubject,
-      shares: [],
-      intro: [versionLine(result), loadLine(runs[0])],
-      blocks: [
-        ...explained(runs, [...tables, ...errorTables(runs, logLines)]),
-        ...laterBlocks(result, appReport.findings(result)),
-      ],
-      overTime: [...(common.overTime ?? []), ...runs.flatMap(timelinesOfCalls)],
-      ...rampTrends(runs.flatMap(rampLines), appSubject),
-    };
+  page: (result, logLines) => (hasSeveral(result) ? pageOfSeveral : pageOfOne)(result, logLines),
+  overview: (page, result) => (hasSeveral(result) ? overviewOfSeveral : overviewOfOne)(page, result),
+  verdict({ exitCode, runs }) {
+    if (exitCode === exitCodes.threshold) return thresholdAnswer(runs);
+    const areSimulated = runs.every(({ appTest }) => appTest !== undefined);
+    return exitCode === exitCodes.ok && areSimulated ? [appsPassText(simulatedLocks(runs, true))] : [];
   },
-  overview: (page, result) =>
-    overviewOf(page, {
-      title: titleOf('Load test of', result.runs),
-      exitCode: result.exitCode,
-      statements: [...appReport.verdict(result), ...page.answer, ...(page.notes ?? []).map(({ text }) => text)],
-      caveats: [],
-    }),
-  verdict: ({ exitCode, runs }) => (exitCode === exitCodes.threshold ? thresholdAnswer(runs) : []),
-  sweepSummary: (all) => summaryOfApp({ ...all, runs: all.runs.filter((run) => !hasPassed(run)) }),
-  sweepTables: ({ runs }) => [callsTable(runs)],
+  sweepSummary,
+  sweepTables: ({ runs }) => [appsTable(runs, true)],
   findings: (result) => findingsBlock(warningsOf(result)),
 };
 
@@ -90,24 +154,6 @@ function loadLine(run: RunResult): string {
       ? `The think time between two calls was ${formatSettingMs(run.thinkMs)}`
       : `Together, they started ${rates.join(' to ')} calls per second (--load ${shape})`;
   return `${clientsText(run)} made calls with ${keysAndTimeText(run, 'id')}. ${pace}.`;
-}
-
-function callsTable(runs: readonly RunResult[]): Table {
-  const cellsOf = (metric: string) => runs.map((run) => metricCell(metric, run));
-  const columns = [
-    ...['mean', 'p90', 'p99'].map((title) => ({ title, group: 'call duration', cells: cellsOf(`wait.${title}`) })),
-    { title: 'calls', hasBars: true, cells: cellsOf('throughput') },
-    { title: 'failed', cells: cellsOf('failed') },
-    ...outageColumns(runs),
-    ...lossColumns(runs),
-  ];
-  return {
-    kind: 'table',
-    label: 'strategy',
-    rows: runs.map(({ strategy }) => ({ label: strategy })),
-    columns,
-    remarks: [],
-  };
 }
 
 const mostCurves = 6;

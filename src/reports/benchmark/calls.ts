@@ -1,6 +1,14 @@
 /** The report about a load test of an app's calls: the gravest problem first, and then where the time went. */
 import { formatCount, formatNumber, formatPercent, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
-import type { CallFigures, CallParts, CallsLoad, KeyFigures, LatencySummary, RunResult } from '../../contract/index.js';
+import type {
+  CallFigures,
+  CallParts,
+  CallsLoad,
+  KeyFigures,
+  LatencySummary,
+  RunResult,
+  Verdict,
+} from '../../contract/index.js';
 import { isInvalid, isViolation } from '../../verify/checks/shared/run-checks.js';
 import { rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
@@ -9,6 +17,7 @@ import { inWords, plural } from '../shared/text.js';
 import { diagnosisOf } from './diagnosis.js';
 import { faultTexts, lostRequestsText } from './requests.js';
 import { callCapacities } from '../../measure/metrics/ramp-capacity.js';
+import { simulationCheck } from './simulated.js';
 
 /** Waiting is named as a problem from this share of the time of the calls, and from this time for each call. */
 const notableShare = 0.2;
@@ -70,6 +79,21 @@ function stalledShare(load: CallsLoad): number {
   return stalledUs >= notableUs ? stalledUs / heldUs : 0;
 }
 
+/** Rounds up to two digits, so that a capacity never looks lower than the rate that was measured. */
+function capacityText(hz: number | null): string {
+  if (!hz) return formatNumber(hz);
+  const step = 10 ** (Math.floor(Math.log10(hz)) - 1);
+  return formatNumber(Math.ceil(hz / step - 1e-9) * step, 2);
+}
+
+/** Names a lock on PostgreSQL, whose key is a table or "advisory lock", followed by the values that select it. */
+function keyText({ key, server }: KeyFigures): string {
+  if (server === 'redis') return `the key ${key}`;
+  if (key.startsWith('advisory lock')) return `the ${key}`;
+  const [table, ...values] = key.split(' ');
+  return values.length === 0 ? `the lock on ${table}` : `row ${values.join(', ')} of ${table}`;
+}
+
 /** Returns the texts about a hot key and a small pool, the cause before its consequence. */
 function waitTexts(load: CallsLoad): readonly string[] {
   // Holders that wait for the pool keep all keys busy. A key is hot only if it would be busy without this waiting.
@@ -84,7 +108,7 @@ function waitTexts(load: CallsLoad): readonly string[] {
     (meanUs(load, 'lockWait') * waitRatio) / askedRatio >= 0.5e6 / mostHz!;
   const isHot = hot !== undefined && (isWaitedFor(hot) || waitsForPool || refused >= hot.askedRatio / 4);
   const hotText = isHot
-    ? `the key ${hot.key} is hot: ${percent(hot.askedRatio)} of calls requested it, and it was held for ${percent(hot.busyRatio)} of the time. These calls waited ${formatUs((meanUs(load, 'lockWait') * hot.waitRatio) / hot.askedRatio)} for it on average. One key can serve at most ${formatNumber(hot.mostHz, 2)} calls per second`
+    ? `${keyText(hot)} is hot: ${percent(hot.askedRatio)} of calls requested it, and it was held for ${percent(hot.busyRatio)} of the time. These calls waited ${formatUs((meanUs(load, 'lockWait') * hot.waitRatio) / hot.askedRatio)} for it on average. It can serve at most ${capacityText(hot.mostHz)} calls per second`
     : [];
   const blocked = isHot && hot.server === 'postgres' ? [] : blockedTexts(load);
   const causes = [hotText, blocked].flat();
@@ -125,35 +149,48 @@ function speedText(run: RunResult, load: CallsLoad): string {
   return `${formatNumber(throughputHz)} calls per second succeeded${rampToHz === undefined ? '' : ', on average'}${late}${time}. Time spent: ${split}`;
 }
 
-/** @param others Sentences about the run itself, such as missed thresholds. */
-export function callsAnswer(run: RunResult, others: readonly string[]): readonly string[] {
-  const { strategy, verdicts } = run;
+const prefixed = ({ strategy }: RunResult, texts: readonly string[]): string[] =>
+  texts.map((text) => `${strategy}: ${text}.`);
+
+/** Returns the sentences about failed checks, and about locks that were not used safely. */
+export function callsProblems(run: RunResult): readonly string[] {
   const load = run.calls!;
-  if (countOf(load) === 0)
-    return [
-      `${strategy}: no call was measured. ${run.incidents.length + (run.errorTable?.kinds.length ?? 0) > 0 ? 'The errors and warnings below say why' : 'Use a longer --duration'}.`,
-    ];
-  const texts = (is: (verdict: RunResult['verdicts'][number]) => boolean): string[] =>
+  if (countOf(load) === 0) {
+    const hasErrors = run.incidents.length + (run.errorTable?.kinds.length ?? 0) > 0;
+    const advice = hasErrors ? 'The errors and warnings below say why' : 'Use a longer --duration';
+    return prefixed(run, [`no call was measured. ${advice}`]);
+  }
+  const verdicts = run.verdicts.filter(({ check }) => check !== simulationCheck);
+  const texts = (is: (verdict: Verdict) => boolean): string[] =>
     verdicts.filter(is).map(({ evidence }) => sentence(evidence[0]!).replace(/\.$/, ''));
-  const problems = [
+  return prefixed(run, [
     ...texts(isViolation).map((text) => `your check() failed after the load test: ${text}`),
     ...texts(isInvalid),
     ...overrunTexts(load),
     ...unreleasedTexts(load),
-    ...faultTexts(run),
-    ...waitTexts(load),
-    ...lostRequestsText(run),
-  ];
-  const prefixed = (text: string): string => `${strategy}: ${text}.`;
-  const isChecked = verdicts.some(({ verdict }) => verdict === 'pass');
+  ]);
+}
+
+/**
+ * Returns the sentences about where the time went.
+ * @param others Sentences about the run itself, such as missed thresholds.
+ */
+export function callsDetails(run: RunResult, others: readonly string[] = []): readonly string[] {
+  const load = run.calls!;
+  if (countOf(load) === 0) return [];
+  const isChecked = run.verdicts.some(({ check, verdict }) => check === 'check' && verdict === 'pass');
   return [
-    ...problems.map(prefixed),
+    ...prefixed(run, [...faultTexts(run), ...waitTexts(load), ...lostRequestsText(run)]),
     ...diagnosisOf(run),
     ...others,
-    ...(run.grants === 0 ? [] : [prefixed(speedText(run, load))]),
+    ...(run.grants === 0 ? [] : prefixed(run, [speedText(run, load)])),
     ...load.leftOut.map((text) => `${text}.`),
     ...(isChecked ? ['Your check() passed after the load test.'] : []),
   ];
+}
+
+export function callsAnswer(run: RunResult, others: readonly string[]): readonly string[] {
+  return [...callsProblems(run), ...callsDetails(run, others)];
 }
 
 const column = <T>(
@@ -240,12 +277,7 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad, run: RunRe
         column(hottestKeys, ['share of', 'calls'], ({ askedRatio }) => askedRatio, ratio),
         column(hottestKeys, ['share of', 'lock wait'], ({ waitRatio }) => waitRatio, ratio),
         column(hottestKeys, ['time', 'held'], ({ busyRatio }) => busyRatio, ratio),
-        column(
-          hottestKeys,
-          ['capacity', 'calls/s'],
-          ({ mostHz }) => mostHz,
-          (hz) => formatNumber(hz, 2),
-        ),
+        column(hottestKeys, ['capacity', 'calls/s'], ({ mostHz }) => mostHz, capacityText),
       ],
       remarks: [],
     },

@@ -1,7 +1,7 @@
 /** The last line of a benchmark in a terminal. It says whether a CI job passes, which the tables do not show. */
 import { formatPercent } from '../../base/units.js';
 import { exitCodes, type RunResult } from '../../contract/index.js';
-import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
+import { isSafetyInconclusive, assess } from '../../measure/metrics/assessment.js';
 import { exportedAssessment } from '../../measure/metrics/exported.js';
 import { failedShare } from '../../measure/metrics/failed.js';
 import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
@@ -13,6 +13,7 @@ import { durationAdvice, unconfirmedText } from './starvation.js';
 import { notableShare } from './waits.js';
 import { starvedClients, starvedText } from './warnings.js';
 import { programmingErrorsOf, programmingErrorsText } from './errors.js';
+import { subjectOf } from '../../rules/subject.js';
 
 /** Something that went wrong, but changes the exit code only if a threshold says so. */
 interface Trouble {
@@ -86,6 +87,18 @@ export function untestedTexts(runs: readonly RunResult[]): readonly string[] {
   return untested === 0 ? [] : [`Mutual exclusion was not tested${where}`];
 }
 
+/** Says which application tests had neither a `check()` nor a simulation. */
+export function uncheckedDataTexts(runs: readonly RunResult[]): readonly string[] {
+  const unchecked = runs.filter(
+    (run) =>
+      subjectOf(run).hasOwnCheck && assess(run).whyUntested === 'not-checked' && run.appTest?.whyUntested !== null,
+  );
+  if (unchecked.length === 0) return [];
+  if (unchecked.some(({ appTest }) => appTest !== undefined))
+    return [`Nothing checked the data of ${[...new Set(unchecked.map(({ design }) => design))].join(', ')}`];
+  return ['Nothing checked the data: add a check() to the file, or search for race conditions with simulate'];
+}
+
 function outageTexts(runs: readonly RunResult[]): readonly string[] {
   const hasOutage = runs.some((run) => (run.course?.outages.length ?? 0) > 0 && !hasThreshold(run, 'outage'));
   if (hasOutage) return ["To fail on an outage, add --threshold 'outage<1s'"];
@@ -113,10 +126,11 @@ export function exitLineOf(
   if (exitCode === exitCodes.threshold) return { exitLine: verdict + unconfirmedEnding(all) };
   if (exitCode !== exitCodes.ok) return { exitLine: verdict };
   const warning = overloadsOnPurpose ? null : warningOf(runs);
+  const untested = [...untestedTexts(runs), ...uncheckedDataTexts(runs)];
   if (warning !== null) {
-    const sentences = inSentences([warning.facts, ...warning.advice, ...untestedTexts(runs)]);
+    const sentences = inSentences([warning.facts, ...warning.advice, ...untested]);
     return { exitLine: `${verdictOf({ exitCode, hasWarning: true })}: ${sentences}`, exitWarning: warning.facts };
   }
-  const caveats = [...untestedTexts(runs), ...outageTexts(runs)];
+  const caveats = [...untested, ...outageTexts(runs)];
   return { exitLine: caveats.length === 0 ? verdict : inSentences([verdict, ...caveats]) };
 }

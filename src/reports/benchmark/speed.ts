@@ -6,9 +6,8 @@ import { rankedTails, whyTailUnranked } from '../../measure/metrics/tail.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
 import { hasFaults, isRamp, namesOf } from './run-facts.js';
 import { ceilingWords } from './diagnosis.js';
+import { isApart, leastRatio } from './ratios.js';
 
-/** The report calls one lock faster than another only if the difference is more than 5 %. */
-const leastRatio = 1.05;
 /** Two locks are called equally fast only if the whole interval of their ratio lies within 10 %. */
 const equalRatio = 1.1;
 /** From this share of a ceiling, hold and think time take more time than the lock, and a ratio understates its speed. */
@@ -56,8 +55,6 @@ function sharedCoresTexts({ runs, environment: { cores, servers } }: Result): re
     `Clients and servers shared ${cores} ${plural(cores, 'core')}. On a network, the ratios will differ: try --latency 1ms.`,
   ];
 }
-
-const isApart = ({ ratio }: Comparison): boolean => ratio !== null && ratio.low > leastRatio;
 
 type Ratio = NonNullable<Comparison['ratio']>;
 

@@ -17,9 +17,9 @@ import { statusOf, type Status } from '../shared/status.js';
 import { countOf, inWords } from '../shared/text.js';
 import { lanesOf } from '../shared/trace.js';
 import { commonFields, messageOf, simulationExitCode, versionsText } from './common.js';
+import { skippedParts, unfinishedLabels } from '../../verify/calls/skipped-parts.js';
 
 const mostListed = 6;
-const unfinishedLabels = { crowds: 'remaining bursts of calls', faults: 'remaining faults' } as const;
 
 function listed(names: readonly string[]): string {
   if (names.length <= mostListed) return inWords(names);
@@ -103,20 +103,6 @@ function poolWarnings({ secondConnections = [] }: CallsCoverage): readonly Diagn
   }));
 }
 
-function skippedParts({
-  orders,
-  notTested,
-  alwaysThrowing = [],
-  pairsLeftOut = [],
-  unfinished = [],
-}: CallsCoverage): readonly string[] {
-  const parts = [...alwaysThrowing.map(({ name }) => `${name} (it always fails)`), ...notTested];
-  if (pairsLeftOut.length > 0) parts.push(`${countOf(pairsLeftOut.length, 'pair')} of calls`);
-  if (orders[0] < orders[1]) parts.push(counted([orders[1] - orders[0], orders[1]], 'interleaving'));
-  parts.push(...unfinished.map((part) => `the ${unfinishedLabels[part]}`));
-  return parts.length === 0 ? [] : [listed(parts)];
-}
-
 /** Names the worst thing that a passing run has seen. */
 function worstOf(findings: readonly LockFinding[]): readonly string[] {
   const open = findings.filter(({ isAccepted }) => !isAccepted);
@@ -141,7 +127,9 @@ function callsStatus(
     return statusOf({ exitCode, subject, counts, result: bugs > 0 ? undefined : 'testing is incomplete' });
   const found = `no ${accepted > 0 ? 'unaccepted ' : ''}bugs ${questions > 0 ? 'proven' : 'found'}`;
   const result = stories === 1 ? `${found} in this test case` : found;
-  return statusOf({ exitCode, subject, result, counts, skipped: skippedParts(calls), remarks: worstOf(findings) });
+  const parts = skippedParts(calls);
+  const skipped = parts.length === 0 ? [] : [listed(parts)];
+  return statusOf({ exitCode, subject, result, counts, skipped, remarks: worstOf(findings) });
 }
 
 function answerOf({ whyUndecided }: CallsCoverage, exitCode: number): readonly string[] {

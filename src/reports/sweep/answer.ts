@@ -11,7 +11,8 @@ import { metricCell } from '../benchmark/main-table.js';
 import { hasFaults, hasPassed, throughputOf } from '../benchmark/run-facts.js';
 import { unrankedTexts } from '../benchmark/speed.js';
 import { countOf, inWords } from '../shared/text.js';
-import { measuredLocks, type Measured } from './measured.js';
+import { measuredLocks, resultsOf, type Measured } from './measured.js';
+import { appsRanking } from '../benchmark/apps-ranking.js';
 
 const outcomes = ['Failed', 'Inconclusive', 'Passed'] as const;
 type Outcome = (typeof outcomes)[number];
@@ -86,6 +87,14 @@ function bestTexts(measured: readonly Measured[]): readonly string[] {
   ];
 }
 
+/** Ranks the application tests of each run, because the question is which design wins at which load. */
+function rankingsOf(sweep: Sweep): readonly string[] {
+  return resultsOf(sweep).flatMap(({ settings, result }) => {
+    const texts = appsRanking(result);
+    return texts.length === 0 ? [] : `With ${settingsText(settings)}: ${texts.join(' ')}`;
+  });
+}
+
 export interface SweepAnswer {
   /** Says which values passed. Empty if the sweep had no threshold, fault or failure. */
   readonly verdicts: readonly string[];
@@ -106,10 +115,11 @@ export function sweepAnswer(sweep: Sweep): SweepAnswer {
     const passed = measured.filter(({ run, isIncomplete }) => hasPassed(run) && !isIncomplete);
     return passed.length < 2 ? [] : bestTexts(passed);
   };
+  const isAppComparison = runs.some(({ appTest }) => appTest !== undefined);
   const missing = sweep.runs.filter(({ result }) => result === null);
   return {
     verdicts: hasGoal || !runs.every(hasPassed) ? forEachLock((measured) => [outcomeText(measured)]) : [],
-    best: hasGoal ? [] : forEachLock(rankPassed),
+    best: isAppComparison ? rankingsOf(sweep) : hasGoal ? [] : forEachLock(rankPassed),
     missing: missing.length === 0 ? [] : [`Not measured: ${valuesText(missing)}.`],
   };
 }

@@ -15,6 +15,9 @@ import { sweepAnswer } from './answer.js';
 import { isValid, resultsOf, withSettings } from './measured.js';
 import { searchAnswer } from './rate-answer.js';
 import { formatCount } from '../../base/units.js';
+import { resultsTables } from '../benchmark/apps-table.js';
+import { simulationWarnings } from '../benchmark/apps-page.js';
+import { simulatedLocks } from '../benchmark/simulated.js';
 
 /** The short report of a large sweep counts its further problems. */
 const mostProblems = 8;
@@ -89,7 +92,10 @@ export function reportOfRows(sweep: Sweep): SweepRows {
   const report = reportFor(runs);
   const [main, ...others] = report.sweepTables(all);
   const labelled = [withClients(main, sweep, runs), ...others].map((table) => withValueLabels(table, sweep, runs));
-  const blocks: Block[] = [...explained(runs, [...labelled, ...errorTables(runs)], true)];
+  const blocks: Block[] = [
+    ...explained(runs, [...labelled, ...resultsTables(runs), ...errorTables(runs)], true),
+    ...simulationWarnings(simulatedLocks(runs, true)),
+  ];
   const facts = thresholdFacts(all);
   // The search for the highest rate overloads the lock on purpose.
   const isDetail = sweep.thresholds !== undefined;

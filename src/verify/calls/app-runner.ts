@@ -26,6 +26,8 @@ import { placeText } from '../../user-code/user-code.js';
 import { unmatched } from './rule/difference.js';
 
 export interface TestCaseOptions {
+  /** True if the file's `check` must not run. Default: false */
+  readonly skipsCheck?: boolean;
   /** Runs only these callers, one after the other. Default: all calls at once */
   readonly order?: readonly number[];
   /** With `order`: runs single calls and jobs. Of those that can start, the first one in this list comes next. */
@@ -343,7 +345,7 @@ export class AppRunner {
       );
     const keys = this.#keys();
     const isWhole = hanging === null && answers.every((one) => one !== null);
-    const failedCheck = isWhole && this.loaded.hasCheck ? await this.#check(seen) : null;
+    const failedCheck = isWhole && this.loaded.hasCheck && options.skipsCheck !== true ? await this.#check(seen) : null;
     const later: LaterCall[] = [];
     if (options.deleted !== undefined) servers.redis?.snapshot.delete(options.deleted);
     for (const call of options.later ?? [])
@@ -453,7 +455,8 @@ export class AppRunner {
   /** Runs a call, then fires background timers for about a virtual minute. Returns the steps of the background work. */
   async watchBackground(call: CallPlan): Promise<readonly Step[]> {
     const { stage } = this;
-    await this.runTestCase({ ...calm, calls: [call], isOneProcess: true });
+    // The queries of `check` belong to no call, so they would count as background work.
+    await this.runTestCase({ ...calm, calls: [call], isOneProcess: true }, { skipsCheck: true });
     const first = [...stage.backgroundSteps];
     stage.callers.clear();
     await Promise.all(stage.apps.map((app) => stage.stimulate(app, { kind: 'story', isTraced: false })));

@@ -12,12 +12,14 @@ import { callFaults, type AppTestCase } from './test-case.js';
 export interface CallsRequest extends Omit<CallsPlan, 'folder'>, SearchOptions {
   /** One test case to run instead of a search. */
   readonly story?: AppTestCase;
+  /** True if `accepted` is for several files, so that it can name calls that this one lacks. Default: false */
+  readonly sharesAccepted?: boolean;
   readonly signal: AbortSignal;
 }
 
 export function simulateCalls(request: CallsRequest): Promise<Simulation> {
   return withAppRunner(request, async (appRunner, noting) => {
-    checkNames(request, appRunner.loaded.names);
+    if (request.sharesAccepted !== true) checkNames(request, appRunner.loaded.names);
     return resultOf(request, await searchWith(appRunner, noting), appRunner.stage.servers);
   });
 }

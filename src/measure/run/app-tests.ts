@@ -1,0 +1,91 @@
+/** Simulates each application test of a comparison before it is measured, so that a design with a race cannot win. */
+import { relative } from 'node:path';
+import type { Observer } from '../../base/observer.js';
+import { hideSecrets } from '../../base/passwords.js';
+import {
+  LockbenchError,
+  type AppTest,
+  type Plan,
+  type RunResult,
+  type Simulation,
+  type StrategyPlan,
+  type Verdict,
+} from '../../contract/index.js';
+import { skippedParts } from '../../verify/calls/skipped-parts.js';
+
+/** By the label of the application test. */
+export type AppTests = ReadonlyMap<string, AppTest>;
+
+/** Returns the arguments of `lockbench simulate` for an application test. */
+function simulateWords({ file, calls, sql }: StrategyPlan): readonly string[] {
+  const { redis, postgres } = calls!;
+  const path = relative('', file!);
+  const variables = [...postgres, ...redis].join();
+  const only = redis.length === 0 ? 'postgres' : 'redis';
+  const needsBackend = (redis.length === 0 || postgres.length === 0) && !/^(DATABASE|REDIS)_URL$/.test(variables);
+  return [
+    path.startsWith('..') ? file! : `./${path}`,
+    ...(variables === 'DATABASE_URL,REDIS_URL' ? [] : ['--env', variables]),
+    ...(needsBackend ? ['--backend', only] : []),
+    ...(sql === undefined ? [] : ['--sql', relative('', sql)]),
+  ];
+}
+
+function appTestOf({ findings, calls }: Simulation, strategy: StrategyPlan): AppTest {
+  const { whyUndecided = null, names, alwaysThrowing = [] } = calls!;
+  const allFail = alwaysThrowing.length === names.length && !findings.some(({ isMistake }) => isMistake);
+  return {
+    findings: findings.map((one) => ({ ...one, lockWords: simulateWords(strategy) })),
+    whyUntested: whyUndecided ?? (allFail ? `every call failed: ${alwaysThrowing[0].error}` : null),
+    skipped: skippedParts(calls!),
+  };
+}
+
+async function testApp(strategy: StrategyPlan, observer: Observer, signal: AbortSignal): Promise<AppTest> {
+  const { simulateCalls } = await import('../../verify/calls/simulate-calls.js');
+  const { label, file, calls, sql = null, accepted = [] } = strategy;
+  observer.phase(`${label}: searching for race conditions`);
+  try {
+    const request = { file: file!, label, variables: calls!, sql, faults: [], accepted, seed: 0, signal };
+    const onNote = (text: string): void => observer.note(`${label}: ${text}`);
+    return appTestOf(await simulateCalls({ ...request, onNote, sharesAccepted: true }), strategy);
+  } catch (error) {
+    if (!(error instanceof LockbenchError) || error.code === 'OTHER_SERVER') throw error;
+    // If the load test cannot run the file either, it reports that itself.
+    const [reason] = hideSecrets(error.message).replace(`${label} cannot be tested: `, '').split('\n');
+    return { findings: [], whyUntested: reason, skipped: [] };
+  }
+}
+
+/** Simulates one file after another, because two `setup` functions at once could damage the files that they write. */
+export async function testApps(
+  { strategies }: Plan,
+  known: AppTests,
+  observer: Observer,
+  signal: AbortSignal,
+): Promise<AppTests> {
+  const tests = new Map(known);
+  for (const strategy of strategies)
+    if (!tests.has(strategy.label) && !signal.aborted)
+      tests.set(strategy.label, await testApp(strategy, observer, signal));
+  return tests;
+}
+
+/** Returns the simulations of earlier runs, so that a sweep simulates each file only once. */
+export function appTestsOf(runs: readonly RunResult[]): AppTests {
+  return new Map(runs.flatMap(({ strategy, appTest }) => (appTest === undefined ? [] : [[strategy, appTest]])));
+}
+
+/** Adds the simulation to the result of an application test, so that a bug counts like any other failed check. */
+export function withAppTest(run: RunResult, appTest: AppTest | undefined): RunResult {
+  if (appTest === undefined) return run;
+  const bugs = appTest.findings.filter(({ isMistake }) => isMistake);
+  const { whyUntested } = appTest;
+  const common = { check: 'real-jobs', claimed: true, violations: bugs.length, samples: 1 };
+  let verdict: Verdict = { ...common, verdict: 'pass', evidence: [] };
+  if (whyUntested !== null)
+    verdict = { ...common, verdict: 'undecided', evidence: [{ kind: 'text', text: whyUntested }] };
+  if (bugs.length > 0)
+    verdict = { ...common, verdict: 'fail', evidence: bugs.map((finding) => ({ kind: 'lock-finding', finding })) };
+  return { ...run, appTest, verdicts: [verdict, ...run.verdicts] };
+}
