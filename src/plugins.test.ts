@@ -221,7 +221,7 @@ describe.each(checks.map((check) => [check.name, check] as const))('check %s', (
 describe.each(scenarios.map((scenario) => [scenario.name, scenario] as const))('scenario %s', (_, scenario) => {
   let plan: ReturnType<typeof resolvePlan>;
   beforeAll(async () => {
-    plan = resolvePlan(scenario.options, await openCatalogue(), 1);
+    plan = resolvePlan(scenario.options, await openCatalogue(scenario.options, true), 1);
   });
   it('has valid options', () => expect(plan.strategies.length).toBeGreaterThan(0));
 });

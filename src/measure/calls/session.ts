@@ -140,7 +140,8 @@ export class CallsSession implements LockSession, CallMix {
     startedMs = nowMs() + startMs;
     if (setup.run.urls.postgres !== undefined) await loadSqlParser();
     const locks = new Locks(setup.run.locks);
-    const url = setup.callers.includes(0) ? setup.run.urls.postgres : undefined;
+    // This process may reach PostgreSQL only at the app's own address, which can be that of a proxy.
+    const url = setup.callers.includes(0) ? setup.app.urls.postgres : undefined;
     const sessions = url === undefined ? null : await watchSessions(url, () => setup.isMeasured(nowNs()));
     clients = await watchClients(setup.app.file, locks, setup.onErrorReply);
     return new CallsSession(setup, file, locks, clients, sessions);

@@ -52,7 +52,7 @@ async function testApp(strategy: StrategyPlan, observer: Observer, signal: Abort
   } catch (error) {
     if (!(error instanceof LockbenchError) || error.code === 'OTHER_SERVER') throw error;
     // If the load test cannot run the file either, it reports that itself.
-    const [reason] = hideSecrets(error.message).replace(`${label} cannot be tested: `, '').split('\n');
+    const [reason] = hideSecrets(error.message).split('\n');
     return { findings: [], whyUntested: reason, skipped: [] };
   }
 }

@@ -36,14 +36,18 @@ export function appsProblems(result: Result): readonly string[] {
   ];
 }
 
+function skippedTexts({ strategy, appTest }: RunResult): readonly string[] {
+  return appTest?.skipped.length ? [`${strategy}: the simulation skipped ${inWords(appTest.skipped)}.`] : [];
+}
+
 /** Explains the cells of the column "race conditions" that say less than "none found". */
 export function simulationTexts(runs: readonly RunResult[]): readonly string[] {
   return runs.flatMap((run) => {
     const { strategy, appTest } = run;
     if (appTest === undefined || raceCell(run).level === 'violation') return [];
     if (appTest.whyUntested !== null)
-      return `${strategy} was not tested for race conditions: ${appTest.whyUntested.replace(/\.$/, '')}.`;
-    return appTest.skipped.length === 0 ? [] : `${strategy}: the simulation skipped ${inWords(appTest.skipped)}.`;
+      return `${strategy} was not tested for race conditions. Reason: ${appTest.whyUntested.replace(/\.$/, '')}.`;
+    return raceCell(run).level === undefined ? skippedTexts(run) : [];
   });
 }
 
@@ -96,7 +100,10 @@ export function simulationWarnings(runs: readonly RunResult[]): readonly Block[]
 export function detailsOfApp(run: RunResult): readonly Block[] {
   const { strategy, calls } = run;
   if (calls === undefined) return [];
-  const facts = callsDetails(run).map((text) => ({ labels: [], text: text.replace(`${strategy}: `, '') }));
+  const facts = [...callsDetails(run), ...skippedTexts(run)].map((text) => ({
+    labels: [],
+    text: text.replace(`${strategy}: `, ''),
+  }));
   return [
     ...factsBlock(`Details of ${strategy}`, facts),
     ...callsTables(calls, run).map((table) => ({ ...table, title: `${strategy}, by ${table.label}`, isDetail: true })),

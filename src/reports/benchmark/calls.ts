@@ -108,7 +108,7 @@ function waitTexts(load: CallsLoad): readonly string[] {
     (meanUs(load, 'lockWait') * waitRatio) / askedRatio >= 0.5e6 / mostHz!;
   const isHot = hot !== undefined && (isWaitedFor(hot) || waitsForPool || refused >= hot.askedRatio / 4);
   const hotText = isHot
-    ? `${keyText(hot)} is hot: ${percent(hot.askedRatio)} of calls requested it, and it was held for ${percent(hot.busyRatio)} of the time. These calls waited ${formatUs((meanUs(load, 'lockWait') * hot.waitRatio) / hot.askedRatio)} for it on average. It can serve at most ${capacityText(hot.mostHz)} calls per second`
+    ? `${keyText(hot)} is hot: ${percent(hot.askedRatio)} of calls requested it, and it was held for ${percent(hot.busyRatio)} of the time. These calls waited ${formatUs((meanUs(load, 'lockWait') * hot.waitRatio) / hot.askedRatio)} for it on average. One key can serve at most ${capacityText(hot.mostHz)} calls per second`
     : [];
   const blocked = isHot && hot.server === 'postgres' ? [] : blockedTexts(load);
   const causes = [hotText, blocked].flat();

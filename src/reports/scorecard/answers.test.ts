@@ -128,10 +128,11 @@ describe('the recommendation', () => {
     const cells = [cell('promote-lagging', 'BROKEN'), cell('failover', 'BROKEN'), cell('kill', 'not decided')];
     const synchronous = cell('promote-synchronous', 'held');
     const lines = sharedData(fenced('etcd'), withCells(lease, ...cells, synchronous));
-    expect(lines[2]).toMatch(/^or \| postgres-lease/);
+    expect(lines[1]).toMatch(/^measure \| .*--scenario lock-or-database$/);
+    expect(lines[3]).toMatch(/^or \| postgres-lease/);
     expect(lines.at(-1)).toMatch(/^caution \| postgres-lease .*: holder crashes;.* down for 3s$/);
     for (const more of [[synchronous, cell('restart', 'BROKEN')], [cell('promote-synchronous', 'BROKEN')]])
-      expect(sharedData(withCells(lease, ...cells, ...more))[1]).toContain('none of these');
+      expect(sharedData(withCells(lease, ...cells, ...more))[2]).toContain('none of these');
   });
 
   it('generates the code of single for failover', () => {

@@ -111,7 +111,8 @@ function fencedLockLines(rows: readonly ScorecardRow[]): readonly LabelledLine[]
 
 function sharedDataLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
   const text = 'a row lock or a conditional UPDATE in the same transaction, if the data is in one database';
-  return [{ label: 'use', text }, ...fencedLockLines(rows)];
+  const measure = { label: 'measure', code: commandLine('--scenario lock-or-database') };
+  return [{ label: 'use', text }, measure, ...fencedLockLines(rows)];
 }
 
 function paymentLines(): readonly LabelledLine[] {

@@ -63,7 +63,7 @@ it('recommends no tokens for passing a milder row', () => {
     row('a', [cell('pause-before-write', 'late write')]),
     row('redlock-fenced', cells, { hasTokens: true, topology: 'quorum', servers: 5 }),
   ];
-  expect(groupsOf(recommendationOf(rows))[1][1]).toContain('none of these');
+  expect(groupsOf(recommendationOf(rows))[1][2]).toContain('none of these');
 });
 
 it.each([
