@@ -44,8 +44,8 @@ export function acceptedIn(value: string, known: readonly string[]): readonly st
     .flatMap((part) => (part.includes(':') ? part.replace(/^\s+|[\s,]+$/g, '') : wordsOf(part)))
     .map(splitSize)
     .map(({ name: text, size }) => {
-      const [, name, names, ids = ''] = /^\[?([^:]*?)(?::(.*?)(@one-id|@two-ids)?)?\]?\.?$/s.exec(text)!;
+      const [, name = '', names, ids = ''] = /^\[?([^:]*?)(?::(.*?)(@one-id|@two-ids)?)?\]?\.?$/s.exec(text) ?? [];
       const calls = names?.split('+').map((one) => ({ name: unescape(one) }));
-      return `${checked('--accept', name!, known)}${calls === undefined ? '' : `:${callsOf({ calls })}${ids}`}${sizeSuffix(name, size)}`;
+      return `${checked('--accept', name, known)}${calls === undefined ? '' : `:${callsOf({ calls })}${ids}`}${sizeSuffix(name, size)}`;
     });
 }

@@ -11,7 +11,11 @@ function capacityOf(heldMs: number): number | null {
     calls: new Map([['sell', counts]]),
     keys: new Map([['items 1', { server: 'postgres', calls: ['sell'], asked: 1000, taken: 1000, waitMs: 0, heldMs }]]),
     requests: [{ call: 'sell', slots: [{ grants: 1000, outcomes: [1000, 0, 0, 0] }], responseNs: timeNs }],
-    ...{ locks: new Map(), pools: new Map(), clients: new Set(), keptAway: new Set(), unfit: [] },
+    locks: new Map(),
+    pools: new Map(),
+    clients: new Set(),
+    keptAway: new Set(),
+    unfit: [],
   } as unknown as LoggedTally;
   return callsLoadOf([tally], 1000, null, { points: [], tallies: [], slotMs: 1000 }).hottestKeys[0].mostHz;
 }

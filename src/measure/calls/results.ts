@@ -115,15 +115,16 @@ function valuesByField(calls: readonly SampledCall[]): ReadonlyMap<string, Field
 }
 
 /** Returns a value as the report shows it, so that results which differ only in an ID or a time count as one. */
-function shownValue(text: string, { counts, patterns, total, isAlwaysId }: FieldValues): string {
-  if (counts.size <= fewValues) return text;
-  const count = patterns.get(patternOf(text))!;
+function shownValue(text: string, values: FieldValues | undefined): string {
+  if (values === undefined || values.counts.size <= fewValues) return text;
+  const { patterns, total, isAlwaysId } = values;
+  const count = patterns.get(patternOf(text)) ?? 0;
   return !isAlwaysId && count >= Math.max(leastCount, leastShare * total) ? patternOf(text) : varies;
 }
 
 function resultText(call: SampledCall, values: ReadonlyMap<string, FieldValues>): string {
   const shown = call.fields.map(([path, text]) => {
-    const value = shownValue(text, values.get(`${call.name} ${path}`)!);
+    const value = shownValue(text, values.get(`${call.name} ${path}`));
     return path === '' ? value : `${path}: ${value}`;
   });
   const value = call.fields[0]?.[0] === '' ? shown[0] : `{${shown.join(', ')}}`;

@@ -25,7 +25,10 @@ function hasMoreOf(one: CallResults, other: CallResults): boolean {
   });
 }
 
-export const differClearly = (a: CallResults, b: CallResults): boolean => hasMoreOf(a, b) || hasMoreOf(b, a);
+function agree(one: RunResult, other: RunResult): boolean {
+  const [a, b] = [one.calls?.results, other.calls?.results];
+  return a !== undefined && b !== undefined && !hasMoreOf(a, b) && !hasMoreOf(b, a);
+}
 
 function flawOf(run: RunResult): WhyUnranked | null {
   const { outcome } = assess(run);
@@ -38,7 +41,6 @@ function flawOf(run: RunResult): WhyUnranked | null {
 /** Returns the reason for each run that cannot be ranked. The ranked ones are the largest group with similar results. */
 export function unrankedApps(runs: readonly RunResult[]): ReadonlyMap<RunResult, WhyUnranked> {
   const sound = runs.filter((run) => flawOf(run) === null);
-  const agree = (a: RunResult, b: RunResult): boolean => !differClearly(a.calls!.results!, b.calls!.results!);
   const groups = sound.map((first) => {
     const group = [first];
     for (const run of sound) if (run !== first && group.every((one) => agree(one, run))) group.push(run);

@@ -16,37 +16,41 @@ import { skippedParts } from '../../verify/calls/skipped-parts.js';
 /** By the label of the application test. */
 export type AppTests = ReadonlyMap<string, AppTest>;
 
+type AppPlan = StrategyPlan & { readonly file: string; readonly calls: NonNullable<StrategyPlan['calls']> };
+
+const isApp = (strategy: StrategyPlan): strategy is AppPlan => strategy.file !== null && strategy.calls !== undefined;
+
 /** Returns the arguments of `lockbench simulate` for an application test. */
-function simulateWords({ file, calls, sql }: StrategyPlan): readonly string[] {
-  const { redis, postgres } = calls!;
-  const path = relative('', file!);
+function simulateWords({ file, calls: { redis, postgres }, sql }: AppPlan): readonly string[] {
+  const path = relative('', file);
   const variables = [...postgres, ...redis].join();
   const only = redis.length === 0 ? 'postgres' : 'redis';
   const needsBackend = (redis.length === 0 || postgres.length === 0) && !/^(DATABASE|REDIS)_URL$/.test(variables);
   return [
-    path.startsWith('..') ? file! : `./${path}`,
+    path.startsWith('..') ? file : `./${path}`,
     ...(variables === 'DATABASE_URL,REDIS_URL' ? [] : ['--env', variables]),
     ...(needsBackend ? ['--backend', only] : []),
     ...(sql === undefined ? [] : ['--sql', relative('', sql)]),
   ];
 }
 
-function appTestOf({ findings, calls }: Simulation, strategy: StrategyPlan): AppTest {
-  const { whyUndecided = null, names, alwaysThrowing = [] } = calls!;
+function appTestOf({ findings, calls }: Simulation, strategy: AppPlan): AppTest {
+  if (calls === undefined) throw new Error(`${strategy.label} is not an application test`);
+  const { whyUndecided = null, names, alwaysThrowing = [] } = calls;
   const allFail = alwaysThrowing.length === names.length && !findings.some(({ isMistake }) => isMistake);
   return {
     findings: findings.map((one) => ({ ...one, lockWords: simulateWords(strategy) })),
     whyUntested: whyUndecided ?? (allFail ? `every call failed: ${alwaysThrowing[0].error}` : null),
-    skipped: skippedParts(calls!),
+    skipped: skippedParts(calls),
   };
 }
 
-async function testApp(strategy: StrategyPlan, observer: Observer, signal: AbortSignal): Promise<AppTest> {
+async function testApp(strategy: AppPlan, observer: Observer, signal: AbortSignal): Promise<AppTest> {
   const { simulateCalls } = await import('../../verify/calls/simulate-calls.js');
   const { label, file, calls, sql = null, accepted = [] } = strategy;
   observer.phase(`${label}: searching for race conditions`);
   try {
-    const request = { file: file!, label, variables: calls!, sql, faults: [], accepted, seed: 0, signal };
+    const request = { file, label, variables: calls, sql, faults: [], accepted, seed: 0, signal };
     const onNote = (text: string): void => observer.note(`${label}: ${text}`);
     return appTestOf(await simulateCalls({ ...request, onNote, sharesAccepted: true }), strategy);
   } catch (error) {
@@ -65,7 +69,7 @@ export async function testApps(
   signal: AbortSignal,
 ): Promise<AppTests> {
   const tests = new Map(known);
-  for (const strategy of strategies)
+  for (const strategy of strategies.filter(isApp))
     if (!tests.has(strategy.label) && !signal.aborted)
       tests.set(strategy.label, await testApp(strategy, observer, signal));
   return tests;

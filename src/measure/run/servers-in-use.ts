@@ -50,7 +50,9 @@ function joined(first: ServerLinks, second: ServerLinks): ServerLinks {
   return {
     ...first,
     endpointsOf: (worker) => [...first.endpointsOf(worker), ...second.endpointsOf(worker)],
-    close: async () => void (await Promise.all([first.close(), second.close()])),
+    async close() {
+      await Promise.all([first.close(), second.close()]);
+    },
   };
 }
 

@@ -36,18 +36,25 @@ function comparisonsOf({ runs, comparisons, tailComparisons = [] }: Result): rea
   return isRankedByTail(runs) ? tailComparisons : comparisons;
 }
 
+/** Returns the measured lead of the best file over the next one, as a ratio and in words. */
+function leadOf(best: RunResult, next: RunResult, other: string): { readonly measured: number; readonly lead: string } {
+  if (isRankedByTail([best])) {
+    const [bestUs, nextUs] = [best.waitUs.p99 ?? NaN, next.waitUs.p99 ?? NaN];
+    const lead = `${nameOf(best)} had the lowest p99: ${formatUs(bestUs)}, against ${formatUs(nextUs)} for ${other}`;
+    return { measured: nextUs / bestUs, lead };
+  }
+  const measured = (throughputOf(best) ?? NaN) / (throughputOf(next) ?? NaN);
+  return { measured, lead: `${nameOf(best)} completed ${formatNumber(measured, 2)} times as many calls as ${other}` };
+}
+
 function rankingText(result: Result): readonly string[] {
   const { runs } = result;
   const compared = comparisonsOf(result);
   if (compared.length === 0) return [];
-  const runOf = (label: string): RunResult => runs.find(({ strategy }) => strategy === label)!;
+  const runOf = (label: string): RunResult => runs[runs.findIndex(({ strategy }) => strategy === label)];
   const [best, next] = [runOf(compared[0].fastest), runOf(compared[0].other)];
   const isByTail = isRankedByTail(runs);
-  const other = compared.length > 1 ? `the next best, ${nameOf(next)}` : nameOf(next);
-  const measured = isByTail ? next.waitUs.p99! / best.waitUs.p99! : throughputOf(best)! / throughputOf(next)!;
-  const lead = isByTail
-    ? `${nameOf(best)} had the lowest p99: ${formatUs(best.waitUs.p99)}, against ${formatUs(next.waitUs.p99)} for ${other}`
-    : `${nameOf(best)} completed ${formatNumber(measured, 2)} times as many calls as ${other}`;
+  const { measured, lead } = leadOf(best, next, compared.length > 1 ? `the next best, ${nameOf(next)}` : nameOf(next));
   if (compared.every(isApart)) return [`${lead}.`];
   if (compared.some(({ ratio }) => ratio === null)) {
     if (best.repeats.length >= 3) return ['The rounds had too few calls to rank the files. Use a longer --duration.'];

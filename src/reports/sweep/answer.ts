@@ -116,10 +116,11 @@ export function sweepAnswer(sweep: Sweep): SweepAnswer {
     return passed.length < 2 ? [] : bestTexts(passed);
   };
   const isAppComparison = runs.some(({ appTest }) => appTest !== undefined);
+  const bestValues = hasGoal ? [] : forEachLock(rankPassed);
   const missing = sweep.runs.filter(({ result }) => result === null);
   return {
     verdicts: hasGoal || !runs.every(hasPassed) ? forEachLock((measured) => [outcomeText(measured)]) : [],
-    best: isAppComparison ? rankingsOf(sweep) : hasGoal ? [] : forEachLock(rankPassed),
+    best: isAppComparison ? rankingsOf(sweep) : bestValues,
     missing: missing.length === 0 ? [] : [`Not measured: ${valuesText(missing)}.`],
   };
 }

@@ -345,7 +345,7 @@ export class AppRunner {
       );
     const keys = this.#keys();
     const isWhole = hanging === null && answers.every((one) => one !== null);
-    const failedCheck = isWhole && this.loaded.hasCheck && options.skipsCheck !== true ? await this.#check(seen) : null;
+    const failedCheck = isWhole ? await this.#check(seen, options) : null;
     const later: LaterCall[] = [];
     if (options.deleted !== undefined) servers.redis?.snapshot.delete(options.deleted);
     for (const call of options.later ?? [])
@@ -431,7 +431,11 @@ export class AppRunner {
     );
   }
 
-  async #check({ calls, answers, effects }: Pick<Run, 'calls' | 'answers' | 'effects'>): Promise<string | null> {
+  async #check(
+    { calls, answers, effects }: Pick<Run, 'calls' | 'answers' | 'effects'>,
+    { skipsCheck }: TestCaseOptions,
+  ): Promise<string | null> {
+    if (!this.loaded.hasCheck || skipsCheck === true) return null;
     const values = answers.map((one) => (one?.error == null ? (one?.value ?? null) : { error: one.error }));
     const app = this.stage.apps.find(({ isFrozen }) => !isFrozen)!;
     const context = { calls, effects, answers: values, given: this.#given };
