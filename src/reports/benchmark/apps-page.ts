@@ -8,13 +8,12 @@ import { noted, type Summary } from '../shared/first-screen.js';
 import type { Block } from '../shared/page.js';
 import { countOf, inWords } from '../shared/text.js';
 import { partialAnswer, thresholdAnswer } from './answer.js';
-import { appRatioTables, appsRanking, pacingTexts } from './apps-ranking.js';
+import { appRatioTables, appsRanking, nameOf, pacingTexts } from './apps-ranking.js';
 import { appsTable, raceCell, resultsTables, sameResultsText } from './apps-table.js';
 import { callsDetails, callsProblems, callsTables } from './calls.js';
 import { factsBlock } from './common-page.js';
 import { diagnosisOf } from './diagnosis.js';
 import { mainTable } from './main-table.js';
-import { namesOf } from './run-facts.js';
 import { bugAnswer } from './simulated.js';
 import { understatedAnswer } from './starvation.js';
 
@@ -55,7 +54,7 @@ export function simulationTexts(runs: readonly RunResult[]): readonly string[] {
 export function appsPassText(runs: readonly RunResult[]): string {
   const open = runs.filter((run) => raceCell(run).level !== undefined);
   if (open.length === 0) return `The simulation found no race condition in ${countOf(runs.length, 'file')}.`;
-  return `No bug fails this run, but see "race conditions" for ${namesOf(open)}.`;
+  return `No bug fails this run, but note ${inWords(open.map(nameOf))}.`;
 }
 
 export function orderText(runs: readonly RunResult[]): string {

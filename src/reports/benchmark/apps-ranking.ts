@@ -22,7 +22,7 @@ const unrankedReasons: Readonly<Record<Exclude<WhyUnranked, 'fault'>, string>> =
 };
 
 /** Puts what is known against a design next to its name. */
-function nameOf(run: RunResult): string {
+export function nameOf(run: RunResult): string {
   const { text, level } = raceCell(run);
   if (level === undefined) return run.strategy;
   return `${run.strategy} (${text.replace(/^after/, 'race condition after').replace(/^not tested/, 'not tested for race conditions')})`;
@@ -109,5 +109,6 @@ export function appRatioTables(result: Result): readonly Table[] {
   const cells = compared.map((one) => ratioCell(one, !isByTail));
   const remarks = compared.every(isApart) ? [] : [unconfirmedRemark];
   const rows = compared.map(({ other }) => ({ label: other }));
-  return [{ kind: 'table', label: 'strategy', rows, columns: [{ title, isLeftAligned: true, cells }], remarks }];
+  const columns = [{ title, isLeftAligned: true, cells }];
+  return [{ kind: 'table', label: 'strategy', isLeading: true, rows, columns, remarks }];
 }
