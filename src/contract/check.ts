@@ -35,6 +35,8 @@ export const rowFlags = {
    * recorded times cannot show this, because they exclude the network delay to the storage server.
    */
   releasedLate: 1024,
+  /** An adapter did not report the end of this lease, so lockbench assumed it. The job was shorter than the TTL. */
+  assumedLease: 2048,
 } as const;
 
 export interface GrantRows {

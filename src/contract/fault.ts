@@ -99,6 +99,11 @@ export interface FaultLink {
    * fault had no effect.
    */
   touched(): Promise<number>;
+  /**
+   * Forwards the oldest held reply of each connection, and keeps the later ones. On a replication link, that is one
+   * write of the primary. Resolves with false if no reply was held.
+   */
+  passOneReply(): Promise<boolean>;
 }
 
 /**
@@ -151,7 +156,12 @@ export interface FaultServer {
 
 export type ContenderAction =
   /** Stalls the client for `ms` by blocking its worker's event loop, like a long GC pause. */
-  | { readonly kind: 'stand-still'; readonly ms: number }
+  | {
+      readonly kind: 'stand-still';
+      readonly ms: number;
+      /** True to skip a request at `acquire-sent` if another client is known to hold its key. Default: false */
+      readonly needsFreeKey?: boolean;
+    }
   | { readonly kind: 'crash' }
   /**
    * Makes the holder keep the lock for `share * min(remaining lease, mostMs)`. `share` can be above 1 if the lease is
@@ -181,7 +191,7 @@ export interface AffectedContender {
 
 export interface FaultContenders {
   /**
-   * Waits until `event` occurs for the nth time, and applies `action` to the client that caused it.
+   * Waits until `event` occurs for the nth time in any worker, and applies `action` to the one client that caused it.
    * @returns The affected client, or null on timeout.
    */
   affectAt(
@@ -245,6 +255,8 @@ export interface FaultLab {
    * `FaultNeeds.peerRelay`, or if the run has zones.
    */
   peerLinks(server: FaultServer): readonly FaultLink[];
+  /** Makes a fault that affects one worker affect this one. Call it before `links`. */
+  chooseWorker(worker: number): void;
   readonly contenders: FaultContenders;
   /** Returns the number of lock requests so far (`begun`), and how many of them are still pending (`underWay`). */
   attempts(): { readonly begun: number; readonly underWay: number };
@@ -449,4 +461,6 @@ export interface FaultStep {
   readonly server: string | null;
   /** True if `server` became the new primary. From then on, it is reachable at the old primary's address. */
   readonly isPromoted?: true;
+  /** True if the servers could still grant locks after this step. */
+  readonly isPreparation?: true;
 }

@@ -264,6 +264,8 @@ export interface RunResult extends Hold {
   readonly cutOff?: CutOffClients;
   /** Number of jobs that had to stop because their lease expired. Missing if there were none. */
   readonly cutShortJobs?: number;
+  /** Number of jobs that stopped at the end of a lease that lockbench had only assumed. Missing if there were none. */
+  readonly assumedLeaseStops?: number;
   /** The outages of all rounds. Missing in results of older versions. */
   readonly outages?: readonly MeasuredOutage[];
   /** The highest rate sustained during a ramp. Null if the ramp did not find the limit. Missing without a ramp. */

@@ -197,6 +197,8 @@ export interface Grant {
   readonly token: string;
   /** End of the lease, on the clock of `StrategyEnv.nowMs`. Infinity if the lock never expires. */
   readonly validUntilMs: number;
+  /** True if `validUntilMs` is only an estimate, and the real lease can end later. Default: false */
+  readonly isAssumed?: boolean;
   readonly fence?: bigint;
   /**
    * Calls the listener when the lock is lost, or immediately if the lock is already lost. Returns a function that

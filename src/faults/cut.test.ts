@@ -2,19 +2,19 @@ import { expect, it } from 'vitest';
 import type { FaultEvent, FaultLab } from '../contract/index.js';
 import cut from './cut.js';
 
-/** Cuts off worker 1, while the given workers acquire the lock one after another. Returns what happened, in order. */
-async function cutWorkerOne(event: FaultEvent | null, holders: number[]): Promise<string[]> {
+/** Plans to cut off worker 1, while a client of the worker `holder` acquires the lock. Returns what happened, in order. */
+async function cutOneWorker(event: FaultEvent | null, holder: number | null): Promise<string[]> {
   const steps: string[] = [];
-  const link = {
-    name: 'worker 1 to primary',
+  let affected = 1;
+  const link = () => ({
+    name: `worker ${affected} to primary`,
     touched: () => Promise.resolve(1),
     set: () => Promise.resolve(steps.push('cut')),
-  };
+  });
   const nextHolder = (): unknown => {
-    const worker = holders.shift();
-    if (worker === undefined) return null;
-    steps.push(`keep ${worker}`);
-    return { worker, name: `w${worker}.0`, key: '0', letGo: () => steps.push(`let go ${worker}`) };
+    if (holder === null) return null;
+    steps.push(`keep ${holder}`);
+    return { worker: holder, name: `w${holder}.0`, key: '0', letGo: () => steps.push(`let go ${holder}`) };
   };
   const lab = {
     fault: { event },
@@ -22,30 +22,27 @@ async function cutWorkerOne(event: FaultEvent | null, holders: number[]): Promis
     eventTimeoutMs: 100,
     nowMs: () => 0,
     onHeal: () => {},
-    links: () => [link],
+    links: () => [link()],
+    chooseWorker: (worker: number) => (affected = worker),
     contenders: { affectAt: () => Promise.resolve(nextHolder()) },
   };
   const { what } = await cut.strike(lab as unknown as FaultLab);
   return [...steps, what];
 }
 
-const partition = 'a network partition separated worker 1 from the primary';
-
 it('a cut at a time waits for no holder', async () => {
-  expect(await cutWorkerOne(null, [1])).toEqual(['cut', partition]);
+  expect(await cutOneWorker(null, 0)).toEqual(['cut', 'a network partition separated worker 1 from the primary']);
 });
 
-it('cut@granted begins while a client on the far side holds the lock', async () => {
-  expect(await cutWorkerOne('granted', [0, 1])).toEqual([
+it('cut@granted cuts off the worker of the next holder, while it holds the lock', async () => {
+  expect(await cutOneWorker('granted', 0)).toEqual([
     'keep 0',
-    'let go 0',
-    'keep 1',
     'cut',
-    'let go 1',
-    `${partition}, while client w1.0 held the lock on key 0`,
+    'let go 0',
+    'a network partition separated worker 0 from the primary, while client w0.0 held the lock on key 0',
   ]);
 });
 
-it('cut@granted says so if only other clients acquire the lock', async () => {
-  await expect(cutWorkerOne('granted', [0, 0])).rejects.toThrow('no holder within 100 ms that was in worker 1');
+it('cut@granted fails if no client acquires the lock', async () => {
+  await expect(cutOneWorker('granted', null)).rejects.toThrow('no client acquired the lock within 100 ms');
 });

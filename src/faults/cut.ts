@@ -4,7 +4,7 @@
  */
 import type { Fault } from '../contract/index.js';
 import { describeHolder } from './shared/held-lock.js';
-import { changeLinks, holderBehind } from './shared/links.js';
+import { changeLinks, holderToCutOff } from './shared/links.js';
 
 export default {
   name: 'cut',
@@ -34,7 +34,7 @@ export default {
   },
   needs: { relay: true },
   async strike(lab) {
-    const holder = lab.fault.event === null ? null : await holderBehind(lab, lab.links(lab.targets));
+    const holder = lab.fault.event === null ? null : await holderToCutOff(lab);
     const cut = await changeLinks(lab, { requests: 'hold', replies: 'hold' }, (clients, servers) =>
       lab.zone === undefined
         ? `a network partition separated ${clients} from ${servers}`

@@ -12,6 +12,8 @@ import { pauseMs, describePause } from './shared/pause.js';
 const grantShare = 0.75;
 const stayShare = 0.3;
 const pollMs = 5;
+/** Share of the time limit in which only a request for a free key is stalled. */
+const freeKeyShare = 0.6;
 /** Report text for each possible result of the paused client's acquire call. */
 const resultTexts: Readonly<Record<string, string>> = {
   granted: 'the client then used the lock',
@@ -47,6 +49,20 @@ async function isGranted(lab: FaultLab, caught: AffectedContender, stallMs: numb
   return false;
 }
 
+/**
+ * Stalls a client whose request will probably succeed, because each miss costs a whole stall. If the key is never seen
+ * free, the lock queues its waiters, and any request can succeed later.
+ */
+async function stallRequest(
+  { contenders, fault, claims, eventTimeoutMs }: FaultLab,
+  ms: number,
+): Promise<AffectedContender | null> {
+  const stall = (needsFreeKey: boolean, limitMs: number): Promise<AffectedContender | null> =>
+    contenders.affectAt('acquire-sent', fault.nth, { kind: 'stand-still', ms, needsFreeKey }, limitMs);
+  if (claims.fifo === true) return stall(false, eventTimeoutMs);
+  return (await stall(true, freeKeyShare * eventTimeoutMs)) ?? stall(false, (1 - freeKeyShare) * eventTimeoutMs);
+}
+
 /** Returns false for a lock that never expires or ends with its session, because the TTL does not limit it. */
 function isWithinTtl({ claims, ttlMs }: FaultLab, stallMs: number): boolean {
   return claims.expires && claims.lease !== 'session' && stallMs < ttlMs;
@@ -77,11 +93,10 @@ export default {
   needs: {},
   async strike(lab) {
     const ms = pauseMs(lab);
-    const action = { kind: 'stand-still', ms } as const;
     let over = false;
     void lab.sleep(longerThanRunMs).then(() => (over = true));
     for (let tries = 1; ; tries += 1) {
-      const caught = await lab.contenders.affectAt('acquire-sent', lab.fault.nth, action, lab.eventTimeoutMs);
+      const caught = await stallRequest(lab, ms);
       if (caught === null) throw eventTimeout('acquire-sent', lab.eventTimeoutMs, lab.fault.nth);
       const strike = describePause(
         caught,
@@ -94,6 +109,8 @@ export default {
         outcome === 'answered'
           ? 'the client had read the reply before the stall'
           : `after the stall, ${resultTexts[outcome] ?? `the acquire returned "${outcome}"`}`;
+      // The end of the run has cut the stall short, which the probe reports.
+      if (stoodStillMs < ms) return strike;
       if (granted && outcome !== 'answered') {
         const hit = {
           ...strike,
@@ -102,7 +119,7 @@ export default {
         return outcome === 'granted' && isWithinTtl(lab, stoodStillMs) ? { ...hit, outlastedStallMs: ms } : hit;
       }
       const what = `${strike.what}; ${result}`;
-      const why = `lockbench stalled clients ${tries} times, but saw no acquire succeed on the servers during a stall`;
+      const why = `lockbench stalled ${tries === 1 ? 'a client' : `clients ${tries} times`}, but saw no acquire succeed on the servers during a stall. Use more --keys, so that a request is likelier to find its key free`;
       if (over || tries === maxTries) return { ...strike, what, probe: () => Promise.resolve(why) };
     }
   },

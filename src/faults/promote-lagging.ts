@@ -20,24 +20,19 @@ export default {
     if (lab.backend === 'postgres') return promoteCutOffReplica(lab);
     const chosen = anyReplica(lab);
     const lag = await cutOff(lab, chosen);
-    const { atMs, holder, grantsOnPrimary } = lag;
+    const { atMs, holder } = lag;
     const { killedMs, promotedMs } = await promote(lab, chosen);
     return {
       what: `${describeCutOff(lag, chosen.name)}; then lockbench killed the primary and promoted ${chosen.name}`,
       atMs,
       steps: [
-        { atMs, what: `lockbench disconnected ${chosen.name} from the primary`, server: chosen },
+        { atMs, what: `lockbench disconnected ${chosen.name} from the primary`, server: chosen, isPreparation: true },
         { atMs: killedMs, what: 'lockbench killed the primary', server: lab.servers[0] },
         { atMs: promotedMs, what: `${chosen.name} became the new primary`, server: chosen, isPromoted: true },
       ],
       lost: holder === null ? [] : [chosen],
       ...(holder !== null && { takeover: { holder, downMs: killedMs, backMs: lab.nowMs() } }),
-      probe: () =>
-        Promise.resolve(
-          holder !== null || grantsOnPrimary > 1
-            ? null
-            : 'no client acquired a lock while the replica had no connection to the primary',
-        ),
+      probe: () => Promise.resolve(null),
     };
   },
 } satisfies Fault;

@@ -39,7 +39,7 @@ export default {
       what: `${describeHolder(holder)}, and all replicas stored this lock; lockbench restarted the replicas, and ${chosen.name} started again ${data}; then lockbench killed the primary and promoted ${chosen.name}`,
       atMs,
       steps: [
-        { atMs, what: 'lockbench killed the replicas' },
+        { atMs, what: 'lockbench killed the replicas', isPreparation: true },
         { atMs: killedMs, what: 'lockbench killed the primary', server: lab.servers[0] },
         {
           atMs: promotedMs,

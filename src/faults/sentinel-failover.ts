@@ -27,11 +27,6 @@ interface Failure {
   readonly what: string;
   readonly holder: AffectedContender | null;
   readonly held: string;
-  /**
-   * Why this fault did not test the lock, for example because nobody had a lock at that time. Null if the fault did
-   * test the lock.
-   */
-  readonly whyNoEffect: string | null;
 }
 
 async function breakPrimary(lab: FaultLab, how: SentinelFailoverOptions['how']): Promise<Failure> {
@@ -41,11 +36,11 @@ async function breakPrimary(lab: FaultLab, how: SentinelFailoverOptions['how']):
   const atMs = lab.nowMs();
   if (how === 'kill') {
     await lab.servers[0]!.kill();
-    return { atMs, what: 'lockbench killed the primary', holder, held, whyNoEffect: null };
+    return { atMs, what: 'lockbench killed the primary', holder, held };
   }
   const [sentinel] = lab.sentinels;
   await sentinel!.call('SENTINEL', 'FAILOVER', await masterNameOf(sentinel!));
-  return { atMs, what: `lockbench ran SENTINEL FAILOVER on ${sentinel!.name}`, holder, held, whyNoEffect: null };
+  return { atMs, what: `lockbench ran SENTINEL FAILOVER on ${sentinel!.name}`, holder, held };
 }
 
 /** Kills the primary before its newest writes have reached a replica, so that these writes are lost. */
@@ -54,17 +49,13 @@ async function killLagging(lab: FaultLab): Promise<Failure> {
   const link = lab.replicationLink(replica!);
   lab.onHeal(() => link.set({ requests: 'pass', replies: 'pass' }));
   const lag = await cutOffReplicas(lab);
-  const { holder, grantsOnPrimary } = lag;
+  const { holder } = lag;
   const atMs = lab.nowMs();
   await primary!.kill();
   await link.reset();
   await link.set({ requests: 'pass', replies: 'pass' });
   const held = describeCutOff(lag, 'the replicas');
-  const whyNoEffect =
-    holder !== null || grantsOnPrimary > 1
-      ? null
-      : 'no client acquired a lock while the replicas had no connection to the primary';
-  return { atMs, what: 'lockbench killed the primary', holder, held, whyNoEffect };
+  return { atMs, what: 'lockbench killed the primary', holder, held };
 }
 
 async function hasLostGrants(lab: FaultLab, promoted: FaultServer): Promise<boolean> {
@@ -141,7 +132,7 @@ export default {
     const tooLate = whyTooLate(failure, promotion.toldMs);
     // An expired lease matters only in the mode `lagging`. In the other modes, the fault is still useful, because it
     // shows how long the lock is unavailable.
-    const whyNoEffect = failure.whyNoEffect ?? (how === 'lagging' ? tooLate : null);
+    const whyNoEffect = how === 'lagging' ? tooLate : null;
     const holder = how === 'lagging' ? failure.holder : null;
     return {
       what: [what, describePromotion(promotion, failure.atMs), ...(tooLate === null ? [] : [tooLate])].join('; '),

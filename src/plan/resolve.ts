@@ -28,6 +28,7 @@ import { readLoadOptions, resolveLoad, withEnoughClients } from './resolve-load.
 import { checkZones, farthestZoneMs, readZones, resolveLatency, zoneDefaults } from './resolve-zones.js';
 import { checkFailover, failoverDurationMs, failoverEnding } from './resolve-failover.js';
 import { isFailover } from '../rules/failover-runs.js';
+import { withTimeForLongJobs, type Pace } from '../rules/fault-times.js';
 
 /** Maximum length in ms of a run with --operations but without --duration. */
 const operationsLimitMs = 600_000;
@@ -75,8 +76,10 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const latencyMs = resolveLatency(options.latency, strategies, problems);
   const resource = resolveResource(workload, strategies, given.resource ?? null, isolate, faults.length > 0, problems);
   checkLength(raw, given, problems);
+  const pace = { ...plain, ...hold, rateHz, retryMaxMs: Math.max(0, ...strategies.map(({ retry }) => retry.maxMs)) };
   const durationMs =
-    given.duration ?? Math.max(defaultDurationMs(given, faults, strategies), 'rampToHz' in ramp ? usualRampMs : 0);
+    given.duration ??
+    Math.max(defaultDurationMs(given, faults, strategies, pace), 'rampToHz' in ramp ? usualRampMs : 0);
   const named = namedServers(given, external);
   checkFaults(
     faults,
@@ -247,6 +250,7 @@ function defaultDurationMs(
   { operations, trials, ttl = defaultValues.ttl, zones }: GivenOptions,
   faults: readonly ChosenFault[],
   strategies: readonly StrategyPlan[],
+  pace: Pace,
 ): number {
   if (operations !== undefined) return operationsLimitMs;
   const defaultMs = defaultValues.duration;
@@ -257,7 +261,8 @@ function defaultDurationMs(
   const neededMs = lastMs + 2 * timerMs + Math.max(2 * ttl + settlingMs, zones === undefined ? 0 : afterZoneFaultMs);
   const failover = faults.find(({ plan }) => isFailover(plan));
   if (failover !== undefined) return Math.max(neededMs, failoverDurationMs(failover.plan, strategies, ttl));
-  return trials === undefined ? Math.max(defaultMs, neededMs) : neededMs;
+  const extendedMs = withTimeForLongJobs(neededMs, pace, Math.max(...faults.map(({ plan }) => plan.nth)));
+  return trials === undefined ? Math.max(defaultMs, extendedMs) : extendedMs;
 }
 
 /** Returns the interval in ms at which leases are extended, or null if they are not extended. */

@@ -124,6 +124,8 @@ function handlesOf(lock: JobLock): HandleLock {
 }
 
 class ModuleLease extends Lease {
+  isAssumed = false;
+
   constructor(
     key: string,
     token: string,
@@ -177,8 +179,10 @@ export class ModuleSession implements AdapterSession {
       const validUntilMs = typeof expiresAt === 'number' ? monotonicMs(expiresAt) : assumedMs;
       const token = fence === undefined ? undefined : BigInt(fence);
       const grant = new ModuleLease(key, this.env.token(), validUntilMs, startMs, lock, token);
+      grant.isAssumed = typeof expiresAt !== 'number' && this.leases === undefined;
       if (isRenewed(lock))
         lock.onRenewed((untilMs) => {
+          grant.isAssumed = false;
           const endMs = monotonicMs(untilMs);
           // A time in the past means "lock lost". Such a message may shorten the lease, but must never extend it.
           grant.validUntilMs = endMs > this.env.nowMs() ? endMs : Math.min(endMs, grant.validUntilMs);
@@ -221,6 +225,7 @@ export class ModuleSession implements AdapterSession {
       return { kind: 'lost' };
     }
     lease.validUntilMs = startMs + ttlMs;
+    lease.isAssumed = false;
     return { kind: 'extended', validUntilMs: lease.validUntilMs };
   }
 

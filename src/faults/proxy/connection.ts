@@ -85,6 +85,10 @@ export class Connection {
     abortSocket(this.#server);
   }
 
+  passOneReply(): boolean {
+    return this.#replies.passOne();
+  }
+
   resetMidReply(): void {
     this.#cutNextReply = true;
   }

@@ -54,6 +54,8 @@ async function handle(question: ProxyRequest): Promise<Answer> {
     case 'distance':
       proxy.setPermanentDelay(question.roundTripMs / 2, exactlyAfter);
       return { kind: 'done' };
+    case 'pass one':
+      return { kind: 'passed', hasPassed: proxy.passOneReply() };
     case 'touched':
       return { kind: 'touched', count: proxy.touched() };
   }

@@ -16,7 +16,7 @@ export const maxHeldBytes = 16 * 2 ** 20;
 export type StreamItem = Buffer | 'end' | 'reset';
 
 interface QueuedItem {
-  readonly item: StreamItem;
+  item: StreamItem;
   readonly dueMs: number;
   counted: boolean;
 }
@@ -78,6 +78,19 @@ export class Pipe {
       }
     } else if (this.#hasGap) this.end.broken();
     else this.#deliverDue();
+  }
+
+  /** Forwards the oldest held data, up to the start of the next Redis command. Returns false if none is held. */
+  passOne(): boolean {
+    const head = this.#queue.peek();
+    if (head === undefined || typeof head.item === 'string') return false;
+    const next = head.item.indexOf('\r\n*');
+    const piece = next < 0 ? head.item : head.item.subarray(0, next + 2);
+    if (next < 0) this.#queue.shift();
+    else head.item = head.item.subarray(piece.length);
+    this.#heldBytes -= piece.length;
+    this.end.deliver(piece);
+    return true;
   }
 
   stop(): void {

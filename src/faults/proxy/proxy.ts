@@ -94,6 +94,11 @@ export class TcpProxy {
     }
   }
 
+  /** See `FaultLink.passOneReply`. */
+  passOneReply(): boolean {
+    return [...this.#connections].map((connection) => connection.passOneReply()).includes(true);
+  }
+
   moveTo(upstream: Endpoint, oldConnections?: 'keep'): void {
     refuseTls(upstream);
     this.#upstream = upstream;

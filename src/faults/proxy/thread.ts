@@ -114,6 +114,10 @@ export class ProxyThread {
       setRoundTrip: async (roundTripMs) => {
         await this.#request({ kind: 'distance', link, roundTripMs });
       },
+      passOneReply: async () => {
+        const answer = await this.#request({ kind: 'pass one', link });
+        return answer.kind === 'passed' && answer.hasPassed;
+      },
       touched: async () => {
         const answer = await this.#request({ kind: 'touched', link });
         return answer.kind === 'touched' ? answer.count : 0;
@@ -171,7 +175,7 @@ export type ProxyRequest =
   | { readonly kind: 'open switch' }
   /** The rule names the proxies by their ports. */
   | { readonly kind: 'route'; readonly port: number; readonly rule: SwitchRule<number> }
-  | { readonly kind: 'touched'; readonly link: number };
+  | { readonly kind: 'pass one' | 'touched'; readonly link: number };
 
 export type ToProxies = ProxyRequest & { readonly id: number };
 
@@ -179,6 +183,7 @@ export type Answer =
   | { readonly kind: 'opened'; readonly links: readonly { readonly link: number; readonly port: number }[] }
   | { readonly kind: 'done' }
   | { readonly kind: 'listening'; readonly port: number }
+  | { readonly kind: 'passed'; readonly hasPassed: boolean }
   | { readonly kind: 'touched'; readonly count: number };
 
 export type FromProxies =

@@ -24,6 +24,8 @@ export interface CompletedFault {
   readonly preparationStartMs: number;
   /** The holder that the fault paused. Missing if the fault did not pause a holder. */
   readonly sleep?: AffectedHolder;
+  /** Becomes `FaultRecord.whyNoEffect` if no other client has acquired the lock of the holder `sleep`. */
+  readonly whyNoTakeover?: string;
   /** The holder that lockbench forced to keep its lock. Missing if there was none. */
   readonly kept?: AffectedHolder;
   /** Becomes `FaultRecord.whyUntested`, unless another client has got the lock of the holder `kept`. */

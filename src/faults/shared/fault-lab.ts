@@ -4,7 +4,6 @@
 import {
   LockbenchError,
   type AffectedContender,
-  type ContenderAction,
   type Fault,
   type FaultContenders,
   type FaultLab,
@@ -65,8 +64,6 @@ export interface FaultRun {
   clients(): readonly string[];
   /** Returns the last client that the fault forced to keep its lock, or null if there was none. */
   kept(): KeptHolder | null;
-  /** Returns how many workers took turns at being watched in the latest wait for an event. 1 if they took no turns. */
-  workersInTurn(): number;
 }
 
 /** Prepares all faults that the benchmark settings list. Faults that choose servers at random get different servers. */
@@ -149,20 +146,20 @@ interface FaultScope {
 function newFaultRun(
   { plan, strategy, servers, serverLinks, contendersFor, attempts, ending }: World,
   fault: FaultPlan,
-  { targets, zone, workers, serversOfOtherFaults, disturbs }: FaultScope,
+  scope: FaultScope,
   random: (what: string) => () => number,
   eventTimeoutMs: number,
   leftMs: number,
 ): FaultRun {
   const { controls } = servers;
+  const { targets, zone, serversOfOtherFaults, disturbs } = scope;
   const undo = new Undo();
   let kept: KeptHolder | null = null;
   const contenders = contendersFor(random('who is struck'));
   const stopped: string[] = [];
-  let workersInTurn = 1;
+  let workers = scope.workers;
   const catchOne = async (...[event, nth, action, timeoutMs]: CatchArgs): Promise<AffectedContender | null> => {
-    workersInTurn = watchesAllWorkers(plan, action) ? 1 : plan.workers;
-    const found = await catchInAnyWorker(plan, contenders, event, nth, action, timeoutMs);
+    const found = await contenders.affectAt(event, nth, action, timeoutMs);
     if (found === null) return null;
     // For a user's own lock, lockbench does not know the token that is stored on the servers.
     const caught =
@@ -211,6 +208,9 @@ function newFaultRun(
     },
     peerLinks: (server) => serverLinks.peerLinks(server.index),
     replicationLink: (replica: FaultServer) => requireLink(serverLinks.replicationLink(replica.index)),
+    chooseWorker(worker) {
+      if (workers.length === 1) workers = [worker];
+    },
     contenders: { ...contenders, affectAt: catchOne },
     attempts,
     hasEnded: () => ending.cancelled,
@@ -219,55 +219,10 @@ function newFaultRun(
     random: random('chance'),
   };
   const clients = (): readonly string[] => (disturbs ? workers.map((worker) => `worker ${worker}`) : stopped);
-  return { lab, undo, clients, kept: () => kept, workersInTurn: () => workersInTurn };
+  return { lab, undo, clients, kept: () => kept };
 }
 
 type CatchArgs = Parameters<FaultContenders['affectAt']>;
-
-/**
- * Maximum number of workers to search for a client that a fault can pause or kill. The first worker may have crashed or
- * lost its connections.
- */
-const maxWorkers = 4;
-const minWaitMs = 150;
-
-/** Waits in all workers at once. That is safe only for holders that are kept inside, because the others can be let go. */
-function keepFirstHolder(
-  workers: number,
-  keep: () => Promise<AffectedContender | null>,
-): Promise<AffectedContender | null> {
-  return new Promise((resolve, reject) => {
-    let first: AffectedContender | null = null;
-    const attempts = Array.from({ length: workers }, async () => {
-      const holder = await keep();
-      if (first !== null) return holder?.letGo();
-      first = holder;
-      if (holder !== null) resolve(holder);
-    });
-    Promise.all(attempts).then(() => resolve(null), reject);
-  });
-}
-
-/** Returns true for long jobs, because the only grant within the time limit can then go to any worker. */
-function watchesAllWorkers({ holdMs }: Pick<Plan, 'holdMs'>, { kind }: ContenderAction): boolean {
-  return kind === 'keep-inside' && holdMs > minWaitMs;
-}
-
-async function catchInAnyWorker(
-  { workers, holdMs }: World['plan'],
-  contenders: FaultContenders,
-  ...[event, nth, action, eventTimeoutMs]: CatchArgs
-): Promise<AffectedContender | null> {
-  if (watchesAllWorkers({ holdMs }, action))
-    return keepFirstHolder(workers, () => contenders.affectAt(event, nth, action, eventTimeoutMs));
-  const waitMs = Math.max(minWaitMs, workers * holdMs);
-  const attemptCount = nth === 1 ? Math.max(1, Math.min(maxWorkers, Math.floor(eventTimeoutMs / waitMs))) : 1;
-  for (let i = 0; i < attemptCount; i += 1) {
-    const caught = await contenders.affectAt(event, nth, action, eventTimeoutMs / attemptCount);
-    if (caught !== null) return caught;
-  }
-  return null;
-}
 
 function requireLink(link: FaultLink | null): FaultLink {
   if (link !== null) return link;

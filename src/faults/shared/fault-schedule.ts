@@ -1,21 +1,18 @@
 /** Starts faults at their planned times, and undoes them afterwards. Records whether each fault had an effect. */
 import type { Fault, FaultPlan, FaultRecord, FaultServer, InjectedFault } from '../../contract/index.js';
 import { delay, backgroundDelay, nowMs, sleep } from '../../base/clock.js';
-import { longestJobMs } from '../../rules/hold.js';
+import { patienceMs } from '../../rules/fault-times.js';
 import { openLabs, type PreparedFault, type FaultRun, type World, reason } from './fault-lab.js';
 import { whyTooLateToAsk } from './lost-lock.js';
 import { whyMissed } from './missed-event.js';
-import { stallResultOf } from './pause.js';
+import { stallResultOf, whyNoTakeover } from './pause.js';
 import type { Observer } from '../../base/observer.js';
 import type { CompletedFault, FaultRecordBase } from './completed-fault.js';
 
-/** Maximum time that a fault waits for its trigger event, such as the next grant, beyond one job of each worker. */
-const patienceLimitMs = 3000;
-/**
- * Share of the remaining measurement time that a fault may wait for its trigger event. The rest is needed to observe
- * the effect of the fault.
- */
+/** A fault may always wait for its trigger event for this share of the remaining time. The rest shows its effect. */
 const patienceShare = 0.5;
+/** Time in ms that a run needs after a fault, in addition to two TTLs. */
+const settlingMs = 1000;
 const healthyLimitMs = 3000;
 const endLimitMs = 3000;
 const pollMs = 20;
@@ -94,8 +91,7 @@ export class FaultSchedule {
     const empty = this.#emptyRecord(fault, plan);
     await sleep(openMs + plan.startMs - nowMs(), ending);
     if (ending.cancelled) return { record: empty, preparationStartMs: plan.startMs };
-    const jobsMs = this.world.plan.workers * longestJobMs(this.world.plan);
-    const eventTimeoutMs = Math.min(patienceLimitMs + jobsMs, (closeMs - nowMs()) * patienceShare);
+    const { eventTimeoutMs, neededMs } = this.#timeLimits(plan, closeMs - nowMs());
     const preparationStartMs = nowMs() - openMs;
     const opened = await createRun(eventTimeoutMs, closeMs - nowMs()).catch(reason);
     if (typeof opened === 'string')
@@ -132,21 +128,36 @@ export class FaultSchedule {
         unhealthy: await this.#unhealthyServers(fault),
       };
       const retryMaxMs = this.world.strategy.retry.maxMs;
-      const { outlastedStallMs, ...lostLock } = record.effective ? await stallResultOf(strike, plan, openMs) : {};
+      const { outlastedStallMs, sleep: stall } = record.effective ? await stallResultOf(strike, plan, openMs) : {};
+      const leaseEndMs = (strike.pausedHolder?.validUntilMs ?? Infinity) - openMs;
       return {
         record: outlastedStallMs === undefined ? record : { ...record, outlastedStallMs },
         preparationStartMs,
         whyUntested: whyTooLateToAsk(strike, { claims: lab.claims, ttlMs: lab.ttlMs, retryMaxMs, closeMs }),
-        ...lostLock,
+        ...(stall && { sleep: stall, whyNoTakeover: whyNoTakeover({ ...stall, leaseEndMs }, plan, this.world) }),
       };
     } catch (error) {
-      const whyNoEffect = failedBecause(whyMissed(error, opened.workersInTurn()) ?? reason(error));
+      const whyNoEffect = failedBecause(whyMissed(error, { ...this.world.plan, neededMs }) ?? reason(error));
       const whyNotHealed = await undo.run();
       return {
         record: { ...base, whyNoEffect, whyNotHealed, unhealthy: await this.#unhealthyServers(fault) },
         preparationStartMs,
       };
     }
+  }
+
+  /** Returns how long a fault waits for its event, and the duration that it would need if the run cuts that short. */
+  #timeLimits(
+    { nth, startMs, durationMs }: FaultPlan,
+    leftMs: number,
+  ): { eventTimeoutMs: number; neededMs: number | null } {
+    const { plan, strategy } = this.world;
+    // After another fault, the next acquire may have to wait until the lease of a lost holder has expired.
+    const blockedMs = plan.faults.length > 1 ? plan.ttlMs : 0;
+    const wantedMs = patienceMs({ ...plan, retryMaxMs: strategy.retry.maxMs }, nth) + blockedMs;
+    const effectMs = (durationMs ?? 0) + 2 * plan.ttlMs + settlingMs;
+    const eventTimeoutMs = Math.min(wantedMs, Math.max(leftMs * patienceShare, leftMs - effectMs));
+    return { eventTimeoutMs, neededMs: eventTimeoutMs < wantedMs ? startMs + wantedMs + effectMs : null };
   }
 
   #announce(plan: FaultPlan, strike: InjectedFault): void {

@@ -1,7 +1,7 @@
 /** Disturbs the connections to some servers, for example with a delay. Restores the connections when the fault ends. */
 import type { AffectedContender, FaultLab, FaultLink, LinkState, InjectedFault } from '../../contract/index.js';
 import { keepHolderInside, names } from './held-lock.js';
-import { noSuitableHolder } from './missed-event.js';
+import { eventTimeout } from './missed-event.js';
 
 export const passing: LinkState = { requests: 'pass', replies: 'pass', delayMs: 0, jitterMs: 0 };
 
@@ -37,19 +37,15 @@ export async function countTouchedChunks(links: readonly FaultLink[]): Promise<n
 
 const workerOf = ({ name }: FaultLink): string => name.split(' to ')[0];
 
-/** Waits until a client that uses one of the links holds a lock, and keeps it in its critical section. */
-export async function holderBehind(lab: FaultLab, links: readonly FaultLink[]): Promise<AffectedContender> {
-  const untilMs = lab.nowMs() + lab.eventTimeoutMs;
-  let rejected = 0;
-  while (lab.nowMs() < untilMs) {
-    const holder = await keepHolderInside(lab, untilMs - lab.nowMs());
-    if (holder === null) break;
-    if (links.some((link) => workerOf(link) === `worker ${holder.worker}`)) return holder;
-    rejected += 1;
-    holder.letGo();
-    await holder.over;
-  }
-  throw noSuitableHolder(rejected, lab.eventTimeoutMs, `was in ${clientsOf(links)}`);
+/**
+ * Waits until a client holds a lock, and keeps it in its critical section. A fault that affects one worker then affects
+ * that of this client, because no other worker may acquire the lock in time.
+ */
+export async function holderToCutOff(lab: FaultLab): Promise<AffectedContender> {
+  const holder = await keepHolderInside(lab);
+  if (holder === null) throw eventTimeout('granted', lab.eventTimeoutMs);
+  lab.chooseWorker(holder.worker);
+  return holder;
 }
 
 /** Returns a name for the users of the connections: "worker 0" for a single worker, or "all workers" for several. */

@@ -1,5 +1,15 @@
 /** Stalls a client. By default, the stall is longer than the lease, so that the client loses its lock. */
-import type { AffectedContender, FaultEvent, FaultLab, InjectedFault } from '../../contract/index.js';
+import { formatMs, formatSettingMs } from '../../base/units.js';
+import type {
+  AffectedContender,
+  FaultEvent,
+  FaultLab,
+  FaultPlan,
+  InjectedFault,
+  Plan,
+  StrategyPlan,
+} from '../../contract/index.js';
+import { durationAdvice } from '../../rules/fault-times.js';
 import type { AffectedHolder } from './completed-fault.js';
 import { eventTimeout } from './missed-event.js';
 
@@ -9,6 +19,8 @@ import { eventTimeout } from './missed-event.js';
  */
 const leasesPerPause = 1.5;
 const leastExtraMs = 500;
+/** A stall that the end of the run cuts short has already gone on for 2.5 s. A run needs 1 s more to show its effect. */
+const afterStallMs = 3500;
 
 interface PausedClient extends Pick<FaultLab, 'lease'> {
   readonly fault: Pick<FaultLab['fault'], 'durationMs'>;
@@ -44,10 +56,11 @@ export function describePause(caught: AffectedContender, ms: number, moment: str
     atMs: caught.atMs,
     lasts,
     async probe() {
-      const { stoodStillMs } = await caught.over;
-      return stoodStillMs >= ms
-        ? null
-        : `the stall lasted only ${Math.round(stoodStillMs)} ms instead of ${Math.round(ms)} ms`;
+      const { stoodStillMs, outcome } = await caught.over;
+      if (stoodStillMs >= ms) return null;
+      if (outcome === 'its worker ended') return 'the stalled worker ended before its client had finished';
+      const missingS = Math.ceil((ms - stoodStillMs + afterStallMs) / 1000);
+      return `the run ended before the stall of ${formatSettingMs(Math.round(ms))} did. Make --duration at least ${missingS}s longer`;
     },
   };
 }
@@ -76,4 +89,28 @@ export async function stallResultOf(
   const hasLeaseLeft = !isRemoved && validUntilMs !== null && endMs < validUntilMs;
   if (hasLeaseLeft && durationMs !== null) return { outlastedStallMs: durationMs };
   return { sleep: { key: Number(key), contender, fromMs: atMs - openMs, untilMs: endMs - openMs } };
+}
+
+interface StalledRun {
+  readonly plan: Pick<Plan, 'keys' | 'durationMs'>;
+  readonly strategy: Pick<StrategyPlan, 'retry' | 'claims'>;
+}
+
+/** Returns the reason and the advice for the case that nobody takes the lock of a stalled holder. */
+export function whyNoTakeover(
+  { fromMs, untilMs, leaseEndMs }: AffectedHolder & { readonly leaseEndMs: number },
+  { name }: Pick<FaultPlan, 'name'>,
+  { plan, strategy: { retry, claims } }: StalledRun,
+): string {
+  const seen = 'no other client acquired the lock while its holder was stalled';
+  const freeMs = untilMs - leaseEndMs;
+  if (leaseEndMs + retry.maxMs > plan.durationMs && Number.isFinite(leaseEndMs))
+    return `${seen}. ${durationAdvice(untilMs + afterStallMs)}`;
+  if (plan.keys > 1) return `${seen}. Use --keys 1`;
+  const polls = claims.fifo !== true && claims.honoursWaitTime !== false;
+  if (polls && freeMs > 0 && freeMs < retry.maxMs) {
+    const facts = `The lease expired ${formatMs(freeMs)} before the stall ended, and a waiter can sleep for ${formatSettingMs(retry.maxMs)}`;
+    return `${seen}. ${facts}. Use --retry fixed:${Math.max(1, Math.floor(freeMs / 10))}ms`;
+  }
+  return `${seen}. Use a longer stall, such as --fault ${name}+${Math.ceil((2 * (untilMs - fromMs)) / 1000)}s`;
 }

@@ -97,6 +97,7 @@ export class PeerProxies implements Peers {
       name: links[0].name,
       set: (state) => each((link) => link.set(state)).then(() => {}),
       reset: (midReply) => each((link) => link.reset(midReply)).then(() => {}),
+      passOneReply: async () => (await each((link) => link.passOneReply())).includes(true),
       touched: async () => (await each((link) => link.touched())).reduce((sum, count) => sum + count, 0),
     };
   }

@@ -2,6 +2,8 @@
 import type { AffectedContender, FaultLab, FaultServer, InjectedFault } from '../../contract/index.js';
 import { isCommitWaiting, promotePostgres, waitAtCommitsFor } from '../../backends/postgres/postgres-replicas.js';
 import { keepHolderInside } from './held-lock.js';
+import { lagBehind } from './lagging-replica.js';
+import { eventTimeout, keyNeverFree } from './missed-event.js';
 import { anyReplica } from './promotion.js';
 
 /**
@@ -25,19 +27,29 @@ interface Lag {
 async function cutOff(lab: FaultLab, replica: FaultServer): Promise<Lag> {
   const link = lab.replicationLink(replica);
   const untilMs = lab.nowMs() + lab.eventTimeoutMs;
-  for (;;) {
+  for (let rejected = 0; ; rejected += 1) {
     const atMs = lab.nowMs();
     await link.set({ requests: 'hold', replies: 'hold' });
     // Waits briefly, so that the next holder gets its lock clearly after the replica was disconnected.
     await lab.sleep(maxCatchUpMs);
-    const holder = await keepHolderInside(lab, grantWaitMs);
-    const hasCommitWaited = await isCommitWaiting(lab.servers[0]!);
-    const isHit = holder === null ? hasCommitWaited : !(await replica.storesLock(lab.keyPrefix + holder.key, null));
+    const { holder, hasCommitWaited } = await nextHolder(lab, untilMs);
+    const isHit = holder === null ? hasCommitWaited : await lagBehind(lab, holder, link, [replica]);
     if (isHit) return { atMs, holder, hasCommitWaited };
     holder?.letGo();
-    if (lab.nowMs() > untilMs) return { atMs, holder: null, hasCommitWaited: false };
     await link.set({ requests: 'pass', replies: 'pass' });
+    if (holder === null && rejected === 0) throw eventTimeout('granted', lab.eventTimeoutMs);
+    if (holder === null || lab.nowMs() > untilMs) throw keyNeverFree(rejected + Number(holder !== null));
     await lab.sleep(maxCatchUpMs * (1 + lab.random()));
+  }
+}
+
+/** Waits until a client acquires a lock, or a commit waits for the disconnected replica. */
+async function nextHolder(lab: FaultLab, untilMs: number): Promise<Omit<Lag, 'atMs'>> {
+  for (;;) {
+    const holder = await keepHolderInside(lab, grantWaitMs);
+    const hasCommitWaited = await isCommitWaiting(lab.servers[0]!);
+    if (holder !== null || hasCommitWaited || lab.nowMs() > untilMs || lab.hasEnded())
+      return { holder, hasCommitWaited };
   }
 }
 
@@ -62,12 +74,17 @@ export async function promoteCutOffReplica(lab: FaultLab): Promise<InjectedFault
     what: `${before}; then lockbench killed the primary and promoted ${chosen.name}`,
     atMs,
     steps: [
-      { atMs, what: `lockbench disconnected ${chosen.name} from the primary`, server: chosen },
+      {
+        atMs,
+        what: `lockbench disconnected ${chosen.name} from the primary`,
+        server: chosen,
+        ...(!hasCommitWaited && { isPreparation: true }),
+      },
       { atMs: killedMs, what: 'lockbench killed the primary', server: primary },
       { atMs: promotedMs, what: `${chosen.name} became the new primary`, server: chosen, isPromoted: true },
     ],
     lost: holder === null ? [] : [chosen],
     ...(holder !== null && { takeover: { holder, downMs: killedMs, backMs: lab.nowMs() } }),
-    probe: () => Promise.resolve(holder !== null || hasCommitWaited ? null : before),
+    probe: () => Promise.resolve(null),
   };
 }

@@ -5,7 +5,8 @@
 import type { AffectedContender, FaultLab, FaultServer, Topology } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
 import { keepHolderInside } from './held-lock.js';
-import { eventTimeout } from './missed-event.js';
+import { lagBehind } from './lagging-replica.js';
+import { eventTimeout, keyNeverFree } from './missed-event.js';
 
 /** Returns an error text if lockbench cannot promote a replica in this topology. Otherwise returns null. */
 export function refusePromotion({ topology: { kind } }: { readonly topology: Topology }): string | null {
@@ -41,22 +42,24 @@ export interface CutOff {
 
 /**
  * Disconnects a replica from the primary, and waits until a client gets a lock. The replica must not have a key for
- * this lock. If it still has the key of a previous holder, this function reconnects the replica and retries.
+ * this lock. If it cannot lose the key of a previous holder, this function reconnects the replica and retries.
  */
 export async function cutOff(lab: FaultLab, replica: FaultServer): Promise<CutOff> {
   const link = lab.replicationLink(replica);
   const untilMs = lab.nowMs() + lab.eventTimeoutMs;
-  for (;;) {
+  for (let rejected = 0; ; rejected += 1) {
     const atMs = lab.nowMs();
     await link.set({ requests: 'hold', replies: 'hold' });
     const watch = watchPrimary(lab);
     const holder = await keepHolderInside(lab, untilMs - lab.nowMs());
     const tried = watch();
-    if (holder === null) return { atMs, holder, grantsOnPrimary: tried };
-    if ((await replica.call('GET', lab.keyPrefix + holder.key)) === null)
-      return { atMs, holder, grantsOnPrimary: tried };
-    holder.letGo();
+    // A lock that waits for its replicas keeps trying on the primary, but no client acquires it.
+    const isHit = holder === null ? tried > 1 : await lagBehind(lab, holder, link, [replica]);
+    if (isHit) return { atMs, holder, grantsOnPrimary: tried };
+    holder?.letGo();
     await link.set({ requests: 'pass', replies: 'pass' });
+    if (holder === null && rejected === 0) throw eventTimeout('granted', lab.eventTimeoutMs);
+    if (holder === null || lab.nowMs() > untilMs) throw keyNeverFree(rejected + Number(holder !== null));
     await lab.sleep(maxCatchUpMs * lab.random());
   }
 }

@@ -3,11 +3,12 @@
  * over. The replica may not have the lock, because replication is asynchronous.
  * Source: Redis documentation, "Redis cluster specification", "Write safety".
  */
-import type { FaultLab, FaultServer, InjectedFault } from '../../contract/index.js';
+import type { FaultLab, FaultServer, InjectedFault, AffectedContender } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
 import { keepHolderInside, names, targetLock, waitForHeldLock, type HeldLockTarget } from './held-lock.js';
 import { keysOfLock } from '../../backends/redis/keys.js';
 import { killUntilFaultEnds } from './restart-servers.js';
+import { keyNeverFree } from './missed-event.js';
 
 /**
  * Maximum time to wait until a replica has replaced the killed primary. A failover usually takes 1 to 2 s, but longer
@@ -88,8 +89,12 @@ export async function waitForUnreplicatedLock(lab: FaultLab): Promise<HeldLockTa
   const [primary] = hitServers;
   const replicas = await countReplicas(primary!);
   lab.onHeal(() => allowReplication(primary!, true));
-  first.letGo();
-  while (lab.nowMs() < untilMs) {
+  let previous: AffectedContender | null = first;
+  let rejected = 0;
+  while (previous !== null && lab.nowMs() < untilMs) {
+    // Right after a release, the replicas have no key, however long the jobs are.
+    previous.letGo();
+    await previous.over;
     await allowReplication(primary!, false);
     const holder = await keepHolderInside(lab, maxCutMs);
     if (holder !== null) {
@@ -99,11 +104,14 @@ export async function waitForUnreplicatedLock(lab: FaultLab): Promise<HeldLockTa
         return targetLock(lab, holder, [primary!], [primary!], null, ', and its replicas were disconnected');
       holder.letGo();
     }
+    rejected += 1;
     await allowReplication(primary!, true);
     const reconnectedMs = lab.nowMs() + reconnectLimitMs;
     while ((await countReplicas(primary!)) < replicas && lab.nowMs() < reconnectedMs) await delay(pollMs);
+    previous = await keepHolderInside(lab, untilMs - lab.nowMs());
   }
-  throw new Error('no client acquired a lock that only the primary stored');
+  previous?.letGo();
+  throw keyNeverFree(rejected);
 }
 
 /**

@@ -1,6 +1,8 @@
 import type { FaultLab, FaultServer, InjectedFault, LinkState, Topology } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
 import { keepHolderInside } from './held-lock.js';
+import { lagBehind } from './lagging-replica.js';
+import { eventTimeout, keyNeverFree } from './missed-event.js';
 import { demote, watchPrimary, type CutOff } from './promotion.js';
 
 /**
@@ -20,6 +22,8 @@ export const failoverDefaults = { ttl: 5000 } as const;
  */
 const maxCutMs = 250;
 const pauseMs = 150;
+/** Time in ms in which the sentinels get their replies from the primary. */
+const heartbeatMs = 20;
 const catchUpLimitMs = 8000;
 
 export function refuseWithoutSentinels({ topology }: { readonly topology: Topology }): string | null {
@@ -41,27 +45,24 @@ export async function cutOffReplicas(
   const link = lab.replicationLink(replicas[0]!);
   const untilMs = lab.nowMs() + lab.eventTimeoutMs;
   let maxTried = 0;
-  /** True if an attempt failed because the replicas still stored the key of a previous holder. */
-  let hasMissed = false;
+  let rejected = 0;
   for (;;) {
     const atMs = lab.nowMs();
     await link.set(cut);
     const watch = watchPrimary(lab);
     const holder = await keepHolderInside(lab, maxCutMs);
-    maxTried = Math.max(maxTried, watch());
-    if (lab.nowMs() > untilMs && holder === null) {
-      if (!hasMissed) return { atMs, holder, grantsOnPrimary: maxTried };
-      throw new Error(
-        'the lock was always held when the replicas were disconnected. Use a longer think time, such as --think 100ms',
-      );
-    }
-    const name = holder === null ? null : lab.keyPrefix + holder.key;
-    const known = name === null ? [] : await Promise.all(replicas.map((replica) => replica.call('GET', name)));
-    if (holder !== null && known.every((value) => value === null)) return { atMs, holder, grantsOnPrimary: maxTried };
-    if (name !== null) hasMissed ||= !known.includes(await lab.servers[0]!.call('GET', name));
+    const tried = watch();
+    if (holder === null) maxTried = Math.max(maxTried, tried);
+    const isOver = lab.nowMs() > untilMs;
+    // A lock that waits for its replicas keeps trying on the primary, but no client acquires it during the cut.
+    const isHit = holder === null ? isOver && maxTried > 1 : await lagBehind(lab, holder, link, replicas);
+    if (isHit) return { atMs, holder, grantsOnPrimary: maxTried };
     holder?.letGo();
+    rejected += Number(holder !== null);
     await link.set({ requests: 'pass', replies: 'pass' });
-    await lab.sleep(pauseMs);
+    if (isOver) throw rejected > 0 ? keyNeverFree(rejected) : eventTimeout('granted', lab.eventTimeoutMs);
+    // During a long job, the link must be cut most of the time, or the next acquire would fall into the pause.
+    await lab.sleep(holder === null && tried <= 1 ? heartbeatMs : pauseMs);
   }
 }
 

@@ -16,19 +16,19 @@ export function failedShare(run: RunResult): number | null {
 }
 
 /**
- * Returns shares of all requests, finished or not. Null without a request. A warm-up request that starved through the
- * measurement counts as open.
+ * Returns the share of all requests that are open, and that of all jobs that were cut short. Null without a request. A
+ * warm-up request that starved through the measurement counts as open.
  */
 export function sharesOf(run: RunResult): Record<'open' | 'cutShort', number | null> {
   const { asked, open } = requestsOf(run);
   const unsent = run.unsent ?? { count: 0, failed: 0, open: 0, surplus: 0 };
   const unserved = run.unservedRequests ?? 0;
   const all = asked + unsent.count - unsent.surplus + unserved;
-  const share = (count: number): number | null => (all === 0 ? null : count / all);
+  // Older results of an application count every call.
+  const cutShort = subjectOf(run).recordsHolders ? (run.cutShortJobs ?? 0) : 0;
   return {
-    open: share(open + unsent.open + unserved),
-    // Older results of an application count every call.
-    cutShort: share(subjectOf(run).recordsHolders ? (run.cutShortJobs ?? 0) : 0),
+    open: all === 0 ? null : (open + unsent.open + unserved) / all,
+    cutShort: all === 0 ? null : cutShort / Math.max(1, run.grants),
   };
 }
 

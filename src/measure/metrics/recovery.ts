@@ -26,18 +26,20 @@ export class Recovery {
   readonly #sleep: TakeoverSearch | null;
   readonly #kept: TakeoverSearch | null;
   readonly #whyUntested: string | null;
+  readonly #whyNoTakeover: string;
   /** Throughput, measured from the start of the fault. */
   readonly #whole: Throughput;
   /** Throughput, measured from the end of a forced wait. In a forced wait, lockbench makes one client keep the lock. */
   readonly #afterHolder: Throughput;
 
   constructor(
-    { record, preparationStartMs, sleep, kept, whyUntested = null }: CompletedFault,
+    { record, preparationStartMs, sleep, kept, whyUntested = null, whyNoTakeover }: CompletedFault,
     windowNs: readonly [openNs: number, closeNs: number],
   ) {
     const startedMs = record.startedMs ?? Infinity;
     this.#record = record;
     this.#whyUntested = whyUntested;
+    this.#whyNoTakeover = whyNoTakeover ?? 'no other client acquired the lock while its holder was stalled';
     this.#sleep = sleep === undefined ? null : new TakeoverSearch(sleep, windowNs[0]);
     this.#kept = kept === undefined ? null : new TakeoverSearch(kept, windowNs[0]);
     const throughputFrom = (fromMs: number): Throughput => new Throughput(record, preparationStartMs, fromMs, windowNs);
@@ -64,11 +66,7 @@ export class Recovery {
     if (this.#whyUntested !== null && this.#kept?.hasOverlapped !== true)
       return { ...record, whyUntested: this.#whyUntested };
     if (this.#sleep === null || this.#sleep.isFound) return record;
-    return {
-      ...record,
-      effective: false,
-      whyNoEffect: 'no other client acquired the lock while its holder was stalled',
-    };
+    return { ...record, effective: false, whyNoEffect: this.#whyNoTakeover };
   }
 }
 

@@ -198,7 +198,9 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
     ...refusedWrites(run),
     ...missedFaults(faults),
   ];
-  return wasTooShort(run) || endedWhileBlocked(run)
+  // Requests of the warm-up can take all acquires of a short measurement.
+  const servedOnlyWarmup = grants === 0 && grantsInWindow > 0 && faults.length === 0;
+  return wasTooShort(run) || endedWhileBlocked(run) || servedOnlyWarmup
     ? reasons.map((one) => ('what' in one && one.what === 'nothing-granted' ? because('too-short') : one))
     : reasons;
 }

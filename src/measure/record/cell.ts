@@ -64,6 +64,11 @@ export class ConflictDetector {
     Atomics.store(deadline, key, this.#tenthsOfMs(validUntilNs));
   }
 
+  /** Returns whether a client is inside the lock. A worker process knows only its own clients. */
+  isHeld(key: number): boolean {
+    return Atomics.load(this.#keys.owner, key) !== 0;
+  }
+
   extend(key: number, contender: number, validUntilNs: number): void {
     if (Atomics.load(this.#keys.owner, key) === contender + 1)
       Atomics.store(this.#keys.deadline, key, this.#tenthsOfMs(validUntilNs));

@@ -51,6 +51,7 @@ export interface Round {
   readonly cutOff?: CutOffClients;
   /** Number of jobs that had to stop because their lease ended. Missing if there were none. */
   readonly cutShortJobs?: number;
+  readonly assumedLeaseStops?: number;
   /** Missing in results of older versions. */
   readonly outages?: readonly MeasuredOutage[];
   readonly grantsInWindow: number;

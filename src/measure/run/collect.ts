@@ -82,6 +82,7 @@ export function collect(
   const overtaking = new Overtaking(read.rows.keys, columns.length * spec.plan.contenders, windowNs);
   readRows(read, [...recoveries, gaps, workerGaps, cutShort, handoffs, orphans, unheld, series, splitter, overtaking]);
   const { recordsHolders } = subjectOf(spec.strategy);
+  const stopsJobs = recordsHolders && spec.plan.holder === 'guarded';
   // On several machines the job times include messages to a central clock.
   const hasJobTimes = recordsHolders && spec.plan.machines === undefined && read.lost.length === 0;
   const waitBreakdown = hasJobTimes ? splitter.result() : null;
@@ -128,7 +129,8 @@ export function collect(
     grantsInWindow: live(liveIndex.grantsInWindow),
     startedInWindow: live(liveIndex.startedInWindow),
     handoffs: handoffs.count,
-    ...(recordsHolders && cutShort.count > 0 && spec.plan.holder === 'guarded' && { cutShortJobs: cutShort.count }),
+    ...(stopsJobs && cutShort.count > 0 && { cutShortJobs: cutShort.count }),
+    ...(stopsJobs && cutShort.assumed > 0 && { assumedLeaseStops: cutShort.assumed }),
     grantsOf: alive.flatMap(({ grantsOf }) => [...grantsOf]),
     overtakenClients: aliveClients.flatMap((client, at) => (overtaken.has(client) ? at : [])),
     waitUsOf: alive.flatMap(({ requestsOf, waitNsOf }) =>

@@ -4,8 +4,10 @@
  */
 import type { AffectedContender, ContenderAction, FaultContenders, FaultEvent } from '../../contract/index.js';
 import { after } from '../../base/clock.js';
-import type { FromWorker, ToWorker } from '../worker/protocol.js';
+import type { FaultTarget, FromWorker, ToWorker } from '../worker/protocol.js';
 import type { WorkerPool } from '../worker/worker-pool.js';
+import { shuffled } from '../../base/random.js';
+import { createTicket, takeTicket } from '../worker/ticket.js';
 
 /**
  * Maps each client event to the actions that a fault may apply. A client cannot be killed at `acquire-sent`, because it
@@ -18,28 +20,20 @@ const allowed: Readonly<Record<FaultEvent, readonly ContenderAction['kind'][]>> 
   'extend-sent': ['stand-still', 'crash'],
 };
 
-/**
- * Returns a factory for `FaultContenders`, which faults use to pause or kill clients. Workers are chosen round-robin,
- * starting at a random worker.
- */
+/** Returns a factory for `FaultContenders`, which faults use to stall or kill clients. */
 export function contenderFaults(workerPool: WorkerPool): (random: () => number) => FaultContenders {
   const eventFaults = new EventFaults(workerPool);
-  return (random) => contendersFor(workerPool, eventFaults, Math.floor(random() * workerPool.tasks.length));
-}
-
-function contendersFor(workerPool: WorkerPool, eventFaults: EventFaults, first: number): FaultContenders {
-  let turns = 0;
-  return {
-    affectAt: (event, nth, action, eventTimeoutMs) => {
+  return (random) => ({
+    async affectAt(event, nth, action, eventTimeoutMs) {
       const reason = whyImpossible(workerPool, event, action);
-      if (reason !== null) return Promise.reject(new Error(reason));
-      const worker = nextRunning(workerPool, first + turns);
-      turns += 1;
-      return worker === null ? Promise.resolve(null) : eventFaults.catch(worker, event, nth, action, eventTimeoutMs);
+      if (reason !== null) throw new Error(reason);
+      // The worker that is told first has a better chance, so the order is random.
+      const workers = shuffled([...workerPool.tasks.keys()], random).filter((worker) => workerPool.works(worker));
+      return workers.length === 0 ? null : eventFaults.catch(workers, { event, nth, action }, eventTimeoutMs);
     },
     stepWallClock: (byMs) => eventFaults.changeClocks((id) => ({ kind: 'step-wall-clock', id, byMs })),
     setClockRate: (rate) => eventFaults.changeClocks((id) => ({ kind: 'set-clock-rate', id, rate })),
-  };
+  });
 }
 
 function whyImpossible({ tasks }: WorkerPool, event: FaultEvent, { kind }: ContenderAction): string | null {
@@ -49,54 +43,53 @@ function whyImpossible({ tasks }: WorkerPool, event: FaultEvent, { kind }: Conte
   return null;
 }
 
-function nextRunning(workerPool: WorkerPool, wanted: number): number | null {
-  const count = workerPool.tasks.length;
-  for (let i = 0; i < count; i += 1) if (workerPool.works((wanted + i) % count)) return (wanted + i) % count;
-  return null;
-}
-
 type Over = Awaited<AffectedContender['over']>;
+type Trigger = Pick<Extract<ToWorker, { kind: 'arm' }>, 'event' | 'nth' | 'action'>;
 
 class EventFaults {
   #lastId = 0;
 
   constructor(private readonly workerPool: WorkerPool) {}
 
-  catch(
-    worker: number,
-    event: FaultEvent,
-    nth: number,
-    action: ContenderAction,
-    eventTimeoutMs: number,
-  ): Promise<AffectedContender | null> {
+  /** Watches all these workers, and resolves with the first client that reaches the event. */
+  catch(workers: readonly number[], trigger: Trigger, eventTimeoutMs: number): Promise<AffectedContender | null> {
     const { workerPool } = this;
     const id = (this.#lastId += 1);
+    const ticket = createTicket();
+    const watched = new Set(workers);
+    const disarm = (): void => watched.forEach((worker) => workerPool.tell(worker, { kind: 'disarm', id }));
     return new Promise((resolve) => {
-      let resolveOver!: (over: Over) => void;
-      const over = new Promise<Over>((done) => (resolveOver = done));
-      const finish = (outcome: Over): void => {
+      const stop = (caught: AffectedContender | null): void => {
         stopTimer();
         stopListening();
-        resolve(null);
-        resolveOver(outcome);
+        takeTicket(ticket);
+        disarm();
+        resolve(caught);
       };
-      const onMessage = (message: FromWorker | null): void => {
-        if (message === null) finish({ stoodStillMs: 0, outcome: 'its worker ended' });
-        else if (!('id' in message) || message.id !== id) return;
-        else if (message.kind === 'caught') {
-          stopTimer();
-          const letGo = (): void => workerPool.tell(worker, { kind: 'let-go', id });
-          resolve({ worker, ...message.hit, letGo, over });
-        } else if (message.kind === 'crashed') finish({ stoodStillMs: 0, outcome: 'crashed' });
-        else if (message.kind === 'over') finish({ stoodStillMs: message.stoodStillMs, outcome: message.outcome });
-        else if (message.kind === 'disarmed') finish({ stoodStillMs: 0, outcome: 'disarmed' });
-      };
-      const stopListening = workerPool.listen((from, message) => {
-        if (from === worker) onMessage(message);
+      const stopListening = workerPool.listen((worker, message) => {
+        if (message !== null && !('id' in message && message.id === id)) return;
+        watched.delete(worker);
+        if (message?.kind === 'caught') stop(this.#follow(worker, id, message.hit, trigger.action));
+        else if (watched.size === 0) stop(null);
       });
-      const stopTimer = after(eventTimeoutMs, () => workerPool.tell(worker, { kind: 'disarm', id }));
-      workerPool.tell(worker, { kind: 'arm', id, event, nth, action });
+      // If the ticket is gone, a worker has just taken it, and its message is on the way.
+      const stopTimer = after(eventTimeoutMs, () => (takeTicket(ticket) ? stop(null) : disarm()));
+      for (const worker of workers) workerPool.tell(worker, { kind: 'arm', id, ticket, ...trigger });
     });
+  }
+
+  #follow(worker: number, id: number, hit: FaultTarget, action: ContenderAction): AffectedContender {
+    const { workerPool } = this;
+    if (action.kind === 'stand-still') workerPool.noteStall(worker, hit.atMs + action.ms);
+    const over = new Promise<Over>((resolve) => {
+      const stopListening = workerPool.listen((from, message) => {
+        const outcome = from === worker ? outcomeIn(message, id) : null;
+        if (outcome === null) return;
+        stopListening();
+        resolve(outcome);
+      });
+    });
+    return { worker, ...hit, letGo: () => workerPool.tell(worker, { kind: 'let-go', id }), over };
   }
 
   /**
@@ -125,4 +118,12 @@ class EventFaults {
       workerPool.tell(worker, messageOf(id));
     });
   }
+}
+
+/** Returns how a fault on a client has ended. Null if the message is about something else. */
+function outcomeIn(message: FromWorker | null, id: number): Over | null {
+  if (message === null) return { stoodStillMs: 0, outcome: 'its worker ended' };
+  if (message.kind === 'crashed' && message.id === id) return { stoodStillMs: 0, outcome: 'crashed' };
+  if (message.kind !== 'over' || message.id !== id) return null;
+  return { stoodStillMs: message.stoodStillMs, outcome: message.outcome };
 }

@@ -64,11 +64,16 @@ export class Handoffs {
 /** Counts the measured jobs that stopped at the end of their lease. */
 export class CutShortJobs {
   count = 0;
+  /** The jobs that stopped at an end that lockbench had only assumed. `count` leaves them out. */
+  assumed = 0;
 
   rows({ count, flags, leaveNs, validUntilNs }: GrantRows): void {
     const kinds = rowFlags.measured | rowFlags.unknown | rowFlags.open;
-    for (let row = 0; row < count; row += 1)
-      if ((flags[row] & kinds) === rowFlags.measured && leaveNs[row] >= validUntilNs[row]) this.count += 1;
+    for (let row = 0; row < count; row += 1) {
+      if ((flags[row] & kinds) !== rowFlags.measured || leaveNs[row] < validUntilNs[row]) continue;
+      if ((flags[row] & rowFlags.assumedLease) === 0) this.count += 1;
+      else this.assumed += 1;
+    }
   }
 }
 

@@ -45,6 +45,8 @@ export class Contender {
   readonly #visit: Omit<SectionContext, 'holdMs'> & { holdMs: number };
   readonly #guarded: boolean;
   #grants = 0;
+  /** True if the previous request did not acquire the lock. */
+  #wasRefused = false;
   /** True once the benchmark has stopped recording this client. A pending acquire or release can still return later. */
   #isAbandoned = false;
 
@@ -171,11 +173,14 @@ export class Contender {
   }
 
   #acquire(intendedNs: number): Promise<AcquireOutcome> {
-    const { session, request, nameOf, triggers } = this.context;
+    const { session, request, nameOf, triggers, cells } = this.context;
     const key = this.nextKey();
     this.#log.begins(key, intendedNs);
     const outcome = session.acquire(nameOf(key), request);
-    if (triggers.active) triggers.sent('acquire-sent', { contender: this.id, key, grant: null });
+    if (triggers.active) {
+      const isTaken = cells.isHeld(key) || this.#wasRefused;
+      triggers.sent('acquire-sent', { contender: this.id, key, grant: null, isTaken });
+    }
     return outcome;
   }
 
@@ -184,6 +189,7 @@ export class Contender {
     const { triggers } = this.context;
     if (triggers.active) triggers.ended('acquire', this.id, outcome.kind === 'refused' ? outcome.why : outcome.kind);
     const endNs = this.#log.answered(outcome);
+    this.#wasRefused = outcome.kind !== 'granted';
     return outcome.kind === 'granted' ? this.#enter(outcome.grant, endNs) : null;
   }
 
@@ -209,6 +215,7 @@ export class Contender {
     const { recorder } = this.context;
     guard.close();
     if (guard.lostMs !== Infinity) row.flags |= rowFlags.lossTold;
+    if (grant.isAssumed === true && this.#visit.holdMs < this.context.plan.ttlMs) row.flags |= rowFlags.assumedLease;
     const leaveNs = this.#log.leaves(grant, guard.untilMs);
     if (recorder !== null) recorder.step(leaveNs, String(key), grant.token, 'leaves');
   }

@@ -84,6 +84,8 @@ export type ToWorker<Task = WorkerTask> =
   | {
       readonly kind: 'arm';
       readonly id: number;
+      /** All workers get this message, but only the one that takes this ticket injects the fault. */
+      readonly ticket: string;
       readonly event: FaultEvent;
       readonly nth: number;
       readonly action: ContenderAction;

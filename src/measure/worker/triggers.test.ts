@@ -1,21 +1,45 @@
 import { expect, it } from 'vitest';
+import type { ContenderAction } from '../../contract/index.js';
+import { createTicket } from './ticket.js';
 import { Triggers } from './triggers.js';
+
+const request = { contender: 0, key: 0, grant: null };
+
+function armedWorker(ticket = createTicket(), action: ContenderAction = { kind: 'stand-still', ms: 1 }) {
+  const worker = { sent: [] as object[], isStalled: false };
+  const triggers = new Triggers(
+    { index: 0, plan: { contenders: 1 }, strategy: { client: null, options: {} } } as never,
+    { sendNow: (message) => void worker.sent.push(message) },
+    null,
+    { block: () => void (worker.isStalled = true), crash: () => {} },
+  );
+  triggers.arm({ kind: 'arm', id: 1, ticket, event: 'acquire-sent', nth: 1, action });
+  return { worker, triggers };
+}
 
 it.each([
   ['after the pause', false, 'granted'],
   ['before the pause has begun', true, 'answered'],
 ])('tells whether a paused client has read its answer %s', async (_, isEarly, outcome) => {
-  const sent: object[] = [];
-  let isPaused = false;
-  const triggers = new Triggers(
-    { index: 0, plan: { contenders: 1 }, strategy: { client: null, options: {} } } as never,
-    { sendNow: (message) => void sent.push(message) },
-    null,
-    { block: () => void (isPaused = true), crash: () => {} },
-  );
-  triggers.arm({ kind: 'arm', id: 1, event: 'acquire-sent', nth: 1, action: { kind: 'stand-still', ms: 1 } });
-  triggers.sent('acquire-sent', { contender: 0, key: 0, grant: null });
-  if (!isEarly) await expect.poll(() => isPaused).toBe(true);
+  const { worker, triggers } = armedWorker();
+  triggers.sent('acquire-sent', request);
+  if (!isEarly) await expect.poll(() => worker.isStalled).toBe(true);
   triggers.ended('acquire', 0, 'granted');
-  await expect.poll(() => sent).toMatchObject([{ kind: 'caught' }, { kind: 'over', outcome }]);
+  await expect.poll(() => worker.sent).toMatchObject([{ kind: 'caught' }, { kind: 'over', outcome }]);
+});
+
+it('stalls only the first of two workers that reach the event together', async () => {
+  const ticket = createTicket();
+  const [first, second] = [armedWorker(ticket), armedWorker(ticket)];
+  for (const { triggers } of [first, second]) triggers.sent('acquire-sent', request);
+  await expect.poll(() => first.worker.isStalled).toBe(true);
+  expect(second.worker).toEqual({ sent: [{ kind: 'disarmed', id: 1 }], isStalled: false });
+  expect(second.triggers.active).toBe(false);
+});
+
+it('can wait for a request whose key is free', async () => {
+  const { worker, triggers } = armedWorker(createTicket(), { kind: 'stand-still', ms: 1, needsFreeKey: true });
+  triggers.sent('acquire-sent', { ...request, isTaken: true });
+  triggers.sent('acquire-sent', { ...request, key: 7, isTaken: false });
+  await expect.poll(() => worker.sent).toMatchObject([{ kind: 'caught', hit: { key: '7' } }]);
 });

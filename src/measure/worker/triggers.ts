@@ -8,6 +8,7 @@ import { afterTurnEnd } from '../../base/event-loop-turn.js';
 import type { LeaseGuard } from './guard.js';
 import type { TraceRecorder } from './trace-recorder.js';
 import type { Port, FaultTarget, ToWorker, WorkerTask } from './protocol.js';
+import { takeTicket } from './ticket.js';
 
 type ArmMessage = Extract<ToWorker, { kind: 'arm' }>;
 
@@ -23,6 +24,8 @@ export interface Subject {
   readonly grant: Grant | null;
   /** Token that the client has sent to request the lock. Null if the token is not known. */
   readonly asked?: string | null;
+  /** True if another client probably holds the key that this one has requested. Default: false */
+  readonly isTaken?: boolean;
 }
 
 export interface FaultActions {
@@ -83,7 +86,7 @@ export class Triggers {
 
   /** Injects the faults that are scheduled for the moment between sending a command and reading its reply. */
   sent(event: 'acquire-sent' | 'extend-sent', subject: Subject): void {
-    for (const armed of this.#takeMatching(event)) {
+    for (const armed of this.#takeMatching(event, subject.isTaken)) {
       const fired = this.#addFired(armed.id, subject, event === 'acquire-sent' ? 'acquire' : 'grant', null);
       // Read the lock token now, before another client sends a command and replaces it.
       const asked = this.recorder?.latestToken(String(subject.key)) ?? null;
@@ -139,12 +142,15 @@ export class Triggers {
     return pause;
   }
 
-  #takeMatching(event: FaultEvent): ArmedFault[] {
+  #takeMatching(event: FaultEvent, isTaken = false): ArmedFault[] {
     const matching: ArmedFault[] = [];
     for (const armed of this.#armed) {
-      if (armed.event !== event) continue;
+      const needsFreeKey = armed.action.kind === 'stand-still' && armed.action.needsFreeKey === true;
+      if (armed.event !== event || (isTaken && needsFreeKey)) continue;
       armed.left -= 1;
-      if (armed.left === 0) matching.push(armed);
+      if (armed.left > 0) continue;
+      if (takeTicket(armed.ticket)) matching.push(armed);
+      else this.disarm(armed.id);
     }
     if (matching.length > 0) this.#armed = this.#armed.filter((armed) => armed.left > 0);
     return matching;

@@ -28,6 +28,11 @@ const hungLimitMs = 6000;
 /** After a failover, calls that never return are an expected result. */
 const stuckLimitMs = 1000;
 
+/** A stall can go on for this many ms after the end of the run. The fault schedule waits a little longer. */
+const stallGraceMs = 2500;
+/** A stalled thread checks this often, in ms, whether the run has ended early. */
+const stallSliceMs = 250;
+
 export class WorkerRound {
   readonly #started = new CancelSource();
   readonly #ending = new CancelSource();
@@ -175,6 +180,7 @@ export class WorkerRound {
   async #contend(context: WorkerContext, shape: LoadShape): Promise<(untilMs: number) => readonly number[]> {
     const { task } = this;
     const { plan, index } = task;
+    if (plan.warmupMs === 0 && task.measurement !== 'free') await untilOpen(context);
     // A worker that wakes up after the measurement has begun must still send the requests since then.
     const openMs = shape.open && task.isLate !== true ? context.control.window[windowIndex.openNs] / 1e6 : Infinity;
     const startMs = Math.min(nowMs(), openMs);
@@ -258,12 +264,14 @@ export class WorkerRound {
     };
   }
 
-  /** Pauses this thread, and any child processes that run the lock's code. */
+  /** Stalls this thread, and any child processes that run the lock's code. The stall ends soon after the run does. */
   #block(ms: number): void {
-    const { session } = this.#context!;
+    const { session, control } = this.#context!;
+    const untilMs = nowMs() + ms;
+    const leftMs = (): number => Math.min(untilMs, control.window[windowIndex.closeNs] / 1e6 + stallGraceMs) - nowMs();
     session.signalProcesses?.('SIGSTOP');
     try {
-      this.port.block(ms);
+      while (leftMs() > 0) this.port.block(Math.min(stallSliceMs, leftMs()));
     } finally {
       session.signalProcesses?.('SIGCONT');
     }
@@ -301,6 +309,12 @@ export class WorkerRound {
  */
 function byTimers(ending: Cancel): (ms: number) => Promise<void> {
   return (ms) => sleepAbout(Math.max(0, ms - nowMs()), ending);
+}
+
+/** Waits for the start of the measurement. Without a warm-up, no request may begin before it. */
+async function untilOpen({ control, ending }: WorkerContext): Promise<void> {
+  const leftMs = (): number => control.window[windowIndex.openNs] / 1e6 - nowMs();
+  while (leftMs() > 0 && !ending.cancelled) await sleepAbout(leftMs(), ending);
 }
 
 type FinalFields = keyof ThreadUsage | keyof WriterEnd | 'unsettled' | 'calls';

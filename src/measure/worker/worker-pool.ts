@@ -1,7 +1,7 @@
 import { loadLimitMs } from '../../user-code/load-limit.js';
 import { hideSecrets } from '../../base/passwords.js';
 import { LockbenchError } from '../../contract/index.js';
-import { delay, backgroundDelay } from '../../base/clock.js';
+import { delay, backgroundDelay, nowMs } from '../../base/clock.js';
 import { fromErrorData } from '../../contract/errors.js';
 import type { FromWorker, ToWorker, WindowNs, WorkerReport, WorkerTask } from './protocol.js';
 import { partOf, type UnsentRequests } from './open-schedule.js';
@@ -26,6 +26,8 @@ interface RunningWorker {
   /** Resolves with the report of the worker, or with a text that says why there is no report. */
   readonly done: Promise<WorkerReport | string>;
   finished: boolean;
+  /** The end of the last stall that a fault has injected, on the clock of `nowMs`. */
+  stalledUntilMs: number;
   /** The requests of killed workers that were sent to this worker. */
   readonly takenOver: UnsentRequests[];
   lose(reason: string): void;
@@ -91,6 +93,10 @@ export class WorkerPool {
     for (let waitedMs = 0; waitedMs < countersLimitMs && !this.hasCountersUpTo(atNs); waitedMs += 1) await delay(1);
   }
 
+  noteStall(worker: number, untilMs: number): void {
+    this.#workers[worker].stalledUntilMs = untilMs;
+  }
+
   tell(worker: number, message: ToWorker): void {
     if (this.works(worker)) this.#workers[worker].member.tell(message);
   }
@@ -110,7 +116,11 @@ export class WorkerPool {
     const reports = await Promise.all(
       this.#workers.map(async (running) => {
         const timeout = backgroundDelay(limitMs).then(() => {
-          const reason = `the worker did not stop within ${limitMs / 1000} s, because a call to the strategy (acquire, release or quiesce) did not return`;
+          const cause =
+            nowMs() < running.stalledUntilMs
+              ? 'a fault had stalled it'
+              : 'a call to the strategy (acquire, release or quiesce) did not return';
+          const reason = `the worker did not stop within ${limitMs / 1000} s, because ${cause}`;
           if (!running.finished) void running.member.kill();
           running.lose(reason);
           return reason;
@@ -188,6 +198,7 @@ export class WorkerPool {
       ready: new Promise((resolve, reject) => ([onReady, onFailed] = [resolve, reject])),
       done: new Promise((resolve) => (onDone = resolve)),
       finished: false,
+      stalledUntilMs: 0,
       takenOver: [],
       lose,
     };

@@ -38,6 +38,7 @@ import { invalidityFindings } from './verdicts.js';
 import { violationAnswer } from './violations.js';
 import { waitNotes } from './waits.js';
 import { shareZones, zoneSettingTexts } from './zones.js';
+import { assumedLeaseAnswer, outlastedAnswer } from './long-jobs.js';
 
 /**
  * In the answer, a violation comes first, and then a run that cannot be trusted. It is empty if nothing went wrong.
@@ -52,6 +53,7 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
     ...failureAnswer(broken.filter((run) => !runsWithoutLock(run))),
     ...failureAnswer(sound.filter((run) => !isOnlyTooSlow(run))),
     ...partialAnswer(result),
+    ...outlastedAnswer(runs),
     ...loadAnswer(runs),
     ...runs.flatMap(ungrantedAnswer),
     ...thresholdAnswer(runs),
@@ -59,6 +61,7 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
     ...runs.flatMap(refusalAnswer),
     ...simulated.flatMap(simulationCaveats),
     ...troubleAnswer(sound),
+    ...assumedLeaseAnswer(runs),
     ...understatedAnswer(runs.filter((run) => !wasOnlyRejected(run))),
     ...runs.flatMap(lateAnswer),
     ...failureAnswer(broken.filter(runsWithoutLock)),
@@ -191,7 +194,7 @@ export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
 /** Explains why no client acquired the lock. Quotes the server's error, and warns if the TTL may be the cause. */
 function ungrantedAnswer(run: RunResult): readonly string[] {
   const { strategy, grants, ttlMs, lockTest, nodeFailures } = run;
-  if (grants > 0 || endedBeforeMetrics(run) || (run.freeKey?.grants ?? 0) > 0) return [];
+  if (grants + run.grantsInWindow > 0 || endedBeforeMetrics(run) || (run.freeKey?.grants ?? 0) > 0) return [];
   const refusal = nodeFailures.find((one) => !isUnanswered(one));
   const mayNeedSeconds = lockTest !== undefined && ttlMs % 1000 !== 0;
   return [

@@ -14,6 +14,7 @@ import { notableShare } from './waits.js';
 import { starvedClients, starvedText } from './warnings.js';
 import { programmingErrorsOf, programmingErrorsText } from './errors.js';
 import { subjectOf } from '../../rules/subject.js';
+import { outlastedText, outlastsLease } from './long-jobs.js';
 
 /** Something that went wrong, but changes the exit code only if a threshold says so. */
 interface Trouble {
@@ -33,6 +34,10 @@ const troubles: readonly Trouble[] = [
     threshold: 'outage<1s',
     applies: (run) => exportedAssessment(run).neverRecovered,
     text: (runs) => `${shortNamesOf(runs)} did not recover`,
+  },
+  {
+    applies: (run) => run.faults.length === 0 && outlastsLease(run),
+    text: outlastedText,
   },
   {
     metric: 'failed',

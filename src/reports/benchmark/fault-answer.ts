@@ -7,6 +7,7 @@ import { failedShare } from '../../measure/metrics/failed.js';
 import { inWords, plural, rangeText } from '../shared/text.js';
 import { runsWithoutLock, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
 import { hasManyFailures, medianCell } from './waits.js';
+import { impossibleLoadTexts, outlastsLease } from './long-jobs.js';
 
 /** Returns the zone that all faults have hit, counted from 0. Null if there is no such zone. */
 export function lostZone(runs: readonly RunResult[]): number | null {
@@ -39,6 +40,8 @@ interface Trouble {
   format(value: number | null): string;
   /** Returns the words after the names of the locks. */
   text(size: string): string;
+  /** Returns sentences that explain the trouble. Default: none */
+  reasons?(runs: readonly RunResult[]): readonly string[];
 }
 
 /** The troubles of a lock, the worst one first. */
@@ -58,10 +61,11 @@ const troubles: readonly Trouble[] = [
     of: (run) => (hasManyFailures(run) ? failedShare(run) : null),
     format: formatPercent,
     text: (size) => `failed ${size} of requests`,
+    reasons: impossibleLoadTexts,
   },
   { of: slowedWaitUs, format: formatUs, text: (size) => `slowed down during the fault: the p50 wait rose to ${size}` },
   {
-    of: ({ cutShortJobs }) => cutShortJobs || null,
+    of: (run) => (outlastsLease(run) ? null : run.cutShortJobs || null),
     format: formatCount,
     text: (size) => `had to stop ${size} of its jobs early, because their lease expired`,
   },
@@ -83,7 +87,8 @@ export function troubleAnswer(runs: readonly RunResult[]): readonly string[] {
   const troubleTexts = troubles.flatMap((trouble) => {
     const affected = locks.filter((run) => troubles.find(({ of }) => of(run) != null) === trouble);
     if (affected.length === 0) return [];
-    return `${shortNamesOf(affected)} ${trouble.text(rangeText(affected.map(trouble.of), trouble.format))}.`;
+    const text = `${shortNamesOf(affected)} ${trouble.text(rangeText(affected.map(trouble.of), trouble.format))}.`;
+    return [text, ...(trouble.reasons?.(affected) ?? [])].join(' ');
   });
   // The first sentence is the headline, so a lock that did not recover must come before good news.
   const outlasted = sentencesOf(locks, outlastedTexts);

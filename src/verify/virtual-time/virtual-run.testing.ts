@@ -25,6 +25,7 @@ import type { Conditions } from './conditions.testing.js';
 import { keysOn } from './network.js';
 import { SimProcess } from './virtual-time.js';
 import { virtualUrls, type World } from './world.js';
+import { createTicket } from '../../measure/worker/ticket.js';
 
 /** An unwritable path. It forces the workers to keep their records in memory. */
 const nowhere = join(fileURLToPath(import.meta.url), 'records');
@@ -217,7 +218,14 @@ export class VirtualRun {
       if (pauses?.everyMs) this.#again(pauses.everyMs, () => this.#pause(process, pauses.lengthMs));
     if (deathAtGrant !== undefined) {
       const { process, round } = this.#workers[0]!;
-      const arm = { kind: 'arm', id: 1, event: 'granted', nth: deathAtGrant, action: { kind: 'crash' } } as const;
+      const arm = {
+        kind: 'arm',
+        id: 1,
+        ticket: createTicket(),
+        event: 'granted',
+        nth: deathAtGrant,
+        action: { kind: 'crash' },
+      } as const;
       world.time.runIn(process, () => round.tell(arm));
     }
   }

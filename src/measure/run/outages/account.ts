@@ -87,17 +87,21 @@ function totalUnsent(parts: readonly Pick<Round, 'unsent'>[]): UnsentRequests {
 }
 
 /** Combines the outages of all rounds, and their effects. */
-export function accountOf(rounds: readonly Round[]): Pick<RunResult, 'outages' | 'unsent' | 'cutOff' | 'cutShortJobs'> {
+export function accountOf(
+  rounds: readonly Round[],
+): Pick<RunResult, 'outages' | 'unsent' | 'cutOff' | 'cutShortJobs' | 'assumedLeaseStops'> {
   const unsent = totalUnsent(rounds);
   const cutOff = rounds
     .flatMap((round) => round.cutOff ?? [])
     .sort((one, other) => other.ms - one.ms)
     .at(0);
   const cutShortJobs = rounds.reduce((sum, round) => sum + (round.cutShortJobs ?? 0), 0);
+  const assumedLeaseStops = rounds.reduce((sum, round) => sum + (round.assumedLeaseStops ?? 0), 0);
   return {
     outages: rounds.flatMap(({ outages = [] }) => outages),
     ...(unsent.count + unsent.surplus > 0 && { unsent }),
     ...(cutOff && { cutOff }),
     ...(cutShortJobs > 0 && { cutShortJobs }),
+    ...(assumedLeaseStops > 0 && { assumedLeaseStops }),
   };
 }

@@ -34,7 +34,8 @@ function downTimeOf(fault: FaultRecord, { claims, topology }: RoundFacts['strate
   if (startedMs === null) return [];
   // The steps of a failover begin with the loss of the primary, and end with the promotion.
   if (name === 'failover' && topology.kind === 'quorum') return [];
-  if (lastStep !== undefined) return [{ fromMs: steps[0].atMs, untilMs: lastStep.atMs }];
+  const firstStep = steps.find(({ isPreparation }) => isPreparation !== true);
+  if (firstStep !== undefined && lastStep !== undefined) return [{ fromMs: firstStep.atMs, untilMs: lastStep.atMs }];
   const hitsOnlyCopy = topology.kind === 'redis-cluster' && keptInside !== null;
   const isTooMany = servers.length > claims.toleratesDown || hitsOnlyCopy;
   const stopsServers = takesDown.has(name) || name === 'busy-script' || restartedMs !== undefined;

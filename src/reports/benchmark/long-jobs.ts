@@ -1,0 +1,70 @@
+/** The sentences about jobs that are too long for their lease, or for the time that other clients will wait. */
+import { formatPercent, formatSettingMs } from '../../base/units.js';
+import type { RunResult } from '../../contract/index.js';
+import { requestsOf } from '../../measure/metrics/capacity.js';
+import { sharesOf } from '../../measure/metrics/failed.js';
+import { longestJobMs } from '../../rules/hold.js';
+import { subjectOf } from '../../rules/subject.js';
+import { countOf, rangeText } from '../shared/text.js';
+import { runsWithoutLock, shortNamesOf } from './run-facts.js';
+import { notableShare } from './waits.js';
+
+/** A single stopped job can come from a stall of the machine. */
+const leastJobs = 2;
+/** The lock counts as busy if jobs ran for at least this share of the time. */
+const busyShare = 0.5;
+
+const isNotable = ({ grants }: RunResult, jobs = 0): boolean => jobs >= leastJobs && jobs >= notableShare * grants;
+
+/** Returns whether many jobs outlasted their lease, and no fault explains that. */
+export function outlastsLease(run: RunResult): boolean {
+  const isOwnDoing =
+    run.faults.length === 0 ||
+    (longestJobMs(run) >= run.ttlMs && run.latencyUs.extend.count === 0 && run.claims.lease === undefined);
+  return subjectOf(run).recordsHolders && isOwnDoing && isNotable(run, run.cutShortJobs);
+}
+
+export function outlastedText(runs: readonly RunResult[]): string {
+  return `${rangeText(
+    runs.map((run) => sharesOf(run).cutShort),
+    formatPercent,
+  )} of jobs outlasted their lease`;
+}
+
+export function outlastedAnswer(all: readonly RunResult[]): readonly string[] {
+  const runs = all.filter(outlastsLease);
+  if (runs.length === 0) return [];
+  return [
+    `${shortNamesOf(runs)}: ${outlastedText(runs)}, and lockbench stopped them. A job that does not check its lease could overlap the next holder. To test that, add --holder naive.`,
+  ];
+}
+
+export function assumedLeaseAnswer(all: readonly RunResult[]): readonly string[] {
+  const runs = all.filter((run) => isNotable(run, run.assumedLeaseStops));
+  if (runs.length === 0) return [];
+  const shares = runs.map(({ assumedLeaseStops = 0, grants }) => assumedLeaseStops / grants);
+  return [
+    `${shortNamesOf(runs)}: lockbench stopped ${rangeText(shares, formatPercent)} of jobs early, at the end of a lease that it had only assumed. The real lease may be longer. To tell lockbench, return expiresAt from the adapter's acquire.`,
+  ];
+}
+
+/**
+ * Says if no lock could serve a closed loop. By Little's law, a request waits on average for one job of each other
+ * client of its key, minus the think time.
+ */
+function impossibleLoadText(run: RunResult): string | null {
+  const { load, contenders, keys, keyChoice, holdMs, thinkMs, waitMs, throughputHz, retry, claims } = run;
+  const gaveUpAfterWait = requestsOf(run).gaveUp > 0 && retry.limit === null && claims.honoursWaitTime !== false;
+  if (load.targetHz !== null || keyChoice === 'own' || !gaveUpAfterWait || runsWithoutLock(run)) return null;
+  const isCut = (sharesOf(run).cutShort ?? 0) >= notableShare || isNotable(run, run.assumedLeaseStops);
+  const others = Math.floor(contenders / keys) - 1;
+  const isBusy = ((throughputHz ?? 0) * holdMs) / 1000 >= busyShare * keys;
+  if (isCut || !isBusy || others * holdMs - thinkMs <= waitMs) return null;
+  const work = `${countOf(others, 'other client')}${keys > 1 ? ' per key' : ''} × ${formatSettingMs(holdMs)} of work`;
+  const think = thinkMs >= 0.05 * others * holdMs ? `, minus ${formatSettingMs(thinkMs)} of think time,` : '';
+  return `No lock can serve this load: ${work}${think} exceed --wait ${formatSettingMs(waitMs)}. Use a longer --wait, fewer clients (-c) or more --keys.`;
+}
+
+export function impossibleLoadTexts(runs: readonly RunResult[]): readonly string[] {
+  return [...new Set(runs.flatMap((run) => impossibleLoadText(run) ?? []))];
+}
