@@ -34,6 +34,7 @@ const anyRun: Dimensions = [
   [0.65, ['--keys 1', '--keys 20', '--keys 1000 --key-choice zipf', '--key-choice own']],
   [0.5, each('--fault', 'kill@1s kill@1s+500ms freeze@1s+500ms delay@1s+1s,by=20ms cut@1s+500ms crash-holder@1s')],
   [0.45, each('--hold', '0ms 10ms 2ms..20ms p50=3ms,p99=40ms')],
+  [0.2, ['--hold 300ms --ttl 1s', '--hold 1s --ttl 3s', '--hold 800ms --ttl 500ms']],
   [0.35, ['--latency 2ms', '--latency 20ms', '--zones 1ms,5ms,10ms']],
   [0.35, each('--threshold', 'violations==0 wait.p90<2s wait.p99<500ms throughput>10 errors==0 failed==0 outage<1s')],
   [0.25, each('--workload', 'counter payments')],
@@ -68,6 +69,7 @@ const conflicts = [
   [/--nodes/, /--strategy (?!\S*(redlock|etcd))/],
   [/--redis/, /etcd|postgres|failover|mutex|--zones|kill|freeze/],
   [/--fault/, /-n 100/],
+  [/--ttl/, /-n 100|--hold.*--hold|--rate/],
   [/crash-holder/, /-c 1\b/],
 ] as const;
 
@@ -90,6 +92,7 @@ function pairsOf(choices: readonly string[]): readonly string[] {
 
 function withTimes(line: string): string {
   if (line.includes('-n 100')) return line;
+  if (line.includes('--ttl')) return `${line} -d 10s`;
   return line.includes('--fault') ? `${line} --ttl 1s -d 4s` : `${line} -d 3s`;
 }
 

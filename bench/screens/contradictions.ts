@@ -103,6 +103,10 @@ const lockRules: Readonly<Record<string, (reading: Reading) => boolean>> = {
     !text.endsWith('PASS (exit 0) ') ||
     (failedShare(run) ?? 0) < 0.01 ||
     run.thresholds.some(({ metric }) => metric === 'failed'),
+  'a bare PASS has no jobs that outlasted their lease': ({ run, text }) =>
+    !text.endsWith('PASS (exit 0) ') ||
+    run.faults.length > 0 ||
+    (run.cutShortJobs ?? 0) < Math.max(2, 0.01 * run.grants),
   'added requests are named': ({ run, text }) => !run.unsent?.count || text.includes('would have sent'),
   'a threshold that misses failures points to them': ({ run, text }) =>
     !failedShare(run) ||

@@ -65,7 +65,9 @@ export async function acquireWithRetry(
   for (let tries = 1; ; tries += 1) {
     if (request.cancel.cancelled) return { kind: 'cancelled', tries: tries - 1 };
     const startMs = env.nowMs();
-    const outcome = await tryOnce();
+    const attempt = tryOnce();
+    if (tries > 1) request.onRetry?.();
+    const outcome = await attempt;
     if (outcome.kind === 'granted') return granted(outcome, tries, startMs);
     const delayMs = env.retry.delayMs(tries, env.random);
     const leftMs = deadlineMs - env.nowMs();

@@ -179,12 +179,12 @@ export interface AffectedContender {
   readonly validUntilMs: number | null;
   /** Time at which the fault affected the client, in ms on the clock of `FaultLab.nowMs`. */
   readonly atMs: number;
-  /** Ends the action `keep-inside` early, so that the client can release its lock. */
+  /** Ends the action `keep-inside` or `stand-still` early. */
   letGo(): void;
   /**
    * Resolves when the client has released the lock or failed to acquire it. `stoodStillMs` is how long the client
-   * stalled. `outcome` is a word such as "released" or "busy". It is "answered" if a stall at `acquire-sent` began only
-   * after the client had read the reply.
+   * stalled. `outcome` is a word such as "released" or "busy". It is "answered" if a stall at `acquire-sent` was skipped,
+   * because the client had already read the reply.
    */
   readonly over: Promise<{ readonly stoodStillMs: number; readonly outcome: string }>;
 }
@@ -223,6 +223,8 @@ export interface FaultLab {
   /** Maximum time in ms for which the fault may wait for an event. */
   readonly eventTimeoutMs: number;
   readonly holderTimeoutMs: number;
+  /** Length of the longest job in ms. */
+  readonly jobMs: number;
   /** Resolves with the leader of a cluster, or with null while there is none. */
   leader(): Promise<FaultServer | null>;
   /** All servers. The primary comes first, then its replicas. */
@@ -260,6 +262,8 @@ export interface FaultLab {
   readonly contenders: FaultContenders;
   /** Returns the number of lock requests so far (`begun`), and how many of them are still pending (`underWay`). */
   attempts(): { readonly begun: number; readonly underWay: number };
+  /** Returns whether a client is inside the lock of this key. Always false if the workers are processes. */
+  isHeld(key: string): boolean;
   /** Returns whether the measurement is over. `sleep` then resolves immediately. */
   hasEnded(): boolean;
   nowMs(): number;

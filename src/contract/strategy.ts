@@ -120,6 +120,8 @@ export interface AcquireRequest {
   /** Maximum time in ms to wait for the lock. With 0, there is only one attempt. */
   readonly waitMs: number;
   readonly cancel: Cancel;
+  /** `acquireWithRetry` calls this just after it has sent a retry, so that a fault can stall that attempt. */
+  readonly onRetry?: () => void;
 }
 
 /** Acquires and releases locks. All clients of a worker share one session. */

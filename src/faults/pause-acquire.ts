@@ -4,7 +4,7 @@
  * Sources: Kleppmann, "How to do distributed locking", "Breaking Redlock with bad timings" (second example), and
  * antirez.com/news/101 on step 3.
  */
-import type { AffectedContender, Fault, FaultLab } from '../contract/index.js';
+import type { AffectedContender, Fault, FaultLab, InjectedFault } from '../contract/index.js';
 import { copiesOf, serversWithLock } from './shared/held-lock.js';
 import { eventTimeout } from './shared/missed-event.js';
 import { pauseMs, describePause } from './shared/pause.js';
@@ -12,8 +12,8 @@ import { pauseMs, describePause } from './shared/pause.js';
 const grantShare = 0.75;
 const stayShare = 0.3;
 const pollMs = 5;
-/** Share of the time limit in which only a request for a free key is stalled. */
-const freeKeyShare = 0.6;
+/** Time in ms within which a request for a free key reaches the servers. */
+const replyMs = 500;
 /** Report text for each possible result of the paused client's acquire call. */
 const resultTexts: Readonly<Record<string, string>> = {
   granted: 'the client then used the lock',
@@ -26,22 +26,30 @@ const resultTexts: Readonly<Record<string, string>> = {
  * client already has the lock, the fault tries again.
  */
 const maxTries = 8;
-/** Longer than any run, so `lab.sleep(longerThanRunMs)` returns only when the run ends. */
-const longerThanRunMs = 86_400_000;
 
 /**
- * Waits until enough servers have granted the lock to the paused client. Returns false after a timeout. If the client's
+ * Waits until enough servers have granted the lock to the stalled client. Returns false after a timeout. If the client's
  * token is unknown, a stored lock could belong to another client. The lock then counts only if it stays on the servers
  * for some time (`stayShare`). A lock that appears only after the stall does not count.
+ * @param isFreeKey True if the request found its key free, so that it succeeds at once or not at all.
  */
-async function isGranted(lab: FaultLab, caught: AffectedContender, stallMs: number): Promise<boolean> {
+async function isGranted(
+  lab: FaultLab,
+  caught: AffectedContender,
+  stallMs: number,
+  isFreeKey: boolean,
+): Promise<boolean> {
   const needed = Math.max(1, copiesOf(lab) - lab.claims.toleratesDown);
   const windowMs = Math.min(lab.ttlMs, stallMs);
-  const untilMs = lab.nowMs() + windowMs * grantShare;
+  const untilMs =
+    lab.nowMs() + Math.min(windowMs * grantShare, isFreeKey && caught.token !== null ? replyMs : Infinity);
   const staysMs = caught.token === null ? windowMs * stayShare : 0;
   let sinceMs: number | null = null;
-  while (lab.nowMs() < untilMs) {
+  let isOver = false;
+  void caught.over.then(() => (isOver = true));
+  while (lab.nowMs() < untilMs && !lab.hasEnded()) {
     const isStored = (await serversWithLock(lab, caught)).length >= needed;
+    if (isOver || (isFreeKey && lab.isHeld(caught.key))) return false;
     sinceMs = isStored ? (sinceMs ?? lab.nowMs()) : null;
     if (sinceMs !== null && lab.nowMs() - sinceMs >= staysMs) return true;
     await lab.sleep(pollMs);
@@ -50,17 +58,54 @@ async function isGranted(lab: FaultLab, caught: AffectedContender, stallMs: numb
 }
 
 /**
- * Stalls a client whose request will probably succeed, because each miss costs a whole stall. If the key is never seen
- * free, the lock queues its waiters, and any request can succeed later.
+ * Stalls clients whose key is free, until the servers grant the lock to one. Ends each other stall at once, because a
+ * whole one can take most of the run. Returns null if there is no such client, as with a lock that queues its waiters.
  */
-async function stallRequest(
-  { contenders, fault, claims, eventTimeoutMs }: FaultLab,
-  ms: number,
-): Promise<AffectedContender | null> {
-  const stall = (needsFreeKey: boolean, limitMs: number): Promise<AffectedContender | null> =>
-    contenders.affectAt('acquire-sent', fault.nth, { kind: 'stand-still', ms, needsFreeKey }, limitMs);
-  if (claims.fifo === true) return stall(false, eventTimeoutMs);
-  return (await stall(true, freeKeyShare * eventTimeoutMs)) ?? stall(false, (1 - freeKeyShare) * eventTimeoutMs);
+async function stallAtFreeKey(lab: FaultLab, ms: number): Promise<AffectedContender | null> {
+  const startMs = lab.nowMs();
+  let untilMs = startMs + lab.eventTimeoutMs;
+  const action = { kind: 'stand-still', ms, needsFreeKey: true } as const;
+  while (lab.claims.fifo !== true && lab.nowMs() < untilMs) {
+    const caught = await lab.contenders.affectAt('acquire-sent', lab.fault.nth, action, untilMs - lab.nowMs());
+    if (caught === null || (await isGranted(lab, caught, ms, true)) || lab.hasEnded()) return caught;
+    caught.letGo();
+    // The key is sometimes free, so keep trying for as long as a whole stall fits into the run.
+    untilMs = Math.max(untilMs, startMs + lab.holderTimeoutMs + lab.ttlMs - ms);
+  }
+  return null;
+}
+
+/** Stalls any client. Its request can wait in a queue, and succeed later. */
+async function stallAnyRequest(lab: FaultLab, ms: number): Promise<InjectedFault> {
+  for (let stalls = 1; ; stalls += 1) {
+    const caught = await lab.contenders.affectAt(
+      'acquire-sent',
+      lab.fault.nth,
+      { kind: 'stand-still', ms },
+      lab.eventTimeoutMs,
+    );
+    if (caught === null) throw eventTimeout('acquire-sent', lab.eventTimeoutMs, lab.fault.nth);
+    if (await isGranted(lab, caught, ms, false)) return describeHit(lab, caught, ms);
+    await Promise.race([caught.over, lab.sleep(caught.atMs + ms - lab.nowMs())]);
+    if (!lab.hasEnded() && stalls < maxTries) continue;
+    const stalled = stalls === 1 ? 'a client' : `clients ${stalls} times`;
+    const why = `lockbench stalled ${stalled}, but saw no acquire succeed on the servers during a stall. Use more --keys, so that more requests find their key free`;
+    return { ...describeStall(caught, ms), lasts: Promise.resolve(), probe: () => Promise.resolve(why) };
+  }
+}
+
+function describeStall(caught: AffectedContender, ms: number): InjectedFault {
+  return describePause(caught, ms, `after its client ${caught.name} had requested the lock on key ${caught.key}`);
+}
+
+async function describeHit(lab: FaultLab, caught: AffectedContender, ms: number): Promise<InjectedFault> {
+  const strike = describeStall(caught, ms);
+  const { outcome, stoodStillMs } = await caught.over;
+  // The end of the run has cut the stall short, which the probe reports.
+  if (stoodStillMs < ms) return strike;
+  const result = resultTexts[outcome] ?? `the acquire returned "${outcome}"`;
+  const what = `${strike.what}; the acquire succeeded on the servers during the stall; after the stall, ${result}`;
+  return { ...strike, what, ...(outcome === 'granted' && isWithinTtl(lab, stoodStillMs) && { outlastedStallMs: ms }) };
 }
 
 /** Returns false for a lock that never expires or ends with its session, because the TTL does not limit it. */
@@ -93,34 +138,7 @@ export default {
   needs: {},
   async strike(lab) {
     const ms = pauseMs(lab);
-    let over = false;
-    void lab.sleep(longerThanRunMs).then(() => (over = true));
-    for (let tries = 1; ; tries += 1) {
-      const caught = await stallRequest(lab, ms);
-      if (caught === null) throw eventTimeout('acquire-sent', lab.eventTimeoutMs, lab.fault.nth);
-      const strike = describePause(
-        caught,
-        ms,
-        `after its client ${caught.name} had requested the lock on key ${caught.key}`,
-      );
-      const granted = await isGranted(lab, caught, ms);
-      const { outcome, stoodStillMs } = await caught.over;
-      const result =
-        outcome === 'answered'
-          ? 'the client had read the reply before the stall'
-          : `after the stall, ${resultTexts[outcome] ?? `the acquire returned "${outcome}"`}`;
-      // The end of the run has cut the stall short, which the probe reports.
-      if (stoodStillMs < ms) return strike;
-      if (granted && outcome !== 'answered') {
-        const hit = {
-          ...strike,
-          what: `${strike.what}; the acquire succeeded on the servers during the stall; ${result}`,
-        };
-        return outcome === 'granted' && isWithinTtl(lab, stoodStillMs) ? { ...hit, outlastedStallMs: ms } : hit;
-      }
-      const what = `${strike.what}; ${result}`;
-      const why = `lockbench stalled ${tries === 1 ? 'a client' : `clients ${tries} times`}, but saw no acquire succeed on the servers during a stall. Use more --keys, so that a request is likelier to find its key free`;
-      if (over || tries === maxTries) return { ...strike, what, probe: () => Promise.resolve(why) };
-    }
+    const caught = await stallAtFreeKey(lab, ms);
+    return caught === null ? stallAnyRequest(lab, ms) : describeHit(lab, caught, ms);
   },
 } satisfies Fault;

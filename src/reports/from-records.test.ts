@@ -206,7 +206,7 @@ it.each([
   expect(await run([hot], { rate: String(rate) })).toMatchObject({ exitCode, runs: [{ load: { achievedHz: 11.5 } }] });
 });
 
-it('counts the jobs that their lease cuts short, as a share of all requests', async () => {
+it('counts the jobs that their lease cuts short, as a share of all jobs', async () => {
   const requests = inTurn(
     200,
     [12, { worker: 0, wait: 1, hold: 99 }],
@@ -215,7 +215,7 @@ it('counts the jobs that their lease cuts short, as a share of all requests', as
     [4, { worker: 2, wait: 1, refusal: 'cancelled' }],
   );
   expect(cellsOf(await run([{ ms: 4000, requests }], { ttl: '100ms' }))).toMatchObject({
-    'cut short': '15.0 %',
+    'cut short': '20.0 %',
     failed: '6.25 %',
     unfinished: '20.0 %',
   });

@@ -42,6 +42,20 @@ afterEach(async () => {
 });
 
 describe('a direction that is held', () => {
+  it('can pass one Redis command at a time, even if several arrived together', async () => {
+    const proxy = await open();
+    const { client, server } = await connected(proxy);
+    const [del, set] = ['*2\r\n$3\r\nDEL\r\n$1\r\nk\r\n', '*2\r\n$3\r\nSET\r\n$1\r\nk\r\n'];
+    proxy.set({ replies: 'hold' });
+    server.say(del + set);
+    await until(() => proxy.passOneReply());
+    await until(() => client.heard !== '');
+    await quiet();
+    expect(client.heard).toBe(del);
+    expect([proxy.passOneReply(), proxy.passOneReply()]).toEqual([true, false]);
+    await until(() => client.heard === del + set);
+  });
+
   it('delivers everything in order when it passes again, requests and replies', async () => {
     const proxy = await open();
     const { client, server } = await connected(proxy);

@@ -22,6 +22,7 @@ import { persistenceOf } from './fault-needs.js';
 import { targetOf, type Target } from './targets.js';
 import type { RunningServers } from '../../backends/open-servers.js';
 import type { ServerLinks } from './server-links.js';
+import { longestJobMs } from '../../rules/hold.js';
 
 export interface World {
   readonly plan: Plan;
@@ -31,6 +32,7 @@ export interface World {
   readonly serverLinks: ServerLinks;
   readonly contendersFor: (random: () => number) => FaultContenders;
   readonly attempts: FaultLab['attempts'];
+  readonly isHeld: FaultLab['isHeld'];
   readonly ending: CancelSource;
   readonly onInjected?: (fault: FaultPlan, injected: InjectedFault) => void;
 }
@@ -144,7 +146,7 @@ interface FaultScope {
 }
 
 function newFaultRun(
-  { plan, strategy, servers, serverLinks, contendersFor, attempts, ending }: World,
+  { plan, strategy, servers, serverLinks, contendersFor, attempts, isHeld, ending }: World,
   fault: FaultPlan,
   scope: FaultScope,
   random: (what: string) => () => number,
@@ -190,6 +192,7 @@ function newFaultRun(
     keyPrefix: plan.keyPrefix,
     eventTimeoutMs,
     holderTimeoutMs: Math.max(eventTimeoutMs, leftMs - plan.ttlMs * ttlsToShow),
+    jobMs: longestJobMs(plan),
     servers: controls,
     targets: targets.map((index) => [...controls, ...servers.sentinels][index]),
     ...(zone !== undefined && { zone }),
@@ -213,6 +216,7 @@ function newFaultRun(
     },
     contenders: { ...contenders, affectAt: catchOne },
     attempts,
+    isHeld,
     hasEnded: () => ending.cancelled,
     nowMs,
     sleep: (ms) => sleep(ms, ending),

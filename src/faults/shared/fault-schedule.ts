@@ -198,7 +198,7 @@ export class FaultSchedule {
   /** Runs `work` with a timeout. The timeout expires a few seconds after the end of the run. */
   #withinRun<T>(work: () => Promise<T>): Promise<T> {
     const ended = this.#tooLate.then(() => {
-      throw new Error('the run ended before the fault was complete');
+      throw new Error('the run ended before the fault was complete. Use a longer --duration');
     });
     return Promise.race([Promise.resolve().then(work), ended]);
   }

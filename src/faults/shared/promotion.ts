@@ -54,7 +54,7 @@ export async function cutOff(lab: FaultLab, replica: FaultServer): Promise<CutOf
     const holder = await keepHolderInside(lab, untilMs - lab.nowMs());
     const tried = watch();
     // A lock that waits for its replicas keeps trying on the primary, but no client acquires it.
-    const isHit = holder === null ? tried > 1 : await lagBehind(lab, holder, link, [replica]);
+    const isHit = holder === null ? tried > 0 : await lagBehind(lab, holder, link, [replica]);
     if (isHit) return { atMs, holder, grantsOnPrimary: tried };
     holder?.letGo();
     await link.set({ requests: 'pass', replies: 'pass' });
@@ -70,14 +70,16 @@ export async function cutOff(lab: FaultLab, replica: FaultServer): Promise<CutOf
 export function describeCutOff({ holder, grantsOnPrimary }: CutOff, replicas: string): string {
   const during = `while ${replicas} had no connection to the primary`;
   if (holder !== null) return `client ${holder.name} acquired the lock on key ${holder.key} ${during}`;
-  return grantsOnPrimary > 1
-    ? `no client acquired a lock ${during}, although the primary stored ${grantsOnPrimary} new locks`
+  return grantsOnPrimary > 0
+    ? `no client acquired a lock ${during}, although the primary stored ${grantsOnPrimary} new ${grantsOnPrimary === 1 ? 'lock' : 'locks'}`
     : `no client acquired a lock ${during}`;
 }
 
 /** Starts to count the locks that the primary grants. The returned function stops the count and returns the result. */
 export function watchPrimary(lab: FaultLab): () => number {
   const values = new Set<string>();
+  /** The locks that were held before. Null until the first look. */
+  let earlier: number | null = null;
   let over = false;
   const look = async (): Promise<void> => {
     while (!over) {
@@ -86,13 +88,14 @@ export function watchPrimary(lab: FaultLab): () => number {
         const value = await lab.servers[0]!.call('GET', key);
         if (typeof value === 'string') values.add(value);
       }
+      earlier ??= values.size;
       await lab.sleep(sampleMs);
     }
   };
   void look().catch(() => {});
   return () => {
     over = true;
-    return values.size;
+    return values.size - (earlier ?? values.size);
   };
 }
 

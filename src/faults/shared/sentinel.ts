@@ -1,6 +1,13 @@
-import type { FaultLab, FaultServer, InjectedFault, LinkState, Topology } from '../../contract/index.js';
+import type {
+  AffectedContender,
+  FaultLab,
+  FaultServer,
+  InjectedFault,
+  LinkState,
+  Topology,
+} from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
-import { keepHolderInside } from './held-lock.js';
+import { keepHolderInside, keptInsideShare } from './held-lock.js';
 import { lagBehind } from './lagging-replica.js';
 import { eventTimeout, keyNeverFree } from './missed-event.js';
 import { demote, watchPrimary, type CutOff } from './promotion.js';
@@ -22,8 +29,6 @@ export const failoverDefaults = { ttl: 5000 } as const;
  */
 const maxCutMs = 250;
 const pauseMs = 150;
-/** Time in ms in which the sentinels get their replies from the primary. */
-const heartbeatMs = 20;
 const catchUpLimitMs = 8000;
 
 export function refuseWithoutSentinels({ topology }: { readonly topology: Topology }): string | null {
@@ -46,24 +51,41 @@ export async function cutOffReplicas(
   const untilMs = lab.nowMs() + lab.eventTimeoutMs;
   let maxTried = 0;
   let rejected = 0;
+  let finishing: AffectedContender | null = null;
   for (;;) {
     const atMs = lab.nowMs();
     await link.set(cut);
     const watch = watchPrimary(lab);
-    const holder = await keepHolderInside(lab, maxCutMs);
+    const next = keepHolderInside(lab, maxCutMs);
+    finishing?.letGo();
+    const holder = await next;
     const tried = watch();
     if (holder === null) maxTried = Math.max(maxTried, tried);
     const isOver = lab.nowMs() > untilMs;
     // A lock that waits for its replicas keeps trying on the primary, but no client acquires it during the cut.
-    const isHit = holder === null ? isOver && maxTried > 1 : await lagBehind(lab, holder, link, replicas);
+    const isHit = holder === null ? isOver && maxTried > 0 : await lagBehind(lab, holder, link, replicas);
     if (isHit) return { atMs, holder, grantsOnPrimary: maxTried };
     holder?.letGo();
     rejected += Number(holder !== null);
     await link.set({ requests: 'pass', replies: 'pass' });
     if (isOver) throw rejected > 0 ? keyNeverFree(rejected) : eventTimeout('granted', lab.eventTimeoutMs);
-    // During a long job, the link must be cut most of the time, or the next acquire would fall into the pause.
-    await lab.sleep(holder === null && tried <= 1 ? heartbeatMs : pauseMs);
+    await lab.sleep(pauseMs);
+    const waitsForJob = lab.jobMs > maxCutMs && lab.attempts().underWay > 0;
+    finishing = waitsForJob ? await holderAtEndOfJob(lab, untilMs) : null;
   }
+}
+
+/**
+ * Returns the next holder just before its job ends, and keeps it from releasing the lock. A cut must be shorter than
+ * a long job, so it can only contain the next acquire if it begins at this moment.
+ */
+async function holderAtEndOfJob(lab: FaultLab, untilMs: number): Promise<AffectedContender | null> {
+  const holder = await keepHolderInside(lab, Math.max(0, untilMs - lab.nowMs()));
+  if (holder === null) return null;
+  const keptMs = keptInsideShare * Math.min(lab.ttlMs, (holder.validUntilMs ?? Infinity) - holder.atMs);
+  const endMs = holder.atMs + (lab.jobMs < keptMs ? lab.jobMs : lab.jobMs - maxCutMs / 2);
+  await Promise.race([holder.over, lab.sleep(endMs - lab.nowMs())]);
+  return holder;
 }
 
 export interface Promotion {

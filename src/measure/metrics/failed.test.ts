@@ -34,7 +34,7 @@ describe('the shares of all requests', () => {
   it('add the unsent requests, and leave out the failures above the earlier pace', () => {
     const unsent = { count: 104, failed: 54, open: 13, surplus: 4 };
     const shares = sharesOf(run('a', { requests, unsent, cutShortJobs: 6 }));
-    expect(shares).toEqual({ cutShort: 0.03, open: 0.1 });
+    expect(shares).toEqual({ cutShort: 6 / 63, open: 0.1 });
   });
 
   it('are unknown without a request', () => {

@@ -20,7 +20,7 @@ export function failedShare(run: RunResult): number | null {
  * warm-up request that starved through the measurement counts as open.
  */
 export function sharesOf(run: RunResult): Record<'open' | 'cutShort', number | null> {
-  const { asked, open } = requestsOf(run);
+  const { asked, open, succeeded } = requestsOf(run);
   const unsent = run.unsent ?? { count: 0, failed: 0, open: 0, surplus: 0 };
   const unserved = run.unservedRequests ?? 0;
   const all = asked + unsent.count - unsent.surplus + unserved;
@@ -28,7 +28,7 @@ export function sharesOf(run: RunResult): Record<'open' | 'cutShort', number | n
   const cutShort = subjectOf(run).recordsHolders ? (run.cutShortJobs ?? 0) : 0;
   return {
     open: all === 0 ? null : (open + unsent.open + unserved) / all,
-    cutShort: all === 0 ? null : cutShort / Math.max(1, run.grants),
+    cutShort: all === 0 ? null : cutShort / Math.max(1, succeeded),
   };
 }
 

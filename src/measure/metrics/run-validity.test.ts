@@ -130,7 +130,7 @@ describe('the reasons why a run is not valid', () => {
     ['grants only after the free keys', { freeKey: freeKey({ throughputHz: null }) }, tooShort],
     ['an interruption after such free keys', { ...nothing, freeKey: freeKey({ throughputHz: null }) }],
     ['no grant, not even on free keys', { ...nothing, freeKey: freeKey({ grants: 0 }) }, nothingGranted],
-    ['grants only for the warm-up of a closed loop', { grants: 0 }, nothingGranted],
+    ['grants only for the warm-up of a closed loop', { grants: 0 }, tooShort],
     [
       'a missed fault in an open failover',
       { ...failover(null, 'not decided'), faults: [fault(), missed] },
@@ -171,7 +171,7 @@ describe('the reasons why a run is not valid', () => {
 
   it.each<[string, RunChanges, object]>([
     ['has ended before the lock had to be free', {}, tooShort],
-    ['had no fault', { faults: [] }, nothingGranted],
+    ['had no fault', { faults: [] }, tooShort],
     ['had no grant at all', nothing, nothingGranted],
     ['was long enough', { verdicts: [{ ...open, evidence: [because('late-holder')] }] }, nothingGranted],
     [

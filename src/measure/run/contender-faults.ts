@@ -7,7 +7,7 @@ import { after } from '../../base/clock.js';
 import type { FaultTarget, FromWorker, ToWorker } from '../worker/protocol.js';
 import type { WorkerPool } from '../worker/worker-pool.js';
 import { shuffled } from '../../base/random.js';
-import { createTicket, takeTicket } from '../worker/ticket.js';
+import { createTicket, takeTicket, takeWakeUp, wakeUp } from '../worker/ticket.js';
 
 /**
  * Maps each client event to the actions that a fault may apply. A client cannot be killed at `acquire-sent`, because it
@@ -44,7 +44,8 @@ function whyImpossible({ tasks }: WorkerPool, event: FaultEvent, { kind }: Conte
 }
 
 type Over = Awaited<AffectedContender['over']>;
-type Trigger = Pick<Extract<ToWorker, { kind: 'arm' }>, 'event' | 'nth' | 'action'>;
+type Arm = Extract<ToWorker, { kind: 'arm' }>;
+type Trigger = Pick<Arm, 'event' | 'nth' | 'action'>;
 
 class EventFaults {
   #lastId = 0;
@@ -56,6 +57,7 @@ class EventFaults {
     const { workerPool } = this;
     const id = (this.#lastId += 1);
     const ticket = createTicket();
+    const arm: Arm = { kind: 'arm', id, ticket, ...trigger };
     const watched = new Set(workers);
     const disarm = (): void => watched.forEach((worker) => workerPool.tell(worker, { kind: 'disarm', id }));
     return new Promise((resolve) => {
@@ -69,27 +71,32 @@ class EventFaults {
       const stopListening = workerPool.listen((worker, message) => {
         if (message !== null && !('id' in message && message.id === id)) return;
         watched.delete(worker);
-        if (message?.kind === 'caught') stop(this.#follow(worker, id, message.hit, trigger.action));
+        if (message?.kind === 'caught') stop(this.#follow(worker, arm, message.hit));
         else if (watched.size === 0) stop(null);
       });
       // If the ticket is gone, a worker has just taken it, and its message is on the way.
       const stopTimer = after(eventTimeoutMs, () => (takeTicket(ticket) ? stop(null) : disarm()));
-      for (const worker of workers) workerPool.tell(worker, { kind: 'arm', id, ticket, ...trigger });
+      for (const worker of workers) workerPool.tell(worker, arm);
     });
   }
 
-  #follow(worker: number, id: number, hit: FaultTarget, action: ContenderAction): AffectedContender {
+  #follow(worker: number, { id, ticket, action }: Arm, hit: FaultTarget): AffectedContender {
     const { workerPool } = this;
+    let isStalled = action.kind === 'stand-still';
     if (action.kind === 'stand-still') workerPool.noteStall(worker, hit.atMs + action.ms);
     const over = new Promise<Over>((resolve) => {
       const stopListening = workerPool.listen((from, message) => {
         const outcome = from === worker ? outcomeIn(message, id) : null;
         if (outcome === null) return;
         stopListening();
+        if (isStalled) workerPool.noteStall(worker, 0);
+        isStalled = false;
+        takeWakeUp(ticket);
         resolve(outcome);
       });
     });
-    return { worker, ...hit, letGo: () => workerPool.tell(worker, { kind: 'let-go', id }), over };
+    const letGo = (): void => (isStalled ? wakeUp(ticket) : workerPool.tell(worker, { kind: 'let-go', id }));
+    return { worker, ...hit, letGo, over };
   }
 
   /**

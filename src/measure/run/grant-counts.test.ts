@@ -65,6 +65,11 @@ it.each<[string, Partial<Step>, number]>([
   expect(read(new CutShortJobs(), [grant(0, 0, { leave: 100, flags: measured, ...more })]).count).toBe(count);
 });
 
+it('a job that stopped at an assumed lease is counted apart', () => {
+  const jobs = [grant(0, 0, { leave: 100, flags: measured | rowFlags.assumedLease })];
+  expect(read(new CutShortJobs(), jobs)).toMatchObject({ count: 0, assumed: 1 });
+});
+
 describe('the lock of a holder that was killed at 110 ms', () => {
   const killed = grant(3, 100, { flags: open });
 

@@ -6,6 +6,7 @@ import { InvalidStrategy } from '../../user-code/invalid-strategy.js';
 import {
   rowFlags,
   type AcquireOutcome,
+  type AcquireRequest,
   type Grant,
   type Resource,
   type SectionContext,
@@ -44,6 +45,7 @@ export class Contender {
   readonly #resource: ContenderResource;
   readonly #visit: Omit<SectionContext, 'holdMs'> & { holdMs: number };
   readonly #guarded: boolean;
+  readonly #request: AcquireRequest;
   #grants = 0;
   /** True if the previous request did not acquire the lock. */
   #wasRefused = false;
@@ -59,7 +61,9 @@ export class Contender {
     this.#guarded = context.plan.holder === 'guarded';
     this.#log = new ContenderLog(context, id, schedule.open, this.#guarded, context.resource.visit !== null);
     this.#resource = context.resource.use(id);
-    const { holdMs, warmupMs } = context.plan;
+    const { holdMs, warmupMs, faults } = context.plan;
+    const onRetry = (): void => (context.triggers.active ? this.#sent(true) : undefined);
+    this.#request = faults.length === 0 ? context.request : { ...context.request, onRetry };
     this.#visit = { holdMs, nowMs, startMs: context.control.window[windowIndex.openNs] / 1e6 - warmupMs };
   }
 
@@ -74,7 +78,7 @@ export class Contender {
     const log = this.#log;
     while (!ending.cancelled) {
       const freeMs = log.freeNs / 1e6;
-      const intendedMs = schedule.arrivals.nextMs(freeMs);
+      const intendedMs = triggers.active && this.#skipsThinkTime() ? freeMs : schedule.arrivals.nextMs(freeMs);
       if (intendedMs > freeMs && (await schedule.until(intendedMs)) === 'recalled') continue;
       context.columns.live[liveIndex.lastIntendedNs] = intendedMs * 1e6;
       if (ending.cancelled) {
@@ -99,6 +103,11 @@ export class Contender {
       await (section === null ? yieldTurn() : this.#workAndRelease(section));
       if (this.#isAbandoned) return;
     }
+  }
+
+  /** A fault can need a request that finds its key free. With long jobs, that holds only right after a release. */
+  #skipsThinkTime(): boolean {
+    return !this.schedule.open && this.#grants > 0 && !this.#wasRefused && this.context.triggers.waitsForFreeKey;
   }
 
   async #workAndRelease(section: Section): Promise<void> {
@@ -173,15 +182,19 @@ export class Contender {
   }
 
   #acquire(intendedNs: number): Promise<AcquireOutcome> {
-    const { session, request, nameOf, triggers, cells } = this.context;
+    const { session, nameOf, triggers } = this.context;
     const key = this.nextKey();
     this.#log.begins(key, intendedNs);
-    const outcome = session.acquire(nameOf(key), request);
-    if (triggers.active) {
-      const isTaken = cells.isHeld(key) || this.#wasRefused;
-      triggers.sent('acquire-sent', { contender: this.id, key, grant: null, isTaken });
-    }
+    const outcome = session.acquire(nameOf(key), this.#request);
+    if (triggers.active) this.#sent(false);
     return outcome;
+  }
+
+  #sent(isRetry: boolean): void {
+    const { triggers, cells } = this.context;
+    const { key } = this.#log.row;
+    const attempt = { isRetry, isHeld: cells.isHeld(key), wasRefused: isRetry || this.#wasRefused };
+    triggers.sent('acquire-sent', { contender: this.id, key, grant: null, attempt });
   }
 
   /** Returns the new critical section, or null if the lock was not granted. */

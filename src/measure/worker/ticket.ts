@@ -22,3 +22,11 @@ export function takeTicket(path: string): boolean {
     return false;
   }
 }
+
+/** A stalled worker reads no messages, so a second file tells it to continue. */
+const wakeUpFile = (ticket: string): string => `${ticket}-wake-up`;
+
+export const wakeUp = (ticket: string): void => writeFileSync(wakeUpFile(ticket), '');
+
+/** Returns whether `wakeUp` was called, and undoes that. */
+export const takeWakeUp = (ticket: string): boolean => takeTicket(wakeUpFile(ticket));

@@ -5,10 +5,14 @@ import { Triggers } from './triggers.js';
 
 const request = { contender: 0, key: 0, grant: null };
 
-function armedWorker(ticket = createTicket(), action: ContenderAction = { kind: 'stand-still', ms: 1 }) {
+function armedWorker(
+  ticket = createTicket(),
+  action: ContenderAction = { kind: 'stand-still', ms: 1 },
+  isolate = 'thread',
+) {
   const worker = { sent: [] as object[], isStalled: false };
   const triggers = new Triggers(
-    { index: 0, plan: { contenders: 1 }, strategy: { client: null, options: {} } } as never,
+    { index: 0, plan: { contenders: 1, isolate }, strategy: { client: null, options: {} } } as never,
     { sendNow: (message) => void worker.sent.push(message) },
     null,
     { block: () => void (worker.isStalled = true), crash: () => {} },
@@ -26,6 +30,7 @@ it.each([
   if (!isEarly) await expect.poll(() => worker.isStalled).toBe(true);
   triggers.ended('acquire', 0, 'granted');
   await expect.poll(() => worker.sent).toMatchObject([{ kind: 'caught' }, { kind: 'over', outcome }]);
+  expect(worker.isStalled).toBe(!isEarly);
 });
 
 it('stalls only the first of two workers that reach the event together', async () => {
@@ -37,9 +42,15 @@ it('stalls only the first of two workers that reach the event together', async (
   expect(second.triggers.active).toBe(false);
 });
 
-it('can wait for a request whose key is free', async () => {
-  const { worker, triggers } = armedWorker(createTicket(), { kind: 'stand-still', ms: 1, needsFreeKey: true });
-  triggers.sent('acquire-sent', { ...request, isTaken: true });
-  triggers.sent('acquire-sent', { ...request, key: 7, isTaken: false });
-  await expect.poll(() => worker.sent).toMatchObject([{ kind: 'caught', hit: { key: '7' } }]);
+const [free, held] = [false, true].map((isHeld) => ({ isRetry: false, isHeld, wasRefused: false }));
+const retry = { isRetry: true, isHeld: false, wasRefused: true };
+
+it.each([
+  ['a free key', 'thread', true, [held, retry]],
+  ['a free key, which a process knows only after a success', 'process', true, [retry, free]],
+  ['a new request', 'thread', false, [retry, held]],
+] as const)('can wait for %s', async (_, isolate, needsFreeKey, attempts) => {
+  const { worker, triggers } = armedWorker(createTicket(), { kind: 'stand-still', ms: 1, needsFreeKey }, isolate);
+  for (const [key, attempt] of attempts.entries()) triggers.sent('acquire-sent', { ...request, key, attempt });
+  await expect.poll(() => worker.sent).toMatchObject([{ kind: 'caught', hit: { key: '1' } }]);
 });

@@ -8,7 +8,7 @@ import { afterTurnEnd } from '../../base/event-loop-turn.js';
 import type { LeaseGuard } from './guard.js';
 import type { TraceRecorder } from './trace-recorder.js';
 import type { Port, FaultTarget, ToWorker, WorkerTask } from './protocol.js';
-import { takeTicket } from './ticket.js';
+import { takeTicket, takeWakeUp } from './ticket.js';
 
 type ArmMessage = Extract<ToWorker, { kind: 'arm' }>;
 
@@ -24,13 +24,24 @@ export interface Subject {
   readonly grant: Grant | null;
   /** Token that the client has sent to request the lock. Null if the token is not known. */
   readonly asked?: string | null;
-  /** True if another client probably holds the key that this one has requested. Default: false */
-  readonly isTaken?: boolean;
+  /** Only at the event `acquire-sent`. */
+  readonly attempt?: Attempt;
 }
 
+interface Attempt {
+  readonly isRetry: boolean;
+  /** True if a client is inside the lock. A worker process knows only its own clients. */
+  readonly isHeld: boolean;
+  /** True if this client's previous attempt has failed. */
+  readonly wasRefused: boolean;
+}
+
+/** For this many ms after a release, a worker process assumes that no other process has acquired the lock yet. */
+const justReleasedMs = 50;
+
 export interface FaultActions {
-  /** Pauses this worker. */
-  block(ms: number): void;
+  /** Stalls this worker, until `isWoken` returns true at the latest. */
+  block(ms: number, isWoken: () => boolean): void;
   /** Simulates a crash: saves all records, and then kills this process. */
   crash(id: number, hit: FaultTarget): void;
 }
@@ -54,6 +65,7 @@ export class Triggers {
   active = false;
   #armed: ArmedFault[] = [];
   #fired: FiredFault[] = [];
+  #releasedMs = -Infinity;
 
   constructor(
     private readonly worker: Pick<WorkerTask, 'index' | 'plan' | 'strategy'>,
@@ -76,6 +88,10 @@ export class Triggers {
     this.#updateActive();
   }
 
+  get waitsForFreeKey(): boolean {
+    return this.#armed.some(({ action }) => needsFreeKey(action));
+  }
+
   letGo(id: number): void {
     this.#fired.find((fired) => fired.id === id)?.guard?.letGo();
   }
@@ -86,14 +102,14 @@ export class Triggers {
 
   /** Injects the faults that are scheduled for the moment between sending a command and reading its reply. */
   sent(event: 'acquire-sent' | 'extend-sent', subject: Subject): void {
-    for (const armed of this.#takeMatching(event, subject.isTaken)) {
+    for (const armed of this.#takeMatching(event, subject.attempt)) {
       const fired = this.#addFired(armed.id, subject, event === 'acquire-sent' ? 'acquire' : 'grant', null);
       // Read the lock token now, before another client sends a command and replaces it.
       const asked = this.recorder?.latestToken(String(subject.key)) ?? null;
       const fire = (): void => {
         // On a busy machine, the answer can arrive within this turn of the event loop.
-        if (event === 'acquire-sent' && fired.outcome !== null) fired.outcome = 'answered';
-        this.#fire(armed, { ...subject, asked }, fired);
+        if (event === 'acquire-sent' && fired.outcome !== null) this.#skip(subject, fired);
+        else this.#fire(armed, { ...subject, asked }, fired);
       };
       if (sendsAtOnce(this.worker.strategy)) queueMicrotask(() => process.nextTick(fire));
       else afterTurnEnd(fire);
@@ -120,6 +136,7 @@ export class Triggers {
   }
 
   ended(what: FiredFault['ends'], contender: number, outcome: string): void {
+    if (what === 'grant') this.#releasedMs = nowMs();
     for (const fired of this.#fired) {
       if (fired.contender !== contender || fired.ends !== what || fired.outcome !== null) continue;
       fired.outcome = outcome;
@@ -142,11 +159,17 @@ export class Triggers {
     return pause;
   }
 
-  #takeMatching(event: FaultEvent, isTaken = false): ArmedFault[] {
+  #accepts({ action }: ArmedFault, attempt: Attempt | undefined): boolean {
+    if (attempt === undefined) return true;
+    if (!needsFreeKey(action)) return !attempt.isRetry;
+    const seesAllHolders = this.worker.plan.isolate === 'thread';
+    return !attempt.isHeld && (seesAllHolders || !attempt.wasRefused || nowMs() < this.#releasedMs + justReleasedMs);
+  }
+
+  #takeMatching(event: FaultEvent, attempt?: Attempt): ArmedFault[] {
     const matching: ArmedFault[] = [];
     for (const armed of this.#armed) {
-      const needsFreeKey = armed.action.kind === 'stand-still' && armed.action.needsFreeKey === true;
-      if (armed.event !== event || (isTaken && needsFreeKey)) continue;
+      if (armed.event !== event || !this.#accepts(armed, attempt)) continue;
       armed.left -= 1;
       if (armed.left > 0) continue;
       if (takeTicket(armed.ticket)) matching.push(armed);
@@ -162,20 +185,29 @@ export class Triggers {
     return fired;
   }
 
-  #fire({ id, action }: ArmedFault, subject: Subject, fired: FiredFault, guard: LeaseGuard | null = null): void {
+  #fire(armed: ArmedFault, subject: Subject, fired: FiredFault, guard: LeaseGuard | null = null): void {
+    const { id, action } = armed;
     const hit = this.#describe(subject);
     this.port.sendNow({ kind: 'caught', id, hit });
     this.#trace(hit, traceWords[action.kind]);
-    fired.stoodStillMs = this.#act(id, action, hit, guard);
+    fired.stoodStillMs = this.#act(armed, hit, guard);
     if (action.kind === 'stand-still') this.#trace(hit, 'continues');
     this.#reportIfOver(fired);
   }
 
-  #act(id: number, action: ContenderAction, hit: FaultTarget, guard: LeaseGuard | null): number {
+  /** Reports a stall that would come too late to test anything, without stalling the worker. */
+  #skip(subject: Subject, fired: FiredFault): void {
+    this.port.sendNow({ kind: 'caught', id: fired.id, hit: this.#describe(subject) });
+    fired.outcome = 'answered';
+    fired.stoodStillMs = 0;
+    this.#reportIfOver(fired);
+  }
+
+  #act({ id, action, ticket }: ArmedFault, hit: FaultTarget, guard: LeaseGuard | null): number {
     const startNs = nowNs();
     switch (action.kind) {
       case 'stand-still':
-        this.actions.block(action.ms);
+        this.actions.block(action.ms, () => takeWakeUp(ticket));
         return (nowNs() - startNs) / 1e6;
       case 'crash':
         this.actions.crash(id, hit);
@@ -217,6 +249,9 @@ export class Triggers {
     this.active = this.#armed.length > 0 || this.#fired.length > 0;
   }
 }
+
+const needsFreeKey = (action: ContenderAction): boolean =>
+  action.kind === 'stand-still' && action.needsFreeKey === true;
 
 const traceWords: Readonly<Record<ContenderAction['kind'], string>> = {
   'stand-still': 'is paused',

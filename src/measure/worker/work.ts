@@ -30,8 +30,8 @@ const stuckLimitMs = 1000;
 
 /** A stall can go on for this many ms after the end of the run. The fault schedule waits a little longer. */
 const stallGraceMs = 2500;
-/** A stalled thread checks this often, in ms, whether the run has ended early. */
-const stallSliceMs = 250;
+/** A stalled thread checks this often, in ms, whether it may continue early. */
+const stallSliceMs = 25;
 
 export class WorkerRound {
   readonly #started = new CancelSource();
@@ -125,7 +125,7 @@ export class WorkerRound {
         session,
         resource: await openResource(task, (error) => this.#lost(error)),
         triggers: new Triggers(task, port, recorder, {
-          block: (ms) => this.#block(ms),
+          block: (ms, isWoken) => this.#block(ms, isWoken),
           crash: (id, hit) => this.#crash(id, hit),
         }),
         recorder,
@@ -180,7 +180,7 @@ export class WorkerRound {
   async #contend(context: WorkerContext, shape: LoadShape): Promise<(untilMs: number) => readonly number[]> {
     const { task } = this;
     const { plan, index } = task;
-    if (plan.warmupMs === 0 && task.measurement !== 'free') await untilOpen(context);
+    if (plan.warmupMs === 0 && !shape.open && task.measurement !== 'free') await untilOpen(context);
     // A worker that wakes up after the measurement has begun must still send the requests since then.
     const openMs = shape.open && task.isLate !== true ? context.control.window[windowIndex.openNs] / 1e6 : Infinity;
     const startMs = Math.min(nowMs(), openMs);
@@ -265,13 +265,13 @@ export class WorkerRound {
   }
 
   /** Stalls this thread, and any child processes that run the lock's code. The stall ends soon after the run does. */
-  #block(ms: number): void {
+  #block(ms: number, isWoken: () => boolean): void {
     const { session, control } = this.#context!;
     const untilMs = nowMs() + ms;
     const leftMs = (): number => Math.min(untilMs, control.window[windowIndex.closeNs] / 1e6 + stallGraceMs) - nowMs();
     session.signalProcesses?.('SIGSTOP');
     try {
-      while (leftMs() > 0) this.port.block(Math.min(stallSliceMs, leftMs()));
+      while (leftMs() > 0 && !isWoken()) this.port.block(Math.min(stallSliceMs, leftMs()));
     } finally {
       session.signalProcesses?.('SIGCONT');
     }
@@ -311,7 +311,7 @@ function byTimers(ending: Cancel): (ms: number) => Promise<void> {
   return (ms) => sleepAbout(Math.max(0, ms - nowMs()), ending);
 }
 
-/** Waits for the start of the measurement. Without a warm-up, no request may begin before it. */
+/** Waits for the start of the measurement. Without a warm-up, the first request of each client must count. */
 async function untilOpen({ control, ending }: WorkerContext): Promise<void> {
   const leftMs = (): number => control.window[windowIndex.openNs] / 1e6 - nowMs();
   while (leftMs() > 0 && !ending.cancelled) await sleepAbout(leftMs(), ending);

@@ -85,7 +85,12 @@ function outlastedTexts(run: RunResult): readonly string[] {
 export function troubleAnswer(runs: readonly RunResult[]): readonly string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));
   const troubleTexts = troubles.flatMap((trouble) => {
-    const affected = locks.filter((run) => troubles.find(({ of }) => of(run) != null) === trouble);
+    // A trouble with a cause of its own is named even next to a worse one, which it could be mistaken for.
+    const affected = locks.filter(
+      (run) =>
+        troubles.find(({ of }) => of(run) != null) === trouble ||
+        (trouble.of(run) != null && Boolean(trouble.reasons?.([run]).length)),
+    );
     if (affected.length === 0) return [];
     const text = `${shortNamesOf(affected)} ${trouble.text(rangeText(affected.map(trouble.of), trouble.format))}.`;
     return [text, ...(trouble.reasons?.(affected) ?? [])].join(' ');

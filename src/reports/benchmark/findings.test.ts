@@ -42,7 +42,7 @@ describe('a run of `single`', () => {
     ],
     [
       'that nothing was granted',
-      { grants: 0, attempts: 16, throughputHz: 0, handoffHz: 0, verdicts: [] },
+      { grants: 0, grantsInWindow: 0, attempts: 16, throughputHz: 0, handoffHz: 0, verdicts: [] },
       'warning single: the run is inconclusive, because no client acquired the lock',
     ],
     [

@@ -14,7 +14,8 @@ const leastJobs = 2;
 /** The lock counts as busy if jobs ran for at least this share of the time. */
 const busyShare = 0.5;
 
-const isNotable = ({ grants }: RunResult, jobs = 0): boolean => jobs >= leastJobs && jobs >= notableShare * grants;
+const isNotable = (run: RunResult, jobs = 0): boolean =>
+  jobs >= leastJobs && jobs >= notableShare * requestsOf(run).succeeded;
 
 /** Returns whether many jobs outlasted their lease, and no fault explains that. */
 export function outlastsLease(run: RunResult): boolean {
@@ -42,7 +43,7 @@ export function outlastedAnswer(all: readonly RunResult[]): readonly string[] {
 export function assumedLeaseAnswer(all: readonly RunResult[]): readonly string[] {
   const runs = all.filter((run) => isNotable(run, run.assumedLeaseStops));
   if (runs.length === 0) return [];
-  const shares = runs.map(({ assumedLeaseStops = 0, grants }) => assumedLeaseStops / grants);
+  const shares = runs.map((run) => (run.assumedLeaseStops ?? 0) / requestsOf(run).succeeded);
   return [
     `${shortNamesOf(runs)}: lockbench stopped ${rangeText(shares, formatPercent)} of jobs early, at the end of a lease that it had only assumed. The real lease may be longer. To tell lockbench, return expiresAt from the adapter's acquire.`,
   ];

@@ -139,7 +139,7 @@ it('has outages and lost requests in a second table', () => {
   const [table] = troubleTables([run('a', { ...outage(true), requests, cutShortJobs: 2 }), run('b', outage(false))]);
   expect(linesOf(table)).toEqual([
     'strategy | outage | unfinished | cut short',
-    'a | 2.20s | 50.0 % [warning] | 1.00 % [warning]',
+    'a | 2.20s | 50.0 % [warning] | 2.22 % [warning]',
     expect.stringMatching(/^b \| no recovery/),
   ]);
 });

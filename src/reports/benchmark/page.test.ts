@@ -207,6 +207,7 @@ it.each<[RegExp, RunChanges]>([
     /\na: .*bad TTL.*\na: the lock worked with a TTL of 1s, but not with --ttl 1\.5s.* use --ttl 2s\./,
     {
       grants: 0,
+      grantsInWindow: 0,
       ttlMs: 1500,
       lockTest: cleanSearch,
       nodeFailures: [
@@ -218,7 +219,7 @@ it.each<[RegExp, RunChanges]>([
   [/^a: reached only/, { load: { ...rate, achievedHz: 100 } }],
   [/^2 of 3 thresholds failed: x and y\./, { thresholds: [limit('x', false), limit('y', false), limit('z', true)] }],
   [/^3 of 3 thresholds failed\./, { thresholds: ['x', 'y', 'z'].map((text) => limit(text, false)) }],
-  [/^a had to stop 3,121 of its jobs early/, { cutShortJobs: 3121 }],
+  [/^a had to stop 31 of its jobs early/, { cutShortJobs: 31 }],
   [/^a: this lock runs in a separate process.* at least 140us/m, { clientOptions: { processRoundTripUs: 140 } }],
   [/^Mutual exclusion is inconclusive: one client/m, { contenders: 1 }],
   [/^Mutual exclusion is inconclusive: .* its own key/m, { keyChoice: 'own' }],

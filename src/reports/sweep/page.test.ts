@@ -30,7 +30,7 @@ describe('the report of a sweep', () => {
         run('single', { requests, ...(ttl === '100ms' && { cutShortJobs: 24 }) }),
       ]),
     );
-    expect(page.answer).toEqual(['single --ttl 100ms had to stop 24 of its jobs early, because their lease expired.']);
+    expect(page.answer).toEqual([expect.stringMatching(/^single --ttl 100ms: 12.0 % of jobs outlasted their lease/)]);
     expect(printed(table, page)).toMatch(/^5s\s+0 %\n100ms\s+12.0 %$/m);
   });
 

@@ -163,3 +163,9 @@ it('no holder explains a wait while the only server restarts', () => {
   expect(find(held, { faults })).toEqual([outage(10_000, 10_900)]);
   expect(find(held, { faults, strategy: quorum })).toEqual([]);
 });
+
+it('a holder explains a wait while only a replica is disconnected', () => {
+  const [first, ...others] = failover.steps;
+  const faults = [{ ...failover, steps: [{ ...first, isPreparation: true } as const, ...others] }];
+  expect(find([gap(5000, 30_000, { heldUntilMs: 30_000 })], { faults })).toEqual([outage(13_000, 15_000)]);
+});

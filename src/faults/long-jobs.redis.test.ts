@@ -1,0 +1,27 @@
+/** Two of the cases of `npm run bench:long-jobs`. The key is held for more than 98 % of the time. */
+import { afterAll, expect, it } from 'vitest';
+import { bench, removeTempFolders } from '../cli/testing.js';
+
+afterAll(removeTempFolders);
+
+const longJobs = '--hold 1s --ttl 3s --duration 9s --warmup 300ms --quiet';
+const run = (options: string) => bench(`${options} ${longJobs}`.split(' ')).ended;
+
+it.concurrent(
+  'a failover to a lagging replica loses the lock, and the job before it is no outage',
+  async () => {
+    const { code, out } = await run('--strategy failover --fault promote-lagging');
+    expect([code, out]).toEqual([5, expect.stringContaining('two clients held the lock at the same time')]);
+    expect(out).toMatch(/outage\nfailover +none/);
+  },
+  60_000,
+);
+
+it.concurrent(
+  'a stall before a write hits one client, whichever worker keeps winning',
+  async () => {
+    const { code, out } = await run('--strategy single --workload inventory --fault pause-before-write');
+    expect([code, out]).toEqual([5, expect.stringContaining('1 stale write')]);
+  },
+  60_000,
+);
