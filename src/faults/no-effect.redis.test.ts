@@ -42,10 +42,10 @@ it('a clock jump has no effect if the clock shim does not work', async () => {
 
 it('a pause has no effect if its event does not happen', async () => {
   const result = await runPlan({ strategy: 'single', fault: 'pause-holder@granted#100000', duration: '600ms' });
-  expectNothingProven(result, 'pause-holder', 'the event "granted" happened fewer than 100000 times');
+  expectNothingProven(result, 'pause-holder', 'no worker reached the event "granted" 100000 times');
 });
 
 it('a pause has no effect if the run ends before it is over', async () => {
   const result = await runPlan({ strategy: 'single', fault: 'pause-holder@granted+4200ms', duration: '600ms' });
-  expectNothingProven(result, 'pause-holder', 'the run ended before the fault was complete');
+  expectNothingProven(result, 'pause-holder', 'the run ended before the stall of 4.2s did');
 });

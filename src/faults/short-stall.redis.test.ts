@@ -29,8 +29,8 @@ it.each(['pause-holder', 'pause-before-write', 'pause-acquire'])(
   },
 );
 
-it('a short stall that misses is inconclusive, and its reason covers only the watched worker', async () => {
+it('a short stall that misses is inconclusive, and says what to change', async () => {
   const { runs, exitCode } = await runPlan({ ...load, workers: '2', fault: 'pause-holder@granted#100000+200ms' });
-  expect(runs[0].faults[0].whyNoEffect).toContain('only one of the 2 workers');
+  expect(runs[0].faults[0].whyNoEffect).toContain('Use a lower number than #100000');
   expect(exitCode).toBe(6);
 });

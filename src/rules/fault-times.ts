@@ -8,7 +8,7 @@ const leastPatienceMs = 3000;
 /** A fault can miss an acquire, so it waits for this many. */
 const chances = 3;
 /** A longer job extends the default duration only up to this many ms. */
-const longestExtendedMs = 120_000;
+export const longestExtendedMs = 120_000;
 
 export interface Pace extends Hold, Pick<Plan, 'thinkMs' | 'rateHz' | 'workers'> {
   readonly retryMaxMs: number;

@@ -22,6 +22,7 @@ it.each<[Error, Partial<MissedRun>, string]>([
   ],
   [eventTimeout('granted', 999), {}, 'within 999 ms. Check that this happens in a run without --fault'],
   [eventTimeout('granted', 999, 5), {}, 'the event "granted" 5 times within 999 ms. Use a lower number than #5'],
+  [eventTimeout('granted', 999, 100_000), { neededMs: 400_000 }, 'ms. Use a lower number than #100000'],
   [eventTimeout('extend-sent', 999), { neededMs: 9000 }, 'ms. Add --auto-extend'],
   [eventTimeout('extend-sent', 999), { extendEveryMs: 1000 }, 'ms. Use a longer --hold'],
   [eventTimeout('checked', 999), { ttlMs: 1000, neededMs: 9000 }, 'before they write. Use a longer --ttl'],

@@ -1,7 +1,7 @@
 /** Explains why a fault found no client to hit, and names one option that would help. It claims only what was seen. */
 import { formatSettingMs } from '../../base/units.js';
 import type { FaultEvent, Plan } from '../../contract/index.js';
-import { durationAdvice } from '../../rules/fault-times.js';
+import { durationAdvice, longestExtendedMs } from '../../rules/fault-times.js';
 import { longestJobMs } from '../../rules/hold.js';
 
 const actions: Readonly<Record<FaultEvent, string>> = {
@@ -34,7 +34,7 @@ function adviceForEvent(event: FaultEvent, nth: number, run: MissedRun): string 
   if (event === 'extend-sent' && longestJobMs(run) <= (extendEveryMs ?? 0)) return 'Use a longer --hold';
   if (event === 'checked' && holder === 'guarded' && extendEveryMs === null && holdMs >= ttlMs)
     return 'The jobs outlast their lease, and are stopped before they write. Use a longer --ttl';
-  if (neededMs !== null) return durationAdvice(neededMs);
+  if (neededMs !== null && (nth === 1 || neededMs <= longestExtendedMs)) return durationAdvice(neededMs);
   return nth > 1 ? `Use a lower number than #${nth}` : 'Check that this happens in a run without --fault';
 }
 
