@@ -1,6 +1,5 @@
 /** Known answers for the metrics of a default run. */
 import { formatNumber } from '../../src/base/units.js';
-import { summaryOfRun } from '../../src/reports/benchmark/answer.js';
 import { costTables } from '../../src/reports/benchmark/further-tables.js';
 import { mainTable } from '../../src/reports/benchmark/main-table.js';
 import type { Column } from '../../src/reports/shared/page.js';
@@ -8,6 +7,7 @@ import { atMost, factorOf, freeKeys, lockbench, medians, run, turns, warm } from
 import type { Part, Row, Table } from './part.js';
 import { plainRateHz } from './redis-benchmark.js';
 import { serverCpuPart } from './server-cpu.js';
+import { isApart } from '../../src/reports/benchmark/ratios.js';
 
 const three = '--strategy setnx,failover,redlock';
 
@@ -60,19 +60,9 @@ function repeatRows(all: readonly (readonly Column[])[]): readonly Row[] {
 }
 
 function twinRows(): readonly Row[] {
-  const answers = Array.from({ length: 20 }, () =>
-    summaryOfRun(lockbench('--strategy single,single@client=ioredis'))
-      .notes.map(({ text }) => text)
-      .join(),
-  );
-  return [
-    [
-      'runs out of 20 that report a difference',
-      3,
-      answers.filter((text) => text.includes('times as fast')).length,
-      atMost,
-    ],
-  ];
+  const results = Array.from({ length: 20 }, () => lockbench('--strategy single,single@client=ioredis'));
+  const different = results.filter(({ comparisons }) => comparisons.some(isApart));
+  return [['runs out of 20 that report a difference', 3, different.length, atMost]];
 }
 
 export const firstScreenParts: Readonly<Record<string, Part>> = {

@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import { concludeSteps, type StepResult } from './ci-summary.js';
+import { runPage } from '../reports/benchmark/page.js';
+import { result, run } from '../reports/benchmark/testing.js';
 
 const steps = [{ title: 'a' }, { title: 'b' }, { title: 'c' }];
 const linesOf = (results: readonly StepResult[]): string[] => concludeSteps(steps, results).text.trim().split('\n');
@@ -21,13 +23,19 @@ it.each([
 
 const nothingCompared: StepResult = {
   exitCode: 0,
-  report: { outcome: 'undecided', status: { verdict: 'INCONCLUSIVE (exit 0)', text: 'nothing was compared' } },
+  report: {
+    verdict: {
+      kind: 'status',
+      outcome: 'undecided',
+      status: { verdict: 'INCONCLUSIVE (exit 0)', text: 'nothing was compared' },
+    },
+  },
 };
 
 it('does not count a step that compared nothing as passed', () => {
   const partly: StepResult = {
     exitCode: 0,
-    report: { outcome: 'undecided', status: { verdict: 'PASS', text: 'lock' } },
+    report: { verdict: { kind: 'status', outcome: 'undecided', status: { verdict: 'PASS', text: 'lock' } } },
   };
   expect(linesOf([{ exitCode: 0 }, nothingCompared, partly])).toEqual([
     'PASS  lockbench ci: 2 of 3 steps passed. Inconclusive: b, parts of c.',
@@ -38,12 +46,12 @@ it('does not count a step that compared nothing as passed', () => {
 });
 
 it('does not pass if no step has a result', () => {
-  const conform: StepResult = { exitCode: 0, report: { outcome: 'undecided' } };
+  const conform: StepResult = { exitCode: 0, report: { verdict: { kind: 'plain', outcome: 'undecided' } } };
   expect(linesOf([nothingCompared, conform, conform])[0]).toMatch(/^INCONCLUSIVE \(exit 0\) .* 0 of 3 steps passed/);
 });
 
 it('gives a benchmark the verdict of its own last line, and says that safety was not tested', () => {
-  const benchmark: StepResult = { exitCode: 0, report: { outcome: 'undecided', exitLine: 'PASS (exit 0)' } };
+  const benchmark: StepResult = { exitCode: 0, report: runPage(result([run('single', { contenders: 1 })])) };
   expect(linesOf([benchmark, { exitCode: 0 }, { exitCode: 0 }]).slice(0, 2)).toEqual([
     'PASS  lockbench ci: 3 of 3 steps passed. Inconclusive: parts of a.',
     '  PASS  a: mutual exclusion is inconclusive',
@@ -53,7 +61,7 @@ it('gives a benchmark the verdict of its own last line, and says that safety was
 it('counts a step with a warning as passed, but does not print a bare PASS', () => {
   const warned: StepResult = {
     exitCode: 0,
-    report: { outcome: 'undecided', status: { verdict: 'WARN (exit 0)', text: 'lock' } },
+    report: { verdict: { kind: 'status', outcome: 'undecided', status: { verdict: 'WARN (exit 0)', text: 'lock' } } },
   };
   expect(linesOf([{ exitCode: 0 }, warned, { exitCode: 0 }]).slice(0, 3)).toEqual([
     'WARN (exit 0)  lockbench ci: 3 of 3 steps passed. Warnings: b.',

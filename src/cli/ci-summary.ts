@@ -8,7 +8,7 @@ import { countOf } from '../reports/shared/text.js';
 export interface StepResult {
   readonly exitCode: number;
   /** Missing if the step ended without a report, or if its exit code says everything. */
-  readonly report?: Pick<Page, 'status' | 'outcome' | 'exitLine' | 'exitWarning'> | undefined;
+  readonly report?: Pick<Page, 'verdict'> | undefined;
 }
 
 const exitReasons: Readonly<Record<number, string>> = {
@@ -34,12 +34,13 @@ interface Step {
 function stepOf(title: string, result: StepResult | undefined): Step {
   if (result === undefined) return { title, verdict: 'SKIPPED', detail: '', isPartial: false };
   const { exitCode, report } = result;
-  const status = report?.status;
-  const isUndecided = report?.outcome === 'undecided';
-  if (status === undefined && report?.exitWarning !== undefined)
-    return { title, verdict: 'WARN (exit 0)', detail: `: ${report.exitWarning}`, isPartial: isUndecided };
+  const reported = report?.verdict;
+  const status = reported?.kind === 'status' ? reported.status : undefined;
+  const isUndecided = reported?.outcome === 'undecided';
+  if (reported?.kind === 'load-test' && reported.warning !== null)
+    return { title, verdict: 'WARN (exit 0)', detail: `: ${reported.warning}`, isPartial: isUndecided };
   // A benchmark that met its thresholds has passed, as its own last line says, even if its clients never competed.
-  if (isUndecided && status === undefined && report.exitLine !== undefined)
+  if (reported?.kind === 'load-test' && isUndecided)
     return { title, verdict: 'PASS', detail: ': mutual exclusion is inconclusive', isPartial: true };
   const isConclusive = status === undefined ? !isUndecided : status.verdict !== 'INCONCLUSIVE (exit 0)';
   const hasWarning = status?.verdict === 'WARN (exit 0)';

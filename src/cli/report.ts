@@ -14,12 +14,13 @@ import { sweepPage } from '../reports/sweep/page.js';
 import { againstFile, type AgainstDocument } from '../measure/compare/against-document.js';
 import { compareSchemaVersion, type CompareDocument } from '../measure/compare/document.js';
 import { currentComparison } from '../measure/compare/stored.js';
-import { parseSweep, sweepFile } from '../measure/sweeps/sweep.js';
+import { parseSweep, sweepFile, withFaultTextsOfRuns } from '../measure/sweeps/sweep.js';
 import { scorecardFile, type Scorecard } from '../scorecard/scorecard.js';
 import type { Args } from './args.js';
 import { chooseReports, noteOnStderr, publish } from './write-reports.js';
 import { callsAgainstFile, type CallsAgainstDocument } from '../measure/compare/calls/document.js';
 import { callsAgainstPage } from '../reports/comparison/calls-page.js';
+import { withStoredFaultTexts } from '../measure/record/fault-texts.js';
 
 export async function reportCommand(args: Args): Promise<number> {
   const given = [runFolder(args, 'report'), ...args._.slice(2)];
@@ -35,7 +36,8 @@ export async function reportCommand(args: Args): Promise<number> {
 
 function storedRun(folder: string): StoredRun {
   const kind = isComparison(folder) ? 'comparison' : isSweep(folder) ? 'parameter sweep' : null;
-  if (kind === null) return { result: readResult(folder), histograms: () => readHistograms(folder) };
+  if (kind === null)
+    return { result: withStoredFaultTexts(readResult(folder), folder), histograms: () => readHistograms(folder) };
   throw new LockbenchError(
     'BAD_ARGUMENT',
     `${folder} is a ${kind}, and a report of several folders can contain only benchmark runs`,
@@ -58,8 +60,10 @@ export function pageOf(folder: string): Page {
     if (card.schemaVersion !== 1) throw unreadable(folder, card.schemaVersion, 1);
     return scorecardPage(card, card.exitCode ?? exitCodes.ok, '', folder);
   }
-  if (isSweep(folder)) return sweepPage({ ...readStored(join(folder, sweepFile), parseSweep), folder });
-  if (!isComparison(folder)) return runPage(readResult(folder), () => readHistograms(folder));
+  if (isSweep(folder))
+    return sweepPage(withFaultTextsOfRuns({ ...readStored(join(folder, sweepFile), parseSweep), folder }));
+  if (!isComparison(folder))
+    return runPage(withStoredFaultTexts(readResult(folder), folder), () => readHistograms(folder));
   if (existsSync(join(folder, againstFile))) {
     const against = readStored(join(folder, againstFile), JSON.parse) as AgainstDocument;
     if (against.schemaVersion !== 1) throw unreadable(folder, against.schemaVersion, 1);

@@ -48,13 +48,15 @@ export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['ame
       );
       progress.end();
       // Load the modules for the report after the run, so that the run starts faster.
-      const [{ runPage }, { readHistograms }] = await Promise.all([
+      const [{ runPage }, { readHistograms }, { withFaultTexts }] = await Promise.all([
         import('../reports/benchmark/page.js'),
         import('../measure/record/stored-run.js'),
+        import('../measure/record/fault-texts.js'),
       ]);
-      const page = runPage(result, () => readHistograms(result.folder ?? '.'));
+      const shown = withFaultTexts(result, planned.plan.faults);
+      const page = runPage(shown, () => readHistograms(result.folder ?? '.'));
       onReport?.(page);
-      const terminalBlocks = runPage(result, undefined, logLines).blocks;
+      const terminalBlocks = runPage(shown, undefined, logLines).blocks;
       return saveAndPublish({ ...reports, terminalBlocks }, page, result.exitCode, note);
     },
   };

@@ -8,7 +8,14 @@ import { wallClock } from '../base/clock.js';
 import { combinationsOf } from '../plan/sweep.js';
 import { sweepPage } from '../reports/sweep/page.js';
 import { firstHz, neededDurationMs, rateSearch } from '../measure/sweeps/rate-search.js';
-import { allRuns, findUnfinished, runSweep, type PlannedSweep, type Sweep } from '../measure/sweeps/sweep.js';
+import {
+  allRuns,
+  findUnfinished,
+  runSweep,
+  type PlannedSweep,
+  type Sweep,
+  withFaultTextsOfRuns,
+} from '../measure/sweeps/sweep.js';
 import { textOption, type Args } from './args.js';
 import { estimateLines } from './progress.js';
 import { expectedTime } from '../measure/run/expected-time.js';
@@ -126,7 +133,7 @@ async function prepare(
       );
       progress.end();
       if (result.partial) note(`completed runs are saved in ${result.folder}. To resume, run the same command again`);
-      return saveAndPublish(reports, sweepPage(result), result.exitCode, note);
+      return saveAndPublish(reports, sweepPage(withFaultTextsOfRuns(result)), result.exitCode, note);
     },
   };
 }

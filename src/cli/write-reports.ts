@@ -112,7 +112,7 @@ export async function publish(
   // The format `github` consists of commands for GitHub Actions, which must not be escaped.
   await (printed.name === 'github' ? write(text) : print(text));
   const conclusion = page.answer.slice(0, 1);
-  if (page.status !== undefined) conclusion.unshift(statusLine(page.status));
+  if (page.verdict.kind === 'status') conclusion.unshift(statusLine(page.verdict.status));
   // Standard output often goes to a file or a program. The log of a failed job must still show the reason.
   if (exitCode !== exitCodes.ok && !formatsForPeople.has(printed.name)) for (const line of conclusion) onNote(line);
   return areWritten || exitCode !== exitCodes.ok ? exitCode : exitCodes.environment;

@@ -21,6 +21,7 @@ import { callsPage } from './simulation/calls-page.js';
 import { simulationPage } from './simulation/page.js';
 import { sweepPage } from './sweep/page.js';
 import { sweepOf } from './sweep/testing.js';
+import { statusVerdict } from './shared/verdict.js';
 
 function timedComparison(flags: { partial?: boolean; comparable?: boolean; gated?: boolean }): unknown {
   const { partial = false, comparable = false, gated = false } = flags;
@@ -182,7 +183,8 @@ it('fills the columns of a comparison of application tests', () => {
 });
 
 it('inserts the answer of a comparison without moving values to other columns', () => {
-  const page = { ...conformancePage(conformance), csvTable: { columns: ['a', 'b'], rows: [[1, 2]] } };
+  const verdict = statusVerdict({ verdict: 'FAIL', text: 'lock' }, 4, true);
+  const page = { ...conformancePage(conformance), verdict, csvTable: { columns: ['a', 'b'], rows: [[1, 2]] } };
   const answer = { verdict: 'worse', compared: ['mistakes'], notDecided: ['CPU time'], leftOut: ['probes'] } as const;
   expect(withGateAnswer(page, answer, 1).csvTable).toEqual({
     columns: ['a', 'answer', 'notDecided', 'leftOut', 'b'],

@@ -162,7 +162,7 @@ it.each(['chosen', 'late'] as const)(
   async (measurement) => {
     const result = await run([hot, { ...overlap, measurement }], { threshold: 'throughput>99' });
     const page = runPage(result);
-    expect([result.exitCode, page.outcome]).toEqual([5, 'failed']);
+    expect([result.exitCode, page.verdict.outcome]).toEqual([5, 'failed']);
     expect(printed(table, page)).toMatch(/ 1 of \d+\n/);
     expect(page.answer[0]).toContain('two clients held the lock at the same time (1 time');
     expect(outcomesOf(page.suites[0])).toMatchObject({ 'mutual-exclusion': 'failure', validity: 'passed' });
@@ -196,7 +196,7 @@ it.each<[string, WrittenRound, Circumstances, number, boolean]>([
 ])('%s is neither a pass nor the fault of the lock', async (_, round, circumstances, exitCode, partial) => {
   const result = await run([round], {}, circumstances);
   expect(result).toMatchObject({ exitCode, partial });
-  expect(runPage(result).outcome).toBe('not valid');
+  expect(runPage(result).verdict.outcome).toBe('not valid');
 });
 
 it.each([

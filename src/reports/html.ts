@@ -2,7 +2,7 @@
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { browserScript, policyFor } from './html/browser-script.js';
-import { breakdownSections, orderedCharts, overTimeSection } from './html/charts.js';
+import { breakdownSections, isFindingTable, leadingIncident, orderedCharts, overTimeSection } from './html/charts.js';
 import { diagnosticCard, labelledList, traceMarkup } from './html/diagnostic.js';
 import { headerOf } from './html/header.js';
 import { drawOperations } from './html/lanes.js';
@@ -12,7 +12,7 @@ import { script } from './html/script.js';
 import { folded, foldedList, listOf, section } from './html/sections.js';
 import { style } from './html/style.js';
 import { everyFigure, filterOf, isLong, matrixOf, mostColumns, tableOf } from './html/tables.js';
-import { notesAfterOverview, shownOverviewOf } from './shared/first-screen.js';
+import { notesAfterOverview } from './shared/first-screen.js';
 import type { Block, Finding, Note, Page, Reporter, Table } from './shared/page.js';
 import { plural } from './shared/text.js';
 
@@ -33,7 +33,7 @@ export default {
         <style>
           ${new Markup(hasAnimations ? style + playerStyle : style)}
         </style>
-        <main class="${shownOverviewOf(page) ? 'overview' : ''}">
+        <main class="${page.verdict.kind === 'load-test' ? 'overview' : ''}">
           ${headerOf(page)} ${bodyOf(page, labels)} ${everyFigure(page, labels)} ${introOf(page)}
           ${
             repeat === null
@@ -65,14 +65,29 @@ function hasScene(block: Block): boolean {
 function isFolded(block: Block): boolean {
   if (block.kind === 'trace') return block.isDetail === true;
   if (block.kind === 'facts') return block.isDetail !== false;
-  return block.kind === 'table' && block.isDetail === true && block.isUnfolded !== true;
+  return block.kind === 'table' && block.isDetail === true && block.isUnfolded !== true && !isFindingTable(block);
+}
+
+/** Returns the block that shows the finding better than a chart: a sweep's results, or the trace of a bug. */
+function findingBlockOf(page: Page): Block | undefined {
+  const results = page.blocks.find(isFindingTable);
+  if (results !== undefined || leadingIncident(page) !== null) return results;
+  return page.blocks.find(
+    (block) =>
+      block.kind === 'diagnostic' &&
+      block.level === 'violation' &&
+      block.trace !== undefined &&
+      block.trace.kind !== 'evidence',
+  );
 }
 
 /** The main chart follows an overview. Without one, it follows the first table and the trace of a failure. */
 function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
-  const partsOf = (blocks: readonly Block[]): Part[] => blocks.map((block) => blockOf(block, labels));
+  const { verdict } = page;
+  const drawn = leadingIncident(page)?.diagnostic;
+  const partsOf = (blocks: readonly Block[]): Part[] => blocks.map((block) => blockOf(block, labels, block === drawn));
   const explainsOutcome = ({ level }: Finding): boolean =>
-    level === 'protected' || (page.outcome === 'failed' && (page.notes === undefined || level === 'violation'));
+    level === 'protected' || (verdict.outcome === 'failed' && (page.notes === undefined || level === 'violation'));
   const isUrgent = (block: Block): boolean =>
     block.kind === 'diagnostic'
       ? block.level === 'violation'
@@ -81,7 +96,7 @@ function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
   const afterDiagnostics = open.findIndex(({ kind }) => kind !== 'diagnostic');
   const first = open.filter(
     (block, at) =>
-      page.status !== undefined ||
+      verdict.kind === 'status' ||
       at < afterDiagnostics ||
       (at === 0 && !isLong(block)) ||
       ('isLeading' in block && block.isLeading),
@@ -94,12 +109,15 @@ function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
   const [chart = nothing, ...charts] = orderedCharts(page, labels);
   const main = [chart, ...breakdownSections(page)];
   const notes = notesOf(notesAfterOverview(page));
-  const overview = shownOverviewOf(page);
   const rest = partsOf([...others, ...page.blocks.filter(isFolded)]);
-  if (overview !== undefined) {
+  if (verdict.kind === 'load-test') {
+    const { overview } = verdict;
     const more = overview.more.length === 0 ? nothing : section('More results', listOf(overview.more));
-    const tables = partsOf([...first, ...urgent, ...figures]);
-    return [chart, more, ...tables, notes, ...breakdownSections(page), ...charts, ...rest];
+    const blocks = [...first, ...urgent, ...figures];
+    const finding = findingBlockOf(page);
+    const tables = partsOf(blocks.filter((block) => block !== finding));
+    const lead = finding === undefined ? [chart, more] : [...partsOf([finding]), more, chart];
+    return [...lead, ...tables, notes, ...breakdownSections(page), ...charts, ...rest];
   }
   return [
     ...partsOf(first),
@@ -111,9 +129,9 @@ function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
 }
 
 function introOf(page: Page): Part {
-  const title = 'What was measured';
+  const title = 'How the test ran';
   if (page.intro.length === 0) return nothing;
-  return shownOverviewOf(page) ? foldedList(title, page.intro) : section(title, listOf(page.intro));
+  return page.verdict.kind === 'load-test' ? foldedList(title, page.intro) : section(title, listOf(page.intro));
 }
 
 function notesOf(notes: readonly Note[]): Part {
@@ -147,7 +165,7 @@ function legendOf(legend: NonNullable<Table['legend']>): Part {
 function tableSection(table: Table, labels: readonly string[]): Part {
   const legend = table.legend === undefined ? nothing : legendOf(table.legend);
   if (isFolded(table)) {
-    const { title = 'All metrics' } = table;
+    const { title = 'More metrics' } = table;
     return folded(title, [
       html`<div class="card" tabindex="0" role="group" aria-label="${title}">${tableOf(table, labels)}</div>`,
       legend,
@@ -160,7 +178,7 @@ function tableSection(table: Table, labels: readonly string[]): Part {
     ${legend} ${table.remarks.map((remark) => html`<p class="hint">${remark}</p>`)}`;
 }
 
-function blockOf(block: Block, labels: readonly string[]): Part {
+function blockOf(block: Block, labels: readonly string[], isDrawnAbove: boolean): Part {
   switch (block.kind) {
     case 'table':
       return tableSection(block, labels);
@@ -172,7 +190,7 @@ function blockOf(block: Block, labels: readonly string[]): Part {
     case 'trace':
       return section(block.title, traceMarkup(block));
     case 'diagnostic':
-      return diagnosticCard(block);
+      return diagnosticCard(block, isDrawnAbove);
     case 'lines':
       if (block.title === undefined) return html`<div class="card">${labelledList(block.lines)}</div>`;
       return section(block.title, labelledList(block.lines));

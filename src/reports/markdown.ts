@@ -8,14 +8,14 @@ import {
   type Fact,
   type Finding,
   type Matrix,
-  type Overview,
   type Reporter,
   type Table,
 } from './shared/page.js';
 import { type Diagnostic, type LabelledLine } from './shared/diagnostic-blocks.js';
 import { traceLines } from './shared/diagnostic-text.js';
 import { drawTimeline } from './shared/timeline.js';
-import { firstScreenOf, notesAfterOverview, shownOverviewOf } from './shared/first-screen.js';
+import { firstScreenOf, notesAfterOverview } from './shared/first-screen.js';
+import type { Overview } from './shared/verdict.js';
 
 /** Maximum width of the timeline in characters. GitHub shows this width without scrolling. */
 const timelineWidth = 90;
@@ -24,9 +24,8 @@ export default {
   name: 'markdown',
   help: 'Markdown text, for a pull request or a document',
   render(page) {
-    const { title, intro, environment, repeat, folder } = page;
+    const { title, verdict, intro, environment, repeat, folder } = page;
     const { top, tables, rest } = firstScreenOf(page);
-    const overview = shownOverviewOf(page);
     const isFolded = page.isForReview === true;
     // A reviewer must see why the check has failed without unfolding anything.
     const unfolded = isFolded ? tables.filter(explainsFailure) : [];
@@ -46,9 +45,9 @@ export default {
       ...details,
       ['</details>'],
     ];
-    const isBold = (at: number): boolean => at === 0 || page.status === undefined;
+    const isBold = (at: number): boolean => at === 0 || verdict.kind !== 'status';
     const opening = top.map((text, at) => (isBold(at) ? `**${escaped(text)}**  ` : `${escaped(text)}  `));
-    const start = overview === undefined ? [[`## ${title}`], opening] : overviewLines(overview);
+    const start = verdict.kind === 'load-test' ? overviewLines(verdict.overview) : [[`## ${title}`], opening];
     const parts = [...start, ...(isFolded ? folded : details)];
     return `${parts
       .filter((lines) => lines.length > 0)

@@ -7,6 +7,7 @@ import type { RawOptions } from '../plan/options.js';
 import { partsOfMeanWait } from './benchmark/contention.js';
 import { runPage } from './benchmark/page.js';
 import { thresholdFacts } from './benchmark/facts.js';
+import { exitLineIn } from './shared/testing.js';
 
 /** Client 0 acquires the lock 40 times in 2 s, and waits 1 ms each time. */
 const winner = Array.from({ length: 40 }, (_, at): WrittenRequest => ({ worker: 0, at: 50 * at, wait: 1, hold: 48 }));
@@ -55,17 +56,17 @@ describe('seven clients that starve from the warm-up on', () => {
 
   it('end the run with exit code 4, and say why', async () => {
     const result = await resultOf(starving, { threshold: 'wait.mean<50ms' });
-    expect([result.exitCode, runPage(result).exitLine]).toEqual([
+    expect([result.exitCode, exitLineIn(runPage(result))]).toEqual([
       4,
       'FAIL (exit 4): wait.mean<50ms cannot be confirmed, because 7 of 8 clients were still waiting from the warm-up. Use --duration 15s.',
     ]);
   });
 
   it('get a warning, and a threshold that allows them does not hide the understated waits', async () => {
-    expect(runPage(await resultOf(starving, { threshold: 'violations==0' })).exitLine).toBe(
+    expect(exitLineIn(runPage(await resultOf(starving, { threshold: 'violations==0' })))).toBe(
       "WARN (exit 0): 7 of 8 clients never acquired the lock. To fail on that, add --threshold 'starved==0'.",
     );
-    expect(runPage(await resultOf(starving, { threshold: 'starved<8' })).exitLine).toBe(
+    expect(exitLineIn(runPage(await resultOf(starving, { threshold: 'starved<8' })))).toBe(
       'WARN (exit 0): the waits are only lower bounds.',
     );
   });
@@ -178,7 +179,7 @@ describe('failed requests', () => {
 
   it('turn a pass into a warning, unless a threshold on failed allows them', async () => {
     const lineWith = async (threshold: string): Promise<string | undefined> =>
-      runPage(await resultOf(timeouts, { threshold: [threshold, 'starved<8'] })).exitLine;
+      exitLineIn(runPage(await resultOf(timeouts, { threshold: [threshold, 'starved<8'] })));
     expect(await lineWith('wait.p50<1s')).toBe(
       "WARN (exit 0): 4.76 % of requests failed. To fail on that, add --threshold 'failed<1%'.",
     );

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { series } from './benchmark/testing.js';
-import type { Block, Column, Fact, MatrixCell, Page } from './shared/page.js';
+import type { Block, Column, Fact, MatrixCell } from './shared/page.js';
 import { finding, findings, speedLines, speeds, terminalLines, words } from './table.testing.js';
+import type { Outcome } from './shared/verdict.js';
 
 const plain = (block: Block, columns = 60): string[] => terminalLines({ blocks: [block] }, { columns });
 const coloured = (block: Block): string[] => terminalLines({ blocks: [block] }, { colour: true });
@@ -11,7 +12,7 @@ describe('the full report', () => {
   it('has the answer, the tables, the notes, the plan, the details and the files, in this order', () => {
     expect(
       terminalLines({
-        outcome: 'failed',
+        verdict: { kind: 'plain', outcome: 'failed' },
         answer: ['It broke.'],
         notes: [{ text: words(7), shown: 'in full report' }],
         intro: [words(8)],
@@ -43,22 +44,24 @@ describe('the full report', () => {
     ]);
   });
 
-  it.each<[Page['outcome'], string, ...string[]]>([
+  it.each<[Outcome, string, ...string[]]>([
     ['passed', 'green'],
     ['failed', 'red', '', 'To repeat:', '  --seed 4'],
     ['not valid', 'yellow'],
     ['undecided', 'yellow'],
   ])('paints only the first answer of the outcome "%s" %s', (outcome, ink, ...closing) => {
-    expect(terminalLines({ outcome, answer: [words(7), 'Good news.'], repeat }, { colour: true })).toEqual([
-      `<${ink}>${words(6)}</>`,
-      `<${ink}>${words(1)}</>`,
-      'Good news.',
-      ...closing,
-    ]);
+    expect(
+      terminalLines(
+        { verdict: { kind: 'plain', outcome }, answer: [words(7), 'Good news.'], repeat },
+        { colour: true },
+      ),
+    ).toEqual([`<${ink}>${words(6)}</>`, `<${ink}>${words(1)}</>`, 'Good news.', ...closing]);
   });
 
   it('prints no command for a failure that has none', () => {
-    expect(terminalLines({ outcome: 'failed', answer: ['It broke.'] })).toEqual(['It broke.']);
+    expect(terminalLines({ verdict: { kind: 'plain', outcome: 'failed' }, answer: ['It broke.'] })).toEqual([
+      'It broke.',
+    ]);
   });
 
   it.each([

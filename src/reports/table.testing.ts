@@ -3,7 +3,7 @@ import table from './table.js';
 
 const emptyPage: Page = {
   title: 'lockbench',
-  outcome: 'passed',
+  verdict: { kind: 'plain', outcome: 'passed' },
   answer: [],
   intro: [],
   blocks: [],

@@ -1,4 +1,4 @@
-import { allPrintable, painter, printable, type TextStyle, type Paint } from '../base/terminal-text.js';
+import { allPrintable, painter, type TextStyle, type Paint } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import { withoutDetails, withWrappedColumn } from './shared/fit-table.js';
 import { inks, layOut } from './shared/grid.js';
@@ -20,7 +20,8 @@ import {
 import { groupBy, plural, wrap } from './shared/text.js';
 import { diagnosticLines, indented, labelledLines, traceLines } from './shared/diagnostic-text.js';
 import { drawTimeline } from './shared/timeline.js';
-import { firstScreenOf, shownOutcomeOf } from './shared/first-screen.js';
+import { firstScreenOf } from './shared/first-screen.js';
+import { shownOutcomeOf, type Outcome } from './shared/verdict.js';
 
 const leastColumns = 60;
 /** Maximum width of text in characters. Longer lines are hard to read, even on a wide terminal. */
@@ -33,7 +34,7 @@ const screenLines = 24;
 const labelLimit = 24;
 const markWidth = 13;
 
-const answerInks: Readonly<Record<Page['outcome'], TextStyle>> = {
+const answerInks: Readonly<Record<Outcome, TextStyle>> = {
   passed: 'green',
   failed: 'red',
   'not valid': 'yellow',
@@ -56,14 +57,14 @@ export default {
       : mostTextColumns;
     const width = Math.min(columns, mostTextColumns);
     const paint = painter(style.colour);
-    const { repeat, folder, htmlFile } = page;
+    const { verdict, repeat, folder, htmlFile } = page;
     const { top, tables, notes, rest } = firstScreenOf(page);
     // Colours only the first sentence. Later sentences may contain good news, which should not be red.
     const answer = top.map((text, at) => {
       if (at > 0) return wrap(text, width);
       // A status stays on one line, so that `head` and `grep` show it with all its caveats.
-      const lines = page.status === undefined ? wrap(text, width) : [text];
-      return lines.map((line) => paint(answerInks[shownOutcomeOf(page)], line));
+      const lines = verdict.kind === 'status' ? [text] : wrap(text, width);
+      return lines.map((line) => paint(answerInks[shownOutcomeOf(verdict)], line));
     });
     const draw = (block: Block): readonly string[] => blockLines(block, width, { ...style, columns });
     if (style.brief) return briefly(page, answer, draw, width, paint);
@@ -74,7 +75,7 @@ export default {
       page.intro.flatMap((text) => wrap(text, width, '', 2)),
       ...rest.map(draw),
       [
-        ...(repeat === null || page.outcome !== 'failed' ? [] : [repeat.text, `  ${repeat.command}`]),
+        ...(repeat === null || verdict.outcome !== 'failed' ? [] : [repeat.text, `  ${repeat.command}`]),
         ...serversLine(page),
         ...(folder === null ? [] : [`Results: ${folder}`]),
         ...(htmlFile === undefined ? [] : [`HTML report: ${htmlFile}`]),
@@ -85,14 +86,14 @@ export default {
 } satisfies Reporter;
 
 /** Picks the fields of a report that the terminal output shows. */
-function shownIn({ status, answer, notes, intro, blocks, repeat, folder, servers, htmlFile }: Page): Partial<Page> {
+function shownIn({ verdict, answer, notes, intro, blocks, repeat, folder, servers, htmlFile }: Page): Partial<Page> {
   return {
     answer,
     intro,
     blocks,
     repeat,
     folder,
-    ...(status === undefined ? {} : { status }),
+    verdict,
     ...(notes === undefined ? {} : { notes }),
     ...(servers === undefined ? {} : { servers }),
     ...(htmlFile === undefined ? {} : { htmlFile }),
@@ -103,12 +104,12 @@ function serversLine({ servers }: Page): readonly string[] {
   return servers === undefined ? [] : [`Measured on ${servers}`];
 }
 
-function exitLines(page: Page, width: number, paint: Paint): readonly string[] {
-  const { exitLine, status, closing = [] } = page;
-  if (exitLine === undefined || status !== undefined) return [];
+function exitLines({ verdict }: Page, width: number, paint: Paint): readonly string[] {
+  if (verdict.kind !== 'load-test' || verdict.ending === null) return [];
+  const { conclusions, exitLine } = verdict.ending;
   return [
-    ...closing.flatMap((text) => wrap(printable(text), width, '', 2)),
-    ...wrap(exitLine, width).map((line) => paint(answerInks[shownOutcomeOf(page)], line)),
+    ...conclusions.flatMap((text) => wrap(text, width, '', 2)),
+    ...wrap(exitLine, width).map((line) => paint(answerInks[shownOutcomeOf(verdict)], line)),
   ];
 }
 
@@ -156,9 +157,12 @@ function briefly(
     closingLines(page, notes.length - printed.length),
   ];
   // The load test of an application starts with a description even if nothing went wrong.
-  const isVerdict = page.subject?.hasOwnCheck !== true || page.outcome !== 'passed';
+  const isVerdict = page.subject?.hasOwnCheck !== true || page.verdict.outcome !== 'passed';
   const isLong = joined(parts).split('\n').length > screenLines;
-  const hasScrolledAway = (page.notes ?? page.status) !== undefined && isVerdict && isLong;
+  const { verdict } = page;
+  const hasOwnEnding = verdict.kind === 'load-test' && Boolean(verdict.ending?.conclusions.length);
+  const hasScrolledAway =
+    (page.notes !== undefined || verdict.kind === 'status') && isVerdict && isLong && !hasOwnEnding;
   return joined([...parts, [...(hasScrolledAway ? (answer[0] ?? []) : []), ...exitLines(page, width, paint)]]);
 }
 

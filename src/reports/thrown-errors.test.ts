@@ -5,6 +5,7 @@ import { planOf } from '../measure/run/testing.js';
 import { ErrorLog } from '../measure/worker/error-log.js';
 import { thresholdFacts } from './benchmark/facts.js';
 import { runPage } from './benchmark/page.js';
+import { exitLineIn } from './shared/testing.js';
 
 async function reportWithRetried(error: Error, during = 'acquire') {
   const plan = await planOf({ strategy: 'single', workers: 2, contenders: 1, keys: 1, threshold: 'errors==0' });
@@ -12,7 +13,7 @@ async function reportWithRetried(error: Error, during = 'acquire') {
   for (let count = 0; count < 3; count += 1) log.thrown(during, error);
   const requests = Array.from({ length: 20 }, (_, at) => ({ worker: at % 2, at: 50 * at, wait: 1, hold: 10 }));
   const result = await resultOfRecords(plan, [{ ms: 1000, requests, reports: [{ errorTable: log.table() }] }]);
-  return { line: thresholdFacts(result)[0].text, exitLine: runPage(result).exitLine };
+  return { line: thresholdFacts(result)[0].text, exitLine: exitLineIn(runPage(result)) };
 }
 
 it('errors==0 names the retried errors that it leaves out', async () => {

@@ -6,6 +6,7 @@ import { severalRunsPage } from '../../reports/benchmark/several.js';
 import { latency, result, run } from '../../reports/benchmark/testing.js';
 import { withBaseline } from './count-changes.js';
 import { newGrowths } from './growth-changes.js';
+import { statusIn } from '../../reports/shared/testing.js';
 
 const name = 'growth.waiters.commands';
 const commands = (large: number): Growth => ({
@@ -101,8 +102,8 @@ it('a stored baseline evaluates counts, and never times', () => {
   expect(evaluated(night(2, 10.5)).exitCode).toBe(4);
   expect(evaluated(night(2, 15), ['cost.commands']).exitCode).toBe(0);
   expect(evaluated({ ...night(2, 15), exitCode: 5 }).exitCode).toBe(5);
-  expect(runPage(evaluated(night(2, 15))).status?.text).toContain('(1111111, 2026-03-01): 1 regression');
-  expect(runPage(evaluated(night(2, 15), [], run('redlock', { freeKey: null }))).status?.verdict).toBe(
+  expect(statusIn(runPage(evaluated(night(2, 15)))).text).toContain('(1111111, 2026-03-01): 1 regression');
+  expect(statusIn(runPage(evaluated(night(2, 15), [], run('redlock', { freeKey: null })))).verdict).toBe(
     'INCONCLUSIVE (exit 0)',
   );
 });

@@ -3,7 +3,7 @@
  * saved after each benchmark, so that an interrupted sweep can be continued.
  */
 import { existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import {
   errorCodes,
   exitCodes,
@@ -24,6 +24,7 @@ import { lockTestsOf } from '../run/own-locks.js';
 import { expectedTime } from '../run/expected-time.js';
 import { runSteps, type Step } from './steps.js';
 import { appTestsOf } from '../run/app-tests.js';
+import { withStoredFaultTexts } from '../record/fault-texts.js';
 
 export interface SweepRun {
   readonly settings: Settings;
@@ -240,4 +241,9 @@ export function settingsText(settings: Settings): string {
   return Object.entries(settings)
     .map(([name, value]) => `--${name} ${value}`)
     .join(' ');
+}
+
+/** Reads the texts of the faults from the plan of each run, whose folder is inside that of the sweep. */
+export function withFaultTextsOfRuns(sweep: Sweep): Sweep {
+  return mapResults(sweep, (result) => withStoredFaultTexts(result, join(sweep.folder, basename(result.folder ?? ''))));
 }

@@ -60,7 +60,7 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
     ...runs.flatMap(uniqueKeyAnswer),
     ...runs.flatMap(refusalAnswer),
     ...simulated.flatMap(simulationCaveats),
-    ...troubleAnswer(sound),
+    ...troubleAnswer(runs.filter((run) => sound.includes(run) || run.faults.length > 0)),
     ...assumedLeaseAnswer(runs),
     ...understatedAnswer(runs.filter((run) => !wasOnlyRejected(run))),
     ...runs.flatMap(lateAnswer),

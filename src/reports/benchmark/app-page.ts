@@ -7,7 +7,7 @@ import { appSubject } from '../../rules/subject.js';
 import { missedFaults } from '../../verify/checks/shared/run-checks.js';
 import { reasonOf, sentence } from '../shared/evidence.js';
 import { noted, summaryOf, type Summary } from '../shared/first-screen.js';
-import type { Timeline, Overview, Page } from '../shared/page.js';
+import type { PageContent, Timeline } from '../shared/page.js';
 import { partialAnswer, thresholdAnswer } from './answer.js';
 import { callsAnswer, callsTables } from './calls.js';
 import {
@@ -23,7 +23,7 @@ import {
 import { errorTables, type LogLines } from './errors.js';
 import { clientsText, keysAndTimeText, versionLine } from './facts.js';
 import type { SuiteTexts } from './for-ci.js';
-import { overviewOf, titleOf } from './overview.js';
+import { titleOf } from './overview.js';
 import { hasPassed, throughputOf } from './run-facts.js';
 import { understatedAnswer } from './starvation.js';
 import { waitNotes } from './waits.js';
@@ -43,6 +43,7 @@ import { appHeading, appsTable, sameResultsText } from './apps-table.js';
 import { bugAnswer, simulatedLocks } from './simulated.js';
 import { uncheckedDataTexts } from './exit-line.js';
 import { withFullStop } from '../../base/command-line.js';
+import type { OverviewParts } from './load-test-verdict.js';
 
 const suiteTexts: SuiteTexts = {
   summary: (run) => `${formatNumber(throughputOf(run))} calls per second, p99 ${formatUs(run.waitUs.p99)}`,
@@ -52,7 +53,7 @@ const suiteTexts: SuiteTexts = {
 /** Returns whether a result has several application tests, or is one step of their search for the highest rate. */
 const hasSeveral = ({ runs }: Result): boolean => runs.length > 1 || runs.some(({ appTest }) => appTest !== undefined);
 
-function pageOfSeveral(result: Result, logLines?: LogLines): Page {
+function pageOfSeveral(result: Result, logLines?: LogLines): PageContent {
   const { runs } = result;
   return {
     ...commonPage(result, () => summaryOfApps(result), suiteTexts),
@@ -69,7 +70,7 @@ function pageOfSeveral(result: Result, logLines?: LogLines): Page {
   };
 }
 
-function pageOfOne(result: Result, logLines?: LogLines): Page {
+function pageOfOne(result: Result, logLines?: LogLines): PageContent {
   const { runs } = result;
   const common = commonPage(result, () => summaryOfApp(result), suiteTexts);
   const tables = runs.flatMap((run) => run.calls ?? []).flatMap((calls) => callsTables(calls, runs[0]));
@@ -87,24 +88,22 @@ function pageOfOne(result: Result, logLines?: LogLines): Page {
   };
 }
 
-function overviewOfSeveral(page: Page, result: Result): Overview {
-  const { runs, exitCode } = result;
+function overviewOfSeveral(page: PageContent, result: Result): OverviewParts {
+  const { runs } = result;
   const conclusions = [...appReport.verdict(result), ...page.answer, ...appsRanking(result)];
-  return overviewOf(page, {
+  return {
     title: titleOf('Comparison of', runs),
-    exitCode,
     statements: conclusions,
     caveats: [...pacingTexts(runs), ...simulationTexts(runs), `Load: ${appHeading(runs[0])}.`, orderText(runs)],
-  });
+  };
 }
 
-function overviewOfOne(page: Page, result: Result): Overview {
-  return overviewOf(page, {
+function overviewOfOne(page: PageContent, result: Result): OverviewParts {
+  return {
     title: titleOf('Load test of', result.runs),
-    exitCode: result.exitCode,
     statements: [...appReport.verdict(result), ...page.answer, ...(page.notes ?? []).map(({ text }) => text)],
     caveats: result.exitCode === exitCodes.ok ? uncheckedDataTexts(result.runs).map(withFullStop) : [],
-  });
+  };
 }
 
 function sweepSummary(all: Result): Summary {

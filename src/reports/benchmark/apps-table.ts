@@ -4,7 +4,7 @@ import type { AppServer, LockFinding, RunResult, Trouble } from '../../contract/
 import { assess } from '../../measure/metrics/assessment.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { countOf, groupBy, inWords } from '../shared/text.js';
-import { faultNamesOf, sharedHeading } from './loads.js';
+import { faultTextsOf, sharedHeading } from './loads.js';
 import { metricCell } from './main-table.js';
 import { outageColumns } from './outages.js';
 import { throughputOf, namesOf } from './run-facts.js';
@@ -51,7 +51,7 @@ export function appHeading(run: RunResult): string {
     rates.length === 0 && (thinkMs === 0 ? 'no think time' : `think ${formatSettingMs(thinkMs)}`),
     latencyMs.some(Boolean) && `latency ${formatSettingMs(latencyMs[0])} to ${serverNamesOf(delayedServers(run))}`,
     fsyncText(run),
-    ...faultNamesOf(run).map((name) => `fault ${name} on ${hit}`),
+    ...faultTextsOf(run).map((text) => `fault ${text} on ${hit}`),
   ];
   return settings.filter(Boolean).join(', ');
 }

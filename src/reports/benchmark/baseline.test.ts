@@ -6,6 +6,7 @@ import { caseLinesOf, linesOf, remarksOf } from '../shared/lines.testing.js';
 import { checkedPage, runPage } from './page.js';
 import { severalRunsPage } from './several.js';
 import { freeKey, latency, result, round, run, type RunChanges } from './testing.js';
+import { statusIn } from '../shared/testing.js';
 
 const counted = (free: Partial<FreeKey> = {}, more: RunChanges = {}): RunResult =>
   run('lock', { freeKey: freeKey(free), repeats: [round(1, 9)], ...more });
@@ -32,7 +33,7 @@ it('checks the counts of a stored run, and only shows its times', () => {
     { throughputHz: 80, waitUs: latency(5500, 1, 1) },
   );
   const page = runPage(against(counted({ releaseWaits: 2, commandsPerGrant: 9 }), now));
-  expect(page.status?.text).toMatch(/^lock against the stored run \(abcdef0, 2026-03-01\): 1 regression/);
+  expect(statusIn(page).text).toMatch(/^lock against the stored run \(abcdef0, 2026-03-01\): 1 regression/);
   expect(linesOf(page.blocks[0])).toEqual([
     'stored lock | candidate',
     'round trips per acquire | 1 | 4 | ✗ regressed [violation]',
@@ -85,8 +86,9 @@ it.each<[number, RunResult, RunResult, string, RegExp]>([
   [4, ownKeys(2), ownKeys(5), '', /The candidate lacks some counts[^]*--accept cost.roundTrips=5/],
 ])('the comparison %# ends with %i', (exitCode, before, now, accept, text) => {
   const compared = against(before, now, accept);
-  const { status, suites } = runPage(compared);
-  expect([compared.exitCode, status?.verdict]).toEqual([exitCode, exitCode === 0 ? 'PASS' : 'FAIL']);
+  const { suites } = runPage(compared);
+  const status = statusIn(runPage(compared));
+  expect([compared.exitCode, status.verdict]).toEqual([exitCode, exitCode === 0 ? 'PASS' : 'FAIL']);
   expect(suites[0].summary).toMatch(text);
   expect(suites[0].cases.some(({ outcome }) => outcome === 'failure')).toBe(exitCode !== 0);
 });
@@ -103,8 +105,8 @@ it('fails without counts only on request, and hides no violation', () => {
   const results = [{}, strict, { ...strict, exitCode: 5 }].map((more) => against(run('lock'), counted(), '', more));
   const pages = results.map((one) => runPage(one));
   expect(results.map(({ exitCode }) => exitCode)).toEqual([0, 4, 5]);
-  expect(pages.map(({ status }) => status?.verdict)).toEqual(['INCONCLUSIVE (exit 0)', 'FAIL', 'FAIL']);
-  expect(pages.map(({ status }) => status?.text.includes('--inconclusive fail'))).toEqual([false, true, false]);
+  expect(pages.map((page) => statusIn(page).verdict)).toEqual(['INCONCLUSIVE (exit 0)', 'FAIL', 'FAIL']);
+  expect(pages.map((page) => statusIn(page).text.includes('--inconclusive fail'))).toEqual([false, true, false]);
   expect(pages[0].answer).toContainEqual(expect.stringContaining('without --keys, --rate or --fault'));
   expect(caseLinesOf(pages[0]).filter((line) => line.startsWith('skipped'))).toHaveLength(4);
   expect(against(ownKeys(2), ownKeys(2), '', strict).exitCode).toBe(0);
@@ -113,6 +115,6 @@ it('fails without counts only on request, and hides no violation', () => {
 it('gives no verdict to reports that do not show the comparison', () => {
   const compared = against(counted(), counted());
   const stored = { result: compared, histograms: () => [] };
-  expect(checkedPage(compared, () => []).status).toBeUndefined();
-  expect(severalRunsPage([stored, stored]).status).toBeUndefined();
+  expect(statusIn(checkedPage(compared, () => []))).toBeUndefined();
+  expect(statusIn(severalRunsPage([stored, stored]))).toBeUndefined();
 });

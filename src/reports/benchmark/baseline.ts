@@ -113,9 +113,9 @@ export function withBaselineAnswer(page: Page, result: Result): Page {
     blocks.push({ kind: 'lines', lines: [line] });
   }
   const summary = summaryText(status, sentences, blocks);
-  const compared: Page = {
+  const compared = {
     ...page,
-    status,
+    verdict: { kind: 'status', outcome: page.verdict.outcome, status } as const,
     answer: [...page.answer, ...sentences],
     blocks: [...blocks, ...page.blocks],
     suites: page.suites.map((suite) => ({ ...suite, summary: `${summary}\n${suite.summary}` })),

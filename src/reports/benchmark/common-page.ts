@@ -4,18 +4,16 @@ import { withEarlierNames } from '../../base/earlier-names.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { formatNumber } from '../../base/units.js';
 import type { Result, RunResult } from '../../contract/index.js';
-import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { withExportedFields } from '../../measure/metrics/exported.js';
 import type { Subject } from '../../rules/subject.js';
 import { subjectOf } from '../../rules/subject.js';
 import type { Summary } from '../shared/first-screen.js';
 import {
-  outcomeOf,
   type Block,
   type Facts,
   type Finding,
-  type Overview,
   type Page,
+  type PageContent,
   type Table,
   type Timeline,
 } from '../shared/page.js';
@@ -25,7 +23,6 @@ import { partialText } from './answer.js';
 import { csvTableOf } from './columns.js';
 import { growthOf } from './diagnosis.js';
 import { type LogLines } from './errors.js';
-import { exitLineOf } from './exit-line.js';
 import { rateFacts, thresholdFacts } from './facts.js';
 import { failoverSummary } from './failover-answer.js';
 import { failoverBars, failoverRuns } from './failover-table.js';
@@ -36,11 +33,12 @@ import { runsWithoutLock, windowMs } from './run-facts.js';
 import { simulatedLocks, withDiagnostics } from './simulated.js';
 import { withViolations } from './violations.js';
 import { shareZones, zoneMapOf } from './zones.js';
+import type { OverviewParts } from './load-test-verdict.js';
 
 /** Builds the reports of one subject. A sweep passes all its runs as one result. */
 export interface SubjectReport {
-  page(result: Result, logLines?: LogLines): Page;
-  overview(page: Page, result: Result): Overview;
+  page(result: Result, logLines?: LogLines): PageContent;
+  overview(page: PageContent, result: Result): OverviewParts;
   /** Returns the sentence that explains the exit code. Empty if the answer starts with it. */
   verdict(result: Result): readonly string[];
   sweepSummary(all: Result): Summary;
@@ -48,8 +46,12 @@ export interface SubjectReport {
   findings(result: Result): readonly Block[];
 }
 
-export function commonPage(result: Result, summary: () => Summary, texts: SuiteTexts): Omit<Page, 'intro' | 'blocks'> {
-  const { runs, environment, exitCode, folder, seed } = result;
+export function commonPage(
+  result: Result,
+  summary: () => Summary,
+  texts: SuiteTexts,
+): Omit<PageContent, 'intro' | 'blocks'> {
+  const { runs, environment, folder, seed } = result;
   const { cores, cpu, os, node, commit } = environment;
   const repeat =
     folder === null
@@ -65,10 +67,8 @@ export function commonPage(result: Result, summary: () => Summary, texts: SuiteT
   const failovers = failoverRuns(runs);
   return {
     title: 'lockbench',
-    outcome: outcomeOf(exitCode, !runs.some(isSafetyInconclusive)),
     ...(failovers.length > 0 ? failoverSummary(result, failovers) : summary()),
     ...(failovers.length > 0 && { failovers: failoverBars(failovers) }),
-    ...exitLineOf(exitCode, runs),
     repeat,
     ...(servers === '' ? {} : { servers }),
     environment: `${servers === '' ? '' : `${servers}, `}${cores} cores, ${cpu}, ${os}, Node ${node}${commit === null ? '' : `, commit ${commit}`}.`,

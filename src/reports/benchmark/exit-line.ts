@@ -5,7 +5,6 @@ import { isSafetyInconclusive, assess } from '../../measure/metrics/assessment.j
 import { exportedAssessment } from '../../measure/metrics/exported.js';
 import { failedShare } from '../../measure/metrics/failed.js';
 import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
-import type { Page } from '../shared/page.js';
 import { verdictOf } from '../shared/status.js';
 import { rangeText } from '../shared/text.js';
 import { runsWithoutLock, shortNamesOf } from './run-facts.js';
@@ -22,6 +21,8 @@ interface Trouble {
   readonly metric?: string;
   /** A threshold that fails on this trouble. Missing if there is none. */
   readonly threshold?: string;
+  /** The trouble in a few words, for the result of one value of a sweep. */
+  readonly brief: string;
   applies(run: RunResult): boolean;
   text(runs: readonly RunResult[]): string;
 }
@@ -32,37 +33,44 @@ const troubles: readonly Trouble[] = [
   {
     metric: 'outage',
     threshold: 'outage<1s',
+    brief: 'did not recover',
     applies: (run) => exportedAssessment(run).neverRecovered,
     text: (runs) => `${shortNamesOf(runs)} did not recover`,
   },
   {
+    brief: 'jobs outlasted their lease',
     applies: (run) => run.faults.length === 0 && outlastsLease(run),
     text: outlastedText,
   },
   {
     metric: 'failed',
     threshold: 'failed<1%',
+    brief: 'requests failed',
     applies: (run) => (failedShare(run) ?? 0) >= notableShare,
     text: (runs) => `${rangeText(runs.map(failedShare), formatPercent)} of requests failed`,
   },
   {
     metric: 'uncontended.failed',
     threshold: 'uncontended.failed<1%',
+    brief: 'uncontended requests failed',
     applies: (run) => uncontendedFailures(run) >= notableShare,
     text: (runs) => `${rangeText(runs.map(uncontendedFailures), formatPercent)} of uncontended requests failed`,
   },
   {
     metric: 'starved',
     threshold: 'starved==0',
+    brief: 'clients starved',
     applies: (run) => starvedClients(run) > 0,
     text: starvedText,
   },
   {
+    brief: 'too many requests were unfinished',
     // The warning about starved clients says the same, unless a threshold has removed it.
     applies: (run) => hasUnderstatedWaits(run) && (starvedClients(run) === 0 || hasThreshold(run, 'starved')),
     text: () => `the waits are only lower bounds`,
   },
   {
+    brief: 'the code threw errors',
     applies: (run) => programmingErrorsOf(run).length > 0,
     text: programmingErrorsText,
   },
@@ -84,6 +92,12 @@ function warningOf(runs: readonly RunResult[]): { readonly facts: string; readon
   }
   if (facts.length === 0) return null;
   return { facts: facts.join('; '), advice: options.length === 0 ? [] : [`To fail on that, add ${options.join(' ')}`] };
+}
+
+/** Returns the worst reason why a run that exits with 0 ends in WARN, in a few words. Null if it ends in PASS. */
+export function briefWarningOf(run: RunResult): string | null {
+  if (runsWithoutLock(run)) return null;
+  return troubles.find(({ applies, metric }) => applies(run) && !hasThreshold(run, metric))?.brief ?? null;
 }
 
 export function untestedTexts(runs: readonly RunResult[]): readonly string[] {
@@ -120,22 +134,24 @@ function unconfirmedEnding(runs: readonly RunResult[]): string {
   return `: ${inSentences([unconfirmedText(failed), ...durationAdvice(failed)])}`;
 }
 
+export interface ExitLine {
+  readonly exitLine: string;
+  /** What went wrong although the exit code is 0. Null if nothing did. */
+  readonly warning: string | null;
+}
+
 /** @param overloadsOnPurpose True for a search for the highest rate, in which failed requests are expected. */
-export function exitLineOf(
-  exitCode: number,
-  all: readonly RunResult[],
-  overloadsOnPurpose = false,
-): Pick<Page, 'exitLine' | 'exitWarning'> {
+export function exitLineOf(exitCode: number, all: readonly RunResult[], overloadsOnPurpose = false): ExitLine {
   const runs = all.filter((run) => !runsWithoutLock(run));
   const verdict = `${verdictOf({ exitCode })} (exit ${exitCode})`;
-  if (exitCode === exitCodes.threshold) return { exitLine: verdict + unconfirmedEnding(all) };
-  if (exitCode !== exitCodes.ok) return { exitLine: verdict };
+  if (exitCode === exitCodes.threshold) return { exitLine: verdict + unconfirmedEnding(all), warning: null };
+  if (exitCode !== exitCodes.ok) return { exitLine: verdict, warning: null };
   const warning = overloadsOnPurpose ? null : warningOf(runs);
   const untested = [...untestedTexts(runs), ...uncheckedDataTexts(runs)];
   if (warning !== null) {
     const sentences = inSentences([warning.facts, ...warning.advice, ...untested]);
-    return { exitLine: `${verdictOf({ exitCode, hasWarning: true })}: ${sentences}`, exitWarning: warning.facts };
+    return { exitLine: `${verdictOf({ exitCode, hasWarning: true })}: ${sentences}`, warning: warning.facts };
   }
   const caveats = [...untested, ...outageTexts(runs)];
-  return { exitLine: caveats.length === 0 ? verdict : inSentences([verdict, ...caveats]) };
+  return { exitLine: caveats.length === 0 ? verdict : inSentences([verdict, ...caveats]), warning: null };
 }

@@ -1,11 +1,11 @@
 /** Says what a fault did to each lock: an outage, many lost requests, or a stall that its lease outlasted. */
 import { formatCount, formatMs, formatPercent, formatSettingMs, formatUs } from '../../base/units.js';
-import type { RunResult } from '../../contract/index.js';
+import type { RunResult, FaultRecord } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { failedShare } from '../../measure/metrics/failed.js';
 import { inWords, plural, rangeText } from '../shared/text.js';
-import { runsWithoutLock, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
+import { namesOf, runsWithoutLock, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
 import { hasManyFailures, medianCell } from './waits.js';
 import { impossibleLoadTexts, outlastsLease } from './long-jobs.js';
 
@@ -24,12 +24,27 @@ export function faultTitle(runs: readonly RunResult[]): string {
 }
 
 const slowerFactor = 3;
+/** A slowed median must also exceed the highest median of an interval before the fault by this factor. */
+const aboveVariation = 2;
+/** With fewer different medians before the fault, their variation is unknown. */
+const leastMedians = 3;
+/** Under contention, the median can jump by almost this factor without any fault. */
+const factorWithoutVariation = 10;
 
-/** Returns the median wait during a fault in us, if it is far longer than before the fault. */
+/** Returns the median wait in us that the variation before a fault can still explain. */
+function usualWaitUs({ series }: RunResult, fault: FaultRecord): number {
+  const beforeUs = medianCell(fault, 'before').value ?? Infinity;
+  const startMs = fault.startedMs ?? fault.intendedMs;
+  const medians = new Set(series.filter(({ tMs }) => tMs <= startMs).flatMap(({ p50Us }) => p50Us ?? []));
+  const factor = medians.size < leastMedians ? factorWithoutVariation : slowerFactor;
+  return Math.max(factor * beforeUs, aboveVariation * Math.max(0, ...medians));
+}
+
+/** Returns the median wait during a fault in us, if it is far longer than at any time before the fault. */
 function slowedWaitUs(run: RunResult): number | undefined {
   const slowed = shownFaults(run).flatMap((fault) => {
     const duringUs = medianCell(fault, 'during').value ?? 0;
-    return duringUs > slowerFactor * (medianCell(fault, 'before').value ?? Infinity) ? duringUs : [];
+    return duringUs > usualWaitUs(run, fault) ? duringUs : [];
   });
   return slowed.length === 0 ? undefined : Math.max(...slowed);
 }
@@ -82,6 +97,13 @@ function outlastedTexts(run: RunResult): readonly string[] {
   return [...new Set(texts)];
 }
 
+/** Names the affected locks. If they are all locks of the run, and their names are long, says so instead. */
+function subjectText(affected: readonly RunResult[], locks: readonly RunResult[]): string {
+  const names = shortNamesOf(affected);
+  if (affected.length < locks.length || names === namesOf(affected)) return names;
+  return `All ${names}`.replace(/^All 2 /, 'Both ');
+}
+
 export function troubleAnswer(runs: readonly RunResult[]): readonly string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));
   const troubleTexts = troubles.flatMap((trouble) => {
@@ -92,7 +114,7 @@ export function troubleAnswer(runs: readonly RunResult[]): readonly string[] {
         (trouble.of(run) != null && Boolean(trouble.reasons?.([run]).length)),
     );
     if (affected.length === 0) return [];
-    const text = `${shortNamesOf(affected)} ${trouble.text(rangeText(affected.map(trouble.of), trouble.format))}.`;
+    const text = `${subjectText(affected, locks)} ${trouble.text(rangeText(affected.map(trouble.of), trouble.format))}.`;
     return [text, ...(trouble.reasons?.(affected) ?? [])].join(' ');
   });
   // The first sentence is the headline, so a lock that did not recover must come before good news.

@@ -73,7 +73,7 @@ it('fails if one of several runs has failed', () => {
     result([run('other', { verdicts: [failed('mutual-exclusion', 2)] })], { exitCode: 5, partial: true }),
   );
   expect(textsOf(page).slice(0, 3).join('\n')).toMatch(/^other: two clients.*\nThe results are incomplete.*/);
-  expect([page.outcome, page.partial, page.trends]).toEqual([
+  expect([page.verdict.outcome, page.partial, page.trends]).toEqual([
     'failed',
     expect.stringContaining('ended early'),
     undefined,

@@ -5,6 +5,7 @@ import { holdOption } from '../../rules/hold.js';
 import { contendersInZones, zonesThinkMs } from '../../rules/zones.js';
 import { groupBy, plural } from '../shared/text.js';
 import { formatRetry } from '../../rules/retry-name.js';
+import { optionTextOf } from '../../measure/record/fault-texts.js';
 
 const counted = (count: number, noun: string): string => `${formatCount(count)} ${plural(count, noun)}`;
 
@@ -29,11 +30,19 @@ export function loadName({ load, contenders, keys, keyChoice }: RunResult): stri
   return `${rates.join(' to ')} requests/s${load.shape === 'rate' ? '' : ` (${load.shape})`}, ${clients}`;
 }
 
-export function faultNamesOf({ faults }: RunResult): readonly string[] {
+export function faultNamesOf({ faults }: Pick<RunResult, 'faults'>): readonly string[] {
   return [...new Set(faults.map(({ name, zone }) => (zone === undefined ? name : `${name}:zone-${zone}`)))];
 }
 
-export function loadHeading(run: RunResult): string {
+/** Returns the faults with their parameters, such as "kill:2". */
+export function faultTextsOf(run: RunResult): readonly string[] {
+  const texts = run.faults.map((fault) => optionTextOf(fault) ?? faultNamesOf({ faults: [fault] })[0]);
+  return [...new Set(texts)];
+}
+
+export const loadHeading = (run: RunResult): string => loadHeadingWith(run, faultTextsOf(run));
+
+export function loadHeadingWith(run: RunResult, faults: readonly string[]): string {
   const { load, thinkMs, ttlMs, workload, holder } = run;
   const settings = [
     loadName(run),
@@ -44,7 +53,7 @@ export function loadHeading(run: RunResult): string {
     workload !== 'hold' && `workload ${workload}`,
     holder === 'naive' && 'holder naive',
     ...distancesOf(run),
-    ...faultNamesOf(run).map((name) => `fault ${name}`),
+    ...faults.map((text) => `fault ${text}`),
   ];
   return settings.filter(Boolean).join(', ');
 }
@@ -55,7 +64,7 @@ export function lateHeading({ lateHolders }: RunResult): string {
 }
 
 /** Returns whether the clients poll a busy lock by the retry policy. A queue, or a lock that retries itself, ignores it. */
-function usesRetryPolicy(run: RunResult): boolean {
+export function usesRetryPolicy(run: RunResult): boolean {
   const { claims, options, clientOptions, topology, file, retry, waitMs, tries, attempts } = run;
   if (waitMs === 0 || retry.limit === 0 || claims.fifo === true || topology.kind === 'none') return false;
   if (file !== undefined || 'processRoundTripUs' in clientOptions) return tries > attempts;

@@ -28,12 +28,15 @@ import { lockOverview, verdictTexts } from './overview.js';
 import { refusalFindings } from './refusals.js';
 import { cleanFindings, harmFindings, invalidityFindings, undecidedFindings } from './verdicts.js';
 import { warningsOf } from './warnings.js';
+import { ratioTables } from './compared.js';
+import { flawsOf } from './flaws.js';
 
 export const lockReport: SubjectReport = {
   page: (result, logLines) => ({
     ...commonPage(result, () => summaryOfRun(result), { summary: figuresText, failure: failureText }),
     intro: planLines(result),
     blocks: blocksOf(result, logLines),
+    flaws: flawsOf(result.runs),
     ...rampTrends(result.runs, lockSubject),
     shares: result.runs.flatMap(({ strategy, fairness: { grantsOf = [], waitUsOf = [] } }) =>
       grantsOf.length < 2 ? [] : [{ label: strategy, grantsOf, waitUsOf }],
@@ -46,8 +49,15 @@ export const lockReport: SubjectReport = {
   findings: findingsOf,
 };
 
-export function mainTables({ runs, baseline }: Result): readonly Table[] {
-  return [mainTable(runs), ...troubleTables(runs), ...contentionTables(runs), ...(baseline ? [] : costTables(runs))];
+export function mainTables(result: Result): readonly Table[] {
+  const { runs, baseline } = result;
+  return [
+    mainTable(runs),
+    ...troubleTables(runs),
+    ...contentionTables(runs),
+    ...(baseline ? [] : costTables(runs)),
+    ...ratioTables(result),
+  ];
 }
 
 /** The short report of a sweep has one table, and a second only for the recovery times of failovers. */

@@ -2,10 +2,11 @@ import { describe, expect, it } from 'vitest';
 import type { RunResult } from '../../contract/index.js';
 import { runPage } from './page.js';
 import { fault, result, run, type RunChanges } from './testing.js';
+import { exitLineIn } from '../shared/testing.js';
 
 function reportOf(one: RunResult): { readonly answer: string; readonly exitLine: string | undefined } {
-  const { answer, exitLine } = runPage(result([one]));
-  return { answer: answer.join(' '), exitLine };
+  const page = runPage(result([one]));
+  return { answer: page.answer.join(' '), exitLine: exitLineIn(page) };
 }
 
 const requestsOf = (succeeded: number, gaveUp = 0): RunChanges => ({

@@ -86,6 +86,8 @@ function violationsIn(load: Load): Violations {
   };
 }
 
+export const violationsCell = (run: RunResult): Cell => violationsIn({ run, heading: '', phase: 'main' }).cell;
+
 function legendOf(kinds: ReadonlySet<Violations['counts']>): string {
   if (!kinds.has('named')) return `${waitRemark} violations: overlapping holders.`;
   return kinds.has('overlaps') ? `${waitRemark} violations: overlapping holders, unless named.` : waitRemark;

@@ -5,9 +5,10 @@ import markdown from '../markdown.js';
 import table from '../table.js';
 import { runPage } from './page.js';
 import { control, failed, failing, fault, latency, rendered, result, round, run, type RunChanges } from './testing.js';
+import { overviewIn } from '../shared/testing.js';
 
 const overviewOf = (runs: readonly RunResult[], changes: Partial<Result> = {}) =>
-  runPage(result(runs, changes)).overview!;
+  overviewIn(runPage(result(runs, changes)));
 const broken = { verdicts: [failed('mutual-exclusion', 3)] };
 
 describe('the overview of a benchmark', () => {
@@ -49,7 +50,7 @@ describe('the overview of a benchmark', () => {
   it('has at most three conclusions, and loses no further problem', () => {
     const runs = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => run(name, { faults: [fault({ effective: false })] }));
     const page = runPage(result(runs, { exitCode: 6 }));
-    const { status, conclusions, more } = page.overview!;
+    const { status, conclusions, more } = overviewIn(page);
     expect(conclusions).toHaveLength(3);
     expect([status.text, ...conclusions, ...more]).toEqual(page.answer);
     for (const format of [html, markdown])

@@ -4,72 +4,28 @@ import { formatRate } from '../../base/units.js';
 import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { sum } from '../../measure/metrics/capacity.js';
-import type { Overview, Page } from '../shared/page.js';
-import { verdictOf } from '../shared/status.js';
+import type { PageContent } from '../shared/page.js';
 import { capitalised, countOf, inWords, plural } from '../shared/text.js';
 import { controlNotes, failureAnswer, partialAnswer, replicaAnswer, thresholdAnswer } from './answer.js';
 import { rampDetails } from './diagnosis.js';
 import { untestedTexts } from './exit-line.js';
-import { faultNamesOf, loadHeading, loadName, retryHeading, sharedHeading } from './loads.js';
+import { faultTextsOf, loadHeading, loadName, retryHeading, sharedHeading } from './loads.js';
 import { metricCell } from './main-table.js';
 import { hasFaults, isRamp, runsWithoutLock } from './run-facts.js';
 import { speedFindings } from './speed.js';
 import { subjectOf } from '../../rules/subject.js';
+import { mostConclusions, type OverviewParts } from './load-test-verdict.js';
 
-const mostConclusions = 3;
 /** A title counts its further locks after this many. */
 const mostNames = 5;
-const longestJoined = 80;
 const explainingLabels = new Set(['Fault', 'Trigger', 'Cause', 'Design', 'Fix', 'Advice']);
-
-export interface OverviewParts extends Pick<Overview, 'title' | 'caveats'> {
-  readonly exitCode: number;
-  /** The most important first. The first one explains the verdict. */
-  readonly statements: readonly string[];
-}
-
-/** Names the first warning, and counts the others. */
-function warningTexts(blocks: Page['blocks'], verdict: string): readonly string[] {
-  const [first, ...others] = blocks.flatMap((block) => {
-    if (block.kind === 'diagnostic') return block.level === 'warning' ? [block.summary] : [];
-    if (block.kind !== 'findings' || block.isDetail === true) return [];
-    return block.findings.filter(({ level }) => level === 'warning').map(({ text }) => text);
-  });
-  if (first === undefined || (others.length === 0 && verdict.includes(first))) return [];
-  const [summary] = first.split(/\.$|\. (?=[A-Z])/);
-  return [
-    others.length === 0
-      ? `Warning, see below: ${summary}.`
-      : `${others.length + 1} warnings below, such as: ${summary}.`,
-  ];
-}
-
-export function overviewOf(
-  { exitWarning, blocks }: Pick<Page, 'exitWarning' | 'blocks'>,
-  parts: OverviewParts,
-): Overview {
-  const { title, caveats, exitCode, statements } = parts;
-  const hasWarning = exitWarning !== undefined;
-  const [first = '', ...rest] = new Set(statements);
-  // A short statement shares the line of the warning, and leaves its place to a conclusion.
-  const isJoined = !hasWarning || first.length <= longestJoined;
-  const text = [hasWarning && `${exitWarning}.`, isJoined && first].filter(Boolean).join(' ');
-  const others = isJoined ? rest : [first, ...rest];
-  return {
-    title,
-    status: { verdict: verdictOf({ exitCode, hasWarning }), text },
-    conclusions: others.slice(0, mostConclusions),
-    caveats: [...caveats, ...warningTexts(blocks, text)],
-    more: others.slice(mostConclusions),
-  };
-}
 
 /** Returns a title such as "Benchmark of single and redlock, with the fault kill". */
 export function titleOf(kind: string, runs: readonly RunResult[]): string {
   const all = [...new Set(runs.map(({ strategy, failover }) => failover?.lock ?? strategy))];
   if (all.length === 0) return 'Nothing was measured';
   const names = all.length > mostNames ? [...all.slice(0, mostNames), `${all.length - mostNames} more`] : all;
-  const faults = [...new Set(runs.flatMap(faultNamesOf))];
+  const faults = [...new Set(runs.flatMap(faultTextsOf))];
   const ending = faults.length === 0 ? '' : `, with the ${plural(faults.length, 'fault')} ${inWords(faults)}`;
   return `${kind} ${inWords(names)}${ending}`;
 }
@@ -99,7 +55,7 @@ export function verdictTexts(result: Result): readonly string[] {
 }
 
 /** Returns the fault and the cause of a violation. Empty for several violations, which can have different causes. */
-function causeTexts({ blocks }: Page): readonly string[] {
+function causeTexts({ blocks }: PageContent): readonly string[] {
   const violations = blocks.filter((block) => block.kind === 'diagnostic').filter(({ level }) => level === 'violation');
   if (violations.length !== 1) return [];
   return violations[0].explanation
@@ -152,22 +108,25 @@ export function loadTexts(runs: readonly RunResult[], retryOf = retryHeading): r
   return [`Load: ${load.replace('contended: ', '')}.`];
 }
 
-export function lockOverview(page: Page, result: Result): Overview {
-  const { runs, exitCode } = result;
+export function lockOverview(page: PageContent, result: Result): OverviewParts {
+  const { runs } = result;
   const speed = speedFindings(result);
   const recoveries = page.failovers?.map(({ label, lock }) => `Time to recover, ${label}: ${lock.text}.`);
-  const figures = recoveries ?? (speed.conclusions.length > 0 ? speed.conclusions : figureTexts(runs));
+  const hasViolation = result.exitCode === exitCodes.violation;
+  const comparison = recoveries === undefined ? speed.conclusions : [];
+  const figures = recoveries ?? (comparison.length > 0 || hasViolation ? [] : figureTexts(runs));
   const whyUntested = controlNotes(runs).flatMap(({ text, isMethod }) => (isMethod ? [] : text));
   const answer = [...new Set([...verdictTexts(result), ...page.answer])];
   // The diagnostics, tables and notes have these too, so they only fill the places that the answer leaves.
-  const places = mostConclusions + 1 - answer.length;
-  return overviewOf(page, {
+  // The diagram of a violation needs the room of one conclusion.
+  const places = mostConclusions + (hasViolation ? 0 : 1) - answer.length;
+  return {
     title: titleOf('Benchmark of', runs),
-    exitCode,
     statements: [
       ...answer,
       ...[...causeTexts(page), ...whyUntested, ...figures, ...rampDetails(runs)].slice(0, Math.max(0, places)),
+      ...comparison,
     ],
     caveats: [...safetyCaveats(runs), ...loadTexts(runs), ...speed.caveats],
-  });
+  };
 }

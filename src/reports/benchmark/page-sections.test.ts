@@ -40,7 +40,7 @@ describe('the frame of a report', () => {
   });
 
   it('is undecided if one of the locks could not have shown a violation', () => {
-    expect(pageOf(run('a'), run('b', { contenders: 1 })).outcome).toBe('undecided');
+    expect(pageOf(run('a'), run('b', { contenders: 1 })).verdict.outcome).toBe('undecided');
   });
 
   const using = (usedServers: number[] | null): RunResult => run('a', { lockTest: { ...cleanSearch, usedServers } });

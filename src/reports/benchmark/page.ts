@@ -14,6 +14,9 @@ import { uncheckedBugs } from './simulated.js';
 import { harmFindings, invalidityFindings, undecidedFindings } from './verdicts.js';
 import { withViolations } from './violations.js';
 import { storedWarningTexts } from './warnings.js';
+import { exitLineOf } from './exit-line.js';
+import { loadTestVerdict } from './load-test-verdict.js';
+import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 
 /** Only `lockbench report` with several folders can mix locks and applications. */
 export function reportFor(runs: readonly RunResult[]): SubjectReport {
@@ -30,8 +33,17 @@ export function runPage(
   logLines?: LogLines,
 ): Page {
   const report = reportFor(result.runs);
-  const page = report.page(result, logLines);
-  return withBaselineAnswer({ ...page, overview: report.overview(page, result), histograms }, result);
+  const content = report.page(result, logLines);
+  const { exitCode, runs } = result;
+  const { exitLine, warning } = exitLineOf(exitCode, runs);
+  const verdict = loadTestVerdict(report.overview(content, result), {
+    exitCode,
+    isDecided: !runs.some(isSafetyInconclusive),
+    warning,
+    ending: { conclusions: [], exitLine },
+    blocks: content.blocks,
+  });
+  return withBaselineAnswer({ ...content, verdict, histograms }, result);
 }
 
 /** Creates the report of `bench check`, which contains only the results of the checks. */
@@ -40,8 +52,10 @@ export function checkedPage(result: Result, histograms: () => readonly StoredHis
   const missing = storedWarningTexts(result).map((text) => createFinding('warning', null, text));
   const invalid = result.runs.flatMap(invalidityFindings);
   const findings = [...result.runs.flatMap(harmFindings), ...invalid, ...missing, ...undecidedFindings(result)];
+  const page = runPage(result, histograms);
   return {
-    ...omit(runPage(result, histograms), 'notes', 'status', 'overview', 'exitLine', 'exitWarning'),
+    ...omit(page, 'notes'),
+    verdict: { kind: 'plain', outcome: page.verdict.outcome },
     answer: [...safetyAnswer(result), ...uncheckedBugs(result.runs)],
     blocks: [...withViolations(result.runs, [checks]), ...findingsBlock(findings)],
   };

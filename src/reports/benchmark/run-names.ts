@@ -2,7 +2,7 @@
 import type { Result, RunResult } from '../../contract/index.js';
 import { formatRetry } from '../../rules/retry-name.js';
 import { countOf } from '../shared/text.js';
-import { loadHeading } from './loads.js';
+import { faultNamesOf, loadHeadingWith } from './loads.js';
 import { libraryOf } from './run-facts.js';
 
 export const shortCommit = (commit: string): string => commit.replace(/^(\w{7})\w*/, '$1');
@@ -32,7 +32,7 @@ function traitsOf(occurrence: Occurrence): readonly string[] {
     ...(projectCommit === undefined ? [] : [shortCommit(projectCommit)]),
     libraryOf(run),
     countOf(run.nodes, 'server'),
-    ...loadHeading(run).replace('contended: ', '').split(', '),
+    ...loadHeadingWith(run, faultNamesOf(run)).replace('contended: ', '').split(', '),
     `retry ${formatRetry(run.retry)}`,
     ...Object.entries(run.options).map(([name, value]) => `${name} ${value}`),
     countOf(cores, 'core'),

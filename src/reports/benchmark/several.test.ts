@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
 import type { Result, StoredHistograms } from '../../contract/index.js';
 import { csvRowsOf, textsOf } from '../shared/lines.testing.js';
-import type { Page } from '../shared/page.js';
 import { severalRunsPage } from './several.js';
 import { failed, result, run } from './testing.js';
+import type { Outcome } from '../shared/verdict.js';
+import type { Page } from '../shared/page.js';
 
 const pageOf = (...results: Result[]): Page =>
   severalRunsPage(results.map((one) => ({ result: one, histograms: () => [] })));
@@ -103,15 +104,17 @@ it.each([
   [130, 0],
 ])('has failed if a run with a violation ended with %d, and another one with %d', (exitCode, other) => {
   const broken = run('a', { verdicts: [failed('mutual-exclusion', 2)] });
-  expect(pageOf(result([run('b')], { exitCode: other }), result([broken], { exitCode })).outcome).toBe('failed');
+  expect(pageOf(result([run('b')], { exitCode: other }), result([broken], { exitCode })).verdict.outcome).toBe(
+    'failed',
+  );
 });
 
-it.each<[Page['outcome'], ...number[]]>([
+it.each<[Outcome, ...number[]]>([
   ['failed', 0, 4],
   ['not valid', 4, 6],
   ['not valid', 130, 0],
 ])('is "%s" for runs without a violation that ended with %d and %d', (outcome, ...codes) => {
-  expect(pageOf(...codes.map((exitCode) => result([run('a')], { exitCode }))).outcome).toBe(outcome);
+  expect(pageOf(...codes.map((exitCode) => result([run('a')], { exitCode }))).verdict.outcome).toBe(outcome);
 });
 
 it('names the rows by what differs between the runs, and by time only where nothing does', () => {

@@ -4,10 +4,12 @@ import { omit } from '../../base/omit.js';
 import { noted } from '../shared/first-screen.js';
 import { failureAnswer, partialAnswer, tableNotes } from './answer.js';
 import { historyAnswer, historyTrends } from './history.js';
-import { figureTexts, overviewOf, safetyCaveats, titleOf } from './overview.js';
+import { figureTexts, safetyCaveats, titleOf } from './overview.js';
 import { reportFor, runPage } from './page.js';
 import { runTags } from './run-names.js';
-import { hasFailed } from '../../measure/metrics/assessment.js';
+import { hasFailed, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
+import { exitLineOf } from './exit-line.js';
+import { loadTestVerdict } from './load-test-verdict.js';
 
 export interface StoredRun {
   readonly result: Result;
@@ -49,17 +51,23 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
   const chance = `These are ${results.length} separate runs, so small differences in speed between them may be noise.`;
   const joint = runPage(all, () => renamed.flatMap(({ histograms }) => histograms()));
   const answer = [...failureAnswer(all.runs), ...partialAnswer(all), ...historyAnswer(originals)];
+  const overview = {
+    title: titleOf(
+      `${results.length} runs of`,
+      originals.flatMap(({ runs }) => runs),
+    ),
+    statements: [...reportFor(all.runs).verdict(all), ...answer, ...figureTexts(all.runs)],
+    caveats: [chance, ...safetyCaveats(all.runs)],
+  };
   return {
-    ...omit(joint, 'exitLine', 'exitWarning'),
+    ...joint,
     answer,
-    overview: overviewOf(joint, {
-      title: titleOf(
-        `${results.length} runs of`,
-        originals.flatMap(({ runs }) => runs),
-      ),
+    verdict: loadTestVerdict(overview, {
       exitCode: all.exitCode,
-      statements: [...reportFor(all.runs).verdict(all), ...answer, ...figureTexts(all.runs)],
-      caveats: [chance, ...safetyCaveats(all.runs)],
+      isDecided: !all.runs.some(isSafetyInconclusive),
+      warning: exitLineOf(all.exitCode, all.runs).warning,
+      ending: null,
+      blocks: joint.blocks,
     }),
     notes: [...noted('always', [chance]), ...tableNotes(all.runs)],
     intro: results.map(({ folder, runs }, at) =>

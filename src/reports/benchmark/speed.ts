@@ -1,45 +1,152 @@
-/** The measured ratios between several locks, with their intervals. */
-import { formatUs } from '../../base/units.js';
+/** The conclusions of a comparison of locks. Each is one sentence, and calls a lock faster only if its interval does. */
+import { formatRate, formatUs } from '../../base/units.js';
 import type { Comparison, Result, RunResult } from '../../contract/index.js';
 import { ceilingOf } from '../../measure/metrics/capacity.js';
 import { rankedTails, whyTailUnranked } from '../../measure/metrics/tail.js';
-import { groupBy, inWords, plural } from '../shared/text.js';
-import { hasFaults, isRamp, namesOf } from './run-facts.js';
+import { groupBy, plural, rangeText } from '../shared/text.js';
+import { comparedIn, type Compared } from './compared.js';
 import { ceilingWords } from './diagnosis.js';
-import { isApart, leastRatio } from './ratios.js';
+import { nameWithFlaw } from './flaws.js';
+import { isApart } from './ratios.js';
+import { hasFaults, isRamp, namesOf, throughputOf } from './run-facts.js';
+import { tieOf, type Tie } from './ties.js';
+import { comparableRuns } from '../../measure/metrics/ranked-apps.js';
+import { mostConclusions } from './load-test-verdict.js';
 
 /** Two locks are called equally fast only if the whole interval of their ratio lies within 10 %. */
 const equalRatio = 1.1;
 /** From this share of a ceiling, hold and think time take more time than the lock, and a ratio understates its speed. */
 const pacedShare = 0.5;
 
+interface Measure {
+  /** The words after "the lowest" or "a lower". */
+  readonly noun: string;
+  readonly better: 'lower' | 'higher';
+  readonly best: 'lowest' | 'highest';
+  valueOf(run: RunResult): number | null;
+  format(value: number | null): string;
+}
+
+const throughputMeasure: Measure = {
+  noun: 'throughput',
+  better: 'higher',
+  best: 'highest',
+  valueOf: throughputOf,
+  format: formatRate,
+};
+
+const tailMeasure: Measure = {
+  noun: 'p99 wait',
+  better: 'lower',
+  best: 'lowest',
+  valueOf: ({ waitUs }) => waitUs.p99,
+  format: formatUs,
+};
+
+/** The locks of one measure. */
+interface Ranking {
+  readonly best: RunResult;
+  readonly others: readonly RunResult[];
+  /** The other locks that are clearly worse than the best one. */
+  readonly behind: readonly RunResult[];
+  readonly compared: readonly Comparison[];
+  /** True if every other lock of the run was compared, and is clearly worse. */
+  readonly leadsAll: boolean;
+}
+
+function rankingOf(runs: readonly RunResult[], compared: readonly Comparison[]): Ranking | null {
+  const best = runs.find(({ strategy }) => strategy === compared.at(0)?.fastest);
+  if (best === undefined) return null;
+  const runsIn = (some: readonly Comparison[]): RunResult[] =>
+    runs.filter(({ strategy }) => some.some(({ other }) => other === strategy));
+  const behind = runsIn(compared.filter(isApart));
+  const leadsAll = behind.length === comparableRuns(runs).length - 1;
+  return { best, others: runsIn(compared), behind, compared, leadsAll };
+}
+
+const isEqual = ({ ratio }: Comparison): boolean =>
+  ratio !== null && ratio.low >= 1 / equalRatio && ratio.high <= equalRatio;
+
+/** Says why no lock is called the best in a measure. */
+function noLeadText({ best, others, compared }: Ranking, noun: string): string {
+  const names = namesOf([best, ...others]);
+  if (compared.every(isEqual)) return `${names} are within 10 % of each other in ${noun}`;
+  if (compared.some(({ ratio }) => ratio !== null))
+    return `this run cannot confirm a difference in ${noun} between ${names}, so use a longer --duration`;
+  const advice = best.repeats.length < 3 ? 'add --repeat 3' : 'use a longer --duration';
+  return `there are too few samples to compare the ${noun} of ${names}, so ${advice}`;
+}
+
+function uncontendedText(ranking: Ranking): string {
+  const { best, others, behind } = ranking;
+  if (behind.length === 0) return `Without contention, ${noLeadText(ranking, 'acquire time')}.`;
+  const usOf = ({ freeKey }: RunResult): number => freeKey?.acquireUs.p50 ?? 0;
+  const [slowest] = behind.toSorted((one, other) => usOf(other) - usOf(one));
+  const isLast = others.length > 1 && others.every((run) => usOf(run) <= usOf(slowest));
+  const slow = `${isLast ? 'up to ' : ''}${formatUs(usOf(slowest))} with ${nameWithFlaw(slowest)}`;
+  return `Without contention, an acquire takes ${formatUs(usOf(best))} with ${nameWithFlaw(best)}, and ${slow}.`;
+}
+
+/** Returns words such as "the lowest p99 wait", or "a lower p99 wait than redlock". */
+function leadWords({ behind, leadsAll }: Ranking, { noun, better, best }: Measure): string {
+  return leadsAll && behind.length > 1 ? `the ${best} ${noun}` : `a ${better} ${noun} than ${namesOf(behind)}`;
+}
+
+function valuesText({ best, behind }: Ranking, { valueOf, format }: Measure): string {
+  return `${format(valueOf(best))}, against ${rangeText(behind.map(valueOf), format)}`;
+}
+
+function leadText(ranking: Ranking, measure: Measure): string {
+  return `${nameWithFlaw(ranking.best)} has ${leadWords(ranking, measure)}: ${valuesText(ranking, measure)}`;
+}
+
+/** Returns the clauses about the main load: the confirmed leads, and the measures that `tie` does not already cover. */
+function loadClauses(runs: readonly RunResult[], compared: Compared, tie: Tie | null): readonly string[] {
+  const [tail, throughput] = [rankingOf(runs, compared.tail), rankingOf(runs, compared.throughput)];
+  if (tail?.leadsAll && throughput?.leadsAll && tail.best === throughput.best) {
+    const [most, least] = tail.others.length > 1 ? ['the highest', 'the lowest'] : ['the higher', 'the lower'];
+    return [
+      `${nameWithFlaw(tail.best)} has ${most} throughput and ${least} p99 wait: ${valuesText(tail, tailMeasure)}`,
+    ];
+  }
+  // A second sentence about the same winner adds little, and the table of the ratios has its throughput.
+  if (tail?.behind.length && throughput?.behind.length && tail.best === throughput.best)
+    return [leadText(tail, tailMeasure)];
+  const clauseOf = (ranking: Ranking | null, measure: Measure, name: Tie['measures'][number]): readonly string[] => {
+    if (ranking === null) return [];
+    if (ranking.behind.length > 0) return [leadText(ranking, measure)];
+    const isCovered = tie !== null && tie.measures.includes(name) && tie.strategies.length > ranking.others.length;
+    return isCovered ? [] : [noLeadText(ranking, measure.noun)];
+  };
+  return [...clauseOf(tail, tailMeasure, 'tail'), ...clauseOf(throughput, throughputMeasure, 'throughput')];
+}
+
 export interface SpeedFindings {
-  /** One text for each measure: the uncontended acquire, the throughput and the tail of the wait. */
   readonly conclusions: readonly string[];
   readonly caveats: readonly string[];
 }
 
 export function speedFindings(result: Result): SpeedFindings {
-  const { runs, comparisons } = result;
-  const free = comparisons.filter(({ measurement }) => measurement === 'free');
-  // At a given rate, all locks that keep up have the same throughput.
-  const isRanked = !hasFaults(runs) && runs.every(({ load }) => load.targetHz === null);
-  const loaded = isRanked ? comparisons.filter((one) => !free.includes(one)) : [];
+  const { runs } = result;
+  const compared = comparedIn(result);
+  const { uncontended, throughput } = compared;
+  const free = rankingOf(runs, uncontended);
+  const tie = tieOf(runs, compared);
+  const scope = free === null ? 'At this load' : 'Under contention';
+  const statements = [
+    ...(free === null ? [] : [uncontendedText(free)]),
+    ...loadClauses(runs, compared, tie).map((clause) => `${scope}, ${clause}.`),
+    ...(tie === null ? [] : [tie.text]),
+  ];
   return {
-    conclusions: [
-      ...conclusionOf('Uncontended acquire', ratioTexts(free)),
-      ...conclusionOf(free.length > 0 ? 'Contended throughput' : 'Throughput', ratioTexts(loaded)),
-      ...conclusionOf(free.length > 0 ? 'Contended wait p99' : 'Wait p99', tailTexts(result)),
-    ],
+    conclusions: statements.slice(0, mostConclusions),
     caveats: [
-      ...(free.length === 0 && loaded.length > 0 ? ceilingTexts(runs, loaded[0]) : []),
-      ...([...free, ...loaded].some(isApart) ? sharedCoresTexts(result) : []),
+      ...statements.slice(mostConclusions),
+      ...unrankedTailTexts(result),
+      ...(free === null && throughput.length > 0 ? ceilingTexts(runs, throughput[0]) : []),
+      ...([...uncontended, ...throughput].some(isApart) ? sharedCoresTexts(result) : []),
     ],
   };
-}
-
-function conclusionOf(measure: string, clauses: readonly string[]): readonly string[] {
-  return clauses.length === 0 ? [] : [`${measure}: ${clauses.join('; ')}.`];
 }
 
 function ceilingTexts(runs: readonly RunResult[], { fastest }: Comparison): readonly string[] {
@@ -56,44 +163,6 @@ function sharedCoresTexts({ runs, environment: { cores, servers } }: Result): re
   ];
 }
 
-type Ratio = NonNullable<Comparison['ratio']>;
-
-const isEqual = ({ low, high }: Ratio): boolean => low >= 1 / equalRatio && high <= equalRatio;
-
-function timesOf(ratio: Ratio, value: number): string {
-  return value.toFixed(ratio.high - ratio.low < 0.2 || (ratio.estimate < equalRatio && ratio.high < 1.5) ? 2 : 1);
-}
-
-function intervalText(ratio: Ratio, isFirst: boolean): string {
-  return `${isFirst ? '95 % interval: ' : ''}${timesOf(ratio, ratio.low)} to ${timesOf(ratio, ratio.high)}`;
-}
-
-function fasterText(ratio: Ratio, other: string, isFirst: boolean): string {
-  return `${timesOf(ratio, ratio.estimate)} times as fast as ${other} (${intervalText(ratio, isFirst)})`;
-}
-
-function ratioTexts(compared: readonly Comparison[]): readonly string[] {
-  if (compared.length === 0) return [];
-  const [{ fastest }] = compared;
-  const [slower, equal, close, noisy, unknown]: string[][] = [[], [], [], [], []];
-  for (const { ratio, other } of compared) {
-    if (ratio === null) unknown.push(other);
-    else if (ratio.low > leastRatio) slower.push(fasterText(ratio, other, slower.length === 0));
-    else if (isEqual(ratio)) equal.push(other);
-    else if (ratio.estimate < equalRatio) close.push(`${other} (${intervalText(ratio, close.length === 0)} times)`);
-    else noisy.push(fasterText(ratio, other, noisy.length === 0));
-  }
-  const clauses: string[] = [];
-  if (slower.length > 0) clauses.push(`${fastest} is ${inWords(slower)}`);
-  if (equal.length === 1) clauses.push(`${fastest} and ${equal[0]} are within 10 % of each other`);
-  if (equal.length > 1) clauses.push(`${inWords(equal)} are within 10 % of ${fastest}`);
-  if (close.length > 0) clauses.push(`${fastest} is not clearly faster than ${inWords(close, 'or')}`);
-  if (unknown.length > 0) clauses.push(`there are too few samples to compare ${inWords([fastest, ...unknown])}`);
-  if (noisy.length > 0)
-    clauses.push(`${fastest} was ${inWords(noisy)}, but this run is too noisy to confirm it. Use a longer --duration`);
-  return clauses;
-}
-
 /** Says which runs have no p99 that can be compared, as in "not compared: setnx (requests failed)". */
 export function unrankedTexts(runs: readonly RunResult[], names = namesOf): readonly string[] {
   const reasons = groupBy(runs, (run) => whyTailUnranked(run) ?? '').filter(([why]) => why !== '');
@@ -102,32 +171,8 @@ export function unrankedTexts(runs: readonly RunResult[], names = namesOf): read
     : [`not compared: ${reasons.map(([why, of]) => `${names(of)} (${why})`).join(', ')}`];
 }
 
-function tailTexts({ runs, comparisons, tailComparisons = [] }: Result): readonly string[] {
+function unrankedTailTexts({ runs, comparisons }: Result): readonly string[] {
   const locks = runs.filter(({ claims }) => claims.exclusion);
-  const [lowest, ...others] = rankedTails(locks);
-  if (lowest === undefined || comparisons.length === 0 || hasFaults(runs) || runs.some(isRamp)) return [];
-  const [longer, unclear, unknown]: string[][] = [[], [], []];
-  for (const tail of others) {
-    const ratio = tailComparisons.find(({ other }) => other === tail.run.strategy)?.ratio ?? null;
-    const value = formatUs(tail.p99Us);
-    if (ratio === null) {
-      unknown.push(`${value} with ${tail.run.strategy}`);
-      continue;
-    }
-    const group = ratio.low > leastRatio ? longer : unclear;
-    const isFirst = group.length === 0;
-    group.push(
-      `${tail.run.strategy} (${value}, ratio ${timesOf(ratio, ratio.estimate)}, ${intervalText(ratio, isFirst)})`,
-    );
-  }
-  const clauses = [`${formatUs(lowest.p99Us)} with ${lowest.run.strategy}`];
-  if (longer.length > 0) clauses.push(`longer with ${inWords(longer)}`);
-  if (unclear.length > 0) clauses.push(`not clearly longer with ${inWords(unclear, 'or')}`);
-  if (
-    unclear.length > 0 &&
-    [lowest, ...others].some(({ run }) => run.repeats.some(({ waitUs }) => waitUs.p99 === null))
-  )
-    clauses.push('the rounds have too few samples for a narrower interval, so use a longer --duration');
-  if (unknown.length > 0) clauses.push(`${inWords(unknown)} (no interval: to confirm a difference, use --repeat 3)`);
-  return [...clauses, ...unrankedTexts(locks)];
+  if (rankedTails(locks).length === 0 || comparisons.length === 0 || hasFaults(runs) || runs.some(isRamp)) return [];
+  return unrankedTexts(locks).map((text) => `The p99 wait was ${text}.`);
 }

@@ -102,6 +102,7 @@ function evidencePart(run: RunResult, verdict: Verdict): EvidencePart {
   const hidden = items.length - mostEvidence;
   const isConfirmed = isExclusion(verdict) && run.verdicts.filter(isExclusion).filter(isViolation).length > 1;
   return {
+    lock: run.strategy,
     heading: `${run.strategy} [${verdict.check}]: ${failureText(run, verdict)}`,
     items: [
       ...items.slice(0, mostEvidence),

@@ -108,6 +108,7 @@ it('draws no latency where no request succeeded, and none above the maximum', ()
   const chart = timelineChart(
     { label: 'x', windowMs: points[2].tMs, series: points, faults: [], capacityHz: 95 },
     'red',
+    'wide',
   ).text;
   // The axis ends at 1 ms, and each line has two parts.
   expect(chart).not.toMatch(/>(10|100)ms</);

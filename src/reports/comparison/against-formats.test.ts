@@ -11,6 +11,7 @@ import type { Block, Page } from '../shared/page.js';
 import table from '../table.js';
 import { againstPage } from './against-page.js';
 import { acceptOf, caseNamesOf, changed, compared, diagnosticsOf, rowsOf, version } from './against.testing.js';
+import { statusIn } from '../shared/testing.js';
 
 const origin = { file: 'src/lock.mjs', line: 14, packages: [] };
 const exists = { commands: [{ name: 'EXISTS', roundTrip: 1, isRelease: false, origin }] };
@@ -353,7 +354,7 @@ it.each(Object.entries(examples))('has the right CI cases and verdict for %s', (
   const document = of();
   const page = againstPage(document);
   expect(caseNamesOf(page).filter((line) => !/^(passed|skipped . answer)/.test(line))).toEqual(cases);
-  expect(page.status?.verdict).toMatch(verdicts[document.exitCode] ?? /^INCONCLUSIVE$/);
+  expect(statusIn(page).verdict).toMatch(verdicts[document.exitCode] ?? /^INCONCLUSIVE$/);
   expect(document.exitCode === 0).toBe(!document.partial && cases.every((line) => line.startsWith('skipped')));
 });
 

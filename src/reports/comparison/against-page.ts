@@ -13,9 +13,9 @@ import { countMarked } from '../shared/changes.js';
 import { coverageText } from '../shared/coverage.js';
 import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
 import { diagnosticOf } from '../shared/diagnostic.js';
-import { gateStatus, summaryText, withGateAnswer } from '../shared/gate-words.js';
+import { gateStatus, summaryText, withGateAnswer, type GatePage } from '../shared/gate-words.js';
 import { graveNotes, warningsOf } from '../shared/lock-findings.js';
-import { outcomeOf, type Block, type Page } from '../shared/page.js';
+import { type Block, type Page } from '../shared/page.js';
 import type { Status } from '../shared/status.js';
 import { testedOnText } from '../shared/tested-on.js';
 import { inWords } from '../shared/text.js';
@@ -42,6 +42,7 @@ import {
   thresholdText,
 } from './revision-words.js';
 import { timedRows, twoHoldersText, unconfirmedRemarks } from './timed-words.js';
+import { statusVerdict } from '../shared/verdict.js';
 
 const usualTtlMs = 1000;
 /** These regressions are explained first, because they usually cause the others. */
@@ -186,10 +187,9 @@ export function againstPage(document: AgainstDocument): Page {
   const answer = answerOf(document);
   const gaps = testedOn && !document.isIdentical ? [testedOnText(testedOn)] : [];
   const blocks = blocksOf(document, changes);
-  const page: Page = {
+  const page: GatePage = {
     title: 'Comparison',
-    outcome: outcomeOf(exitCode, true),
-    status,
+    verdict: statusVerdict(status, exitCode, true),
     answer,
     gaps,
     isForReview: true,

@@ -21,6 +21,7 @@ import {
   version,
   type Counted,
 } from './against.testing.js';
+import { statusIn } from '../shared/testing.js';
 
 const origin = { file: 'src/lock.mjs', line: 14, packages: [] };
 const bug: LockFinding = { name: 'never-expires', isMistake: true, text: 'the key stays' };
@@ -77,12 +78,12 @@ describe('the first line and the diagnostics', () => {
     expect(diagnosticsOf(page)).toMatchObject([
       { label: 'warning', summary: expect.stringContaining('2.50s') as string },
     ]);
-    expect(page.status?.text).toContain('1 warning');
+    expect(statusIn(page).text).toContain('1 warning');
   });
 
   it('count a serious warning apart', () => {
     const page = againstPage(changed({}, { newNotes: [{ name: 'never-reconnects', isMistake: false, text: 'x' }] }));
-    expect(page.status?.text).toContain('no regression, 1 serious warning.');
+    expect(statusIn(page).text).toContain('no regression, 1 serious warning.');
   });
 
   it('put a cost with a known cause before those without one', () => {
@@ -100,7 +101,7 @@ describe('the first line and the diagnostics', () => {
   it('count many skipped scaling metrics instead of naming them', () => {
     const missing = Object.fromEntries(growthNames.slice(0, 3).map((name) => [name, 'it hung']));
     const page = againstPage(compared(version({}, { missing }), version({}, { missing })));
-    expect(page.status?.text).toContain('3 scaling metrics');
+    expect(statusIn(page).text).toContain('3 scaling metrics');
   });
 });
 

@@ -5,6 +5,7 @@ import { regressionsOf } from '../../measure/compare/calls/regressions.js';
 import { caseLinesOf, csvRowsOf } from '../shared/lines.testing.js';
 import { acceptOf, caseNamesOf, diagnosticsOf, excessesOf, linesLabelled, rowsOf } from './against.testing.js';
 import { at, call, pageOf } from './calls.testing.js';
+import { statusIn } from '../shared/testing.js';
 
 const pay = call('pay');
 const loop = call(
@@ -82,7 +83,7 @@ it.each<[Partial<Hold>, string, string]>([
   expect(diagnosticsOf(there)).toMatchObject([{ summary: expect.stringContaining(text) as string }]);
   expect(rowsOf(there).filter((line) => line.includes('✗'))).toHaveLength(1);
   const back = pageOf([call('pay', change)], [plain]);
-  expect(back.status).toEqual({ verdict: 'PASS', text: 'shop against main: no regression' });
+  expect(statusIn(back)).toEqual({ verdict: 'PASS', text: 'shop against main: no regression' });
   expect(rowsOf(back)).toContain(`${row} | ✓ improved [good]`);
 });
 
@@ -92,7 +93,7 @@ it.each([
 ] as const)('still shows a regression with the excuse "%s"', (excuse, word, label) => {
   const regressions = regressionsOf([pay], [loop]).map((one) => ({ ...one, excuse }));
   const page = pageOf([pay], [loop], { regressions, exitCode: 0 });
-  expect(page.status).toEqual({ verdict: 'PASS', text: `shop against main: 1 ${word} regression` });
+  expect(statusIn(page)).toEqual({ verdict: 'PASS', text: `shop against main: 1 ${word} regression` });
   expect(linesLabelled(page, label)[0].text).toContain(longer);
   expect(rowsOf(page)).toContain(`pay holds order:* | 3ms | 19ms | ${word}`);
   expect([caseLinesOf(page)[1].split(' ')[0], acceptOf(page)]).toEqual(['passed', undefined]);
@@ -163,13 +164,13 @@ it('folds existing bugs and warnings, but shows a bug that may be new', () => {
 it('says that --inconclusive fail has failed a bug that may be old', () => {
   const unclear = { unclearMistakes: [finding('a')], exitCode: 4 };
   const page = pageOf([pay], [pay], unclear);
-  expect(page.status?.text).toContain('--inconclusive fail');
+  expect(statusIn(page).text).toContain('--inconclusive fail');
   expect(caseNamesOf(page).filter((line) => !line.startsWith('passed'))).toEqual([
     'failure | mistake | not known to be new',
   ]);
   // A regression or a threshold gives the same exit code without that option.
   for (const other of [pageOf([pay], [loop], unclear), pageOf([pay], [pay], { ...unclear, thresholds })])
-    expect([other.status?.text, ...caseLinesOf(other)].join()).not.toContain('--inconclusive');
+    expect([statusIn(other).text, ...caseLinesOf(other)].join()).not.toContain('--inconclusive');
 });
 
 it('gives a new bug its replay, its line and its --accept', () => {

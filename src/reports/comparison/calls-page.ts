@@ -7,8 +7,8 @@ import { callsAnswer, holdsOfNewCall } from '../../measure/compare/gate-answer.j
 import { countMarked } from '../shared/changes.js';
 import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
 import { diagnosticOf } from '../shared/diagnostic.js';
-import { gateStatus, summaryText, withGateAnswer } from '../shared/gate-words.js';
-import { outcomeOf, type Block, type Page } from '../shared/page.js';
+import { gateStatus, summaryText, withGateAnswer, type GatePage } from '../shared/gate-words.js';
+import { type Block, type Page } from '../shared/page.js';
 import type { Status } from '../shared/status.js';
 import { countOf, inWords } from '../shared/text.js';
 import { bugGroup } from './bug-group.js';
@@ -24,6 +24,7 @@ import {
   thresholdGroup,
   thresholdText,
 } from './revision-words.js';
+import { statusVerdict } from '../shared/verdict.js';
 
 const bugLabel = ({ name, calls = [] }: LockFinding): string => `${name} in ${inWords(calls)}`;
 
@@ -132,10 +133,9 @@ export function callsAgainstPage(document: CallsAgainstDocument): Page {
   const status = statusFor(document, changes);
   const answer = answerOf(document);
   const blocks = blocksOf(document, changes);
-  const page: Page = {
+  const page: GatePage = {
     title: 'Comparison',
-    outcome: outcomeOf(exitCode, true),
-    status,
+    verdict: statusVerdict(status, exitCode, true),
     answer,
     isForReview: true,
     intro: [

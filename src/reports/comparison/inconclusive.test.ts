@@ -8,6 +8,7 @@ import { documentOf, evidence, plan, side } from '../../measure/compare/testing.
 import { againstPage } from './against-page.js';
 import { caseNamesOf, changed, compared, excessesOf, linesLabelled, rowsOf, version } from './against.testing.js';
 import { comparisonPage } from './page.js';
+import { statusIn } from '../shared/testing.js';
 
 /** Returns six sets of workers. The baseline has 1,000 acquires in each window. */
 const between = (one: number, other: number, more: Changes = {}): WorkerSetResults[] =>
@@ -58,8 +59,10 @@ describe('--against', () => {
 
   it('shows a slowdown that the time limit left unconfirmed', () => {
     const page = pageOf([setOf(repeated(4, pairOf({ locks: 0, acquireP50Us: null })))], { reachedLimitMs: 45_000 });
-    expect(page.status?.verdict).toBe('WARN (exit 0)');
-    expect(page.status?.text).toContain('The uncontended benchmark looks slower (throughput -100 %), but that is not');
+    expect(statusIn(page).verdict).toBe('WARN (exit 0)');
+    expect(statusIn(page).text).toContain(
+      'The uncontended benchmark looks slower (throughput -100 %), but that is not',
+    );
     expect(rowsOf(page).at(-1)).toBe('throughput, uncontended | 5,000/s | ~2.50/s | inconclusive [warning]');
     expect(excessesOf(page)).toEqual([
       expect.stringMatching(/^Change -\S+ % \[-100, -99.9\] \(95 % CI\), limit -20.0 %/),
@@ -71,30 +74,30 @@ describe('--against', () => {
     const page = pageOf([320, 720].flatMap((acquireP50Us) => setsOf(3, { acquireP50Us })));
     expect(rowsOf(page).at(-1)).toBe('acquire p50, uncontended | 400us | 480us | inconclusive [warning]');
     expect(excessesOf(page).at(-1)).toBe('Change +20 % [-20, +80] (95 % CI), limit +25.0 %.');
-    expect(page.status?.text).not.toContain('looks slower');
+    expect(statusIn(page).text).not.toContain('looks slower');
   });
 
   it('does not take a better median for an unchanged throughput', () => {
     const sets = between(250, 1000, { acquireP50Us: 200 });
     const page = pageOf(sets);
-    expect(page.status?.text).toMatch(/no regression in what was compared.* Inconclusive: uncontended throughput/);
+    expect(statusIn(page).text).toMatch(/no regression in what was compared.* Inconclusive: uncontended throughput/);
     expect(rowsOf(page).slice(-2)).toEqual([
       'throughput, uncontended | 5,000/s | 2,500/s | inconclusive [warning]',
       'acquire p50, uncontended | 400us | 200us | ✓ improved [good]',
     ]);
     expect(linesLabelled(page, 'Inconclusive')[0].text).toMatch(/too noisy to confirm.* up to 30[01] % slower$/);
-    expect(pageOf(sets, {}, true).status?.verdict).toBe('FAIL');
+    expect(statusIn(pageOf(sets, {}, true)).verdict).toBe('FAIL');
   });
 
   it('does not call a cost unchanged if its mean has doubled, but its seeds disagree', () => {
     const versions = [version({ 'cost.wait': [9000, 11_000] }), version({ 'cost.wait': [8000, 32_000] })] as const;
     const page = againstPage(compared(...versions));
-    expect(page.status).toMatchObject({
+    expect(statusIn(page)).toMatchObject({
       verdict: 'PASS',
       text: expect.stringContaining('Inconclusive: cost.wait') as string,
     });
     expect(excessesOf(page)).toEqual(['Change +10.0ms, limit +2.50ms, but it varies too much to confirm.']);
     expect(caseNamesOf(page)).toContain('skipped | cost | cost.wait');
-    expect(againstPage(compared(...versions, 'cost.wait')).status?.text).toContain('no regression.');
+    expect(statusIn(againstPage(compared(...versions, 'cost.wait'))).text).toContain('no regression.');
   });
 });

@@ -8,6 +8,7 @@ import { csvRowsOf, linesOf, remarksOf } from '../shared/lines.testing.js';
 import { linesLabelled } from './against.testing.js';
 import { comparisonPage } from './page.js';
 import { confirmationSentences, noiseSentence, speedSentence, violationSentence } from './words.js';
+import { statusIn } from '../shared/testing.js';
 
 const named = { ...plan, seed: 7, baseline: { ...side, label: 'old' }, candidate: { ...side, label: 'new' } };
 const sets = setsOf(6, { locks: 800, cycleP50Us: null, unsettled: 1 });
@@ -73,7 +74,7 @@ it('says that an interrupted comparison is partial and was not stored', () => {
 
 it('counts and shows the warnings, and folds the details', () => {
   const page = pageOf({ warnings: ['a clock is slow'] });
-  expect(page.status?.text).toContain('2 warnings');
+  expect(statusIn(page).text).toContain('2 warnings');
   expect([linesLabelled(page, 'Warning').at(-1)?.text, page.blocks.at(-1)?.isDetail]).toEqual([
     'a clock is slow',
     true,

@@ -6,7 +6,7 @@ import { comparisonInFirstVersion, comparisonWithEarlierNames } from '../../meas
 import type { Metric } from '../../measure/compare/evaluate.js';
 import { sides } from '../../measure/compare/plan.js';
 import { summaryText } from '../shared/gate-words.js';
-import { outcomeOf, type Block, type ChartPoint, type Page, type JunitCase } from '../shared/page.js';
+import { type Block, type ChartPoint, type Page, type JunitCase } from '../shared/page.js';
 import { csvTableOf } from './columns.js';
 import { countRows, isProven, timedMarkOf, titleOf, twoLocksStatus, twoLocksTable } from './two-locks.js';
 import {
@@ -22,6 +22,7 @@ import {
   violationSentence,
   warningTexts,
 } from './words.js';
+import { statusVerdict } from '../shared/verdict.js';
 
 function serversText({ plan }: CompareDocument): string {
   const [baseline, candidate] = sides.map((side) => describeServers(plan[side]));
@@ -53,8 +54,7 @@ export function comparisonPage(document: CompareDocument): Page {
   const counts = countRows(document).map(({ label, before, now }) => `${label}: baseline ${before}, candidate ${now}`);
   return {
     title: kind === 'calibrate' ? 'Calibration' : 'Comparison',
-    outcome: outcomeOf(exitCode, status.verdict === 'PASS'),
-    status,
+    verdict: statusVerdict(status, exitCode, status.verdict === 'PASS'),
     answer,
     gaps: [serversText(document)],
     intro: sides.map((side) => `${side}: ${labelOf(document, side)}`),

@@ -9,7 +9,7 @@ import markdown from '../markdown.js';
 import table from '../table.js';
 import { againstPage } from './against-page.js';
 import { changed, compared, version } from './against.testing.js';
-import { printed } from '../shared/testing.js';
+import { printed, statusIn } from '../shared/testing.js';
 import { costChanges } from '../../measure/compare/cost-changes.js';
 
 const slower = compared(version(), version({ 'cost.roundTrips': [2], 'cost.commands': [3], 'cost.acquire': [2000] }));
@@ -40,8 +40,8 @@ it.each<[string, string, string, string, AgainstDocument]>([
   ['worse', 'FAIL', 'probes', 'real-server probes', slower],
 ])('answers "%s" with %s, and names %s in every format (case %#)', (answer, verdict, part, label, document) => {
   const page = againstPage(document);
-  const { text = '' } = page.status ?? {};
-  expect([lockAnswer(document).verdict, page.status?.verdict]).toEqual([answer, verdict]);
+  const { text = '' } = statusIn(page) ?? {};
+  expect([lockAnswer(document).verdict, statusIn(page).verdict]).toEqual([answer, verdict]);
   expect(text).toContain(label);
   expect(/no regression[.,]/.test(text)).toBe(answer === 'no worse');
   for (const format of [table, markdown, html, github, junit]) {

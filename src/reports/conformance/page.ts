@@ -9,7 +9,6 @@ import {
   type LockResult,
 } from '../../verify/conform/results.js';
 import {
-  outcomeOf,
   type Block,
   type ChartPoint,
   type Column,
@@ -22,6 +21,7 @@ import {
 } from '../shared/page.js';
 import { bugsOf, simulationCaveats, withDiagnostics, type SimulatedLock } from '../benchmark/simulated.js';
 import { countOf, inWords, plural } from '../shared/text.js';
+import { outcomeOf } from '../shared/verdict.js';
 
 interface Mark {
   readonly text: string;
@@ -57,7 +57,10 @@ export function conformancePage(document: ConformDocument): Page {
   const list = Object.entries(versions).map(([name, version]) => `${name} ${version}`);
   return {
     title: 'Conformance',
-    outcome: outcomeOf(exitCode, !partial && results.every((result) => count(result, 'undecided') === 0)),
+    verdict: {
+      kind: 'plain',
+      outcome: outcomeOf(exitCode, !partial && results.every((result) => count(result, 'undecided') === 0)),
+    },
     answer: [...(isLong ? [summaryOf(results)] : results.flatMap(answerOf)), ...(partial ? [interrupted] : [])],
     intro: list.length === 0 ? [] : [`Versions: ${list.join(', ')}.`],
     blocks: withDiagnostics(

@@ -1,8 +1,8 @@
 /** Chooses the charts of the HTML report, and their order. */
 import { timeOfDay } from '../../base/clock.js';
 import { lockSubject } from '../../rules/subject.js';
-import { shownOverviewOf } from '../shared/first-screen.js';
-import type { Page, Timeline, Trend, ZoneMap } from '../shared/page.js';
+import type { Diagnostic, DiagramItem } from '../shared/diagnostic-blocks.js';
+import type { Block, Page, Timeline, Trend, ZoneMap } from '../shared/page.js';
 import { groupBy, plural } from '../shared/text.js';
 import { sharesChart } from './clients.js';
 import { percentileChart, trendChart } from './curves.js';
@@ -15,28 +15,66 @@ import { stackedBars } from './stacked-bars.js';
 import { colourOf } from './style.js';
 import { isLong } from './tables.js';
 import { aroundFaultChart, zonesChart } from './zones.js';
+import { drawOperations } from './lanes.js';
+import { sum } from '../../measure/metrics/capacity.js';
 
-/** Returns all charts, the main one first. */
+/** Returns all charts. The first one shows the finding: a violation, a fault or an outage, or else the latency. */
 export function orderedCharts(page: Page, labels: readonly string[]): readonly Markup[] {
-  const timelines = page.blocks
-    .flatMap((block) => (block.kind === 'timeline' ? block.locks : []))
-    .map((one) => overTimeSection(one, labels));
-  const overTime = [
-    ...(page.zones === undefined ? timelines : [folded('Each lock over time', timelines)]),
-    ...calmCharts(page, labels),
-  ];
   const { trends = [], zones, failovers } = page;
-  const isLeading = shownOverviewOf(page) !== undefined && failovers === undefined && zones === undefined;
+  const incident = incidentChart(page);
+  const hasResults = page.blocks.some(isFindingTable);
+  const isLeading =
+    page.verdict.kind === 'load-test' && incident === nothing && failovers === undefined && zones === undefined;
+  const eventful = page.blocks.flatMap((block) => (block.kind === 'timeline' ? block.locks : []));
+  const showsTrouble =
+    zones === undefined && eventful.some(({ faults, outages = [] }) => faults.length + outages.length > 0);
+  const isMainLeading = isLeading && !showsTrouble;
   const [main = nothing, ...others] =
-    trends.length > 0 ? trendSections(trends, isLeading) : latencySections(page, labels, isLeading);
+    trends.length > 0
+      ? trendSections(trends, labels, isMainLeading || hasResults)
+      : latencySections(page, labels, isMainLeading);
+  const timelines = timelineSections(eventful, labels, isLeading && showsTrouble);
   return [
+    incident,
     failoverSection(page),
     ...(zones === undefined ? [] : zoneSections(zones, labels)),
-    main,
-    ...overTime,
+    ...(showsTrouble ? [...timelines, main] : [main]),
+    ...(zones === undefined ? [] : [folded('Each lock over time', timelines)]),
+    ...(zones === undefined && !showsTrouble ? timelines : []),
+    ...calmCharts(page, labels),
     ...others,
     trends.length > 0 ? nothing : shareSection(page, labels),
   ].filter((part) => part !== nothing);
+}
+
+export const isFindingTable = (block: Block): boolean => block.kind === 'table' && block.isFinding === true;
+
+/** Returns the first violation that has a diagram of its clients, and that diagram. Null if there is none. */
+export function leadingIncident({
+  verdict,
+  blocks,
+}: Page): { diagnostic: Diagnostic; item: DiagramItem; lock: string } | null {
+  if (verdict.kind !== 'load-test') return null;
+  for (const diagnostic of blocks) {
+    if (diagnostic.kind !== 'diagnostic' || diagnostic.level !== 'violation' || diagnostic.trace?.kind !== 'evidence')
+      continue;
+    for (const { items, lock } of diagnostic.trace.parts) {
+      const item = items.find((one) => typeof one !== 'string');
+      if (item !== undefined) return { diagnostic, item, lock };
+    }
+  }
+  return null;
+}
+
+function incidentChart(page: Page): Markup {
+  const incident = leadingIncident(page);
+  if (incident === null) return nothing;
+  const chart = {
+    title: `${incident.lock}: ${incident.diagnostic.summary}`,
+    hint: 'Time runs downwards. A bar shows a client that holds the lock, dashed once its lease has expired.',
+    draw: () => drawOperations(incident.item),
+  };
+  return withLeadingPair([chart])[0];
 }
 
 export function breakdownSections({ blocks }: Page): readonly Markup[] {
@@ -68,7 +106,9 @@ function zoneSections(map: ZoneMap, labels: readonly string[]): readonly Markup[
   ];
 }
 
-export function overTimeSection(one: Timeline['locks'][number], labels: readonly string[]): Markup {
+type LockTimeline = Timeline['locks'][number];
+
+function overTimeChart(one: LockTimeline, labels: readonly string[]): Chart {
   const hints = [
     one.startedAt === undefined ? '' : `The time axis starts at ${timeOfDay(one.startedAt, 0)} UTC.`,
     one.series[0]?.planned === undefined
@@ -80,11 +120,29 @@ export function overTimeSection(one: Timeline['locks'][number], labels: readonly
       : `Red marks an outage, in which ${(one.subject ?? lockSubject).words.outage}.`,
     one.isJoined === true ? 'The rounds are shown back to back, without the gaps between them.' : '',
   ];
-  return section(
-    `${one.label} over time`,
-    timelineChart(one, colourOf(Math.max(0, labels.indexOf(one.label)))),
-    hints.filter(Boolean).join(' '),
-  );
+  return {
+    title: `${one.label} over time`,
+    hint: hints.filter(Boolean).join(' '),
+    draw: (size) => timelineChart(one, colourOf(labels.indexOf(one.label)), size),
+  };
+}
+
+export const overTimeSection = (one: LockTimeline, labels: readonly string[]): Markup =>
+  sectionOf(overTimeChart(one, labels));
+
+const outageMsOf = ({ outages = [] }: LockTimeline): number => sum(outages, ({ fromMs, untilMs }) => untilMs - fromMs);
+
+/** On the first screen, shows the lock with the most downtime beside the one with the least. */
+function timelineSections(
+  locks: readonly LockTimeline[],
+  labels: readonly string[],
+  isLeading: boolean,
+): readonly Markup[] {
+  if (!isLeading) return locks.map((one) => overTimeSection(one, labels));
+  const [worst, ...others] = locks.toSorted((one, other) => outageMsOf(other) - outageMsOf(one));
+  const pair = locks.filter((one) => one === worst || one === others.at(-1));
+  const ordered = [...pair, ...locks.filter((one) => !pair.includes(one))];
+  return withLeadingPair(ordered.map((one) => overTimeChart(one, labels)));
 }
 
 /** Draws the timelines of runs that had no faults or outages. Only the first is expanded, because they look alike. */
@@ -116,13 +174,19 @@ function withLeadingPair(charts: readonly Chart[]): readonly Markup[] {
   return charts.length === 0 ? [] : [html`<div class="charts">${figures}</div>`, ...charts.slice(2).map(sectionOf)];
 }
 
-function trendSections(trends: readonly Trend[], isLeading: boolean): readonly Markup[] {
+function hintOf({ hint, curves }: Trend): string {
+  const marks = [
+    curves.some(({ failed }) => failed?.length) && 'A red cross marks a run that failed.',
+    curves.some(({ warned }) => warned?.length) && 'A triangle marks a run that ended in WARN.',
+  ];
+  return [hint, ...marks].filter(Boolean).join(' ');
+}
+
+function trendSections(trends: readonly Trend[], labels: readonly string[], isLeading: boolean): readonly Markup[] {
   const chartOf = (trend: Trend, others = ''): Chart => ({
     title: others === '' ? trend.title : `${trend.title}, with ${others}`,
-    hint: trend.curves.some(({ failed }) => failed?.length)
-      ? `${trend.hint} A red cross marks a run that failed.`
-      : trend.hint,
-    draw: (size) => trendChart(trend, size),
+    hint: hintOf(trend),
+    draw: (size) => trendChart(trend, size, labels),
   });
   // If several charts have the same title, only the first one is expanded.
   const first = trends.filter(({ title }, at) => trends.findIndex((one) => one.title === title) === at);
@@ -144,7 +208,7 @@ function latencySections(page: Page, labels: readonly string[], isLeading: boole
   const { histograms, subject = lockSubject } = page;
   const stored = histograms?.() ?? [];
   const chartOf = (title: string, latency: 'freeKey' | 'wait' | 'acquire'): readonly Chart[] => {
-    const chart = percentileChart(stored, latency, labels);
+    const chart = percentileChart(stored, latency, labels, page.flaws);
     return chart === null ? [] : [{ title, ...chart }];
   };
   const uncontended = chartOf('Uncontended: time to acquire, by percentile', 'freeKey');

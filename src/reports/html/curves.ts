@@ -2,7 +2,7 @@
 import type { LatencyName, StoredHistograms } from '../../contract/index.js';
 import { formatCount, formatFigure, formatSettingMs } from '../../base/units.js';
 import { percentileCurve } from '../../measure/record/hdr-text.js';
-import type { Trend } from '../shared/page.js';
+import type { Page, Trend } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import {
   capacityText,
@@ -20,6 +20,8 @@ import { colourOf } from './style.js';
 
 /** Width reserved for the labels to the right of the curves. In a smaller chart, the labels are below it. */
 const nameWidth = 216;
+/** The labels go below the chart if one of them has more characters than this. */
+const sideLetters = 26;
 
 interface Curve {
   readonly label: string;
@@ -31,6 +33,8 @@ interface Curve {
   readonly thin?: readonly Point[];
   /** Points that get a red cross. */
   readonly failed?: readonly Point[];
+  /** Points that get a warning triangle. */
+  readonly warned?: readonly Point[];
   /** A point that gets a ring around it. */
   readonly marked?: Point;
   /** The position and the label of a vertical line. */
@@ -53,6 +57,7 @@ export function percentileChart(
   stored: readonly StoredHistograms[],
   latency: LatencyName | 'freeKey',
   labels: readonly string[],
+  flaws: Page['flaws'],
 ): { readonly draw: (size: ChartSize) => Markup; readonly hint: string } | null {
   const found = groupBy(stored, ({ strategy }) => strategy)
     .map(([label, of]) => ({
@@ -65,7 +70,7 @@ export function percentileChart(
   if (found.length === 0) return null;
   const mostNines = Math.max(...found.flatMap(({ points }) => points.map(({ nines }) => nines)));
   const curves = found.map(({ label, points }) => ({
-    label,
+    label: flaws?.has(label) ? `${label} (${flaws.get(label)})` : label,
     colour: colourOf(labels.indexOf(label)),
     points: points.map(({ nines, us }): Point => [nines / mostNines, us]),
   }));
@@ -102,20 +107,23 @@ export function percentileChart(
 }
 
 /** Draws how a measured value depends on an option or on the load. */
-export function trendChart({ title, unit, xAxis, curves }: Trend, size: ChartSize): Markup {
+export function trendChart({ title, unit, xAxis, curves }: Trend, size: ChartSize, labels: readonly string[]): Markup {
   const isLoad = typeof xAxis === 'string';
   const { ticks, shareOf } = isLoad
     ? logAxis(curves.flatMap(({ points }) => points.map(({ x }) => x)))
     : { ticks: xAxis.map((_, at) => at), shareOf: (at: number) => (at + 0.5) / xAxis.length };
-  const drawn = curves.map(({ label, detail, points, bend, capacityHz, failed = [] }, index): Curve => {
+  // A lock keeps its colour even if another one has no curve.
+  const areLocks = curves.every(({ label }) => labels.includes(label));
+  const drawn = curves.map(({ label, detail, points, bend, capacityHz, failed = [], warned = [] }, index): Curve => {
     const values = points.map(({ x, value }): Point => [shareOf(x), value]);
     return {
       label,
       detail,
-      colour: colourOf(index),
+      colour: colourOf(areLocks ? labels.indexOf(label) : index),
       // Drops zero values, because a logarithmic axis cannot show them.
       points: values.filter(([, value]) => value > 0),
       failed: values.filter(([, value], at) => value > 0 && failed.includes(points[at].x)),
+      warned: values.filter(([, value], at) => value > 0 && warned.includes(points[at].x)),
       thin: points.flatMap(({ x, median = 0 }): Point[] => (median > 0 ? [[shareOf(x), median]] : [])),
       ...(bend === undefined ? {} : { marked: values[bend] }),
       ...(capacityHz !== undefined && { limit: [Math.max(0, shareOf(capacityHz)), capacityText(capacityHz)] }),
@@ -163,7 +171,10 @@ function drawCurves(
   layout: Layout,
   { labels, unit, format, hasMarks }: Axes,
 ): { height: number; content: readonly Markup[] } {
-  const isWide = layout.name === 'wide';
+  const hasShortNames = curves.every(
+    ({ label, detail = '' }) => label.length <= sideLetters && detail.length <= sideLetters + 4,
+  );
+  const isWide = layout.name === 'wide' && hasShortNames;
   const { left } = layout;
   const right = isWide ? layout.right - nameWidth : layout.right;
   const detailHeight = curves.some(({ detail = '' }) => detail !== '') ? labelHeight : 0;
@@ -178,7 +189,7 @@ function drawCurves(
   const x = (share: number): number => left + share * (right - left);
   const y = (value: number): number => bottom - shareOf(value) * (bottom - top);
   const names = curves.map(({ label, detail = '' }) =>
-    shortened(isWide || detail === '' ? label : `${label}, ${detail}`, isWide ? 26 : 44),
+    linesOfName(isWide || detail === '' ? label : `${label}, ${detail}`, layout),
   );
   const ends = curves.map(({ points }) => y(points.at(-1)![1]));
   const hasUnitBelow = !isWide && unit !== undefined;
@@ -186,7 +197,9 @@ function drawCurves(
     ? spread(ends, labelHeight + detailHeight, bottom - detailHeight).map((end): Point => [right + 16, end])
     : legendPlaces(names, layout.width, bottom + 46 + (hasUnitBelow ? labelHeight : 0));
   return {
-    height: isWide ? bottom + 30 : (places.at(-1)?.[1] ?? bottom + 20) + 10,
+    height: isWide
+      ? bottom + 30
+      : (places.at(-1)?.[1] ?? bottom + 20) + 10 + ((names.at(-1)?.length ?? 1) - 1) * labelHeight,
     content: [
       ...ticks.map(
         (step) =>
@@ -256,6 +269,9 @@ function drawCurves(
           ([share, value]) => html`<path class="crossed" d="M${x(share) - 7},${y(value) - 7}l14,14m0,-14l-14,14" />`,
         ),
       ),
+      ...curves.flatMap(({ warned = [] }) =>
+        warned.map(([share, value]) => html`<path class="warned" d="M${x(share)},${y(value) - 11}l10,18h-20z" />`),
+      ),
       ...curves.map(
         ({ detail = '', colour }, at) =>
           html`<rect
@@ -265,11 +281,9 @@ function drawCurves(
               height="10"
               rx="3"
               fill="${colour}"
-            /><text class="name" x="${places[at][0] + 16}" y="${places[at][1] + 4}">${names[at]}</text>${
+            />${names[at].map((line, row) => html`<text class="name" x="${places[at][0] + 16}" y="${places[at][1] + 4 + row * labelHeight}">${line}</text>`)}${
               isWide && detail !== ''
-                ? html`<text class="soft" x="${places[at][0] + 16}" y="${places[at][1] + 20}"
-                    >${shortened(detail, 30)}</text
-                  >`
+                ? html`<text class="soft" x="${places[at][0] + 16}" y="${places[at][1] + 20}">${detail}</text>`
                 : nothing
             }`,
       ),
@@ -295,14 +309,24 @@ function spread(heights: readonly number[], distance: number, bottom: number): r
   return moved;
 }
 
+/** Breaks a name that is wider than the chart into lines. */
+function linesOfName(name: string, { width }: Layout): readonly string[] {
+  const letters = Math.floor((width - 24) / letterWidth);
+  return Array.from({ length: Math.ceil(name.length / letters) }, (_, at) =>
+    name.slice(at * letters, (at + 1) * letters),
+  );
+}
+
 /** Places the names of a legend in rows, the first of which is at the height `top`. */
-function legendPlaces(names: readonly string[], width: number, top: number): readonly Point[] {
+function legendPlaces(names: readonly (readonly string[])[], width: number, top: number): readonly Point[] {
   const [margin, swatchAndGap] = [4, 32];
   let [x, y] = [margin, top];
-  return names.map((name) => {
-    const needed = name.length * letterWidth + swatchAndGap;
+  return names.map(([first = '', ...more]) => {
+    const needed = first.length * letterWidth + swatchAndGap;
     if (x > margin && x + needed > width) [x, y] = [margin, y + labelHeight];
+    const place: Point = [x, y];
     x += needed;
-    return [x - needed, y];
+    y += more.length * labelHeight;
+    return place;
   });
 }

@@ -58,38 +58,32 @@ function evidenceMarkup({ heading, items }: EvidencePart): Markup {
 }
 
 /** Shows the first part, whose diagram is that of the incident itself, and folds the others. */
-function foldableEvidence({ title, parts: [first, ...others] }: RecordedEvidence): Markup {
+function foldableEvidence({ title, parts: [first, ...others] }: RecordedEvidence, isFolded: boolean): Markup {
   const more = html`<details>
     <summary>More evidence</summary>
     ${others.map(evidenceMarkup)}
   </details>`;
-  return html`<details open>
-      <summary>${title}</summary>
-      ${evidenceMarkup(first)}
-    </details>
-    ${others.length === 0 ? nothing : more}`;
+  const content = html`<summary>${title}</summary>
+    ${evidenceMarkup(first)}`;
+  return html`${isFolded ? html`<details>${content}</details>` : html`<details open>${content}</details>`}
+  ${others.length === 0 ? nothing : more}`;
 }
 
-function foldableTrace(trace: Trace | Lanes | RecordedEvidence): Markup {
-  if (trace.kind === 'evidence') return foldableEvidence(trace);
+function foldableTrace(trace: Trace | Lanes | RecordedEvidence, isDrawnAbove: boolean): Markup {
+  if (trace.kind === 'evidence') return foldableEvidence(trace, isDrawnAbove);
   const content = html`<summary>${trace.title}</summary>
     ${traceMarkup(trace)}`;
   return trace.isDetail ? html`<details>${content}</details>` : html`<details open>${content}</details>`;
 }
 
-export function diagnosticCard({
-  level,
-  label,
-  name,
-  summary,
-  place,
-  explanation,
-  trace,
-  actions,
-}: Diagnostic): Markup {
+/** @param isDrawnAbove True if the first chart of the report already shows the evidence. */
+export function diagnosticCard(
+  { level, label, name, summary, place, explanation, trace, actions }: Diagnostic,
+  isDrawnAbove: boolean,
+): Markup {
   return html`<div class="card diagnostic" tabindex="0" role="group" aria-label="${label} ${name}">
     <h2><b class="pill ${level}">${label}</b> ${name}: ${prose(summary)}</h2>
     ${place === undefined ? nothing : html`<code>${place}</code>`} ${labelledList(explanation)}
-    ${trace === undefined ? nothing : foldableTrace(trace)} ${labelledList(actions)}
+    ${trace === undefined ? nothing : foldableTrace(trace, isDrawnAbove)} ${labelledList(actions)}
   </div>`;
 }

@@ -1,14 +1,14 @@
 /** The top of the HTML report, which gives the result. */
-import { firstScreenOf, shownOutcomeOf, shownOverviewOf } from '../shared/first-screen.js';
-import type { Overview, Page } from '../shared/page.js';
+import { firstScreenOf } from '../shared/first-screen.js';
+import type { Page } from '../shared/page.js';
 import type { Status } from '../shared/status.js';
+import { shownOutcomeOf, type Overview } from '../shared/verdict.js';
 import { html, nothing, prose, type Markup } from './markup.js';
 
 const looks = { passed: 'good', failed: 'violation', 'not valid': 'warning', undecided: 'warning' };
 
 function statusMarkup(page: Page, status: Status): Markup {
-  return html`<b class="pill ${looks[shownOutcomeOf({ ...page, status })]}">${status.verdict}</b>
-    ${prose(status.text)}`;
+  return html`<b class="pill ${looks[shownOutcomeOf(page.verdict)]}">${status.verdict}</b> ${prose(status.text)}`;
 }
 
 /** Sets the topic before a colon in bold. */
@@ -39,19 +39,20 @@ function overviewMarkup(page: Page, { title, status, conclusions, caveats }: Ove
 }
 
 function answerMarkup(page: Page): Markup {
-  const { title, status, outcome } = page;
+  const { title, verdict } = page;
+  const status = verdict.kind === 'status' ? verdict.status : null;
   const lines = firstScreenOf(page).top.map((line) => (status ? [line] : line.split(/(?<=\.) (?=[A-Z])/)));
   const [[headline = title, ...reasons] = [], ...more] = lines;
   const details = [reasons, ...more].filter((sentences) => sentences.length > 0);
-  return html`<h1 class="${outcome === 'failed' ? 'failed' : ''}">
+  return html`<h1 class="${verdict.outcome === 'failed' ? 'failed' : ''}">
       ${status ? statusMarkup(page, status) : prose(headline)}
     </h1>
     ${details.map((sentences) => html`<p class="lead">${prose(sentences.join(' '))}</p>`)}`;
 }
 
 export function headerOf(page: Page): Markup {
-  const { startedAt, environment, partial } = page;
-  const overview = shownOverviewOf(page);
+  const { verdict, startedAt, environment, partial } = page;
+  const overview = verdict.kind === 'load-test' ? verdict.overview : undefined;
   const time = startedAt === null ? '' : `${startedAt.slice(0, 16).replace('T', ' ')} UTC`;
   const needsPartial = partial !== null && overview?.status.text.includes(partial) !== true;
   return html`<header>

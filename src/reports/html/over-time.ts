@@ -13,6 +13,7 @@ import {
   letterWidth,
   pathOf,
   shortened,
+  type ChartSize,
   type Layout,
   type Point,
 } from './drawing.js';
@@ -53,10 +54,11 @@ const stepsMs = [
   0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400, 21_600, 43_200,
 ].map((seconds) => 1000 * seconds);
 
-export function timelineChart(lockUnderTest: LockUnderTest, colour: string): Markup {
+export function timelineChart(lockUnderTest: LockUnderTest, colour: string, size: ChartSize): Markup {
   return forBothLayouts(
     `${capitalised(wordsOf(lockUnderTest).operation)}s per second and latency of ${lockUnderTest.label} over time`,
     (layout) => drawTimeline(lockUnderTest, colour, layout),
+    size,
   );
 }
 

@@ -3,10 +3,9 @@ import { formatUs } from '../../base/units.js';
 import type { Column, Table } from '../shared/page.js';
 import { forBothLayouts, letterWidth, shortened, type Layout } from './drawing.js';
 import { html, type Markup } from './markup.js';
-import { colourOf } from './style.js';
 
-/** Avoids the first colours, which stand for the locks. */
-const partColours = [5, 3, 6, 4];
+/** The parts are shades of grey, because colours stand for the locks. */
+const opacities = [0.9, 0.5, 0.18, 0.7, 0];
 const rowHeight = 50;
 const barHeight = 20;
 const legendHeight = 24;
@@ -20,11 +19,15 @@ export function stackedBars(title: string, rows: Table['rows'], parts: readonly 
     const top = legendHeight * Math.ceil(parts.length / perLine);
     const legend = parts.map((part, at) => {
       const [x, y] = [(at % perLine) * legendItemWidth, Math.floor(at / perLine) * legendHeight];
-      return html`<rect x="${x}" y="${y + 2}" width="14" height="14" fill="${colourOf(partColours[at])}" /><text
-          x="${x + 20}"
-          y="${y + 14}"
-          >${part.title}</text
-        >`;
+      return html`<rect
+          x="${x}"
+          y="${y + 2}"
+          width="14"
+          height="14"
+          class="part"
+          fill="var(--ink)"
+          fill-opacity="${opacities[at]}"
+        /><text x="${x + 20}" y="${y + 14}">${part.title}</text>`;
     });
     return { height: top + rows.length * rowHeight, content: [...legend, ...drawRows(rows, parts, top, layout)] };
   });
@@ -47,7 +50,9 @@ function drawRows(rows: Table['rows'], parts: readonly Column[], top: number, { 
           y="${y + 25}"
           width="${value * scale}"
           height="${barHeight}"
-          fill="${colourOf(partColours[at])}"
+          class="part"
+          fill="var(--ink)"
+          fill-opacity="${opacities[at]}"
           ><title>${title}: ${text}</title></rect
         >`,
       );

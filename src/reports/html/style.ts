@@ -1,6 +1,6 @@
 /** Colours that people with colour blindness can tell apart. Source: Okabe and Ito, "Color Universal Design". */
-const colours = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#b8860b', '#56b4e9', '#8a8a85'];
-const darkColours = ['#4aa3df', '#f0813a', '#2fbf93', '#dd95bd', '#d9a92e', '#8fd0f5', '#a3a39c'];
+const colours = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#b8860b', '#56b4e9', '#7b52c7'];
+const darkColours = ['#4aa3df', '#f0813a', '#2fbf93', '#dd95bd', '#d9a92e', '#8fd0f5', '#b197ee'];
 
 /** Returns a colour as a CSS variable, because dark screens need lighter colours. */
 export function colourOf(index: number): string {
@@ -82,7 +82,7 @@ table.plain th,table.plain td{padding:5px 10px;font-size:14px}
 table.plain tbody th{font-weight:500}
 table.lanes{table-layout:fixed}table.lanes th,table.lanes td{text-align:left;white-space:normal;overflow-wrap:anywhere;padding:5px 10px}
 table.lanes td{border:0;font:14px ui-monospace,monospace}table.lanes td small{display:inline}table.lanes thead th{color:var(--ink);font-weight:600}
-table.lanes .step{box-shadow:inset 3px 0 var(--blue)}table.lanes .trouble{box-shadow:inset 3px 0 var(--red);font-weight:600}
+table.lanes .step{box-shadow:inset 3px 0 var(--soft)}table.lanes .trouble{box-shadow:inset 3px 0 var(--red);font-weight:600}
 td.words,td.string{text-align:left;white-space:normal;min-width:120px;vertical-align:top}
 .swatch{display:inline-block;width:10px;height:10px;border-radius:3px;margin-right:9px}
 .pill{display:inline-block;padding:1px 9px;border-radius:99px;font-size:14px;font-weight:600}
@@ -119,17 +119,19 @@ svg .curve{fill:none;stroke-width:2.2;stroke-linejoin:round}
 svg .thin{fill:none;stroke-width:1.2;stroke-linejoin:round;opacity:.75}
 svg .dotted{fill:none;stroke-width:1.6;stroke-dasharray:2 3}
 svg .wanted{fill:none;stroke:var(--ink);stroke-width:1.2;stroke-dasharray:6 4}
-svg .errors{fill:none;stroke:var(--red);stroke-width:2}
+svg .errors{fill:none;stroke-width:2}
 svg .ring{fill:none;stroke-width:2}
 svg .fault{fill:var(--amber-back)}
 svg .start{stroke:var(--amber)}
 svg .crossed{stroke:var(--red);stroke-width:2}
+svg .warned{fill:none;stroke:var(--amber);stroke-width:2;stroke-linejoin:round}
+svg .part{stroke:var(--ink);stroke-width:.6}
 svg .both{fill:var(--red-back)}
 svg .zone{fill:var(--page);stroke:var(--soft)}
 svg .lost{fill:var(--red-back);stroke:var(--red)}
 svg .link{fill:none;stroke:var(--soft);stroke-linejoin:round}
-svg .hold{fill:var(--blue)}
-svg .late{fill:none;stroke:var(--blue);stroke-width:2;stroke-dasharray:4 3}
+svg .hold{fill:var(--soft)}
+svg .late{fill:none;stroke:var(--soft);stroke-width:2;stroke-dasharray:4 3}
 svg .send{stroke:var(--soft)}
 svg .answer{fill:var(--card);stroke:var(--soft)}
 svg .refused{fill:var(--green-back);stroke:var(--green)}
@@ -142,6 +144,9 @@ svg .silent{fill:var(--card);stroke:var(--red)}
 @media screen and (max-width:620px){table.wraps thead{display:none}table.wraps tbody tr{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));align-items:end;padding:4px 0}
 table.wraps tbody tr+tr{border-top:1px solid var(--line)}table.wraps tbody th{grid-column:1/-1;border:0;padding:3px 5px}table.wraps .bar{display:none}
 table.wraps td{border:0;padding:3px 5px;text-align:left;white-space:normal}table.wraps td::before{content:attr(data-title);display:block;color:var(--soft);font-size:11px;line-height:1.2}}
+@media screen and (max-width:620px){table.wraps th[data-option]::before{content:attr(data-option) ' '}
+main.overview:has(header+.charts){display:flex;flex-direction:column}main.overview:has(header+.charts)>header{display:contents}
+.overview header>:not(.caveats){order:-2}.overview header+.charts{order:-1}}
 @page{margin:12mm}
 @media print{th,td,thead th,td .pill{font-size:11px}th,td{padding:5px 4px}thead th,tbody th{white-space:normal}.charts svg.half{display:none}.charts svg.half+svg.narrow{display:block}
 table.wide th,table.wide td{padding:5px 2px;font-size:10px}table.wide .pill{font-size:10px;padding:1px 2px;max-width:6em}table.wide .swatch{margin-right:3px}.long{max-height:none}main{padding:0;max-width:none}.card,li,svg{break-inside:avoid}h2{break-after:avoid}input{display:none}}

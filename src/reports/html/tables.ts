@@ -31,9 +31,9 @@ export function everyFigure({ csvTable: { columns, rows } }: Page, labels: reado
     return fields.every((field) => field === null || field === '') ? [] : [{ name, fields }];
   });
   return html`<details>
-    <summary><h2>Everything that was measured</h2></summary>
+    <summary><h2>Raw values</h2></summary>
     <p class="hint">The names are the columns of the CSV report.</p>
-    <div class="card" tabindex="0" role="group" aria-label="Everything that was measured">
+    <div class="card" tabindex="0" role="group" aria-label="Raw values">
       ${filterOf('Filter the metrics, for example: wait')}
       <table class="plain">
         <thead>
@@ -76,7 +76,10 @@ const fewColumns = 4;
 /** On a phone, the cells of a short table with more columns than this wrap, so that all of them are visible. */
 const phoneColumns = 3;
 
-export function tableOf({ label, rows, columns, isWide: wantsWide }: Table, labels: readonly string[]): Markup {
+export function tableOf(
+  { label, rows, columns, hasValueLabels, isWide: wantsWide }: Table,
+  labels: readonly string[],
+): Markup {
   const idOf = (column: Column, row: number): string => `${label}-${column.title}-${row}`.replaceAll(/\W+/g, '-');
   const isWide = wantsWide ?? columns.length > usualColumns;
   const wraps = !isWide && columns.length > phoneColumns && rows.length <= longTable;
@@ -93,7 +96,7 @@ export function tableOf({ label, rows, columns, isWide: wantsWide }: Table, labe
     const { label: name, about } = rows[at];
     const colour = colourOf(labels.indexOf(name));
     return html`<tr>
-      <th scope="row">
+      <th scope="row" ${hasValueLabels ? html` data-option="${label}"` : nothing}>
         ${labels.includes(name) ? html`<i class="swatch" style="background:${colour}"></i>` : nothing}${name}${about === undefined ? nothing : html`<small>${about}</small>`}
       </th>
       ${columns.map((column) => tableCell(column, at, section, colour, idOf(column, at)))}

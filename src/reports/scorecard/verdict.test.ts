@@ -4,6 +4,7 @@ import type { ScorecardRow } from '../../scorecard/row.js';
 import { firstScreenOf } from '../shared/first-screen.js';
 import { cell, cleanSearch, event, loadResult, pageOf, row } from './cards.testing.js';
 import { designAnswer } from './first-sentence.js';
+import { statusIn } from '../shared/testing.js';
 
 type Given = Parameters<typeof pageOf>;
 const topOf = (...given: Given): readonly string[] => firstScreenOf(pageOf(...given)).top;
@@ -29,8 +30,8 @@ describe('a comparison of built-in locks', () => {
   ])('is summarised as %s', (text, ...rows) => expect(designAnswer(rows).join(' ')).toMatch(text));
 
   it('does not say PASS about unsafe locks', () => {
-    expect(pageOf([single, failover]).status).toBeUndefined();
-    expect(pageOf([single, failover]).outcome).toBe('undecided');
+    expect(statusIn(pageOf([single, failover]))).toBeUndefined();
+    expect(pageOf([single, failover]).verdict.outcome).toBe('undecided');
   });
 });
 
@@ -83,9 +84,9 @@ describe('the status line', () => {
     ['refused', 'held', false],
   ] as const)('for the result %s, where the built-in lock has %s, warns: %s', (ours, theirs, isWarning) => {
     const known = row('known', [event('planned switch', theirs)]);
-    const { status } = pageOf([own([held, event('planned switch', ours)])], { known });
-    expect(status?.verdict).toBe(isWarning ? 'WARN (exit 0)' : 'PASS');
-    expect(status?.text.startsWith('own: worse than the built-in lock under 1 fault,')).toBe(isWarning);
+    const status = statusIn(pageOf([own([held, event('planned switch', ours)])], { known }));
+    expect(status.verdict).toBe(isWarning ? 'WARN (exit 0)' : 'PASS');
+    expect(status.text.startsWith('own: worse than the built-in lock under 1 fault,')).toBe(isWarning);
   });
 
   it('is followed by the problems that the generated lock or single does not have', () => {

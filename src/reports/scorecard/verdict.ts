@@ -10,7 +10,7 @@ import { titleOf } from '../../scorecard/events.js';
 import { isUntested, bugsOf, type ScorecardRow } from '../../scorecard/row.js';
 import type { Scorecard } from '../../scorecard/scorecard.js';
 import { graveNotes, untestedText, warningsOf } from '../shared/lock-findings.js';
-import { outcomeOf, type Page } from '../shared/page.js';
+import type { Page } from '../shared/page.js';
 import { statusOf, type StatusParts } from '../shared/status.js';
 import { countOf, inWords } from '../shared/text.js';
 import { resultOf } from './cells.js';
@@ -18,13 +18,14 @@ import { designAnswer, unsafeCount } from './first-sentence.js';
 import { carryText, impossibleTexts } from './load.js';
 import { hasBug, problemsOf } from './own-lock.js';
 import { isUnavailable } from './vocabulary.js';
+import { statusVerdict } from '../shared/verdict.js';
 
-type Opening = Pick<Page, 'status' | 'outcome' | 'answer'>;
+type Opening = Pick<Page, 'verdict' | 'answer'>;
 
 /** @param hasCaveat True for a pass that should not be green. */
 function opening(parts: StatusParts, answer: readonly string[], hasCaveat = false): Opening {
-  const outcome = outcomeOf(parts.exitCode, parts.isConclusive !== false && !hasCaveat);
-  return { status: statusOf(parts), outcome, answer };
+  const isDecided = parts.isConclusive !== false && !hasCaveat;
+  return { verdict: statusVerdict(statusOf(parts), parts.exitCode, isDecided), answer };
 }
 
 function findingCounts(rows: readonly ScorecardRow[]): Readonly<Record<string, number>> {
@@ -143,6 +144,8 @@ export function openingOf(card: Scorecard, exitCode: number, shown: readonly Sco
   if (load !== undefined) return loadOpening({ ...card, load }, exitCode);
   if (rows.every(({ freeLockUs }) => freeLockUs === null))
     return opening({ exitCode, isConclusive: false, subject: 'No lock could be measured' }, []);
-  if (shown.length === 0) return { outcome: 'undecided', answer: ['Every lock is unsafe even without a fault.'] };
-  return { outcome: shown.some((row) => unsafeCount(row) > 0) ? 'undecided' : 'passed', answer: designAnswer(shown) };
+  if (shown.length === 0)
+    return { verdict: { kind: 'plain', outcome: 'undecided' }, answer: ['Every lock is unsafe even without a fault.'] };
+  const outcome = shown.some((row) => unsafeCount(row) > 0) ? 'undecided' : 'passed';
+  return { verdict: { kind: 'plain', outcome }, answer: designAnswer(shown) };
 }

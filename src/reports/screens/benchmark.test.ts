@@ -4,7 +4,7 @@ import { currentResult } from '../../measure/record/stored-run.js';
 import { checkedPage, runPage } from '../benchmark/page.js';
 import html from '../html.js';
 import markdown from '../markdown.js';
-import { printed } from '../shared/testing.js';
+import { printed, exitLineIn } from '../shared/testing.js';
 import table from '../table.js';
 import { expectScreen, recordOf } from './screens.testing.js';
 
@@ -49,7 +49,7 @@ it('lockbench check says that it does not repeat a simulation that found a bug',
 
 it('the last line of a pass says if mutual exclusion was not tested', () => {
   const untested = { ...resultOf('benchmark-threshold'), exitCode: 0 };
-  expect(runPage(untested).exitLine).toBe('PASS (exit 0). Mutual exclusion was not tested.');
+  expect(exitLineIn(runPage(untested))).toBe('PASS (exit 0). Mutual exclusion was not tested.');
   const mixed = { ...untested, runs: [...untested.runs, ...resultOf('benchmark-default').runs] };
-  expect(runPage(mixed).exitLine).toBe('PASS (exit 0). Mutual exclusion was not tested in 1 of 2 runs.');
+  expect(exitLineIn(runPage(mixed))).toBe('PASS (exit 0). Mutual exclusion was not tested in 1 of 2 runs.');
 });

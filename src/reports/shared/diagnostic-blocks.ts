@@ -63,6 +63,8 @@ export interface DiagramItem {
 
 /** What one check saw in one run. */
 export interface EvidencePart {
+  /** The name of the run's lock. */
+  readonly lock: string;
   readonly heading: string;
   readonly items: readonly EvidenceItem[];
 }

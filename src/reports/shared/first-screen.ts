@@ -1,5 +1,5 @@
 /** Puts a report in the order of its first screen: the answer, the tables, and then the notes. */
-import type { Block, Note, Overview, Page } from './page.js';
+import type { Block, Note, Page } from './page.js';
 import { statusLine } from './status.js';
 
 export const noted = (shown: Note['shown'], texts: readonly string[]): Note[] => texts.map((text) => ({ text, shown }));
@@ -9,12 +9,6 @@ export type Summary = Required<Pick<Page, 'answer' | 'notes'>>;
 /** Makes the first statement the answer of a page, and the others its notes. */
 export function summaryOf(statements: readonly Note[]): Summary {
   return { answer: statements.slice(0, 1).map(({ text }) => text), notes: statements.slice(1) };
-}
-
-/** Returns the outcome whose colour the verdict gets. A warning looks like an inconclusive result, never like a pass. */
-export function shownOutcomeOf(page: Pick<Page, 'status' | 'outcome' | 'exitWarning'>): Page['outcome'] {
-  const hasWarning = page.status?.verdict === 'WARN (exit 0)' || page.exitWarning !== undefined;
-  return hasWarning ? 'undecided' : page.outcome;
 }
 
 export interface FirstScreen {
@@ -32,10 +26,10 @@ const leadingKinds: ReadonlySet<Block['kind']> = new Set(['table', 'diagnostic',
 /** Matches the first of several sentences. A full stop in double quotes ends no sentence. */
 const firstSentence = /^(?:[^"]|"[^"]*")*?\.(?= [A-Z])/;
 
-export function firstScreenOf({ status, answer, notes, blocks, gaps }: Page): FirstScreen {
+export function firstScreenOf({ verdict, answer, notes, blocks, gaps }: Page): FirstScreen {
   const lines = [...answer, ...(gaps ?? [])];
-  if (status !== undefined)
-    return { top: [statusLine(status), ...lines], tables: blocks, notes: notes ?? [], rest: [] };
+  if (verdict.kind === 'status')
+    return { top: [statusLine(verdict.status), ...lines], tables: blocks, notes: notes ?? [], rest: [] };
   if (notes === undefined) return { top: lines, tables: [], notes: [], rest: blocks };
   const [text = '', ...others] = lines;
   const conclusion = gaps ? text : (firstSentence.exec(text)?.[0] ?? text);
@@ -49,13 +43,10 @@ export function firstScreenOf({ status, answer, notes, blocks, gaps }: Page): Fi
   };
 }
 
-export const shownOverviewOf = ({ status, overview }: Page): Overview | undefined => (status ? undefined : overview);
-
 /** Returns the notes that the overview does not already show. */
-export function notesAfterOverview(page: Page): readonly Note[] {
-  const { notes = [] } = page;
-  const overview = shownOverviewOf(page);
-  if (overview === undefined) return notes;
+export function notesAfterOverview({ verdict, notes = [] }: Page): readonly Note[] {
+  if (verdict.kind !== 'load-test') return notes;
+  const { overview } = verdict;
   const shown = new Set([overview.status.text, ...overview.conclusions, ...overview.caveats, ...overview.more]);
   return notes.filter(({ text }) => !shown.has(text));
 }

@@ -4,6 +4,7 @@ import { growthKinds } from '../../contract/growth.js';
 import { exitCodes } from '../../contract/index.js';
 import type { Block, Page, JunitCase } from './page.js';
 import { statusLine, statusOf, type Status, type StatusParts } from './status.js';
+import type { StatusVerdict } from './verdict.js';
 
 /** The labels for the parts of a `GateAnswer`, whose names are fixed by JSON and CSV. Others keep their names. */
 const partLabels: ReadonlyMap<string, string> = new Map([
@@ -75,18 +76,23 @@ export function summaryText(status: Status, sentences: readonly string[], blocks
   return [statusLine(status), ...sentences, ...lines].join('\n');
 }
 
+export interface GatePage extends Page {
+  readonly verdict: StatusVerdict;
+}
+
 /** @param position Where the answer's columns go in the CSV. Default: at the end */
-export function withGateAnswer(page: Page, answer: GateAnswer, position = page.csvTable.columns.length): Page {
+export function withGateAnswer(page: GatePage, answer: GateAnswer, position = page.csvTable.columns.length): Page {
   const { verdict, notDecided, leftOut } = answer;
   const fields = { answer: verdict, notDecided: notDecided.join('; '), leftOut: leftOut.join('; ') };
   const skipped: JunitCase[] =
     verdict === 'not compared'
-      ? [{ name: verdict, group: 'answer', outcome: 'skipped', message: page.status?.text ?? '' }]
+      ? [{ name: verdict, group: 'answer', outcome: 'skipped', message: page.verdict.status.text }]
       : [];
   const { columns, rows } = page.csvTable;
+  const isUncomparedPass = page.verdict.outcome === 'passed' && verdict === 'not compared';
   return {
     ...page,
-    ...(page.outcome === 'passed' && verdict === 'not compared' && { outcome: 'undecided' }),
+    verdict: isUncomparedPass ? { ...page.verdict, outcome: 'undecided' } : page.verdict,
     suites: page.suites.map((suite) => ({
       ...suite,
       properties: { ...fields, ...suite.properties },

@@ -3,7 +3,6 @@
  * as CSV or HTML.
  */
 import {
-  exitCodes,
   type FaultRecord,
   type Outage,
   type RampLimit,
@@ -13,21 +12,11 @@ import {
 } from '../../contract/index.js';
 import type { AnyBlock, Diagnostic, EvidenceItem, LabelledLines, Lanes, Trace } from './diagnostic-blocks.js';
 import type { Subject } from '../../rules/subject.js';
-import type { Status } from './status.js';
+import type { PageVerdict } from './verdict.js';
 
 export interface Page {
   readonly title: string;
-  readonly outcome: 'passed' | 'failed' | 'not valid' | 'undecided';
-  /** The first line, above `answer`. A page that has one keeps its blocks in the given order. */
-  readonly status?: Status;
-  /** The start of the HTML and Markdown reports of a load test. A `status` takes its place. */
-  readonly overview?: Overview;
-  /** The answer of a sweep. A terminal prints it last, before `exitLine`. */
-  readonly closing?: readonly string[];
-  /** The verdict and exit code of a page without a `status`. A terminal prints it last. */
-  readonly exitLine?: string;
-  /** What went wrong although the exit code is 0. `exitLine` then starts with WARN. */
-  readonly exitWarning?: string;
+  readonly verdict: PageVerdict;
   /** The main result in a few sentences. Can be empty. */
   readonly answer: readonly string[];
   /** The sentences below the tables. */
@@ -62,6 +51,8 @@ export interface Page {
   readonly histograms?: () => readonly StoredHistograms[];
   /** What the charts show. Default: a lock */
   readonly subject?: Subject;
+  /** The known flaws of the compared locks by name, such as "never expires". A chart's legend shows them. */
+  readonly flaws?: ReadonlyMap<string, string>;
   /** Number of locks that each client got. Missing if the command does not count this. */
   readonly shares?: readonly ClientShares[];
   /** Timelines of runs without faults or outages. Only the HTML report shows them. */
@@ -74,18 +65,8 @@ export interface Page {
   readonly failovers?: readonly FailoverBars[];
 }
 
-/** The result, for a reader who has not seen the command. */
-export interface Overview {
-  /** Names the locks. */
-  readonly title: string;
-  readonly status: Status;
-  /** At most three. */
-  readonly conclusions: readonly string[];
-  /** The limits of the conclusions. */
-  readonly caveats: readonly string[];
-  /** The statements after the third conclusion. They follow the first chart, and are never folded. */
-  readonly more: readonly string[];
-}
+/** A page before its verdict, which can depend on the page's content. */
+export type PageContent = Omit<Page, 'verdict'>;
 
 export interface FailoverBar {
   readonly ms: number;
@@ -153,6 +134,8 @@ export interface TrendCurve {
   readonly points: readonly { readonly x: number; readonly value: number; readonly median?: number }[];
   /** The `x` of each point whose run had a violation or missed a threshold. */
   readonly failed?: readonly number[];
+  /** The `x` of each point whose run ended in WARN. */
+  readonly warned?: readonly number[];
   /** Index of the point at which waiting times begin to rise sharply. Missing if they never do. */
   readonly bend?: number;
   /** The highest rate that a ramp has sustained. Missing if it has not found the limit. */
@@ -193,6 +176,8 @@ export interface Table extends AnyBlock {
   readonly remarks: readonly string[];
   /** True if the HTML report shows it above the charts, although it is not the first block. */
   readonly isLeading?: boolean;
+  /** True if the HTML report shows it directly below the overview, in place of the first chart. Default: false */
+  readonly isFinding?: boolean;
   /** True if the HTML report shows the table unfolded, although it is a detail. Default: false */
   readonly isUnfolded?: boolean;
   /** True if the HTML report must wrap the titles and cells, however few columns there are. Default: false */
@@ -376,18 +361,6 @@ export function numberCell(value: number | null, format: (value: number | null) 
 /** Returns the title of a column together with the heading of its group. */
 export function fullTitleOf({ title, group = '' }: Column): string {
   return title.startsWith(group) ? title : `${group}: ${title}`;
-}
-
-export function outcomeOf(exitCode: number, isDecided: boolean): Page['outcome'] {
-  switch (exitCode) {
-    case exitCodes.ok:
-      return isDecided ? 'passed' : 'undecided';
-    case exitCodes.threshold:
-    case exitCodes.violation:
-      return 'failed';
-    default:
-      return 'not valid';
-  }
 }
 
 /** Returns the heading that begins at a row. Undefined if the row continues the one before it, or has none. */

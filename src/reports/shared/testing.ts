@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Page, Reporter, JunitCase, TestSuite } from './page.js';
+import type { Status } from './status.js';
+import type { LoadTestVerdict, Overview } from './verdict.js';
 
 export interface XmlNode {
   readonly name: string;
@@ -59,3 +61,17 @@ export function outcomesOf({ cases }: TestSuite): Readonly<Record<string, JunitC
 export function printed(reporter: Reporter, page: Page, columns = 100): string {
   return reporter.render(page, { columns, colour: false });
 }
+
+export function statusIn({ verdict }: Page): Status {
+  assert.ok(verdict.kind === 'status', `the page has a verdict of the kind ${verdict.kind}`);
+  return verdict.status;
+}
+
+function loadTestVerdictIn({ verdict }: Page): LoadTestVerdict {
+  assert.ok(verdict.kind === 'load-test', `the page has a verdict of the kind ${verdict.kind}`);
+  return verdict;
+}
+
+export const overviewIn = (page: Page): Overview => loadTestVerdictIn(page).overview;
+export const exitLineIn = (page: Page): string | undefined => loadTestVerdictIn(page).ending?.exitLine;
+export const closingIn = (page: Page): readonly string[] | undefined => loadTestVerdictIn(page).ending?.conclusions;

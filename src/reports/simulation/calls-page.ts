@@ -12,12 +12,13 @@ import {
 import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
 import { diagnosticOf, sourceOf } from '../shared/diagnostic.js';
 import { laneLines } from '../shared/lanes.js';
-import { outcomeOf, type Block, type Page, type JunitCase } from '../shared/page.js';
+import { type Block, type Page, type JunitCase } from '../shared/page.js';
 import { statusOf, type Status } from '../shared/status.js';
 import { countOf, inWords } from '../shared/text.js';
 import { lanesOf } from '../shared/trace.js';
 import { commonFields, messageOf, simulationExitCode, versionsText } from './common.js';
 import { skippedParts, unfinishedLabels } from '../../verify/calls/skipped-parts.js';
+import { statusVerdict } from '../shared/verdict.js';
 
 const mostListed = 6;
 
@@ -169,8 +170,11 @@ export function callsPage(simulation: Simulation, exitCode: number, command: str
       ...(bug && failureOf(bug)),
     }),
     title: 'Application test',
-    status: callsStatus(simulation, calls, exitCode),
-    outcome: outcomeOf(exitCode, question === undefined && worstOf(findings).length === 0),
+    verdict: statusVerdict(
+      callsStatus(simulation, calls, exitCode),
+      exitCode,
+      question === undefined && worstOf(findings).length === 0,
+    ),
     answer: answerOf(calls, exitCode),
     intro: [
       `Ran ${countOf(stories, 'test case')} with ${countOf(calls.requests, 'request')} (${versionsText(simulation)}).`,

@@ -21,7 +21,7 @@ export function commonFields(
   simulation: Simulation,
   exitCode: number,
   test: Omit<JunitCase, 'group' | 'outcome'>,
-): Omit<Page, 'title' | 'outcome' | 'answer' | 'intro' | 'blocks' | 'csvTable'> {
+): Omit<Page, 'title' | 'verdict' | 'answer' | 'intro' | 'blocks' | 'csvTable'> {
   const { strategy, stories, versions, findings, isDecided } = simulation;
   const withoutBug = isDecided ? 'passed' : 'skipped';
   const outcome = findings.some(({ isMistake }) => isMistake) ? 'failure' : withoutBug;

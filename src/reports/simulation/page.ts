@@ -6,12 +6,13 @@ import { clockText, coverageLines } from '../shared/coverage.js';
 import type { LabelledLine } from '../shared/diagnostic-blocks.js';
 import { diagnosticOf, traceTitle } from '../shared/diagnostic.js';
 import { explainsTtl, graveNotes, lockFindingText, warningsOf } from '../shared/lock-findings.js';
-import { outcomeOf, type Block, type Page } from '../shared/page.js';
+import { type Block, type Page } from '../shared/page.js';
 import { statusOf, type Status } from '../shared/status.js';
 import { countOf } from '../shared/text.js';
 import { traceBlock } from '../shared/trace.js';
 import { commonFields, messageOf, simulationExitCode, versionsText } from './common.js';
 import { withFullStop } from '../../base/command-line.js';
+import { statusVerdict } from '../shared/verdict.js';
 
 const cronNote =
   'A short cron job that runs on several machines can run twice, because their clocks differ. To prevent that, let the lock expire instead of releasing it.';
@@ -136,8 +137,7 @@ export function simulationPage(
       evidence: bugs.at(0)?.story?.events?.map(({ text }) => text) ?? [],
     }),
     title: 'Simulation',
-    status: lockStatus(simulation, exitCode),
-    outcome: outcomeOf(exitCode, graveNotes(findings).length === 0),
+    verdict: statusVerdict(lockStatus(simulation, exitCode), exitCode, graveNotes(findings).length === 0),
     answer: answerOf(simulation, exitCode),
     intro: [
       `Ran ${countOf(stories, 'test case')} ${clockText(coverage.time)} (${versionsText(simulation)}).`,

@@ -5,6 +5,7 @@ import { failed, failing, fault, latency, run, type RunChanges } from '../benchm
 import table from '../table.js';
 import { sweepPage } from './page.js';
 import { sweepOf } from './testing.js';
+import { closingIn, overviewIn } from '../shared/testing.js';
 
 /** Null stands for a value that was not measured. */
 const pageOf = (byTtl: Record<string, RunChanges | null>) =>
@@ -41,7 +42,7 @@ it('lets no value win through a violation, or through requests that failed', () 
     '2s': { ...speed(20, 50), ...failing(30) },
     '3s': speed(4000, 70),
   });
-  expect(page.closing).toEqual([
+  expect(closingIn(page)).toEqual([
     'Failed with --ttl 1s. Passed with --ttl 2s (30.0 % of requests failed) and 3s.',
     'Lowest p99 in this run: 4.00ms with --ttl 3s; not compared: --ttl 2s (requests failed).',
     'Highest throughput in this run: 70.0/s with --ttl 3s.',
@@ -52,7 +53,7 @@ it('lets no value win through a violation, or through requests that failed', () 
 it('ranks no throughput at a given rate, and no p99 without enough samples', () => {
   const load = { shape: 'rate', targetHz: 50, achievedHz: 50 };
   const page = pageOf({ '1s': { ...speed(null, 50), load }, '2s': { ...speed(null, 50.1), load } });
-  expect(page.closing).toEqual(['Too few samples for a p99: use a longer --duration.']);
+  expect(closingIn(page)).toEqual(['Too few samples for a p99: use a longer --duration.']);
 });
 
 it('with a fault, passes only the values that were tested', () => {
@@ -67,15 +68,15 @@ it('with a fault, passes only the values that were tested', () => {
     'Failed with --ttl 1s. Inconclusive with --ttl 3s and 4s. Passed with --ttl 2s.',
     'Not measured: --ttl 5s.',
   ];
-  expect(page.closing).toEqual(texts);
-  expect(page.overview?.status.text).toBe(texts.join(' '));
+  expect(closingIn(page)).toEqual(texts);
+  expect(overviewIn(page).status.text).toBe(texts.join(' '));
 });
 
 it('says which values met the thresholds', () => {
   const threshold = { text: 'wait.p99<1s', metric: 'wait.p99', unit: 'us', observed: 1, why: '' } as ThresholdResult;
   const met = (ok: boolean): RunChanges => ({ thresholds: [{ ...threshold, ok }] });
-  expect(pageOf({ '1s': met(true), '2s': met(true) }).closing).toEqual(['Passed with --ttl 1s and 2s.']);
-  expect(pageOf({ '1s': met(true), '2s': met(false) }).closing).toEqual([
+  expect(closingIn(pageOf({ '1s': met(true), '2s': met(true) }))).toEqual(['Passed with --ttl 1s and 2s.']);
+  expect(closingIn(pageOf({ '1s': met(true), '2s': met(false) }))).toEqual([
     'Failed with --ttl 2s. Passed with --ttl 1s.',
   ]);
 });
@@ -91,5 +92,5 @@ it('does not take the calls of an application for jobs that were cut short', () 
 it('does not pass a value whose run ended early', () => {
   const sweep = sweepOf({ ttl: ['1s', '2s'] }, () => [run('single', { faults })]);
   const runs = sweep.runs.map((one, at) => ({ ...one, result: { ...one.result!, partial: at === 0 } }));
-  expect(sweepPage({ ...sweep, runs }).closing).toEqual(['Inconclusive with --ttl 1s. Passed with --ttl 2s.']);
+  expect(closingIn(sweepPage({ ...sweep, runs }))).toEqual(['Inconclusive with --ttl 1s. Passed with --ttl 2s.']);
 });

@@ -1,21 +1,17 @@
 /** The answer of a sweep: the values that passed, or those with the lowest p99 and the highest throughput. */
 import { formatRate, formatUs } from '../../base/units.js';
 import { exitCodes, type RunResult } from '../../contract/index.js';
-import { assess, exitCodeOf, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { rankedTails } from '../../measure/metrics/tail.js';
 import { settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
 import { subjectOf } from '../../rules/subject.js';
-import { exitLineOf } from '../benchmark/exit-line.js';
-import { isUndecided } from '../benchmark/facts.js';
+import { briefWarningOf, exitLineOf } from '../benchmark/exit-line.js';
 import { metricCell } from '../benchmark/main-table.js';
-import { hasFaults, hasPassed, throughputOf } from '../benchmark/run-facts.js';
+import { hasPassed, throughputOf } from '../benchmark/run-facts.js';
 import { unrankedTexts } from '../benchmark/speed.js';
-import { countOf, inWords } from '../shared/text.js';
+import { capitalised, countOf, groupBy, inWords } from '../shared/text.js';
 import { measuredLocks, resultsOf, type Measured } from './measured.js';
 import { appsRanking } from '../benchmark/apps-ranking.js';
-
-const outcomes = ['Failed', 'Inconclusive', 'Passed'] as const;
-type Outcome = (typeof outcomes)[number];
+import { hasGoal, resultOfValue, type ValueResult } from './results.js';
 
 /** A sentence counts its further values after this many. */
 const mostValues = 12;
@@ -32,34 +28,32 @@ function valuesText<T extends Pick<Measured, 'settings'>>(
   return inWords(of.length > mostValues ? [...texts, `${of.length - mostValues} more`] : texts);
 }
 
-/** Names what went wrong in a run that has passed, because a reader is likely to choose its value. */
+/** Names what went wrong in a run that exits with 0, because a reader is likely to choose its value. */
 function drawbacksOf({ run }: Measured): string {
   const outage = metricCell('outage', run);
   const drawbacks = [
-    exitLineOf(exitCodes.ok, [run]).exitWarning,
+    exitLineOf(exitCodes.ok, [run]).warning,
     outage.value && `outage ${outage.text}`,
     subjectOf(run).recordsHolders && run.cutShortJobs && `${countOf(run.cutShortJobs, 'job')} cut short`,
   ].filter(Boolean);
   return drawbacks.length === 0 ? '' : ` (${drawbacks.join('; ')})`;
 }
 
-function outcomeOfRun(run: RunResult, isIncomplete: boolean): Outcome {
-  const exitCode = exitCodeOf([run], isIncomplete);
-  if (exitCode === exitCodes.invalid) return 'Inconclusive';
-  if (exitCode !== exitCodes.ok) return 'Failed';
-  const lacksTest = isSafetyInconclusive(run) || (assess(run).violations === null && run.thresholds.length === 0);
-  if (hasFaults([run]) && lacksTest) return 'Inconclusive';
-  return run.thresholds.some((threshold) => isUndecided(threshold, run)) ? 'Inconclusive' : 'Passed';
+/** Returns the words before "with --ttl 1s". A warning is named by its reason, such as "Did not recover". */
+function resultWords(one: Measured): string {
+  const words = { FAIL: 'failed', INCONCLUSIVE: 'inconclusive', WARN: briefWarningOf(one.run), PASS: 'passed' };
+  return capitalised(words[resultOfValue(one)] ?? 'warning');
 }
 
+/** Says which values had which result, the worst result first. */
 function outcomeText(measured: readonly Measured[]): string {
-  const found = measured.map(({ run, isIncomplete }) => outcomeOfRun(run, isIncomplete));
-  return outcomes
-    .filter((outcome) => found.includes(outcome))
-    .map((outcome) => {
-      const of = measured.filter((_, at) => found[at] === outcome);
-      return `${outcome} with ${outcome === 'Passed' ? valuesText(of, drawbacksOf) : valuesText(of)}.`;
-    })
+  const order: readonly ValueResult[] = ['FAIL', 'INCONCLUSIVE', 'WARN', 'PASS'];
+  const sorted = order.flatMap((result) => measured.filter((one) => resultOfValue(one) === result));
+  return groupBy(sorted, resultWords)
+    .map(
+      ([words, of]) =>
+        `${words} with ${resultOfValue(of[0]) === 'PASS' ? valuesText(of, drawbacksOf) : valuesText(of)}.`,
+    )
     .join(' ');
 }
 
@@ -105,7 +99,6 @@ export interface SweepAnswer {
 export function sweepAnswer(sweep: Sweep): SweepAnswer {
   const locks = [...measuredLocks(sweep)];
   const runs = locks.flatMap(([, measured]) => measured.map(({ run }) => run));
-  const hasGoal = hasFaults(runs) || runs.some(({ thresholds }) => thresholds.length > 0);
   const forEachLock = (textsOf: (measured: readonly Measured[]) => readonly string[]): readonly string[] =>
     locks.flatMap(([name, measured]) => {
       const texts = textsOf(measured);
@@ -116,10 +109,10 @@ export function sweepAnswer(sweep: Sweep): SweepAnswer {
     return passed.length < 2 ? [] : bestTexts(passed);
   };
   const isAppComparison = runs.some(({ appTest }) => appTest !== undefined);
-  const bestValues = hasGoal ? [] : forEachLock(rankPassed);
+  const bestValues = hasGoal(runs) ? [] : forEachLock(rankPassed);
   const missing = sweep.runs.filter(({ result }) => result === null);
   return {
-    verdicts: hasGoal || !runs.every(hasPassed) ? forEachLock((measured) => [outcomeText(measured)]) : [],
+    verdicts: hasGoal(runs) || !runs.every(hasPassed) ? forEachLock((measured) => [outcomeText(measured)]) : [],
     best: isAppComparison ? rankingsOf(sweep) : bestValues,
     missing: missing.length === 0 ? [] : [`Not measured: ${valuesText(missing)}.`],
   };

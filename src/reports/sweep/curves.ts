@@ -7,6 +7,7 @@ import type { Trend, TrendCurve } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { bendFactor, bendOf, highPercentile, loadHz, runsWith } from './load.js';
 import { isValid, measuredLocks, without } from './measured.js';
+import { briefWarningOf } from '../benchmark/exit-line.js';
 
 /** Maximum number of curves in one chart. With more, some of them would have the same colour. */
 const curveLimit = 7;
@@ -59,7 +60,7 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
             curves: curves.map(({ label, detail, found }) => ({
               label,
               detail,
-              failed: found.flatMap((run, x) => (run !== null && hasMissed(run) ? x : [])),
+              ...marksOf(found),
               points: validOnly(found).flatMap((run, x) => {
                 const [value, median] = [run?.waitUs[percentile] ?? null, run?.waitUs.p50 ?? null];
                 if (run === null || value === null || median === null || hasUnderstatedWaits(run)) return [];
@@ -75,7 +76,7 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
             curves: curves.map(({ label, detail, found }) => ({
               label,
               detail,
-              failed: found.flatMap((run, x) => (run !== null && hasMissed(run) ? x : [])),
+              ...marksOf(found),
               points: validOnly(found).flatMap((run, x) => {
                 const value = run === null ? null : throughputOf(run);
                 return value === null ? [] : { x, value };
@@ -88,6 +89,15 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
 }
 
 const hasMissed = (run: RunResult): boolean => isValid(run) && !hasPassed(run);
+
+const hasWarned = (run: RunResult): boolean => hasPassed(run) && briefWarningOf(run) !== null;
+
+function marksOf(found: SweepCurve['found']): Pick<TrendCurve, 'failed' | 'warned'> {
+  return {
+    failed: found.flatMap((run, x) => (run !== null && hasMissed(run) ? x : [])),
+    warned: found.flatMap((run, x) => (run !== null && hasWarned(run) ? x : [])),
+  };
+}
 
 function validOnly(found: SweepCurve['found']): SweepCurve['found'] {
   return found.map((run) => (run !== null && isValid(run) ? run : null));
@@ -131,6 +141,7 @@ function loadTrend(
       detail,
       points: runs.map((run) => ({ x: loadHz(run)!, value: run.waitUs[percentile]!, median: run.waitUs.p50! })),
       failed: runs.filter(hasMissed).flatMap((run) => loadHz(run) ?? []),
+      warned: runs.filter(hasWarned).flatMap((run) => loadHz(run) ?? []),
       ...(bend === null ? {} : { bend: runs.indexOf(bend) }),
     };
   });

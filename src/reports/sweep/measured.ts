@@ -16,11 +16,13 @@ export function resultsOf({
   return runs.flatMap(({ settings, result }) => (result === null ? [] : { settings, result }));
 }
 
+export const lacksRecords = ({ partial, endedEarly }: Result): boolean => partial && endedEarly === null;
+
 /** Groups the results of a series of benchmarks by lock name. */
 export function measuredLocks(sweep: Pick<Sweep, 'runs'>): ReadonlyMap<string, readonly Measured[]> {
   const locks = new Map<string, Measured[]>();
   for (const { settings, result } of resultsOf(sweep)) {
-    const isIncomplete = result.partial && result.endedEarly === null;
+    const isIncomplete = lacksRecords(result);
     for (const run of result.runs)
       locks.set(run.strategy, [...(locks.get(run.strategy) ?? []), { settings, run, isIncomplete }]);
   }

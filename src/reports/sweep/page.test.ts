@@ -63,7 +63,7 @@ describe('the report of a sweep', () => {
       exitCode: 5,
       runs: [{ ...first, result: { ...first.result!, exitCode: 5 } }, ...others],
     });
-    expect(page.outcome).toBe('failed');
+    expect(page.verdict.outcome).toBe('failed');
     expect(page.answer[0]).toMatch(/^setnx --ttl 50ms: two clients held/);
     expect(page.blocks[0]).toMatchObject({ kind: 'diagnostic', name: '[mutual-exclusion]' });
     expect(printed(table, page)).toMatch(/^ {2}50ms, setnx .* 3 of 31,204$/m);

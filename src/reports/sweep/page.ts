@@ -9,17 +9,18 @@ import { mapResults, settingsText, type Sweep } from '../../measure/sweeps/sweep
 import { csvTableOf } from '../benchmark/columns.js';
 import { exitLineOf } from '../benchmark/exit-line.js';
 import { sharedRetryHeading } from '../benchmark/loads.js';
-import { loadTexts, overviewOf, safetyCaveats, titleOf } from '../benchmark/overview.js';
+import { loadTexts, safetyCaveats, titleOf } from '../benchmark/overview.js';
 import { runPage } from '../benchmark/page.js';
 import { runsWithoutLock } from '../benchmark/run-facts.js';
 import { noted } from '../shared/first-screen.js';
-import { outcomeOf, type Page } from '../shared/page.js';
+import type { Page } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
 import { trendsOf } from './curves.js';
 import { measuredLocks, resultsOf, withSettings } from './measured.js';
 import { goalText } from './rate-answer.js';
 import { reportOfRows } from './rows.js';
 import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
+import { loadTestVerdict } from '../benchmark/load-test-verdict.js';
 
 const noiseRemark = 'Each value was measured in a separate run, so small differences may be noise.';
 
@@ -33,10 +34,11 @@ export function sweepPage(sweep: Sweep): Page {
     result.runs.every((run) => runsWithoutLock(run) || !isSafetyInconclusive(run)),
   );
   const missing = runs.filter(({ exitCode: code, result }) => code !== null && result === null);
-  const { statements, ...report } = reportOfRows(sweep);
+  const { statements, conclusions, coversWarning, ...report } = reportOfRows(sweep);
   const isSearch = sweep.thresholds !== undefined;
   const named = results.flatMap(({ settings, result }) => withSettings(result, settings).runs);
-  const exit = exitLineOf(exitCode, named, isSearch);
+  const { exitLine, warning } = exitLineOf(exitCode, named, isSearch);
+  const caveats = [noiseRemark, ...safetyCaveats(named), ...loadTexts(named, sharedRetryHeading)];
   const kind = isSearch ? 'Highest rate of' : `Sweep of ${inWords(options.map(({ name }) => `--${name}`))} for`;
   const title = titleOf(
     kind,
@@ -45,16 +47,9 @@ export function sweepPage(sweep: Sweep): Page {
   const servers = [...new Set(pages.flatMap((page) => page.servers?.split(', ') ?? []))];
   return {
     title: isSearch ? 'Highest rate' : 'Parameter sweep',
-    outcome: outcomeOf(exitCode, isDecided),
-    ...exit,
-    overview: overviewOf(
-      { ...exit, ...report },
-      {
-        title,
-        exitCode,
-        statements,
-        caveats: [noiseRemark, ...safetyCaveats(named), ...loadTexts(named, sharedRetryHeading)],
-      },
+    verdict: loadTestVerdict(
+      { title, statements, caveats, coversWarning },
+      { exitCode, isDecided, warning, ending: { conclusions, exitLine }, blocks: report.blocks },
     ),
     ...report,
     notes: [...(report.notes ?? []), ...noted('always', repeatRemark(sweep))],

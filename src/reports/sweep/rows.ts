@@ -12,12 +12,14 @@ import { reportFor } from '../benchmark/page.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import { type Block, type Page, type Table, numberCell } from '../shared/page.js';
 import { sweepAnswer } from './answer.js';
-import { isValid, resultsOf, withSettings } from './measured.js';
+import { isValid, lacksRecords, resultsOf, withSettings } from './measured.js';
 import { searchAnswer } from './rate-answer.js';
 import { formatCount } from '../../base/units.js';
 import { resultsTables } from '../benchmark/apps-table.js';
 import { simulationWarnings } from '../benchmark/apps-page.js';
 import { simulatedLocks } from '../benchmark/simulated.js';
+import type { OverviewParts } from '../benchmark/load-test-verdict.js';
+import { hasGoal, valueResultsTable } from './results.js';
 
 /** The short report of a large sweep counts its further problems. */
 const mostProblems = 8;
@@ -47,7 +49,7 @@ function withValueLabels(table: Table, sweep: Sweep, runs: readonly RunResult[])
     const label = (isOneLock ? values : [...values, strategy]).join(', ');
     return {
       ...row,
-      label: isValid(runs[at]) ? label : `${label} (inconclusive)`,
+      label: isValid(runs[at]) || table.isFinding === true ? label : `${label} (inconclusive)`,
       ...(isOneLock && row.heading !== undefined && { heading: `${strategy}, ${row.heading}` }),
     };
   });
@@ -64,26 +66,29 @@ function withClients(table: Table, { options }: Sweep, runs: readonly RunResult[
   return { ...table, columns: [{ title: 'clients', cells }, ...table.columns] };
 }
 
-function conclusionsOf(sweep: Sweep, all: Result, { answer }: Summary): Pick<SweepRows, 'closing' | 'statements'> {
-  if (sweep.thresholds !== undefined) return { closing: [], statements: answer };
+interface SweepConclusions extends Required<Pick<OverviewParts, 'statements' | 'coversWarning'>> {
+  /** The sentences that a terminal prints last. */
+  readonly conclusions: readonly string[];
+}
+
+function conclusionsOf(sweep: Sweep, all: Result, { answer }: Summary): SweepConclusions {
+  if (sweep.thresholds !== undefined) return { conclusions: [], statements: answer, coversWarning: false };
   const { verdicts, best, missing } = sweepAnswer(sweep);
   const reasons = sweep.exitCode === exitCodes.ok ? reportFor(all.runs).verdict(all) : [];
   const headline = [...verdicts, ...missing].join(' ');
   return {
-    closing: [...verdicts, ...best, ...missing],
+    conclusions: [...verdicts, ...best, ...missing],
     statements: [...(headline === '' ? [] : [headline]), ...reasons, ...best, ...answer],
+    coversWarning: verdicts.length > 0,
   };
 }
 
-export interface SweepRows extends Pick<Page, 'answer' | 'notes' | 'blocks' | 'closing'> {
-  /** The statements of the overview. */
-  readonly statements: readonly string[];
-}
+export interface SweepRows extends Pick<Page, 'answer' | 'notes' | 'blocks'>, SweepConclusions {}
 
 export function reportOfRows(sweep: Sweep): SweepRows {
   const results = resultsOf(sweep).map(({ settings, result }) => withSettings(result, settings));
   const runs = results.flatMap((result) => result.runs);
-  if (runs.length === 0) return { answer: noRun, statements: noRun, blocks: [] };
+  if (runs.length === 0) return { answer: noRun, statements: noRun, conclusions: [], coversWarning: false, blocks: [] };
   const all = {
     ...(results.find(({ partial }) => partial) ?? results[0]),
     runs,
@@ -91,7 +96,11 @@ export function reportOfRows(sweep: Sweep): SweepRows {
   };
   const report = reportFor(runs);
   const [main, ...others] = report.sweepTables(all);
-  const labelled = [withClients(main, sweep, runs), ...others].map((table) => withValueLabels(table, sweep, runs));
+  const measured = results.flatMap((result) => result.runs.map((run) => ({ run, isIncomplete: lacksRecords(result) })));
+  const verdicts = sweep.thresholds === undefined && hasGoal(runs) ? [valueResultsTable(measured)] : [];
+  const labelled = [withClients(main, sweep, runs), ...others, ...verdicts].map((table) =>
+    withValueLabels(table, sweep, runs),
+  );
   const blocks: Block[] = [
     ...explained(runs, [...labelled, ...resultsTables(runs), ...errorTables(runs)], true),
     ...simulationWarnings(simulatedLocks(runs, true)),

@@ -1,0 +1,57 @@
+/** Builds the verdict of a benchmark, a sweep or several stored runs. */
+import type { Page } from '../shared/page.js';
+import { verdictOf } from '../shared/status.js';
+import { outcomeOf, type Ending, type LoadTestVerdict, type Overview } from '../shared/verdict.js';
+
+export const mostConclusions = 3;
+/** A first statement with up to this many characters follows the warning on the verdict's line. */
+const longestJoined = 80;
+
+export interface OverviewParts extends Pick<Overview, 'title' | 'caveats'> {
+  /** The most important first. The first one explains the verdict. */
+  readonly statements: readonly string[];
+  /** True if the first statement already says what the warning is about. Default: false */
+  readonly coversWarning?: boolean;
+}
+
+export interface VerdictParts extends Pick<LoadTestVerdict, 'warning'>, Pick<Page, 'blocks'> {
+  readonly exitCode: number;
+  /** False if mutual exclusion was not tested in some run. */
+  readonly isDecided: boolean;
+  readonly ending: Ending | null;
+}
+
+/** Names the first warning among the blocks, and counts the others. */
+function warningTexts(blocks: Page['blocks'], verdict: string): readonly string[] {
+  const [first, ...others] = blocks.flatMap((block) => {
+    if (block.kind === 'diagnostic') return block.level === 'warning' ? [block.summary] : [];
+    if (block.kind !== 'findings' || block.isDetail === true) return [];
+    return block.findings.filter(({ level }) => level === 'warning').map(({ text }) => text);
+  });
+  if (first === undefined || (others.length === 0 && verdict.includes(first))) return [];
+  const [summary] = first.split(/\.$|\. (?=[A-Z])/);
+  return [
+    others.length === 0
+      ? `Warning, see below: ${summary}.`
+      : `${others.length + 1} warnings below, such as: ${summary}.`,
+  ];
+}
+
+export function loadTestVerdict(
+  { title, caveats, statements, coversWarning = false }: OverviewParts,
+  { exitCode, isDecided, warning, ending, blocks }: VerdictParts,
+): LoadTestVerdict {
+  const [first = '', ...rest] = new Set(statements);
+  const startsWithWarning = warning !== null && !coversWarning;
+  const isJoined = !startsWithWarning || first.length <= longestJoined;
+  const text = [startsWithWarning && `${warning}.`, isJoined && first].filter(Boolean).join(' ');
+  const others = isJoined ? rest : [first, ...rest];
+  const overview = {
+    title,
+    status: { verdict: verdictOf({ exitCode, hasWarning: warning !== null }), text },
+    conclusions: others.slice(0, mostConclusions),
+    caveats: [...caveats, ...warningTexts(blocks, text)],
+    more: others.slice(mostConclusions),
+  };
+  return { kind: 'load-test', outcome: outcomeOf(exitCode, isDecided), warning, overview, ending };
+}

@@ -1,0 +1,88 @@
+/** Finds the locks that a load cannot tell apart, and says which setting dominates their wait. */
+import { formatPercent } from '../../base/units.js';
+import type { Comparison, RunResult } from '../../contract/index.js';
+import { sum } from '../../measure/metrics/capacity.js';
+import { formatRetry } from '../../rules/retry-name.js';
+import { inWords } from '../shared/text.js';
+import type { Compared } from './compared.js';
+import { usesRetryPolicy } from './loads.js';
+import { leastRatio } from './ratios.js';
+
+/** With this many retries per request, the request at the 99th percentile is one that retried. */
+const leastRetries = 0.05;
+/** Below this share of the wait behind earlier requests, the order of arrival has little effect on the wait. */
+const smallShare = 0.25;
+/** From this share of the wait behind earlier requests, the length of the jobs sets the wait. */
+const largeShare = 0.75;
+/** If the measured values differ by more than this factor, noise hides a difference, and the locks are not tied. */
+const widestTie = 3;
+
+interface Interval {
+  readonly strategy: string;
+  readonly low: number;
+  readonly estimate: number;
+  readonly high: number;
+}
+
+/** Returns the ratio of each lock to the best one. The best lock overlaps every lock that is not clearly behind it. */
+function intervalsOf(compared: readonly Comparison[]): readonly Interval[] {
+  const others = compared.flatMap(({ other, ratio }) => (ratio === null ? [] : { strategy: other, ...ratio }));
+  if (others.length === 0) return [];
+  return [{ strategy: compared[0].fastest, low: 0, estimate: 1, high: leastRatio }, ...others];
+}
+
+/** Returns the largest group of locks whose intervals all overlap. */
+function largestTie(intervals: readonly Interval[]): readonly string[] {
+  const groups = intervals.map((anchor) => {
+    const overlapping = intervals.filter(({ low, high }) => low <= anchor.low && anchor.low <= high);
+    const least = Math.min(...overlapping.map(({ estimate }) => estimate));
+    return overlapping.filter(({ estimate }) => estimate <= widestTie * least);
+  });
+  const [largest = []] = groups.toSorted((one, other) => other.length - one.length);
+  return largest.map(({ strategy }) => strategy);
+}
+
+/** Returns the share of the locks' wait that was spent behind earlier requests. Null if it was not recorded. */
+function queuedShareOf(runs: readonly RunResult[]): number | null {
+  const parts = runs.flatMap(({ waitBreakdown }) => waitBreakdown ?? []);
+  const totalUs = sum(parts, (one) => one.queuedUs + one.overtakenUs + one.noJobUs + one.notSentUs);
+  return parts.length < runs.length || totalUs === 0 ? null : sum(parts, ({ queuedUs }) => queuedUs) / totalUs;
+}
+
+function reasonOf(runs: readonly RunResult[]): string {
+  const share = queuedShareOf(runs);
+  if (share === null) return '';
+  const queued = `${formatPercent(share, 2)} of their wait was spent behind earlier requests`;
+  if (share >= largeShare) return `: ${queued}, so try a shorter --hold or more --keys`;
+  const haveOnePolicy = new Set(runs.map(({ retry }) => formatRetry(retry))).size === 1;
+  const doRetry = runs.every((run) => usesRetryPolicy(run) && run.tries >= (1 + leastRetries) * run.attempts);
+  if (share < smallShare && haveOnePolicy && doRetry)
+    return `: only ${queued}, and the retry policy decided the rest, so try another --retry`;
+  return '';
+}
+
+export interface Tie {
+  readonly text: string;
+  readonly strategies: readonly string[];
+  /** The measures in which the locks are tied. */
+  readonly measures: readonly ('throughput' | 'tail')[];
+}
+
+/** Returns the largest group of locks that the main load cannot tell apart. Null if there is none. */
+export function tieOf(all: readonly RunResult[], { throughput, tail }: Compared): Tie | null {
+  const [tails, throughputs] = [intervalsOf(tail), intervalsOf(throughput)];
+  const strategies = largestTie(tails.length > 0 ? tails : throughputs);
+  if (strategies.length < 2) return null;
+  const runs = all.filter(({ strategy }) => strategies.includes(strategy));
+  const own = throughputs.filter(({ strategy }) => strategies.includes(strategy));
+  const differInThroughput = own.length > 0 && largestTie(own).length < own.length;
+  const measures: Tie['measures'] = [
+    ...(tails.length > 0 ? (['tail'] as const) : []),
+    ...(differInThroughput ? [] : (['throughput'] as const)),
+  ];
+  const names = inWords(runs.map(({ strategy }) => strategy));
+  let subject = names;
+  if (differInThroughput) subject = `the p99 waits of ${names}`;
+  if (tails.length === 0) subject = `the throughputs of ${names}`;
+  return { text: `This load cannot tell ${subject} apart${reasonOf(runs)}.`, strategies, measures };
+}
