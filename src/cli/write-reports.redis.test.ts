@@ -124,7 +124,7 @@ it('leaves no half report on a full disk, and says that the report is missing', 
 it('gives the reason for a failure on standard error, unless the printed report is for people', async () => {
   for (const name of ['GITHUB_ACTIONS', 'GITHUB_STEP_SUMMARY']) vi.stubEnv(name, '');
   onTestFinished(() => void vi.unstubAllEnvs());
-  const page = runPage(result([run('single', { grants: 0 })], { exitCode: 6 }));
+  const page = runPage(result([run('single', { grants: 0, grantsInWindow: 0 })], { exitCode: 6 }));
   const notesOf = async (name: string, exitCode: number): Promise<string[]> => {
     const notes: string[] = [];
     const printed = { name, help: '', render: () => '' };

@@ -6,9 +6,9 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { delay, nowMs } from '../base/clock.js';
-import { freshSeed } from '../base/random.js';
 import type { NodeEndpoint } from './endpoint.js';
 import { LockbenchError } from '../contract/index.js';
+import { canListen, nextPort } from './free-port.js';
 import type { Guardian } from './guardian.js';
 import { processTreeOf, killProcessTree, killSession, signalTo, startTimeOf } from './process-identity.js';
 import { giveToServerUser, type ServerUser } from './server-user.js';
@@ -119,16 +119,6 @@ const maxExitChecks = 500;
 
 export const logName = 'server.log';
 
-// Uses the ports from 10000 to 29999, because the operating system may use higher ports for outgoing connections.
-const lowestPort = 10_000;
-const portCount = 20_000;
-let portsTaken = freshSeed() % portCount;
-
-export function nextPort(): number {
-  portsTaken = (portsTaken + 1) % portCount;
-  return lowestPort + portsTaken;
-}
-
 export async function startServer(program: ServerProgram, options: ServerOptions): Promise<ServerProcess> {
   const user = giveToServerUser(options.dir);
   const folder = join(options.dir, options.folderName ?? options.name.replaceAll(' ', '-'));
@@ -184,7 +174,8 @@ async function startOnPort(
   const exit = child.end();
   await stop();
   const log = readLog(program, logPath, pid);
-  if (program.portTaken.test(log)) return null;
+  // ZooKeeper without a logger exits silently if its port is in use.
+  if (program.portTaken.test(log) || (exit !== null && !(await canListen(host, port)))) return null;
   throw failure(program, options, child.spawnError(), exit, log);
 }
 

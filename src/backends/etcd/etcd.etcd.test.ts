@@ -4,7 +4,7 @@ import { openEtcdAdmin } from './etcd-admin.js';
 import { EtcdClient } from './etcd-client.js';
 import { etcd, runsEtcd, keyPrefix, skipped } from './etcd.testing.js';
 import type { RunningServers } from '../open-servers.js';
-import { nextPort } from '../../servers/server-process.js';
+import { nextPort } from '../../servers/free-port.js';
 
 const limitMs = 5_000;
 

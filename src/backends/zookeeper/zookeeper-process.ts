@@ -10,9 +10,10 @@ import type { Endpoint, Persistence } from '../../contract/index.js';
 import type { Peers } from '../../servers/backend-servers.js';
 import { failureTimer } from './failure-timer.js';
 import type { PidRequest } from '../../servers/server-process.js';
-import { nextPort, type ServerPlace, type ServerProgram } from '../../servers/server-process.js';
+import { type ServerPlace, type ServerProgram } from '../../servers/server-process.js';
 import { giveToServerUser } from '../../servers/server-user.js';
 import type { ZookeeperJars } from './zookeeper-jars.js';
+import { freeAddress } from '../../servers/free-port.js';
 
 const host = '127.0.0.1';
 /**
@@ -49,8 +50,8 @@ function inFirstMessage({ host: ip, port }: Endpoint): string {
  */
 export async function membershipsOf(nodes: number, peers?: Peers): Promise<readonly (Membership | null)[]> {
   if (nodes === 1) return [null];
-  const newAddresses = (): Endpoint[] => Array.from({ length: nodes }, () => ({ host, port: nextPort(), tls: false }));
-  const [forFollowers, forElections] = [newAddresses(), newAddresses()];
+  const newAddresses = (): Promise<Endpoint[]> => Promise.all(Array.from({ length: nodes }, freeAddress));
+  const [forFollowers, forElections] = [await newAddresses(), await newAddresses()];
   const elections = peers ? await peers.proxyPairs(forElections, inFirstMessage) : null;
   // The highest number wins an election between equal servers.
   const numberOf = (server: number): number => (peers?.hasZones ? nodes - server : server + 1);
@@ -63,7 +64,7 @@ export async function membershipsOf(nodes: number, peers?: Peers): Promise<reado
     forFollowers.map(async (_, from) => ({
       number: numberOf(from),
       lines: await Promise.all(forFollowers.map((__, to) => lineFor(from, to))),
-      clientPort: nextPort(),
+      clientPort: (await freeAddress()).port,
     })),
   );
 }

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { delay, nowMs } from '../../base/clock.js';
 import { makeTempFolder, oddFolderName, removeTempFolders } from '../../cli/testing.js';
 import { ZkSession } from './zookeeper-session.js';
@@ -8,6 +9,10 @@ import type { ServerControl } from '../../servers/host.js';
 import { noZookeeper, findZookeeper } from './zookeeper-jars.js';
 import { runsZookeeper, skipped, zookeeper } from './zookeeper.testing.js';
 import { adviceHere } from '../../servers/advice.testing.js';
+import { freeAddress } from '../../servers/free-port.js';
+import { rolesOf } from '../../servers/roles.js';
+import { startServer } from '../../servers/server-process.js';
+import { zookeeperServers } from './zookeeper-servers.js';
 
 const limitMs = 10_000;
 
@@ -160,4 +165,18 @@ describe('the search for ZooKeeper', () => {
     vi.unstubAllEnvs();
     expect(noZookeeper('nothing was found').hint).toMatch(adviceHere(/apt-get install .*zookeeper/));
   });
+});
+
+it.skipIf(!runsZookeeper)(`starts ZooKeeper on the next port if its first one is in use${skipped}`, async () => {
+  const [taken, free] = [await freeAddress(), await freeAddress()];
+  const other = createServer((socket) => socket.destroy()).listen(taken.port, taken.host);
+  onTestFinished(() => void other.close());
+  const dir = makeTempFolder();
+  const processes = zookeeperServers.findProcesses('none');
+  assert('programs' in processes);
+  const [program] = await processes.programs(rolesOf({ kind: 'single', nodes: 1, replicas: 0 }), dir);
+  const ports = [taken.port, free.port];
+  const server = await startServer(program, { dir, name: 'node 1', nextPort: () => ports.shift() ?? 0 });
+  await server.stop();
+  expect(server.endpoint.port).toBe(free.port);
 });
