@@ -12,7 +12,7 @@ import { findChromium, openBrowser } from '../src/reports/html/browser.testing.j
 
 const program = fileURLToPath(new URL('../../src/bin.mjs', import.meta.url));
 const picture = fileURLToPath(new URL('../../docs/report.png', import.meta.url));
-const measured = 'setnx,single,failover,redlock';
+const measured = 'setnx,single,redlock,redlock-fair';
 
 const { values } = parseArgs({ options: { folder: { type: 'string' } } });
 const executable = findChromium();

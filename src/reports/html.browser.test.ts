@@ -211,7 +211,7 @@ describe('the HTML report in a browser', () => {
     expect(await rates()).toEqual([12_000, 1800, 950]);
     expect(await table.locator('th[aria-sort]').getAttribute('aria-sort')).toBe('descending');
 
-    await tab.getByText('Everything that was measured').click();
+    await tab.getByText('Raw values').click();
     const figures = tab.locator('table.plain tbody tr:visible');
     const count = await figures.count();
     await tab.getByRole('searchbox').fill('throughputHz');
@@ -241,7 +241,7 @@ describe('the HTML report in a browser', () => {
         runPage(plain, () => stored),
       ),
     );
-    await tab.getByText('Everything that was measured').click();
+    await tab.getByText('Raw values').click();
     expect(await tab.locator('table.plain tbody tr:visible').count()).toBeGreaterThan(50);
     expect(await tab.locator('input:visible').count()).toBe(0);
     await context.close();

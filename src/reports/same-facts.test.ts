@@ -94,8 +94,8 @@ it('does not call a lock without grants equally fast', () => {
     run(`at${hz}`, { throughputHz: hz, repeats: [1, 2, 3].map((one) => round(one, hz)) });
   const runs = [at(160), at(40), at(0)];
   const comparisons = comparisonsOf(runs, [{ name: 'hot', windows: 3, generations: 1, windowMs: 1000, settings: {} }]);
-  expect(answerOf(result(runs, { comparisons })).join()).toMatch(
-    /as at40 .*there are too few samples to compare at160 and at0/,
+  expect(answerOf(result(runs, { comparisons }))).toContain(
+    'At this load, at160 has a higher throughput than at40: 160/s, against 40.0/s.',
   );
 });
 

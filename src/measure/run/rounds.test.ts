@@ -102,7 +102,7 @@ it('confirms a tenfold p99, whatever the late-release phase has measured', async
     runPage(result)
       .notes?.map(({ text }) => text)
       .join(),
-  ).toMatch(/with single-fair; longer with single \(3\d\.\dms/);
+  ).toMatch(/single-fair has a lower p99 wait than single: 3\.\d\dms, against 3\d\.\dms/);
 });
 
 it('adds up errors, and takes the median of the CPU figures', async () => {

@@ -115,6 +115,6 @@ it('fails without counts only on request, and hides no violation', () => {
 it('gives no verdict to reports that do not show the comparison', () => {
   const compared = against(counted(), counted());
   const stored = { result: compared, histograms: () => [] };
-  expect(statusIn(checkedPage(compared, () => []))).toBeUndefined();
-  expect(statusIn(severalRunsPage([stored, stored]))).toBeUndefined();
+  expect(checkedPage(compared, () => []).verdict.kind).not.toBe('status');
+  expect(severalRunsPage([stored, stored]).verdict.kind).not.toBe('status');
 });

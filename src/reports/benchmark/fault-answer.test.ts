@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { troubleAnswer } from './fault-answer.js';
 import { hasBlockedRenewal } from './incidents.js';
-import { failed, fault, run, undecided, type RunChanges } from './testing.js';
+import { failed, fault, run, undecided, type RunChanges, series } from './testing.js';
 
 const longStall = fault({ name: 'pause-holder' });
 const shortStall = { ...longStall, outlastedStallMs: 300 };
@@ -32,4 +32,14 @@ it('does not attribute an expired lease to a stall that the lease outlasted', ()
   const overstayed = run('a', { claims: { ...run('a').claims, lease: 'renewed' }, verdicts: [failed('overstay', 1)] });
   expect(hasBlockedRenewal({ ...overstayed, faults: [longStall] })).toBe(true);
   expect(hasBlockedRenewal({ ...overstayed, faults: [shortStall] })).toBe(false);
+});
+
+it.each([
+  ['steady', [400, 410, 420], 1],
+  ['jumping', [400, 3500, 420], 0],
+  ['unknown', [], 0],
+])('reports a slowdown only beyond the variation before the fault, which is %s', (_, medians, sentences) => {
+  const points = medians.map((p50Us, at) => ({ ...series([9, 9, 9])[at], p50Us }));
+  const faults = [fault({ medianUs: { before: 410, during: 3600, after: 410 } })];
+  expect(troubleAnswer([run('a', { faults, series: points })])).toHaveLength(sentences);
 });

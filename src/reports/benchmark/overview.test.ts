@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { Comparison, Result, RunResult } from '../../contract/index.js';
+import type { Result, RunResult } from '../../contract/index.js';
 import html from '../html.js';
 import markdown from '../markdown.js';
 import table from '../table.js';
 import { runPage } from './page.js';
-import { control, failed, failing, fault, latency, rendered, result, round, run, type RunChanges } from './testing.js';
+import { control, failed, failing, fault, rendered, result, round, run, type RunChanges } from './testing.js';
 import { overviewIn } from '../shared/testing.js';
 
 const overviewOf = (runs: readonly RunResult[], changes: Partial<Result> = {}) =>
@@ -67,35 +67,6 @@ describe('the overview of a benchmark', () => {
       '**PASS** No violations in 31,204 acquires.',
       '- Contended (16 clients, 1 key): throughput 3,120/s, wait p50 8.12ms, wait p99 41.2ms.',
     ]);
-  });
-});
-
-describe('the conclusion about p99', () => {
-  const textOf = (ratio: Comparison['ratio'], changes: RunChanges = {}): string | undefined => {
-    const runs = [
-      run('b', { waitUs: latency(1, 4000, 9000) }),
-      run('a', { waitUs: latency(1, 2000, 9000), ...changes }),
-    ];
-    const comparisons = [{ measurement: 'chosen', fastest: 'a', other: 'b', ratio } as const];
-    const { notes } = runPage(result(runs, { comparisons, tailComparisons: comparisons }));
-    return notes?.find(({ text }) => text.startsWith('Wait p99'))?.text;
-  };
-  const clear = { low: 1.5, estimate: 2, high: 3 };
-
-  it.each([
-    [clear, 'longer with b (4.00ms, ratio 2.0, 95 % interval: 1.5 to 3.0)'],
-    [{ ...clear, low: 0.9 }, 'not clearly longer with b (4.00ms, ratio 2.0, 95 % interval: 0.9 to 3.0)'],
-    [null, '4.00ms with b (no interval: to confirm a difference, use --repeat 3)'],
-  ])('claims only what the interval %j shows', (ratio, text) => {
-    expect(textOf(ratio)).toBe(`Wait p99: 2.00ms with a; ${text}.`);
-  });
-
-  it.each<[string, RunChanges]>([
-    ['requests failed', failing(1)],
-    ['requests were still waiting', { waitUs: { ...latency(1, 2000, 9000), atLeast: ['p99'] } }],
-    ['too few samples', { waitUs: latency(1, null, 9000, 500) }],
-  ])('does not let a lock win with this reason: %s', (why, changes) => {
-    expect(textOf(clear, changes)).toBe(`Wait p99: 4.00ms with b; not compared: a (${why}).`);
   });
 });
 

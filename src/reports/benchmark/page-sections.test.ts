@@ -18,7 +18,7 @@ describe('the frame of a report', () => {
     const page = runPage(result([run('a')], { folder: 'my runs', seed: 4 }));
     expect(page).toMatchObject({
       title: 'lockbench',
-      outcome: 'passed',
+      verdict: { outcome: 'passed' },
       startedAt: '2026-03-02T10:15:30.000Z',
       partial: null,
       folder: 'my runs',

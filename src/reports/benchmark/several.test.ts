@@ -52,7 +52,7 @@ it('keeps the seed, the folder, the machine and the warnings of each run', () =>
     expect.stringMatching(/^third \(d\): lockbench 0\.1\.0, seed 3, /),
   ]);
   expect(page).toMatchObject({
-    outcome: 'passed',
+    verdict: { outcome: 'passed' },
     folder: null,
     repeat: null,
     partial: null,

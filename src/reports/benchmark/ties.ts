@@ -15,7 +15,7 @@ const smallShare = 0.25;
 /** From this share of the wait behind earlier requests, the length of the jobs sets the wait. */
 const largeShare = 0.75;
 /** If the measured values differ by more than this factor, noise hides a difference, and the locks are not tied. */
-const widestTie = 3;
+const widestTie = { tail: 3, throughput: 1.5 };
 
 interface Interval {
   readonly strategy: string;
@@ -32,11 +32,11 @@ function intervalsOf(compared: readonly Comparison[]): readonly Interval[] {
 }
 
 /** Returns the largest group of locks whose intervals all overlap. */
-function largestTie(intervals: readonly Interval[]): readonly string[] {
+function largestTie(intervals: readonly Interval[], widest: number): readonly string[] {
   const groups = intervals.map((anchor) => {
     const overlapping = intervals.filter(({ low, high }) => low <= anchor.low && anchor.low <= high);
     const least = Math.min(...overlapping.map(({ estimate }) => estimate));
-    return overlapping.filter(({ estimate }) => estimate <= widestTie * least);
+    return overlapping.filter(({ estimate }) => estimate <= widest * least);
   });
   const [largest = []] = groups.toSorted((one, other) => other.length - one.length);
   return largest.map(({ strategy }) => strategy);
@@ -71,11 +71,12 @@ export interface Tie {
 /** Returns the largest group of locks that the main load cannot tell apart. Null if there is none. */
 export function tieOf(all: readonly RunResult[], { throughput, tail }: Compared): Tie | null {
   const [tails, throughputs] = [intervalsOf(tail), intervalsOf(throughput)];
-  const strategies = largestTie(tails.length > 0 ? tails : throughputs);
+  const strategies =
+    tails.length > 0 ? largestTie(tails, widestTie.tail) : largestTie(throughputs, widestTie.throughput);
   if (strategies.length < 2) return null;
   const runs = all.filter(({ strategy }) => strategies.includes(strategy));
   const own = throughputs.filter(({ strategy }) => strategies.includes(strategy));
-  const differInThroughput = own.length > 0 && largestTie(own).length < own.length;
+  const differInThroughput = own.length > 0 && largestTie(own, widestTie.throughput).length < own.length;
   const measures: Tie['measures'] = [
     ...(tails.length > 0 ? (['tail'] as const) : []),
     ...(differInThroughput ? [] : (['throughput'] as const)),

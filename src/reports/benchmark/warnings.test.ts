@@ -1,8 +1,7 @@
-import { describe, expect, it } from 'vitest';
-import { defaultRetry, type Comparison, type Resources } from '../../contract/index.js';
+import { expect, it } from 'vitest';
+import { defaultRetry, type Resources } from '../../contract/index.js';
 import table from '../table.js';
 import { runPage } from './page.js';
-import { speedFindings } from './speed.js';
 import { calm, etcd, fault, latency, quorum, result, run, type RunChanges } from './testing.js';
 import { warningsOf } from './warnings.js';
 
@@ -71,34 +70,4 @@ it('a warning about several locks has the range of their numbers, and the number
       evidence: [expect.stringMatching(/^l3: 3 of 16/), expect.stringMatching(/^l5: 5 of 16/)],
     },
   ]);
-});
-
-describe('the speed of several locks', () => {
-  const against = (other: string, low: number, estimate: number, high: number): Comparison => ({
-    measurement: 'chosen',
-    fastest: 'a',
-    other,
-    ratio: { low, estimate, high },
-  });
-  const printed = (comparisons: Comparison[], changes: RunChanges = {}) => {
-    const runs = ['a', 'b', 'c'].map((name) => run(name, changes));
-    const { conclusions, caveats } = speedFindings(result(runs, { comparisons }));
-    return [...conclusions.filter((text) => !text.includes('p99')), ...caveats];
-  };
-
-  it.each([
-    [1.5, 2, 3, 'a is 2.0 times as fast as b (95 % interval: 1.5 to 3.0)'],
-    [0.91, 1, 1.1, 'a and b are within 10 % of each other'],
-    [0.9, 1, 1.1, 'a is not clearly faster than b (95 % interval: 0.90 to 1.10 times)'],
-    [1, 1.05, 1.11, 'a is not clearly faster than b (95 % interval: 1.00 to 1.11 times)'],
-    [1.05, 2.1, 4, 'a was 2.1 times as fast as b (95 % interval: 1.1 to 4.0), but this run is too noisy'],
-  ])('with a ratio from %d over %d to %d is told as: %s', (low, estimate, high, text) => {
-    expect(printed([against('b', low, estimate, high)])[0]).toContain(`Throughput: ${text}`);
-  });
-
-  it('is not ranked at a given rate or with a fault', () => {
-    const comparisons = [against('b', 1.5, 2, 3)];
-    expect(printed(comparisons)[1]).toContain('For the maximum throughput');
-    expect([printed(comparisons, { load }), printed(comparisons, { faults: [fault()] })]).toEqual([[], []]);
-  });
 });

@@ -36,8 +36,10 @@ describe('a change with a loss, a gain and an accepted cost', () => {
   it('explains the loss at its line, and offers to accept only that', () => {
     const page = pageOf();
     expect(page).toMatchObject({
-      outcome: 'failed',
-      status: { verdict: 'FAIL', text: expect.stringContaining('1 regression, 1 accepted regression') as string },
+      verdict: {
+        outcome: 'failed',
+        status: { verdict: 'FAIL', text: expect.stringContaining('1 regression, 1 accepted regression') as string },
+      },
       suites: [{ name: 'lock against main', properties: { revision: 'main', commit: 'a', exitCode: 4 } }],
     });
     expect(diagnosticsOf(page)).toMatchObject([

@@ -69,7 +69,7 @@ describe('the first line and the diagnostics', () => {
     ['Add lock.js.', ['Reason: main hangs.', 'Add lock.js.']],
   ])('pass on the hint "%s" of a baseline that does not run', (hint, answer) => {
     const document = changed({ whyNoBaseline: 'main hangs' }, { baseline: null, costs: [], baselineFailure: { hint } });
-    expect(againstPage(document)).toMatchObject({ status: { verdict: 'INCONCLUSIVE' }, answer });
+    expect(againstPage(document)).toMatchObject({ verdict: { status: { verdict: 'INCONCLUSIVE' } }, answer });
   });
 
   it('warn of the lock of a crashed client from two TTLs on', () => {
@@ -117,7 +117,7 @@ describe('the page', () => {
     const document = changed({ probes, startedAt: 'noon', folder: 'results/one', partial: true }, {}, base);
     const page = againstPage(document);
     expect(page).toMatchObject({
-      outcome: 'not valid',
+      verdict: { outcome: 'not valid' },
       isForReview: true,
       repeat: null,
       environment: '',

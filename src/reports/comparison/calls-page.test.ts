@@ -24,8 +24,10 @@ it('shows a query in a loop in each format', () => {
     [loop, call('ship', {}, { holds: [] }), call('list', { roundTrips: 1 })],
   );
   expect(page).toMatchObject({
-    outcome: 'failed',
-    status: { verdict: 'FAIL', text: 'shop against main: 1 regression. Skipped: hold times of the new call list.' },
+    verdict: {
+      outcome: 'failed',
+      status: { verdict: 'FAIL', text: 'shop against main: 1 regression. Skipped: hold times of the new call list.' },
+    },
     isForReview: true,
     partial: null,
     intro: [expect.stringContaining('40 interleavings')],
@@ -145,7 +147,7 @@ it.each<[Partial<CallsAgainstDocument>, string, string, string, ...string[]]>([
   ],
 ])('names the limit %# of a comparison in its first line', (more, search, verdict, text, ...answer) => {
   const page = pageOf([pay], [pay], more);
-  expect(page).toMatchObject({ status: { verdict, text: `shop against main: ${text}` }, answer });
+  expect(page).toMatchObject({ verdict: { status: { verdict, text: `shop against main: ${text}` } }, answer });
   expect(page.suites[0].cases[0].outcome).toBe(search);
 });
 

@@ -54,11 +54,13 @@ it('puts each figure of a regression into its own cell', () => {
   const page = comparisonPage(regression());
   expect(page).toMatchObject({
     title: 'Comparison',
-    outcome: 'failed',
     partial: null,
     intro: ['baseline: old', 'candidate: new'],
     environment: '2 cores, a processor, an os, Node v20.',
-    status: { verdict: 'FAIL', text: expect.stringMatching(/^new against old: slower, 2 regressions/) as string },
+    verdict: {
+      outcome: 'failed',
+      status: { verdict: 'FAIL', text: expect.stringMatching(/^new against old: slower, 2 regressions/) as string },
+    },
     suites: [
       {
         durationMs: 6400,
@@ -173,8 +175,7 @@ it('tells the other verdicts apart', () => {
     'The candidate is faster: throughput +30.0 %',
   );
   expect(comparisonPage(documentOf(sets()))).toMatchObject({
-    outcome: 'undecided',
-    status: { verdict: 'INCONCLUSIVE (exit 0)' },
+    verdict: { outcome: 'undecided', status: { verdict: 'INCONCLUSIVE (exit 0)' } },
   });
   const failed = comparisonPage(documentOf(sets(), { kind: 'calibrate', failure: 'it was killed', interrupted: true }));
   expect(failed).toMatchObject({

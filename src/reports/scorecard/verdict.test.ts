@@ -30,8 +30,7 @@ describe('a comparison of built-in locks', () => {
   ])('is summarised as %s', (text, ...rows) => expect(designAnswer(rows).join(' ')).toMatch(text));
 
   it('does not say PASS about unsafe locks', () => {
-    expect(statusIn(pageOf([single, failover]))).toBeUndefined();
-    expect(pageOf([single, failover]).verdict.outcome).toBe('undecided');
+    expect(pageOf([single, failover]).verdict).toEqual({ kind: 'plain', outcome: 'undecided' });
   });
 });
 

@@ -40,7 +40,7 @@ it.each([
 
 it('shows a warning in the colour of an inconclusive result', () => {
   const status = statusOf({ exitCode: 0, hasWarning: true, subject: 'lock' });
-  const page = { ...simulationPage(failed, 0, ''), outcome: 'passed', status } as const;
+  const page = { ...simulationPage(failed, 0, ''), verdict: { kind: 'status', outcome: 'passed', status } } as const;
   expect(table.render(page, { ...style, colour: true })).toContain('\u001B[33mWARN (exit 0)  lock');
   expect(html.render(page)).toContain('<b class="pill warning">WARN (exit 0)</b>');
   expect(markdown.render(page)).toContain('**WARN (exit 0)');

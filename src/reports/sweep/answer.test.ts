@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { RunResult, ThresholdResult } from '../../contract/index.js';
 import { sharesOf } from '../../measure/metrics/failed.js';
 import { failed, failing, fault, latency, run, type RunChanges } from '../benchmark/testing.js';
+import html from '../html.js';
 import table from '../table.js';
 import { sweepPage } from './page.js';
 import { sweepOf } from './testing.js';
@@ -43,7 +44,7 @@ it('lets no value win through a violation, or through requests that failed', () 
     '3s': speed(4000, 70),
   });
   expect(closingIn(page)).toEqual([
-    'Failed with --ttl 1s. Passed with --ttl 2s (30.0 % of requests failed) and 3s.',
+    'Failed with --ttl 1s. Requests failed with --ttl 2s. Passed with --ttl 3s.',
     'Lowest p99 in this run: 4.00ms with --ttl 3s; not compared: --ttl 2s (requests failed).',
     'Highest throughput in this run: 70.0/s with --ttl 3s.',
   ]);
@@ -93,4 +94,14 @@ it('does not pass a value whose run ended early', () => {
   const sweep = sweepOf({ ttl: ['1s', '2s'] }, () => [run('single', { faults })]);
   const runs = sweep.runs.map((one, at) => ({ ...one, result: { ...one.result!, partial: at === 0 } }));
   expect(closingIn(sweepPage({ ...sweep, runs }))).toEqual(['Inconclusive with --ttl 1s. Passed with --ttl 2s.']);
+});
+
+it('does not pass a value that ends in WARN, and shows the result of each value before any curve', () => {
+  const page = pageOf({ '1s': { faults, ...failing(30) }, '2s': { faults } });
+  expect(closingIn(page)).toEqual(['Requests failed with --ttl 1s. Passed with --ttl 2s.']);
+  const text = html.render(page);
+  expect(text.indexOf('Result of each value')).toBeGreaterThan(0);
+  expect(text.indexOf('Result of each value')).toBeLessThan(text.indexOf('<svg'));
+  const results = page.blocks.find((block) => block.kind === 'table' && block.isFinding === true);
+  expect(results).toMatchObject({ columns: { 0: { cells: [{ text: 'WARN' }, { text: 'PASS' }] } } });
 });
