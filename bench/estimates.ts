@@ -7,7 +7,7 @@ const commands = [
   '--strategy redlock --latency 5ms -d 2s',
   '--strategy redlock,redlock@fanout=sequential --latency 20ms -d 2s',
   '--strategy ./lock.mjs --env REDIS_URL -d 2s',
-  '--strategy setnx,single,failover,redlock',
+  '--strategy setnx,single,redlock,redlock-fair',
   '--strategy single --keys 1 --contenders 1,4,16 -d 2s',
   '--strategy single --keys 100 --rate 300 -d 20s',
   '--strategy single --keys 1 --clients 256 --hold 5ms -d 2s',

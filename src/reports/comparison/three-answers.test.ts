@@ -40,7 +40,7 @@ it.each<[string, string, string, string, AgainstDocument]>([
   ['worse', 'FAIL', 'probes', 'real-server probes', slower],
 ])('answers "%s" with %s, and names %s in every format (case %#)', (answer, verdict, part, label, document) => {
   const page = againstPage(document);
-  const { text = '' } = statusIn(page) ?? {};
+  const { text } = statusIn(page);
   expect([lockAnswer(document).verdict, statusIn(page).verdict]).toEqual([answer, verdict]);
   expect(text).toContain(label);
   expect(/no regression[.,]/.test(text)).toBe(answer === 'no worse');
