@@ -5,6 +5,7 @@ import { metricNamed, metrics } from '../../src/measure/metrics/metrics.js';
 import { runPage } from '../../src/reports/benchmark/page.js';
 import type { Field, TestSuite } from '../../src/reports/shared/page.js';
 import { mainTables } from '../../src/reports/benchmark/lock-page.js';
+import { isExclusion } from '../../src/verify/checks/shared/run-checks.js';
 
 /** One lock's result in each format. */
 interface Formats {
@@ -30,6 +31,9 @@ function hasRow({ json, text }: Formats, prefix: string): boolean {
 
 const countIn = (cell: string): number => parseInt(cell.replaceAll(',', '')) || 0;
 
+const overlapCounts = ({ verdicts }: RunResult): readonly number[] =>
+  verdicts.flatMap((one) => (isExclusion(one) && one.violations > 0 ? one.violations : []));
+
 const rules: Readonly<Record<string, (formats: Formats) => boolean>> = {
   'the terminal has the metrics of the JSON': (formats) =>
     hasRow(formats, '') && (formats.json.freeKey === null || hasRow(formats, 'uncontended.')),
@@ -51,8 +55,10 @@ const rules: Readonly<Record<string, (formats: Formats) => boolean>> = {
     formats.json.assessment.reason === 'real-jobs' ||
     // One stalled client can make several stale writes, which the table counts as one incident.
     formats.cells('violations').some((cell) => cell.includes('stale write')) ||
-    formats.cells('violations').reduce((sum, cell) => sum + countIn(cell), 0) ===
-      (formats.json.metrics['violations'] ?? 0),
+    // The metric is the highest count of any check, while the table shows the overlaps if there are any.
+    [formats.json.metrics['violations'] ?? 0, ...overlapCounts(formats.json)].includes(
+      formats.cells('violations').reduce((sum, cell) => sum + countIn(cell), 0),
+    ),
   'only a conclusive run shows no violations': (formats) => {
     const { assessment, metrics: values } = formats.json;
     const isClean = values['violations'] === 0 && assessment.outcome !== 'untested';

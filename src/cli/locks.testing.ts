@@ -44,6 +44,7 @@ const expected: Readonly<Record<string, LockFindingName | null>> = {
   'leader-never-steps-down': 'no-command',
   // Only --fault pause-acquire makes this a bug.
   'lease-counted-from-answers': null,
+  'lease-passed-to-local-waiter': 'renewal-stops',
   'local-mutex-kept-after-error': 'never-granted',
   'loser-overwrites-lock': 'overwrites-lock',
   'no-timeout': 'stuck',

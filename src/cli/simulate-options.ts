@@ -15,7 +15,7 @@ import { troublesOfNumber } from '../verify/findings/lock-test.js';
 import { parseTestCase } from '../verify/test-cases/test-case.js';
 import { parsedOption } from './args.js';
 
-export type SimulationPlan = Omit<SimulationRequest, 'signal' | 'onProgress'> & { readonly isRealTime?: true };
+export type SimulationPlan = Omit<SimulationRequest, 'signal' | 'onPhase'> & { readonly isRealTime?: true };
 
 export async function runSimulation(request: SimulationPlan & SimulationRequest): Promise<Simulation> {
   if (request.isRealTime !== true) return (await simulate(request)).simulation;

@@ -45,7 +45,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
       const simulation = await runSimulation({
         ...plan,
         signal: interruption.signal,
-        onProgress: showProgress(progress),
+        onPhase: (text) => progress.phase(`${strategy.label}: ${text}`),
       }).catch(async (error: unknown) => {
         throw plan.isRealTime === true ? error : await withEnvHint(error, strategy, true);
       });

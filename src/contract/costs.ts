@@ -77,6 +77,12 @@ export interface JobCommand {
   readonly origin: Origin | null;
 }
 
+/** A command that waiting clients send again and again. */
+export interface RepeatedCommand {
+  readonly name: string;
+  readonly origin: Origin | null;
+}
+
 export interface Costs {
   /** Maps each measured metric to its values, one value for each simulation. */
   readonly values: Readonly<Partial<Record<CostName, readonly number[]>>>;
@@ -89,5 +95,7 @@ export interface Costs {
   readonly commands: readonly JobCommand[];
   /** The typical retry delay on a held lock. Null if waiting clients do not retry. */
   readonly retry: { readonly ms: number; readonly origin: Origin | null } | null;
+  /** The commands that a waiter sends most often, the most frequent first. Missing in older results. */
+  readonly waiterCommands?: readonly RepeatedCommand[];
   readonly leaks: readonly Leak[];
 }

@@ -58,6 +58,8 @@ export const noteNames = [
   'never-reconnects',
   'call-fails-on-wall-clock',
   'extension-limit',
+  'throws-after-expiry',
+  'slow-without-minority',
   'release-fails',
   'release-without-effect',
   'kept-after-job',
@@ -104,6 +106,7 @@ export const ruleTexts = {
   'lost-wake-up': 'a waiting client missed the release of the lock',
   'slow-recovery': 'after a fault, an acquire failed although nobody held the lock',
   'extension-limit': 'the lock limits how often or for how long a lease can be renewed',
+  'throws-after-expiry': 'a call throws after its job has succeeded, because the lease had expired',
   'unusual-name': 'a long lock name with spaces, quotes and line breaks cannot be acquired',
 } as const;
 export type LockRule = keyof typeof ruleTexts;

@@ -2,7 +2,7 @@
  * How the costs of a lock grow under the conditions of production. Each cost is counted at a small and at a large value
  * of its condition. The package does not export this file.
  */
-import { isRise, type CostKind, type CostName, type Origin } from './costs.js';
+import { isRise, type CostKind, type CostName, type Origin, type RepeatedCommand } from './costs.js';
 
 export interface GrowthKind extends CostKind {
   /** The large value of the condition, in words. */
@@ -126,6 +126,8 @@ export interface GrowthCause {
   readonly origin: Origin | null;
   readonly command?: string;
   readonly keys?: readonly string[];
+  /** Further commands that the lock `sends` about as often as `command`. */
+  readonly others?: readonly RepeatedCommand[];
 }
 
 export interface GrowthFigure {

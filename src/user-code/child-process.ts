@@ -292,12 +292,12 @@ export function sendToParentNow(message: Message): void {
  */
 export function exitWithParent(
   save?: () => Promise<unknown> | undefined,
-  survives: (error: unknown) => boolean = () => false,
+  survives: (error: unknown, isRejection: boolean) => boolean = () => false,
 ): void {
   for (const signal of signals) process.on(signal, () => {});
   passWarningsTo(sendToParentNow);
-  process.on('uncaughtException', (error: unknown) => {
-    if (survives(error)) return;
+  process.on('uncaughtException', (error: unknown, origin) => {
+    if (survives(error, origin === 'unhandledRejection')) return;
     const reason = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
     void sendToParent({ kind: 'uncaught', reason: hideSecrets(reason) }).then(killThisProcess);
   });

@@ -10,7 +10,7 @@ import { lacksSamples } from '../../measure/metrics/thresholds.js';
 import { isUnanswered } from '../../measure/record/counters.js';
 import { sentence } from '../shared/evidence.js';
 import { noted, type Summary } from '../shared/first-screen.js';
-import { growthText, worstGrowth } from '../shared/growth.js';
+import { growthText, shownGrowths } from '../shared/growth.js';
 import { codeHint } from '../shared/lock-findings.js';
 import type { Note } from '../shared/page.js';
 import { groupBy, inWords, plural, rangeText } from '../shared/text.js';
@@ -126,8 +126,8 @@ export function partialAnswer(result: Result): readonly string[] {
 }
 
 function growthAnswer({ strategy, lockTest }: RunResult): readonly string[] {
-  const worst = lockTest?.growth && worstGrowth(lockTest.growth);
-  return worst === undefined ? [] : [`${strategy}: ${growthText(worst)}.`];
+  const figures = lockTest?.growth === undefined ? [] : shownGrowths(lockTest.growth);
+  return figures.map((figure) => `${strategy}: ${growthText(figure)}.`);
 }
 
 /** Returns whether a run's only problem is that it did not reach the requested `--rate`. */

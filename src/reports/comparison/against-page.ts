@@ -10,7 +10,7 @@ import {
 } from '../../measure/compare/against-document.js';
 import { lockAnswer } from '../../measure/compare/gate-answer.js';
 import { countMarked } from '../shared/changes.js';
-import { coverageText } from '../shared/coverage.js';
+import { coverageLine, coverageText } from '../shared/coverage.js';
 import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
 import { diagnosticOf } from '../shared/diagnostic.js';
 import { gateStatus, summaryText, withGateAnswer, type GatePage } from '../shared/gate-words.js';
@@ -158,6 +158,7 @@ function existingLines({ exact: { oldMistakes }, revision }: AgainstDocument): r
 
 function blocksOf(document: AgainstDocument, changes: readonly MetricChange[]): readonly Block[] {
   const { oldMistakes, candidate } = document.exact;
+  const tested = candidate.coverage === null || document.isIdentical ? [] : [coverageLine(candidate.coverage)];
   const existing = { label: 'existing bug', time: candidate.coverage?.time, trace: 'detail', isDetail: true } as const;
   return [
     ...bugDiagnostics(document),
@@ -166,7 +167,13 @@ function blocksOf(document: AgainstDocument, changes: readonly MetricChange[]): 
     ...againstTables(document),
     {
       kind: 'lines',
-      lines: [...acceptLines(changes), ...existingLines(document), ...gapLines(document), ...revisionLines(document)],
+      lines: [
+        ...acceptLines(changes),
+        ...existingLines(document),
+        ...tested,
+        ...gapLines(document),
+        ...revisionLines(document),
+      ],
     },
     ...oldMistakes.map((one) => diagnosticOf(one, existing)),
   ];

@@ -39,8 +39,9 @@ function actionOf(name: CostName, before: Costs, now: Costs): Action | null {
     case 'cost.wait':
     case 'cost.handOver':
     case 'cost.overtaking':
-    case 'cost.waiterCommands':
       return retryAction(name, before, now);
+    case 'cost.waiterCommands':
+      return retryAction(name, before, now) ?? addedWaiterCommand(before, now);
     default:
       return null;
   }
@@ -74,17 +75,23 @@ function retryAction(name: CostName, before: Costs, { retry }: Costs): Action | 
   return [retry.origin, `retries ${delayText(retry.ms)}${oldMs === Infinity ? '' : ` instead of ${delayText(oldMs)}`}`];
 }
 
+function addedWaiterCommand({ waiterCommands: old }: Costs, { waiterCommands: current = [] }: Costs): Action | null {
+  const added = current.find(({ name }) => old?.every((one) => kindOf(one.name) !== kindOf(name)));
+  return added === undefined ? null : [added.origin, `sends ${added.name} while the client waits`];
+}
+
+const kindOf = (command: string): string => command.replace(/^EVALSHA/, 'EVAL');
+
 function delayText(ms: number): string {
   return ms === 0 ? 'immediately' : `after ${formatSettingMs(Number(ms.toPrecision(2)))}`;
 }
 
 /** Returns the commands that the new version of a lock sends in addition to those of the old version. */
 function addedCommands(old: readonly JobCommand[], current: readonly JobCommand[]): readonly JobCommand[] {
-  const kindOf = ({ name }: JobCommand): string => name.replace(/^EVALSHA/, 'EVAL');
-  const unpaired = old.map(kindOf);
+  const unpaired = old.map(({ name }) => kindOf(name));
   const added: JobCommand[] = [];
   for (const command of current) {
-    const at = unpaired.indexOf(kindOf(command));
+    const at = unpaired.indexOf(kindOf(command.name));
     if (at === -1) added.push(command);
     else unpaired.splice(at, 1);
   }

@@ -120,3 +120,16 @@ it('does not compare a first leak with nothing', () => {
 it('shows two digits of a small number, and three from 100 on', () => {
   expect([0.256, 12.5001, 99.4, 104.4].map(shortNumber)).toEqual(['0.26', '13', '99', '104']);
 });
+
+it('names the commands of a waiter, and the one that is new', () => {
+  const [set, pttl] = [
+    { name: 'SET', origin: at(3) },
+    { name: 'PTTL', origin: at(5) },
+  ];
+  const before = version({ 'cost.waiterCommands': [10] }, {}, { waiterCommands: [set] });
+  const now = version({ 'cost.waiterCommands': [20] }, {}, { waiterCommands: [set, pttl] });
+  expect(diagnosticsOf(againstPage(compared(before, now)))[0].explanation).toEqual([
+    { label: 'Cause', text: 'lock.mjs:5 sends PTTL while the client waits.' },
+    { label: 'Observed', text: 'A waiter sends SET (lock.mjs:3) and PTTL (lock.mjs:5).' },
+  ]);
+});

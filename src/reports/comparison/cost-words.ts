@@ -6,6 +6,7 @@ import { isUnconfirmedRise, type CostChange } from '../../measure/compare/cost-c
 import { costLabels } from '../../rules/cost-labels.js';
 import { acceptValue } from '../../rules/limits.js';
 import { excessText, limitOf, notCounted, shortNumber, type ChangeMark } from '../shared/changes.js';
+import { commandsText } from '../shared/growth.js';
 import { leftText } from '../shared/lock-findings.js';
 import { inWords, plural } from '../shared/text.js';
 import { causeOf } from './cost-causes.js';
@@ -47,6 +48,11 @@ function costMark({ name, verdict, isAccepted }: CostChange, { exact }: AgainstD
   return verdict === 'unknown' && isStallCost(name) ? 'unknown' : markOf(verdict, isAccepted);
 }
 
+function waiterCommandsText({ exact }: AgainstDocument): string | undefined {
+  const commands = exact.candidate.costs?.waiterCommands ?? [];
+  return commands.length === 0 ? undefined : `A waiter sends ${commandsText(commands)}`;
+}
+
 export function costChange(change: CostChange, document: AgainstDocument): MetricChange {
   const { name, baseline, candidate, verdict } = change;
   const kind = costKinds[name];
@@ -70,6 +76,7 @@ export function costChange(change: CostChange, document: AgainstDocument): Metri
     accept: acceptValue(name, kind, candidate),
     cause: cause?.text,
     source: cause?.origin,
+    ...(name === 'cost.waiterCommands' && { observed: waiterCommandsText(document) }),
   };
 }
 

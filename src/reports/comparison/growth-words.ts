@@ -6,7 +6,7 @@ import { growthRule, newGrowths as growthsBetween, type GrowthChange } from '../
 import { growthLabels } from '../../rules/cost-labels.js';
 import { acceptValue } from '../../rules/limits.js';
 import { excessText, limitOf, risesFrom, type ChangeMark } from '../shared/changes.js';
-import { growthCauseText, growthText, largeText, worstGrowth } from '../shared/growth.js';
+import { growthCauseText, growthText, growthValue, largeText, worstGrowth } from '../shared/growth.js';
 import type { JunitCase } from '../shared/page.js';
 import type { MetricChange } from './metric-change.js';
 
@@ -61,6 +61,8 @@ function excessOf({ baseline, candidate }: GrowthChange, accepted: readonly stri
   const before = baseline?.large ?? small;
   // The warm-up of the baseline's heap explains nothing, so its value can be above the limit.
   const from = before < limit ? before : 0;
+  if (name === 'growth.names.heap')
+    return `Change +${growthValue(name, large - from)}, limit +${growthValue(name, limit - from)}`;
   return excessText(from, large, limit, growthKinds[name].unit);
 }
 

@@ -72,3 +72,9 @@ export function coverageText(coverage: Coverage, hasFinding: boolean): string {
   if (untested.length > 0) sentences.push(`Not tested: ${untested.join('; ')}`);
   return sentences.join('. ');
 }
+
+/** Returns what was tested and what was inconclusive, as one line. */
+export function coverageLine(coverage: Coverage): LabelledLine {
+  const open = coverage.undecided > 0 ? `; ${countOf(coverage.undecided, 'test case')} inconclusive` : '';
+  return { label: 'Tested', text: `${testedText(coverage)}${open}` };
+}

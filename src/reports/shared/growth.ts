@@ -8,7 +8,9 @@ import {
   type GrowthName,
 } from '../../contract/growth.js';
 import { formatCount, formatUs } from '../../base/units.js';
+import type { RepeatedCommand } from '../../contract/costs.js';
 import { originText } from './lock-findings.js';
+import { inWords } from './text.js';
 
 export function growthValue(name: GrowthName, value: number): string {
   if (growthKinds[name].unit === 'us') return formatUs(value);
@@ -48,11 +50,19 @@ const effects: Readonly<Record<GrowthName, (value: string) => string>> = {
   'growth.abandoned.commands': goesOnSending,
 };
 
-export function growthCauseText({ how, origin, command, keys = [] }: GrowthCause): string {
+/** Returns text such as "SET (lock.mjs:7) and PTTL (lock.mjs:9)". */
+export function commandsText(commands: readonly RepeatedCommand[]): string {
+  return inWords(commands.map(({ name, origin }) => (origin === null ? name : `${name} (${originText(origin)})`)));
+}
+
+export function growthCauseText({ how, origin, command, keys = [], others }: GrowthCause): string {
   const who = origin === null ? 'the lock' : originText(origin);
   const withCommand = command === undefined ? '' : ` with ${command}`;
   return {
-    sends: `${who} sends ${command}`,
+    sends:
+      others === undefined
+        ? `${who} sends ${command}`
+        : `the lock sends ${commandsText([{ name: command ?? '', origin }, ...others])}`,
     awaits: `${who} waits for that server's reply to ${command}`,
     blocks: `other commands wait on one connection behind the ${command} of ${who}`,
     sleeps: `a waiter sleeps after the ${command} of ${who}, although nobody holds the lock`,
@@ -84,4 +94,11 @@ export function worstGrowth({ figures }: Growth): GrowthFigure | undefined {
     return isNote ? 0 : large / Math.max(times * small, small + by);
   };
   return figures.filter(({ grows }) => grows).sort((a, b) => excess(b) - excess(a))[0];
+}
+
+/** Returns the figure that is farthest beyond its limit, and the worst one about the commands of waiters. */
+export function shownGrowths(growth: Growth): readonly GrowthFigure[] {
+  const ofWaiters = growth.figures.filter(({ name }) => /^growth\.(waiters|localWaiters)\.commands$/.test(name));
+  const both = [worstGrowth(growth), worstGrowth({ ...growth, figures: ofWaiters })];
+  return [...new Set(both)].filter((figure) => figure !== undefined);
 }

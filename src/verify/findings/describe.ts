@@ -4,13 +4,15 @@ import { ruleTexts } from '../../contract/finding-names.js';
 import { firstSendOf } from '../test-cases/exclusion.js';
 import { hasFailed, requestsOf, type TestCaseHistory, type Job, type Request } from '../test-cases/history.js';
 import { leaseOf } from '../test-cases/lease.js';
+import { localPredecessorOf, sentNothing } from '../test-cases/local-handoff.js';
 import { lockNames, type TestCase } from '../test-cases/test-case.js';
 import { isFailedCall, type Cause, type Violation } from '../test-cases/violation.js';
 import { commonToken, differentKeys, usesUnwatchedKey } from './identity.js';
-import { effects, faultText, placeText, senderOf, sentByText, sentText, shortTokens, whoIn } from './words.js';
+import { effects, faultText, senderOf, sentByText, sentText, shortTokens, whoIn } from './words.js';
 import type { Condition } from './condition.js';
 import { bothReadText, ranTwiceText } from './request-order.js';
-import { describeFailedCall } from './failed-call-text.js';
+import { describeFailedCall, describeThrowAfterExpiry } from './failed-call-text.js';
+import { crashAdvice, crashFacts } from './crash-text.js';
 import { explained, type Explained, type Sentence } from './explanation.js';
 
 /** The results of replays with similar test cases. */
@@ -34,6 +36,7 @@ export function describe(
 ): Explained {
   const { rule, job, ms } = violation;
   if (isFailedCall(violation)) return describeFailedCall(history, violation, condition && conditionTexts[condition]);
+  if (rule === 'throws-after-expiry') return describeThrowAfterExpiry(violation);
   const [summary, ...facts] =
     rule === 'kept-after-job'
       ? keptFacts(history, job!, ms!)
@@ -46,7 +49,10 @@ export function describe(
     cause: facts.slice(0, causes),
     observed: [...facts.slice(causes), bothReadText(history, violation), ranTwiceText(history, violation), contrast],
     trigger: faults.length > 0 ? faults : withoutFault,
-    note: [faults.length === 0 && scopeNote(history, violation, condition)],
+    note: [
+      faults.length === 0 && scopeNote(history, violation, condition),
+      rule === 'crashes' && crashAdvice(violation.error),
+    ],
   });
 }
 
@@ -114,7 +120,7 @@ function factsOf(history: TestCaseHistory, violation: Violation): readonly Sente
         leftKeys(history),
       ];
     case 'crashes':
-      return [`The process ended with: ${error!.text}${error!.place === null ? '' : ` (${placeText(error!.place)})`}`];
+      return error == null ? [] : crashFacts(error);
     case 'slow-recovery':
     case 'lost-wake-up':
       return [`${client} did not acquire the lock until ${time} after it became available`, last];
@@ -157,6 +163,8 @@ function causeText(history: TestCaseHistory, cause: Cause, request: Request | un
       return changeText(history, cause, request!, ms);
     case 'not-taken': {
       const began = `Client ${client} started its job${ms > ttlMs / 2 ? ` after ${formatMs(ms)}` : ''}`;
+      const inherited = inheritedText(history, cause.job);
+      if (inherited !== undefined) return inherited;
       if (cause.servers > 0) return `${began} with the lock on only ${cause.servers} of ${facts.servers} servers`;
       if (request === undefined)
         return `${began}, although none of its commands had reached ${facts.serverName ?? 'Redis'}`;
@@ -209,10 +217,19 @@ function changeText(
   return `${sentByText(history, request)}${when}, which ${isShared ? `wrote to the key while ${client} held the lock` : `${verb} ${client}'s lock${shortened}`}`;
 }
 
+/** Describes a job that got its lease from another job of its process. Undefined for any other job. */
+function inheritedText(history: TestCaseHistory, job: Job): string | undefined {
+  const giver = localPredecessorOf(history, job);
+  if (giver === undefined || !sentNothing(history, job)) return undefined;
+  return `${job.call.client} took over from ${giver.call.client} in the same process without sending a command, so it got no new lease`;
+}
+
 function renewalFacts(history: TestCaseHistory, job: Job, { request, ms }: Violation): readonly Sentence[] {
   const { call, enteredMs, leftMs } = job;
   const waitedMs = enteredMs - call.calledMs;
-  const waited = waitedMs > history.ttlMs / 4 && `${call.client} had waited for ${formatMs(waitedMs)}`;
+  const waited =
+    inheritedText(history, job) ??
+    (waitedMs > history.ttlMs / 4 && `${call.client} had waited for ${formatMs(waitedMs)}`);
   if (job.isAborted && history.impairments.length === 0)
     return [waited, `The lock aborted ${call.client}'s job after ${formatMs(leftMs - enteredMs)}`];
   if (ms !== undefined)

@@ -57,3 +57,10 @@ function lastChangeText(history: TestCaseHistory, state: KeyState | undefined): 
   const verb = state.change === 'taken' ? 'created' : effects[state.change][1];
   return `The last change of the key: ${sentByText(history, state.request)}, which ${verb} it`;
 }
+
+export function describeThrowAfterExpiry({ name, job }: Violation): Explained {
+  if (job?.failure == null) throw new Error(`${name} needs a failed call`);
+  return explained(`${failureText(job.failure)} after its job has succeeded, because the lease had expired`, {
+    note: ['The caller must tell this error from a failed job, or it may run the job a second time'],
+  });
+}

@@ -22,6 +22,7 @@ import {
 } from '../test-cases/enumerate.js';
 import { hasBlockingBug, type Outcome } from '../test-cases/outcome.js';
 import { baseCasesFor, randomTestCase, type BaseCase } from '../test-cases/base-cases.js';
+import type { SearchPhase, SearchProgress } from './search-progress.js';
 import type { TestCaseFault, TestCase } from '../test-cases/test-case.js';
 
 /** Runs test cases against a lock, in simulated or in real time. */
@@ -48,7 +49,7 @@ export interface SearchOptions extends FindingsOptions {
   readonly isBriefAfterBug?: boolean;
   /** Returns true if the search must stop, for example at a time limit. */
   isOver(): boolean;
-  onProgress(finished: number): void;
+  onProgress(progress: SearchProgress): void;
 }
 
 export interface SearchResult {
@@ -84,8 +85,6 @@ export const emptySearchResult: SearchResult = {
   refusedWrites: 0,
   refusal: null,
 };
-
-type Phase = 'plots' | 'singles' | 'pairs' | 'random';
 
 const usualSample = 100;
 
@@ -156,6 +155,19 @@ export class Search {
 
   get #allBaseCases(): readonly BaseCase[] {
     return baseCasesFor(this.runner.facts).filter(({ testCase }) => this.runner.canRun(testCase));
+  }
+
+  /** Returns the finished share of a phase. Single faults end with their list or at a limit, whichever comes first. */
+  #shareOf(phase: SearchPhase): number | null {
+    const { stories, pairs, work = Infinity } = this.options;
+    const counts = this.#counts;
+    if (phase === 'plots') return counts.plots / this.#allBaseCases.length;
+    const ofLimit = this.#testCaseCount / (stories ?? Infinity);
+    if (phase === 'singles')
+      return Math.max(counts.singles / this.#allSingles, counts.work / (work * this.#workShare), ofLimit);
+    if (stories !== undefined) return ofLimit;
+    if (phase === 'random' || pairs === undefined) return counts[phase] / usualSample;
+    return pairs === 'all' ? null : counts.pairs / pairs;
   }
 
   async run(): Promise<void> {
@@ -287,7 +299,7 @@ export class Search {
   }
 
   async #runPhase<T extends Candidate>(
-    phase: Phase,
+    phase: SearchPhase,
     candidates: Iterable<T>,
     onOutcome: (candidate: T, outcome: Outcome) => void = () => {},
   ): Promise<void> {
@@ -323,7 +335,7 @@ export class Search {
         if (outcome.refusedWrites > 0) this.#refusal ??= (await runner.trace(candidate.testCase, {})).story;
       }
       await this.#findings.follow(suspects);
-      options.onProgress(this.#testCaseCount);
+      options.onProgress({ phase, share: this.#shareOf(phase), finished: this.#testCaseCount });
     }
   }
 }

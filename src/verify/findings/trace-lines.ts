@@ -18,6 +18,7 @@ import { leaseOf } from '../test-cases/lease.js';
 import type { Violation } from '../test-cases/violation.js';
 import { failureText } from './failed-call-text.js';
 import { usesUnwatchedKey } from './identity.js';
+import { localPredecessorOf, sentNothing } from '../test-cases/local-handoff.js';
 import { effects, faultText, namesIn, displayText, senderOf, whoIn } from './words.js';
 
 const mostEvents = 16;
@@ -173,6 +174,14 @@ function requestEvents(
   return [sent, { kind: 'client', atMs: sent.atMs, text: effect, isKey: true }];
 }
 
+/** Describes the start of a job whose client has sent nothing. Null if it has, or if its commands are not known. */
+function startWithoutCommand(history: TestCaseHistory, job: Job): string | null {
+  if (!sentNothing(history, job)) return null;
+  const giver = localPredecessorOf(history, job);
+  const after = giver === undefined ? '' : `, after ${giver.call.client} in the same process`;
+  return `${job.call.client} starts its job without sending a command${after}`;
+}
+
 function jobEvents(history: TestCaseHistory, job: Job, violation: Violation | null): readonly Traced[] {
   const { call, enteredMs, leftMs, fence } = job;
   const { client } = call;
@@ -194,14 +203,15 @@ function jobEvents(history: TestCaseHistory, job: Job, violation: Violation | nu
   const isLate =
     next !== undefined && spans.every(({ untilMs }) => untilMs < next.enteredMs) && next.enteredMs !== violation?.atMs;
   const hasDied = history.deaths.some(({ process, atMs }) => process === call.process && atMs === leftMs);
+  const start = hasKey
+    ? `${client} acquires ${lock}${fence === null ? '' : ` with token ${fence}`}${places}`
+    : `${client} starts its job${usesUnwatchedKey(history, job) ? '' : ' without having acquired the lock'}`;
   const events: readonly (Traced | false)[] = [
     {
       kind: 'client',
       atMs: enteredMs,
       isKey,
-      text: hasKey
-        ? `${client} acquires ${lock}${fence === null ? '' : ` with token ${fence}`}${places}`
-        : `${client} starts its job${usesUnwatchedKey(history, job) ? '' : ' without having acquired the lock'}`,
+      text: startWithoutCommand(history, job) ?? start,
     },
     ...job.extensions.map(({ returnedMs }): Traced => ({
       kind: 'client',
@@ -237,6 +247,7 @@ function conclusionOf({ rule, clients: [first = 'Nobody', second], ms = 0, job }
       return `${first} is still working, and its lease is valid`;
     case 'call-fails':
     case 'extension-limit':
+    case 'throws-after-expiry':
       return `${first}'s ${failureText(job!.failure!)}`;
     case 'granted-late':
       return `${first}'s lease has already expired`;

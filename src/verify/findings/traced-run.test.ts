@@ -1,6 +1,7 @@
 /** Tells small written histories. The sentences of findings are pinned here. */
 import { describe, expect, it } from 'vitest';
 import { faultKinds } from '../test-cases/faults.js';
+import type { Job } from '../test-cases/history.js';
 import { parseTestCase, testCaseText, type TestCase } from '../test-cases/test-case.js';
 import { failed, Written } from '../test-cases/written.testing.js';
 import { nearTestCases } from './contrast.js';
@@ -145,4 +146,40 @@ it.each([
   expect(nearTestCases(planOf(text)).map(({ testCase }) => testCaseText(testCase))).toEqual(
     near.map((one) => testCaseText(planOf(one))),
   );
+});
+
+describe('a call that throws after a job', () => {
+  const namesOf = async (written: Written): Promise<string[]> => (await traced(written)).map(({ name }) => name);
+  const thrown = (leftMs: number, more: Partial<Job> = {}): Written => {
+    const { failure } = failed('withLock', leftMs);
+    const written = new Written().holds('A', 10, leftMs, { failure, ...more });
+    written.history.calls[0].error = failure.error;
+    return written;
+  };
+  const withOther = (written: Written): Written => written.holds('B', 2000, 2050).deletes('B', 2051);
+
+  it('gets a warning if the lease had expired, and another call did not throw', async () => {
+    const [{ finding }] = await traced(withOther(thrown(1200)));
+    expect(finding).toMatchObject({ name: 'throws-after-expiry', isMistake: false, place: 'lock.mjs:9' });
+    expect(finding.text).toContain('withLock throws after its job has succeeded, because the lease had expired');
+  });
+
+  it.each([
+    ['within the lease', withOther(thrown(900))],
+    ['if every call throws', thrown(1200)],
+    ['if the lock had aborted the job', withOther(thrown(1200, { isAborted: true }))],
+    ['after a fault', withOther(thrown(1200).impaired('A', 'connection', 1100, 1300))],
+  ])('gets no such warning %s', async (_, written) => {
+    expect(await namesOf(written)).not.toContain('throws-after-expiry');
+  });
+});
+
+it('does not say that a client acquired the lock if it took over from a job of its process', async () => {
+  const written = new Written().holds('A', 10, 400).works('B', 400, 700, { calledMs: 20 }).deletes('A', 701);
+  Object.assign(written.history.calls[1], { process: 1 });
+  const { story } = await tracedRunOf(planOf('p1@0+400'), written.history, { strict: {}, lockFile: null });
+  expect(story.events?.map(({ text }) => text).filter((text) => /acquires|starts/.test(text))).toEqual([
+    'A acquires the lock',
+    'B starts its job without sending a command, after A in the same process',
+  ]);
 });

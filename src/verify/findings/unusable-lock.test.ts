@@ -50,6 +50,7 @@ it('shows the commands of the acquire with their replies, and counts repeats', (
     'The first acquire sent and received:',
     '  SET the-lock token NX → OK (lock.mjs:3)',
     '  SET the-lock token NX → nil (lock.mjs:3) (2 times)',
+    "The lock's own code had already written that key: SET the-lock token NX → OK (lock.mjs:3)",
   ]);
 });
 
@@ -98,4 +99,15 @@ it.each<[string, Sent[], string | undefined]>([
   ],
 ])('suggests other servers only if the commands point to them: %s', (_, sent, option) => {
   expect(/--\w+ \w+/.exec(hintFor(failedAcquire(...sent)))?.[0]).toBe(option);
+});
+
+it.each<[Sent[], string | undefined]>([
+  [[['SET the-lock 0', '+OK']], 'written that key: SET the-lock 0 → OK (lock.mjs:3)'],
+  [[['EVAL code 1 the-lock', ':1']], 'run a script on that key: EVAL … 1 the-lock → 1 (lock.mjs:1)'],
+  [[['SET other-key 0', '+OK']], undefined],
+  [[['GET the-lock', '$1\r\n0']], undefined],
+  [[['SET the-lock 0', '-READONLY']], undefined],
+  [[[set, '$-1']], undefined],
+])('names the earlier command of %j that wrote the key of a refused acquire', (before, words) => {
+  expect(/had already (.*)/.exec(hintFor(failedAcquire(...before, [set, '$-1'])))?.[1]).toBe(words);
 });

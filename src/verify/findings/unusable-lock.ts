@@ -2,6 +2,7 @@
 import { LockbenchError } from '../../contract/index.js';
 import { lastErrorReply } from '../test-cases/error-reply.js';
 import { requestsOf, type Call, type TestCaseHistory, type Request } from '../test-cases/history.js';
+import { crashAdvice, crashedText } from './crash-text.js';
 import { sentText } from './words.js';
 
 const mostLines = 8;
@@ -29,7 +30,10 @@ export function refuseUnusable(history: TestCaseHistory, seesCommands: boolean):
   const place = error.place === null ? '' : `${error.place.file}:${error.place.line}: `;
   if (call === undefined) return refuse(`${place}${error.text}`, advice);
   if (crash !== null)
-    return refuse(`${place}the process crashed: ${error.text}`, 'A lock must not end the process without a fault.');
+    return refuse(
+      `${place}${crashedText(crash)}: ${error.text}`,
+      `${crashAdvice(crash) ?? 'A lock must not end the process without a fault'}.`,
+    );
   refuse(`${place}the lock threw an error: ${error.text}`, requests.length === 0 ? setupAdvice(history) : null);
 }
 
@@ -48,7 +52,38 @@ function thrownError({ calls }: TestCaseHistory, call: Call | undefined): Call['
 function evidenceLines(history: TestCaseHistory, requests: readonly Request[]): readonly string[] {
   const reply = lastErrorReply(history.requests, history.handshakeError);
   const error = reply === null ? null : `The lock was never acquired. The server's last error reply was: ${reply}`;
-  return [error, serverAdvice(history, requests)].filter((line) => line !== null);
+  return [error, serverAdvice(history, requests) ?? earlierWriteText(history, requests)].filter(
+    (line) => line !== null,
+  );
+}
+
+/** The commands that can create a key. What a script does is not known. */
+const writeCommand =
+  /^(P?SET(NX|EX)?|GETSET|MSET(NX)?|APPEND|(IN|DE)CR(BY)?|H(SET(NX)?|MSET|INCRBY)|[SZX]ADD|[LR]PUSH)$/i;
+const scriptCommand = /^(EVAL|EVALSHA|FCALL)$/i;
+const isRefusal = (answer = ''): boolean => /^([$*]-1|_|:0)\r/.test(answer);
+
+function keysOf([name = '', ...rest]: readonly string[]): readonly string[] {
+  if (scriptCommand.test(name)) return rest.slice(2, 2 + Number(rest[1]));
+  return writeCommand.test(name) ? rest.slice(0, 1) : [];
+}
+
+/** Names the command that wrote the key of a refused acquire. The servers were empty when the lock was loaded. */
+function earlierWriteText({ requests: all }: TestCaseHistory, requests: readonly Request[]): string | null {
+  for (const refused of requests) {
+    const keys = refused.commands.flatMap((words, at) => (isRefusal(refused.answers[at]) ? keysOf(words) : []));
+    for (const earlier of all.slice(0, all.indexOf(refused)).filter(({ server }) => server === refused.server)) {
+      const at = earlier.commands.findIndex((words, index) => {
+        const answer = earlier.answers.at(index) ?? '-';
+        return !answer.startsWith('-') && !isRefusal(answer) && keysOf(words).some((key) => keys.includes(key));
+      });
+      if (at < 0) continue;
+      const write = { ...earlier, commands: [earlier.commands[at]], answers: [earlier.answers[at]] };
+      const verb = scriptCommand.test(write.commands[0][0]) ? 'run a script on' : 'written';
+      return `The lock's own code had already ${verb} that key: ${sentText(write)}`;
+    }
+  }
+  return null;
 }
 
 function symptomOf({ calls, jobs, facts }: TestCaseHistory): { readonly what: string; readonly advice: string } {

@@ -15,6 +15,7 @@ import { lockWords } from '../virtual-time/refusal.js';
 import { simulate, strictRulesOf, type SimulationRequest } from '../virtual-time/simulate.js';
 import { lockTestOf } from '../findings/lock-test.js';
 import { Search, type SearchResult } from '../findings/search.js';
+import { progressShower } from '../findings/search-progress.js';
 import { withEnvHint } from './env-hint.js';
 import { lookAtLock } from './first-look.js';
 import { RealRunner, type RealSetup } from '../real-time/real-runner.js';
@@ -69,6 +70,7 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
         hasCosts,
         hasGrowth,
         isCompared,
+        onPhase,
         ...(stories === null ? {} : { stories }),
       });
       signal.throwIfAborted();
@@ -83,7 +85,7 @@ export async function testLock(request: LockTestRequest): Promise<LockTest> {
     }
   onPhase?.(realTimePhase);
   const search = other === undefined && mayBeInDrill(request) ? testOnOwnServers : testInRealTime;
-  const { test } = await search(request, { isCompared, ...(stories === null ? {} : { stories }) });
+  const { test } = await search(request, { isCompared, onPhase, ...(stories === null ? {} : { stories }) });
   signal.throwIfAborted();
   return { ...test, findings: [...test.findings, { name: 'no-stories', isMistake: false, reason }] };
 }
@@ -138,7 +140,7 @@ export async function openStoredLocks({
 }
 
 type RealOptions = Partial<
-  Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'kinds' | 'asked' | 'onProgress' | 'isCompared'>
+  Pick<SimulationRequest, 'stories' | 'story' | 'troubles' | 'kinds' | 'asked' | 'onPhase' | 'isCompared'>
 >;
 
 export const realTimePhase = 'injecting faults on the wall clock, which can take over a minute';
@@ -148,7 +150,7 @@ export async function testInRealTime(
   options: RealOptions,
 ): Promise<{ readonly test: LockTest; readonly result: SearchResult }> {
   const { strategy } = request;
-  const { stories, story, troubles, kinds, asked = null, onProgress } = options;
+  const { stories, story, troubles, kinds, asked = null, onPhase } = options;
   const { servers } = await lookAtLock(strategy);
   const others = servers.map(({ address }) => address);
   const stored = await openStoredLocks(request);
@@ -169,7 +171,7 @@ export async function testInRealTime(
       isCompared: options.isCompared === true,
       accepted: strategy.accepted ?? [],
       isOver: () => false,
-      onProgress: (finished) => onProgress?.(finished, Infinity),
+      onProgress: progressShower(onPhase),
     });
     await (story === undefined ? search.run() : search.runOne(story)).catch((error: unknown) => {
       // If the user interrupts the search, keep the results so far.

@@ -4,13 +4,14 @@ import { interceptWallClock, stepWallClock } from '../../base/client-clock.js';
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
 import { watchUnseenCode } from '../../user-code/connections.js';
 import { loadLockModule, whyNoLock } from '../../user-code/lock-file.js';
-import { errorOf, replaceExit } from '../../user-code/user-code.js';
+import { errorOf, replaceExit, type LockError } from '../../user-code/user-code.js';
 import { errorData } from '../../contract/errors.js';
 import type { ModuleLock } from '../../contract/index.js';
 import { runCall } from '../test-cases/call.js';
 import { nameServers } from '../own-lock/named-servers.js';
 import type { FromClient, OpenRequest, ToClient } from './protocol.js';
 import { watchCommands } from './command-places.js';
+import { crashOf } from '../test-cases/crash.js';
 
 /** Time limit in ms for the warm-up call, which opens the lock's connections. */
 const warmUpMs = 5_000;
@@ -64,21 +65,21 @@ function die(): void {
   process.kill(process.pid, 'SIGKILL');
 }
 
-function crash(error: unknown): boolean {
-  report({ kind: 'crashed', error: errorOf(error) });
+function crash(error: LockError): boolean {
+  report({ kind: 'crashed', error });
   die();
   return true;
 }
 
-exitWithParent(undefined, crash);
-replaceExit(crash);
+exitWithParent(undefined, (error, isRejection) => crash(crashOf(error, isRejection)));
+replaceExit((call) => crash(errorOf(call)));
 interceptWallClock();
 watchCommands((command, place) => report({ kind: 'sends', command, place }));
 watchUnseenCode(() => void (hasUnseenCode = true));
 process.on('message', (request: ToClient) => {
   switch (request.kind) {
     case 'open':
-      return void open(request).catch(crash);
+      return void open(request).catch((error: unknown) => crash(errorOf(error)));
     case 'call':
       return void runCall(lock!, request.order, (event) => report({ kind: 'event', id: request.id, event }));
     case 'pause':

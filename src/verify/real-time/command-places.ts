@@ -4,7 +4,8 @@
  */
 import { around } from '../../user-code/guard/started-code.js';
 import { onLoad } from '../../user-code/on-load.js';
-import { placeIn, stackHere, type Place } from '../../user-code/user-code.js';
+import { stackHere, type Place } from '../../user-code/user-code.js';
+import { commandPlaceIn } from '../../user-code/generic-wrapper.js';
 
 /** Returns a statement without its parameters, or all words of a Redis command. */
 function wordsOf(command: unknown): readonly unknown[] {
@@ -19,7 +20,7 @@ export function watchCommands(report: (command: string, place: Place) => void): 
   const watch = (prototype: object | undefined, method: string): void => {
     if (prototype === undefined || !(method in prototype)) return;
     around(prototype, method, (args, go) => {
-      const place = placeIn(stackHere());
+      const place = commandPlaceIn(stackHere());
       if (place !== null) report(Buffer.from(wordsOf(args[0]).join()).toString('latin1'), place);
       return go(args);
     });

@@ -18,6 +18,32 @@ export interface BaseCase {
 export const longTtlMs = 600_000;
 const jobMs = 400;
 
+/** The most jobs that one process queues in a base case. */
+const mostLocalJobs = 12;
+
+/** Returns the test case in which a minority of the servers is down for good. Its TTL outlasts every client timeout. */
+export function deadMinorityTestCase(facts: LockProfile): TestCase {
+  return {
+    ttlMs: facts.followsTtl ? Math.max(longTtlMs, facts.ttlMs) : facts.ttlMs,
+    seed: 0,
+    clients: [{ process: 1, atMs: 0, jobMs }],
+    rivals: [2],
+    faults: [{ kind: 'minority-down', process: 1, step: 0, forMs: 10 * longMs(facts) }],
+  };
+}
+
+/**
+ * Returns jobs of one process that together outlast the lease, for a lock that passes its lease to a local waiter.
+ * Each job ends before its first renewal is due.
+ */
+function shortLocalJobs({ leaseMs, renewal }: LockProfile): readonly ClientPlan[] {
+  const ms = Math.round(
+    Math.max(leaseMs / (mostLocalJobs - 2), Math.min(0.6 * leaseMs, 0.9 * (renewal?.everyMs ?? Infinity))),
+  );
+  const length = Math.min(mostLocalJobs, Math.ceil(leaseMs / ms) + 2);
+  return Array.from({ length }, (_, at) => ({ process: 1, atMs: 5 * at, jobMs: ms }));
+}
+
 /** Returns the base cases that apply to a lock, the simplest ones first. */
 export function baseCasesFor(facts: LockProfile): readonly BaseCase[] {
   const { leaseMs, canExtend, servers } = facts;
@@ -129,6 +155,7 @@ export function baseCasesFor(facts: LockProfile): readonly BaseCase[] {
       baseCase('long-job-beside-waiter', [], [long(1, 0, 2.5 * leaseMs), client(1, 100)], [2, 3]),
       baseCase('dead-after-long-job', [], [long(1, 0, 1.5 * leaseMs, { end: 'dies' })], [2, 3]),
     ),
+    baseCase('short-jobs-in-one-process', [], shortLocalJobs(facts), [2]),
     baseCase('dead-after-other-job', [], [client(1, 0, 50), client(2, 200, 50, { end: 'dies' }), client(3, 400)], [4]),
     baseCase(
       'second-job',
@@ -141,13 +168,11 @@ export function baseCasesFor(facts: LockProfile): readonly BaseCase[] {
       [client(1, 0, jobMs, { lock: 2, once: true }), client(2, 100, 50, { lock: 2, once: true })],
       [],
     ),
-    ...onlyIf(
-      facts.mayBeDown > 0,
-      baseCase('minority-down-for-good', [], [client(1, 0)], [2], {
-        ...longTtl,
-        ...fault('minority-down', 0, 10 * longMs(facts)),
-      }),
-    ),
+    ...onlyIf(facts.mayBeDown > 0, {
+      name: 'minority-down-for-good',
+      targets: [],
+      testCase: deadMinorityTestCase(facts),
+    }),
     baseCase(
       'long-idle-time',
       [],

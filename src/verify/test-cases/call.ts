@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import { delay, nowMs, wallClock } from '../../base/clock.js';
 import { errorOf, type LockError } from '../../user-code/user-code.js';
 import type { HandleLock, ModuleLock } from '../../contract/index.js';
+import { noteCaught } from './crash.js';
 import type { FailedCall } from './history.js';
 
 export interface CallOrder {
@@ -156,6 +157,7 @@ export async function runCall(
       if (held) await work([held], extendAfterMs === null ? undefined : lock.extend).finally(release);
     }
   } catch (thrown) {
+    noteCaught(thrown);
     if (!(thrown instanceof JobFailure)) error = errorOf(thrown);
   }
   if ('withLock' in lock && error !== null && succeededMs !== null)

@@ -4,7 +4,7 @@
  */
 import type { LockFindingName, LockRule } from '../../contract/index.js';
 import { foreignWrites, overlaps } from './exclusion.js';
-import { failedCalls } from './failed-calls.js';
+import { failedCalls, throwsAfterExpiry } from './failed-calls.js';
 import { impairmentsOf, knowsWriters, requestsOf, statesOn, type TestCaseHistory, type Job } from './history.js';
 import { isValidAt, leaseOf, type Leases } from './lease.js';
 import { blockedForEver, endlessCalls, notesOf } from './progress.js';
@@ -65,7 +65,10 @@ export function evaluate(history: TestCaseHistory, strict: StrictRules = {}): Te
   const failure = failures.filter(({ rule }) => rule === 'call-fails').slice(0, 1);
   const limit = failures.filter(({ rule }) => rule === 'extension-limit').slice(0, 1);
   return {
-    violations: gravest === undefined ? [...failure, ...notesOf(history, leases), ...limit] : [gravest, ...failure],
+    violations:
+      gravest === undefined
+        ? [...failure, ...notesOf(history, leases), ...limit, ...throwsAfterExpiry(untouched)]
+        : [gravest, ...failure],
     refusals: late.filter(([{ fence }]) => fence !== null),
   };
 }

@@ -3,6 +3,7 @@
  * timing of all later test cases is based on these facts.
  */
 import type { LockFinding, LockTest } from '../../contract/index.js';
+import { deadMinorityNotes } from './dead-minority.js';
 import { lowExtensionLimit, type RunJob } from './extension-limit.js';
 import { longMs } from './faults.js';
 import {
@@ -182,6 +183,7 @@ export async function learn(given: Prober, shape: LockShape): Promise<Learned> {
     .jobs;
   const handOverMs = waiter === undefined ? 0 : Math.round(Math.max(0, waiter.enteredMs - holder!.leftMs));
   facts = { ...facts, renewal, extensionLimit: await extensionLimitOf(prober, facts) };
+  if (prober.isVirtual) notes.push(...(await deadMinorityNotes((testCase) => run(testCase, facts), facts)));
   return { facts, notes, keyParts, standingSuffixes, handOverMs, isRenewalUnseen: isSkipped };
 }
 

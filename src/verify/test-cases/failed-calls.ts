@@ -162,3 +162,20 @@ function mayHaveStoppedOnPurpose(
   const hasRenewedBefore = renewals > 1 || (renewals === 1 && sinceMs > marginMs);
   return hasRenewedBefore || !isAfterReply || leftMs - enteredMs > leaseMs;
 }
+
+/**
+ * Returns a warning for each call that throws after its job has outlasted the lease and succeeded. Another job must
+ * have ended without an error, which shows that the expired lease is the reason.
+ */
+export function throwsAfterExpiry({ jobs, facts, faults, impairments }: TestCaseHistory): readonly Violation[] {
+  if (faults.length + impairments.length > 0 || facts.renewal !== null || facts.endsWithConnection === true) return [];
+  if (!jobs.some(({ call, failure }) => call.returnedMs < Infinity && failure === null)) return [];
+  return jobs.flatMap((job): Violation[] => {
+    const { call, failure, enteredMs, extensions, hasFailed, isAborted } = job;
+    if (failure?.error == null || failure.operation === 'extend' || hasFailed || isAborted) return [];
+    const leaseEndMs = (extensions.at(-1)?.returnedMs ?? enteredMs) + facts.leaseMs;
+    if (failure.calledMs <= leaseEndMs) return [];
+    const name = 'throws-after-expiry';
+    return [{ rule: name, name, atMs: failure.atMs, clients: [call.client], job, error: failure.error }];
+  });
+}

@@ -3,6 +3,7 @@
  * on one clock. Infinity means that an event has not happened yet.
  */
 import type { LockError, Place } from '../../user-code/user-code.js';
+import type { Crash } from './crash.js';
 
 export interface StoredKey {
   readonly name: string;
@@ -207,7 +208,7 @@ export interface TestCaseHistory {
   /** The time at which each process was launched, by process number. */
   readonly starts: Map<number, number>;
   readonly impairments: Impairment[];
-  readonly deaths: { readonly process: number; readonly atMs: number; readonly error: LockError | null }[];
+  readonly deaths: { readonly process: number; readonly atMs: number; readonly error: Crash | null }[];
   readonly waiters: Waiter[];
   readonly steps: Step[];
   readonly agings: Aging[];

@@ -133,7 +133,7 @@ async function run(testCases: readonly TestCase[], options: TestCaseOptions): Pr
   return { kind: 'played', outcomes, isFull: false };
 }
 
-process.on('unhandledRejection', (error) => void runner?.crashed(error));
+process.on('unhandledRejection', (error) => void runner?.crashed(error, true));
 
 async function answer(request: RunnerRequest): Promise<RunnerAnswer> {
   switch (request.kind) {

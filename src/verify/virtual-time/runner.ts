@@ -108,8 +108,8 @@ export class TestCaseRunner {
   }
 
   /** Reports an uncaught error to the simulation. Returns false if no simulated code has caused it. */
-  crashed(error: unknown): boolean {
-    return this.#world.crashed(error);
+  crashed(error: unknown, isRejection = false): boolean {
+    return this.#world.crashed(error, isRejection);
   }
 
   /**

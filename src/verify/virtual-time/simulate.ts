@@ -19,6 +19,7 @@ import {
 import { faultKinds } from '../test-cases/faults.js';
 import type { StrictRules } from '../test-cases/evaluate.js';
 import { lockTestOf } from '../findings/lock-test.js';
+import { progressShower } from '../findings/search-progress.js';
 import { emptySearchResult, Search, type SearchOptions, type SearchResult } from '../findings/search.js';
 import type { TestCase } from '../test-cases/test-case.js';
 import { lockWords, realTimeHint, withWayOut } from './refusal.js';
@@ -35,7 +36,7 @@ export interface SimulationRequest extends Pick<
   readonly asked?: readonly Trouble[] | null;
   /** Whether to also measure the lock's round trips, commands and waiting times. Default: false */
   readonly hasCosts?: boolean;
-  /** Whether to also count how the costs grow, unless the lock has a bug and is not compared. Default: false */
+  /** Whether to count how the costs grow. With a bug and without `hasCosts`, only waiters count. Default: false */
   readonly hasGrowth?: boolean;
   /** A single test case to run instead of a search. */
   readonly story?: TestCase;
@@ -44,8 +45,8 @@ export interface SimulationRequest extends Pick<
    */
   readonly forMs?: number;
   readonly signal: AbortSignal;
-  /** Receives the number of test cases run so far, and the remaining time in ms. */
-  onProgress?(finished: number, leftMs: number): void;
+  /** Receives a line about the progress, every few seconds. */
+  readonly onPhase?: ((text: string) => void) | undefined;
 }
 
 export interface Simulated {
@@ -65,6 +66,8 @@ function noteOf(leak: Leak): LockFinding {
   return { name: 'leak', isMistake: false, leak };
 }
 
+/** The conditions of `costs/growth.ts` that count the commands of waiters. */
+const waiterConditions = ['waiters', 'localWaiters'];
 /** Default budget for the bug search, measured roughly in Redis commands. */
 const usualWork = 150_000;
 /** Number of processes of the default search. It is the same on every machine, so that the results are too. */
@@ -112,7 +115,10 @@ async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean
   const extras: Extras = { costs: null, leaks: [] };
   try {
     runner = await VirtualRunner.open({ strategy, signal, strict, cores, hasPreloadedClock });
-    if (request.hasCosts === true) extras.costs = await runner.costs();
+    if (request.hasCosts === true) {
+      request.onPhase?.('counting costs');
+      extras.costs = await runner.costs();
+    }
     search = new Search(runner, optionsOf(request));
     await (request.story === undefined ? search.run() : search.runOne(request.story));
     // The leak test runs only if no bug was found, because jobs under a broken lock often never finish.
@@ -121,7 +127,10 @@ async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean
       .findings.some(({ name, isMistake }) => isMistake && !strategy.accepted?.includes(name));
     const isWhole = strategy.env !== undefined && request.story === undefined && request.troubles === undefined;
     if (isWhole && isSound) extras.leaks = extras.costs?.leaks ?? (await runner.leaks());
-    if (request.hasGrowth === true && (isSound || request.hasCosts === true)) extras.growth = await runner.growth();
+    if (request.hasGrowth === true) {
+      request.onPhase?.('counting how the costs scale');
+      extras.growth = await runner.growth(isSound || request.hasCosts === true ? undefined : waiterConditions);
+    }
   } catch (error) {
     // Ignores the error if the search was aborted, so that the results so far are still returned.
     if (!signal.aborted) throw error;
@@ -143,7 +152,7 @@ function optionsOf(request: SimulationRequest): SearchOptions {
       ? { work: usualWork, isBriefAfterBug: request.isCompared !== true }
       : {}),
     isOver: () => nowMs() > untilMs,
-    onProgress: (finished) => request.onProgress?.(finished, untilMs - nowMs()),
+    onProgress: progressShower(request.onPhase, untilMs),
   };
 }
 

@@ -5,10 +5,11 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { whyNoLock } from '../../user-code/lock-file.js';
 import { seededRandom } from '../../base/random.js';
-import { errorOf, placeIn } from '../../user-code/user-code.js';
+import { errorOf } from '../../user-code/user-code.js';
 import type { LockModule, ModuleLock } from '../../contract/index.js';
 import type { Change } from '../findings/fix.js';
 import { runCall } from '../test-cases/call.js';
+import { crashOf } from '../test-cases/crash.js';
 import type { Request, Sender } from '../test-cases/history.js';
 import type { ServerFaults, Stage, StageListener } from '../test-cases/stage.js';
 import { lockNames, type TestCase } from '../test-cases/test-case.js';
@@ -17,6 +18,7 @@ import type { Network } from './network.js';
 import { Senders } from './senders.js';
 import { SimProcess } from './virtual-time.js';
 import { virtualUrls, type World } from './world.js';
+import { unlessGeneric, callerIn } from '../../user-code/generic-wrapper.js';
 
 export interface StageSetup {
   readonly world: World;
@@ -84,17 +86,18 @@ export class VirtualStage implements Stage {
     Senders.stop();
     const senders = isTraced ? this.#findSenders() : null;
     this.#listener = listener;
-    world.onCrash = ({ number }, error) => listener.crashed(number, errorOf(error));
+    world.onCrash = ({ number }, error, isRejection = false) => listener.crashed(number, crashOf(error, isRejection));
     for (const [server, network] of this.#networks.entries()) {
       network.accepts = ({ number }) => (this.used.add(server), listener.connects(number, server));
       network.interfere = ({ number }, commands, sender, isSwallowed) => {
         if (commands.every(isGreeting))
           return { fate: null, executed: (replies) => replies.forEach((one) => listener.greeted?.(one)) };
+        const found = senders?.of(number, commands.at(-1)!, sender);
         const { request, forMs } = listener.arrives(
           number,
           server,
           commands,
-          senders?.of(number, commands.at(-1)!, sender) ?? sender,
+          found === undefined ? sender : { ...found, place: unlessGeneric(found.place) },
           isSwallowed ? 'go-silent' : undefined,
         );
         const executed = (answers: readonly string[]): void => {
@@ -114,9 +117,9 @@ export class VirtualStage implements Stage {
   #findSenders(): Senders {
     const { time } = this.setup.world;
     const senderAt = (place: Sender['place']): Sender => ({ client: place && (running.getStore() ?? null), place });
-    const place = time.throughImmediates(() => placeIn(new Error()));
+    const place = time.throughImmediates(() => callerIn(new Error()));
     const atSocket = (): Sender => {
-      const own = placeIn(new Error());
+      const own = callerIn(new Error());
       // A line from before a `setImmediate` belongs to the first command of a batch, so its client is not certain.
       return own === null ? { client: null, place: place() } : senderAt(own);
     };

@@ -37,7 +37,7 @@ export class World {
   servers: readonly Network[] = [];
   /** Returns a random number from 0 to 1. The sequence depends only on the seed of the simulation. */
   random: () => number = real.random;
-  onCrash: (process: SimProcess, error: unknown) => void = () => {};
+  onCrash: (process: SimProcess, error: unknown, isRejection?: boolean) => void = () => {};
   /** Hook that is called whenever an event listener is added. `reset` removes the hook. */
   onListener: OnListener | null = null;
   #refusal: LockbenchError | null = null;
@@ -146,7 +146,7 @@ export class World {
    * Handles an uncaught error by crashing the simulated process that ran last, as Node.js would crash a real one.
    * Returns false if no simulated code has run yet.
    */
-  crashed(error: unknown): boolean {
+  crashed(error: unknown, isRejection = false): boolean {
     if (this.#hasEnded) return true;
     // No simulated process is to blame for the real server, and none can go on without it.
     if (error instanceof LockbenchError && error.code === 'SERVER_FAILED') {
@@ -157,7 +157,7 @@ export class World {
     if (latest === null) return false;
     // A `LockbenchError` means that the lock did something that cannot be simulated.
     if (error instanceof LockbenchError) this.#refusal = error;
-    if (!latest.isDead) this.onCrash(latest, error);
+    if (!latest.isDead) this.onCrash(latest, error, isRejection);
     return true;
   }
 

@@ -3,11 +3,12 @@ import { Socket } from 'node:net';
 import { relative } from 'node:path';
 import { watchWrites, type ServerStream } from '../../../rules/server-waits.js';
 import { addressOf, watchConnections } from '../../../user-code/connections.js';
-import { packagesIn, placeIn, stackHere } from '../../../user-code/user-code.js';
+import { packagesIn, stackHere } from '../../../user-code/user-code.js';
 import type { BackendName, JobCommand } from '../../../contract/index.js';
 import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import { RedisConversation, type Conversation } from '../../real-time/conversation.js';
 import { PostgresConversation } from '../../real-time/postgres-conversation.js';
+import { commandPlaceIn } from '../../../user-code/generic-wrapper.js';
 
 export interface JobRequest extends Omit<JobCommand, 'isRelease'> {
   /** The request with all its arguments. */
@@ -46,7 +47,7 @@ export class JobRequests {
     watchWrites((stream, data, roundTrip) => {
       for (const request of this.#read(stream, data.toString('latin1'))) {
         const stack = stackHere();
-        const place = placeIn(stack);
+        const place = commandPlaceIn(stack);
         const origin = place && { file: relative('', place.file), line: place.line, packages: packagesIn(stack) };
         this.#requests.push({ ...request, roundTrip, origin });
       }

@@ -1,7 +1,7 @@
 /** Runs jobs under a lock in a fault-free simulation, and records the Redis commands that the clients send. */
 import { relative } from 'node:path';
 import { seededRandom, type Random } from '../../../base/random.js';
-import { errorOf, packagesIn, placeIn } from '../../../user-code/user-code.js';
+import { errorOf, packagesIn } from '../../../user-code/user-code.js';
 import { LockbenchError, type LockModule, type ModuleLock, type Origin } from '../../../contract/index.js';
 import { runCall } from '../../test-cases/call.js';
 import type { LockProfile, Sender } from '../../test-cases/history.js';
@@ -10,6 +10,7 @@ import { SimProcess } from '../virtual-time.js';
 import { virtualUrls, type World } from '../world.js';
 import { kindOf } from '../command-kinds.js';
 import { real } from '../virtual-globals.js';
+import { commandPlaceIn } from '../../../user-code/generic-wrapper.js';
 
 export interface CostSetup {
   readonly world: World;
@@ -302,7 +303,7 @@ export async function withKeptConnections(setup: CostSetup): Promise<CostSetup> 
 }
 
 function originOf(error: Error): Origin | null {
-  const place = placeIn(error);
+  const place = commandPlaceIn(error);
   return place && { file: relative('', place.file), line: place.line, packages: packagesIn(error) };
 }
 

@@ -15,6 +15,7 @@ import {
   type Sent,
 } from './cost-stage.js';
 import { findLeaks } from './leaks.js';
+import { frequentCommands } from './readings.js';
 import { measureStalls } from './stalls.js';
 
 type Values = Partial<Record<CostName, number>>;
@@ -71,6 +72,7 @@ export async function measureCosts(given: CostSetup): Promise<Costs> {
     whyMissing,
     commands: free?.commands ?? [],
     retry: waiter?.retry ?? null,
+    waiterCommands: waiter?.waiterCommands ?? [],
     leaks: typeof leaks === 'string' ? [] : leaks,
   };
 }
@@ -155,7 +157,7 @@ async function contended(stage: CostStage): Promise<{ values: Values }> {
   };
 }
 
-async function longWait(stage: CostStage): Promise<{ values: Values; retry: Costs['retry'] }> {
+async function longWait(stage: CostStage): Promise<{ values: Values } & Pick<Costs, 'retry' | 'waiterCommands'>> {
   const { facts, world } = stage.setup;
   const [holder, waiter] = [await stage.start(), await stage.start()];
   const jobMs = facts.followsTtl ? longWaitMs : Math.min(longWaitMs, Math.round(0.8 * facts.leaseMs));
@@ -178,5 +180,6 @@ async function longWait(stage: CostStage): Promise<{ values: Values; retry: Cost
   return {
     values: { 'cost.waiterCommands': (1000 * sent.length) / Math.max(1, leftMs - askedMs) },
     retry: ms === null ? null : { ms: Number(ms.toFixed(1)), origin },
+    waiterCommands: frequentCommands(sent),
   };
 }
