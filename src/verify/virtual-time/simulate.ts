@@ -121,16 +121,7 @@ async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean
     }
     search = new Search(runner, optionsOf(request));
     await (request.story === undefined ? search.run() : search.runOne(request.story));
-    // The leak test runs only if no bug was found, because jobs under a broken lock often never finish.
-    const isSound = !search
-      .result()
-      .findings.some(({ name, isMistake }) => isMistake && !strategy.accepted?.includes(name));
-    const isWhole = strategy.env !== undefined && request.story === undefined && request.troubles === undefined;
-    if (isWhole && isSound) extras.leaks = extras.costs?.leaks ?? (await runner.leaks());
-    if (request.hasGrowth === true) {
-      request.onPhase?.('counting how the costs scale');
-      extras.growth = await runner.growth(isSound || request.hasCosts === true ? undefined : waiterConditions);
-    }
+    await countAfterSearch(request, runner, search.result(), extras);
   } catch (error) {
     // Ignores the error if the search was aborted, so that the results so far are still returned.
     if (!signal.aborted) throw error;
@@ -138,6 +129,22 @@ async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean
     await runner?.close();
   }
   return simulatedOf(request, runner, search?.result() ?? emptySearchResult, extras);
+}
+
+/** Adds the leaks and the growth to `extras`. After a bug, most of that is left out, because jobs often never finish. */
+async function countAfterSearch(
+  request: SimulationRequest,
+  runner: VirtualRunner,
+  { findings }: SearchResult,
+  extras: Extras,
+): Promise<void> {
+  const { strategy } = request;
+  const isSound = !findings.some(({ name, isMistake }) => isMistake && !strategy.accepted?.includes(name));
+  const isWhole = strategy.env !== undefined && request.story === undefined && request.troubles === undefined;
+  if (isWhole && isSound) extras.leaks = extras.costs?.leaks ?? (await runner.leaks());
+  if (request.hasGrowth !== true) return;
+  request.onPhase?.('counting how the costs scale');
+  extras.growth = await runner.growth(isSound || request.hasCosts === true ? undefined : waiterConditions);
 }
 
 function optionsOf(request: SimulationRequest): SearchOptions {
