@@ -6,14 +6,14 @@ import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { LockbenchError, type Result, type RunResult } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { holdOption } from '../rules/hold.js';
+import { loadOfPlan, loadOfResult, reusedLoad } from '../rules/load-options.js';
 import { readSmallFile, whyUnreadable } from '../base/small-file.js';
 import { withBaseline, type Baseline } from '../measure/compare/count-changes.js';
 import { currentResult } from '../measure/record/stored-run.js';
 import type { RawOptions } from '../plan/options.js';
 import { parseJson } from '../plan/parse-json.js';
 import { topologiesByOption } from '../plan/resolve-strategies.js';
-import { parseStoredPlan, retryOption, storedOptions } from '../plan/stored-plan.js';
+import { parseStoredPlan, retryOption } from '../plan/stored-plan.js';
 import { isPath, parseStrategies } from '../plan/strategy-text.js';
 import { parsedOption, type Args } from './args.js';
 import { givenOptions } from './make-plan.js';
@@ -23,12 +23,6 @@ import { clientsOf } from '../plan/resolve-client.js';
 import { designOf } from './compare-options.js';
 
 const summaryFile = 'summary.json';
-const loadOptions = [
-  ...'workers contenders keys key-choice workload resource fencing holder load rate duration operations'.split(' '),
-  ...'ttl hold think wait extend-every max-extensions latency zones fault repeat trials'.split(' '),
-];
-/** A default run spends this share of its duration on one key. */
-const hotShare = 0.7;
 
 const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
@@ -85,30 +79,12 @@ function chooseRun({ runs }: Result, text: string, name: string): RunResult {
   );
 }
 
-/** Reads the load from a result whose plan is missing. */
-function loadOf(run: RunResult): RawOptions {
-  const { workers, keys, keyChoice, load, freeKey, operations, durationMs } = run;
+/** Returns the load of a stored run. Without its plan, only the result is known. */
+function loadOf(run: RunResult, planFile: string | null): RawOptions {
+  if (planFile !== null) return loadOfPlan(parseStoredPlan(textOf(planFile)));
   if (run.faults.length > 0)
     refuse("a run's JSON report does not include its fault settings", "Pass the run's results folder instead.");
-  const isDefault = freeKey != null && keys === 1 && run.zones === undefined;
-  return {
-    workers: workers / (run.machines?.length ?? 1),
-    contenders: run.contenders / workers,
-    ...(!isDefault && { keys, 'key-choice': keyChoice }),
-    workload: run.workload,
-    holder: run.holder,
-    load: load.shape,
-    rate: load.rampToHz === undefined ? (load.targetHz ?? undefined) : `${load.targetHz}..${load.rampToHz}`,
-    ...(operations === null
-      ? { duration: `${Math.round(durationMs / (isDefault ? hotShare : 1))}ms` }
-      : { operations }),
-    ttl: run.ttlMs,
-    hold: holdOption(run),
-    think: run.thinkMs,
-    wait: run.waitMs,
-    latency: run.latencyMs.join(),
-    zones: run.zones?.roundTripsMs.join(),
-  };
+  return loadOfResult(run);
 }
 
 /** The number of servers belongs to the load, because the same lock sends more commands to more servers. */
@@ -148,14 +124,11 @@ export async function prepareStored(args: Args): Promise<PreparedCommand> {
   const { result, planFile } = readStoredRun(path, 'baseline');
   const [candidate, { name }] = [String(args['candidate']), texts[0]];
   const run = chooseRun(result, candidate, name);
-  const stored = planFile === null ? loadOf(run) : storedOptions(parseStoredPlan(textOf(planFile)));
-  const load = Object.entries(stored).filter(
-    ([option, value]) => loadOptions.includes(option) && String(value ?? '') !== '',
-  );
+  const load = reusedLoad(loadOf(run, planFile));
   const isSameLock = isPath(name) ? run.file !== undefined : run.design === name;
   const client = await clientOf(candidate, run, args);
   const options = {
-    ...Object.fromEntries(load),
+    ...load,
     ...retryOf(run),
     ...(isSameLock && serversOf(run)),
     ...client,

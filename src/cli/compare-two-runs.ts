@@ -2,7 +2,7 @@
 import { commandLine } from '../base/command-line.js';
 import { exitCodes, LockbenchError, type Result, type RunResult } from '../contract/index.js';
 import { withBaseline } from '../measure/compare/count-changes.js';
-import { loadHeading } from '../reports/benchmark/loads.js';
+import { loadHeading, headingText } from '../reports/benchmark/loads.js';
 import { runPage } from '../reports/benchmark/page.js';
 import type { Args } from './args.js';
 import { isStoredRun, limitsOf, readStoredRun } from './compare-stored.js';
@@ -87,7 +87,9 @@ export async function prepareTwoRuns(args: Args): Promise<PreparedCommand> {
       run,
       further,
       unmatched: namesOf([before, now].flatMap(unmatched)),
-      ...(loadHeading(run) !== loadHeading(runs[0]) && { otherLoad: loadHeading(run) }),
+      ...(headingText(loadHeading(run)) !== headingText(loadHeading(runs[0])) && {
+        otherLoad: headingText(loadHeading(run)),
+      }),
     },
   );
   const reports = await chooseReports(args, false);

@@ -1,5 +1,7 @@
 /** The options that users of k6, oha, autocannon, hyperfine and memtier try first. */
 import { commandLine } from '../base/command-line.js';
+import { percentileNames } from '../contract/latency.js';
+import { inWords } from '../reports/shared/text.js';
 
 const aliases = new Map(
   Object.entries({ '-c': '--clients', '-d': '--duration', '-n': '--operations', '--threads': '--workers' }),
@@ -41,7 +43,7 @@ export function optionHint(name: string, args: Readonly<Record<string, unknown>>
   if (/^(host|port|p)$/.test(name))
     return addressHint(`${text('host') || 'localhost'}:${text('port') || text('p') || 6379}`);
   if (/percentiles|summary-trend-stats/.test(name))
-    return '--format json always has p50, p90, p95, p99 and p999, and --format hgrm has every percentile.';
+    return `--format json always has ${inWords(percentileNames)}, and --format hgrm has every percentile.`;
   const [, option, valueOf = String] = meanings.find(([names]) => names.test(name)) ?? [];
   return option === undefined ? null : `Did you mean ${`--${option} ${valueOf(text(name))}`.trim()}?`;
 }

@@ -129,12 +129,13 @@ export interface StrategyPlan {
  */
 export interface Measurement {
   readonly name: 'free' | 'hot' | 'late' | 'chosen';
-  /** Length of one time window in ms. A measurement consists of several time windows. */
+  /** The measured time of one round, in ms. */
   readonly windowMs: number;
+  /** Number of rounds that each lock gets with each set of workers. */
   readonly windows: number;
-  /** Further windows are added until each lock has this many samples for a threshold. Default: 0 */
+  /** Further rounds are added until each lock has this many samples for a threshold. Default: 0 */
   readonly leastSamples?: number;
-  /** Number of rounds. Each round starts new workers, which then measure `windows` time windows. */
+  /** Number of sets of workers that measure this phase. */
   readonly generations: number;
   readonly settings: Partial<
     Pick<
@@ -199,10 +200,11 @@ export interface Plan extends Hold {
    * If set, `durationMs` is an upper limit: the run ends once it is clear whether the lock recovers from the failover.
    */
   readonly endsWhenDecided?: true;
+  /** The phases of the run. */
   readonly measurements: readonly Measurement[];
   /**
-   * Number of rounds. Each round starts new workers. The speed of workers varies slightly between starts, so more
-   * rounds give more reliable results.
+   * Number of sets of workers. The speed of workers varies slightly between starts, so more
+   * sets give more reliable results.
    */
   readonly generations: number;
   readonly warmupMs: number;

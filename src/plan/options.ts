@@ -9,6 +9,8 @@ import { mostClients } from '../rules/needed-clients.js';
 import type { PluginKind } from '../user-code/plugins.js';
 import { allClients } from './resolve-client.js';
 import { backendNames, backends } from '../backends/registry.js';
+import { formatRetry } from '../rules/retry-name.js';
+import { defaultRetry } from '../contract/plan.js';
 
 /** Options as the user wrote them, before they are checked. */
 export type RawOptions = Readonly<Record<string, OptionValue | readonly OptionValue[] | undefined>>;
@@ -426,7 +428,7 @@ const table = {
     },
     retry: {
       kind: 'text',
-      default: 'full-jitter:5ms-500ms',
+      default: formatRetry(defaultRetry),
       help: 'backoff between acquire attempts, such as fixed:200ms or full-jitter:5ms-500ms. fixed is a constant delay, uniform:0-500ms is a random delay in that range, and full-jitter is exponential backoff with jitter',
       ...comparable,
       commands: [...comparing, 'init'],

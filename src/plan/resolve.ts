@@ -18,24 +18,24 @@ import { withMeasurements, type Settings } from './measurements.js';
 import { minMsWithoutUnit, missingUnits } from './missing-units.js';
 import { Problems } from './problems.js';
 import { defaultValues, type GivenOptions } from './read-options.js';
-import { checkFaults, resolveFaults, type ChosenFault } from './resolve-faults.js';
-import { callsDefaults, checkCalls, comparisonSettings } from './resolve-calls.js';
+import { checkFaults, type ChosenFault } from './resolve-faults.js';
+import { checkCalls, comparisonSettings } from './resolve-calls.js';
 import { resolveResource } from './resolve-resource.js';
 import { resolveStrategies } from './resolve-strategies.js';
 import { refuseMissingLoad, resolveThresholds } from './resolve-thresholds.js';
 import type { RawOptions, RunValues } from './options.js';
 import { readLoadOptions, resolveLoad, withEnoughClients } from './resolve-load.js';
-import { checkZones, farthestZoneMs, readZones, resolveLatency, zoneDefaults } from './resolve-zones.js';
+import { checkZones, farthestZoneMs, resolveLatency } from './resolve-zones.js';
 import { checkFailover, failoverDurationMs, failoverEnding } from './resolve-failover.js';
 import { isFailover } from '../rules/failover-runs.js';
 import { withTimeForLongJobs, type Pace } from '../rules/fault-times.js';
+import { applyDefaults } from './precedence.js';
 
 /** Maximum length in ms of a run with --operations but without --duration. */
 const operationsLimitMs = 600_000;
 /** Additional time in ms at the end of a run with faults, so that their effects are visible. */
 const settlingMs = 1000;
 const usualRampMs = 60_000;
-const usualBurstMs = 1000;
 /** Time after a fault in a run with zones. It is enough for a second election of the sentinels. */
 const afterZoneFaultMs = 10_000;
 /**
@@ -43,24 +43,12 @@ const afterZoneFaultMs = 10_000;
  * PostgreSQL truncates long names.
  */
 const maxPostgresKeyPrefix = 40;
-/** Time for the election of a new primary, after the timer of a failover has ended. */
-const electionMs = 5000;
 const maxContenders = 65_535;
 
 export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number, external: Addresses = {}): Plan {
   const problems = new Problems();
   const { typed, hold, ramp } = readLoadOptions(raw, problems);
-  const chosen = {
-    ...callsDefaults(typed, catalogue),
-    ...(typed.load === 'bursts' && { think: usualBurstMs }),
-    ...typed,
-  };
-  const zones = readZones(typed, problems);
-  const faults = resolveFaults(chosen.fault ?? defaultValues.fault, catalogue.faults, problems, 'zonesMs' in zones);
-  const ofFaults: GivenOptions = Object.assign({}, ...faults.map(({ fault }) => fault.defaults));
-  const fitted = { ...ofFaults, ...leaseDefaults(chosen, faults, catalogue) };
-  const given: GivenOptions = { ...fitted, ...zoneDefaults(zones, fitted), ...chosen };
-  const options: RunValues = { ...defaultValues, ...given };
+  const { given, options, faults, zones } = applyDefaults(typed, catalogue, problems);
   const plain = plainSettings(given, options);
   const { workers, trials, persistence } = plain;
 
@@ -116,21 +104,6 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const plan = withMeasurements(withEnoughClients({ ...settings, ...failoverEnding(settings, given) }, given), given);
   refuseMissingLoad(plan);
   return deepFreeze(plan);
-}
-
-/** Returns a default for `--ttl` that is longer than the failover, if a fault needs that and the user has set a timer. */
-function leaseDefaults(
-  chosen: GivenOptions,
-  faults: ReturnType<typeof resolveFaults>,
-  catalogue: Catalogue,
-): GivenOptions {
-  if (!faults.some(({ fault, plan }) => fault.needsLongLease?.(plan.options))) return {};
-  // The caller reports wrong strategies.
-  const strategies = resolveStrategies(chosen, catalogue, new Problems(), {});
-  // A Redis Cluster can need a second node timeout to agree on a failure.
-  const waitsMs = strategies.map(({ topology: { kind, timerMs = 0 } }) => (kind === 'redis-cluster' ? 2 : 1) * timerMs);
-  const waitMs = Math.ceil(Math.max(0, ...waitsMs));
-  return waitMs === 0 ? {} : { ttl: waitMs + electionMs };
 }
 
 /** Returns the settings that follow from their options without a check. */

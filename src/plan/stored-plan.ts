@@ -11,7 +11,7 @@ import {
   type StrategyPlan,
 } from '../contract/index.js';
 import { addressesOf, backendOf, planWithEarlierNames, type Engine } from '../base/earlier-names.js';
-import { holdOption } from '../rules/hold.js';
+import { loadOfPlan } from '../rules/load-options.js';
 import { failureTimerOf } from '../backends/registry.js';
 import { omit } from '../base/omit.js';
 import { parseJson } from './parse-json.js';
@@ -101,7 +101,7 @@ const leastShare = 0.25;
 const mostShare = 2;
 
 /**
- * Returns the measurement schedule from a plan.json, so that a repeated run has the same timing in every lockbench
+ * Returns the phases and their rounds from a plan.json, so that a repeated run has the same timing in every lockbench
  * version. Falls back to `resolved` if the stored schedule is missing, too short or too long.
  */
 function measurementsOf(
@@ -126,8 +126,6 @@ export function storedOptions(plan: Plan): RawOptions {
     sql: plan.strategies.find(({ sql }) => sql !== undefined)?.sql,
     accept: calls === undefined ? plan.strategies[0]?.accepted : undefined,
     seed: plan.seed,
-    [plan.trials ? 'trials' : 'repeat']: plan.repeat,
-    isolate: plan.isolate,
     servers: plan.servers,
     image: plan.image,
     persistence: plan.servers === 'external' ? undefined : plan.persistence,
@@ -135,33 +133,8 @@ export function storedOptions(plan: Plan): RawOptions {
     // The user already allowed global keys for the original run, if that run needed them.
     'allow-global-keys': true,
     machines: plan.machines,
-    workers: plan.workers === undefined ? undefined : plan.workers / (plan.machines ?? 1),
-    contenders: plan.contenders,
-    // Omits --keys and --key-choice for a default run, because these options disable the default measurements.
-    ...(hasDefaultMeasurements(plan) ? {} : { keys: plan.keys, 'key-choice': plan.keyChoice }),
-    workload: plan.workload,
-    resource: plan.resource === 'none' ? undefined : plan.resource,
-    fencing: plan.fencing,
-    holder: plan.holder,
-    load: plan.load,
-    rate: plan.rampToHz === undefined ? (plan.rateHz ?? undefined) : `${plan.rateHz}..${plan.rampToHz}`,
-    duration: plan.durationMs,
-    warmup: plan.warmupMs,
-    operations: plan.operations ?? undefined,
-    ttl: plan.ttlMs,
-    hold: plan.holdSpread === undefined ? plan.holdMs : holdOption(plan),
-    think: plan.thinkMs,
-    wait: plan.waitMs,
-    'extend-every': plan.extendEveryMs ?? undefined,
-    'max-extensions': plan.extendEveryMs == null ? undefined : plan.maxExtensions,
-    latency: plan.latencyMs?.join(','),
-    zones: plan.zonesMs?.map((ms) => `${ms}ms`).join(','),
-    fault: plan.faults?.map(({ text }) => text),
+    ...loadOfPlan(plan),
   };
-}
-
-function hasDefaultMeasurements({ measurements }: Plan): boolean {
-  return measurements.some(({ name }) => name === 'hot');
 }
 
 function thresholdsOf(stored: Plan): Plan['thresholds'] {

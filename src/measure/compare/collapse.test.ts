@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { hasCollapsed, looksCollapsed } from './collapse.js';
 import { conclude, type Evidence } from './conclude.js';
-import { countedPairs, type WorkerSetResults } from './generation.js';
+import { countedPairs, type WorkerSetResults } from './worker-set.js';
 import { designFor, shortestBudgetMs } from './plan.js';
 import { noisy, pairOf, repeated, setOf, type Changes } from './steady.testing.js';
 import { hasEnoughPairs, stopReasonOf } from './stopping.js';

@@ -2,7 +2,7 @@
  * Recognises a candidate that is so much slower that no noise of the machine explains it. `--against` fails such a
  * collapse without waiting for the usual number of sets of workers, and without the limits on noise.
  */
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import { evaluate, slowdownOf, type SmallestRelevantChanges } from './evaluate.js';
 import type { Side } from './plan.js';
 

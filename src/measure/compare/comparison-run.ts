@@ -14,7 +14,7 @@ import { placeLocks, type ServersInUse } from '../run/servers-in-use.js';
 import { hasCollapsed, looksCollapsed } from './collapse.js';
 import { regressionsIn } from './conclude.js';
 import { countsOf, windowsOf } from './exact.js';
-import { measureBoth, type WorkerSetResults } from './generation.js';
+import { measureBoth, type WorkerSetResults } from './worker-set.js';
 import { evaluate, type SmallestRelevantChanges } from './evaluate.js';
 import { noiseOf } from './noise.js';
 import {
@@ -188,10 +188,9 @@ export class ComparisonRun {
         const measured = await measureBoth({
           ...parts,
           clock,
-          locksUnderTest: { baseline, candidate },
-          startedWorkers: null,
+          locks: { baseline, candidate },
           repeat: 1,
-          generation,
+          index: generation,
           onPair: (pair) => {
             this.#violations += pair.candidate.violations;
             pairsLeft -= 1;

@@ -1,7 +1,7 @@
 /** The rules for a confirmed and for an invalid comparison, with measurements without noise. */
 import { describe, expect, it } from 'vitest';
 import { conclude, regressionsIn, type Evidence } from './conclude.js';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import { pairOf, repeated, setOf, setsOf } from './steady.testing.js';
 import { evidence, plan } from './testing.js';
 

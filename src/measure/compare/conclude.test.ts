@@ -4,7 +4,7 @@ import { countRows } from '../../reports/comparison/two-locks.js';
 import { violationSentence } from '../../reports/comparison/words.js';
 import { conclude, type Conclusion } from './conclude.js';
 import { exitCodeOf } from './document.js';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import { documentOf, evidence, generationsOf, plan, still, windowWith } from './testing.js';
 
 const slower = { ...still, effect: Math.log(1.2) };

@@ -9,7 +9,7 @@ import { hasCollapsed } from './collapse.js';
 import type { Confirmation, OverallVerdict } from './document.js';
 import { countOperations, type OperationCounts, type SideCounts } from './exact.js';
 import { evaluate, overallVerdict, type SmallestRelevantChanges, type Metric } from './evaluate.js';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import { noiseOf, type Noise } from './noise.js';
 import { sides, type ComparePlan, type MeasurementSchedule } from './plan.js';
 import type { EarlyEnd } from './stopping.js';

@@ -5,7 +5,7 @@
 import { exitCodes, type Environment } from '../../contract/index.js';
 import type { ChangeVerdict, Floor, Metric, MetricName } from './evaluate.js';
 import type { OperationCounts } from './exact.js';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import type { Noise } from './noise.js';
 import type { ComparePlan, MeasurementSchedule, Side } from './plan.js';
 import type { EarlyEnd } from './stopping.js';

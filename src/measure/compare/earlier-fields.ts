@@ -10,9 +10,9 @@ import {
 } from '../../base/earlier-names.js';
 import { omit } from '../../base/omit.js';
 import { median } from '../../base/statistics.js';
-import type { WindowResult } from '../run/window.js';
+import type { RoundCounts } from '../run/round-summary.js';
 import type { CompareDocument } from './document.js';
-import type { Totals, WorkerSetResults } from './generation.js';
+import type { Totals, WorkerSetResults } from './worker-set.js';
 import { sides, type ComparePlan, type Side } from './plan.js';
 
 export function comparePlanWithEarlierNames(plan: ComparePlan): ComparePlan {
@@ -66,7 +66,7 @@ export function comparisonInFirstVersion(document: CompareDocument): unknown {
 
 function generationWithEarlierNames(generation: WorkerSetResults): WorkerSetResults {
   const { pairs, acquireP99Us, cycleP99Us, totals } = generation;
-  const windowOf = (window: WindowResult): WindowResult & { readonly cycles: number } => ({
+  const summariseRound = (window: RoundCounts): RoundCounts & { readonly cycles: number } => ({
     ...window,
     cycles: window.locks,
     cycleP50Us: window.cycleP50Us ?? null,
@@ -82,7 +82,7 @@ function generationWithEarlierNames(generation: WorkerSetResults): WorkerSetResu
   });
   return {
     ...generation,
-    pairs: pairs.map((pair) => ({ ...pair, ...forBoth((side) => windowOf(pair[side])) })),
+    pairs: pairs.map((pair) => ({ ...pair, ...forBoth((side) => summariseRound(pair[side])) })),
     totals: totals === undefined ? forBoth(knownTotals) : totals,
   };
 }

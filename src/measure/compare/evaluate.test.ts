@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import {
   changeVerdict,
   decidingMetrics,

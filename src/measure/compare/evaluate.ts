@@ -6,9 +6,9 @@
 import { seededRandom } from '../../base/random.js';
 import { clusteredBootstrap, type Interval, median, pooledInterval } from '../../base/statistics.js';
 import { windowsOf } from './exact.js';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import type { Side } from './plan.js';
-import type { WindowResult } from '../run/window.js';
+import type { RoundCounts } from '../run/round-summary.js';
 
 /** `cycle` is the time to get and release a lock, without the time for which a client holds it. */
 const metricNames = ['throughput', 'acquireP50', 'acquireP99', 'cycleP50', 'cycleP99'] as const;
@@ -46,7 +46,7 @@ const p99Floor = 0.5;
 /** The same code is assumed to differ by 5 % between two sets of workers, until there are enough sets to measure it. */
 const workerDeviation = 0.05;
 
-type Figure = (window: WindowResult) => number | null;
+type Figure = (window: RoundCounts) => number | null;
 
 const perWindow: Readonly<
   Record<Exclude<MetricName, 'acquireP99' | 'cycleP99'>, { figure: Figure; better: Better; gated: boolean }>

@@ -1,8 +1,8 @@
 import { median } from '../../base/statistics.js';
 import { sentPerGrant } from '../record/counters.js';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import { contended, type ComparePlan, type Side } from './plan.js';
-import type { WindowResult } from '../run/window.js';
+import type { RoundCounts } from '../run/round-summary.js';
 
 export interface SideCounts {
   /**
@@ -43,11 +43,11 @@ export function countOperations(generations: readonly WorkerSetResults[], plan: 
   };
 }
 
-export function windowsOf(generations: readonly WorkerSetResults[], side: Side): WindowResult[] {
+export function windowsOf(generations: readonly WorkerSetResults[], side: Side): RoundCounts[] {
   return generations.flatMap(({ pairs }) => pairs.map((pair) => pair[side]));
 }
 
-export function countsOf(windows: readonly WindowResult[], shareKeys: boolean): SideCounts {
+export function countsOf(windows: readonly RoundCounts[], shareKeys: boolean): SideCounts {
   const grants = sum(windows.map((window) => window.grants));
   const errors: Record<string, number> = {};
   for (const window of windows)

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import { noiseOf } from './noise.js';
 import { pairOf, setOf } from './steady.testing.js';
 

@@ -4,7 +4,7 @@
  */
 import { formatPercent } from '../../base/units.js';
 import { median } from '../../base/statistics.js';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 
 export interface Noise {
   readonly stealRatio: number | null;

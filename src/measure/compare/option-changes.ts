@@ -1,14 +1,13 @@
 /** Finds the options in which two stored runs differ, because those can explain or hide a change. */
-import { formatSettingMs } from '../../base/units.js';
 import type { OptionChange } from '../../contract/baseline.js';
 import type { RunResult } from '../../contract/index.js';
-import { holdOption } from '../../rules/hold.js';
+import { shownLoad } from '../../rules/load-options.js';
 import { formatRetry } from '../../rules/retry-name.js';
 
 type Settings = Readonly<Record<string, string | number | boolean | null | undefined>>;
 
 function optionsOf(run: RunResult): Settings {
-  const { topology, load, retry } = run;
+  const { topology, retry } = run;
   return {
     '--topology': topology.kind,
     '--nodes': topology.nodes,
@@ -17,23 +16,7 @@ function optionsOf(run: RunResult): Settings {
     '--client': run.client,
     '--retry': formatRetry(retry),
     '--retries': retry.limit,
-    '--workers': run.workers,
-    '--clients': run.contenders,
-    '--isolate': run.isolate,
-    '--keys': run.keys,
-    '--key-choice': run.keyChoice,
-    '--load': load.shape,
-    '--rate': [load.targetHz ?? [], load.rampToHz ?? []].flat().join('..'),
-    '--workload': run.workload,
-    '--holder': run.holder,
-    '--fencing': run.fencing,
-    '--ttl': formatSettingMs(run.ttlMs),
-    '--hold': holdOption(run),
-    '--think': formatSettingMs(run.thinkMs),
-    '--wait': formatSettingMs(run.waitMs),
-    '--latency': run.latencyMs.map(formatSettingMs).join(),
-    '--zones': run.zones?.roundTripsMs.map(formatSettingMs).join(),
-    '--fault': [...new Set(run.faults.map(({ name }) => name))].join(),
+    ...shownLoad(run),
     ...run.options,
   };
 }

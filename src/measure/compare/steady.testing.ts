@@ -1,16 +1,16 @@
 /** Builds measurements without noise, so that a test can work out each figure on paper. */
-import type { WindowResult } from '../run/window.js';
-import type { WorkerSetResults } from './generation.js';
+import type { RoundCounts } from '../run/round-summary.js';
+import type { WorkerSetResults } from './worker-set.js';
 import { windowWith } from './testing.js';
 
-export type Changes = Partial<WindowResult>;
+export type Changes = Partial<RoundCounts>;
 type Pair = WorkerSetResults['pairs'][number];
 
 /** Returns two windows of 200 ms. Without changes, each has 1,000 locks, with medians of 400 us and 900 us. */
 export function pairOf(candidate: Changes = {}, baseline: Changes = {}): Pair {
-  const windowOf = (changes: Changes): WindowResult =>
+  const summariseRound = (changes: Changes): RoundCounts =>
     windowWith(1000, { windowMs: 200, acquireP50Us: 400, cycleP50Us: 900, ...changes });
-  return { first: 'baseline', baseline: windowOf(baseline), candidate: windowOf(candidate) };
+  return { first: 'baseline', baseline: summariseRound(baseline), candidate: summariseRound(candidate) };
 }
 
 /** Returns the results of one set of workers on a quiet machine, without a p99. */

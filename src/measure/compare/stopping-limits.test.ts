@@ -1,6 +1,6 @@
 /** The limits for an early end, with measurements without noise. */
 import { expect, it } from 'vitest';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import { noisy, pairOf, repeated, setOf, setsOf, type Changes } from './steady.testing.js';
 import { earlyEndOf, type EarlyEnd, type StoppingRule } from './stopping.js';
 

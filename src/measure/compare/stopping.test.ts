@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { conclude } from './conclude.js';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import { earlyEndOf, type StoppingRule } from './stopping.js';
 import { evidence, generationsOf, still } from './testing.js';
 

@@ -5,7 +5,7 @@
  */
 import { collapsedPairs, hasCollapsed, looksCollapsed } from './collapse.js';
 import { countsOf, windowsOf } from './exact.js';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import { decidingMetrics, evaluate, logOf, slowdownOf, type SmallestRelevantChanges } from './evaluate.js';
 import { noiseOf } from './noise.js';
 

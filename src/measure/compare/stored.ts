@@ -2,10 +2,10 @@
 import type { Addresses, Endpoint } from '../../contract/index.js';
 import { addressesOf, backendOf, type Engine } from '../../base/earlier-names.js';
 import { compareSchemaVersion, type CompareDocument, type Confirmation } from './document.js';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import type { Metric } from './evaluate.js';
 import type { ComparePlan, Side, SidePlan } from './plan.js';
-import type { WindowResult } from '../run/window.js';
+import type { RoundCounts } from '../run/round-summary.js';
 
 type OldSide = Omit<SidePlan, 'backend'> & { readonly engine?: Engine };
 
@@ -16,7 +16,7 @@ interface OldPlan extends Omit<ComparePlan, 'external' | Side> {
   readonly candidate: OldSide;
 }
 
-type OldWindow = Omit<WindowResult, 'locks' | 'nodeFailures'> & { readonly cycles: number };
+type OldWindow = Omit<RoundCounts, 'locks' | 'nodeFailures'> & { readonly cycles: number };
 
 interface OldGeneration extends Omit<WorkerSetResults, 'pairs'> {
   readonly pairs: readonly (Readonly<Record<Side, OldWindow>> & { readonly first: Side })[];
@@ -61,7 +61,7 @@ function convertPlan({ external, addresses, baseline, candidate, ...plan }: OldP
 
 function convertGeneration(generation: OldGeneration): WorkerSetResults {
   const { pairs, totals } = generation;
-  const window = (one: OldWindow): WindowResult => ({ ...one, locks: one.cycles, nodeFailures: [] });
+  const window = (one: OldWindow): RoundCounts => ({ ...one, locks: one.cycles, nodeFailures: [] });
   const p99Us = (name: 'acquireP99Us' | 'cycleP99Us'): Record<Side, number | null> => ({
     baseline: totals?.baseline[name] ?? null,
     candidate: totals?.candidate[name] ?? null,

@@ -1,9 +1,9 @@
 import { seededRandom, type Random } from '../../base/random.js';
 import { conclude, type Evidence } from './conclude.js';
 import { compareSchemaVersion, type CompareDocument } from './document.js';
-import type { WorkerSetResults } from './generation.js';
+import type { WorkerSetResults } from './worker-set.js';
 import type { ComparePlan, MeasurementSchedule, SidePlan } from './plan.js';
-import type { WindowResult } from '../run/window.js';
+import type { RoundCounts } from '../run/round-summary.js';
 
 export const side: SidePlan = {
   label: 'single',
@@ -43,7 +43,7 @@ export const plan: ComparePlan = {
 
 const design: MeasurementSchedule = { generations: 10, slices: 20, sliceMs: 200, warmupMs: 300 };
 
-export function windowWith(locks: number, more: Partial<WindowResult> = {}): WindowResult {
+export function windowWith(locks: number, more: Partial<RoundCounts> = {}): RoundCounts {
   return {
     locks,
     windowMs: 130,
@@ -88,7 +88,7 @@ export function generationsOf(world: World, seed: number): WorkerSetResults[] {
     const p99 = (log: number): number => 700 * Math.exp(0.3 * normal(random) + log);
     const pairs = Array.from({ length: world.slices }, (__, at) => {
       const cycles = 3000 * world.speed(number * world.slices + at);
-      const drawn = (log: number): WindowResult =>
+      const drawn = (log: number): RoundCounts =>
         windowWith(Math.round(cycles * Math.exp((world.noise ?? 0.06) * normal(random) - log)));
       return { first: 'baseline' as const, baseline: drawn(0), candidate: drawn(world.effect + bias) };
     });

@@ -2,6 +2,7 @@ import type { LatencySummary, RunResult } from '../../contract/index.js';
 import { formatPercent } from '../../base/units.js';
 import { requestsOf } from './capacity.js';
 import { subjectOf } from '../../rules/subject.js';
+import { percentiles, timeStatistics } from '../../contract/latency.js';
 
 /**
  * Returns the share of the finished requests that did not get the lock. In an outage, a closed loop counts at its
@@ -37,14 +38,16 @@ export function sharesText(open: number, failed: number): string {
   return `${formatPercent(open)} unfinished; of the rest, ${formatPercent(failed)} failed`;
 }
 
-const sharesAbove = { mean: 0, p50: 0.5, p90: 0.1, p95: 0.05, p99: 0.01, p999: 0.001, max: 0 } as const;
+/** Returns the share of the samples that can be missing without a change of the statistic, such as 0.01 for p99. */
+function shareAbove(name: (typeof timeStatistics)[number]): number {
+  return name === 'mean' || name === 'max' ? 0 : Math.round(1e6 * (100 - percentiles[name])) / 1e8;
+}
 
 /**
  * Marks the statistics that rest on unfinished waits: the mean, the maximum, and each percentile that lies among them.
  * @param openShare The share of all waits that were cut short, or that the statistics lack.
  */
 export function withLowerBounds(waits: LatencySummary, openShare: number): LatencySummary {
-  const names = Object.keys(sharesAbove) as (keyof typeof sharesAbove)[];
-  const atLeast = names.filter((name) => openShare > sharesAbove[name]);
+  const atLeast = timeStatistics.filter((name) => openShare > shareAbove(name));
   return atLeast.length === 0 ? waits : { ...waits, atLeast };
 }

@@ -30,6 +30,7 @@ import { perMeasuredCycle } from '../record/traffic.js';
 import { assess } from './assessment.js';
 import { costLabels, growthLabels } from '../../rules/cost-labels.js';
 import { subjectOf } from '../../rules/subject.js';
+import { timeStatistics } from '../../contract/latency.js';
 
 export interface Metric {
   /** Name for the option `--threshold`. */
@@ -72,7 +73,7 @@ export const latencyHelp: Readonly<Record<LatencyName, string>> = {
   wait: 'time from the scheduled start until the acquire succeeded or failed. Includes unfinished requests',
 };
 
-export const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max', 'count'] as const;
+export const statistics = [...timeStatistics, 'count'] as const;
 
 /**
  * Latencies that the detailed results table shows. On a narrow terminal, columns with the lowest rank are dropped
@@ -187,7 +188,7 @@ const allMetrics: readonly Metric[] = [
         ? calls.locks.reduce((total, { overruns }) => total + overruns, 0)
         : 'this run has no calls that use a lock with a TTL that lockbench recognises',
   },
-  ...(['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const).map(holdMetric),
+  ...timeStatistics.filter((statistic) => statistic !== 'p999').map(holdMetric),
   ...costNames.map(costMetric),
   ...growthNames.map(growthMetric),
   uncontended('throughput', 'ThroughputHz', 'hz', (free, run) =>

@@ -9,6 +9,7 @@ import {
   minSamplesAbove,
   significantDigits,
 } from './histogram.js';
+import { percentileNames, percentiles, type PercentileName } from '../../contract/latency.js';
 
 export function toHdr(counts: Float64Array): Histogram {
   const hdr = build({
@@ -42,14 +43,11 @@ export function summariseLatency(counts: Float64Array, added = 0): LatencySummar
     count * (1 - percent / 100) >= minSamplesAbove - 1e-6
       ? us(Math.min(hdr.getValueAtPercentile(percent), exactMaxNs(counts)))
       : null;
+  const entries = percentileNames.map((name) => [name, percentile(percentiles[name])]);
   return {
     count,
     mean: count === 0 ? null : us(exactSumNs(counts) / hdr.totalCount),
-    p50: percentile(50),
-    p90: percentile(90),
-    p95: percentile(95),
-    p99: percentile(99),
-    p999: percentile(99.9),
+    ...(Object.fromEntries(entries) as Record<PercentileName, number | null>),
     max: count === 0 ? null : us(exactMaxNs(counts)),
   };
 }

@@ -5,7 +5,7 @@ import { backgroundDelay } from '../../base/clock.js';
 import { timesInZones } from './light-load.js';
 import { freeLoadOf, planFor, type RoundSpec } from './round-spec.js';
 import { runRound } from './run-round.js';
-import { medianUs } from './window.js';
+import { medianUs } from './round-summary.js';
 
 /** A lock without a grant in this last part of the measurement has not recovered, and is not measured again. */
 const recentMs = 3000;
@@ -38,7 +38,7 @@ async function measureAfter(
       keyPrefix: `${plan.keyPrefix}after:`,
       warmupMs: warmupMs + 20 * Math.max(...plan.zonesMs!),
     },
-    measurement: 'free',
+    phase: 'free',
     round: 0,
     historyFolder: null,
     secondsFolder: null,

@@ -1,3 +1,4 @@
+/** Reads the counters and records that the workers have left after a round. */
 import type { GrantRows, History, NodeFailure } from '../../contract/index.js';
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -12,7 +13,7 @@ import { readHistory } from '../record/stored-run.js';
 import type { WorkerReport } from '../worker/protocol.js';
 import type { MeasuredRound } from './measure.js';
 import { WorkerGaps } from './outages/cut-off.js';
-import { mergeErrors } from './window.js';
+import { mergeErrors } from './round-summary.js';
 import { Recovery } from '../metrics/recovery.js';
 import type { RoundSpec } from './round-spec.js';
 import { machineRounds } from './machine-results.js';
@@ -34,144 +35,203 @@ export interface CollectedRound extends RoundData {
   readonly calls: readonly LoggedTally[];
 }
 
-export function collect(
-  { spec, shared, measured, ...otherFields }: MeasuredRound,
-  left: ServersAfterRun,
-): CollectedRound {
+/** Turns a finished round into the data that the checks read and the result files store. */
+export function collect(finished: MeasuredRound, afterRun: ServersAfterRun): CollectedRound {
+  const { spec, shared, measured, ...otherFields } = finished;
   const { reports } = measured;
+  const { historyFolder } = spec;
+  if (historyFolder === null) throw new Error('the uncontended phase has no records to collect');
   const columns = shared.workers.map(workerColumns);
   const nodeFailures = mergeNodeFailures(reports.map((report) => report.nodeFailures));
-  const total = (of: (report: WorkerReport) => number): number => reports.reduce((sum, report) => sum + of(report), 0);
-  const live = (at: number): number => columns.reduce((sum, worker) => sum + worker.live[at], 0);
-  const [openNs, closeNs] = controlOf(shared).window;
-  const stored: Pick<Round, 'history' | 'memory'> = {
-    history: {
-      counters: sumCounters(columns.map((worker) => worker.all)),
-      cell: spec.plan.isolate === 'thread' ? readConflicts(shared) : null,
-      waits: reports.flatMap((report) => report.waits),
-      windowNs: [openNs, closeNs],
-      lost: [...measured.lost, ...missingFolder(spec, reports)],
-      // A lock without timeouts reports no error for an unresponsive server. So also use lockbench's own health checks.
-      silentServers: Math.max(
-        new Set(nodeFailures.filter(isUnanswered).map(({ node }) => node)).size,
-        new Set(otherFields.course?.outages.flatMap(({ silentServers }) => silentServers)).size,
-      ),
-      leaderless: measured.leaderless,
-      starved: measured.starved,
-      ...left,
-      disturbances: [...measured.disturbances, ...left.disturbances],
-      doubts: [...left.doubts, ...missingCommands(spec, nodeFailures)],
-      standstillMs: measured.standstillMs,
-      longestLeaseMs: spec.servers.leaseFor(spec.plan.ttlMs).longestMs,
-      faults: [],
-    },
+  const lost = [...measured.lost, ...missingFolder(historyFolder, reports)];
+  const stored = {
+    history: historyFactsOf(finished, afterRun, nodeFailures, lost),
     memory: resourceOf(spec, shared, reports),
   };
-  const read = readHistory(spec.historyFolder!, stored, unwrittenChunks(reports));
-  const windowNs = [openNs, closeNs] as const;
-  const recoveries = measured.faults.map((fault) => new Recovery(fault, windowNs));
-  const handoffs = new Handoffs(read.rows.keys, windowNs);
-  const orphans = new OrphanedLocks(closeNs);
-  const unheld = new WorstKeyGaps(read, { ttlMs: spec.plan.ttlMs, retryMaxMs: spec.strategy.retry.maxMs });
-  const series = new ViolationSeries(read.rows.keys, otherFields.series, openNs);
-  const paused = measured.faults.flatMap(({ sleep }) => sleep ?? []);
-  const gaps = new GrantGaps(windowNs, paused, spec.plan.workers * spec.plan.contenders);
-  const workerGaps = new WorkerGaps(windowNs, spec.plan);
-  const cutShort = new CutShortJobs();
-  const splitter = new WaitSplitter(read.rows, spec.plan.workers * spec.plan.contenders);
-  const overtaking = new Overtaking(read.rows.keys, columns.length * spec.plan.contenders, windowNs);
-  readRows(read, [...recoveries, gaps, workerGaps, cutShort, handoffs, orphans, unheld, series, splitter, overtaking]);
-  const { recordsHolders } = subjectOf(spec.strategy);
-  const stopsJobs = recordsHolders && spec.plan.holder === 'guarded';
-  // On several machines the job times include messages to a central clock.
-  const hasJobTimes = recordsHolders && spec.plan.machines === undefined && read.lost.length === 0;
-  const waitBreakdown = hasJobTimes ? splitter.result() : null;
-  const logs = reports.flatMap(({ requests }) => requests);
-  const faults = recoveries.map((recovery) => recovery.result());
-  const history: History = { ...read, faults };
-  const dead = new Set(orphans.dead.map(({ contender }) => Math.floor(contender / spec.plan.contenders)));
-  // Clients of killed workers are left out, because they got fewer locks and the lock would look unfair.
-  const alive = columns.filter((_, worker) => worker < spec.plan.workers && !dead.has(worker));
-  const overtaken = overtaking.result(reports.flatMap(({ missedRequests }) => missedRequests));
-  const aliveClients = alive.flatMap((worker) =>
-    Array.from(worker.grantsOf, (_, client) => columns.indexOf(worker) * spec.plan.contenders + client),
-  );
-  // In a failover, the connections also carry the requests for each worker's own keys.
-  const sent = (what: 'commands' | 'roundTrips'): number | null =>
-    measured.failover !== undefined
-      ? null
-      : sumOfSent(
-          reports.map((report) => report[what]),
-          stored.history.counters.grants,
-        );
+  const read = readHistory(historyFolder, stored, unwrittenChunks(reports));
+  const scanned = scanRows(finished, read);
+  const faults = scanned.recoveries.map((recovery) => recovery.result());
   const recorded = mergeHistograms(columns.map((worker) => worker.histograms));
-  // `wait` must describe the same requests as `failed`, so it leaves out those of the warm-up.
+  // `wait` leaves out the requests that began in the warm-up, so that it covers the same requests as `failed`.
   const histograms = { ...recorded, wait: recorded.response.slice() };
   const round: Round = {
     strategy: spec.strategy.label,
-    measurement: spec.measurement,
+    measurement: spec.phase,
     round: spec.round,
     memory: stored.memory,
     history: { ...stored.history, faults },
     nodeNames: spec.servers.servers.map(({ name }) => name),
-    measured: sumCounters(columns.map((worker) => worker.measured)),
-    requests: requestsIn(logs.flatMap(({ slots }) => slots)),
+    ...requestFiguresOf(columns, reports),
     ...starvedRequestsIn(recorded),
+    ...jobFiguresOf(spec, scanned, read),
+    ...clientFiguresOf(finished, columns, scanned),
+    ...serverFiguresOf(finished, columns, stored.history.counters.grants),
+    errors: mergeErrors(reports),
+    nodeFailures,
+    ...otherFields,
+    series: scanned.series.result(),
+    interrupted: spec.signal.aborted,
+  };
+  return {
+    round: withOutages(round, { spec, measured }, scanned.gaps, histograms, scanned.workerGaps.all),
+    folder: basename(historyFolder),
+    history: { ...read, faults },
+    kept: reports.flatMap((report) => report.kept),
+    calls: reports.flatMap(({ calls, requests }) => (calls === undefined ? [] : { ...calls, requests })),
+    histograms,
+    machines: machineRounds(spec.plan, columns),
+  };
+}
+
+/** The counters and histograms of each worker. */
+type Columns = readonly ReturnType<typeof workerColumns>[];
+
+const liveTotal = (columns: Columns, name: keyof typeof liveIndex): number =>
+  columns.reduce((sum, { live }) => sum + live[liveIndex[name]], 0);
+
+/** Returns what the checks must know about a round besides its recorded acquires. */
+function historyFactsOf(
+  { spec, shared, measured, course }: MeasuredRound,
+  afterRun: ServersAfterRun,
+  nodeFailures: readonly NodeFailure[],
+  lost: readonly string[],
+): Round['history'] {
+  const [openNs, closeNs] = controlOf(shared).window;
+  return {
+    counters: sumCounters(shared.workers.map((worker) => workerColumns(worker).all)),
+    cell: spec.plan.isolate === 'thread' ? readConflicts(shared) : null,
+    waits: measured.reports.flatMap((report) => report.waits),
+    windowNs: [openNs, closeNs],
+    lost,
+    // A lock without timeouts reports no error for an unresponsive server. So also use lockbench's own health checks.
+    silentServers: Math.max(
+      new Set(nodeFailures.filter(isUnanswered).map(({ node }) => node)).size,
+      new Set(course?.outages.flatMap(({ silentServers }) => silentServers)).size,
+    ),
+    leaderless: measured.leaderless,
+    starved: measured.starved,
+    ...afterRun,
+    disturbances: [...measured.disturbances, ...afterRun.disturbances],
+    doubts: [...afterRun.doubts, ...missingCommands(spec, nodeFailures)],
+    standstillMs: measured.standstillMs,
+    longestLeaseMs: spec.servers.leaseFor(spec.plan.ttlMs).longestMs,
+    faults: [],
+  };
+}
+
+/** Passes every recorded acquire to all analyses. A long run has millions of them, so they are read only once. */
+function scanRows({ spec: { plan, strategy }, shared, measured, series }: MeasuredRound, history: History) {
+  const { rows } = history;
+  const [openNs, closeNs] = controlOf(shared).window;
+  const windowNs = [openNs, closeNs] as const;
+  const clients = plan.workers * plan.contenders;
+  const stalls = measured.faults.flatMap(({ sleep }) => sleep ?? []);
+  const recoveries = measured.faults.map((fault) => new Recovery(fault, windowNs));
+  const analyses = {
+    gaps: new GrantGaps(windowNs, stalls, clients),
+    workerGaps: new WorkerGaps(windowNs, plan),
+    cutShort: new CutShortJobs(),
+    handoffs: new Handoffs(rows.keys, windowNs),
+    orphans: new OrphanedLocks(closeNs),
+    unheld: new WorstKeyGaps(history, { ttlMs: plan.ttlMs, retryMaxMs: strategy.retry.maxMs }),
+    series: new ViolationSeries(rows.keys, series, openNs),
+    splitter: new WaitSplitter(rows, clients),
+    overtaking: new Overtaking(rows.keys, shared.workers.length * plan.contenders, windowNs),
+  };
+  const readers: readonly { rows(block: GrantRows): void }[] = [...recoveries, ...Object.values(analyses)];
+  for (const block of rows.blocks()) for (const reader of readers) reader.rows(block);
+  return { recoveries, ...analyses };
+}
+
+type Scanned = ReturnType<typeof scanRows>;
+
+/** Returns how many requests there were, how they ended, and how long they waited. */
+function requestFiguresOf(columns: Columns, reports: readonly WorkerReport[]) {
+  const backlogs = reports.map(({ backlog }) => backlog);
+  return {
+    measured: sumCounters(columns.map((worker) => worker.measured)),
+    requests: requestsIn(reports.flatMap(({ requests }) => requests).flatMap(({ slots }) => slots)),
     waiting: {
-      waitingNs: live(liveIndex.waitingNs),
-      unfinishedWaitNs: live(liveIndex.unfinishedWaitNs),
-      carriedOver: live(liveIndex.carriedOver),
-      carriedOverNs: live(liveIndex.carriedOverNs),
-      longestCarriedOverNs: Math.max(...columns.map((worker) => worker.live[liveIndex.longestCarriedOverNs])),
-      unservedFromWarmup: live(liveIndex.unservedFromWarmup),
-      unfinishedFromWarmup: live(liveIndex.unfinishedFromWarmup),
+      waitingNs: liveTotal(columns, 'waitingNs'),
+      unfinishedWaitNs: liveTotal(columns, 'unfinishedWaitNs'),
+      carriedOver: liveTotal(columns, 'carriedOver'),
+      carriedOverNs: liveTotal(columns, 'carriedOverNs'),
+      longestCarriedOverNs: Math.max(...columns.map(({ live }) => live[liveIndex.longestCarriedOverNs])),
+      unservedFromWarmup: liveTotal(columns, 'unservedFromWarmup'),
+      unfinishedFromWarmup: liveTotal(columns, 'unfinishedFromWarmup'),
     },
-    grantsInWindow: live(liveIndex.grantsInWindow),
-    startedInWindow: live(liveIndex.startedInWindow),
+    grantsInWindow: liveTotal(columns, 'grantsInWindow'),
+    startedInWindow: liveTotal(columns, 'startedInWindow'),
+    backlog: {
+      pending: backlogs.reduce((sum, { pending }) => sum + pending, 0),
+      peak: Math.max(0, ...backlogs.map(({ peak }) => peak)),
+      dropped: backlogs.reduce((sum, { dropped }) => sum + dropped, 0),
+    },
+  } satisfies Partial<Round>;
+}
+
+/** Returns the figures that come from the start and end times of the jobs. */
+function jobFiguresOf(
+  { plan, strategy }: RoundSpec,
+  { handoffs, cutShort, orphans, unheld, splitter }: Scanned,
+  { lost }: History,
+) {
+  const { recordsHolders } = subjectOf(strategy);
+  const stopsJobs = recordsHolders && plan.holder === 'guarded';
+  // On several machines, each job also asks a central clock for the time. That delay would distort the wait breakdown.
+  const hasJobTimes = recordsHolders && plan.machines === undefined && lost.length === 0;
+  const waitBreakdown = hasJobTimes ? splitter.result() : null;
+  return {
     handoffs: handoffs.count,
     ...(stopsJobs && cutShort.count > 0 && { cutShortJobs: cutShort.count }),
     ...(stopsJobs && cutShort.assumed > 0 && { assumedLeaseStops: cutShort.assumed }),
+    orphans: orphans.result(),
+    unheld: recordsHolders ? unheld.result() : null,
+    ...(waitBreakdown && { waitBreakdown }),
+  } satisfies Partial<Round>;
+}
+
+/** Returns the acquires and waits of each client. Clients of killed workers are left out, or the lock would look unfair. */
+function clientFiguresOf(
+  { spec: { plan }, measured }: MeasuredRound,
+  columns: Columns,
+  { orphans, overtaking }: Scanned,
+) {
+  const dead = new Set(orphans.dead.map(({ contender }) => Math.floor(contender / plan.contenders)));
+  const alive = columns.filter((_, worker) => worker < plan.workers && !dead.has(worker));
+  const overtaken = overtaking.result(measured.reports.flatMap(({ missedRequests }) => missedRequests));
+  const aliveClients = alive.flatMap((worker) =>
+    Array.from(worker.grantsOf, (_, client) => columns.indexOf(worker) * plan.contenders + client),
+  );
+  return {
     grantsOf: alive.flatMap(({ grantsOf }) => [...grantsOf]),
     overtakenClients: aliveClients.flatMap((client, at) => (overtaken.has(client) ? at : [])),
     waitUsOf: alive.flatMap(({ requestsOf, waitNsOf }) =>
       [...waitNsOf].map((ns, client) => (requestsOf[client] === 0 ? null : Math.round(ns / requestsOf[client] / 1000))),
     ),
+  } satisfies Partial<Round>;
+}
+
+/** Returns the commands that the servers received, and the CPU time that the round used. */
+function serverFiguresOf({ spec, shared, measured }: MeasuredRound, columns: Columns, grants: number) {
+  const { reports, failover } = measured;
+  const [openNs, closeNs] = controlOf(shared).window;
+  const windowMs = (closeNs - openNs) / 1e6;
+  // A failover test also sends its own probes over the lock's connections, so the lock's commands cannot be counted.
+  const sent = (what: 'commands' | 'roundTrips'): number | null =>
+    failover === undefined
+      ? sumOfSent(
+          reports.map((report) => report[what]),
+          grants,
+        )
+      : null;
+  return {
     commands: sent('commands'),
     roundTrips: sent('roundTrips'),
     ...measuredTrafficOf(reports, spec.plan.keys),
-    errors: mergeErrors(reports),
-    nodeFailures,
-    backlog: {
-      pending: total((report) => report.backlog.pending),
-      peak: Math.max(0, ...reports.map((report) => report.backlog.peak)),
-      dropped: total((report) => report.backlog.dropped),
-    },
-    orphans: orphans.result(),
-    unheld: recordsHolders ? unheld.result() : null,
-    resources: resourcesUsed({
-      ...measured,
-      windowMs: (closeNs - openNs) / 1e6,
-      grants: live(liveIndex.grantsInWindow),
-    }),
-    ...(waitBreakdown && { waitBreakdown }),
-    serverLoad: {
-      cpuRatio: busiestServerShare(measured, (closeNs - openNs) / 1e6),
-      peakConnections: measured.peakConnections ?? null,
-    },
-    ...otherFields,
-    series: series.result(),
-    interrupted: spec.signal.aborted,
-  };
-  const kept = reports.flatMap((report) => report.kept);
-  return {
-    round: withOutages(round, { spec, measured }, gaps, histograms, workerGaps.all),
-    folder: basename(spec.historyFolder!),
-    history,
-    kept,
-    calls: reports.flatMap(({ calls, requests }) => (calls === undefined ? [] : { ...calls, requests })),
-    histograms,
-    machines: machineRounds(spec.plan, columns),
-  };
+    resources: resourcesUsed({ ...measured, windowMs, grants: liveTotal(columns, 'grantsInWindow') }),
+    serverLoad: { cpuRatio: busiestServerShare(measured, windowMs), peakConnections: measured.peakConnections ?? null },
+  } satisfies Partial<Round>;
 }
 
 function measuredTrafficOf(reports: readonly WorkerReport[], keys: number): Pick<Round, 'measuredTraffic'> {
@@ -199,16 +259,12 @@ function missingCommands({ plan, strategy, servers }: RoundSpec, failures: reado
 }
 
 /** Returns an error message if the records were lost because their folder has disappeared. */
-function missingFolder({ historyFolder }: RoundSpec, reports: readonly WorkerReport[]): readonly string[] {
-  if (existsSync(historyFolder!) || reports.some(({ kept }) => kept.length > 0)) return [];
-  const folder = dirname(dirname(historyFolder!));
+function missingFolder(historyFolder: string, reports: readonly WorkerReport[]): readonly string[] {
+  if (existsSync(historyFolder) || reports.some(({ kept }) => kept.length > 0)) return [];
+  const folder = dirname(dirname(historyFolder));
   return [
     `the folder ${folder} was renamed, moved or deleted during the run. Repeat the run, and do not change the folder before it ends`,
   ];
-}
-
-function readRows({ rows }: History, readers: readonly { rows(block: GrantRows): void }[]): void {
-  for (const block of rows.blocks()) for (const reader of readers) reader.rows(block);
 }
 
 function resourceOf({ plan }: RoundSpec, shared: SharedBuffers, reports: readonly WorkerReport[]): Round['memory'] {

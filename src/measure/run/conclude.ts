@@ -44,11 +44,11 @@ import { comparisonsOf, tailComparisonsOf } from './ranking.js';
 import { planFor, type BenchmarkContext } from './round-spec.js';
 import { loadWithSuggestion } from './suggested-clients.js';
 import { summarise } from './summarise.js';
-import type { UncontendedResults } from './window.js';
+import type { UncontendedResults } from './round-summary.js';
 import { type EvaluatedRound, allRoundsOf, noRounds, type LockRounds } from './lock-rounds.js';
 import { withAppTest, type AppTests } from './app-tests.js';
 
-/** The results of all measurements. The maps are keyed by lock name, such as `redlock@fanout=sequential`. */
+/** The results of all rounds. The key of each map is the label of a lock, such as `redlock@fanout=sequential`. */
 export interface Rounds {
   readonly evaluated: ReadonlyMap<string, LockRounds>;
   readonly free: ReadonlyMap<string, UncontendedResults>;
@@ -73,9 +73,9 @@ export function contextOfRound(
   plan: Plan,
   strategy: StrategyPlan,
   { harm }: Pick<Workload, 'harm'>,
-  { measurement, nodeNames }: Pick<Round, 'measurement' | 'nodeNames'>,
+  { measurement: phase, nodeNames }: Pick<Round, 'measurement' | 'nodeNames'>,
 ): CheckContext {
-  const own = planFor(plan, measurement, strategy);
+  const own = planFor(plan, phase, strategy);
   return contextOf(own, strategy, own.workload === plan.workload ? harm : null, nodeNames);
 }
 
@@ -142,14 +142,14 @@ export function resultOf(
 }
 
 /**
- * Returns the servers to list in the result. If several server groups have the same version, keeps only the largest.
+ * Returns the servers to list in the result. Of the locks whose servers have the same version, the one with the most servers counts.
  */
 function mostServers({ serversOf }: Rounds): Environment['servers'] {
   const groups = [...serversOf.values()].toSorted((a, b) => b.length - a.length);
   return groups.filter(([one], at) => groups.findIndex(([other]) => other?.version === one?.version) === at).flat();
 }
 
-/** If the user has measured `none`, and its jobs have overlapped, that is the control run. Otherwise returns null. */
+/** If the run includes the strategy `none` and its jobs overlapped, returns how often. No control run is needed then. */
 function powerOfMeasuredControl({ strategies }: Plan, { evaluated }: Rounds): RunResult['detectionPower'] {
   const rounds = strategies.flatMap(({ name, label }) =>
     name === 'none' ? allRoundsOf(evaluated.get(label) ?? noRounds) : [],
@@ -160,6 +160,7 @@ function powerOfMeasuredControl({ strategies }: Plan, { evaluated }: Rounds): Ru
   return violations === 0 ? null : { grants, violationsPer1000: (1000 * violations) / grants };
 }
 
+/** Runs the control run without a lock, builds the result of all locks, and writes the result files. */
 export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: Ending): Promise<Result> {
   const { plan, store, signal } = parts;
   const { startedAt, warnings, failure, endedEarly, control, interruptedExitCode } = ending;

@@ -64,7 +64,7 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
       latencyMs: [],
     },
     strategy,
-    measurement: 'chosen',
+    phase: 'chosen',
     round: 0,
     historyFolder: parts.store.historyFolder('control'),
     servers: noServers,

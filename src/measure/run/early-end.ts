@@ -1,6 +1,6 @@
 /**
  * Implements `--abort-on-fail`, which ends a run as soon as it can no longer pass. Violations between different worker
- * processes are detected only after each measurement, because processes do not share memory.
+ * processes are detected only after each round, because processes do not share memory.
  */
 import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
 import { formatFigure } from '../../base/units.js';
@@ -32,7 +32,7 @@ export interface PlannedRound {
 
 /**
  * If the run can no longer pass, returns a message that says why. Otherwise returns null. `remaining` lists the
- * measurements that have not run yet.
+ * repetitions of each lock that have not run yet.
  */
 export function whyHopeless(
   plan: Plan,

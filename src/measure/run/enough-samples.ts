@@ -1,14 +1,14 @@
-/** Extends an uncontended measurement that has too few samples for a median or for a threshold. */
+/** Extends the uncontended phase if it has too few samples for a median or for a threshold. */
 import { mergedHistogram, sampleCount, samplesFor } from '../record/histogram.js';
-import type { Measurement } from '../../contract/index.js';
 import { longestSamplingMs } from '../../rules/limits.js';
+import type { Phase } from './round-spec.js';
 
-/** Limit for the further windows together, in ms. */
+/** Limit for all further rounds together, in ms. */
 const mostAddedMs = 6000;
 
 /**
- * Adds further windows to the histogram `first`, until it has enough samples for a median or the limit is reached.
- * @param measureAgain Measures one more window. Resolves with null if that is not possible.
+ * Adds further rounds to the histogram `first`, until it has enough samples for a median or the limit is reached.
+ * @param measureAgain Measures one more round. Resolves with null if that is not possible.
  */
 export async function withEnoughSamples(
   first: Float64Array,
@@ -25,18 +25,13 @@ export async function withEnoughSamples(
 }
 
 /**
- * Returns whether one set of workers must measure another window to reach its share of `leastSamples`.
- * @param samples The number of samples that each lock has after `windows` windows.
+ * Returns whether one set of workers must measure another round to reach its share of `leastSamples`.
+ * @param samples The number of samples that each lock has after `rounds` rounds.
  */
-export function needsWindow(
-  measurement: Measurement,
-  repeat: number,
-  windows: number,
-  samples: readonly number[],
-): boolean {
-  if (windows < measurement.windows) return true;
-  const { leastSamples = 0, generations, windowMs } = measurement;
+export function needsRound(phase: Phase, repeat: number, rounds: number, samples: readonly number[]): boolean {
+  if (rounds < phase.windows) return true;
+  const { leastSamples = 0, generations, windowMs } = phase;
   const workerSets = generations * repeat;
-  const hasTimeLeft = workerSets * (windows + 1) * windowMs <= longestSamplingMs;
+  const hasTimeLeft = workerSets * (rounds + 1) * windowMs <= longestSamplingMs;
   return hasTimeLeft && samples.some((count) => count > 0 && count * workerSets < leastSamples);
 }

@@ -7,7 +7,7 @@ import { emptyHistogram, recordNs } from '../record/histogram.js';
 import { mergeHistograms, type Histograms, type Round } from '../record/round.js';
 import { summarise } from './summarise.js';
 import { planOf } from './testing.js';
-import { UncontendedResults, type MeasuredWindow, type WindowResult } from './window.js';
+import { UncontendedResults, type RoundSummary, type RoundCounts } from './round-summary.js';
 import { requestsIn } from '../record/request-series.js';
 import { type EvaluatedRound, noRounds, withRound } from './lock-rounds.js';
 
@@ -78,7 +78,7 @@ export function evaluatedRound({
   return { round, histograms: noLatencies, machines: [], verdicts, harm: 0, refusedOperations: 0, ...evaluated };
 }
 
-type WindowChanges = Partial<WindowResult> & { readonly more?: Partial<MeasuredWindow> };
+type WindowChanges = Partial<RoundCounts> & { readonly more?: Partial<RoundSummary> };
 
 /** Each measurement has its own set of workers. By default, it has 100 grants in 500 ms. */
 export function freeKeysOf(windows: readonly WindowChanges[], incidents: readonly string[] = []): UncontendedResults {

@@ -1,23 +1,23 @@
 /**
- * Measures a free lock under a light load. The measurement `free` runs all clients at full speed, so its times include
+ * Measures a free lock under a light load. The uncontended phase runs all clients at full speed, so its times include
  * the wait behind the other clients of a worker, and grow with their number.
  */
 import { withEnoughSamples } from './enough-samples.js';
 import type { MeasuredRound } from './measure.js';
 import { runRound } from './run-round.js';
-import { windowOf } from './window.js';
+import { summariseRound } from './round-summary.js';
 import type { Plan } from '../../contract/index.js';
 import { mergedHistogram } from '../record/histogram.js';
 import { repeated, type TimeRange } from '../../base/time-range.js';
 
 const windowMs = 150;
 const longestWindowMs = 500;
-/** After the full load, the first windows with one client are slower, so they do not count. */
+/** After the full load, the first rounds with one client are slower, so they do not count. */
 const warmupTurns = 4;
-/** The measured windows of all locks together, and the fewest for each lock. */
+/** The measured rounds of all locks together, and the fewest for each lock. */
 const [allTurns, leastTurns] = [7, 3];
 
-/** Returns how many windows each lock gets with one set of workers. A short run gets fewer. */
+/** Returns how many rounds each lock gets with one set of workers. A short run gets fewer. */
 export function lightTurns({ zonesMs, durationMs }: Plan, locks: number): { warmup: number; measured: number } {
   if (zonesMs !== undefined) return { warmup: 0, measured: 1 };
   const most = Math.floor(durationMs / 4 / windowMs);
@@ -25,7 +25,7 @@ export function lightTurns({ zonesMs, durationMs }: Plan, locks: number): { warm
   return { warmup: Math.min(most, warmupTurns), measured: Math.max(1, measured) };
 }
 
-/** Returns the time for all windows of one set of workers. With `--latency`, a median can need more and longer ones. */
+/** Returns the time for all rounds of one set of workers. With `--latency`, a median can need more and longer ones. */
 export function lightLoadTime(plan: Plan, locks: number): TimeRange {
   if (plan.zonesMs !== undefined) return [0, 2000 * locks];
   const { warmup, measured } = lightTurns(plan, locks);
@@ -34,8 +34,8 @@ export function lightLoadTime(plan: Plan, locks: number): TimeRange {
 }
 
 /**
- * Measures one more window, and returns the histogram of all times so far. Null if they cannot be measured.
- * @param full A finished round of the measurement `free`, whose workers still run.
+ * Measures one more round, and returns the histogram of all times so far. Null if they cannot be measured.
+ * @param full A finished round of the uncontended phase, whose workers still run.
  * @param isLast True to go on until there are enough samples for a median.
  */
 export async function measureLightLoad(
@@ -47,7 +47,7 @@ export async function measureLightLoad(
   const { plan, strategy, signal, observer } = spec;
   if (full.measured.lost.length > 0) return null;
   if (plan.zonesMs !== undefined) return timesInZones(full, 'service');
-  const { result } = windowOf(full);
+  const { result } = summariseRound(full);
   // A lock that is kept after its job is not free when the same client asks again.
   if (result.locks === 0 || strategy.isKeptAfterJob === true) return null;
   const cycleMs = (result.windowMs * plan.workers * plan.contenders) / result.locks;
@@ -76,14 +76,14 @@ export async function measureLightLoad(
 export async function timesInZones(first: MeasuredRound, latency: 'service' | 'wait'): Promise<Float64Array | null> {
   const { spec } = first;
   const { plan, strategy, signal, observer } = spec;
-  const { result, histograms } = windowOf(first);
+  const { result, histograms } = summariseRound(first);
   if (result.grants === 0) return null;
   let { locks } = result;
   let last = first;
   const times = await withEnoughSamples(histograms[latency], plan.durationMs, async () => {
     if (signal.aborted || strategy.isKeptAfterJob === true || last.measured.lost.length > 0) return null;
     last = await runRound({ ...spec, round: 0, secondsFolder: null, observer: { ...observer, tick: () => {} } });
-    const further = windowOf(last);
+    const further = summariseRound(last);
     locks += further.result.locks;
     return further.histograms[latency];
   });
@@ -91,6 +91,6 @@ export async function timesInZones(first: MeasuredRound, latency: 'service' | 'w
 }
 
 function timesOf(round: MeasuredRound): Float64Array | null {
-  const { result, histograms } = windowOf(round);
+  const { result, histograms } = summariseRound(round);
   return result.grants === 0 || round.measured.lost.length > 0 ? null : histograms.service;
 }

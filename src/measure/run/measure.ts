@@ -1,3 +1,4 @@
+/** Starts the clients of a round, watches them during the measured time, and stops them. */
 import { after, delay, nowNs } from '../../base/clock.js';
 import { standstillLimitMs, StandstillWatch } from '../../base/standstill.js';
 import type { ErrorTable, History, Plan } from '../../contract/index.js';
@@ -19,17 +20,17 @@ import { drainOf } from '../../rules/drain.js';
 import { ConnectionWatch } from './live/connection-watch.js';
 
 const pollMs = 20;
-/** A drain that takes longer than this, in ms, shows in the progress. */
+/** If the last requests take longer than this many ms to finish, the progress line says so. */
 const silentDrainMs = 2500;
-/** Extra time in ms that is added to the warm-up, so that all workers are running when the measurement begins. */
+/** Extra time in ms that is added to the warm-up, so that all workers are running when the measured time begins. */
 const openingMs = 20;
 /** Extra warm-up time in ms for remote workers. It is longer, because the start message takes longer to reach them. */
 const remoteOpeningMs = 150;
-/** Advance notice in ms when a measurement ends early. It gives all workers time to receive the new end time. */
+/** If a round must end early, it goes on for this many ms, so that all workers receive its new end in time. */
 const noticeMs = 20;
 const remoteNoticeMs = 150;
 /**
- * With `--abort-on-fail`, a measurement takes at least this many ms. A shorter one would have too little data to show
+ * With `--abort-on-fail`, a round takes at least this many ms. A shorter one would have too little data to show
  * what went wrong.
  */
 const leastWindowMs = 500;
@@ -48,7 +49,7 @@ export interface Measured {
   readonly starved: readonly Period[];
   readonly disturbances: readonly string[];
   readonly faults: Awaited<ReturnType<FaultSchedule['end']>>;
-  /** True if `--abort-on-fail` ended the measurement early. */
+  /** True if `--abort-on-fail` ended the round early. */
   readonly reachedLimit: boolean;
   readonly failover?: FailoverRecords;
 }
@@ -61,29 +62,90 @@ export interface MeasuredRound extends Pick<Round, 'incidents' | 'clientOptions'
   readonly errorTable: ErrorTable;
 }
 
-export async function measure(
-  spec: RoundSpec,
-  shared: SharedBuffers,
-  workerPool: WorkerPool,
-  watcher: Watcher,
-  schedule: FaultSchedule,
-  failover: FailoverWatch | null,
-): Promise<Measured & Pick<Round, 'series' | 'course' | 'afterFault'>> {
-  const { plan, servers, signal } = spec;
+/** The parts of a round that `runRound` has set up. */
+export interface RoundParts {
+  readonly spec: RoundSpec;
+  readonly shared: SharedBuffers;
+  readonly workerPool: WorkerPool;
+  readonly watcher: Watcher;
+  readonly schedule: FaultSchedule;
+  readonly failover: FailoverWatch | null;
+}
+
+/**
+ * Measures one round. The steps must read the clock in this order, because each reading bounds a different time: the
+ * servers' CPU time, the measured time, or a pause of lockbench.
+ */
+export async function measure(parts: RoundParts): Promise<Measured & Pick<Round, 'series' | 'course' | 'afterFault'>> {
+  const { spec, shared, schedule, failover } = parts;
+  const { plan, servers } = spec;
   const { window } = controlOf(shared);
-  // Reads the CPU time of servers in containers or on other machines. The servers must report it themselves, because
-  // their processes are not visible here.
-  const readServerCpuMs = (): Promise<readonly number[]> =>
-    servers.families.every((pids) => pids.length > 0) ? Promise.resolve([]) : servers.cpuMs();
-  const cpuBeforeMs = await readServerCpuMs();
+  const cpuBeforeMs = await reportedCpuMs(spec);
   const cpuReadNs = nowNs();
   const idle = sampleUsage(servers.families);
+
+  const standstill = startClients(parts);
+  const { begin, reachedLimit, leaderless, clock, starvation, connections } = await watchClients(parts, standstill);
+  const pausedMs = standstill.look();
+  window[windowIndex.openNs] = Math.min(window[windowIndex.openNs], nowNs());
+  window[windowIndex.closeNs] = Math.min(window[windowIndex.closeNs], nowNs());
+  const end = sampleUsage(servers.families);
+  const { overTime, answers } = await standstill.during(() => stopClients(parts, reachedLimit));
+
+  // If lockbench was paused during the drain, that counts only if the pause was long enough to let leases expire.
+  const longestMs = standstill.look();
+  const standstillMs = longestMs > standstillLimitMs ? longestMs : pausedMs;
+  const serverCpuMs = (await reportedCpuMs(spec)).map((ms, i) => ms - cpuBeforeMs[i]);
+  // The servers' CPU time includes the warm-up and the drain, so only this share of it belongs to the measured time.
+  const measuredShare = (window[windowIndex.closeNs] - window[windowIndex.openNs]) / (nowNs() - cpuReadNs);
+  const afterFault = await spec.beforeHealing?.(overTime.series);
+  const faults = await schedule.end();
+  const reports = answers.filter((answer) => typeof answer !== 'string');
+  // Ignore pauses of workers if the run injects faults, because a fault can pause a worker on purpose.
+  const stoppedMs = plan.faults.length > 0 ? [] : reports.map((report) => report.standstillMs);
+  return {
+    ...overTime,
+    ...(afterFault && { afterFault }),
+    begin: begin ?? end,
+    end,
+    serverCpuMs: serverCpuMs.map((ms) => ms * measuredShare),
+    peakConnections: await connections.end(),
+    busiestServerMs: busiestServerMs(idle, sampleUsage(servers.families)) ?? (Math.max(0, ...serverCpuMs) || null),
+    reports,
+    lost: whyLost(answers),
+    standstillMs: Math.max(standstillMs, ...stoppedMs),
+    leaderless,
+    starved: [...starvation.periods, ...reports.flatMap(({ starved = [] }) => starved)],
+    disturbances: clock.disturbances,
+    faults,
+    reachedLimit,
+    ...(failover && {
+      failover: failover.records(window[windowIndex.openNs] / 1e6, window[windowIndex.closeNs] / 1e6),
+    }),
+  };
+}
+
+/** Asks the servers for their CPU time. Returns nothing for local servers, whose CPU time the operating system reports. */
+function reportedCpuMs({ servers }: RoundSpec): Promise<readonly number[]> {
+  return servers.families.every((pids) => pids.length > 0) ? Promise.resolve([]) : servers.cpuMs();
+}
+
+/** Sets the start and the end of the measured time, and starts the clients and the faults. */
+function startClients({ spec: { plan }, shared, workerPool, schedule }: RoundParts): StandstillWatch {
+  const { window } = controlOf(shared);
   window[windowIndex.openNs] =
     nowNs() + (plan.warmupMs + (plan.machines === undefined ? openingMs : remoteOpeningMs)) * 1e6;
   window[windowIndex.closeNs] = window[windowIndex.openNs] + plan.durationMs * 1e6;
   const standstill = new StandstillWatch(pollMs);
   workerPool.go([window[windowIndex.openNs], window[windowIndex.closeNs]]);
   schedule.start(window[windowIndex.openNs] / 1e6, window[windowIndex.closeNs] / 1e6);
+  return standstill;
+}
+
+/** Samples the clients and the servers until the measured time is over. Ends that time early if the run must stop. */
+async function watchClients({ spec, shared, workerPool, watcher, failover }: RoundParts, standstill: StandstillWatch) {
+  const { plan, servers, signal } = spec;
+  const { window } = controlOf(shared);
   let begin: UsageSample | null = null;
   const clock = new ClockWatch();
   const starvation = new StarvationWatch(1000, () =>
@@ -113,55 +175,25 @@ export async function measure(
     ended = true;
     closeWindow(plan, window, workerPool);
   }
-  const leaderless = leader?.end() ?? [];
-  const inWindowMs = standstill.look();
-  window[windowIndex.openNs] = Math.min(window[windowIndex.openNs], nowNs());
-  window[windowIndex.closeNs] = Math.min(window[windowIndex.closeNs], nowNs());
-  const end = sampleUsage(servers.families);
-  const { overTime, answers } = await standstill.during(async () => {
-    await workerPool.waitForCounters(window[windowIndex.closeNs]);
-    const results = { overTime: watcher.end() };
-    // An old primary that came back now would grant locks to the clients that still wait for it.
-    if (spec.beforeHealing === undefined && failover === null) await schedule.end();
-    // After `--abort-on-fail`, the verdict is certain, and a drain would only keep an overloaded server under load.
-    if (!signal.aborted && !reachedLimit) await drain(spec, shared, workerPool);
-    const stopped = await Promise.all([workerPool.stop(), failover?.lateWorker.stop() ?? []]);
-    return { ...results, answers: stopped.flat() };
-  });
-  // A pause after the measurement counts only if it is long, because it can then end the leases of the last holders.
-  const longestMs = standstill.look();
-  const standstillMs = longestMs > standstillLimitMs ? longestMs : inWindowMs;
-  const serverCpuMs = (await readServerCpuMs()).map((ms, i) => ms - cpuBeforeMs[i]);
-  // The CPU time that servers report also covers the warm-up and the drain.
-  const measuredShare = (window[windowIndex.closeNs] - window[windowIndex.openNs]) / (nowNs() - cpuReadNs);
-  const afterFault = await spec.beforeHealing?.(overTime.series);
-  const faults = await schedule.end();
-  const reports = answers.filter((answer) => typeof answer !== 'string');
-  // Ignore pauses of workers if the run injects faults, because a fault can pause a worker on purpose.
-  const stoppedMs = plan.faults.length > 0 ? [] : reports.map((report) => report.standstillMs);
-  return {
-    ...overTime,
-    ...(afterFault && { afterFault }),
-    begin: begin ?? end,
-    end,
-    serverCpuMs: serverCpuMs.map((ms) => ms * measuredShare),
-    peakConnections: await connections.end(),
-    busiestServerMs: busiestServerMs(idle, sampleUsage(servers.families)) ?? (Math.max(0, ...serverCpuMs) || null),
-    reports,
-    lost: whyLost(answers),
-    standstillMs: Math.max(standstillMs, ...stoppedMs),
-    leaderless,
-    starved: [...starvation.periods, ...reports.flatMap(({ starved = [] }) => starved)],
-    disturbances: clock.disturbances,
-    faults,
-    reachedLimit,
-    ...(failover && {
-      failover: failover.records(window[windowIndex.openNs] / 1e6, window[windowIndex.closeNs] / 1e6),
-    }),
-  };
+  return { begin, reachedLimit, leaderless: leader?.end() ?? [], clock, starvation, connections };
 }
 
-/** Also counts requests from the warm-up. After a slow start, they can be the only ones. */
+/** Ends the faults, lets the last requests finish, and returns the report of each worker, or why it has none. */
+async function stopClients(
+  { spec, shared, workerPool, watcher, schedule, failover }: RoundParts,
+  reachedLimit: boolean,
+) {
+  await workerPool.waitForCounters(controlOf(shared).window[windowIndex.closeNs]);
+  const overTime = watcher.end();
+  // After a failover, the old primary stays down for now. Otherwise it would grant locks to clients that still use it.
+  if (spec.beforeHealing === undefined && failover === null) await schedule.end();
+  // If `--abort-on-fail` has ended the round, the run has failed already, so more load on the servers is useless.
+  if (!spec.signal.aborted && !reachedLimit) await drain(spec, shared, workerPool);
+  const stopped = await Promise.all([workerPool.stop(), failover?.lateWorker.stop() ?? []]);
+  return { overTime, answers: stopped.flat() };
+}
+
+/** Returns whether any client is waiting for the lock, even one that asked for it during the warm-up. */
 function hasWaiters({ workers }: SharedBuffers): boolean {
   return attemptsOf(sumCounters(workers.map((worker) => workerColumns(worker).all))).underWay > 0;
 }
@@ -191,7 +223,7 @@ function closeWindow({ isolate, machines }: Plan, window: Float64Array, workerPo
 }
 
 /**
- * Waits until the operations that began during the measurement have ended. Otherwise, the longest waits would be
+ * Waits until the requests that began during the measured time have ended. Otherwise, the longest waits would be
  * missing in the results.
  */
 async function drain(spec: RoundSpec, shared: SharedBuffers, workerPool: WorkerPool): Promise<void> {
@@ -199,7 +231,7 @@ async function drain(spec: RoundSpec, shared: SharedBuffers, workerPool: WorkerP
   const { window } = controlOf(shared);
   const columns = shared.workers.map(workerColumns);
   const closeNs = window[windowIndex.closeNs];
-  const { limitMs, includesWarmup } = drainOf(spec.plan, spec.measurement, spec.isComparison);
+  const { limitMs, includesWarmup } = drainOf(spec.plan, spec.phase, spec.isComparison);
   const hasRequests = (live: Float64Array): boolean =>
     live[liveIndex.pending] > 0 ||
     (includesWarmup && live[liveIndex.pendingFromWarmup] > 0) ||
@@ -223,9 +255,10 @@ function whyLost(answers: readonly (WorkerReport | string)[]): string[] {
   });
 }
 
+/** Returns the workers' warnings about a round, such as releases that did not finish. */
 export function remarks(reports: readonly WorkerReport[]): string[] {
   const own = [...new Set(reports.flatMap((report) => report.remarks))];
-  // The figures of calls have the calls that have not ended.
+  // An application test reports its unfinished calls in its own table.
   if (reports.some(({ calls }) => calls !== undefined)) return own;
   const total = (what: 'unsettled' | 'stillWaiting'): number => reports.reduce((sum, report) => sum + report[what], 0);
   const [unsettled, waiting] = [total('unsettled'), total('stillWaiting')];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { needsWindow } from './enough-samples.js';
+import { needsRound } from './enough-samples.js';
 import { planOf } from './testing.js';
 
 it.each([
@@ -12,6 +12,6 @@ it.each([
   'an uncontended p99 with %o, after %i windows with %o samples, needs more: %s',
   async (more, windows, samples, is) => {
     const plan = await planOf({ strategy: 'single', threshold: 'uncontended.wait.p99<1s', ...more });
-    expect(needsWindow(plan.measurements[0], plan.repeat, windows, samples)).toBe(is);
+    expect(needsRound(plan.measurements[0], plan.repeat, windows, samples)).toBe(is);
   },
 );

@@ -15,9 +15,9 @@ import type { Observer } from '../../base/observer.js';
 import { serverUseText } from '../../user-code/server-use.js';
 import { testLock } from '../../verify/own-lock/lock-test.js';
 import { refuseLatency } from '../../verify/own-lock/sentinel-hint.js';
-import type { LockUnderTest } from './by-turns.js';
 import { growthKinds } from '../../contract/growth.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
+import type { LockUnderTest } from './servers-in-use.js';
 
 /** Results of the correctness tests, by lock name. A lock has no entry if its file exports a full `LockStrategy`. */
 export type LockTests = ReadonlyMap<string, LockTest>;

@@ -23,7 +23,7 @@ import { conclude, evaluateRound, type Ending } from './conclude.js';
 import type { Measured, MeasuredRound } from './measure.js';
 import type { BenchmarkContext, RoundSpec } from './round-spec.js';
 import { noServers } from './servers-in-use.js';
-import { UncontendedResults, windowOf } from './window.js';
+import { UncontendedResults, summariseRound } from './round-summary.js';
 import { type EvaluatedRound, noRounds, withRound } from './lock-rounds.js';
 
 /** One request of a client. */
@@ -54,7 +54,7 @@ export interface WrittenRound {
   /** Index of the lock in the plan. Default: 0 */
   readonly lock?: number;
   /** Default: `chosen` */
-  readonly measurement?: RoundSpec['measurement'];
+  readonly measurement?: RoundSpec['phase'];
   readonly reports?: readonly Partial<WorkerReport>[];
   readonly measured?: Partial<Measured>;
   readonly course?: MeasuredRound['course'];
@@ -158,7 +158,14 @@ async function record(context: BenchmarkContext, written: WrittenRound, round: n
   const reports = await Promise.all(workers.map((worker, at) => reportOf(worker, written.reports?.[at])));
   const usage = { servers: [], machine: null };
   const { measurement = 'chosen', course } = written;
-  const spec: Partial<RoundSpec> = { ...context, strategy, measurement, round, historyFolder, servers: noServers };
+  const spec: Partial<RoundSpec> = {
+    ...context,
+    strategy,
+    phase: measurement,
+    round,
+    historyFolder,
+    servers: noServers,
+  };
   const logs = reports.flatMap(({ requests }) => requests);
   return {
     spec: spec as RoundSpec,
@@ -221,7 +228,7 @@ export async function resultOfRecords(
     const { label } = round.spec.strategy;
     if (written.measurement === 'free') {
       const results = free.get(label) ?? new UncontendedResults();
-      results.add(0, windowOf(round), []);
+      results.add(0, summariseRound(round), []);
       free.set(label, results);
     } else evaluated.push(await evaluateRound(context, round.spec.strategy, collect(round, left)));
   }

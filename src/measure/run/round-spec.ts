@@ -10,10 +10,14 @@ import type { Round } from '../record/round.js';
 import type { RunStore } from '../record/run-folder.js';
 import { contendersInZones } from '../../rules/zones.js';
 
+/** One phase of a run, such as the contended one. Plans and results store it under the name "measurement". */
+export type Phase = Measurement;
+
+/** Everything that is needed to measure one round of one lock. */
 export interface RoundSpec {
   readonly plan: Plan;
   readonly strategy: StrategyPlan;
-  readonly measurement: Measurement['name'];
+  readonly phase: Phase['name'];
   readonly round: number;
   readonly workload: Workload;
   readonly shape: LoadShape;
@@ -33,15 +37,15 @@ export interface RoundSpec {
   readonly observer: Observer;
   readonly signal: AbortSignal;
   /**
-   * Number of mutual exclusion violations at which `--abort-on-fail` ends the measurement early. Infinity without that
+   * Number of mutual exclusion violations at which `--abort-on-fail` ends the round early. Infinity without that
    * option.
    */
   readonly doubleGrantLimit: number;
-  /** True in `compare`, whose many short rounds keep the short drain. Default: false */
+  /** True in `compare`. Its rounds are many and short, so each waits only briefly for its last requests. Default: false */
   readonly isComparison?: boolean;
   /** True if the clients stop while a fault still lasts. They then do not wait for their last releases. */
   readonly endsDuringFault?: boolean;
-  /** Measures something else with the same workers, after this measurement and before its faults are undone. */
+  /** Is called after this round, while its faults still last, to measure an extra round with the same workers. */
   readonly beforeHealing?: (series: Round['series']) => Promise<NonNullable<Round['afterFault']>>;
 }
 
@@ -58,24 +62,24 @@ export interface BenchmarkContext {
 }
 
 /**
- * Returns the settings for the measurement `name`. Returns `plan` unchanged if it has no such measurement, as in
+ * Returns the settings for one round of the phase `name`. Returns `plan` unchanged if it has no such phase, as in
  * results with schema version 1.
  */
 export function planFor(
   plan: Plan,
-  name: Measurement['name'],
+  name: Phase['name'],
   { leastTtlMs, fencing }: Pick<StrategyPlan, 'leastTtlMs' | 'fencing'>,
 ): Plan {
-  const measurement = plan.measurements.find((one) => one.name === name);
-  if (measurement === undefined) return plan;
-  const base = measurement.settings.holdMs === undefined ? plan : omit(plan, 'holdSpread');
-  const own = { ...base, ...measurement.settings, fencing, durationMs: measurement.windowMs };
+  const phase = plan.measurements.find((one) => one.name === name);
+  if (phase === undefined) return plan;
+  const base = phase.settings.holdMs === undefined ? plan : omit(plan, 'holdSpread');
+  const own = { ...base, ...phase.settings, fencing, durationMs: phase.windowMs };
   const ttlMs = Math.max(own.ttlMs, leastTtlMs);
   if (name !== 'free') return { ...own, ttlMs };
   return { ...omit(own, 'rampToHz'), ttlMs, faults: [], load: closed.name, rateHz: null, operations: null };
 }
 
-/** Returns the load of the measurement `free`. It is a closed loop, also in a run with `--rate`. */
+/** Returns the load of the uncontended phase. It is a closed loop, also in a run with `--rate`. */
 export function freeLoadOf({ zonesMs }: Plan): Pick<RoundSpec, 'shape' | 'mostContenders'> {
   return { shape: closed, ...(zonesMs !== undefined && { mostContenders: contendersInZones }) };
 }
@@ -86,7 +90,7 @@ export function workersByMachine<T>(machines: number, workers: readonly T[]): re
   return Array.from({ length: machines }, (_, at) => workers.slice(at * each, (at + 1) * each));
 }
 
-/** Returns how many measurements each lock gets. Measurements without contention (`free`) are not counted. */
+/** Returns how many rounds each lock gets, without those of the uncontended phase. */
 export function recordedRounds({ measurements, repeat }: Plan): number {
   const each = measurements.map((one) => (one.name === 'free' ? 0 : one.windows * one.generations));
   return repeat * (each.length === 0 ? 1 : each.reduce((sum, count) => sum + count, 0));

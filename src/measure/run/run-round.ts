@@ -1,6 +1,6 @@
 /**
- * Runs one measurement of one lock design. The clients begin before the measured time and stop after it, so that all of
- * them are active during the whole measurement.
+ * Sets up one round of one lock: its shared memory, the tasks of its workers, and its faults. The clients start before
+ * the measured time and stop after it, so that all of them are active throughout.
  */
 import { CancelSource } from '../../base/cancel.js';
 import { nowNs } from '../../base/clock.js';
@@ -66,7 +66,7 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
     const sinceMs = (nowNs() - window[windowIndex.openNs]) / 1e6;
     const when = `${(Math.abs(sinceMs) / 1000).toFixed(1)} s ${sinceMs < 0 ? 'before' : 'after'} the start`;
     incidents.push(Number.isFinite(sinceMs) ? `${when}: ${text}` : text);
-    // The fault schedule announces what lockbench does on purpose.
+    // Injected faults are not printed here, because the fault schedule prints them.
     if (!planned) spec.observer.note(`${spec.strategy.label}: ${text}`);
   };
   const stopListening = servers.onIncident(addIncident);
@@ -87,24 +87,24 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
     const ramps = spec.plan.rampToHz === undefined ? null : await import('./live/ramp-limits.js');
     const ramp = ramps && new ramps.RampLimits(spec.plan, spec.strategy);
     await schedule.prepare();
-    const { series, course, afterFault, ...measured } = await measure(
+    const { series, course, afterFault, ...measured } = await measure({
       spec,
       shared,
       workerPool,
-      new Watcher(shared, spec, ramp),
+      watcher: new Watcher(shared, spec, ramp),
       schedule,
       failover,
-    );
+    });
     // `resource` is the storage that the lock protects. Stop it after the workers, so that it receives all their
     // writes.
     const { lost } = (await resource?.stop()) ?? { lost: [] };
-    // The reports of the workers do not say when these events happened.
+    // These warnings bypass `addIncident`, which would add a time that the workers have not reported.
     for (const text of remarks(measured.reports)) {
       incidents.push(text);
       spec.observer.note(`${spec.strategy.label}: ${text}`);
     }
     const errorTable = mergeErrorTables([...measured.reports.map((report) => report.errorTable), ...lastErrors]);
-    // A comparison has no table of errors.
+    // The report of `compare` does not list errors, so the first one is printed here.
     const thrown = spec.isComparison ? errorTable.kinds.find(({ source }) => source === 'thrown') : undefined;
     if (thrown !== undefined) spec.observer.note(`${spec.strategy.label}: the lock threw ${thrown.message}`);
     const logs = measured.reports.flatMap(({ requests }) => requests);
@@ -154,13 +154,13 @@ function scheduleOf(
 }
 
 function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProcess | null): WorkerTask[] {
-  const { plan, strategy, measurement, round, historyFolder, serverLinks, faults, logFile } = spec;
+  const { plan, strategy, phase, round, historyFolder, serverLinks, faults, logFile } = spec;
   const { endsDuringFault, mostContenders } = spec;
   return shared.workers.map((_, index) => ({
     index,
     plan,
     strategy,
-    // The worker that connects after a failover uses the addresses of the first one.
+    // A failover test has one extra worker, which connects after the failover. It uses the addresses of worker 0.
     endpoints: serverLinks.endpointsOf(index % plan.workers),
     shared,
     historyFile: historyFolder === null ? null : chunkFile(historyFolder, index),
@@ -171,9 +171,9 @@ function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProce
         : null,
     logFile: plan.machines === undefined ? logFile : null,
     hasClientClock: faults.some(({ needs }) => needs.clientClock === true),
-    measurement,
+    measurement: phase,
     round,
-    isTracedLater: measurement === 'free' && faults.length > 0,
+    isTracedLater: phase === 'free' && faults.length > 0,
     ...(hasFailover(spec) && { probesOwnKeys: true }),
     ...(endsDuringFault && { endsDuringFault }),
     ...(mostContenders !== undefined && { mostContenders }),

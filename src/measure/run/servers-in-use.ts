@@ -8,9 +8,18 @@ import type { RunningServers, ServerHosts } from '../../backends/open-servers.js
 import { sharedSessionsError, shimsFor } from '../../faults/shared/fault-needs.js';
 import { PeerProxies } from '../../faults/shared/peer-proxies.js';
 import { openServerLinks, type ServerLinks } from '../../faults/shared/server-links.js';
-import type { LockUnderTest } from './by-turns.js';
 import { failureTimerOf } from '../../backends/registry.js';
 import { backendsOfApp } from '../../rules/subject.js';
+
+export interface LockUnderTest {
+  readonly strategy: StrategyPlan;
+  readonly servers: RunningServers;
+  readonly serverLinks: ServerLinks;
+  /** Every lock name of this strategy begins with this prefix, such as `2:`. */
+  readonly keyPrefix: string;
+  /** `--abort-on-fail` ends a round at this number of violations of mutual exclusion. Default: no limit */
+  readonly doubleGrantLimit?: number;
+}
 
 export interface ServersInUse {
   /** Servers of each strategy, in the same order as the strategies. */

@@ -2,7 +2,8 @@
  * Decides when new workers are warm. V8 optimises a function after some thousand calls, and until then a lock is two to
  * three times slower. As in BenchmarkDotNet, the warm-up ends when the speed has stopped rising.
  */
-import type { Measurement, Plan } from '../../contract/index.js';
+import type { Plan } from '../../contract/index.js';
+import type { Phase } from './round-spec.js';
 
 export interface WarmupSample {
   readonly atMs: number;
@@ -29,16 +30,16 @@ export function isSteady(samples: readonly WarmupSample[]): boolean {
   return rates.at(-1)! <= toleratedRise * Math.max(...rates.slice(0, -span));
 }
 
-/** Maximum warm-up time in ms for workers that have already run a measurement. */
+/** Maximum warm-up time in ms for workers that have already measured a round. */
 const shortWarmupMs = 100;
 
-/** Returns how long the clients run before one window of a measurement opens. */
-export function warmupMs(plan: Plan, due: readonly Measurement[], measurement: Measurement, window: number): number {
+/** Returns how long the clients run before the measured time of a round begins. `turn` counts a phase's rounds from 0. */
+export function warmupMs(plan: Plan, phases: readonly Phase[], phase: Phase, turn: number): number {
   // Across zones, the clients need many round trips to fill a queue.
   if (plan.zonesMs !== undefined) return plan.warmupMs;
-  if (window > 0) return measurement.name === 'free' ? 0 : Math.min(plan.warmupMs, shortWarmupMs);
+  if (turn > 0) return phase.name === 'free' ? 0 : Math.min(plan.warmupMs, shortWarmupMs);
   if (plan.steadyLimitMs === undefined)
-    return measurement === due[0] ? plan.warmupMs : Math.min(plan.warmupMs, shortWarmupMs);
+    return phase === phases[0] ? plan.warmupMs : Math.min(plan.warmupMs, shortWarmupMs);
   // The code is warm already, but the queue at a contended lock must still form.
-  return { free: 0, late: shortWarmupMs, hot: plan.warmupMs, chosen: plan.warmupMs }[measurement.name];
+  return { free: 0, late: shortWarmupMs, hot: plan.warmupMs, chosen: plan.warmupMs }[phase.name];
 }

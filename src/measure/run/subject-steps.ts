@@ -2,9 +2,8 @@
 import type { CallsRun, StrategyPlan } from '../../contract/index.js';
 import type { GuardFolder } from '../../user-code/guard/guard-folder.js';
 import type { ServerHosts } from '../../backends/open-servers.js';
-import type { LockUnderTest } from './by-turns.js';
 import type { BenchmarkContext } from './round-spec.js';
-import { type ServersInUse } from './servers-in-use.js';
+import type { ServersInUse, LockUnderTest } from './servers-in-use.js';
 import { describeServers } from '../../backends/describe-servers.js';
 import { appSubject, lockSubject, subjectOf, type Subject } from '../../rules/subject.js';
 

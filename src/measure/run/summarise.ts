@@ -19,7 +19,7 @@ import { slotMsOf } from '../record/request-log.js';
 import { hasNoRate } from '../metrics/run-validity.js';
 import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
 import { topologyWithoutFaults } from './servers-in-use.js';
-import type { UncontendedResults, WindowResult } from './window.js';
+import type { UncontendedResults, RoundCounts } from './round-summary.js';
 import { accountOf } from './outages/account.js';
 import { planFor } from './round-spec.js';
 import type { Durability } from './durability.js';
@@ -41,7 +41,7 @@ import { allRoundsOf, type EvaluatedRound, type LockRounds } from './lock-rounds
 import { backendsOfApp } from '../../rules/subject.js';
 import { persistenceFor } from '../../backends/open-servers.js';
 
-/** Combines all measurements of one lock into its result. The caller evaluates the thresholds afterwards. */
+/** Combines all rounds of one lock into its result. The caller evaluates the thresholds afterwards. */
 export function summarise(
   plan: Plan,
   strategy: StrategyPlan,
@@ -120,7 +120,7 @@ export function summarise(
     errors: sumErrors(rounds),
     nodeFailures: mergeNodeFailures([
       ...rounds.map(({ round }) => round.nodeFailures),
-      // Also include the servers' error replies from the additional measurements `free` and `late`.
+      // Also include the servers' error replies from the uncontended and the late-release phase.
       [...(free?.windows ?? []).map(({ result }) => result), ...late.map(({ round }) => round)].flatMap(
         ({ nodeFailures }) => nodeFailures.filter((one) => !isUnanswered(one)),
       ),
@@ -204,7 +204,7 @@ function appServersOf(plan: Plan, strategy: StrategyPlan): readonly AppServer[] 
   }));
 }
 
-/** Returns the errors of all phases. In the late-release phase, a correct lock may throw, so only replies count. */
+/** Returns the errors of all phases. From the late-release phase, only the servers' error replies count, because a correct lock may throw there. */
 function errorTablesOf({ timed, lateRelease }: LockRounds, free: UncontendedResults | null): readonly ErrorTable[] {
   const tableOf = ({ round }: EvaluatedRound): ErrorTable => round.errorTable ?? noErrors;
   const replies = lateRelease.flatMap((one) => tableOf(one).kinds.filter(({ source }) => source === 'reply'));
@@ -262,8 +262,8 @@ function totalRequests(rounds: readonly EvaluatedRound[]): Requests {
 }
 
 /**
- * Returns whether to use the correctness checks of a measurement. The measurement `late` is skipped if it produced only
- * errors. This happens when a lock or server rejects the TTL of that measurement.
+ * Returns whether to use the correctness checks of a round. A late-release round is skipped if it produced only
+ * errors, which happens when a lock or server rejects its short TTL.
  */
 export function isEvaluated({
   measurement,
@@ -275,7 +275,7 @@ export function isEvaluated({
   return measurement !== 'late' || counters.grants > 0 || (counters.errors === 0 && nodeFailures.every(isUnanswered));
 }
 
-/** If all measurements have fewer data points than this, they share one chart. */
+/** If every round has fewer data points than this, the rounds are joined into one chart. */
 const leastPoints = 5;
 const mostJoinedPoints = 120;
 
@@ -325,7 +325,7 @@ function summariseFreeKeys({ windows, histograms, standstillMs, costs, failedSha
     const known = costs.flatMap((one) => one[name] ?? []);
     return known.length === 0 ? null : median(known);
   };
-  const total = (of: (window: WindowResult) => number): number =>
+  const total = (of: (window: RoundCounts) => number): number =>
     windows.reduce((count, { result }) => count + of(result), 0);
   const grants = total((window) => window.grants);
   const ratesHz = windows.map(({ result }) => (result.locks * 1000) / result.windowMs);
@@ -390,7 +390,7 @@ const nothingMeasured: Resources = {
 };
 
 /**
- * Combines the CPU usage of several measurements. Uses medians, so that one short slowdown does not change the result.
+ * Combines the CPU usage of several rounds. Uses medians, so that one short slowdown does not change the result.
  */
 function combineResources(rounds: readonly Resources[]): Resources {
   const mid = (field: Exclude<keyof Resources, 'limitedBy'>): number | null => {

@@ -44,6 +44,7 @@ import { bugAnswer, simulatedLocks } from './simulated.js';
 import { uncheckedDataTexts } from './exit-line.js';
 import { withFullStop } from '../../base/command-line.js';
 import type { OverviewParts } from './load-test-verdict.js';
+import { headingText } from './loads.js';
 
 const suiteTexts: SuiteTexts = {
   summary: (run) => `${formatNumber(throughputOf(run))} calls per second, p99 ${formatUs(run.waitUs.p99)}`,
@@ -94,7 +95,12 @@ function overviewOfSeveral(page: PageContent, result: Result): OverviewParts {
   return {
     title: titleOf('Comparison of', runs),
     statements: conclusions,
-    caveats: [...pacingTexts(runs), ...simulationTexts(runs), `Load: ${appHeading(runs[0])}.`, orderText(runs)],
+    caveats: [
+      ...pacingTexts(runs),
+      ...simulationTexts(runs),
+      `Load: ${headingText(appHeading(runs[0]))}.`,
+      orderText(runs),
+    ],
   };
 }
 

@@ -4,7 +4,7 @@ import type { AppServer, LockFinding, RunResult, Trouble } from '../../contract/
 import { assess } from '../../measure/metrics/assessment.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { countOf, groupBy, inWords } from '../shared/text.js';
-import { faultTextsOf, sharedHeading } from './loads.js';
+import { faultTextsOf, groupsByHeading, type Heading } from './loads.js';
 import { metricCell } from './main-table.js';
 import { outageColumns } from './outages.js';
 import { throughputOf, namesOf } from './run-facts.js';
@@ -39,7 +39,7 @@ function fsyncText({ calls, persistence }: RunResult): string {
   return `fsync ${synced.length < calls.servers.length ? 'only ' : ''}on ${serverNamesOf(synced)}`;
 }
 
-export function appHeading(run: RunResult): string {
+export function appHeading(run: RunResult): Heading {
   const { load, contenders, keys, keyChoice, thinkMs, latencyMs, backend } = run;
   const rates = [load.targetHz ?? [], load.rampToHz ?? []].flat().map((hz) => hz.toLocaleString('en-US'));
   const choice = keys > 1 && keyChoice !== 'uniform' ? ` (${keyChoice})` : '';
@@ -53,7 +53,7 @@ export function appHeading(run: RunResult): string {
     fsyncText(run),
     ...faultTextsOf(run).map((text) => `fault ${text} on ${hit}`),
   ];
-  return settings.filter(Boolean).join(', ');
+  return { phase: null, settings: settings.filter((one) => one !== false) };
 }
 
 const faultOf = ({ story }: LockFinding): string | undefined => story && faultWords[story.trouble];
@@ -86,7 +86,7 @@ function errorsCell({ calls }: RunResult): Cell {
 
 /** @param isSweep True gives all rows one heading, without the settings that vary. */
 export function appsTable(given: readonly RunResult[], isSweep = false): Table {
-  const groups = isSweep ? [[sharedHeading(given.map(appHeading)), given] as const] : groupBy(given, appHeading);
+  const groups = groupsByHeading(given, appHeading, isSweep);
   const runs = groups.flatMap(([, of]) => of);
   const cellsOf = (metric: string): Cell[] => runs.map((run) => metricCell(metric, run));
   const high = runs.some(({ waitUs }) => waitUs.p99 !== null) ? 'p99' : 'max';

@@ -20,7 +20,7 @@ import { failedShare, sharesText } from '../../measure/metrics/failed.js';
 import type { Fact } from '../shared/page.js';
 import { groupBy, plural } from '../shared/text.js';
 import { libraryOf, roundsWord, timesText } from './run-facts.js';
-import { loadName } from './loads.js';
+import { headingText, shortLoadHeading } from './loads.js';
 import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { openShareFor } from '../../measure/metrics/thresholds.js';
 import { isMetricLowerBound } from '../../measure/metrics/exported.js';
@@ -269,5 +269,5 @@ function sharedFacts(runs: readonly RunResult[], textOf: (run: RunResult) => str
 export function loadOfThreshold({ metric }: ThresholdResult, run: RunResult): string {
   if (run.calls !== undefined) return '';
   if (/^(cost|growth)\./.test(metric)) return ' (on the simulated clock)';
-  return metric.startsWith('uncontended.') ? ' (uncontended)' : ` (${loadName(run)})`;
+  return metric.startsWith('uncontended.') ? ' (uncontended)' : ` (${headingText(shortLoadHeading(run))})`;
 }

@@ -14,20 +14,36 @@ function distancesOf({ zones, latencyMs }: RunResult): readonly string[] {
   return latencyMs.some(Boolean) ? [`latency ${latencyMs.map(formatSettingMs).join()}`] : [];
 }
 
-export function uncontendedHeading(run: RunResult): string {
-  const { zones, workers, contenders } = run;
-  const clients = zones === undefined ? contenders : Math.min(contenders, workers * contendersInZones);
-  const pace = zones === undefined ? 'no hold or think time' : `no hold, think ${formatSettingMs(zonesThinkMs)}`;
-  return [`uncontended: ${counted(clients, 'client')}`, 'one key each', pace, ...distancesOf(run)].join(', ');
+/** The heading of a load. It stays in parts until it is printed, so that reports can compare and shorten headings. */
+export interface Heading {
+  /** Such as "contended". Null for a load that the user has chosen. */
+  readonly phase: string | null;
+  /** Such as "8 clients" and "hold 2ms". */
+  readonly settings: readonly string[];
 }
 
-/** Returns the first words of `loadHeading`, such as "contended: 8 clients, 1 key". */
-export function loadName({ load, contenders, keys, keyChoice }: RunResult): string {
+export function headingText({ phase, settings }: Heading): string {
+  return `${phase === null ? '' : `${phase}: `}${settings.join(', ')}`;
+}
+
+export function uncontendedHeading(run: RunResult): Heading {
+  const { zones, workers, contenders } = run;
+  const clients = zones === undefined ? contenders : Math.min(contenders, workers * contendersInZones);
+  const pace = zones === undefined ? ['no hold or think time'] : ['no hold', `think ${formatSettingMs(zonesThinkMs)}`];
+  return { phase: 'uncontended', settings: [counted(clients, 'client'), 'one key each', ...pace, ...distancesOf(run)] };
+}
+
+/** Returns the start of `loadHeading`: the phase, the rate, the clients and the keys. */
+export function shortLoadHeading({ load, contenders, keys, keyChoice }: RunResult): Heading {
   const choice = keys > 1 && keyChoice !== 'uniform' ? ` (${keyChoice})` : '';
-  const clients = `${counted(contenders, 'client')}, ${keyChoice === 'own' ? 'one key each' : counted(keys, 'key') + choice}`;
-  if (load.targetHz === null) return contenders > 1 && keyChoice !== 'own' ? `contended: ${clients}` : clients;
+  const settings = [
+    counted(contenders, 'client'),
+    keyChoice === 'own' ? 'one key each' : counted(keys, 'key') + choice,
+  ];
+  if (load.targetHz === null) return { phase: contenders > 1 && keyChoice !== 'own' ? 'contended' : null, settings };
   const rates = [load.targetHz, load.rampToHz ?? []].flat().map((hz) => hz.toLocaleString('en-US'));
-  return `${rates.join(' to ')} requests/s${load.shape === 'rate' ? '' : ` (${load.shape})`}, ${clients}`;
+  const rate = `${rates.join(' to ')} requests/s${load.shape === 'rate' ? '' : ` (${load.shape})`}`;
+  return { phase: null, settings: [rate, ...settings] };
 }
 
 export function faultNamesOf({ faults }: Pick<RunResult, 'faults'>): readonly string[] {
@@ -40,12 +56,13 @@ export function faultTextsOf(run: RunResult): readonly string[] {
   return [...new Set(texts)];
 }
 
-export const loadHeading = (run: RunResult): string => loadHeadingWith(run, faultTextsOf(run));
+export const loadHeading = (run: RunResult): Heading => loadHeadingWith(run, faultTextsOf(run));
 
-export function loadHeadingWith(run: RunResult, faults: readonly string[]): string {
+export function loadHeadingWith(run: RunResult, faults: readonly string[]): Heading {
   const { load, thinkMs, ttlMs, workload, holder } = run;
+  const start = shortLoadHeading(run);
   const settings = [
-    loadName(run),
+    ...start.settings,
     `hold ${holdOption(run)}`,
     load.targetHz === null && `think ${formatSettingMs(thinkMs)}`,
     load.shape === 'bursts' && `every ${formatSettingMs(thinkMs)}`,
@@ -55,12 +72,12 @@ export function loadHeadingWith(run: RunResult, faults: readonly string[]): stri
     ...distancesOf(run),
     ...faults.map((text) => `fault ${text}`),
   ];
-  return settings.filter(Boolean).join(', ');
+  return { phase: start.phase, settings: settings.filter((one) => one !== false) };
 }
 
-export function lateHeading({ lateHolders }: RunResult): string {
-  const ttl = lateHolders?.ttlMs === undefined ? '' : `, TTL ${formatSettingMs(lateHolders.ttlMs)}`;
-  return `late-release phase: holders release after their lease has expired${ttl}`;
+export function lateHeading({ lateHolders }: RunResult): Heading {
+  const ttl = lateHolders?.ttlMs === undefined ? [] : [`TTL ${formatSettingMs(lateHolders.ttlMs)}`];
+  return { phase: 'late-release phase', settings: ['holders release after their lease has expired', ...ttl] };
 }
 
 /** Returns whether the clients poll a busy lock by the retry policy. A queue, or a lock that retries itself, ignores it. */
@@ -91,8 +108,20 @@ export function sharedRetryHeading(runs: readonly RunResult[]): string {
 }
 
 /** Returns the phase and the settings that all these headings have. */
-export function sharedHeading(headings: readonly string[]): string {
-  const [first = [], ...others] = headings.map((heading) => heading.split(/(?<=:) |, /));
-  const shared = first.filter((part) => others.every((parts) => parts.includes(part)));
-  return shared.join(', ').replace(':,', ':');
+export function sharedHeading(headings: readonly Heading[]): Heading {
+  const { phase = null, settings = [] } = headings.at(0) ?? {};
+  return {
+    phase: headings.every((one) => one.phase === phase) ? phase : null,
+    settings: settings.filter((setting) => headings.every((one) => one.settings.includes(setting))),
+  };
+}
+
+/** Groups runs by the text of their heading. The runs of a sweep form one group, headed by what they have in common. */
+export function groupsByHeading(
+  runs: readonly RunResult[],
+  headingOf: (run: RunResult) => Heading,
+  isSweep: boolean,
+): readonly (readonly [heading: string, runs: readonly RunResult[]])[] {
+  if (isSweep) return [[headingText(sharedHeading(runs.map(headingOf))), runs]];
+  return groupBy(runs, (run) => headingText(headingOf(run)));
 }

@@ -6,7 +6,7 @@ import { formatCount, formatFigure, noFigure } from '../../base/units.js';
 import type { RunResult } from '../../contract/index.js';
 import { endedBeforeMetrics, metricNamed, neededSamples, valueOf } from '../../measure/metrics/metrics.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { countOf, groupBy, inWords, rangeText } from '../shared/text.js';
+import { countOf, inWords, rangeText } from '../shared/text.js';
 import { isRamp, lateViolationsOf } from './run-facts.js';
 import { countOfIncident, namedCount } from './failed-checks.js';
 import { violationsOf, type Incident } from './incidents.js';
@@ -14,7 +14,7 @@ import {
   lateHeading,
   loadHeading,
   retryHeading,
-  sharedHeading,
+  groupsByHeading,
   sharedRetryHeading,
   uncontendedHeading,
 } from './loads.js';
@@ -32,7 +32,7 @@ interface Load {
 const waitRemark = 'wait: time to acquire, including retries.';
 const rateRemark = "With --rate, the wait counts from a request's scheduled start.";
 const checkedRemark = 'of N: successful acquires that were checked, including warm-up and drain.';
-const percentiles = ['p50', 'p90', 'p99'];
+const shownPercentiles = ['p50', 'p90', 'p99'];
 const notDecided: Cell = { text: 'inconclusive', level: 'warning' };
 
 export function metricCell(name: string, run: RunResult): Cell {
@@ -102,7 +102,7 @@ function missingPercentiles(loads: readonly Load[]): readonly string[] {
   const samplesOf = (load: Load): number => cellOf(load, 'wait.count').value ?? 0;
   const lacks = (load: Load, percentile: string): boolean =>
     samplesOf(load) > 0 && cellOf(load, `wait.${percentile}`).value === undefined;
-  const missing = percentiles.filter((one) => loads.some((load) => lacks(load, one)));
+  const missing = shownPercentiles.filter((one) => loads.some((load) => lacks(load, one)));
   if (missing.length === 0) return [];
   const needs = missing.map((one) => `${one} needs ${formatCount(neededSamples(`wait.${one}`))}`);
   const counts = loads.filter((load) => missing.some((one) => lacks(load, one))).map(samplesOf);
@@ -112,7 +112,7 @@ function missingPercentiles(loads: readonly Load[]): readonly string[] {
 const headings = { uncontended: uncontendedHeading, main: loadHeading, late: lateHeading };
 
 function loadsOf(phase: Load['phase'], runs: readonly RunResult[], isSweep: boolean): readonly Load[] {
-  const groups = isSweep ? [[sharedHeading(runs.map(headings[phase])), runs] as const] : groupBy(runs, headings[phase]);
+  const groups = groupsByHeading(runs, headings[phase], isSweep);
   const retryOf = isSweep ? sharedRetryHeading : retryHeading;
   return groups.flatMap(([settings, of]) => {
     const heading = phase === 'main' ? settings + retryOf(of) : settings;
@@ -135,7 +135,7 @@ export function mainTable(runs: readonly RunResult[], isSweep = false): Table {
   const kinds = new Set(violations.map(({ counts }) => counts));
   const columns: Column[] = [
     { title: 'throughput', hasBars: true, cells: cellsOf('throughput') },
-    ...['mean', ...percentiles, 'max'].map((title) => ({ title, group: 'wait', cells: cellsOf(`wait.${title}`) })),
+    ...['mean', ...shownPercentiles, 'max'].map((title) => ({ title, group: 'wait', cells: cellsOf(`wait.${title}`) })),
     { title: 'failed', cells: cellsOf('failed') },
     { title: 'violations', cells: violations.map(({ cell }) => cell) },
   ];

@@ -9,7 +9,7 @@ import { capitalised, countOf, inWords, plural } from '../shared/text.js';
 import { controlNotes, failureAnswer, partialAnswer, replicaAnswer, thresholdAnswer } from './answer.js';
 import { rampDetails } from './diagnosis.js';
 import { untestedTexts } from './exit-line.js';
-import { faultTextsOf, loadHeading, loadName, retryHeading, sharedHeading } from './loads.js';
+import { faultTextsOf, loadHeading, retryHeading, sharedHeading, shortLoadHeading } from './loads.js';
 import { metricCell } from './main-table.js';
 import { hasFaults, isRamp, runsWithoutLock } from './run-facts.js';
 import { speedFindings } from './speed.js';
@@ -79,9 +79,10 @@ export function figureTexts(runs: readonly RunResult[]): readonly string[] {
   const rows = runs.flatMap((run) => {
     if (isRamp(run)) return [[run.strategy, run.capacityHz ? `capacity ${formatRate(run.capacityHz)}` : '']];
     if (runs.length > 1) return [[run.strategy, figuresText(run)]];
+    const { phase, settings } = shortLoadHeading(run);
     return [
       ['Uncontended', figuresText(run, 'uncontended.')],
-      [capitalised(loadName(run).replace(/: (.*)/, ' ($1)')), figuresText(run)],
+      [capitalised(phase === null ? settings.join(', ') : `${phase} (${settings.join(', ')})`), figuresText(run)],
     ];
   });
   return rows.filter(([, figures]) => figures !== '').map(([name, figures]) => `${name}: ${figures}.`);
@@ -104,8 +105,7 @@ export function safetyCaveats(runs: readonly RunResult[]): readonly string[] {
 
 export function loadTexts(runs: readonly RunResult[], retryOf = retryHeading): readonly string[] {
   if (!runs.some((run) => subjectOf(run).recordsHolders)) return [];
-  const load = sharedHeading(runs.map(loadHeading)) + retryOf(runs);
-  return [`Load: ${load.replace('contended: ', '')}.`];
+  return [`Load: ${sharedHeading(runs.map(loadHeading)).settings.join(', ')}${retryOf(runs)}.`];
 }
 
 export function lockOverview(page: PageContent, result: Result): OverviewParts {

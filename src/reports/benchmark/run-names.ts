@@ -32,7 +32,7 @@ function traitsOf(occurrence: Occurrence): readonly string[] {
     ...(projectCommit === undefined ? [] : [shortCommit(projectCommit)]),
     libraryOf(run),
     countOf(run.nodes, 'server'),
-    ...loadHeadingWith(run, faultNamesOf(run)).replace('contended: ', '').split(', '),
+    ...loadHeadingWith(run, faultNamesOf(run)).settings,
     `retry ${formatRetry(run.retry)}`,
     ...Object.entries(run.options).map(([name, value]) => `${name} ${value}`),
     countOf(cores, 'core'),

@@ -1,7 +1,7 @@
 /** From measured windows without noise to the report of `compare`. All answers are worked out on paper. */
 import { expect, it } from 'vitest';
 import type { CompareDocument } from '../../measure/compare/document.js';
-import type { WorkerSetResults } from '../../measure/compare/generation.js';
+import type { WorkerSetResults } from '../../measure/compare/worker-set.js';
 import { documentOf, plan, side, windowWith } from '../../measure/compare/testing.js';
 import { caseLinesOf, csvRowsOf, linesOf } from '../shared/lines.testing.js';
 import { excessesOf, resultsOf } from './against.testing.js';

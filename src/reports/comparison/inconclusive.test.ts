@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { RealTimePart } from '../../measure/compare/against-document.js';
 import { conclude, type Evidence } from '../../measure/compare/conclude.js';
-import type { WorkerSetResults } from '../../measure/compare/generation.js';
+import type { WorkerSetResults } from '../../measure/compare/worker-set.js';
 import { pairOf, repeated, setOf, setsOf, type Changes } from '../../measure/compare/steady.testing.js';
 import { documentOf, evidence, plan, side } from '../../measure/compare/testing.js';
 import { againstPage } from './against-page.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { exitCodeOf, type CompareDocument } from '../../measure/compare/document.js';
-import type { WorkerSetResults } from '../../measure/compare/generation.js';
+import type { WorkerSetResults } from '../../measure/compare/worker-set.js';
 import { documentOf, generationsOf, plan, side, still, type World } from '../../measure/compare/testing.js';
 import markdown from '../markdown.js';
 import { outcomesOf, printed } from '../shared/testing.js';

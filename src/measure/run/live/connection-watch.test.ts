@@ -8,7 +8,7 @@ import { ConnectionWatch } from './connection-watch.js';
 function peakOf(counts: readonly (number | null)[], spec: Partial<RoundSpec> = {}): Promise<number | null> {
   let current: number | null = null;
   const servers = { connections: { count: () => Promise.resolve(current) } } as RoundSpec['servers'];
-  const watch = new ConnectionWatch({ servers, measurement: 'hot', ...spec });
+  const watch = new ConnectionWatch({ servers, phase: 'hot', ...spec });
   for (const [at, count] of counts.entries()) {
     current = count;
     watch.look(at * 250e6);
@@ -26,7 +26,7 @@ it.each<[string, (number | null)[], number | null]>([
   expect(await peakOf(counts)).toBe(peak);
 });
 
-it.each<Partial<RoundSpec>>([{ measurement: 'free' }, { isComparison: true }])(
+it.each<Partial<RoundSpec>>([{ phase: 'free' }, { isComparison: true }])(
   'connections are not listed for %j, where that would cost throughput',
   async (spec) => {
     expect(await peakOf([2], spec)).toBeNull();

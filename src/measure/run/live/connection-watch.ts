@@ -1,4 +1,4 @@
-/** Samples the client connections of a lock during a measurement, to find their peak. */
+/** Samples the client connections of a lock during a phase, to find their peak. */
 import type { RoundSpec } from '../round-spec.js';
 
 /** Listing connections costs the server CPU time, so it happens only this often, in ms. */
@@ -9,11 +9,11 @@ export class ConnectionWatch {
   #nextNs = 0;
   #sample = Promise.resolve();
 
-  constructor(private readonly spec: Pick<RoundSpec, 'servers' | 'measurement' | 'isComparison'>) {}
+  constructor(private readonly spec: Pick<RoundSpec, 'servers' | 'phase' | 'isComparison'>) {}
 
   look(atNs: number): void {
-    const { measurement, isComparison } = this.spec;
-    if (atNs < this.#nextNs || measurement === 'free' || isComparison === true) return;
+    const { phase, isComparison } = this.spec;
+    if (atNs < this.#nextNs || phase === 'free' || isComparison === true) return;
     this.#nextNs = atNs + sampleEveryMs * 1e6;
     this.#sample = this.#count();
   }

@@ -11,7 +11,7 @@ it('fills every column of seconds.csv from its own source', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'lockbench-seconds-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const plan = await planOf({ strategy: 'single', rate: '70' });
-  const spec = { plan, strategy: plan.strategies[0], measurement: 'contended', round: 3 } as unknown as RoundSpec;
+  const spec = { plan, strategy: plan.strategies[0], phase: 'contended', round: 3 } as unknown as RoundSpec;
   const response = emptyHistogram();
   for (let sample = 1; sample <= 1000; sample += 1) recordNs(response, sample * 1e6);
   const from = {

@@ -18,7 +18,7 @@ export function writeSecond(folder: string, spec: RoundSpec, from: Snapshot, to:
   const row = {
     time: endsAt.toISOString(),
     strategy: spec.strategy.label,
-    measurement: spec.measurement,
+    measurement: spec.phase,
     round: spec.round,
     durationMs: Math.round(to.atMs - from.atMs),
     wantedHz: wanted === null ? null : Number(wanted.toPrecision(6)),

@@ -1,57 +1,73 @@
+/** Measures the two locks of a comparison with one set of workers. */
 import { LockbenchError } from '../../contract/index.js';
 import { cpuPressure, machineTimes } from '../../base/thread-times.js';
 import { summariseLatency } from '../record/hdr.js';
 import { mergedHistogram } from '../record/histogram.js';
-import { runGeneration, type LockUnderTest, type Turns } from '../run/by-turns.js';
-import { windowOf, type WindowResult } from '../run/window.js';
+import { measureInTurns } from '../run/by-turns.js';
+import type { MeasuredRound } from '../run/measure.js';
+import type { LockUnderTest } from '../run/servers-in-use.js';
+import { warmUp } from '../run/warm-up.js';
+import { endWorkerSet, killWorkerSet, startWorkerSet, type WorkerSetPlan } from '../run/worker-set.js';
+import { summariseRound, type RoundCounts } from '../run/round-summary.js';
 import { sides, type Side } from './plan.js';
 
-export interface GenerationSpec extends Omit<Turns, 'onRound' | 'locksUnderTest' | 'doubleGrantLimit'> {
-  readonly locksUnderTest: Readonly<Record<Side, LockUnderTest>>;
-  onPair(pair: WindowPair): void;
-  /** Ends this set of workers early. */
-  isEnough(pairs: readonly WindowPair[]): boolean;
+export interface ComparedSetPlan extends Omit<WorkerSetPlan, 'locks'> {
+  readonly locks: Readonly<Record<Side, LockUnderTest>>;
+  onPair(pair: RoundPair): void;
+  /** Returns true to end this set of workers early. */
+  isEnough(pairs: readonly RoundPair[]): boolean;
   onClientOptions(side: Side, options: Readonly<Record<string, unknown>>): void;
 }
 
-export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResults> {
-  const { locksUnderTest, onPair, isEnough, onClientOptions, ...turns } = spec;
+/** Starts a set of workers, and yields the rounds of both locks until `isEnough` returns true or Ctrl-C is pressed. */
+async function* roundsOfBoth(
+  plan: ComparedSetPlan,
+  isEnough: () => boolean,
+): AsyncGenerator<readonly [Side, MeasuredRound]> {
+  const { locks, signal } = plan;
+  const set = startWorkerSet({ ...plan, isComparison: true, locks: sides.map((side) => locks[side]) });
+  try {
+    await warmUp(set);
+    for (const phase of set.phases)
+      for await (const { lock, round } of measureInTurns(set, phase, isEnough))
+        yield [lock === locks.baseline ? 'baseline' : 'candidate', round];
+    await endWorkerSet(set);
+  } catch (error) {
+    if (!signal.aborted || error !== signal.reason) throw error;
+  } finally {
+    await killWorkerSet(set);
+  }
+}
+
+export async function measureBoth(plan: ComparedSetPlan): Promise<WorkerSetResults> {
   const machineNoise = watchMachine();
   const timed: TimedPair[] = [];
   const waits: Record<Side, Float64Array[]> = { baseline: [], candidate: [] };
   const cycles: Record<Side, Float64Array[]> = { baseline: [], candidate: [] };
-  let first: { readonly side: Side; readonly result: WindowResult; readonly isDisturbed: boolean } | null = null;
-  await runGeneration({
-    ...turns,
-    isComparison: true,
-    locksUnderTest: sides.map((side) => locksUnderTest[side]),
-    doubleGrantLimit: () => Infinity,
-    isOver: () => isEnough(countedPairs(timed)),
-    onRound(lockUnderTest, round) {
-      const side = lockUnderTest === locksUnderTest.baseline ? 'baseline' : 'candidate';
-      const [reason] = round.measured.lost;
-      // Stop the comparison if a worker was lost, because the lock would look slower with fewer workers.
-      if (reason !== undefined)
-        throw new LockbenchError('WORKER_LOST', `a worker process failed while it measured the ${side}: ${reason}`);
-      const { result, histograms, cycles: own, standstillMs } = windowOf(round);
-      const isDisturbed = standstillMs > 0;
-      onClientOptions(side, round.clientOptions);
-      if (!isDisturbed) {
-        waits[side].push(histograms.wait);
-        cycles[side].push(own);
-      }
-      if (first === null) {
-        first = { side, result, isDisturbed };
-        return;
-      }
-      const results = { [first.side]: first.result, [side]: result } as Record<Side, WindowResult>;
-      const pair: WindowPair = { first: first.side, ...results };
-      const stalled = { [first.side]: first.isDisturbed, [side]: isDisturbed } as Record<Side, boolean>;
-      timed.push({ pair, stalled });
-      first = null;
-      onPair(pair);
-    },
-  });
+  let first: { readonly side: Side; readonly result: RoundCounts; readonly isDisturbed: boolean } | null = null;
+  for await (const [side, round] of roundsOfBoth(plan, () => plan.isEnough(countedPairs(timed)))) {
+    const [reason] = round.measured.lost;
+    // Stop the comparison if a worker was lost, because the lock would look slower with fewer workers.
+    if (reason !== undefined)
+      throw new LockbenchError('WORKER_LOST', `a worker process failed while it measured the ${side}: ${reason}`);
+    const { result, histograms, cycles: own, standstillMs } = summariseRound(round);
+    const isDisturbed = standstillMs > 0;
+    plan.onClientOptions(side, round.clientOptions);
+    if (!isDisturbed) {
+      waits[side].push(histograms.wait);
+      cycles[side].push(own);
+    }
+    if (first === null) {
+      first = { side, result, isDisturbed };
+      continue;
+    }
+    const results = { [first.side]: first.result, [side]: result } as Record<Side, RoundCounts>;
+    const pair: RoundPair = { first: first.side, ...results };
+    const stalled = { [first.side]: first.isDisturbed, [side]: isDisturbed } as Record<Side, boolean>;
+    timed.push({ pair, stalled });
+    first = null;
+    plan.onPair(pair);
+  }
   const [baseline, candidate] = sides.map((side) => totalsOf(waits[side], cycles[side]));
   return {
     pairs: countedPairs(timed),
@@ -63,19 +79,19 @@ export async function measureBoth(spec: GenerationSpec): Promise<WorkerSetResult
 }
 
 export interface TimedPair {
-  readonly pair: WindowPair;
-  /** Whether lockbench or a worker stalled during the window of each lock. */
+  readonly pair: RoundPair;
+  /** Whether lockbench or a worker stalled during the round of each lock. */
   readonly stalled: Readonly<Record<Side, boolean>>;
 }
 
-/** A lock causes its own stalls if it has one in every window, and at least this many while the other lock has none. */
+/** A lock causes its own stalls if it has one in every round, and at least this many while the other lock has none. */
 const leastOwnStalls = 3;
 
 /**
  * Discards the pairs in which the machine stalled, because that would make one lock look slower. A lock that blocks its
  * worker looks like such a stall too, but it really is slower.
  */
-export function countedPairs(timed: readonly TimedPair[]): readonly WindowPair[] {
+export function countedPairs(timed: readonly TimedPair[]): readonly RoundPair[] {
   for (const side of sides) {
     if (!timed.every(({ stalled }) => stalled[side])) continue;
     const own = timed.filter(({ stalled }) => stalled.baseline !== stalled.candidate);
@@ -119,11 +135,11 @@ function watchMachine(): () => MachineNoise {
   };
 }
 
-/** Two consecutive measurement intervals, one for each lock. `first` says which lock was measured first. */
-interface WindowPair {
+/** Two consecutive rounds, one for each lock. `first` says which lock was measured first. */
+interface RoundPair {
   readonly first: Side;
-  readonly baseline: WindowResult;
-  readonly candidate: WindowResult;
+  readonly baseline: RoundCounts;
+  readonly candidate: RoundCounts;
 }
 
 /**
@@ -145,7 +161,7 @@ interface MachineNoise {
  * calculated again.
  */
 export interface WorkerSetResults {
-  readonly pairs: readonly WindowPair[];
+  readonly pairs: readonly RoundPair[];
   /** 99th percentile of the time to get the lock, in microseconds. Null if there are too few measured values. */
   readonly acquireP99Us: Readonly<Record<Side, number | null>>;
   /** 99th percentile of acquire time plus release time, in microseconds. Missing in results of older versions. */

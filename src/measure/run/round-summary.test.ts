@@ -4,9 +4,9 @@ import { exactSumNs } from '../record/histogram.js';
 import { histogramOf, histogramsWith } from './evaluated.testing.js';
 import { measuredRoundOf, type WrittenRequest, type WrittenRound } from './records.testing.js';
 import { planOf } from './testing.js';
-import { UncontendedResults, windowOf, type MeasuredWindow } from './window.js';
+import { UncontendedResults, summariseRound, type RoundSummary } from './round-summary.js';
 
-const windowWith = (locks: number, standstillMs = 0): MeasuredWindow => ({
+const windowWith = (locks: number, standstillMs = 0): RoundSummary => ({
   standstillMs,
   costs: { acquireRoundTrips: 1, clientCpuUs: null, busiestServerCpuUs: null },
   histograms: mergeHistograms([]),
@@ -68,7 +68,7 @@ it('takes the time for a free lock from the light loads of all sets of workers',
 describe('one measurement', async () => {
   const plan = await planOf({ strategy: 'single', workers: '2', contenders: '1', keys: '1', duration: '1s' });
   const measure = async (written: Partial<WrittenRound>) =>
-    windowOf(await measuredRoundOf(plan, { ms: 1000, requests: [], ...written }));
+    summariseRound(await measuredRoundOf(plan, { ms: 1000, requests: [], ...written }));
   const near = (us: number): unknown => expect.closeTo(us, -1);
   /** The second grant overlaps the first, and the third belongs to the warm-up. */
   const grants: WrittenRequest[] = [
@@ -130,7 +130,7 @@ describe('one measurement', async () => {
     [4000, 400],
   ])('of %i ms is disturbed by a pause above %i ms', async (ms, limitMs) => {
     const round = await measuredRoundOf(plan, { ms, requests: [] });
-    const after = (standstillMs: number) => windowOf({ ...round, measured: { ...round.measured, standstillMs } });
+    const after = (standstillMs: number) => summariseRound({ ...round, measured: { ...round.measured, standstillMs } });
     expect([after(limitMs).standstillMs, after(limitMs + 1).standstillMs]).toEqual([0, limitMs + 1]);
   });
 });

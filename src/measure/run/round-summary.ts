@@ -1,3 +1,4 @@
+/** Summarises a round from its counters alone. The uncontended phase and `compare` record nothing else. */
 import type { ErrorTable, FreeKey, NodeFailure, Requests } from '../../contract/index.js';
 import { sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
 import { mergedHistogram, quantileNs } from '../record/histogram.js';
@@ -8,10 +9,10 @@ import type { MeasuredRound } from './measure.js';
 import { requestsIn } from '../record/request-series.js';
 
 /**
- * Results of one measurement. The field `locks` and the latencies cover only the measured time. The other counters also
+ * The counts of one round. The field `locks` and the latencies cover only the measured time. The other counters also
  * include the warm-up and the shutdown.
  */
-export interface WindowResult {
+export interface RoundCounts {
   readonly windowMs: number;
   readonly locks: number;
   /** Median time to get a lock, in microseconds, including retries. Null if unknown. */
@@ -38,27 +39,27 @@ export interface WindowResult {
   readonly queuedMs?: number | null;
 }
 
-/** A measurement interval counts as disturbed if lockbench was paused for over 250 ms and over 10 % of the interval. */
+/** A round counts as disturbed if lockbench was paused for over 250 ms and over 10 % of the round. */
 const leastStandstillMs = 250;
 const standstillShare = 0.1;
 
-export type WindowCosts = TripCounts & Required<Pick<FreeKey, 'clientCpuUs' | 'busiestServerCpuUs'>>;
+export type RoundCosts = TripCounts & Required<Pick<FreeKey, 'clientCpuUs' | 'busiestServerCpuUs'>>;
 
-export interface MeasuredWindow {
-  readonly costs: WindowCosts;
+export interface RoundSummary {
+  readonly costs: RoundCosts;
   /**
    * Time in ms for which lockbench was paused, for example because the machine was suspended. 0 if the pause was too
    * short to affect the result.
    */
   readonly standstillMs: number;
-  readonly result: WindowResult;
+  readonly result: RoundCounts;
   readonly requests: Requests;
   readonly histograms: Histograms;
   /** Histogram of acquire time plus release time. */
   readonly cycles: Float64Array;
 }
 
-export function windowOf({ shared, measured }: MeasuredRound): MeasuredWindow {
+export function summariseRound({ shared, measured }: MeasuredRound): RoundSummary {
   const { reports } = measured;
   const columns = shared.workers.map(workerColumns);
   const { window, words } = controlOf(shared);
@@ -66,7 +67,7 @@ export function windowOf({ shared, measured }: MeasuredRound): MeasuredWindow {
   const histograms = mergeHistograms(columns.map((worker) => worker.histograms));
   const cycles = mergedHistogram(columns.map((worker) => worker.cycles));
   const total = (of: (report: WorkerReport) => number): number => reports.reduce((sum, report) => sum + of(report), 0);
-  const result: WindowResult = {
+  const result: RoundCounts = {
     windowMs: (window[windowIndex.closeNs] - window[windowIndex.openNs]) / 1e6,
     locks: columns.reduce((sum, { live }) => sum + live[liveIndex.grantsInWindow], 0),
     acquireP50Us: medianUs(histograms.wait),
@@ -96,7 +97,7 @@ export function windowOf({ shared, measured }: MeasuredRound): MeasuredWindow {
   const each = (us: number, count: number): number | null => (us > 0 && count > 0 ? us / count : null);
   const costs = {
     ...reports[0]?.trips,
-    // A lock whose commands cannot be seen works in another process or thread.
+    // If the lock's commands were not seen, it runs in another process or thread, whose CPU time is unknown.
     clientCpuUs:
       result.commands === null
         ? null
@@ -127,18 +128,18 @@ export function mergeErrors(reports: readonly WorkerReport[]): Record<string, nu
 }
 
 /**
- * Collects the results without contention, where each client uses its own lock. Discards a measurement if the lockbench
- * process was paused during it. If all measurements had a pause, they are kept.
+ * Collects the results without contention, where each client uses its own lock. Discards a round if the lockbench
+ * process was paused during it. If all rounds had a pause, they are kept.
  */
 export class UncontendedResults {
-  windows: { readonly generation: number; readonly result: WindowResult }[] = [];
+  windows: { readonly generation: number; readonly result: RoundCounts }[] = [];
   histograms: Histograms = mergeHistograms([]);
   readonly incidents: string[] = [];
   readonly errorTables: ErrorTable[] = [];
-  readonly costs: WindowCosts[] = [];
+  readonly costs: RoundCosts[] = [];
   #succeeded = 0;
   #failed = 0;
-  /** Longest pause of lockbench in ms, if every measurement interval had a pause. Otherwise 0. */
+  /** Longest pause of lockbench in ms, if every round had a pause. Otherwise 0. */
   standstillMs = 0;
   /** Histograms of the times to get a lock under a light load, one for each set of workers. */
   readonly lightLoads: Float64Array[] = [];
@@ -153,8 +154,8 @@ export class UncontendedResults {
   }
 
   add(
-    generation: number,
-    { result, requests, costs, histograms, standstillMs }: MeasuredWindow,
+    workerSet: number,
+    { result, requests, costs, histograms, standstillMs }: RoundSummary,
     incidents: readonly string[],
   ): void {
     this.costs.push(costs);
@@ -167,7 +168,7 @@ export class UncontendedResults {
       this.histograms = mergeHistograms([]);
     }
     this.standstillMs = standstillMs === 0 ? 0 : Math.max(standstillMs, this.standstillMs);
-    this.windows.push({ generation, result });
+    this.windows.push({ generation: workerSet, result });
     this.incidents.push(...incidents);
     this.histograms = mergeHistograms([this.histograms, histograms]);
   }

@@ -1,0 +1,104 @@
+/** Reads what the workers have recorded in each round, runs the safety checks on it, and stores it. */
+import { faultWithTarget } from '../../base/earlier-names.js';
+import { leftoverKeys } from '../../base/run-keys.js';
+import type { Environment } from '../../contract/index.js';
+import { lockLabelOf } from '../../rules/failover-runs.js';
+import { unlessForbidden } from '../../servers/admin-commands.js';
+import type { Round } from '../record/round.js';
+import type { RunStore } from '../record/run-folder.js';
+import type { CollectedRound, ServersAfterRun } from './collect.js';
+import type { EvaluatedRound } from './lock-rounds.js';
+import type { MeasuredRound } from './measure.js';
+import type { Run } from './open-run.js';
+import type { LockTests } from './own-locks.js';
+import type { LockUnderTest, ServersInUse } from './servers-in-use.js';
+import { withoutUnusedServers } from './unused-servers.js';
+
+interface CheckedRound {
+  readonly kind: 'round';
+  /** Null if Ctrl-C came so early that the round measured nothing. */
+  readonly evaluated: EvaluatedRound | null;
+  readonly clientOptions: Round['clientOptions'];
+}
+
+interface UsedServers {
+  readonly kind: 'servers';
+  readonly servers: Environment['servers'];
+}
+
+/** `label` names the lock. */
+export type Checked = { readonly label: string } & (CheckedRound | UsedServers);
+
+/** A round without an acquire is discarded if Ctrl-C ends it before this many ms. */
+const leastInterruptedMs = 1000;
+
+function hasJustBegun({ interrupted, measured, history: { windowNs } }: Round): boolean {
+  return interrupted && measured.grants === 0 && (windowNs[1] - windowNs[0]) / 1e6 < leastInterruptedMs;
+}
+
+/** Returns what happened to the servers that lockbench did not cause, such as a restart or a failover. */
+async function outsideEventsOf({ all }: ServersInUse) {
+  const seen = await Promise.all(all.map((servers) => servers.disturbances()));
+  const failovers = seen.flatMap((one) => one.failovers ?? []);
+  return {
+    disturbances: seen.flatMap(({ changes }) => changes),
+    failovers,
+    doubts: [...failovers, ...seen.flatMap(({ doubts }) => doubts)],
+  };
+}
+
+/** Returns the keys that a lock has left on its servers. Null if they cannot be listed, or would prove nothing. */
+async function keysLeftBy({ strategy, servers, keyPrefix }: LockUnderTest): Promise<ServersAfterRun['keysLeft']> {
+  const found = strategy.topology.kind === 'none' ? null : await unlessForbidden(servers.keysLeft(keyPrefix));
+  return found === null ? null : leftoverKeys(found, strategy.redisKeys);
+}
+
+function storeRound(store: RunStore, { folder, kept, round }: CollectedRound): void {
+  const { history } = round;
+  kept.forEach((bytes, i) => store.write(`history/${folder}/kept-${String(i).padStart(3, '0')}.chunk`, bytes));
+  store.writeJson(`history/${folder}/round.json`, {
+    ...round,
+    history: { ...history, faults: history.faults.map(faultWithTarget) },
+  });
+}
+
+/** Checks the rounds of a group of locks. The servers must still be running, because the checks ask them for their keys. */
+export async function* checkRecords(
+  { context, subject }: Run,
+  inUse: ServersInUse,
+  locks: readonly LockUnderTest[],
+  rounds: readonly MeasuredRound[],
+  lockTests: LockTests,
+): AsyncGenerator<Checked> {
+  context.observer.phase('collecting the records');
+  // These modules are large, so importing them at the top would delay the start of every run.
+  const [{ collect }, { evaluateRound }] = await Promise.all([import('./collect.js'), import('./conclude.js')]);
+  const { disturbances, failovers, doubts } = await outsideEventsOf(inUse);
+  for (const lock of locks) {
+    const { strategy, servers } = lock;
+    const { label } = strategy;
+    const own = rounds.filter(({ spec }) => spec.strategy.label === label);
+    const keysLeft = subject.keepsData || failovers.length > 0 ? null : await keysLeftBy(lock);
+    const hasWaiters = own.some(({ measured }) => measured.reports.some(({ stillWaiting }) => stillWaiting > 0));
+    const afterRun = { hasWaiters, unreachable: await servers.unreachable(), disturbances, doubts };
+    yield { kind: 'servers', label, servers: [...servers.servers, ...(inUse.second?.servers.servers ?? [])] };
+    for (const round of own) {
+      // Leftover keys belong to the last round. They prove nothing if a lost zone or primary kept clients from releasing.
+      const countsKeys = round === own.at(-1) && round.afterFault === undefined && !strategy.failover;
+      const faults = withoutUnusedServers(
+        round.measured.faults,
+        strategy,
+        servers,
+        lockTests.get(lockLabelOf(strategy)),
+      );
+      const collected = collect(
+        { ...round, incidents: [...round.incidents, ...failovers], measured: { ...round.measured, faults } },
+        { keysLeft: countsKeys ? keysLeft : null, ...afterRun },
+      );
+      const evaluated = hasJustBegun(collected.round) ? null : await evaluateRound(context, strategy, collected);
+      yield { kind: 'round', label, evaluated, clientOptions: collected.round.clientOptions };
+      // Storing comes last. On a full disk it moves the run's folder, and the checks would then miss their files.
+      storeRound(context.store, collected);
+    }
+  }
+}

@@ -1,0 +1,139 @@
+/** Divides a run into groups of locks that are measured together, and starts the servers of a group. */
+import { withHeartbeat } from '../../base/heartbeat.js';
+import { seededRandom, shuffled } from '../../base/random.js';
+import type { Plan, StrategyPlan } from '../../contract/index.js';
+import { backendsOfApp } from '../../rules/subject.js';
+import { killWorkers, startWorkers, type StartedWorker } from '../worker/start-workers.js';
+import { testApps, type AppTests } from './app-tests.js';
+import type { Rounds } from './conclude.js';
+import { allRoundsOf, noRounds } from './lock-rounds.js';
+import type { Run } from './open-run.js';
+import { testOwnLocks, withTest, type LockTests } from './own-locks.js';
+import { planFor } from './round-spec.js';
+import { placeLocks, provisionAll, type LockUnderTest, type ServersInUse } from './servers-in-use.js';
+
+/** Locks that take turns on the same servers. */
+export interface LockGroup {
+  readonly strategies: readonly StrategyPlan[];
+  /** The number of the repetition (`--repeat`) that this group belongs to, starting at 1. */
+  readonly repeat: number;
+}
+
+export interface StartedGroup extends LockGroup {
+  readonly servers: ServersInUse;
+  readonly locks: readonly LockUnderTest[];
+  /** The first set of workers, with one array for each lock. */
+  readonly firstWorkers: readonly (readonly StartedWorker[])[];
+  stop(): Promise<void>;
+}
+
+/** A run of at least this many ms prints the path of `seconds.csv`, so that the user can watch that file. */
+const longRunMs = 30_000;
+
+/** If the run compares application tests, searches each of them for race conditions. Otherwise returns `known`. */
+export async function simulateApps({ context, hosts }: Run, known: AppTests): Promise<AppTests> {
+  const { plan, observer, signal } = context;
+  if (plan.comparesApps !== true) return known;
+  // Reports a missing server now. The simulation would hide that error, and only mark each file as not tested.
+  await Promise.all(backendsOfApp(plan.strategies[0]).map((backend) => hosts.hostFor(backend)));
+  return withHeartbeat(observer, (beating) => testApps(plan, known, beating, signal));
+}
+
+/**
+ * Normally, all locks form one group. With faults, each lock gets its own group, because a fault would hit the other
+ * locks too. So does each application test, because it needs its own data.
+ */
+export function groupsOf(
+  { seed, strategies, repeat: repeats, faults, comparesApps }: Plan,
+  tests: AppTests,
+): readonly LockGroup[] {
+  // A file that could not be simulated may be broken. It is measured first, so that such a run fails early.
+  const isUntested = ({ label }: StrategyPlan): number => Number(tests.get(label)?.whyUntested != null);
+  return Array.from({ length: repeats }, (_, at) => at + 1).flatMap((repeat) => {
+    if (faults.length === 0 && comparesApps !== true) return [{ strategies, repeat }];
+    const order = repeats > 1 ? shuffled(strategies, seededRandom(seed, `order of round ${repeat}`)) : strategies;
+    const checked = repeat === 1 ? order.toSorted((a, b) => isUntested(b) - isUntested(a)) : order;
+    return checked.map((strategy) => ({ strategies: [strategy], repeat }));
+  });
+}
+
+/** Starts the servers of a group, and its first set of workers at the same time. Returns null after Ctrl-C. */
+export async function startServers(run: Run, group: LockGroup): Promise<StartedGroup | null> {
+  const { plan, faults, signal, observer, machines } = run.context;
+  const { strategies } = group;
+  if (signal.aborted) return null;
+  const firstWorkers = strategies.map((strategy) =>
+    startWorkers(planFor(plan, plan.measurements[0].name, strategy), strategy, machines),
+  );
+  let servers: ServersInUse | null = null;
+  let locks: readonly LockUnderTest[] = [];
+  const stop = async (): Promise<void> => {
+    await Promise.all(firstWorkers.map(killWorkers));
+    await Promise.all(locks.map(({ serverLinks }) => serverLinks.close()));
+    await servers?.stop();
+    run.subject.close();
+  };
+  try {
+    await run.hostsReady;
+    signal.throwIfAborted();
+    const needed = run.subject.serversText(strategies, run.hosts);
+    if (needed !== '') observer.phase(`${labelsOf(group)}: ${needed}`);
+    servers = await provisionAll(run.hosts, strategies, faults, plan.zonesMs);
+    locks = await placeLocks(plan, strategies, servers, faults);
+    return { ...group, servers, locks, firstWorkers, stop };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}
+
+const labelsOf = ({ strategies }: LockGroup): string => strategies.map(({ label }) => label).join(', ');
+
+/** Searches the user's own locks for bugs, and adds what the workers must know about each lock to its settings. */
+export async function prepareLocks(
+  { context, subject, options, clock }: Run,
+  group: StartedGroup,
+  earlier: Pick<Rounds, 'lockTests' | 'evaluated'>,
+): Promise<{ readonly locks: readonly LockUnderTest[]; readonly lockTests: LockTests }> {
+  const { plan, observer, signal, store } = context;
+  signal.throwIfAborted();
+  const prepared = await subject.prepare(group.locks[0], group.servers);
+  const lockTests =
+    options.searches === false
+      ? earlier.lockTests
+      : await withHeartbeat(observer, (beating) => testOwnLocks(plan, group.locks, earlier.lockTests, beating, signal));
+  const earlyEnd = plan.abortOnFail ? await import('./early-end.js') : null;
+  const locks = group.locks.map((lock) => {
+    const strategy = { ...withTest(lock.strategy, lockTests), ...prepared };
+    const rounds = allRoundsOf(earlier.evaluated.get(strategy.label) ?? noRounds);
+    return { ...lock, strategy, doubleGrantLimit: earlyEnd?.doubleGrantLimit(plan, strategy, rounds) ?? Infinity };
+  });
+  const isLong = plan.operations === null && plan.durationMs >= longRunMs;
+  if (isLong) observer.event?.(`writing per-second metrics to ${store.where}/seconds.csv`);
+  clock.finished('setup');
+  observer.phase(`${labelsOf(group)}: measuring`);
+  return { locks, lockTests };
+}
+
+/** Prints and returns the reason if `--abort-on-fail` ends the run after this group. Otherwise returns null. */
+export async function whyToEndEarly(
+  { context }: Run,
+  group: LockGroup,
+  remaining: readonly LockGroup[],
+  records: Rounds & { readonly reachedLimit: boolean },
+): Promise<string | null> {
+  const { plan, signal, observer } = context;
+  // In a ramp, a missed threshold stops only the lock that missed it.
+  if (!plan.abortOnFail || signal.aborted || plan.rampToHz !== undefined) return null;
+  if (remaining.length === 0 && !records.reachedLimit) return null;
+  const [{ resultOf }, { whyHopeless }] = await Promise.all([import('./conclude.js'), import('./early-end.js')]);
+  const skipped = remaining.flatMap(({ strategies, repeat }) => strategies.map(({ label }) => ({ label, repeat })));
+  for (const strategy of group.strategies)
+    for (const resultSoFar of resultOf(context, records, strategy, null)) {
+      const why = whyHopeless(plan, strategy, resultSoFar, skipped);
+      if (why === null) continue;
+      observer.note(why);
+      return why;
+    }
+  return null;
+}

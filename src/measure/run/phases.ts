@@ -1,0 +1,54 @@
+/** Measures the phases of a benchmark with one set of workers. */
+import { seededRandom, shuffled } from '../../base/random.js';
+import { measureInTurns } from './by-turns.js';
+import { lightTurns, measureLightLoad } from './light-load.js';
+import type { MeasuredRound } from './measure.js';
+import type { WorkerSet } from './worker-set.js';
+
+interface FinishedRound {
+  readonly kind: 'round';
+  readonly round: MeasuredRound;
+  /** The index of the round's set of workers, counted over all repetitions. */
+  readonly workerSet: number;
+}
+
+/** The acquire times of a single client that has the lock and its servers to itself. */
+interface LightLoad {
+  readonly kind: 'light-load';
+  readonly label: string;
+  readonly histogram: Float64Array;
+}
+
+export type PhaseResult = FinishedRound | LightLoad;
+
+/** @param lastRounds The last round of the uncontended phase, by the label of its lock. */
+async function measureLightLoads(
+  { plan, clock }: WorkerSet,
+  lastRounds: ReadonlyMap<string, MeasuredRound>,
+): Promise<readonly LightLoad[]> {
+  const random = seededRandom(plan.seed, 'light load');
+  const times = new Map<string, Float64Array | null>();
+  const { warmup, measured } = lightTurns(plan, lastRounds.size);
+  for (let left = warmup + measured; left > 0; left -= 1) {
+    if (left === measured) times.clear();
+    for (const [label, round] of shuffled([...lastRounds], random))
+      times.set(label, await measureLightLoad(round, times.get(label) ?? null, left === 1));
+  }
+  clock.finished('light');
+  return [...times].flatMap(([label, histogram]) =>
+    histogram === null ? [] : { kind: 'light-load', label, histogram },
+  );
+}
+
+/** Yields each result as soon as it is measured, so that the caller keeps it if a later round fails. */
+export async function* measurePhases(set: WorkerSet): AsyncGenerator<PhaseResult> {
+  const workerSet = (set.repeat - 1) * set.plan.generations + set.index;
+  for (const phase of set.phases) {
+    const lastRounds = new Map<string, MeasuredRound>();
+    for await (const { lock, round } of measureInTurns(set, phase)) {
+      lastRounds.set(lock.strategy.label, round);
+      yield { kind: 'round', round, workerSet };
+    }
+    if (phase.name === 'free') yield* await measureLightLoads(set, lastRounds);
+  }
+}

@@ -1,0 +1,43 @@
+/** What a caller can set for a run, besides its plan. */
+import type { Observer } from '../../base/observer.js';
+import type { Addresses, ErrorTable, Result } from '../../contract/index.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
+import type { Machines } from '../machines/machines.js';
+import type { AppTests } from './app-tests.js';
+import type { LockTests } from './own-locks.js';
+
+export interface RunOptions {
+  /** Path of the folder in which a new folder for this run is created. */
+  readonly out: string;
+  readonly observer?: Observer;
+  /** Warnings about the options, which the result must keep. Default: none */
+  readonly warnings?: readonly string[];
+  /** Aborting this signal ends the run early. The results so far are kept. */
+  readonly signal?: AbortSignal;
+  /** Addresses of the user's own servers. They can contain passwords, which are never written to the results. */
+  readonly external?: Addresses<NodeEndpoint>;
+  /** The other machines that run the workers. Default: the workers run on this machine */
+  readonly machines?: Machines | null;
+  /** Results of earlier correctness tests of the user's locks. These locks are not tested again. Default: none */
+  readonly lockTests?: LockTests;
+  /** Results of earlier simulations of application tests. These files are not simulated again. Default: none */
+  readonly appTests?: AppTests;
+  /** Returns the exit code for a run that was interrupted, for example with Ctrl+C. Default: 130 */
+  readonly interruptedExitCode?: () => number;
+}
+
+export interface BenchmarkOptions extends RunOptions {
+  /**
+   * Whether to repeat the benchmark for a short time without any lock. This shows whether the checks would detect a
+   * broken lock. Default: true
+   */
+  readonly control?: boolean;
+  /** Whether to search a lock file for bugs before it is measured. Default: true */
+  readonly searches?: boolean;
+  /** Name of the run's folder in `out`. Default: its start time, lock and seed */
+  readonly folderName?: string;
+  /** Changes the result before it is stored. */
+  readonly amend?: ((result: Result) => Result) | undefined;
+  /** Receives the lines that each lock wrote to stderr. They are not in the result, because they can contain secrets. */
+  readonly onLogLines?: (lines: ReadonlyMap<string, ErrorTable>) => void;
+}

@@ -1,0 +1,80 @@
+/** Warms up new workers, until V8 has optimised their code and their speed is steady. */
+import { nowMs } from '../../base/clock.js';
+import { omit } from '../../base/omit.js';
+import { freeKeySettings } from '../../rules/keys.js';
+import closed from '../worker/load/closed.js';
+import { showRate } from './by-turns.js';
+import { planFor, type RoundSpec } from './round-spec.js';
+import { summariseRound } from './round-summary.js';
+import { runRound } from './run-round.js';
+import { isSteady, sampleEveryMs } from './steady-state.js';
+import type { WorkerSet } from './worker-set.js';
+
+export interface Warmup {
+  readonly label: string;
+  readonly ms: number;
+  /** True if the warm-up reached its time limit while the speed was still rising. */
+  readonly isUnsteady: boolean;
+}
+
+/** With `--rate`, a worker can have thousands of clients. Only this many warm up, so that they overload no server. */
+const openWarmupContenders = 16;
+
+/** Returns a short round in which each client acquires its own key at full speed. */
+function warmupRound(set: WorkerSet, at: number): RoundSpec {
+  const { plan, store, shape } = set;
+  const lock = set.locks[at];
+  return {
+    ...set,
+    ...lock,
+    plan: {
+      ...omit(planFor(plan, plan.measurements[0].name, lock.strategy), 'holdSpread', 'rampToHz'),
+      ...freeKeySettings(plan),
+      keyPrefix: `${plan.keyPrefix}${lock.keyPrefix}`,
+      load: closed.name,
+      rateHz: null,
+      operations: null,
+      warmupMs: 0,
+      durationMs: sampleEveryMs,
+    },
+    shape: closed,
+    ...(shape.open && { mostContenders: openWarmupContenders }),
+    phase: 'free',
+    round: 0,
+    startedWorkers: set.workers[at],
+    logFile: store.logFile,
+    secondsFolder: null,
+    historyFolder: null,
+    doubleGrantLimit: Infinity,
+  };
+}
+
+/** Uses many short rounds instead of one long one, because V8 discards some optimised code when the first rounds end. */
+async function warmUpLock(set: WorkerSet, at: number, limitMs: number): Promise<Warmup> {
+  const { plan, observer, clock, signal } = set;
+  const startMs = nowMs();
+  const spec = warmupRound(set, at);
+  const warming = clock.observe(observer, 'warmup');
+  const samples = [{ atMs: 0, locks: 0 }];
+  while (!isSteady(samples) && nowMs() < startMs + limitMs && !signal.aborted) {
+    const round = await runRound(spec);
+    const { locks, windowMs } = summariseRound(round).result;
+    const last = samples[samples.length - 1];
+    samples.push({ atMs: last.atMs + windowMs, locks: last.locks + locks / plan.workers });
+    showRate(warming, round);
+  }
+  clock.finished('warmup');
+  return { label: spec.strategy.label, ms: nowMs() - startMs, isUnsteady: !isSteady(samples) && !signal.aborted };
+}
+
+/** Warms up the workers of one lock after the other. Does nothing if the user has set a fixed `--warmup`. */
+export async function warmUp(set: WorkerSet): Promise<readonly Warmup[]> {
+  const { steadyLimitMs } = set.plan;
+  const warmups: Warmup[] = [];
+  for (const [at, { strategy }] of set.locks.entries()) {
+    if (steadyLimitMs === undefined || set.signal.aborted) break;
+    // Some locks stay held after their job. Their keys would still be taken when the first phase begins.
+    if (strategy.isKeptAfterJob !== true) warmups.push(await warmUpLock(set, at, steadyLimitMs));
+  }
+  return warmups;
+}

@@ -1,0 +1,67 @@
+/** Starts and ends the sets of workers. Each start of a worker gives a slightly different speed, so a run has several. */
+import { seededRandom, type Random } from '../../base/random.js';
+import { endWorkers, killWorkers, startWorkers, type StartedWorker } from '../worker/start-workers.js';
+import type { StartedGroup } from './lock-group.js';
+import type { Run } from './open-run.js';
+import { planFor, type BenchmarkContext, type Phase, type RoundSpec } from './round-spec.js';
+import type { RunClock } from './run-clock.js';
+import type { LockUnderTest } from './servers-in-use.js';
+
+export interface WorkerSetPlan extends BenchmarkContext, Pick<RoundSpec, 'isComparison'> {
+  readonly locks: readonly LockUnderTest[];
+  readonly clock: RunClock;
+  /** The number of the repetition (`--repeat`), starting at 1. */
+  readonly repeat: number;
+  /** The index of this set of workers within its repetition, starting at 0. */
+  readonly index: number;
+}
+
+export interface WorkerSet extends WorkerSetPlan {
+  /** The workers of each lock, in the order of `locks`. */
+  readonly workers: readonly (readonly StartedWorker[])[];
+  /** The phases that these workers measure. */
+  readonly phases: readonly Phase[];
+  /** Shuffles the locks before each of their turns. */
+  readonly random: Random;
+}
+
+/** @param running Workers that have already been started. Default: new workers are started */
+export function startWorkerSet(set: WorkerSetPlan, running?: WorkerSet['workers']): WorkerSet {
+  const { plan, locks, repeat, index, machines } = set;
+  // A phase that needs fewer sets of workers than the run has is measured by the last sets.
+  const phases = plan.measurements.filter(({ generations }) => index >= plan.generations - generations);
+  const workers =
+    running ?? locks.map(({ strategy }) => startWorkers(planFor(plan, phases[0].name, strategy), strategy, machines));
+  return {
+    ...set,
+    workers,
+    phases,
+    random: seededRandom(plan.seed, `order of generation ${index} in round ${repeat}`),
+  };
+}
+
+/** Lets the workers close their connections, and waits until they have ended. */
+export async function endWorkerSet({ workers }: WorkerSet): Promise<void> {
+  await Promise.all(workers.map(endWorkers));
+}
+
+export async function killWorkerSet({ workers }: WorkerSet): Promise<void> {
+  await Promise.all(workers.map(killWorkers));
+}
+
+/** Yields one set of workers after the other. Each set ends before the next one starts, even if the caller throws. */
+export async function* workerSetsOf(
+  { context, clock }: Run,
+  { repeat, firstWorkers }: StartedGroup,
+  locks: readonly LockUnderTest[],
+): AsyncGenerator<WorkerSet> {
+  for (let index = 0; index < context.plan.generations && !context.signal.aborted; index += 1) {
+    const set = startWorkerSet({ ...context, locks, clock, repeat, index }, index === 0 ? firstWorkers : undefined);
+    try {
+      yield set;
+      await endWorkerSet(set);
+    } finally {
+      await killWorkerSet(set);
+    }
+  }
+}

@@ -1,0 +1,48 @@
+/** Decides where the value of each option of a run comes from. */
+import type { Catalogue } from './catalogue.js';
+import type { RunValues } from './options.js';
+import { Problems } from './problems.js';
+import { defaultValues, type GivenOptions } from './read-options.js';
+import { callsDefaults } from './resolve-calls.js';
+import { resolveFaults } from './resolve-faults.js';
+import { resolveStrategies } from './resolve-strategies.js';
+import { readZones, zoneDefaults } from './resolve-zones.js';
+
+const usualBurstMs = 1000;
+/** Time for the election of a new primary, after the timer of a failover has ended. */
+const electionMs = 5000;
+
+/** Returns a default for `--ttl` that is longer than the failover, if a fault needs that and the user has set a timer. */
+function leaseDefaults(
+  given: GivenOptions,
+  faults: ReturnType<typeof resolveFaults>,
+  catalogue: Catalogue,
+): GivenOptions {
+  if (!faults.some(({ fault, plan }) => fault.needsLongLease?.(plan.options))) return {};
+  // The caller reports wrong strategies.
+  const strategies = resolveStrategies(given, catalogue, new Problems(), {});
+  // A Redis Cluster can need a second node timeout to agree on a failure.
+  const waitsMs = strategies.map(({ topology: { kind, timerMs = 0 } }) => (kind === 'redis-cluster' ? 2 : 1) * timerMs);
+  const waitMs = Math.ceil(Math.max(0, ...waitsMs));
+  return waitMs === 0 ? {} : { ttl: waitMs + electionMs };
+}
+
+/**
+ * Adds defaults to the options that the user has set. The result `given` has these options and the defaults that follow
+ * from them. The result `options` also has the general defaults, so it has a value for every option.
+ */
+export function applyDefaults(typed: GivenOptions, catalogue: Catalogue, problems: Problems) {
+  const ofLoad = { ...callsDefaults(typed, catalogue), ...(typed.load === 'bursts' && { think: usualBurstMs }) };
+  const zones = readZones(typed, problems);
+  const faults = resolveFaults(typed.fault ?? defaultValues.fault, catalogue.faults, problems, 'zonesMs' in zones);
+  const ofFaults: GivenOptions = Object.assign(
+    {},
+    ...faults.map(({ fault }) => fault.defaults),
+    leaseDefaults({ ...ofLoad, ...typed }, faults, catalogue),
+  );
+  const ofZones = zoneDefaults(zones, ofFaults);
+  // Each source overrides the ones to its left.
+  const given: GivenOptions = { ...ofFaults, ...ofZones, ...ofLoad, ...typed };
+  const options: RunValues = { ...defaultValues, ...given };
+  return { given, options, faults, zones };
+}
