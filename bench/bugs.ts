@@ -13,7 +13,7 @@ import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFil
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findNewestServers } from '../src/servers/install/newest-servers.js';
-import { lockFiles, type LockFile } from '../src/cli/locks.testing.js';
+import { lockFiles, type LockFile } from '../src/cli/e2e/locks.testing.js';
 import { isBugName } from '../src/contract/finding-names.js';
 import type { LockFindingName, Simulation } from '../src/contract/index.js';
 import { publish, unfinished } from './publish.js';

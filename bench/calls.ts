@@ -13,7 +13,7 @@ import { basename, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { every, nowMs } from '../src/base/clock.js';
 import type { Simulation } from '../src/contract/index.js';
-import { appsFolder as folder, installPackages } from '../src/cli/apps.testing.js';
+import { appsFolder as folder, installPackages } from '../src/cli/e2e/apps.testing.js';
 import { publish } from './publish.js';
 
 const isQuick = process.argv.includes('--quick');

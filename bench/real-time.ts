@@ -10,7 +10,7 @@ import { execFile } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { lockFiles, locksFolder, realTimeLocks } from '../src/cli/locks.testing.js';
+import { lockFiles, locksFolder, realTimeLocks } from '../src/cli/e2e/locks.testing.js';
 import { isBugName, bugRules } from '../src/contract/finding-names.js';
 import type { LockFindingName, Simulation } from '../src/contract/index.js';
 import { unfinished } from './publish.js';

@@ -61,7 +61,7 @@ jobs:
           node-version: 26
       - run: sudo apt-get update && sudo apt-get install -y redis-server
       - run: npm test
-      - run: LOCKBENCH_OTHER_NODE=$(command -v node) npm run test:rest -- cli/newest-node user-code/import-file cli/typescript cli/test-locks.virtual
+      - run: LOCKBENCH_OTHER_NODE=$(command -v node) npm run test:rest -- cli/e2e/newest-node user-code/import-file cli/e2e/typescript cli/e2e/test-locks.virtual
 
   package:
     runs-on: ubuntu-latest

@@ -9,7 +9,7 @@ import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { freshSeed } from '../../src/base/random.js';
 import { evaluateApp, verdicts, type Evaluated } from './evaluate-app.js';
-import { appsFolder, installPackages } from '../../src/cli/apps.testing.js';
+import { appsFolder, installPackages } from '../../src/cli/e2e/apps.testing.js';
 import { publish } from '../publish.js';
 
 const { values, positionals } = parseArgs({

@@ -7,7 +7,7 @@ import { delay, nowMs } from '../base/clock.js';
 import { repeatIfMissed } from '../base/repeat.testing.js';
 import { newTempFolder } from '../base/temp-folder.js';
 import { exitCodes, type Result } from '../contract/index.js';
-import { whyTooBusy } from './busy.testing.js';
+import { whyTooBusy } from './e2e/busy.testing.js';
 import { workingFolders } from '../base/processes.testing.js';
 
 export const program = fileURLToPath(new URL('./main.js', import.meta.url));

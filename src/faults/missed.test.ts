@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { repeatIfMissed } from '../base/repeat.testing.js';
-import { whyTooBusy } from '../cli/busy.testing.js';
+import { whyTooBusy } from '../cli/e2e/busy.testing.js';
 import type { FaultRecord, RunResult, Verdict } from '../contract/index.js';
 import { passed, result, resultWithFaults, round, run } from '../reports/benchmark/testing.js';
 import { whyCaseMissed } from './testing.js';

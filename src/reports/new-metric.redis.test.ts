@@ -7,7 +7,7 @@ import type { Result, RunResult } from '../contract/index.js';
 import { formatCount } from '../base/units.js';
 import { metrics, type Metric } from '../measure/metrics/metrics.js';
 import { repeatIfMissed } from '../base/repeat.testing.js';
-import { whyTooBusy } from '../cli/busy.testing.js';
+import { whyTooBusy } from '../cli/e2e/busy.testing.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import { planOf } from '../measure/run/testing.js';
 import { runPage } from './benchmark/page.js';

@@ -1,4 +1,4 @@
-// A correct shop. src/cli/compare-calls.postgres.test.ts changes it by pull requests.
+// A correct shop. src/cli/e2e/compare-calls.postgres.test.ts changes it by pull requests.
 import { setTimeout as sleep } from 'node:timers/promises';
 import Redis from 'ioredis';
 import pg from 'pg';

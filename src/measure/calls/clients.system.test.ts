@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { appsFolder, installPackages } from '../../cli/apps.testing.js';
+import { appsFolder, installPackages } from '../../cli/e2e/apps.testing.js';
 
 it.each([
   ['', ''],

@@ -10,7 +10,7 @@ import { delay } from '../../base/clock.js';
 import { bench, processesIn, processesLeftIn, removeTempFolders, type Running } from '../../cli/testing.js';
 import type { RawOptions } from '../../plan/options.js';
 import { repeatIfMissed } from '../../base/repeat.testing.js';
-import { whyTooBusy } from '../../cli/busy.testing.js';
+import { whyTooBusy } from '../../cli/e2e/busy.testing.js';
 import { runBenchmark } from './benchmark.js';
 import { planOf } from './testing.js';
 import { commandOf } from '../../base/processes.testing.js';

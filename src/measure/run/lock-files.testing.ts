@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { LockTest, Plan, Result } from '../../contract/index.js';
 import type { RawOptions } from '../../plan/options.js';
 import { repeatIfMissed } from '../../base/repeat.testing.js';
-import { whyTooBusy } from '../../cli/busy.testing.js';
+import { whyTooBusy } from '../../cli/e2e/busy.testing.js';
 import { runBenchmark } from './benchmark.js';
 import { planOf } from './testing.js';
 

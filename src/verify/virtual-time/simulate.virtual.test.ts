@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { eachCase, long } from '../../base/cases.testing.js';
-import { firstBug } from '../../cli/locks.testing.js';
+import { firstBug } from '../../cli/e2e/locks.testing.js';
 import { simulateLock, type SimulatedLock, type SimulateOptions } from '../../api/simulate.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-stories-'));
