@@ -48,9 +48,8 @@ const commands = [
   'npm test',
 ];
 
-/** Runs the main commands of two built clones alternately, and writes results/published/times.md. */
+/** Times the main commands of two built clones alternately. Prints their ratios, and publishes the times of `root`. */
 export function publishTimes(root: string, other: string, pairs: number): void {
-  const commit = execFileSync('git', ['rev-parse', '--short=8', 'HEAD'], { cwd: other, encoding: 'utf8' }).trim();
   const rowOf = (command: string, project: string): string => {
     const seconds: number[][] = [[], []];
     for (let pair = 0; pair < pairs; pair += 1)
@@ -60,18 +59,17 @@ export function publishTimes(root: string, other: string, pairs: number): void {
     const [ratio, least, most] = [median(ratios), Math.min(...ratios), Math.max(...ratios)].map((one) =>
       one.toFixed(2),
     );
-    const row = `| \`${command}\` | ${seconds.map((all) => `${median(all).toFixed(1)} s`).join(' | ')} | ${ratio} (${least} to ${most}) |`;
-    console.error(row);
-    return row;
+    console.error(`${command}: ${ratio} times as long as in the other clone (${least} to ${most})`);
+    return `| \`${command}\` | ${median(seconds[0]).toFixed(1)} s |`;
   };
   const rows = withProject(root, (project) => commands.map((command) => rowOf(command, project)));
   const text = `# How long the commands take
 
-| command | time | earlier version | ratio (range) |
-| --- | --: | --: | --: |
+| command | time |
+| --- | --: |
 ${rows.join('\n')}
 
-Each time is the median of ${pairs} runs of the whole process. Times depend on the machine, so each run was paired with a run of an earlier version, commit ${commit}. The ratio is the median over these pairs. Both versions were built beforehand. \`lock.mjs\` is [the tutorial's fixed lock](../../docs/tutorials/fixed-lock.mjs), and \`compare\` sees a harmless change to it. A lock that renews its lease or uses several servers takes longer to simulate. Each version runs its own selection of tests in \`npm test\`.
+Each time is the median of ${pairs} runs of the whole process, which was built beforehand. Times depend on the machine. \`lock.mjs\` is [the tutorial's fixed lock](../../docs/tutorials/fixed-lock.mjs), and \`compare\` sees a harmless change to it. A lock that renews its lease or uses several servers takes longer to simulate.
 `;
   publish('times', text, 'bench:start -- --against OTHER-CLONE');
 }

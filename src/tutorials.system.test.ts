@@ -86,7 +86,8 @@ it.for(pages)('%s works from a clone', (page, { skip }) => {
     skip(ended.status !== 0 && commands.includes('npm install') && offlinePattern.test(output), 'npm is offline');
     const testsLock = /^(lock)?bench /m.test(commands);
     expect(ended.status, commands + output).toBe(testsLock ? expectedCodes.shift() : 0);
-    const printed = withoutMeasurements(output);
+    // The wait breakdown gains the column "other" if a request is still waiting at the end of the run.
+    const printed = withoutMeasurements(output.replaceAll(/(?<=no job running) +other\b/g, ''));
     const missing = shown.filter((line) => !printed.includes(withoutMeasurements(line)));
     expect(missing, commands + output).toEqual([]);
   }

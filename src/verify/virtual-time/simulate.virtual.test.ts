@@ -291,7 +291,7 @@ export async function withLock(key, ttlMs, job) {
     });
     expect(found?.mistake, message).toBe('crashes');
     expect(isBroken).toBe(false);
-    expect(message).toMatch(/Cause +The process ended with: Error: /);
+    expect(message).toMatch(/Cause +The process ended with an error event without a listener: Error: /);
   });
 
   eachCase(
