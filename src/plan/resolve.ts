@@ -36,7 +36,7 @@ const operationsLimitMs = 600_000;
 /** Additional time in ms at the end of a run with faults, so that their effects are visible. */
 const settlingMs = 1000;
 const usualRampMs = 60_000;
-/** Time after a fault in a run with zones. It is enough for a second election of the sentinels. */
+/** With `--zones`, a run goes on for this many ms after a fault, so that Redis Sentinel has time for two elections. */
 const afterZoneFaultMs = 10_000;
 /**
  * Maximum length of the option `--key-prefix` for PostgreSQL. Names of PostgreSQL sessions contain the prefix, and
@@ -106,7 +106,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   return deepFreeze(plan);
 }
 
-/** Returns the settings that follow from their options without a check. */
+/** Returns the settings that are copied from their options, and need no validation. */
 function plainSettings(given: GivenOptions, options: RunValues) {
   const { image, persistence, contenders, workload, fencing, holder } = options;
   const { machines } = given;

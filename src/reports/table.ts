@@ -62,7 +62,7 @@ export default {
     // Colours only the first sentence. Later sentences may contain good news, which should not be red.
     const answer = top.map((text, at) => {
       if (at > 0) return wrap(text, width);
-      // A status stays on one line, so that `head` and `grep` show it with all its caveats.
+      // The PASS or FAIL line is never wrapped, so that `head` and `grep` show all of it.
       const lines = verdict.kind === 'status' ? [text] : wrap(text, width);
       return lines.map((line) => paint(answerInks[shownOutcomeOf(verdict)], line));
     });
@@ -122,7 +122,7 @@ function noteLines(notes: readonly Note[], width: number): readonly string[] {
   return notes.flatMap(({ text }) => wrap(text, width, '', 2));
 }
 
-/** Returns the last lines of the short report, which lead to the notes that it leaves out. */
+/** Returns the last lines of the short report. They say where to find the notes that it omits. */
 function closingLines(page: Page, notes: number): readonly string[] {
   const { folder, htmlFile } = page;
   const lines = [...serversLine(page), ...(folder === null ? [] : [`Results: ${folder}`])];
@@ -130,7 +130,7 @@ function closingLines(page: Page, notes: number): readonly string[] {
   return notes === 0 ? lines : [...lines, `${notes} more ${plural(notes, 'note')}: add --verbose`];
 }
 
-/** Names the diagnostics that the short report omits, so that the counts in its first line add up. */
+/** Lists the names of the findings that the short report omits, because its first line still counts them. */
 function hiddenDiagnostics({ blocks }: Page, width: number): readonly string[] {
   const names = blocks.flatMap((block) =>
     block.kind === 'diagnostic' && block.isDetail ? `${block.label} ${block.name}` : [],
@@ -156,7 +156,7 @@ function briefly(
     hiddenDiagnostics(page, width),
     closingLines(page, notes.length - printed.length),
   ];
-  // The load test of an application starts with a description even if nothing went wrong.
+  // If an application's load test passed, its first sentence only describes the run, and is no verdict.
   const isVerdict = page.subject?.hasOwnCheck !== true || page.verdict.outcome !== 'passed';
   const isLong = joined(parts).split('\n').length > screenLines;
   const { verdict } = page;
@@ -166,10 +166,10 @@ function briefly(
   return joined([...parts, [...(hasScrolledAway ? (answer[0] ?? []) : []), ...exitLines(page, width, paint)]]);
 }
 
-/** A warning counts its further locks after this many names. */
+/** A warning names at most this many locks, and gives the number of the others. */
 const mostLabels = 6;
 
-/** Returns a finding without its evidence. Empty for a note, and for a finding that the answer has told. */
+/** Formats a finding without its evidence. Returns nothing for a mere note, or if the summary already states it. */
 function briefLines({ level, labels, text, isInAnswer }: Finding, width: number, paint: Paint): readonly string[] {
   if (level === 'note' || isInAnswer === true) return [];
   const names =

@@ -15,7 +15,7 @@ import { startsNewProcess } from '../../rules/failover-runs.js';
 import { invalidity } from './run-validity.js';
 import { subjectOf } from '../../rules/subject.js';
 
-/** Why "no violations" would say nothing about the lock. */
+/** The reasons why a run without violations can still fail to show that a lock is safe. */
 export type WhyUntested =
   | 'not-checked'
   | 'check-inconclusive'
@@ -36,7 +36,7 @@ export interface Assessment extends Pick<RunAssessment, 'outcome' | 'reason' | '
   readonly whyUntested: WhyUntested | null;
   /** True if two clients held the lock at the same time, even if a unique key made that harmless. */
   readonly hasTwoHolders: boolean;
-  /** The highest count of one check, because several checks can count the same event. Null if 0 cannot be trusted. */
+  /** The largest number of violations that any one check found. Null if none was found, but the checks were unreliable. */
   readonly violations: number | null;
 }
 
@@ -66,10 +66,10 @@ function failuresOf({ verdicts }: RunResult): readonly Verdict[] {
   });
 }
 
-/** Returns whether a check is inconclusive although it saw something. Its first evidence is then the reason. */
+/** Returns whether an inconclusive check saw a possible violation. Its evidence then has a reason and an observation. */
 const hasObservation = ({ verdict, evidence }: Verdict): boolean => verdict === 'undecided' && evidence.length > 1;
 
-/** Returns why the checks have no count that can be trusted. Null if they have one. */
+/** Returns why the number of violations is unknown or unreliable. Null if it is reliable. */
 function whyUncounted(run: RunResult): WhyUntested | null {
   const { verdicts, faults } = run;
   const safety = verdicts.filter(subjectOf(run).hasOwnCheck ? ({ check }) => check === 'check' : isExclusion);

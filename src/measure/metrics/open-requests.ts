@@ -38,7 +38,10 @@ function worstMeanUs(metric: string, { count }: LatencySummary, meanUs: number, 
   return (meanUs * all + 1000 * (remainingMs + unmeasuredMs)) / (all + unmeasured);
 }
 
-/** Returns the longest wait that is missing in the statistics. The drain may have seen those from the warm-up end. */
+/**
+ * Returns the longest wait that the statistics lack. A request that is still open may last until `--wait`. If only
+ * requests from the warm-up are missing, the run has recorded the longest of their waits.
+ */
 function longestMissingMs(run: RunResult): number {
   const carriedOverMs = run.waitCheck?.longestCarriedOverMs ?? 0;
   const hasOnlyWarmup = hasUnderstatedWaits(run) && requestsOf(run).open + (run.unsent?.open ?? 0) === 0;

@@ -223,11 +223,11 @@ function contentionOf(rounds: readonly Round[]): Pick<RunResult, 'waitBreakdown'
   return { ...(waitBreakdown && { waitBreakdown }), ...(loads.length > 0 && { serverLoad }) };
 }
 
-/** Returns the zones of the servers, and the timer of their failover. */
+/** Returns the zones that the servers are in, and the timeout after which the servers start a failover. */
 function placementOf(plan: Plan, strategy: StrategyPlan, round?: Round): Pick<RunResult, 'zones' | 'timerMs'> {
   const { zonesMs, external } = plan;
   const { topology, backend, raisedMs = {} } = strategy;
-  // Replicas without sentinels wait for a timer only if the fault moves their address.
+  // Without Sentinel, replicas have no failover timer, unless the fault `failover` simulates a managed endpoint.
   const usesTimer = topology.kind !== 'replicated' || plan.faults.some(({ name }) => name === 'failover');
   const timer = usesTimer && external[backend] === undefined ? failureTimerOf(strategy) : null;
   const { timerMs } = plan.faults.length === 0 ? topologyWithoutFaults(strategy) : topology;
@@ -245,7 +245,7 @@ const typedPath = (file: string): string => (isAbsolute(file) ? relative('', fil
 function totalRequests(rounds: readonly EvaluatedRound[]): Requests {
   const all = rounds.map(({ round: { requests, measured } }): Requests => {
     if (requests?.asked === measured.attempts) return requests;
-    // A worker has died without its report, but its counters are in shared memory.
+    // A worker died before it sent its report, so use its counters from shared memory instead.
     const { attempts, grants, busy, tooLate, unreachable, unknown, errors } = measured;
     const failed = tooLate + unreachable + unknown + errors;
     return { asked: attempts, succeeded: grants, gaveUp: busy, failed, open: attempts - grants - busy - failed };

@@ -99,13 +99,13 @@ export class Contender {
       }
       if (this.#isAbandoned) return outcome.kind === 'granted' ? this.#giveBack(outcome.grant) : undefined;
       const section = this.#handleOutcome(outcome);
-      // The same holds for a strategy that always refuses the lock immediately.
+      // Yield after a refusal too, or a strategy that always refuses immediately would block the event loop.
       await (section === null ? yieldTurn() : this.#workAndRelease(section));
       if (this.#isAbandoned) return;
     }
   }
 
-  /** A fault can need a request that finds its key free. With long jobs, that holds only right after a release. */
+  /** Returns true if a pending fault needs an acquire of a free key. With long jobs, a key is free only right after a release. */
   #skipsThinkTime(): boolean {
     return !this.schedule.open && this.#grants > 0 && !this.#wasRefused && this.context.triggers.waitsForFreeKey;
   }

@@ -85,7 +85,7 @@ export class RoundRunner {
 export async function preloadPlugins({ strategy, load, workload }: WorkerPlugins): Promise<void> {
   if (strategy.file !== null) interceptWallClock();
   await Promise.allSettled([
-    // An app may load only when its servers are ready.
+    // An application test is loaded later, because the app connects to its servers as soon as it is imported.
     ...(strategy.calls === undefined ? [loadBackend(strategy), loadStrategy(strategy)] : []),
     loadPlugin('load shape', load),
     loadPlugin('workload', workload),

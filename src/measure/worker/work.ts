@@ -25,10 +25,10 @@ import { probeOwnKeys } from './own-key-probe.js';
  * hung.
  */
 const hungLimitMs = 6000;
-/** After a failover, calls that never return are an expected result. */
+/** The same time limit in a failover test. It is short, because calls that never return are common there. */
 const stuckLimitMs = 1000;
 
-/** A stall can go on for this many ms after the end of the run. The fault schedule waits a little longer. */
+/** An injected stall may outlast the round by at most this many ms. */
 const stallGraceMs = 2500;
 /** A stalled thread checks this often, in ms, whether it may continue early. */
 const stallSliceMs = 25;
@@ -38,7 +38,7 @@ export class WorkerRound {
   readonly #ending = new CancelSource();
   readonly #cancel = new CancelSource();
   readonly #contenders: Contender[] = [];
-  /** The traffic at the start and at the end of the measurement. */
+  /** The numbers of sent commands at the start and at the end of the measured time. */
   readonly #traffic: TrafficSample[] = [];
   #stillWaiting = 0;
   #pacer: Pacer | null = null;
@@ -51,7 +51,7 @@ export class WorkerRound {
   constructor(
     private readonly task: WorkerTask,
     private readonly port: Port,
-    /** Clients whose acquire call is still pending after their measurement has ended. Shared by all measurements. */
+    /** Clients whose acquire call is still pending after their round has ended. All rounds share this set. */
     private readonly waiting = new Set<Contender>(),
   ) {}
 
@@ -89,7 +89,7 @@ export class WorkerRound {
     }
   }
 
-  /** Puts the requests for which idle clients wait back into the schedule. The clients then take the earliest ones. */
+  /** Wakes the clients that are sleeping until their next request, and returns those requests to the schedule. */
   #recallIdleClients(): void {
     this.#schedule?.add({ dueMs: this.#pacer?.recall() ?? [], selections: [] });
   }
@@ -102,7 +102,7 @@ export class WorkerRound {
     );
   }
 
-  /** Sends the errors so far, because `error` will end this worker. */
+  /** Sends the list of errors to the main thread now, because `error` is about to end this worker. */
   reportFatal(error: unknown): void {
     if (this.#context === null) return;
     const { errorLog } = this.#context.tally;
@@ -115,7 +115,7 @@ export class WorkerRound {
     const { plan } = task;
     const connection = await connecting;
     const { session, recorder } = connection;
-    // After an election, each client would stay with the server that it has tried last, which is a matter of chance.
+    // After a leader election, clients end up on random servers. Move all to the first one, so that runs are comparable.
     if (task.endsDuringFault && task.measurement === 'free') connection.useFirstServer?.();
     this.#takeUsage = connection.meter();
     const shape = await loadPlugin<LoadShape>('load shape', plan.load);
@@ -150,7 +150,7 @@ export class WorkerRound {
     const calls = connection.tallyCalls?.();
     const report = { ...this.#report(context), ...threadUsage, backlog, unsettled, ...(calls && { calls }) };
     const isFirstFree = task.measurement === 'free' && plan.keyChoice === 'own' && task.round === 1 && task.index === 0;
-    // A lock that is kept after its job is not free now.
+    // Some locks stay held after their job, so their next acquire would have to wait and cannot be counted.
     const counted = isFirstFree &&
       !task.strategy.isKeptAfterJob && { trips: await countRoundTrips(connection, context) };
     context.resource.close();
@@ -181,7 +181,7 @@ export class WorkerRound {
     const { task } = this;
     const { plan, index } = task;
     if (plan.warmupMs === 0 && !shape.open && task.measurement !== 'free') await untilOpen(context);
-    // A worker that wakes up after the measurement has begun must still send the requests since then.
+    // If this worker starts late, its schedule still begins with the measured time, so that no request is skipped.
     const openMs = shape.open && task.isLate !== true ? context.control.window[windowIndex.openNs] / 1e6 : Infinity;
     const startMs = Math.min(nowMs(), openMs);
     const arrivalsOf = (worker: number, fromMs: number) =>
@@ -286,7 +286,7 @@ export class WorkerRound {
     const context = this.#context!;
     context.session.signalProcesses?.('SIGKILL');
     const threadUsage = this.#takeThreadUsage!();
-    // A worker that crashes in the warm-up gets two equal samples.
+    // The report needs a start and an end sample, even if the worker crashes before the measured time begins.
     while (this.#traffic.length < 2) this.#sampleTraffic();
     for (const contender of this.#contenders) contender.abandon();
     const end = context.writer.closeNow();
@@ -311,7 +311,7 @@ function byTimers(ending: Cancel): (ms: number) => Promise<void> {
   return (ms) => sleepAbout(Math.max(0, ms - nowMs()), ending);
 }
 
-/** Waits for the start of the measurement. Without a warm-up, the first request of each client must count. */
+/** Waits until the measured time begins, so that the first request of each client is measured. */
 async function untilOpen({ control, ending }: WorkerContext): Promise<void> {
   const leftMs = (): number => control.window[windowIndex.openNs] / 1e6 - nowMs();
   while (leftMs() > 0 && !ending.cancelled) await sleepAbout(leftMs(), ending);

@@ -28,7 +28,7 @@ interface RunningWorker {
   finished: boolean;
   /** The end of the last stall that a fault has injected, on the clock of `nowMs`. */
   stalledUntilMs: number;
-  /** The requests of killed workers that were sent to this worker. */
+  /** Scheduled requests that this worker took over from workers that a fault has killed. */
   readonly takenOver: UnsentRequests[];
   lose(reason: string): void;
 }
@@ -40,7 +40,7 @@ export class WorkerPool {
   readonly #workers: readonly RunningWorker[];
   readonly #listeners = new Set<WorkerListener>();
   #isReady = false;
-  /** The first error of a worker that ends the whole run. */
+  /** The first error from a worker that is serious enough to end the whole run. */
   #refusal: LockbenchError | null = null;
 
   constructor(
@@ -71,7 +71,7 @@ export class WorkerPool {
     this.#sendToAll({ kind: 'go', windowNs });
   }
 
-  /** Tells the workers that the start or end of the measurement has changed. */
+  /** Tells the workers that the start or end of the measured time has changed. */
   updateWindow(windowNs: WindowNs): void {
     this.#sendToAll({ kind: 'window', windowNs });
   }
@@ -163,7 +163,7 @@ export class WorkerPool {
       if (running.finished) return;
       onFailed(new LockbenchError('WORKER_LOST', `worker ${task.index} failed: ${reason}`));
       finish(reason);
-      // An error during startup, or of an invalid strategy, is thrown. Do not report it a second time.
+      // Errors during startup and errors of an invalid strategy are thrown elsewhere, so they are not reported here.
       if (this.#isReady && this.#refusal?.code !== 'BAD_PLUGIN')
         this.onIncident(`worker ${task.index} failed: ${reason}`);
     };

@@ -60,7 +60,7 @@ export function mainTables(result: Result): readonly Table[] {
   ];
 }
 
-/** The short report of a sweep has one table, and a second only for the recovery times of failovers. */
+/** Returns the tables for the terminal report of a parameter sweep: the main table, and any failover recovery times. */
 function sweepTables({ runs }: Result): readonly Table[] {
   const asDetail = (table: Table): Table => ({ ...table, isDetail: true, isUnfolded: true, isLeading: false });
   const hasFailovers = runs.some(({ failover }) => failover !== undefined);

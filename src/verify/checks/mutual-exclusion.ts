@@ -33,8 +33,8 @@ export default {
 function evidenceOf(history: History, context: CheckContext, broken: BrokenLease, isDrawn: boolean): OverlapEvidence {
   const source = diagramSourceOf(history);
   const { inside, entering, entered } = broken;
-  // Looks for a client that released another client's lock. If the lock checks its owner on release, an injected fault
-  // is the more likely cause. The search is then skipped in runs with faults.
+  // Looks for a client that released another client's lock. This is skipped if the lock checks the owner on release and
+  // a fault was injected, because the fault is then the more likely cause.
   const releasedBy = context.claims.ownerRelease && history.faults.length > 0 ? null : findWrongRelease(source, broken);
   return {
     kind: 'overlap',
