@@ -12,14 +12,17 @@ const usualBurstMs = 1000;
 /** Time for the election of a new primary, after the timer of a failover has ended. */
 const electionMs = 5000;
 
-/** Returns a default for `--ttl` that is longer than the failover, if a fault needs that and the user has set a timer. */
+/**
+ * Some faults need a lease that outlasts the failover. If the user has changed how long the servers wait before they
+ * fail over, this returns a default `--ttl` that is longer than that wait.
+ */
 function leaseDefaults(
   given: GivenOptions,
   faults: ReturnType<typeof resolveFaults>,
   catalogue: Catalogue,
 ): GivenOptions {
   if (!faults.some(({ fault, plan }) => fault.needsLongLease?.(plan.options))) return {};
-  // The caller reports wrong strategies.
+  // Errors in `--strategy` are dropped here, because the caller resolves it again and reports them.
   const strategies = resolveStrategies(given, catalogue, new Problems(), {});
   // A Redis Cluster can need a second node timeout to agree on a failure.
   const waitsMs = strategies.map(({ topology: { kind, timerMs = 0 } }) => (kind === 'redis-cluster' ? 2 : 1) * timerMs);

@@ -166,7 +166,8 @@ function resolveIsolate(
   { files, callsFiles }: Catalogue,
   problems: Problems,
 ): Isolate {
-  // Node.js aborts the whole process if a thread is terminated inside an HTTP handler.
+  // Application tests always run in processes. They may start an HTTP server, and terminating a thread inside an HTTP
+  // handler makes Node.js abort the whole process.
   if (callsFiles.size > 0) return 'process';
   const processFault = faults.find(({ fault }) => fault.needs.isolate === 'process');
   if (isolate === 'thread' && processFault !== undefined)

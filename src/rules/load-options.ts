@@ -18,7 +18,7 @@ export interface LoadOption {
   readonly shown: ((run: RunResult) => string | number | undefined) | null;
   /** The option under which `shown` is printed. Default: this option */
   readonly shownAs?: string;
-  /** False if a comparison with a stored baseline does not reuse the baseline's value. Default: true */
+  /** A run that is compared with a stored baseline copies the baseline's options. False exempts this option. */
   readonly isReused?: false;
 }
 

@@ -28,13 +28,13 @@ export type WhyUntested =
   | 'no-new-process';
 
 export interface Assessment extends Pick<RunAssessment, 'outcome' | 'reason' | 'checkedAcquires'> {
-  /** The checks that count as violations, the most serious first. The two checks of mutual exclusion appear as one. */
+  /** The failed checks, the most serious first. `mutual-exclusion` and `mutual-exclusion-recheck` appear as one. */
   readonly failures: readonly Verdict[];
   /** The checks that saw a violation which the machine or another user of the servers may have caused. */
   readonly ignored: readonly Verdict[];
   readonly whyInvalid: readonly (Evidence | NodeFailure)[];
   readonly whyUntested: WhyUntested | null;
-  /** True if two clients held the lock at the same time, even if a unique key made that harmless. */
+  /** True if two clients held the lock at the same time, even if a unique index in the database prevented harm. */
   readonly hasTwoHolders: boolean;
   /** The largest number of violations that any one check found. Null if none was found, but the checks were unreliable. */
   readonly violations: number | null;

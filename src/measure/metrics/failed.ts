@@ -5,8 +5,9 @@ import { subjectOf } from '../../rules/subject.js';
 import { percentiles, timeStatistics } from '../../contract/latency.js';
 
 /**
- * Returns the share of the finished requests that did not get the lock. In an outage, a closed loop counts at its
- * earlier pace. Null if no request has finished.
+ * Returns the share of the finished requests that did not get the lock, or null if no request has finished. During an
+ * outage, clients in a closed loop send fewer or more requests than usual. So the share is corrected as if they had
+ * kept their request rate from before the outage.
  */
 export function failedShare(run: RunResult): number | null {
   const { succeeded, gaveUp, failed } = requestsOf(run);

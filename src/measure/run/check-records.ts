@@ -29,7 +29,7 @@ interface UsedServers {
 /** `label` names the lock. */
 export type Checked = { readonly label: string } & (CheckedRound | UsedServers);
 
-/** A round without an acquire is discarded if Ctrl-C ends it before this many ms. */
+/** If Ctrl-C ends a round within this many ms of its start, and no acquire has succeeded yet, the round is discarded. */
 const leastInterruptedMs = 1000;
 
 function hasJustBegun({ interrupted, measured, history: { windowNs } }: Round): boolean {

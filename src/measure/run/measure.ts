@@ -24,7 +24,7 @@ const pollMs = 20;
 const silentDrainMs = 2500;
 /** Extra time in ms that is added to the warm-up, so that all workers are running when the measured time begins. */
 const openingMs = 20;
-/** Extra warm-up time in ms for remote workers. It is longer, because the start message takes longer to reach them. */
+/** Replaces `openingMs` if the workers are on other machines, because the start message takes longer to reach them. */
 const remoteOpeningMs = 150;
 /** If a round must end early, it goes on for this many ms, so that all workers receive its new end in time. */
 const noticeMs = 20;
@@ -58,7 +58,7 @@ export interface MeasuredRound extends Pick<Round, 'incidents' | 'clientOptions'
   readonly spec: RoundSpec;
   readonly shared: SharedBuffers;
   readonly measured: Measured;
-  /** The errors of all workers, including those that an unhandled rejection has ended. */
+  /** The errors of all workers. Workers that crashed with an unhandled rejection are included. */
   readonly errorTable: ErrorTable;
 }
 
@@ -204,7 +204,7 @@ function hasReachedLimit(spec: RoundSpec, watcher: Watcher, window: Float64Array
 }
 
 /**
- * Returns true if the workers have acquired as many locks as `--operations` requests. Always false for worker threads,
+ * Returns true if the number of acquires has reached the `--operations` limit. Always false for worker threads,
  * which check this limit themselves.
  */
 function allGranted({ isolate, operations }: Plan, shared: SharedBuffers): boolean {

@@ -262,8 +262,8 @@ function totalRequests(rounds: readonly EvaluatedRound[]): Requests {
 }
 
 /**
- * Returns whether to use the correctness checks of a round. A late-release round is skipped if it produced only
- * errors, which happens when a lock or server rejects its short TTL.
+ * Returns whether a round's check results count for the verdict. They do not for a late-release round that produced
+ * only errors, which happens when a lock or server rejects its short TTL.
  */
 export function isEvaluated({
   measurement,

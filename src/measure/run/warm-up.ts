@@ -67,7 +67,7 @@ async function warmUpLock(set: WorkerSet, at: number, limitMs: number): Promise<
   return { label: spec.strategy.label, ms: nowMs() - startMs, isUnsteady: !isSteady(samples) && !signal.aborted };
 }
 
-/** Warms up the workers of one lock after the other. Does nothing if the user has set a fixed `--warmup`. */
+/** Warms up the workers, one lock at a time. Does nothing if the user has set a fixed `--warmup`. */
 export async function warmUp(set: WorkerSet): Promise<readonly Warmup[]> {
   const { steadyLimitMs } = set.plan;
   const warmups: Warmup[] = [];

@@ -30,7 +30,7 @@ const stuckLimitMs = 1000;
 
 /** An injected stall may outlast the round by at most this many ms. */
 const stallGraceMs = 2500;
-/** A stalled thread checks this often, in ms, whether it may continue early. */
+/** During an injected stall, the thread wakes at this interval in ms to check whether the stall is over. */
 const stallSliceMs = 25;
 
 export class WorkerRound {
