@@ -34,7 +34,7 @@ export interface Assessment extends Pick<RunAssessment, 'outcome' | 'reason' | '
   readonly ignored: readonly Verdict[];
   readonly whyInvalid: readonly (Evidence | NodeFailure)[];
   readonly whyUntested: WhyUntested | null;
-  /** True if two clients held the lock at the same time, even if a unique index in the database prevented harm. */
+  /** True if two clients held the lock at the same time, even if `--fencing unique` prevented harm. */
   readonly hasTwoHolders: boolean;
   /** The largest number of violations that any one check found. Null if none was found, but the checks were unreliable. */
   readonly violations: number | null;
