@@ -166,8 +166,9 @@ function quorumOf(options: RedlockOptions, nodes: number): number {
 }
 
 /**
- * Returns the lock's guarantees for the given servers. Example: with 5 servers and a quorum of 3, any two quorums share
- * a server. Two clients can hold the lock only if that server loses its data.
+ * Returns which safety properties the lock promises on the given servers. They follow from how far two quorums overlap:
+ * with 5 servers and a quorum of 3, they share at least one server. So two clients can hold the lock at the same time
+ * only if that server loses its data.
  */
 function guarantees(options: RedlockOptions, topology: Topology): Guarantees {
   const quorum = quorumOf(options, topology.nodes);

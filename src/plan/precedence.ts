@@ -9,12 +9,12 @@ import { resolveStrategies } from './resolve-strategies.js';
 import { readZones, zoneDefaults } from './resolve-zones.js';
 
 const usualBurstMs = 1000;
-/** Time for the election of a new primary, after the timer of a failover has ended. */
+/** Time in ms that the servers may need to elect a new primary, once they have noticed that the old one is down. */
 const electionMs = 5000;
 
 /**
- * Some faults need a lease that outlasts the failover. If the user has changed how long the servers wait before they
- * fail over, this returns a default `--ttl` that is longer than that wait.
+ * Returns a longer default for `--ttl` if the user has set the servers' failure detection timeout. Some faults need a
+ * lease that outlasts the failover, and their own default TTL only fits the default timeout.
  */
 function leaseDefaults(
   given: GivenOptions,
@@ -31,8 +31,8 @@ function leaseDefaults(
 }
 
 /**
- * Adds defaults to the options that the user has set. The result `given` has these options and the defaults that follow
- * from them. The result `options` also has the general defaults, so it has a value for every option.
+ * Adds defaults to the user's options, in two steps. `given` adds the defaults that depend on other options, such as a
+ * fault's TTL. `options` then adds the general defaults, so it has a value for every option.
  */
 export function applyDefaults(typed: GivenOptions, catalogue: Catalogue, problems: Problems) {
   const ofLoad = { ...callsDefaults(typed, catalogue), ...(typed.load === 'bursts' && { think: usualBurstMs }) };

@@ -176,7 +176,8 @@ function resolveIsolate(
       isolate,
       `${processFault.plan.name} kills a worker, which is possible only with --isolate process`,
     );
-  // A lock from a git revision runs in the copy of that revision, and only a process has its own working directory.
+  // A lock from a git revision needs processes instead of threads, because its working directory must be the checkout
+  // of that revision.
   const needsFolder = resource !== 'memory' && [...files.values()].some(({ revision }) => revision !== undefined);
   return isolate ?? (processFault === undefined && machines === undefined && !needsFolder ? 'thread' : 'process');
 }

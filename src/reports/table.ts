@@ -156,7 +156,8 @@ function briefly(
     hiddenDiagnostics(page, width),
     closingLines(page, notes.length - printed.length),
   ];
-  // If an application's load test passed, its first sentence only describes the run, and is no verdict.
+  // The report of a passed application test begins with a description of the run. That is not worth repeating at the
+  // end.
   const isVerdict = page.subject?.hasOwnCheck !== true || page.verdict.outcome !== 'passed';
   const isLong = joined(parts).split('\n').length > screenLines;
   const { verdict } = page;

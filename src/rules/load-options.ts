@@ -12,9 +12,15 @@ type Value = OptionValue | readonly OptionValue[] | undefined;
 export interface LoadOption {
   /** Reads the value from a stored plan. A plan of an older version can lack any field. */
   readonly ofPlan: (plan: Plan) => Value;
-  /** Reads the value from a result whose plan is missing. Null if the option then gets its default. */
+  /**
+   * A function that reads the option's value from a stored result, for use if the result's plan is missing. An option
+   * without this function falls back to its default.
+   */
   readonly ofResult: ((run: RunResult) => Value) | null;
-  /** Returns the value to print if it differs between two results. Null if such a difference is not listed. */
+  /**
+   * A function that formats the option's value, for the list of settings that differ between two results. An option
+   * without this function never appears in that list.
+   */
   readonly shown: ((run: RunResult) => string | number | undefined) | null;
   /** The option under which `shown` is printed. Default: this option */
   readonly shownAs?: string;
@@ -25,7 +31,8 @@ export interface LoadOption {
 /** A default run spends this share of its duration in the contended phase. */
 const contendedShare = 0.7;
 
-// A default run has its own keys for each phase. Setting --keys or --key-choice would replace these phases with one.
+// Returns true if the plan has the default phases. Setting `--keys` or `--key-choice` replaces them with a single
+// phase.
 const hasDefaultPhases = ({ measurements }: Plan): boolean => measurements.some(({ name }) => name === 'hot');
 const hadDefaultPhases = ({ freeKey, keys, zones }: RunResult): boolean =>
   freeKey != null && keys === 1 && zones === undefined;
@@ -130,7 +137,7 @@ const valuesOf = (read: (option: LoadOption) => Value): Options =>
 export const loadOfPlan = (plan: Plan): Options => valuesOf(({ ofPlan }) => ofPlan(plan));
 export const loadOfResult = (run: RunResult): Options => valuesOf(({ ofResult }) => ofResult?.(run));
 
-/** Returns those of a baseline's options that the run of the candidate gets too. */
+/** Takes the options of a stored baseline, and returns the ones that the new run copies. */
 export function reusedLoad(load: Options): Options {
   const isReused = ([name, value]: [string, Value]): boolean =>
     loadOptions[name].isReused !== false && String(value ?? '') !== '';

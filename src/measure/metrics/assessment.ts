@@ -30,13 +30,18 @@ export type WhyUntested =
 export interface Assessment extends Pick<RunAssessment, 'outcome' | 'reason' | 'checkedAcquires'> {
   /** The failed checks, the most serious first. `mutual-exclusion` and `mutual-exclusion-recheck` appear as one. */
   readonly failures: readonly Verdict[];
-  /** The checks that saw a violation which the machine or another user of the servers may have caused. */
+  /**
+   * Failed checks that do not count against the lock, because the run was disturbed: for example, the machine was
+   * paused, or another program changed the servers.
+   */
   readonly ignored: readonly Verdict[];
   readonly whyInvalid: readonly (Evidence | NodeFailure)[];
   readonly whyUntested: WhyUntested | null;
   /** True if two clients held the lock at the same time, even if `--fencing unique` prevented harm. */
   readonly hasTwoHolders: boolean;
-  /** The largest number of violations that any one check found. Null if none was found, but the checks were unreliable. */
+  /**
+   * The largest number of violations that any one check found. If that is 0 but the checks were unreliable, it is null.
+   */
   readonly violations: number | null;
 }
 
@@ -66,7 +71,10 @@ function failuresOf({ verdicts }: RunResult): readonly Verdict[] {
   });
 }
 
-/** Returns whether an inconclusive check saw a possible violation. Its evidence then has a reason and an observation. */
+/**
+ * Returns whether an inconclusive check saw a possible violation. The first entry of `evidence` only says why the check
+ * is inconclusive, so an observation is a second entry.
+ */
 const hasObservation = ({ verdict, evidence }: Verdict): boolean => verdict === 'undecided' && evidence.length > 1;
 
 /** Returns why the number of violations is unknown or unreliable. Null if it is reliable. */
@@ -127,7 +135,7 @@ export function assess(run: RunResult): Assessment {
 
 export const hasFailed = (run: RunResult): boolean => assess(run).outcome === 'failed';
 
-/** Returns whether the run checked safety and found no violation, but that result says nothing about the lock. */
+/** Returns true if the safety checks found nothing but cannot be trusted, for example because the run was disturbed. */
 export function isSafetyInconclusive(run: RunResult): boolean {
   const { whyUntested } = assess(run);
   return whyUntested !== null && whyUntested !== 'not-checked';

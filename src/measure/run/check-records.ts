@@ -47,7 +47,9 @@ async function outsideEventsOf({ all }: ServersInUse) {
   };
 }
 
-/** Returns the keys that a lock has left on its servers. Null if they cannot be listed, or would prove nothing. */
+/**
+ * Returns the keys that a lock has left on its servers. Null if the lock has no servers, or they forbid listing keys.
+ */
 async function keysLeftBy({ strategy, servers, keyPrefix }: LockUnderTest): Promise<ServersAfterRun['keysLeft']> {
   const found = strategy.topology.kind === 'none' ? null : await unlessForbidden(servers.keysLeft(keyPrefix));
   return found === null ? null : leftoverKeys(found, strategy.redisKeys);
@@ -83,7 +85,8 @@ export async function* checkRecords(
     const afterRun = { hasWaiters, unreachable: await servers.unreachable(), disturbances, doubts };
     yield { kind: 'servers', label, servers: [...servers.servers, ...(inUse.second?.servers.servers ?? [])] };
     for (const round of own) {
-      // Leftover keys belong to the last round. They prove nothing if a lost zone or primary kept clients from releasing.
+      // Leftover keys are counted once, with the last round. They are not counted if the run took down a zone or the
+      // primary, because the clients could not release their locks then.
       const countsKeys = round === own.at(-1) && round.afterFault === undefined && !strategy.failover;
       const faults = withoutUnusedServers(
         round.measured.faults,
@@ -97,7 +100,8 @@ export async function* checkRecords(
       );
       const evaluated = hasJustBegun(collected.round) ? null : await evaluateRound(context, strategy, collected);
       yield { kind: 'round', label, evaluated, clientOptions: collected.round.clientOptions };
-      // Storing comes last. On a full disk it moves the run's folder, and the checks would then miss their files.
+      // Store the round only after the checks have read its files. If the disk is full, the store moves those files to
+      // another folder.
       storeRound(context.store, collected);
     }
   }

@@ -52,7 +52,8 @@ export function collect(finished: MeasuredRound, afterRun: ServersAfterRun): Col
   const scanned = scanRows(finished, read);
   const faults = scanned.recoveries.map((recovery) => recovery.result());
   const recorded = mergeHistograms(columns.map((worker) => worker.histograms));
-  // `wait` leaves out the requests that began in the warm-up, so that it covers the same requests as `failed`.
+  // The recorded `wait` histogram includes requests from the warm-up, and `response` does not. Use a copy of
+  // `response`, so that the metrics `wait` and `failed` describe the same requests.
   const histograms = { ...recorded, wait: recorded.response.slice() };
   const round: Round = {
     strategy: spec.strategy.label,

@@ -142,14 +142,18 @@ export function resultOf(
 }
 
 /**
- * Returns the servers to list in the result. Of the locks whose servers have the same version, the one with the most servers counts.
+ * Returns the servers to list in the result. For each server version, it takes the servers of the lock that uses the
+ * most.
  */
 function mostServers({ serversOf }: Rounds): Environment['servers'] {
   const groups = [...serversOf.values()].toSorted((a, b) => b.length - a.length);
   return groups.filter(([one], at) => groups.findIndex(([other]) => other?.version === one?.version) === at).flat();
 }
 
-/** If the run includes the strategy `none` and its jobs overlapped, returns how often. No control run is needed then. */
+/**
+ * The strategy `none` takes no lock, and so shows that the checks can detect overlapping jobs. If the user has included
+ * it, this returns its rate of violations, and no separate control run is needed.
+ */
 function powerOfMeasuredControl({ strategies }: Plan, { evaluated }: Rounds): RunResult['detectionPower'] {
   const rounds = strategies.flatMap(({ name, label }) =>
     name === 'none' ? allRoundsOf(evaluated.get(label) ?? noRounds) : [],

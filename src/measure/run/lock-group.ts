@@ -30,24 +30,28 @@ export interface StartedGroup extends LockGroup {
 /** A run of at least this many ms prints the path of `seconds.csv`, so that the user can watch that file. */
 const longRunMs = 30_000;
 
-/** If the run compares application tests, searches each of them for race conditions. Otherwise returns `known`. */
+/**
+ * Simulates each application test of a comparison, to find its race conditions. Returns those results together with the
+ * earlier ones in `known`. Other kinds of run simulate nothing here.
+ */
 export async function simulateApps({ context, hosts }: Run, known: AppTests): Promise<AppTests> {
   const { plan, observer, signal } = context;
   if (plan.comparesApps !== true) return known;
-  // Reports a missing server now. The simulation would hide that error, and only mark each file as not tested.
+  // `hostFor` throws if a server is not installed. Call it first, because the simulation would swallow that error and
+  // only report "not tested".
   await Promise.all(backendsOfApp(plan.strategies[0]).map((backend) => hosts.hostFor(backend)));
   return withHeartbeat(observer, (beating) => testApps(plan, known, beating, signal));
 }
 
 /**
- * Normally, all locks form one group. With faults, each lock gets its own group, because a fault would hit the other
- * locks too. So does each application test, because it needs its own data.
+ * Normally, all locks form one group and share their servers. With faults, each lock gets its own group, because a
+ * fault would hit the other locks too. Application tests also get one group each, because each needs its own data.
  */
 export function groupsOf(
   { seed, strategies, repeat: repeats, faults, comparesApps }: Plan,
   tests: AppTests,
 ): readonly LockGroup[] {
-  // A file that could not be simulated may be broken. It is measured first, so that such a run fails early.
+  // An application test that could not be simulated may be broken. Measure it first, so that the run fails early.
   const isUntested = ({ label }: StrategyPlan): number => Number(tests.get(label)?.whyUntested != null);
   return Array.from({ length: repeats }, (_, at) => at + 1).flatMap((repeat) => {
     if (faults.length === 0 && comparesApps !== true) return [{ strategies, repeat }];

@@ -73,8 +73,8 @@ export interface RoundParts {
 }
 
 /**
- * Measures one round. The steps must read the clock in this order, because each reading bounds a different time: the
- * servers' CPU time, the measured time, or a pause of lockbench.
+ * Measures one round. Do not reorder the steps: the clock readings between them are used to calculate the servers' CPU
+ * time and to detect pauses of lockbench.
  */
 export async function measure(parts: RoundParts): Promise<Measured & Pick<Round, 'series' | 'course' | 'afterFault'>> {
   const { spec, shared, schedule, failover } = parts;
@@ -92,11 +92,13 @@ export async function measure(parts: RoundParts): Promise<Measured & Pick<Round,
   const end = sampleUsage(servers.families);
   const { overTime, answers } = await standstill.during(() => stopClients(parts, reachedLimit));
 
-  // If lockbench was paused during the drain, that counts only if the pause was long enough to let leases expire.
+  // lockbench may also have been paused during the drain. Such a pause is reported only if it was long enough to let
+  // leases expire.
   const longestMs = standstill.look();
   const standstillMs = longestMs > standstillLimitMs ? longestMs : pausedMs;
   const serverCpuMs = (await reportedCpuMs(spec)).map((ms, i) => ms - cpuBeforeMs[i]);
-  // The servers' CPU time includes the warm-up and the drain, so only this share of it belongs to the measured time.
+  // The servers' CPU time includes the warm-up and the drain. Calculate which fraction of that period was measured
+  // time.
   const measuredShare = (window[windowIndex.closeNs] - window[windowIndex.openNs]) / (nowNs() - cpuReadNs);
   const afterFault = await spec.beforeHealing?.(overTime.series);
   const faults = await schedule.end();
@@ -185,7 +187,8 @@ async function stopClients(
 ) {
   await workerPool.waitForCounters(controlOf(shared).window[windowIndex.closeNs]);
   const overTime = watcher.end();
-  // After a failover, the old primary stays down for now. Otherwise it would grant locks to clients that still use it.
+  // End the faults before the drain, except in a failover test. There, ending them would restart the old primary, which
+  // would grant locks to clients that still use it.
   if (spec.beforeHealing === undefined && failover === null) await schedule.end();
   // If `--abort-on-fail` has ended the round, the run has failed already, so more load on the servers is useless.
   if (!spec.signal.aborted && !reachedLimit) await drain(spec, shared, workerPool);

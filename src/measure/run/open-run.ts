@@ -18,12 +18,18 @@ import { stepsOf, type SubjectSteps } from './subject-steps.js';
 
 /** Everything that the steps of one benchmark share. */
 export interface Run {
-  /** The plan as it is stored. `context.plan` adds the run's key prefix, and splits a failover test into its runs. */
+  /**
+   * The plan as it is stored. The workers use `context.plan` instead, which also has a key prefix, and lists each
+   * variant of a failover test as a separate strategy.
+   */
   readonly storedPlan: Plan;
   readonly options: BenchmarkOptions;
   readonly context: BenchmarkContext;
   readonly hosts: ServerHosts;
-  /** Resolves when servers can be started. Rejects if a server is missing, or if a fault would hit the user's server. */
+  /**
+   * Resolves when servers can be started. Rejects if a server program is not installed, or if a fault would hit the
+   * user's own server.
+   */
   readonly hostsReady: Promise<void>;
   readonly subject: SubjectSteps;
   readonly clock: RunClock;

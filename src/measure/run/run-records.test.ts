@@ -8,7 +8,7 @@ const emptyRecords = (): RunRecords => new RunRecords({} as RunOptions);
 
 /** Returns a round of `redlock` with a history to check, in which one worker has logged one line. */
 function roundThatLogs(phase: string, message: string, reachedLimit = false): PhaseResult {
-  const logLines = { kinds: [{ count: 1, source: 'log', during: null, message }], otherCount: 0 };
+  const logLines = { kinds: [{ count: 1, source: 'thrown', during: null, message }], otherCount: 0 };
   const spec = { phase, strategy: { label: 'redlock' }, historyFolder: 'history' };
   const round = { spec, measured: { reachedLimit, reports: [{ logLines }] } };
   return { kind: 'round', round, workerSet: 0 } as unknown as PhaseResult;

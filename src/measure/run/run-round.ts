@@ -37,8 +37,8 @@ import { subjectOf } from '../../rules/subject.js';
 export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
   const { plan, strategy, observer, historyFolder, machines } = spec;
   if (spec.isComparison !== true) await spec.servers.connections?.beginTurn(strategy.label);
-  // A separate process can store the data that the lock protects. Runs on several machines always start this process,
-  // because it also provides their common clock.
+  // With `--resource server`, a separate process stores the data that the lock protects. That process is also started
+  // if the workers are on several machines, because it gives them a common clock.
   const isUsed = plan.resource === 'server';
   if (historyFolder === null || (!isUsed && plan.machines === undefined)) return roundWith(spec, null);
   const note = (text: string): void => observer.note(`${strategy.label}: ${text}`);
@@ -98,7 +98,7 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
     // `resource` is the storage that the lock protects. Stop it after the workers, so that it receives all their
     // writes.
     const { lost } = (await resource?.stop()) ?? { lost: [] };
-    // These warnings bypass `addIncident`, which would add a time that the workers have not reported.
+    // Do not use `addIncident` here. It adds the current time to the text, but these problems happened earlier.
     for (const text of remarks(measured.reports)) {
       incidents.push(text);
       spec.observer.note(`${spec.strategy.label}: ${text}`);

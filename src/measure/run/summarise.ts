@@ -227,7 +227,8 @@ function contentionOf(rounds: readonly Round[]): Pick<RunResult, 'waitBreakdown'
 function placementOf(plan: Plan, strategy: StrategyPlan, round?: Round): Pick<RunResult, 'zones' | 'timerMs'> {
   const { zonesMs, external } = plan;
   const { topology, backend, raisedMs = {} } = strategy;
-  // Without Sentinel, replicas have no failover timer, unless the fault `failover` simulates a managed endpoint.
+  // Plain replicas without Sentinel never fail over by themselves, so they have no failover timer. The exception is the
+  // fault `failover`, in which lockbench promotes a replica as a cloud provider would.
   const usesTimer = topology.kind !== 'replicated' || plan.faults.some(({ name }) => name === 'failover');
   const timer = usesTimer && external[backend] === undefined ? failureTimerOf(strategy) : null;
   const { timerMs } = plan.faults.length === 0 ? topologyWithoutFaults(strategy) : topology;
@@ -262,8 +263,8 @@ function totalRequests(rounds: readonly EvaluatedRound[]): Requests {
 }
 
 /**
- * Returns whether a round's check results count for the verdict. They do not for a late-release round that produced
- * only errors, which happens when a lock or server rejects its short TTL.
+ * Returns whether a round counts for the verdict. The late-release phase uses a very short TTL, which some locks and
+ * servers reject. If such a round produced only errors, it does not count.
  */
 export function isEvaluated({
   measurement,

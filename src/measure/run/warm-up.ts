@@ -49,7 +49,10 @@ function warmupRound(set: WorkerSet, at: number): RoundSpec {
   };
 }
 
-/** Uses many short rounds instead of one long one, because V8 discards some optimised code when the first rounds end. */
+/**
+ * Warms up one lock in many short rounds. V8 discards some optimised code the first few times that a round ends, and
+ * this should happen before the measurement.
+ */
 async function warmUpLock(set: WorkerSet, at: number, limitMs: number): Promise<Warmup> {
   const { plan, observer, clock, signal } = set;
   const startMs = nowMs();
@@ -73,7 +76,8 @@ export async function warmUp(set: WorkerSet): Promise<readonly Warmup[]> {
   const warmups: Warmup[] = [];
   for (const [at, { strategy }] of set.locks.entries()) {
     if (steadyLimitMs === undefined || set.signal.aborted) break;
-    // Some locks stay held after their job. Their keys would still be taken when the first phase begins.
+    // Skip locks that are not released after the job, such as those for cron jobs. A warm-up would leave their keys
+    // taken.
     if (strategy.isKeptAfterJob !== true) warmups.push(await warmUpLock(set, at, steadyLimitMs));
   }
   return warmups;

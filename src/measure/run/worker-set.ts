@@ -1,4 +1,7 @@
-/** Starts and ends the sets of workers. Each start of a worker gives a slightly different speed, so a run has several. */
+/**
+ * Starts and ends the sets of workers. A run uses several sets, because a worker's speed differs slightly from one
+ * start to the next.
+ */
 import { seededRandom, type Random } from '../../base/random.js';
 import { endWorkers, killWorkers, startWorkers, type StartedWorker } from '../worker/start-workers.js';
 import type { StartedGroup } from './lock-group.js';
@@ -28,7 +31,7 @@ export interface WorkerSet extends WorkerSetPlan {
 /** @param running Workers that have already been started. Default: new workers are started */
 export function startWorkerSet(set: WorkerSetPlan, running?: WorkerSet['workers']): WorkerSet {
   const { plan, locks, repeat, index, machines } = set;
-  // A phase that needs fewer sets of workers than the run has is measured by the last sets.
+  // A phase may need only some of the run's sets of workers (`generations` in the plan). It then uses the last ones.
   const phases = plan.measurements.filter(({ generations }) => index >= plan.generations - generations);
   const workers =
     running ?? locks.map(({ strategy }) => startWorkers(planFor(plan, phases[0].name, strategy), strategy, machines));

@@ -105,7 +105,10 @@ export class Contender {
     }
   }
 
-  /** Returns true if a pending fault needs an acquire of a free key. With long jobs, a key is free only right after a release. */
+  /**
+   * Returns true if this client should ask again at once, because a fault is waiting for a client to acquire a free
+   * key. With long jobs, a key is free only for a moment after its release.
+   */
   #skipsThinkTime(): boolean {
     return !this.schedule.open && this.#grants > 0 && !this.#wasRefused && this.context.triggers.waitsForFreeKey;
   }

@@ -25,7 +25,7 @@ import { probeOwnKeys } from './own-key-probe.js';
  * hung.
  */
 const hungLimitMs = 6000;
-/** The same time limit in a failover test. It is short, because calls that never return are common there. */
+/** Replaces `hungLimitMs` in a failover test. It is shorter, because calls that never return are common there. */
 const stuckLimitMs = 1000;
 
 /** An injected stall may outlast the round by at most this many ms. */
@@ -94,7 +94,7 @@ export class WorkerRound {
     this.#schedule?.add({ dueMs: this.#pacer?.recall() ?? [], selections: [] });
   }
 
-  /** Records an error that the lock did not handle: a rejected command or a broken connection. */
+  /** Records an error that the lock did not handle: an unhandled promise rejection, or a broken connection. */
   notHandled(error: unknown, isRejection: boolean): void {
     this.#context?.tally.notHandled(
       error,
@@ -150,7 +150,7 @@ export class WorkerRound {
     const calls = connection.tallyCalls?.();
     const report = { ...this.#report(context), ...threadUsage, backlog, unsettled, ...(calls && { calls }) };
     const isFirstFree = task.measurement === 'free' && plan.keyChoice === 'own' && task.round === 1 && task.index === 0;
-    // Some locks stay held after their job, so their next acquire would have to wait and cannot be counted.
+    // Counting round trips needs a free key. So skip it for locks that are not released after the job.
     const counted = isFirstFree &&
       !task.strategy.isKeptAfterJob && { trips: await countRoundTrips(connection, context) };
     context.resource.close();
@@ -181,7 +181,7 @@ export class WorkerRound {
     const { task } = this;
     const { plan, index } = task;
     if (plan.warmupMs === 0 && !shape.open && task.measurement !== 'free') await untilOpen(context);
-    // If this worker starts late, its schedule still begins with the measured time, so that no request is skipped.
+    // If this worker starts after the measured time has begun, backdate its schedule, so that no request is skipped.
     const openMs = shape.open && task.isLate !== true ? context.control.window[windowIndex.openNs] / 1e6 : Infinity;
     const startMs = Math.min(nowMs(), openMs);
     const arrivalsOf = (worker: number, fromMs: number) =>
@@ -264,7 +264,10 @@ export class WorkerRound {
     };
   }
 
-  /** Stalls this thread, and any child processes that run the lock's code. The stall ends soon after the run does. */
+  /**
+   * Stalls this thread, and any child processes that run the lock's code. A stall is cut short if it would outlast the
+   * round by more than `stallGraceMs`.
+   */
   #block(ms: number, isWoken: () => boolean): void {
     const { session, control } = this.#context!;
     const untilMs = nowMs() + ms;
