@@ -13,8 +13,8 @@ const usualBurstMs = 1000;
 const electionMs = 5000;
 
 /**
- * Returns a longer default for `--ttl` if the user has set the servers' failure detection timeout. Some faults need a
- * lease that outlasts the failover, and their own default TTL only fits the default timeout.
+ * Some faults need a lease that outlasts the failover. If the user has set how long the servers take to detect a
+ * failure, this returns a default `--ttl` that covers that time and the election.
  */
 function leaseDefaults(
   given: GivenOptions,

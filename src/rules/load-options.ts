@@ -144,7 +144,7 @@ export function reusedLoad(load: Options): Options {
   return Object.fromEntries(Object.entries(load).filter(isReused));
 }
 
-/** Returns the load of a result as it is printed, such as `{ '--ttl': '2s' }`. */
+/** Returns the load options of a stored result as they are printed, such as `{ '--ttl': '2s' }`. */
 export function shownLoad(run: RunResult): Readonly<Record<string, string | number | undefined>> {
   const entries = Object.entries(loadOptions).flatMap(([name, { shown, shownAs = name }]) =>
     shown === null ? [] : [[`--${shownAs}`, shown(run)] as const],

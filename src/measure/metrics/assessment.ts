@@ -87,7 +87,10 @@ function whyUncounted(run: RunResult): WhyUntested | null {
   return hasMissedFault || safety.some(({ verdict }) => verdict === 'undecided') ? 'check-inconclusive' : null;
 }
 
-/** Returns why the run could not have shown a broken lock. Null if it could. */
+/**
+ * Returns why even a broken lock would have passed this run, for example because it had only one client. Null if there
+ * is no such reason.
+ */
 function whyUndetectable(run: RunResult): WhyUntested | null {
   const { topology, contenders, keyChoice, detectionPower, verdicts, failover } = run;
   if (subjectOf(run).hasOwnCheck) return null;

@@ -31,7 +31,7 @@ import { Overtaking } from './fairness.js';
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
 export interface CollectedRound extends RoundData {
-  /** What each worker has counted about the calls of an app. Empty for a lock. */
+  /** The call counts of each worker in an application test. Empty in a benchmark of a lock. */
   readonly calls: readonly LoggedTally[];
 }
 
@@ -104,7 +104,8 @@ function historyFactsOf(
     waits: measured.reports.flatMap((report) => report.waits),
     windowNs: [openNs, closeNs],
     lost,
-    // A lock without timeouts reports no error for an unresponsive server. So also use lockbench's own health checks.
+    // Count unresponsive servers from both the lock's errors and lockbench's health checks. A lock that sets no request
+    // timeout never reports such an error.
     silentServers: Math.max(
       new Set(nodeFailures.filter(isUnanswered).map(({ node }) => node)).size,
       new Set(course?.outages.flatMap(({ silentServers }) => silentServers)).size,

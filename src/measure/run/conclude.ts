@@ -142,8 +142,8 @@ export function resultOf(
 }
 
 /**
- * Returns the servers to list in the result. For each server version, it takes the servers of the lock that uses the
- * most.
+ * Returns the servers to list in the result. If several locks used the same server version, only the largest of their
+ * setups is listed.
  */
 function mostServers({ serversOf }: Rounds): Environment['servers'] {
   const groups = [...serversOf.values()].toSorted((a, b) => b.length - a.length);
@@ -164,7 +164,10 @@ function powerOfMeasuredControl({ strategies }: Plan, { evaluated }: Rounds): Ru
   return violations === 0 ? null : { grants, violationsPer1000: (1000 * violations) / grants };
 }
 
-/** Runs the control run without a lock, builds the result of all locks, and writes the result files. */
+/**
+ * Builds the final result and writes its files. Before that, it runs the jobs once without any lock, to confirm that
+ * the checks can detect overlaps.
+ */
 export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: Ending): Promise<Result> {
   const { plan, store, signal } = parts;
   const { startedAt, warnings, failure, endedEarly, control, interruptedExitCode } = ending;

@@ -44,8 +44,9 @@ export async function simulateApps({ context, hosts }: Run, known: AppTests): Pr
 }
 
 /**
- * Normally, all locks form one group and share their servers. With faults, each lock gets its own group, because a
- * fault would hit the other locks too. Application tests also get one group each, because each needs its own data.
+ * Splits the locks into groups that share their servers. Normally there is one group. With faults, each lock runs
+ * alone, because a fault would hit the other locks too. Each application test runs alone, because it needs its own
+ * data.
  */
 export function groupsOf(
   { seed, strategies, repeat: repeats, faults, comparesApps }: Plan,

@@ -26,7 +26,7 @@ const silentDrainMs = 2500;
 const openingMs = 20;
 /** Replaces `openingMs` if the workers are on other machines, because the start message takes longer to reach them. */
 const remoteOpeningMs = 150;
-/** If a round must end early, it goes on for this many ms, so that all workers receive its new end in time. */
+/** A round that is stopped early continues for this many ms, so that the news can reach every worker first. */
 const noticeMs = 20;
 const remoteNoticeMs = 150;
 /**
@@ -187,8 +187,8 @@ async function stopClients(
 ) {
   await workerPool.waitForCounters(controlOf(shared).window[windowIndex.closeNs]);
   const overTime = watcher.end();
-  // End the faults before the drain, except in a failover test. There, ending them would restart the old primary, which
-  // would grant locks to clients that still use it.
+  // End the faults now, so that waiting requests can finish. A failover test keeps its old primary down, because a
+  // restarted one would grant locks to clients that have not switched yet.
   if (spec.beforeHealing === undefined && failover === null) await schedule.end();
   // If `--abort-on-fail` has ended the round, the run has failed already, so more load on the servers is useless.
   if (!spec.signal.aborted && !reachedLimit) await drain(spec, shared, workerPool);

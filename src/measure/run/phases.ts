@@ -8,7 +8,7 @@ import type { WorkerSet } from './worker-set.js';
 interface FinishedRound {
   readonly kind: 'round';
   readonly round: MeasuredRound;
-  /** The index of the round's set of workers, counted over all repetitions. */
+  /** Which set of workers measured the round. With `--repeat`, the numbering continues across repetitions. */
   readonly workerSet: number;
 }
 

@@ -37,8 +37,8 @@ export class RoundRunner {
   }
 
   /**
-   * Returns true if an uncaught exception is expected, and records it for the report. PostgreSQL clients throw such
-   * exceptions when a connection breaks.
+   * Returns true if the worker should survive this uncaught exception, and records it for the report. PostgreSQL
+   * clients throw such exceptions when a connection breaks.
    */
   survives(error: unknown): boolean {
     const isOfApp = this.#task?.strategy.calls !== undefined && !(error instanceof LockbenchError);
