@@ -123,7 +123,7 @@ describe.skipIf(!runsPostgres)('a load test of calls', () => {
         file,
         '--env DATABASE_URL --operations 150 --contenders 20 --keys 50 --key-choice hot',
       );
-      expect(flat(out), err).toMatch(/^shop: the key advisory lock 1 is hot: .* in addition, calls spent .* pg pool/);
+      expect(flat(out), err).toMatch(/^shop: the advisory lock 1 is hot: .* in addition, calls spent .* pg pool/);
     },
   );
 
