@@ -12,7 +12,7 @@ it.concurrent(
   async () => {
     const { code, out } = await run('--strategy failover --fault promote-lagging');
     expect([code, out]).toEqual([5, expect.stringContaining('two clients held the lock at the same time')]);
-    expect(out).toMatch(/outage\nfailover +none/);
+    expect(out).toMatch(/\nstrategy +outage.*\nfailover +none/);
   },
   60_000,
 );
