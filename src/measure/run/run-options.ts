@@ -1,4 +1,4 @@
-/** What a caller can set for a run, besides its plan. */
+/** The settings of a run that are not part of its plan. */
 import type { Observer } from '../../base/observer.js';
 import type { Addresses, ErrorTable, Result } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';

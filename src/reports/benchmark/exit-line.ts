@@ -136,7 +136,7 @@ function unconfirmedEnding(runs: readonly RunResult[]): string {
 
 export interface ExitLine {
   readonly exitLine: string;
-  /** What went wrong although the exit code is 0. Null if nothing did. */
+  /** The problem to show as `WARN (exit 0)`. Null if there is none. */
   readonly warning: string | null;
 }
 

@@ -18,7 +18,7 @@ export interface StatusVerdict {
 export interface LoadTestVerdict {
   readonly kind: 'load-test';
   readonly outcome: Outcome;
-  /** What went wrong although the exit code is 0. Null if nothing did. */
+  /** The problem to show as `WARN (exit 0)`. Null if there is none. */
   readonly warning: string | null;
   readonly overview: Overview;
   /** Null for a report of several runs, which has no exit code of its own. */
