@@ -91,6 +91,8 @@ export default defineConfig({
   test: {
     exclude: ['**/node_modules/**'],
     expect: { requireAssertions: true },
+    // Outside CI, vitest writes a missing snapshot and passes, which hides a wrong path. Only `-u` may write one.
+    update: 'none',
     env: {
       // Node loads these certificates at every start, and the tests start thousands of processes. Only npm needs them.
       NODE_EXTRA_CA_CERTS: '',

@@ -144,7 +144,9 @@ describe('the documents', () => {
   });
 
   it('docs/options.md lists all options (update it with npx vitest run dist/src/cli/e2e/docs -u)', async () => {
-    await expect(await format(optionsPage(), { parser: 'markdown' })).toMatchFileSnapshot('../../../docs/options.md');
+    await expect(await format(optionsPage(), { parser: 'markdown' })).toMatchFileSnapshot(
+      join(root, 'docs/options.md'),
+    );
   });
 
   it('docs/load-test.md lists all options that can have several values', () => {
@@ -155,7 +157,7 @@ describe('the documents', () => {
 
   it('docs/strategies.md lists all strategies (update it with npx vitest run dist/src/cli/e2e/docs -u)', async () => {
     const text = await format(strategiesPage(await listPlugins<LockStrategy>('strategy')), { parser: 'markdown' });
-    await expect(text).toMatchFileSnapshot('../../../docs/strategies.md');
+    await expect(text).toMatchFileSnapshot(join(root, 'docs/strategies.md'));
   });
 });
 
