@@ -208,6 +208,8 @@ export interface CheckContext {
   readonly nodeNames: readonly string[];
   /** Servers whose round trip exceeds one of the lock's timeouts, so that they count as down. Default: none */
   readonly tooFar?: readonly string[];
+  /** True if every replica must confirm an acquire. A promotion then leaves one replica too few. Default: false */
+  readonly needsAllReplicas?: boolean;
   /** True for etcd, ZooKeeper and Sentinel, whose elections are in `History.leaderless`. Default: false */
   readonly hasElections?: boolean;
   readonly contenderNames: (contender: number) => string;

@@ -1,4 +1,4 @@
-/** Two of the cases of `npm run bench:long-jobs`. The key is held for more than 98 % of the time. */
+/** Faults with long jobs, as in `npm run bench:long-jobs`. The key is held for more than 98 % of the time. */
 import { afterAll, expect, it } from 'vitest';
 import { bench, removeTempFolders } from '../cli/testing.js';
 
@@ -22,6 +22,15 @@ it.concurrent(
   async () => {
     const { code, out } = await run('--strategy single --workload inventory --fault pause-before-write');
     expect([code, out]).toEqual([5, expect.stringContaining('1 stale write')]);
+  },
+  60_000,
+);
+
+it.concurrent(
+  'a lock that waits for all replicas has an outage after a promotion, but no violation',
+  async () => {
+    const { code, out } = await run('--strategy failover@waitReplicas=all --fault promote-current');
+    expect([code, out]).toEqual([0, expect.stringContaining('did not recover')]);
   },
   60_000,
 );

@@ -23,6 +23,12 @@ export const hasSpareServer = ({ nodes, replicas }: Topology): boolean => replic
 /** Returns whether a new process connects after the switch. It can find another primary than the old processes use. */
 export const startsNewProcess = ({ replicas }: Topology): boolean => replicas > 0;
 
+/** Returns whether every replica must confirm an acquire, so that the lock cannot work with one replica fewer. */
+export function needsAllReplicas({ options, topology }: Pick<StrategyPlan, 'options' | 'topology'>): boolean {
+  const { waitReplicas } = options;
+  return topology.replicas > 0 && (waitReplicas === 'all' || Number(waitReplicas) >= topology.replicas);
+}
+
 export function hasPlannedSwitch({ backend, topology }: Pick<StrategyPlan, 'backend' | 'topology'>): boolean {
   return backend === 'redis' && topology.replicas > 0;
 }

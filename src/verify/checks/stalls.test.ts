@@ -101,6 +101,23 @@ describe('deadlock freedom', () => {
     ],
   ])('evaluates a stall of 8 s in which %s', (_, more, verdict) => expect(evaluated(more)).toEqual(verdict));
 
+  describe('after a promotion in which no request was lost', () => {
+    const steps = [{ atMs: 1005, what: 'promoted', server: 'replica 1', isPromoted: true }] as const;
+    const promotion = { ...faultOf('promote-current', [], 1000, 9500), steps };
+    const oneDown = notDecided(name, counted('servers-silent', 1, 0));
+    const stuckAlone = failed(name, 1, 1, stall(1000, 9000, { toleratesDown: 0 }));
+
+    it.each<[string, FaultRecord, boolean, Verdict]>([
+      ['does not blame a lock that needs all replicas', promotion, true, oneDown],
+      ['does not blame it if the fault has missed its aim', { ...promotion, effective: false }, true, oneDown],
+      ['blames it once the old primary is back', { ...promotion, healedMs: 6500 }, true, stuckAlone],
+      ['blames it if no replica was promoted', { ...promotion, steps: [] }, true, stuckAlone],
+      ['blames a lock for which enough replicas are left', promotion, false, stuckAlone],
+    ])('%s', (_, fault, needsAllReplicas, verdict) => {
+      expect(evaluated({ faults: [fault] }, { claims: context.claims, needsAllReplicas })).toEqual(verdict);
+    });
+  });
+
   it('counts servers that are too far as silent', () => {
     expect(evaluated({}, { tooFar: ['master 2', 'master 3'] })).toEqual(silent(2));
   });

@@ -58,10 +58,22 @@ describe('the context of the checks', () => {
       isTtlDoubtful: false,
       harm: context.harm,
       nodeNames: ['a', 'b', 'c'],
+      needsAllReplicas: false,
       hasElections: false,
       tooFar: [],
     });
     expect([contenderNames(11), workerOf(11)]).toEqual(['w2.3', 2]);
+  });
+
+  it.each([
+    [{ waitReplicas: 'all' }, 3, true],
+    [{ waitReplicas: '2' }, 2, true],
+    [{ waitReplicas: 1 }, 1, true],
+    [{ waitReplicas: '2' }, 3, false],
+    [{ waitReplicas: '0' }, 0, false],
+    [{}, 2, false],
+  ])('a lock with %o and %i replicas needs all of them: %s', (options, replicas, expected) => {
+    expect(contextWith({}, { options, topology: { ...strategy.topology, replicas } }).needsAllReplicas).toBe(expected);
   });
 
   it.each(['cluster', 'sentinel'] as const)('knows that the topology %s has elections', (kind) => {

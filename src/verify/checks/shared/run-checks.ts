@@ -1,5 +1,6 @@
 import { isBugName, bugRules } from '../../../contract/finding-names.js';
 import { tooFarServers } from '../../../rules/zones.js';
+import { needsAllReplicas } from '../../../rules/failover-runs.js';
 import { longestJobMs } from '../../../rules/hold.js';
 import { standstillEvidence } from '../assumptions.js';
 import type {
@@ -37,6 +38,7 @@ export function contextOf(
     isTtlDoubtful: strategy.env !== undefined && plan.ttlMs % 1000 !== 0,
     harm,
     nodeNames,
+    needsAllReplicas: needsAllReplicas(strategy),
     hasElections: ['cluster', 'sentinel'].includes(strategy.topology.kind),
     tooFar: tooFarServers({ ...plan, latencyMs: plan.latencyMs ?? [] }, strategy.topology, strategy.options).flatMap(
       ({ servers }) => servers.map((at) => nodeNames[at]),
