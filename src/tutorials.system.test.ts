@@ -46,10 +46,14 @@ function stepsOf(page: string): readonly Step[] {
   return steps;
 }
 
-/** Removes what differs between two benchmarks: measured values, missing percentiles, and column widths. */
+/**
+ * Removes what differs between two benchmarks: measured values, missing percentiles, column widths, and the `?` after an
+ * unconfirmed ratio of throughputs. A `?` after the ratio of p99 waits stays, because the tutorial relies on that ratio.
+ */
 function withoutMeasurements(text: string): string {
   return text
     .replace(/-{2,}(?= |$)/gm, ' ')
+    .replace(/\]\?(?= +\d)/g, ']')
     .replace(/≥?\d[\d.,]*(?:us|ms|s|\/s| %)?|(?<= )-(?= |$)/gm, '#')
     .replace(/\s+/g, ' ')
     .trim();

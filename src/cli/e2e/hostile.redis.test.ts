@@ -41,7 +41,8 @@ const commands = {
     '--client',
     'ioredis',
     '--case',
-    'grants-at-most-one-simultaneous-request,expires-after-its-ttl',
+    // The last two cases wait for TTLs of 150 and 250 ms, so a timer of 300 ms fires before they end.
+    'grants-at-most-one-simultaneous-request,expires-after-its-ttl,stays-held-until-lease-ends',
   ],
   ci: ['ci', '--config', 'ci.json'],
 } as const;
