@@ -37,6 +37,9 @@ describe('several values for an option', () => {
     expect(others).toEqual([]);
     expect(JSON.parse(readFileSync(join(folder, 'study.json'), 'utf8'))).toEqual(after);
     expect(existsSync(join(folder, 'report.html'))).toBe(true);
-    expect((await bench(['report', folder], { room }).ended).out).toContain('single --contenders 2 --ttl 1s');
+    const report = (await bench(['report', folder], { room }).ended).out;
+    const rowsOfOnePhase = ['1, 1s', '1, 2s', '2, 1s', '2, 2s'];
+    expect(report).toContain('--contenders, --ttl');
+    expect(report.match(/(?<=^ {2})\d, \ds(?= +[\d,.]+\/s)/gm), report).toEqual([...rowsOfOnePhase, ...rowsOfOnePhase]);
   });
 });
