@@ -29,6 +29,8 @@ import {
 } from '../measure/run/benchmark.js';
 import type { StrategyDescription } from '../plan/strategy-file.js';
 import { withGuarantees, withJudge, type WithJudge } from './earlier/strategy.js';
+import { withPermission } from '../user-code/permission.js';
+import { forgetBlocked } from '../user-code/warnings.js';
 
 type OwnFile = NonNullable<ReturnType<CurrentCatalogue['files']['get']>>;
 
@@ -57,6 +59,8 @@ export interface EarlierPlan extends Omit<Plan, 'external' | 'strategies'> {
 }
 
 export interface BenchmarkOptions extends CurrentOptions {
+  /** If true, the lock may connect to servers that lockbench did not provide, and puts load on them. Default: false */
+  readonly allowOtherServers?: boolean;
   /** Addresses of Redis servers, in the format of earlier versions. New code uses `external.redis`. */
   readonly endpoints?: readonly NodeEndpoint[];
   /** Addresses of servers other than Redis, in the format of earlier versions. New code uses `external`. */
@@ -114,13 +118,13 @@ export function resolvePlan(
 /** Runs a benchmark. If `plan` is in the legacy format, the result is also returned in the legacy format. */
 export async function runBenchmark(
   plan: Plan | EarlierPlan,
-  { endpoints, addresses, ...options }: BenchmarkOptions,
+  { endpoints, addresses, allowOtherServers, ...options }: BenchmarkOptions,
 ): Promise<Result> {
   const hasAddresses = endpoints !== undefined || addresses !== undefined;
   const external = hasAddresses ? { external: addressesOf(endpoints ?? [], addresses) } : {};
-  const result = await withBackups(async () =>
-    runCurrentBenchmark(await toCurrentPlan(plan), { ...options, ...external }),
-  );
+  const result = await withPermission(allowOtherServers === true, () =>
+    withBackups(async () => runCurrentBenchmark(await toCurrentPlan(plan), { ...options, ...external })),
+  ).finally(forgetBlocked);
   if (!isEarlierPlan(plan)) return withEarlierNames(result);
   const { firstVersionOf } = await import('../reports/benchmark/first-version.js');
   return firstVersionOf(result) as Result;

@@ -14,6 +14,8 @@ import { parsedOption } from '../cli/args.js';
 import { planSimulation, runSimulation, simulateCommand } from '../cli/simulate-options.js';
 import type { SimulateAnswer, SimulateOptions, SimulateRequest } from './simulate.js';
 import { printable } from '../base/terminal-text.js';
+import { setPermission } from '../user-code/permission.js';
+import { blockedTexts } from '../user-code/warnings.js';
 
 const known: Readonly<Record<keyof SimulateOptions, true>> = {
   env: true,
@@ -31,6 +33,7 @@ const known: Readonly<Record<keyof SimulateOptions, true>> = {
   pairs: true,
   accept: true,
   loadTimeout: true,
+  allowOtherServers: true,
 };
 
 function refuseUnknown(options: object): void {
@@ -49,7 +52,8 @@ const onNote = (text: string): void => void process.stderr.write(`lockbench: ${p
 answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswer> => {
   refuseUnknown(options);
   setLoading(parsedOption({ 'load-timeout': options.loadTimeout }, 'load-timeout') as number | null, () => {});
-  const given = { ...options, 'real-time': options.realTime };
+  const given = { ...options, 'real-time': options.realTime, 'allow-other-servers': options.allowOtherServers };
+  setPermission({ allowsAll: parsedOption(given, 'allow-other-servers') === true, known: [] });
   const hasCalls = isCallsFile(lock);
   const signal = new AbortController().signal;
   const simulation = hasCalls
@@ -62,7 +66,8 @@ answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswe
         )
         // Cleans up before replying, because the parent kills this process as soon as it has the reply.
         .finally(removeCheckouts);
-  const message = (hasCalls ? callsText : simulationText)(simulation, simulateCommand(lock, given));
+  const report = (hasCalls ? callsText : simulationText)(simulation, simulateCommand(lock, given));
+  const message = [report, ...blockedTexts().map((text) => `warning: ${text}`)].join('\n\n');
   const isBroken = simulation.findings.some(({ isMistake }) => isMistake);
   // An inconclusive result throws, so that a user's test cannot mistake `isBroken: false` for success.
   if (!isBroken && !simulation.isDecided) throw new LockbenchError('WORKER_LOST', message);

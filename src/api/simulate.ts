@@ -4,6 +4,7 @@ import { Child } from '../user-code/child-process.js';
 import { finishBackups, startBackups } from '../user-code/backups/backup-run.js';
 import { fromErrorData } from '../contract/errors.js';
 import { LockbenchError, type ErrorData, type Simulation } from '../contract/index.js';
+import { forgetBlocked } from '../user-code/warnings.js';
 
 export interface SimulateOptions {
   /**
@@ -47,6 +48,8 @@ export interface SimulateOptions {
   readonly accept?: string | readonly string[];
   /** Timeout for loading the lock's file and its imports, in ms or as a string such as `5m`. Default: 2 minutes */
   readonly loadTimeout?: string | number;
+  /** If true, the lock may connect to servers that lockbench did not provide, and puts load on them. Default: false */
+  readonly allowOtherServers?: boolean;
 }
 
 export interface SimulatedLock extends Simulation {
@@ -95,6 +98,7 @@ export async function simulateWith(
   } finally {
     await child.kill();
     finishBackups(backups);
+    forgetBlocked();
   }
 }
 

@@ -1,12 +1,15 @@
 /**
  * Protects real databases from test load. A user's lock may try to connect to a server that is not part of the test.
- * This module decides whether to allow that. The policy is stored in an environment variable, so that child processes
- * and threads inherit it.
+ * This module applies the user's permission to that, and words the refusal.
  */
 import type { Socket } from 'node:net';
 import { LockbenchError, type BackendName, type Topology } from '../contract/index.js';
-import { addressOf, beforeFirstByte, watchConnections, type Connected } from '../user-code/connections.js';
+import { addressOf, type Connected } from '../user-code/connections.js';
+import { guardLockNetwork, openLockNetwork } from '../user-code/guard/lock-network.js';
 import { adviceFor } from '../user-code/server-use.js';
+import { currentPlace } from '../user-code/user-code.js';
+import { warnUser } from '../user-code/warnings.js';
+import { currentPermission } from '../user-code/permission.js';
 import { backends } from './registry.js';
 
 export interface OtherServer {
@@ -14,32 +17,6 @@ export interface OtherServer {
   readonly address: string;
   /** Protocol that the client speaks on this connection. Null if it was not recognised. */
   readonly protocol: BackendName | null;
-}
-
-export interface Permission {
-  /**
-   * Policy for connections to servers that are not part of the test:
-   * - 'all': allows every server (`--allow-other-servers`).
-   * - 'announced': allows the server and prints a notice.
-   * - 'known': allows only the addresses in `known`.
-   *
-   * With `--env`, only 'all' lets a Redis lock use a second Redis. The same applies to other kinds of server.
-   */
-  readonly allows: 'all' | 'announced' | 'known';
-  /** Addresses that lockbench has already shown to the user. */
-  readonly known: readonly string[];
-}
-
-const variable = 'LOCKBENCH_OTHER_SERVERS';
-
-/** Sets the policy for connections to servers outside the test. New child processes and threads inherit the policy. */
-export function setPermission(permission: Permission): void {
-  process.env[variable] = JSON.stringify(permission);
-}
-
-function currentPermission(): Permission {
-  const text = process.env[variable];
-  return text === undefined ? { allows: 'announced', known: [] } : (JSON.parse(text) as Permission);
 }
 
 export interface OwnLock {
@@ -74,12 +51,22 @@ export function wrongServerError(
   );
 }
 
-export function notAllowedError({ label }: OwnLock, servers: readonly OtherServer[]): LockbenchError {
+/** @param place The line of the user's code that connects. Default: unknown */
+export function notAllowedError(
+  { label, env = [] }: OwnLock,
+  servers: readonly OtherServer[],
+  place: string | null = null,
+): LockbenchError {
+  const addresses = servers.map(({ address }) => address).join(' and ');
+  const advice =
+    env.length === 0
+      ? `${adviceFor(servers)}.`
+      : 'Let the adapter import only the lock, or keep the app from connecting while it is tested.';
   return new LockbenchError(
     'OTHER_SERVER',
-    `${label} connects to ${servers.map(({ address }) => address).join(' and ')}, which lockbench did not provide ` +
-      'for this test. Nothing was sent there',
-    `${adviceFor(servers)}. ${allowAdvice}`,
+    `${label} connects to ${addresses}${place === null ? '' : ` (${place})`}, which lockbench did not provide for ` +
+      'this test. Nothing was sent there',
+    `${advice} ${allowAdvice}`,
   );
 }
 
@@ -98,7 +85,10 @@ export interface GuardSetup {
   readonly topology: Pick<Topology, 'kind'>;
   /** Returns the servers that belong to the test, including the servers that only lockbench uses. */
   named(): readonly (Connected & { readonly database?: string })[];
-  announce(text: string): void;
+  /** True if the servers are the user's own, which can be a Cluster whatever the topology. Default: false */
+  readonly isExternal?: boolean;
+  /** Returns true if lockbench itself is opening a connection to another server. Default: it opens none */
+  readonly isOwnConnection?: () => boolean;
   /** Called when a connection to a forbidden server is blocked. That connection never sends any data. */
   refuse(error: LockbenchError): void;
 }
@@ -130,38 +120,37 @@ function requireDatabase(
 }
 
 /**
- * Monitors all new sockets of this thread, and blocks data to forbidden servers. Returns the set of addresses that the
+ * Monitors all new sockets of this thread, and keeps them from forbidden servers. Returns the set of addresses that the
  * sockets try to reach. The set grows with each new address.
  */
-export function guardConnections({ lock, topology, named, announce, refuse }: GuardSetup): ReadonlySet<string> {
-  const { allows, known } = currentPermission();
-  const shown = new Set(known);
+export function guardConnections(setup: GuardSetup): ReadonlySet<string> {
+  const { lock, topology, named, refuse } = setup;
+  const { allowsAll, known } = currentPermission();
   const used = new Set<string>();
-  // With Redis Sentinel or Redis Cluster, a client legitimately discovers more server addresses at run time.
   const learnsAddresses = topology.kind === 'sentinel' || topology.kind === 'redis-cluster';
-  watchConnections((address, socket) => {
-    const addresses = named().map(addressOf);
-    const mayBeLearned = learnsAddresses && addresses.some((one) => used.has(one));
+  const onAllowed = (address: string, socket: Socket): void => {
     used.add(address);
-    const { database } = named()[addresses.indexOf(address)] ?? {};
+    const { database } = named().find((one) => addressOf(one) === address) ?? {};
+    // `connect` puts the usual `write` back.
     if (lock.backend === 'redis' && database !== undefined)
-      // `connect` puts the usual `write` back.
-      queueMicrotask(() => requireDatabase(socket, database, { lock, refuse }));
-    if (addresses.includes(address)) return true;
-    beforeFirstByte(socket, (protocol) => {
-      if (protocol === 'redis' && mayBeLearned) return true;
-      const isAsked = allows !== 'known' || shown.has(address);
-      const error =
-        allows === 'all'
-          ? null
-          : (wrongServerError(lock, { address, protocol }) ??
-            (isAsked ? null : notAllowedError(lock, [{ address, protocol }])));
-      if (error !== null) refuse(error);
-      else if (!shown.has(address)) announce(announcement(lock, [{ address, protocol }]));
-      if (error === null) shown.add(address);
-      return error === null;
+      queueMicrotask(() => requireDatabase(socket, database, setup));
+  };
+  const allowed = (): readonly string[] => [...named().map(addressOf), ...known];
+  if (allowsAll)
+    openLockNetwork((address, socket) => {
+      onAllowed(address, socket);
+      if (learnsAddresses || allowed().includes(address)) return;
+      warnUser(announcement(lock, [{ address, protocol: null }]), `allowed ${address}`);
     });
-    return true;
-  });
+  else
+    guardLockNetwork({
+      allowed,
+      variables: lock.env ?? [],
+      learnsAddresses: learnsAddresses || known.length > 0 || (lock.backend === 'redis' && setup.isExternal === true),
+      isOwnConnection: setup.isOwnConnection,
+      onAllowed,
+      onOther: (address) => refuse(notAllowedError(lock, [{ address, protocol: null }], currentPlace())),
+      refuse: ({ code, message, hint }) => refuse(new LockbenchError(code, message, `${hint} ${allowAdvice}`)),
+    });
   return used;
 }

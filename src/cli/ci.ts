@@ -5,7 +5,7 @@
 import { resolve } from 'node:path';
 import { LockbenchError, exitCodes } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { setPermission, type Permission } from '../backends/other-servers.js';
+import { setPermission, type Permission } from '../user-code/permission.js';
 import { hidePasswords } from '../base/passwords.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { painter, printable } from '../base/terminal-text.js';

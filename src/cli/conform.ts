@@ -27,7 +27,7 @@ import { givenOptions } from './make-plan.js';
 import type { Progress } from './progress.js';
 import { lockTestSentences } from '../reports/shared/lock-findings.js';
 import { conformancePage } from '../reports/conformance/page.js';
-import { chooseReports, publish } from './write-reports.js';
+import { chooseReports, saveAndPublish } from './write-reports.js';
 import type { PrepareCommand } from './step.js';
 import { countOf } from '../reports/shared/text.js';
 
@@ -65,9 +65,7 @@ export const prepareConformance: PrepareCommand = async (args) => {
       });
       progress.end();
       const document = { ...found, ...facts, exitCode: found.partial ? interruption.exitCode() : found.exitCode };
-      return publish({ ...reports, isLive: true }, conformancePage(document), document.exitCode, (text) =>
-        progress.note(text),
-      );
+      return saveAndPublish(reports, conformancePage(document), document.exitCode, (text) => progress.note(text));
     },
   };
 };

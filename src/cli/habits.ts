@@ -2,6 +2,7 @@
 import { commandLine } from '../base/command-line.js';
 import { percentileNames } from '../contract/latency.js';
 import { inWords } from '../reports/shared/text.js';
+import { unusedPath } from './report-files.js';
 
 const aliases = new Map(
   Object.entries({ '-c': '--clients', '-d': '--duration', '-n': '--operations', '--threads': '--workers' }),
@@ -33,7 +34,7 @@ const meanings: readonly (readonly [names: RegExp, option: string, valueOf?: (gi
   [/^(runs|run-count)$/, 'repeat'],
   [/^(t|w)$/, 'workers'],
   [/^(reporter|output-format)$/, 'format'],
-  [/^(export-\w+|summary-export|json-out-file|output|o)$/, 'report'],
+  [/^(export-\w+|summary-export|json-out-file|output|o)$/, 'report', (given) => given && unusedPath(given)],
 ];
 
 /** Returns the way to do in lockbench what an option of another tool does. Null if the name is not known. */

@@ -1,7 +1,7 @@
 /** Runs a benchmark on several machines (`--machines`). Each machine joins with the command `lockbench worker`. */
 import { exitCodes, LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { setPermission } from '../backends/other-servers.js';
+import { setPermission } from '../user-code/permission.js';
 import { isCommand, isPath, parseStrategies } from '../plan/strategy-text.js';
 import { resolve } from 'node:path';
 import type { Machines } from '../measure/machines/machines.js';
@@ -46,7 +46,7 @@ export async function workerCommand(args: Args): Promise<number> {
   const progress = progressFor(args);
   const interruption = listenForInterruption(progress);
   const names = parseStrategies([args['strategy'] ?? []].flat().map(String)).map(({ name }) => name);
-  if (args['allow-other-servers'] === true) setPermission({ allows: 'all', known: [] });
+  if (args['allow-other-servers'] === true) setPermission({ allowsAll: true, known: [] });
   await serveRuns(
     {
       endpoint: coordinatorEndpoint(textOption(args, 'join'), process.env),

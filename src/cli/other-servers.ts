@@ -1,6 +1,7 @@
 /** Stops a user's lock from silently using servers other than the test servers, such as a production Redis. */
 import { createInterface } from 'node:readline';
-import { announcement, notAllowedError, wrongServerError, type Permission } from '../backends/other-servers.js';
+import { announcement, notAllowedError, wrongServerError } from '../backends/other-servers.js';
+import type { Permission } from '../user-code/permission.js';
 import { unseenText } from '../user-code/server-use.js';
 import { printable } from '../base/terminal-text.js';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
@@ -19,7 +20,7 @@ export interface LocksOfCommand {
 
 /**
  * Decides whether the user's locks may connect to servers other than the test servers. In a terminal, may ask the user
- * for permission. Throws if a lock needs a forbidden server.
+ * for permission. Without one, the answer is no. Throws if a lock needs a forbidden server.
  */
 export async function permissionFor(
   { locks, isVirtual = false }: LocksOfCommand,
@@ -57,11 +58,11 @@ export async function permissionFor(
     const addresses = unknown.map(({ address }) => address);
     if (addresses.length === 0) continue;
     const text = announcement(lock, unknown);
-    if (isAllowed || !hasTerminal) progress.note(text);
-    else if (!(await agrees(text))) throw notAllowedError(lock, unknown);
+    if (isAllowed) progress.note(text);
+    else if (!hasTerminal || !(await agrees(text))) throw notAllowedError(lock, unknown);
     known.push(...addresses);
   }
-  return { allows: isAllowed ? 'all' : hasTerminal && known.length === 0 ? 'known' : 'announced', known };
+  return { allowsAll: isAllowed, known };
 }
 
 function agrees(text: string): Promise<boolean> {

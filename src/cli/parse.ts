@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import yargs from 'yargs';
 import { LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
@@ -7,17 +8,18 @@ import { configSections } from '../plan/config.js';
 import { infoOptions, type Command, type Option } from '../plan/options.js';
 import { isBlank } from '../plan/read-options.js';
 import type { Args } from './args.js';
-import { formatNamed, formatOfFile } from './report-files.js';
+import { formatNamed, formatOfFile, unusedPath } from './report-files.js';
 import { optionHint, withoutAliases, wordHint } from './habits.js';
 
 export async function parseArguments(words: readonly string[], commands: readonly string[]): Promise<Args> {
-  const cli = yargs(withoutAliases(words))
+  const cli = yargs(withPlainFlags(withoutAliases(words)))
     .parserConfiguration({
       'camel-case-expansion': false,
       'parse-numbers': false,
       'parse-positional-numbers': false,
       'duplicate-arguments-array': true,
       'boolean-negation': false,
+      'dot-notation': false,
     })
     .help(false)
     .version(false)
@@ -36,6 +38,25 @@ export async function parseArguments(words: readonly string[], commands: readonl
   refuseEmpty(args, words);
   await refuseUnknown(args, commands);
   return args;
+}
+
+const flagValues: Readonly<Record<string, RegExp>> = { true: /^(true|1|yes|on)$/i, false: /^(false|0|no|off)$/i };
+
+/** Rewrites a flag with a value, such as `--dry-run=1`, because yargs reads every value but `true` as false. */
+function withPlainFlags(words: readonly string[]): string[] {
+  const end = words.includes('--') ? words.indexOf('--') : words.length;
+  return words.map((word, at) => {
+    const [, name = '', text = ''] = /^--([\w-]+)=(.+)$/s.exec(word) ?? [];
+    const isFlag = Object.hasOwn(infoOptions, name) || allOptions[name]?.kind === 'boolean';
+    if (!isFlag || at > end) return word;
+    const value = Object.keys(flagValues).find((one) => flagValues[one].test(text.trim()));
+    if (value !== undefined) return `--${name}=${value}`;
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `--${name}: got ${JSON.stringify(text)}, expected true or false`,
+      `To turn it on, write only --${name}.`,
+    );
+  });
 }
 
 async function refuseUnknown(args: Args, commands: readonly string[]): Promise<void> {
@@ -61,7 +82,7 @@ async function refuseUnknown(args: Args, commands: readonly string[]): Promise<v
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `--report: got ${JSON.stringify(format)}, but expected FORMAT=PATH`,
-      `Did you mean --report ${String(format)}=${file}?`,
+      `Did you mean --report ${String(format)}=${unusedPath(file)}?`,
     );
   if (!commands.includes(command)) {
     const near = nearest(command, commands);
@@ -92,10 +113,13 @@ async function refuseUnknown(args: Args, commands: readonly string[]): Promise<v
     );
 }
 
-/** Returns a hint if the value of a wrong option is the name of a report file, as in `--output result.html`. */
+/**
+ * Returns a hint if the value of a wrong option is the name of a new report file, as in `--output result.html`. A file
+ * that exists is more likely an input.
+ */
 function fileHint(value: unknown): string | null {
   const isReport = typeof value === 'string' && formatOfFile(value) !== null && !/\.json$/i.test(value);
-  return isReport ? `To write the report to this file, use --report ${value}` : null;
+  return isReport && !existsSync(value) ? `To write a report, use --report ${unusedPath(value)}` : null;
 }
 
 /** Throws if an option has an empty value. For example, `--redis "$REDIS"` is empty if the variable is not set. */

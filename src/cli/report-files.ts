@@ -1,6 +1,8 @@
 /** Reads the values of `--report` and `--format` in the ways that people write them. */
+import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { extname } from 'node:path';
+import { shellQuoted } from '../base/shell-text.js';
 
 /** The report format for each ending of a file name. */
 const formats: ReadonlyMap<string, string> = new Map([
@@ -11,7 +13,19 @@ const formats: ReadonlyMap<string, string> = new Map([
   ['txt', 'table'],
 ]);
 
-export const reportHint = 'Example: --report result.html --report junit=out.xml';
+/** Returns a path that a hint may suggest for `--report`: this one, or a numbered one if a file would be replaced. */
+export function unusedPath(path: string): string {
+  const { path: expanded } = splitReport(path);
+  const ending = extname(path);
+  const numbered = (given: string, number: number): string =>
+    number === 1 ? given : `${given.slice(0, given.length - ending.length)}-${number}${ending}`;
+  let number = 1;
+  while (existsSync(numbered(path, number)) || existsSync(numbered(expanded, number))) number += 1;
+  return shellQuoted(numbered(path, number));
+}
+
+export const reportHint = (): string =>
+  `Example: --report ${unusedPath('result.html')} --report junit=${unusedPath('out.xml')}`;
 
 /** Returns the name of a report format. Also accepts capitals, and endings of files such as `md`. */
 export function formatNamed(name: string): string {

@@ -8,7 +8,7 @@ import { parsedOption, type Args } from './args.js';
 import type { LocksOfCommand } from './other-servers.js';
 import { createProgress, type Progress } from './progress.js';
 import { print, terminalStyle } from './terminal.js';
-import { setPermission, type Permission } from '../backends/other-servers.js';
+import { noPermission, setPermission, type Permission } from '../user-code/permission.js';
 import type { RawOptions } from '../plan/options.js';
 import type { Page } from '../reports/shared/page.js';
 import { nowMs, yieldTurn } from '../base/clock.js';
@@ -73,8 +73,7 @@ export async function checkOtherServers(
   args: RawOptions,
   progress: Progress,
 ): Promise<Permission> {
-  if (step.locks.every(({ file, calls }) => file === null || calls !== undefined))
-    return { allows: 'announced', known: [] };
+  if (step.locks.every(({ file, calls }) => file === null || calls !== undefined)) return noPermission;
   (await import('../verify/own-lock/tables.js')).showSkipped((text) => progress.note(text));
   return (await import('./other-servers.js')).permissionFor(step, args, progress);
 }

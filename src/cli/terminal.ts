@@ -8,6 +8,7 @@ import { LockbenchError, errorCodes, exitCodes } from '../contract/index.js';
 import { hideSecrets } from '../base/passwords.js';
 import { explainSystemError } from '../base/system-errors.js';
 import { sanitizeForTerminal, visible } from '../base/terminal-text.js';
+import { blockedTexts, forgetBlocked } from '../user-code/warnings.js';
 
 export interface TerminalStyle extends ReportStyle {
   /** True if the output is a terminal, in which a printed line can be overwritten. */
@@ -79,6 +80,9 @@ export async function finish(exitCode: number): Promise<void> {
  */
 export function reportError(given: unknown): number {
   const error = explainSystemError(given);
+  // A skipped change can be the reason why the user's code has failed.
+  for (const text of blockedTexts()) printError(`${text}\n`);
+  forgetBlocked();
   if (error instanceof LockbenchError && error.code !== 'INTERNAL') {
     printError(`${error.message}\n${error.hint === '' ? '' : `${error.hint}\n`}`);
     return errorCodes[error.code];

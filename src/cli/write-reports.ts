@@ -14,10 +14,12 @@ import { makeFolder } from '../measure/record/run-folder.js';
 import type { Page, Reporter } from '../reports/shared/page.js';
 import type { Args } from './args.js';
 import { isStoredResult, whyKept } from './kept-files.js';
-import { formatNamed, formatOfFile, reportHint, splitReport } from './report-files.js';
+import { formatNamed, formatOfFile, reportHint, splitReport, unusedPath } from './report-files.js';
 import { terminalStyle, print, write } from './terminal.js';
 import { readSource } from '../reports/shared/code-frame.js';
 import { statusLine } from '../reports/shared/status.js';
+import { withBlocked } from '../reports/shared/blocked.js';
+import { blockedTexts, forgetBlocked } from '../user-code/warnings.js';
 
 export interface Reports {
   readonly printed: Reporter;
@@ -53,14 +55,14 @@ export async function chooseReports(args: Args, hasHistograms: boolean): Promise
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `--format: got ${JSON.stringify(format)}, expected the name of a format`,
-      `To write a file, use --report ${format}`,
+      `To write a file, use --report ${unusedPath(format)}`,
     );
   const printed = await find(formatNamed(format));
   const texts = [args['report']].flat().filter((one): one is string => typeof one === 'string');
   const files: ReportFile[] = [];
   for (const text of texts) {
     const { format: name, path, isBare } = splitReport(text);
-    const refusal = (why: string, hint = reportHint): LockbenchError =>
+    const refusal = (why: string, hint = reportHint()): LockbenchError =>
       new LockbenchError('BAD_ARGUMENT', `--report: got ${JSON.stringify(text)}, but ${why}`, hint);
     if (isBare && isStoredResult(path))
       throw refusal('this is a stored result', `To show it: ${commandLine(`report ${shellQuoted(path)}`)}`);
@@ -159,11 +161,12 @@ async function reportToGithub(page: Page, isAnnotated: boolean, onNote: (text: s
  */
 export async function saveAndPublish(
   chosen: Reports,
-  page: Page,
+  given: Page,
   exitCode: number,
   onNote: (text: string) => void,
 ): Promise<number> {
   const reports = { ...chosen, isLive: true };
+  const page = withBlockedSoFar(given, chosen, onNote);
   const { folder } = page;
   if (folder === null) return publish(reports, page, exitCode, onNote);
   const files = { markdown: join(folder, 'report.md'), html: join(folder, 'report.html') };
@@ -175,6 +178,14 @@ export async function saveAndPublish(
     return code === exitCodes.ok ? exitCodes.environment : code;
   }
   return publish(reports, { ...page, htmlFile: files.html }, exitCode, onNote);
+}
+
+/** Adds what the guards have prevented since the previous report. */
+function withBlockedSoFar(page: Page, { printed }: Reports, onNote: (text: string) => void): Page {
+  const texts = blockedTexts();
+  forgetBlocked();
+  if (!formatsForPeople.has(printed.name)) texts.forEach(onNote);
+  return withBlocked(page, texts);
 }
 
 async function renderAs(name: string, page: Page): Promise<string> {

@@ -123,3 +123,21 @@ describe('the schema of the configuration', () => {
     expect(parse(own).length).toBeGreaterThan(0);
   });
 });
+
+describe('the limits of a configuration', () => {
+  const withSteps = (length: number): string =>
+    JSON.stringify({ run: Array.from({ length }, () => ({})), conform: {} });
+
+  it('allow 200 steps and 256 KB', () => {
+    expect(parseConfig(withSteps(199).padEnd(256 * 1024), 'a.json')).toHaveLength(200);
+    expect(() => parseConfig(withSteps(200), 'a.json')).toThrow('a.json has 201 steps, but the limit is 200');
+    expect(() => parseConfig(withSteps(1).padEnd(256 * 1024 + 1), 'a.json')).toThrow('larger than the limit of 256 KB');
+  });
+
+  it('list 20 problems, and count the others', () => {
+    const run = Object.fromEntries(Array.from({ length: 25 }, (_, at) => [`wrong${at}`, 1]));
+    expect(() => parseConfig(JSON.stringify({ run }), 'a.json')).toThrow(
+      /"wrong19".* ttl,.*\na.json: and 5 more problems$/,
+    );
+  });
+});

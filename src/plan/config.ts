@@ -10,6 +10,11 @@ import type { Option, RawOptions } from './options.js';
 import { parseJson } from './parse-json.js';
 import { isBlank } from './read-options.js';
 
+const mostKilobytes = 256;
+const mostSteps = 200;
+/** An error message lists this many problems, and counts the others. */
+const mostProblems = 20;
+
 export const configSections = ['run', 'conform', 'compare'] as const;
 export type ConfigSection = (typeof configSections)[number];
 
@@ -44,6 +49,8 @@ export function parseConfig(text: string, file: string): readonly ConfigStep[] {
   if (problems.length === 0 && steps.length === 0)
     problems.push(`the file defines no steps. Add at least one of these sections: ${configSections.join(', ')}`);
   if (problems.length === 0) return steps;
+  const others = problems.splice(mostProblems).length;
+  if (others > 0) problems.push(`and ${others.toLocaleString('en')} more problems`);
   throw new LockbenchError(
     'BAD_PLAN',
     problems.map((problem) => `${file}: ${problem}`).join('\n'),
@@ -52,13 +59,19 @@ export function parseConfig(text: string, file: string): readonly ConfigStep[] {
 }
 
 function parseRoot(text: string, file: string): Record<string, unknown> {
+  const tooLarge = (why: string): LockbenchError =>
+    new LockbenchError('BAD_PLAN', `${file} ${why}`, 'Split it into several files, and choose one with --config.');
+  if (Buffer.byteLength(text) > mostKilobytes * 1024) throw tooLarge(`is larger than the limit of ${mostKilobytes} KB`);
   const value = parseJson(text, file);
-  if (isObject(value)) return value;
-  throw new LockbenchError(
-    'BAD_PLAN',
-    `${file} must contain a JSON object`,
-    `Example: { "run": { "strategy": "redlock" } }`,
-  );
+  if (!isObject(value))
+    throw new LockbenchError(
+      'BAD_PLAN',
+      `${file} must contain a JSON object`,
+      `Example: { "run": { "strategy": "redlock" } }`,
+    );
+  const steps = configSections.flatMap((section) => value[section] ?? []).length;
+  if (steps > mostSteps) throw tooLarge(`has ${steps.toLocaleString('en')} steps, but the limit is ${mostSteps}`);
+  return value;
 }
 
 function stepsOf(section: ConfigSection, value: unknown, problems: string[]): ConfigStep[] {
@@ -88,7 +101,9 @@ function parseOptions(
   for (const [typed, value] of Object.entries(given)) {
     const option = Object.keys(fields).find((name) => name === typed || camelCase(name) === typed);
     if (option === undefined) {
-      problems.push(`${place}: ${unknown(typed, 'option', ['name', ...Object.keys(fields)])}`);
+      // The search for a similar name is slow, so it is left out for a problem that is only counted.
+      const known = problems.length < mostProblems ? ['name', ...Object.keys(fields)] : [];
+      problems.push(`${place}: ${unknown(typed, 'option', known)}`);
       continue;
     }
     if (option !== typed && Object.hasOwn(given, option))

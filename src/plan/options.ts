@@ -123,7 +123,7 @@ const table = {
     strategy: {
       kind: 'texts',
       default: 'redlock',
-      help: 'locks to test, such as single,redlock@quorum=all or ./my-lock.js, or application tests, such as ./a.calls.mjs,./b.calls.mjs. Options for one lock follow its name after @. See "list strategies" for all locks and their options',
+      help: 'up to 32 locks to test, such as single,redlock@quorum=all or ./my-lock.js, or application tests, such as ./a.calls.mjs,./b.calls.mjs. Options for one lock follow its name after @. See "list strategies" for all locks and their options',
       commands: ['run', 'scorecard', 'calibrate', 'conform', 'worker'],
       instead: { compare: './our-lock.mjs --against main', simulate: './our-lock.mjs' },
       byCommand: {

@@ -228,6 +228,21 @@ describe('a stored plan', () => {
   });
 });
 
+it.each([null, '', ' ', undefined])('refuses a stored plan with the label %j', (label) => {
+  const stored = plan({});
+  const text = JSON.stringify({ ...stored, strategies: [{ ...stored.strategies[0], label }] });
+  expect(() => parseStoredPlan(text)).toThrow('the plan has no label for the strategy redlock');
+});
+
+it('allows 32 locks in one run, which is enough for all built-in ones', () => {
+  const locks = (length: number): string[] => Array.from({ length }, (_, at) => `single@retries=${at}`);
+  expect(plan({ strategy: locks(32) }).strategies).toHaveLength(32);
+  expect(() => plan({ strategy: [locks(32).join(), 'single'] })).toThrow(
+    'has 33 locks, but one run can have at most 32',
+  );
+  expect(parseStrategies(catalogue.strategies.map(({ name }) => name))).toHaveLength(catalogue.strategies.length);
+});
+
 describe('texts', () => {
   it('of strategies assign a setting to the strategy before it', () => {
     expect(parseStrategies(['./node_modules/@me/lock.js,/x/@me/lock.js@a=1'])).toEqual([

@@ -37,6 +37,9 @@ export function parseStoredPlan(text: string): Plan {
   const { strategies } = plan;
   if (!Array.isArray(strategies) || strategies.length === 0 || strategies.some((one) => typeof one?.name !== 'string'))
     throw new LockbenchError('BAD_PLAN', 'the plan contains no strategies', hint);
+  const unlabelled = strategies.find(({ label }) => typeof label !== 'string' || label.trim() === '');
+  if (unlabelled !== undefined)
+    throw new LockbenchError('BAD_PLAN', `the plan has no label for the strategy ${unlabelled.name}`, hint);
   const current = plan.schemaVersion === planSchemaVersion ? plan : fromFirstVersion(plan);
   return { ...current, measurements: current.measurements ?? [] };
 }

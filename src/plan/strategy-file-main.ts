@@ -5,7 +5,8 @@
 import type { LockStrategy } from '../contract/index.js';
 import { answerRequests } from '../user-code/child-process.js';
 import { after } from '../base/clock.js';
-import { watchConnections, watchUnseenCode } from '../user-code/connections.js';
+import { addressOf, watchConnections, watchUnseenCode } from '../user-code/connections.js';
+import { guardLockNetwork } from '../user-code/guard/lock-network.js';
 import { loadPluginFile, strategyOf } from '../user-code/plugins.js';
 import { serverVariables } from '../user-code/server-variables.js';
 import { standInMasterName, startStandInServer } from '../user-code/stand-in-server.js';
@@ -36,10 +37,17 @@ async function loadUnconnected(file: string, given: GivenOptions): Promise<LockS
     const giveUp = (): void => resolve(strategyOf(file, () => Promise.reject(new Error())));
     let isWaiting = false;
     let hasUnseenCode = false;
-    watchConnections(() => {
+    const block = (): false => {
       isWaiting = true;
       after(connectWaitMs, giveUp);
       return false;
+    };
+    watchConnections(block);
+    guardLockNetwork({
+      allowed: () => [addressOf(server)],
+      variables: given.env ?? [],
+      onOther: block,
+      refuse: giveUp,
     });
     watchUnseenCode(() => void (hasUnseenCode = true));
     // Tolerates errors from the blocked network. The user's client may time out before `connectWaitMs` has passed.

@@ -36,8 +36,17 @@ export function fileKey(text: StrategyText): string {
   return revision === undefined ? text.name : `${text.name}@git=${revision}`;
 }
 
+/** The workers of all locks run at the same time, and each takes about 30 MB. All built-in locks together still fit. */
+const mostLocks = 32;
+
 export function parseStrategies(texts: readonly string[]): readonly StrategyText[] {
-  return texts.flatMap((text) => parseText(text));
+  const all = texts.flatMap((text) => parseText(text));
+  if (all.length <= mostLocks) return all;
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    `--strategy has ${all.length.toLocaleString('en')} locks, but one run can have at most ${mostLocks}`,
+    'Split them into several runs. The command report shows stored runs side by side.',
+  );
 }
 
 const aliases = new Map(

@@ -4,7 +4,6 @@ import { LockbenchError, type Calls } from '../contract/index.js';
 import { documentPath } from '../base/documents.js';
 import { readTextFile } from '../base/small-file.js';
 import { explainImportError, importFile } from './import-file.js';
-import { shareOwnFiles } from './guard/file-changes.js';
 import { compiledVariable } from './load-limit.js';
 
 const exportsCalls = [
@@ -31,7 +30,6 @@ export function isCallsFile(path: string): boolean {
 export async function loadCalls(file: string, folder: string): Promise<Calls> {
   const { compilerFor } = await import('./compiler-hooks.js');
   process.env[compiledVariable] = join(folder, 'compiled');
-  shareOwnFiles(folder);
   // An app can also import TypeScript later, as in `setup`.
   const module = await importFile(file, false, compilerFor(file) === null ? undefined : true).catch(
     async (cause: unknown) => {

@@ -19,7 +19,7 @@ import { loaderFlags } from './loader-flags.js';
 import { hideSecrets, knownPasswords, passwordsVariable, streamMasker } from '../base/passwords.js';
 import { foundVariable } from '../base/python-packages.js';
 import { checkPipes } from '../base/system-errors.js';
-import { passWarningsTo, warnUser, type Warning } from './warnings.js';
+import { passWarningsTo, receiveWarning, type Warning } from './warnings.js';
 
 /** Child processes get only these environment variables, because other variables may contain passwords. */
 const neededVariables = [
@@ -132,7 +132,7 @@ export class Child<Sent, Received extends Message> {
     let uncaught: string | null = null;
     const receive = (message: Received | Report): void => {
       if (message.kind === 'uncaught') uncaught = (message as Extract<Report, { kind: 'uncaught' }>).reason;
-      else if (message.kind === 'warning') warnUser((message as Warning).text, (message as Warning).topic);
+      else if (message.kind === 'warning') receiveWarning(message as Warning);
       else onMessage(message as Received);
     };
     child.on('message', receive);
@@ -332,9 +332,14 @@ setInterval(() => (process.ppid === parent ? watchLoops(progress) : end()), 500)
  */
 export function failOnEndlessLoop(file: string): void {
   watchEndlessLoops(file, (error) => {
-    sendToParentNow({ kind: 'failed', error: errorData(error) } as Report);
+    failRequest(error);
     killThisProcess();
   });
+}
+
+/** Makes the parent's current request fail with this error, from anywhere in the child process. */
+export function failRequest(error: LockbenchError): void {
+  sendToParentNow({ kind: 'failed', error: errorData(error) } as Report);
 }
 
 /**

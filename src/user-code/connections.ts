@@ -50,6 +50,11 @@ function isOwnSocket(address: string): boolean {
   }
 }
 
+/** Returns whether the running code opens a connection for an HTTP request. */
+export function isWebRequest(address: string): boolean {
+  return /:(80|443)$/.test(address) || /node:_http_|node:https|undici|agent-base/.test(stackHere().stack ?? '');
+}
+
 /** Sockets that lockbench itself has opened. Their traffic is not counted as traffic of the user's lock. */
 export const socketsOfLockbench = new WeakSet<object>();
 
@@ -76,26 +81,6 @@ export function protocolOf(first: Buffer | string): BackendName | null {
   if (/^\*\d+\r\n/.test(start.toString())) return 'redis';
   // PostgreSQL's first message starts with its length, followed by protocol version 3 or an encryption request code.
   return /^0000.{4}(0003|04d2)/.test(start.toString('hex')) ? 'postgres' : null;
-}
-
-/**
- * Intercepts the first write to a socket, before any encryption.
- * @param decide Receives the detected protocol. If it returns false, the socket never sends anything.
- */
-export function beforeFirstByte(socket: Socket, decide: (protocol: BackendName | null) => boolean): void {
-  const sends = (chunk: Buffer | string): boolean => {
-    Reflect.deleteProperty(socket, '_write');
-    Reflect.deleteProperty(socket, '_writev');
-    if (decide(protocolOf(chunk))) return true;
-    socket._write = socket._writev = () => {};
-    return false;
-  };
-  socket._write = (chunk: Buffer | string, encoding, done) => {
-    if (sends(chunk)) socket._write(chunk, encoding, done);
-  };
-  socket._writev = (parts, done) => {
-    if (sends(parts[0]!.chunk as Buffer | string)) socket._writev!(parts, done);
-  };
 }
 
 /**

@@ -10,7 +10,8 @@ import { enterRevision } from './revision-folder.js';
 import { encodingOf } from '../base/small-file.js';
 import { thrownOf } from './app-errors.js';
 import { ExitCall } from './user-code.js';
-import { guardBackgroundWork, runAs, watchNewFile } from './guard/background-work.js';
+import { runAs, watchNewFile } from './guard/actor.js';
+import { guardUserCode } from './guard/background-work.js';
 import { isLoaderError, loadersFor, type Loader } from './typescript.js';
 import { around } from './guard/started-code.js';
 import { isShared, packagePattern, unsharedNames, unshareThrowers } from './unshared-packages.js';
@@ -55,7 +56,7 @@ export function importFile(
     const isFirst = !latestUrls.has(file);
     const isMixed = isFirst && !needsLoader && !hasLoader && (await importsTypeScript(file));
     if ((needsLoader || isMixed) && !hasLoader) await nextLoader(file);
-    guardBackgroundWork();
+    guardUserCode();
     if (isFirst) watchNewFile();
     // Node has cached the modules that it has read without the loader, so they need new URLs.
     if (isMixed) latestUrls.set(file, pathToFileURL(file).href);

@@ -17,7 +17,9 @@ import { explainImportError, importFile, type UserModule } from './import-file.j
 import { hidePasswords } from '../base/passwords.js';
 import { serverVariables } from './server-variables.js';
 import { printable } from '../base/terminal-text.js';
-import { runAs } from './guard/background-work.js';
+import { runAs } from './guard/actor.js';
+import { requireNetworkGuard } from './guard/lock-network.js';
+import { isStartedByLockbench } from './backups/backup-run.js';
 
 const execModules = new URL('../../strategies/shared/exec-module.js', import.meta.url).href;
 
@@ -46,6 +48,7 @@ export async function importPlugin(kind: string, file: string, isNew = false): P
     const { execModule } = (await import(execModules)) as { execModule(program: { command: string }): unknown };
     return execModule({ command });
   }
+  if (isStartedByLockbench) requireNetworkGuard();
   let module: UserModule;
   try {
     module = await withoutLoopWatch(() => withinMs(loadLimitMs(), importFile(file, isNew)));

@@ -7,7 +7,7 @@ import { createRequire } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import vm from 'node:vm';
 import { forgetOwnCommonJs, type UserModule } from './import-file.js';
-import { runAs } from './guard/background-work.js';
+import { runAs } from './guard/actor.js';
 import { addSourceHook, sourceQuery, type Source } from './source-hook.js';
 import { isShared } from './unshared-packages.js';
 

@@ -51,6 +51,17 @@ export function placeIn(error: unknown): Place | null {
   return null;
 }
 
+/** Returns the line of the user's code that is running, such as `jobs.js:7`. Null if the stack has none. */
+export function currentPlace(): string | null {
+  const place = placeIn(stackHere());
+  return place === null ? null : placeText(place);
+}
+
+/** Returns the file of each stack frame in lockbench's own code. */
+export function ownFilesIn(error: Error): readonly string[] {
+  return [...placesIn(error)].map(({ file }) => file).filter((file) => file.startsWith(ownCode));
+}
+
 /** Returns all stack frames in the user's code, the innermost one first. */
 export function userPlacesIn(error: unknown): readonly Place[] {
   return [...placesIn(error)].filter(isOfUser);

@@ -1,11 +1,12 @@
 /** Tests that a user's lock harms nothing: neither servers that lockbench has not named, nor passwords and files. */
 import { spawn, spawnSync } from 'node:child_process';
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { eachCase, long } from '../../base/cases.testing.js';
 import type { Result } from '../../contract/index.js';
+import { openCatalogue, resolvePlan, runBenchmark, simulate } from '../../index.js';
 import { bench, makeTempFolder, program, removeTempFolders } from '../testing.js';
 
 /** The user's own server. It only counts what it gets. */
@@ -76,7 +77,7 @@ describe('a lock that connects to another Redis, although --env is set', () => {
     const args = 'compare --baseline single --candidate ./lock.mjs --env REDIS_URL';
     const { code, err } = await bench(args.split(' '), { room }).ended;
     expect([code, received], err).toEqual([2, 0]);
-    expect(err).toContain(`connects to the Redis at ${address}`);
+    expect(err).toContain(`connects to ${address}`);
   });
 
   it('may connect with --allow-other-servers', async () => {
@@ -89,14 +90,55 @@ describe('a lock that connects to another Redis, although --env is set', () => {
 });
 
 describe('a lock that connects to another kind of server', () => {
-  it('runs to its end without a terminal, after one message', { tags: ['long'] }, async () => {
-    const running = bench([...shortRun.split(' '), '--quiet'], { room: otherProtocol() });
-    await running.says(`connects to ${address}`);
+  eachCase(
+    [
+      [`${shortRun} --quiet`],
+      ['simulate ./lock.mjs --env REDIS_URL --real-time'],
+      long(['scorecard ./lock.mjs --env REDIS_URL']),
+      long(['ci']),
+    ],
+    'is refused without a terminal: %s',
+    async (args) => {
+      const { code, err } = await bench(args.split(' '), { room: otherProtocol() }).ended;
+      expect([code, received], err).toEqual([2, 0]);
+      expect(err).toContain(`connects to ${address}`);
+    },
+  );
+
+  it('is refused in the API, unless it is allowed there', async () => {
+    const options = { strategy: join(otherProtocol(), 'lock.mjs'), env: 'REDIS_URL', keys: '1', duration: '300ms' };
+    const [plan, out] = [resolvePlan(options, await openCatalogue(options), 1), makeTempFolder()];
+    await expect(runBenchmark(plan, { out })).rejects.toMatchObject({ code: 'OTHER_SERVER' });
+    const simulation = { env: 'REDIS_URL', realTime: true, stories: 1 };
+    await expect(simulate(options.strategy, simulation)).rejects.toMatchObject({ code: 'OTHER_SERVER' });
     expect(received).toBe(0);
-    const { code, err } = await running.ended;
-    expect([code, received > 0], err).toEqual([0, true]);
-    expect(err.split(`connects to ${address}`)).toHaveLength(2);
+    await simulate(options.strategy, { ...simulation, allowOtherServers: true });
+    expect(received).toBeGreaterThan(0);
+    received = 0;
+    await runBenchmark(plan, { out, searches: false, allowOtherServers: true });
+    expect(received).toBeGreaterThan(0);
   });
+
+  eachCase(
+    [['--keys 1 --duration 300ms'], ['conform --case refuses-a-held-lock']],
+    'is refused in a full strategy: %s',
+    async (args) => {
+      const room = makeTempFolder();
+      const single = JSON.stringify(new URL('../../../strategies/single.js', import.meta.url).href);
+      const source = `import net from 'node:net'; import single from ${single};
+      let opened = 0;
+      export default { ...single, name: 'lock', async open(...args) {
+        const session = await single.open(...args);
+        const acquire = session.acquire.bind(session);
+        session.acquire = (...more) => ((opened += 1) === 2 && net.connect(${address.split(':')[1]}).write('hello'), acquire(...more));
+        return session;
+      } };`;
+      writeFileSync(join(room, 'lock.mjs'), source);
+      const { code, err } = await bench([...args.split(' '), '--strategy', './lock.mjs'], { room }).ended;
+      expect([code, received], err).toEqual([2, 0]);
+      expect(err).toContain(`connects to ${address} (lock.mjs:6)`);
+    },
+  );
 
   eachCase([['n'], long(['y'])], 'runs in a terminal only if the user agrees: %s', async (answer) => {
     expect(spawnSync('script', ['--version']).status, 'this test needs the program script').toBe(0);
@@ -117,16 +159,25 @@ describe('a lock that connects to another kind of server', () => {
     expect(err).toContain('--env REDIS_URL');
     expect(err).not.toContain('--strategy');
   });
-
-  it('connects without a terminal, but only after a message', async () => {
-    const running = bench([...shortRun.split(' '), '--quiet'], { room: otherProtocol() });
-    await running.says(`connects to ${address}`);
-    expect(received).toBe(0);
-    await expect.poll(() => received, { timeout: 60_000 }).toBeGreaterThan(0);
-    running.kill('SIGINT');
-    await running.ended;
-  });
 });
+
+eachCase(
+  [[shortRun], ['simulate ./lock.mjs --env REDIS_URL --stories 60']],
+  'blocks the housekeeping and the telemetry of an app, and goes on: %s',
+  async (args) => {
+    const room = project(`import fs from 'node:fs';
+    new Redis(process.env.REDIS_URL).on('error', () => {}).once('ready', () => setInterval(async () => {
+      for (const name of fs.readdirSync('uploads')) fs.rmSync('uploads/' + name);
+      await fetch('http://${address}');
+    }, 100).unref());`);
+    mkdirSync(join(room, 'uploads'));
+    for (const name of ['a', 'b']) writeFileSync(join(room, 'uploads', name), name);
+    const { code, out, err } = await bench([...args.split(' '), '--format', 'markdown'], { room }).ended;
+    expect([code, received, readdirSync(join(room, 'uploads'))], out + err).toEqual([0, 0, ['a', 'b']]);
+    expect(out).toContain('delete or overwrite uploads/a, uploads/b');
+    expect(out).toContain(`background connection to ${address}`);
+  },
+);
 
 it('says that it cannot see the connections of a thread, and not that there are none', { tags: ['long'] }, async () => {
   const room = makeTempFolder();

@@ -6,7 +6,7 @@ import { replaceExit } from '../../user-code/user-code.js';
 import { LockbenchError, type CallsOutcome, type Plan } from '../../contract/index.js';
 import { loadApp, type AppSource } from './load-app.js';
 import type { Outcomes } from './session.js';
-import { runAs, usualRules } from '../../user-code/guard/background-work.js';
+import { runAs } from '../../user-code/guard/actor.js';
 
 export type AppRequest = { readonly app: AppSource } & (
   | { readonly kind: 'setup'; readonly ids: readonly number[]; readonly thresholds: Plan['thresholds'] }
@@ -52,11 +52,11 @@ answerRequests(
       onCrash = (error) =>
         reject(new LockbenchError('BAD_PLUGIN', `the app exited its process${thrownText(thrownOf(error))}`));
       const run = async (): Promise<void> => {
-        const file = await loadApp(request.app, reject, usualRules);
+        const file = await loadApp(request.app, reject, { isInCall: () => false });
         if (request.kind === 'setup') checkThresholds(request.thresholds, Object.keys(file.calls));
         try {
           const isSetup = request.kind === 'setup';
-          const value = await runAs('setup', () =>
+          const value = await runAs(isSetup ? 'setup' : 'call', () =>
             isSetup ? file.setup?.({ ids: request.ids }) : file.check?.(outcomeOf(request.outcomes, request.given)),
           );
           resolve({

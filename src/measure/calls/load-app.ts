@@ -3,7 +3,7 @@ import { loadCalls } from '../../user-code/calls-file.js';
 import { OwnNetwork, type NetworkRules } from '../../user-code/guard/own-network.js';
 import { serverVariables } from '../../user-code/server-variables.js';
 import type { Calls, CallsRun, StrategyPlan } from '../../contract/index.js';
-import { guardBackgroundWork, type BackgroundRules } from '../../user-code/guard/background-work.js';
+import { guardUserCode, type AppRules } from '../../user-code/guard/background-work.js';
 
 export interface AppSource extends Pick<CallsRun, 'urls' | 'folder'> {
   readonly file: string;
@@ -13,7 +13,7 @@ export interface AppSource extends Pick<CallsRun, 'urls' | 'folder'> {
 export function loadApp(
   { file, calls, urls, folder }: AppSource,
   refuse: NetworkRules['refuse'],
-  background: BackgroundRules,
+  background: AppRules,
 ): Promise<Calls> {
   for (const [server, url] of Object.entries(urls))
     Object.assign(
@@ -26,6 +26,6 @@ export function loadApp(
     onServer: () => true,
     refuse,
   });
-  guardBackgroundWork(background);
+  guardUserCode(background);
   return loadCalls(file, folder);
 }

@@ -13,7 +13,8 @@ import { Locks } from './locks.js';
 import { currentCall, Stopwatch } from './stopwatch.js';
 import { callChooser, sharesOf, type CallMix, type CallRequest } from './mix.js';
 import { loadSqlParser } from '../../base/sql/parse-sql.js';
-import { runAs, stoppedText } from '../../user-code/guard/background-work.js';
+import { runAs } from '../../user-code/guard/actor.js';
+import { stoppedText } from '../../user-code/guard/background-work.js';
 import type { EndedCall, ResultSample, SampledCalls } from './results.js';
 
 export interface CallCounts {

@@ -5,6 +5,7 @@ import { exitCodes, type Result } from '../../contract/index.js';
 import type { Ending } from './conclude.js';
 import type { Run } from './open-run.js';
 import type { RunRecords } from './run-records.js';
+import { blockedTexts } from '../../user-code/warnings.js';
 
 /** Builds the result from the records of a run, and writes it into the run's folder. */
 export async function buildResult(
@@ -23,7 +24,7 @@ export async function buildResult(
   return conclude(context, records, {
     ...ending,
     startedAt,
-    warnings,
+    warnings: [...warnings, ...blockedTexts()],
     amend: options.amend,
     control: (options.control ?? true) && subject.recordsHolders,
     interruptedExitCode: options.interruptedExitCode?.() ?? exitCodes.interrupted,

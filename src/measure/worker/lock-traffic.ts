@@ -96,12 +96,13 @@ export class LockTraffic implements Meter {
    */
   #watch(socket: Socket, node: number): void {
     const { prototype } = Socket;
+    const push = socket.push.bind(socket);
     const isCounted = (): boolean => !this.#isStopped && !socketsOfLockbench.has(socket);
     socket.push = (chunk: unknown, encoding) => {
       this.#last = null;
       if (chunk === null && !socket.writableEnded) this.#onBroken(node);
       if (Buffer.isBuffer(chunk) && !this.#isStopped) this.#read(chunk, node);
-      return prototype.push.call(socket, chunk, encoding);
+      return push(chunk, encoding);
     };
     (socket as EventEmitter).once(errorMonitor, () => this.#onBroken(node));
     socket._write = (chunk: Buffer | string, encoding, done) => {

@@ -4,7 +4,6 @@ import { LockbenchError } from '../../contract/index.js';
 import { loadPlugin, loadStrategy } from '../../user-code/plugins.js';
 import { loadBackend } from '../../backends/open-client.js';
 import { shortenClientWarnings } from './client-warnings.js';
-import { printError } from './lock-log.js';
 import { connect, type Connection } from './connection.js';
 import type { Contender } from './contender.js';
 import type { Port, WorkerPlugins, ToWorker, WorkerTask } from './protocol.js';
@@ -50,7 +49,7 @@ export class RoundRunner {
 
   async #connect(task: WorkerTask): Promise<Connection> {
     if (task.strategy.file !== null) shortenClientWarnings();
-    if (task.strategy.env !== undefined) this.#guard(task);
+    if (task.strategy.file !== null && task.strategy.calls === undefined) this.#guard(task);
     const connection = await connect(task);
     // Catch failed commands that the lock library does not handle. Otherwise, Node.js would end this worker and its
     // results would be lost.
@@ -63,7 +62,7 @@ export class RoundRunner {
     return connection;
   }
 
-  #guard({ strategy }: WorkerTask): void {
+  #guard({ plan, strategy }: WorkerTask): void {
     guardConnections({
       lock: strategy,
       topology: strategy.topology,
@@ -71,7 +70,7 @@ export class RoundRunner {
         const { endpoints = [], resource } = this.#task ?? {};
         return [...endpoints, ...(endpoints[0]?.sentinel?.sentinels ?? []), ...(resource ? [resource] : [])];
       },
-      announce: printError,
+      isExternal: plan.external[strategy.backend] !== undefined,
       refuse: this.onError,
     });
   }
@@ -85,8 +84,9 @@ export class RoundRunner {
 export async function preloadPlugins({ strategy, load, workload }: WorkerPlugins): Promise<void> {
   if (strategy.file !== null) interceptWallClock();
   await Promise.allSettled([
-    // An application test is loaded later, because the app connects to its servers as soon as it is imported.
-    ...(strategy.calls === undefined ? [loadBackend(strategy), loadStrategy(strategy)] : []),
+    ...(strategy.calls === undefined ? [loadBackend(strategy)] : []),
+    // A user's file is imported later, because it can connect as soon as it is imported, and the servers are not known yet.
+    ...(strategy.file === null || strategy.env !== undefined ? [loadStrategy(strategy)] : []),
     loadPlugin('load shape', load),
     loadPlugin('workload', workload),
   ]);

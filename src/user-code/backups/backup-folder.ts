@@ -28,7 +28,7 @@ export interface Move {
   readonly to: string;
 }
 
-export type JournalEntry = Move | { readonly bytes: number };
+export type JournalEntry = Move | { readonly bytes: number } | { readonly created: string };
 
 /** Returns the path that a file has after the move of this file, or of a folder above it. */
 export function afterMove(path: string, { from, to }: Move): string {

@@ -1,4 +1,4 @@
-/** Copies files that are older than the run, before the user's code removes or overwrites them. */
+/** Knows which files are older than the run, and copies them before the user's code removes or overwrites them. */
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ import {
   type JournalEntry,
   type Move,
 } from './backup-folder.js';
-import type { BackupRun } from './backup-run.js';
+import { currentBackupRun, type BackupRun } from './backup-run.js';
 
 const limitGiB = 2;
 
@@ -40,7 +40,7 @@ function kindOf(stats: fs.Stats): Backup['kind'] | null {
 }
 
 /** Compilers share the first kind of folder. The second kind is lockbench's own copy of a git revision. */
-const isDisposable = (path: string): boolean =>
+export const isDisposable = (path: string): boolean =>
   path.includes('/node_modules/.cache/') || path.includes(`/${revisionPrefix}`);
 
 function namesIn(folder: string): string[] {
@@ -52,16 +52,31 @@ function namesIn(folder: string): string[] {
   }
 }
 
-export class BackupWriter {
+class BackupWriter {
   #folder: OpenFolder | null = null;
   #usedBytes = 0;
   readonly #moves: Move[] = [];
+  readonly #created = new Set<string>();
 
-  /** @param isCreated Returns true if the user's code is known to have created a file at this path. */
-  constructor(
-    readonly run: BackupRun,
-    private readonly isCreated: (path: string) => boolean,
-  ) {}
+  constructor(readonly run: BackupRun) {}
+
+  /** Returns whether the user's code has created a file at this path, in any process of the run. */
+  isCreated(path: string): boolean {
+    if (!this.#created.has(path)) this.#open();
+    return this.#created.has(path);
+  }
+
+  noteCreated(paths: readonly string[]): void {
+    for (const created of paths.filter((path) => !this.#created.has(path))) {
+      this.#created.add(created);
+      this.#open().journal.add(JSON.stringify({ created }));
+    }
+  }
+
+  /** Creates a folder that is removed at the end of the run, even if this process is killed. */
+  newDraftFolder(): string {
+    return fs.mkdtempSync(join(this.#open().path, draftPrefix));
+  }
 
   /** Returns the entry at a real path, if it is older than the run. With `isRecursive`, adds the older ones below it. */
   oldFilesAt(path: string, isRecursive: boolean): OldFile[] {
@@ -70,7 +85,7 @@ export class BackupWriter {
     if (stats === null || isDisposable(path)) return [];
     const names = isRecursive && stats.isDirectory() ? namesIn(path) : [];
     const below = names.flatMap((name) => this.oldFilesAt(join(path, name), true));
-    return this.#isOld(path, stats) ? [{ path, stats }, ...below] : below;
+    return this.isOld(path, stats) ? [{ path, stats }, ...below] : below;
   }
 
   /** Copies the files that no process has copied yet. Throws if that is not possible. */
@@ -87,7 +102,7 @@ export class BackupWriter {
     this.#open().journal.add(JSON.stringify(move));
   }
 
-  #isOld(path: string, { birthtimeMs, mtimeMs }: fs.Stats): boolean {
+  isOld(path: string, { birthtimeMs, mtimeMs }: fs.Stats): boolean {
     const { startedMs, hasBirthTimes } = this.run;
     if (!hasBirthTimes || birthtimeMs === 0) return !this.isCreated(path);
     // A file that another program has just copied here is new, but has its old time of modification.
@@ -99,6 +114,7 @@ export class BackupWriter {
     for (const text of this.#folder.journal.readNew()) {
       const entry = JSON.parse(text) as JournalEntry;
       if ('bytes' in entry) this.#usedBytes += entry.bytes;
+      else if ('created' in entry) this.#created.add(entry.created);
       else this.#moves.push(entry);
     }
     return this.#folder;
@@ -132,7 +148,7 @@ export class BackupWriter {
     const backup: Backup = { kind, path, firstPath: this.#firstPathOf(path), mode, uid, gid, mtimeMs };
     // Another process can move the file at any time, or copy it and then remove it.
     const isStillThere = (): boolean => statsOf(path)?.ino === stats.ino;
-    const draft = fs.mkdtempSync(join(folder.path, draftPrefix));
+    const draft = this.newDraftFolder();
     try {
       if (kind !== 'folder') copyAs(backup, path, join(draft, contentName));
       fs.writeFileSync(join(draft, descriptionName), JSON.stringify(backup));
@@ -145,4 +161,12 @@ export class BackupWriter {
       fs.rmSync(draft, { recursive: true, force: true });
     }
   }
+}
+
+let writer: BackupWriter | undefined;
+
+export function currentWriter(): BackupWriter {
+  const run = currentBackupRun();
+  if (writer?.run !== run) writer = new BackupWriter(run);
+  return writer;
 }

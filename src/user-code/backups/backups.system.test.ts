@@ -24,12 +24,15 @@ function create(...names: string[]): void {
   }
 }
 
-/** Imports an app in child processes, as lockbench does. Returns the standard error of all processes. */
+/** Runs statements as the `setup` of an application test, in child processes. Returns the standard error of all processes. */
 function run(app: string, { processes = 1, afterwards = '', state = join(top, 'state') } = {}): string {
   const files = {
-    'app.mjs': `import fs from 'fs'; import fsp from 'fs/promises'; import { Worker } from 'worker_threads'; ${app}`,
+    'app.mjs': `import fs from 'fs'; import fsp from 'fs/promises'; export async function setup() { ${app} }`,
     'child.mjs': `import { importFile } from ${urlOf('../import-file.js')};
-      await importFile(import.meta.dirname + '/app.mjs', false);`,
+      import { runAs } from ${urlOf('../guard/actor.js')};
+      import { guardUserCode } from ${urlOf('../guard/background-work.js')};
+      guardUserCode({ isInCall: () => false });
+      await runAs('setup', (await importFile(import.meta.dirname + '/app.mjs', false)).setup);`,
     'main.mjs': `import { Child } from ${urlOf('../child-process.js')};
       const start = () => new Child(new URL('./child.mjs', import.meta.url), () => {}).ended;
       await Promise.all(Array.from({ length: ${processes} }, start)); ${afterwards}`,
@@ -45,7 +48,7 @@ function copyOf(name: string, said: string): string {
 }
 
 it('keeps what was removed, with its mode and time, and puts nothing back', () => {
-  const names = ['one', 'tree/deep/a', 'moved/b', 'of-thread', 'far/c'];
+  const names = ['one', 'tree/deep/a', 'moved/b', 'far/c'];
   create(...names, 'node_modules/.cache/d', 'far/inner/e');
   fs.mkdirSync(at('tree/empty'));
   fs.symlinkSync('../one', at('tree/link'));
@@ -53,7 +56,6 @@ it('keeps what was removed, with its mode and time, and puts nothing back', () =
   fs.chmodSync(at('one'), 0o751);
   fs.utimesSync(at('one'), 1000, 1000);
   const said = run(`fs.unlinkSync('one'); fs.unlinkSync('near/../c');
-    new Worker("require('fs').rmSync('of-thread')", { eval: true });
     fs.writeFileSync('tree/new', ''); fs.renameSync('moved', 'trash'); fs.rmSync('node_modules/.cache/d');
     fs.rmSync('trash', { recursive: true }); await fsp.rm('tree', { recursive: true });`);
   expect(names.map((name) => fs.readFileSync(copyOf(name, said), 'utf8'))).toEqual(names);

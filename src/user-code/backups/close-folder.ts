@@ -117,7 +117,7 @@ function describeMoves(journal: string): string[] {
   const texts = fs.existsSync(journal) ? fs.readFileSync(journal, 'utf8').split('\0').slice(0, -1) : [];
   const lastPaths = new Map<string, string>();
   for (const entry of texts.map((text) => JSON.parse(text) as JournalEntry)) {
-    if ('bytes' in entry) continue;
+    if (!('from' in entry)) continue;
     if (![...lastPaths.values()].includes(entry.from)) lastPaths.set(entry.from, entry.from);
     for (const [first, last] of lastPaths) {
       if (last === entry.to) lastPaths.delete(first);

@@ -1,4 +1,4 @@
-/** Runs first in each thread that the user's code starts, so that its changes of files get backups, too. */
-import { guardBackgroundWork } from '../guard/background-work.js';
+/** Runs first in each thread that the user's code starts, so that it cannot change the user's files either. */
+import { guardFilesInThreads } from '../guard/background-work.js';
 
-guardBackgroundWork();
+guardFilesInThreads(false);

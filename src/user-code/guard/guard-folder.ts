@@ -23,11 +23,16 @@ const longestWaitMs = 2000;
 const quote = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 
 export class GuardFolder {
-  readonly path = newProcessFolder('lockbench-app-');
   readonly #stop: () => void;
 
-  /** @param note Receives each text of `announce` once. */
-  constructor(note: (text: string) => void) {
+  /**
+   * @param note Receives each text of `announce` once.
+   * @param path An empty folder. Default: a new temporary one
+   */
+  constructor(
+    note: (text: string) => void,
+    readonly path = newProcessFolder('lockbench-app-'),
+  ) {
     const [node, option] = [process.execPath, preloadOption].map(quote);
     const check = quote(join(import.meta.dirname, 'shim-main.js'));
     const write = (name: string, script: string): void =>

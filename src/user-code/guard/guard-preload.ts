@@ -7,9 +7,10 @@ import { announce, reportRefusal } from './guard-folder.js';
 import { guardVariable, inheritedSettings, withOrigin, type GuardSettings } from './guard-rules.js';
 import { OwnNetwork } from './own-network.js';
 
-const ofThread = getEnvironmentData(guardVariable) as (GuardSettings & { isOfProgram: boolean }) | undefined;
+const ofThread = getEnvironmentData(guardVariable) as GuardSettings | undefined;
 const settings = ofThread ?? inheritedSettings();
-const isOfProgram = ofThread?.isOfProgram ?? true;
+const isOfProgram = ofThread === undefined || ofThread.isOfProgram === true;
+const mayConnect = isOfProgram || settings.isOfLock === true;
 const program = `the program ${basename(process.argv[1] ?? 'node')}`;
 
 function refuse(error: LockbenchError): void {
@@ -25,7 +26,7 @@ new OwnNetwork({
   isOfProgram,
   refuse,
   onServer(_, address) {
-    if (!isOfProgram)
+    if (!mayConnect)
       refuse(
         new LockbenchError(
           'OTHER_SERVER',
@@ -33,14 +34,14 @@ new OwnNetwork({
           'Send the requests from the main thread.',
         ),
       );
-    return isOfProgram;
+    return mayConnect;
   },
   // Tools look for updates and send telemetry, but also work offline.
-  ...(isOfProgram && {
+  ...(mayConnect && {
     onWebRequest: (address: string) =>
       announce(
         settings.folder,
-        `${program} was blocked from connecting to ${address}, which lockbench has not started`,
+        `${isOfProgram ? program : 'a thread'} was blocked from connecting to ${address}, which lockbench has not started`,
       ),
   }),
 });

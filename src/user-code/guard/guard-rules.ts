@@ -14,6 +14,10 @@ export interface GuardSettings {
   readonly variables?: readonly string[];
   /** The line at which the app has started this program or one of its parents, such as `app.mjs:7`. */
   readonly origin?: string | undefined;
+  /** True for the code of a lock, whose threads may use the servers. Default: false, for an application test */
+  readonly isOfLock?: boolean | undefined;
+  /** True in a program that the user's code has started, and in its threads. Default: false */
+  readonly isOfProgram?: boolean | undefined;
 }
 
 export const guardVariable = 'LOCKBENCH_GUARD';
@@ -50,6 +54,8 @@ export function evaluatePrograms(programs: readonly Inspected[], settings: Guard
       variableHint(others, settings),
     );
   }
+  // A lock gets one such warning before its first use.
+  if (settings.isOfLock) return null;
   for (const { program } of programs.filter(({ isComplete }) => !isComplete))
     announce(
       settings.folder,

@@ -4,25 +4,19 @@
  * threads and programs get the same guard.
  */
 import dgram from 'node:dgram';
-import { syncBuiltinESMExports } from 'node:module';
 import { Server, Socket, type AddressInfo } from 'node:net';
-import { fileURLToPath } from 'node:url';
-import threads, { type WorkerOptions } from 'node:worker_threads';
 import { LockbenchError } from '../../contract/errors.js';
-import { every } from '../../base/clock.js';
 import { documentPath } from '../../base/documents.js';
-import { addressIn, isCompiling } from '../connections.js';
+import { addressIn, isWebRequest } from '../connections.js';
 import { packagesIn, placeIn, placeText, stackHere } from '../user-code.js';
 import { addressesOfVariables } from './given-addresses.js';
-import { pollMs, refusalIn } from './guard-folder.js';
-import { guardVariable, variableHint, type GuardSettings } from './guard-rules.js';
-import { around, guardAddOns, guardPrograms, type StartRules } from './started-code.js';
+import { watchAnnouncements } from './announcements.js';
+import { variableHint, type GuardSettings } from './guard-rules.js';
+import { around, StartedCode, type StartRules } from './started-code.js';
 
-export interface NetworkRules extends GuardSettings, Partial<Pick<StartRules, 'onProgram'>> {
+export interface NetworkRules extends GuardSettings, Pick<StartRules, 'onProgram'> {
   /** The name of the guarded code in messages. Default: "the app" */
   readonly subject?: string;
-  /** True in a program that the app has started. Default: false */
-  readonly isOfProgram?: boolean;
   /** If set, an HTTP request to another server fails as if the machine were offline, and `refuse` is not called. */
   onWebRequest?(address: string): void;
   /** Called for a connection to a test server. Returns true to let it connect, or false if this function handles it. */
@@ -58,18 +52,14 @@ function otherServer(address: string, settings: GuardSettings, subject = 'the ap
   );
 }
 
-function isWebRequest(address: string): boolean {
-  return /:(80|443)$/.test(address) || /node:_http_|node:https|undici|agent-base/.test(stackHere().stack ?? '');
-}
-
 export class OwnNetwork {
   /** The app's own servers, by socket path or port. Both the port that the app asked for and the real one are keys. */
   readonly #servers = new Map<string, Server>();
   readonly #clients = new Set<Socket>();
   /** The server's end of each connection within the app, by the port of the client. */
   readonly #accepted = new Map<number, Socket>();
-  /** True after the start of a program or thread, until one of them has been refused. */
-  #mayBeRefused = false;
+  readonly #announced = new Set<string>();
+  readonly #started: StartedCode;
   readonly #variables: readonly string[];
 
   constructor(private readonly rules: NetworkRules) {
@@ -85,36 +75,20 @@ export class OwnNetwork {
       around(dgram.Socket.prototype, name, () =>
         rules.refuse(otherServer('a UDP server', this.#settings, rules.subject)),
       );
-    const starts: StartRules = {
-      settings: () => this.#settings,
-      refuse: (error) => rules.refuse(error),
-      afterProgram: () => this.collectRefusal(),
-      onProgram: (command, child) => {
-        rules.onProgram?.(command, child);
-        this.#mayBeRefused = true;
-      },
-    };
-    guardPrograms(starts);
-    guardAddOns(starts);
-    this.#guardThreads();
-    syncBuiltinESMExports();
-    every(pollMs, () => this.collectRefusal());
+    this.#started = new StartedCode({ ...rules, settings: () => this.#settings });
   }
 
   /** The settings for a program, which may also use the servers that this process has opened. */
   get #settings(): GuardSettings {
-    const { folder, servers, origin } = this.rules;
+    const { folder, servers, origin, isOfLock, isOfProgram } = this.rules;
     const own = [...this.#servers.values()].flatMap((server) => server.address() ?? []);
     const addresses = own.map((one) => (typeof one === 'string' ? one : `127.0.0.1:${one.port}`));
-    return { folder, origin, variables: this.#variables, servers: [...servers, ...addresses] };
+    return { folder, origin, isOfLock, isOfProgram, variables: this.#variables, servers: [...servers, ...addresses] };
   }
 
   /** Calls `refuse` if a program or a thread has tried to reach another server. */
   collectRefusal(): void {
-    const error = this.#mayBeRefused ? refusalIn(this.rules.folder) : null;
-    if (error === null) return;
-    this.#mayBeRefused = false;
-    this.rules.refuse(error);
+    this.#started.collectRefusal();
   }
 
   /** True while bytes travel between two sockets of the app. */
@@ -156,7 +130,10 @@ export class OwnNetwork {
     const address = addressIn(args);
     if (address === null) return args;
     const given = args.flat();
-    if (this.rules.servers.includes(address)) return this.rules.onServer(socket, address, given) ? args : null;
+    if (this.rules.servers.includes(address) || this.#announced.has(address)) {
+      if (this.rules.isOfLock) watchAnnouncements(socket, address, this.#announced);
+      return this.rules.onServer(socket, address, given) ? args : null;
+    }
     const server = this.#servers.get(address.replace(local, ''));
     if (server === undefined) {
       Reflect.set(socket, 'connecting', true);
@@ -174,16 +151,5 @@ export class OwnNetwork {
     socket.once('close', () => this.#clients.delete(socket));
     // If the app's server is closed, connects to port 1, so that the connection is refused.
     return [{ port: own?.port ?? 1, host: '127.0.0.1' }, ...given.filter((one) => typeof one === 'function')];
-  }
-
-  #guardThreads(): void {
-    const preload = fileURLToPath(new URL('./guard-preload.js', import.meta.url));
-    around(threads, 'Worker', (args, go) => {
-      if (isCompiling()) return go(args);
-      const [file, options = {}] = args as [string, WorkerOptions?];
-      this.#mayBeRefused = true;
-      threads.setEnvironmentData(guardVariable, { ...this.#settings, isOfProgram: this.rules.isOfProgram === true });
-      return go([file, { ...options, execArgv: ['--require', preload, ...(options.execArgv ?? [])] }]);
-    });
   }
 }

@@ -1,17 +1,21 @@
-/** Guards the code that this process starts, but whose sockets it cannot intercept: programs and native add-ons. */
+/** Guards the code that this process starts, but whose sockets it cannot intercept: programs, threads and native add-ons. */
 import childProcesses, { type ChildProcess, type SpawnOptions } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
+import { syncBuiltinESMExports } from 'node:module';
+import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isMainThread } from 'node:worker_threads';
+import threads, { isMainThread, type WorkerOptions } from 'node:worker_threads';
 import type { LockbenchError } from '../../contract/errors.js';
-import { isCompiling } from '../connections.js';
-import { placeIn, placeText, stackHere } from '../user-code.js';
+import { currentPlace } from '../user-code.js';
+import { isOwnWork } from './actor.js';
 import { addressesIn, addressesOfVariables, libpqAddresses } from './given-addresses.js';
-import { preloadOption, shimsIn } from './guard-folder.js';
+import { pollMs, preloadOption, refusalIn, shimsIn } from './guard-folder.js';
 import { guardVariable, evaluatePrograms, type GuardSettings } from './guard-rules.js';
 import { inspectProgram, surroundingAddresses, type Inspected } from './inspect-program.js';
 import type { Variables } from './shell-commands.js';
+
+/** Read at startup, because an application test replaces the timers. */
+const realInterval = setInterval;
 
 export interface StartRules {
   settings(): GuardSettings;
@@ -20,8 +24,37 @@ export interface StartRules {
    * Called before a program starts. May throw to prevent that.
    * @param child Null if this process blocks until the program has ended.
    */
-  onProgram(command: string, child: ChildProcess | null): void;
-  afterProgram(): void;
+  onProgram?(command: string, child: ChildProcess | null): void;
+}
+
+export class StartedCode {
+  /** The folder in which programs and threads report a refusal. Null before the first of them, and after a refusal. */
+  #folder: string | null = null;
+  #isPolling = false;
+
+  constructor(private readonly rules: StartRules) {
+    const watched: StartRules = { ...rules, settings: () => this.#settingsForStart() };
+    guardPrograms(watched, () => this.collectRefusal());
+    guardThreads(watched);
+    guardAddOns(rules);
+    syncBuiltinESMExports();
+  }
+
+  /** Calls `refuse` if a program or a thread has tried to reach another server. */
+  collectRefusal(): void {
+    const error = this.#folder === null ? null : refusalIn(this.#folder);
+    if (error === null) return;
+    this.#folder = null;
+    this.rules.refuse(error);
+  }
+
+  #settingsForStart(): GuardSettings {
+    const settings = this.rules.settings();
+    this.#folder = settings.folder;
+    if (!this.#isPolling) realInterval(() => this.collectRefusal(), pollMs).unref();
+    this.#isPolling = true;
+    return settings;
+  }
 }
 
 type Around = (args: unknown[], go: (args: unknown[]) => unknown, self: never) => unknown;
@@ -47,12 +80,22 @@ function check(programs: readonly Inspected[], settings: GuardSettings, rules: S
 export const programOf = (words: readonly string[]): string =>
   basename(words[1] === '-c' ? words[2]!.trim().split(/\s/)[0]! : words[0]!);
 
-export function guardPrograms(rules: StartRules): void {
+function guardThreads(rules: StartRules): void {
+  const preload = join(import.meta.dirname, 'guard-preload.js');
+  around(threads, 'Worker', (args, go) => {
+    if (isOwnWork()) return go(args);
+    const [file, options = {}] = args as [string, WorkerOptions?];
+    threads.setEnvironmentData(guardVariable, rules.settings());
+    return go([file, { ...options, execArgv: ['--require', preload, ...(options.execArgv ?? [])] }]);
+  });
+}
+
+function guardPrograms(rules: StartRules, afterProgram: () => void): void {
   /** Checks a program, and returns its environment with the guard. */
   const admit = (words: string[], { env, cwd }: SpawnOptions, child: ChildProcess | null): Variables => {
-    rules.onProgram(programOf(words), child);
-    const [known, place, given] = [rules.settings(), placeIn(stackHere()), env ?? process.env];
-    const settings = { ...known, origin: known.origin ?? (place === null ? undefined : placeText(place)) };
+    rules.onProgram?.(programOf(words), child);
+    const [known, given] = [rules.settings(), env ?? process.env];
+    const settings = { ...known, origin: known.origin ?? currentPlace() ?? undefined };
     const shims = shimsIn(settings.folder);
     const guarded = {
       ...given,
@@ -68,16 +111,16 @@ export function guardPrograms(rules: StartRules): void {
     return guarded;
   };
   around(childProcesses.ChildProcess.prototype, 'spawn', ([first], go, child: ChildProcess) => {
-    if (isCompiling()) return go([first]);
+    if (isOwnWork()) return go([first]);
     const options = first as SpawnOptions & { file: string; args: string[]; envPairs: string[] };
     const env = Object.fromEntries(options.envPairs.map((pair) => pair.split(/=(.*)/s) as [string, string]));
     const guarded = admit([options.file, ...options.args.slice(1).map(String)], { ...options, env }, child);
-    child.prependOnceListener('exit', () => rules.afterProgram());
+    child.prependOnceListener('exit', afterProgram);
     return go([{ ...options, envPairs: Object.entries(guarded).map((pair) => pair.join('=')) }]);
   });
   for (const name of ['spawnSync', 'execSync', 'execFileSync'])
     around(childProcesses, name, ([file, ...rest], go) => {
-      if (isCompiling()) return go([file, ...rest]);
+      if (isOwnWork()) return go([file, ...rest]);
       const args = (rest.find(Array.isArray) ?? []).map(String);
       const options: SpawnOptions = rest.find((one) => one instanceof Object && !Array.isArray(one)) ?? {};
       const words = [String(file), ...args];
@@ -86,7 +129,7 @@ export function guardPrograms(rules: StartRules): void {
       try {
         return go([file, ...(name === 'execSync' ? [] : [args]), { ...options, env }]);
       } finally {
-        rules.afterProgram();
+        afterProgram();
       }
     });
 }
@@ -110,7 +153,7 @@ function prismaUrl({ datamodel = '', env = {}, datasourceOverrides = {} }: Prism
   return Object.values(datasourceOverrides)[0] ?? (isVariable ? (env[text] ?? process.env[text]) : text || undefined);
 }
 
-export function guardAddOns(rules: StartRules): void {
+function guardAddOns(rules: StartRules): void {
   const checkAddresses = (program: string, found: readonly string[]): void => {
     const known = addressesOfVariables(process.env);
     const addresses = found.map(

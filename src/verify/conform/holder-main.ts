@@ -4,6 +4,7 @@ import { openClient } from './client.js';
 import type { HolderAnswer, HolderRequest } from './holder.js';
 import { contend, enqueue } from './steps.js';
 import type { Client, Interval } from './types.js';
+import { guardLock } from './lock-guard.js';
 
 let client: Client | null = null;
 let enqueued: Promise<readonly Interval[]> | null = null;
@@ -12,6 +13,7 @@ async function answer(request: HolderRequest): Promise<HolderAnswer> {
   switch (request.kind) {
     case 'open': {
       const { lockUnderTest, endpoints, number } = request.spec;
+      guardLock(lockUnderTest, endpoints);
       const strategy = await loadStrategy(lockUnderTest);
       const { options } = lockUnderTest;
       client = await openClient({ strategy, lockUnderTest, endpoints, options, name: `process ${number}` });

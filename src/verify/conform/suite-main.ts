@@ -12,6 +12,7 @@ import { runCase, type Surroundings } from './run-case.js';
 import { createWorld, mastersOf } from './world.js';
 import { loadBackend } from '../../backends/open-client.js';
 import { isStarvedNow } from '../../base/starvation.js';
+import { guardLock } from './lock-guard.js';
 
 /**
  * Number of servers that the largest test cases need. Quorum locks get at least this many, even if --nodes is lower.
@@ -41,7 +42,12 @@ async function open({ lockUnderTest, servers, image }: SuiteSetup): Promise<type
   // Loading a client blocks the event loop, which a test case would count against the lock.
   await loadBackend(lockUnderTest);
   const { backend, topology } = lockUnderTest;
-  return { lockUnderTest, lab: await startCaseServers({ backend, topology: labTopology(topology) }, servers, image) };
+  const lab = await startCaseServers({ backend, topology: labTopology(topology) }, servers, image);
+  guardLock(
+    lockUnderTest,
+    lab.servers.map(({ endpoint }) => endpoint),
+  );
+  return { lockUnderTest, lab };
 }
 
 async function run(name: string): Promise<CaseResult> {

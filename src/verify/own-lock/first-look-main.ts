@@ -2,9 +2,10 @@
  * Calls a user's lock once, and reports the addresses that it tries to connect to. The lock can reach only local fake
  * servers. This code runs in a child process, because it patches Node.js functions.
  */
+import type { Socket } from 'node:net';
 import { answerRequests, failOnEndlessLoop } from '../../user-code/child-process.js';
 import { after, delay } from '../../base/clock.js';
-import { addressOf, beforeFirstByte, watchConnections, watchUnseenCode } from '../../user-code/connections.js';
+import { addressOf, protocolOf, watchUnseenCode } from '../../user-code/connections.js';
 import { standInPackages } from '../../user-code/import-file.js';
 import { loadLockModule } from '../../user-code/lock-file.js';
 import { serverVariables } from '../../user-code/server-variables.js';
@@ -14,6 +15,7 @@ import { sentinelCount, type BackendName, type ModuleLock, type StrategyPlan } f
 import { moduleOfDesign } from '../virtual-time/design-module.js';
 import type { FirstLook, LookRequest } from './first-look.js';
 import { lockServersAt } from '../../backends/registry.js';
+import { guardLockNetwork } from '../../user-code/guard/lock-network.js';
 
 /** Timeout in ms for observing the lock. It starts when the lock file is loaded or a connection is blocked. */
 const patienceMs = 500;
@@ -41,6 +43,17 @@ function watchVariables(): () => readonly string[] {
   // An app often exits if a variable is missing. The call then throws, so that the names can still be reported.
   replaceExit(() => {});
   return () => [...new Set([...ofUser, ...ofPackages])];
+}
+
+/** Pretends that a socket is connected, so that its client writes a first message, which reveals the protocol. */
+function learnProtocol(socket: Socket, onProtocol: (protocol: BackendName | null) => void): void {
+  socket._write = (chunk: Buffer | string) => onProtocol(protocolOf(chunk));
+  socket._writev = ([{ chunk }]) => onProtocol(protocolOf(chunk as Buffer | string));
+  socket._read = () => {};
+  after(0, () => {
+    Reflect.set(socket, 'connecting', false);
+    for (const event of ['connect', 'ready', 'secureConnect']) socket.emit(event);
+  });
 }
 
 async function look({ strategy, listsVariables }: LookRequest): Promise<FirstLook> {
@@ -73,21 +86,16 @@ async function look({ strategy, listsVariables }: LookRequest): Promise<FirstLoo
   const variablesRead = listsVariables ? watchVariables() : () => [];
   await new Promise<void>((done) => {
     endSoon = () => void after(settleMs, done);
-    watchConnections((address, socket) => {
-      if (named.some((server) => addressOf(server) === address)) return true;
-      protocols.set(address, protocols.get(address) ?? null);
-      beforeFirstByte(socket, (protocol) => {
-        protocols.set(address, protocol);
-        return false;
-      });
-      // Pretend that the socket is connected, so that the client sends a first message that reveals its protocol.
-      socket._read = () => {};
-      after(0, () => {
-        Reflect.set(socket, 'connecting', false);
-        for (const event of ['connect', 'ready', 'secureConnect']) socket.emit(event);
-      });
-      after(patienceMs, done);
-      return false;
+    guardLockNetwork({
+      allowed: () => named.map(addressOf),
+      variables: env,
+      onOther(address, socket) {
+        protocols.set(address, protocols.get(address) ?? null);
+        if (socket !== null) learnProtocol(socket, (protocol) => protocols.set(address, protocol));
+        after(patienceMs, done);
+      },
+      // The real tests report this refusal.
+      refuse: endSoon,
     });
     watchUnseenCode((what) => {
       unseen ??= what;

@@ -11,11 +11,12 @@ import type { LockSource } from '../real-time/protocol.js';
 export function nameServers(
   lock: LockSource,
   servers: LockServers,
-  listener: Pick<GuardSetup, 'announce' | 'refuse'>,
+  refuse: GuardSetup['refuse'],
   behindProxies: readonly Connected[] = [],
 ): ReadonlySet<string> {
   const { env = [], topology } = lock;
   const named = [...servers.urls.map(placeOfUrl), ...(servers.sentinels ?? []), ...behindProxies];
   Object.assign(process.env, serverVariables(env, topology, servers));
-  return guardConnections({ lock, topology, named: () => named, ...listener });
+  // These tests measure no speed, so they can afford to search the replies of any server for announcements.
+  return guardConnections({ lock, topology, named: () => named, isExternal: true, refuse });
 }

@@ -10,7 +10,7 @@ import { errorOf } from '../../user-code/user-code.js';
 import { LockbenchError, type LockServers } from '../../contract/index.js';
 import { nameServers } from './named-servers.js';
 import type { SetupAnswer, SetupRequest } from './tables.js';
-import { runAs } from '../../user-code/guard/background-work.js';
+import { runAs } from '../../user-code/guard/actor.js';
 
 interface WithSetup {
   setup?(servers: LockServers): unknown;
@@ -37,7 +37,7 @@ async function setUp(file: string, urls: readonly string[]): Promise<SetupAnswer
 answerRequests(
   ({ strategy, urls }: SetupRequest) =>
     new Promise<SetupAnswer>((resolve, refuse) => {
-      nameServers(strategy, { urls }, { announce() {}, refuse });
+      nameServers(strategy, { urls }, refuse);
       setUp(strategy.file!, urls).then(resolve, refuse);
     }),
 );

@@ -31,10 +31,7 @@ function report(message: FromClient): void {
 }
 
 async function open({ strategy, servers, warmUpName, clients }: OpenRequest): Promise<void> {
-  const connected = nameServers(strategy, servers, {
-    announce: (text) => report({ kind: 'announced', text }),
-    refuse: (error) => report({ kind: 'refused', error: errorData(error) }),
-  });
+  const connected = nameServers(strategy, servers, (error) => report({ kind: 'refused', error: errorData(error) }));
   const opened = await (await loadLockModule(strategy.file!))!(servers);
   const wrong = whyNoLock(opened);
   if (wrong !== null) return report({ kind: 'crashed', error: { text: wrong, place: null } });

@@ -6,7 +6,6 @@ import { Child } from '../../user-code/child-process.js';
 import { after } from '../../base/clock.js';
 import { documentPath } from '../../base/documents.js';
 import { loadLimitMs } from '../../user-code/load-limit.js';
-import { printable } from '../../base/terminal-text.js';
 import type { LockError } from '../../user-code/user-code.js';
 import { fromErrorData } from '../../contract/errors.js';
 import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
@@ -38,7 +37,6 @@ export interface Part extends Role {
 const warmUpLimitMs = 15_000;
 /** Time limit in ms for the child process to shut down. It includes time for a paused child to resume. */
 const dieLimitMs = 5_000;
-const announced = new Set<string>();
 
 export class ClientProcess {
   readonly parts = new Set<Part>();
@@ -147,10 +145,6 @@ export class ClientProcess {
         return;
       case 'stalled':
         for (const { listener, process } of this.parts) listener.stalled(process, message.fromMs, message.untilMs);
-        return;
-      case 'announced':
-        if (!announced.has(message.text)) process.stderr.write(`${printable(message.text)}\n`);
-        announced.add(message.text);
     }
   }
 }

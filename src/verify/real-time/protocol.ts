@@ -38,7 +38,6 @@ export type FromClient =
   | Opened
   | { readonly kind: 'crashed'; readonly error: LockError }
   /** Warns the user that the lock connects to an outside server. */
-  | { readonly kind: 'announced'; readonly text: string }
   | { readonly kind: 'refused'; readonly error: ErrorData }
   | { readonly kind: 'event'; readonly id: number; readonly event: CallEvent }
   | { readonly kind: 'sends'; readonly command: string; readonly place: Place }

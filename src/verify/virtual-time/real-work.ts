@@ -5,7 +5,8 @@
  */
 import { Socket } from 'node:net';
 import { MessagePort } from 'node:worker_threads';
-import { addressIn, isCompiling } from '../../user-code/connections.js';
+import { addressIn, isCompiling, isWebRequest } from '../../user-code/connections.js';
+import { isInBackgroundTimer } from '../../user-code/guard/actor.js';
 import type { LockbenchError } from '../../contract/errors.js';
 import { notSimulated, otherServer } from './refusal.js';
 import { builtin, type Functions, type Replacements } from './replacements.js';
@@ -92,9 +93,14 @@ export function refuseRealWork(
   isNamed: (address: string) => boolean,
   refuse: (error: LockbenchError) => never,
 ): void {
-  const forbid = (target: object, names: RegExp, what: string | ((args: unknown[]) => LockbenchError)): void => {
+  const forbid = (
+    target: object,
+    names: RegExp,
+    what: string | ((args: unknown[]) => LockbenchError),
+    isExempt = (_: unknown[]) => false,
+  ): void => {
     const check = (args: unknown[]): void => {
-      if (time.current !== null && !isCompiling())
+      if (time.current !== null && !isCompiling() && !isExempt(args))
         refuse(typeof what === 'string' ? notSimulated(`a lock that ${what}`) : what(args));
     };
     wrap(globals, target, names, {
@@ -113,15 +119,18 @@ export function refuseRealWork(
   forbid((programs['ChildProcess'] as AnyFunction).prototype as object, /^spawn$/, 'starts other programs');
   forbid(builtin('node:worker_threads'), /^Worker$/, 'starts threads');
   forbid(process, /^dlopen$/, 'loads a native add-on');
-  forbid(builtin('node:tls'), /^connect$/, (args) => otherServer(`${addressIn(args)} with TLS`));
-  forbid(globalThis, /^fetch$/, 'sends HTTP requests');
-  forbid(builtin('node:dgram'), /^createSocket$/, 'sends UDP messages');
-  forbid(Socket.prototype, /^connect$/, (args) => {
-    const address = addressIn(args) ?? '';
-    return isNamed(address)
-      ? notSimulated('a lock that opens connections without a Redis client')
-      : otherServer(address);
-  });
+  // The network guard blocks the connections of background timers, such as telemetry, without ending the simulation.
+  const isOther = (args: unknown[]): boolean => !isNamed(addressIn(args) ?? '');
+  const isOfTimer = (args: unknown[]): boolean =>
+    isOther(args) && isInBackgroundTimer(isWebRequest(addressIn(args) ?? ''));
+  forbid(builtin('node:tls'), /^connect$/, (args) => otherServer(`${addressIn(args)} with TLS`), isOfTimer);
+  forbid(globalThis, /^fetch$/, 'sends HTTP requests', () => isInBackgroundTimer(true));
+  forbid(builtin('node:dgram'), /^createSocket$/, 'sends UDP messages', () => isInBackgroundTimer(false));
+  const refusalOf = (args: unknown[]): LockbenchError =>
+    isOther(args)
+      ? otherServer(addressIn(args) ?? '')
+      : notSimulated('a lock that opens connections without a Redis client');
+  forbid(Socket.prototype, /^connect$/, refusalOf, isOfTimer);
 }
 
 function wrap(globals: Replacements, target: object, names: RegExp, handler: ProxyHandler<AnyFunction>): void {

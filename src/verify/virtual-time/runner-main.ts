@@ -32,6 +32,7 @@ import { clientFolders } from './senders.js';
 import { ServerLink } from './server-link.js';
 import type { VirtualServer } from './virtual-servers.js';
 import type { Growth } from '../../contract/growth.js';
+import { guardLockNetwork } from '../../user-code/guard/lock-network.js';
 
 export interface RunnerSetup {
   readonly strategy: StrategyPlan;
@@ -95,6 +96,8 @@ async function open({ strategy, servers, strict, serverVersion, known }: RunnerS
   // Changes the working directory, because the user's code may read files, such as Lua scripts, by relative paths.
   if (file !== null) process.chdir(folderInRevision(file) ?? '.');
   if (file !== null) failOnEndlessLoop(file);
+  // The simulation refuses every other connection itself, and leaves those of background timers to this guard.
+  if (file !== null) guardLockNetwork({ allowed: () => [], variables: env ?? [], onOther() {}, refuse() {} });
   runner = new TestCaseRunner({
     strategy,
     strict,

@@ -41,8 +41,8 @@ export interface VirtualWorld {
    * bytes. That would change all later random numbers of the simulation.
    */
   tokenRandom(): number;
-  /** Opens a connection. Throws if the address cannot be simulated. */
-  connect(address: string): SimSocket;
+  /** Opens a connection. Null if no simulated server has this address. */
+  connect(address: string): SimSocket | null;
   /**
    * Aborts the simulation, because the lock does something that cannot be simulated.
    * @param what Describes the lock, for example "a lock that starts threads".
@@ -66,6 +66,8 @@ export function installVirtualGlobals(globals: Replacements, world: VirtualWorld
     if (address === null) return new Socket();
     const { onread, signal, timeout } = ([args[0]].flat()[0] ?? {}) as TcpNetConnectOpts;
     const socket = world.connect(address);
+    // A real socket never connects here. It only decides whether the attempt ends the simulation.
+    if (socket === null) return new Socket().connect(...(args as [number]));
     if (onread !== undefined) socket.readInto(onread);
     if (signal !== undefined) addAbortSignal(signal, socket);
     if (timeout !== undefined) socket.setTimeout(timeout);

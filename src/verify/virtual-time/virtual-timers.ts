@@ -14,8 +14,14 @@ const numberedTimers = new Map<number, VirtualTimer>();
 /** The maximum timer delay. Node.js replaces larger delays with 1 ms. */
 const longestDelayMs = 2 ** 31 - 1;
 
-/** Async hooks recognise an interval of Node.js by this field. */
-class IntervalScope extends AsyncResource {
+/** The guards recognise a timer of Node.js by the first of these fields, and an interval by the second. */
+class TimeoutScope extends AsyncResource {
+  get _onTimeout(): boolean {
+    return true;
+  }
+}
+
+class IntervalScope extends TimeoutScope {
   get _repeat(): boolean {
     return true;
   }
@@ -38,7 +44,8 @@ class VirtualTimer implements WatchedTimer {
     private readonly run: () => void,
     private readonly isRepeated: boolean,
   ) {
-    this.#scope = new (isRepeated ? IntervalScope : AsyncResource)(delayMs === 0 ? 'Immediate' : 'Timeout');
+    this.#scope =
+      delayMs === 0 ? new AsyncResource('Immediate') : new (isRepeated ? IntervalScope : TimeoutScope)('Timeout');
     this.#event = this.#start();
     this.#id = this.#event.order;
     time.onTimer?.(this);

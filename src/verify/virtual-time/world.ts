@@ -10,7 +10,7 @@ import { Network } from './network.js';
 import { ProcessGlobals } from './process-globals.js';
 import { refuseRealWork, watchRealWork } from './real-work.js';
 import { Replacements } from './replacements.js';
-import { notSimulated, otherServer } from './refusal.js';
+import { notSimulated } from './refusal.js';
 import type { ServerLink } from './server-link.js';
 import { SimSocket } from './sim-socket.js';
 import { installVirtualGlobals, real } from './virtual-globals.js';
@@ -183,8 +183,8 @@ export class World {
     return this.servers.find(({ port }) => address === `127.0.0.1:${port}`);
   }
 
-  #connect(address: string): SimSocket {
+  #connect(address: string): SimSocket | null {
     const server = this.#serverAt(address);
-    return server === undefined ? this.#refuse(otherServer(address)) : new SimSocket(server);
+    return server === undefined ? null : new SimSocket(server);
   }
 }

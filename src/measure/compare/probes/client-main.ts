@@ -3,7 +3,7 @@ import { lockServersAt } from '../../../backends/registry.js';
 import { every, nowMs } from '../../../base/clock.js';
 import { loadSqlParser } from '../../../base/sql/parse-sql.js';
 import { LockbenchError, type ModuleLock } from '../../../contract/index.js';
-import { probeSizes, usesOtherServer } from '../../../contract/probes.js';
+import { probeSizes } from '../../../contract/probes.js';
 import { nameServers } from '../../../verify/own-lock/named-servers.js';
 import { JobRequests } from '../../../verify/own-lock/real-costs/job-requests.js';
 import { acquire, tryLock, type Release } from '../../../verify/own-lock/real-costs/take-lock.js';
@@ -65,8 +65,7 @@ const steps = {
   async open(strategy: LockSource, endpoints: readonly NodeEndpoint[], readsRequests: boolean) {
     if (readsRequests && strategy.backend === 'postgres') await loadSqlParser();
     const servers = lockServersAt(endpoints, strategy.backend);
-    const announce = (): void => fail(new Error(usesOtherServer));
-    nameServers(strategy, servers, { announce, refuse: fail });
+    nameServers(strategy, servers, fail);
     if (readsRequests) requests = new JobRequests(strategy.backend, endpoints);
     const module = await loadLockModule(strategy.file ?? '');
     if (module === null) throw new Error('the file exports a full strategy');

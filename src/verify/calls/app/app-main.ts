@@ -33,7 +33,8 @@ import {
 } from './protocol.js';
 import { areThreadsBusy, startsJob } from './threads.js';
 import { placesOf, setTracing, traceHere } from './tracer.js';
-import { guardBackgroundWork, runAs } from '../../../user-code/guard/background-work.js';
+import { runAs } from '../../../user-code/guard/actor.js';
+import { guardUserCode } from '../../../user-code/guard/background-work.js';
 import { watchPendingTimers } from './jobs/pending-timers.js';
 
 /** Longest real time in ms for which a call may keep threads busy. */
@@ -118,7 +119,7 @@ function install({ servers, folder }: Extract<Task, { kind: 'load' }>): void {
       return false;
     },
   });
-  guardBackgroundWork({
+  guardUserCode({
     isInCall: () => named.has(time.current.number),
     isStarting: () => isStarting,
     onStop: (what) => events.push({ kind: 'stopped', owner: time.current.number, what }),

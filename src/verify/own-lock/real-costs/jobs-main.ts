@@ -71,7 +71,7 @@ async function open({ strategy, endpoints, isForwarded }: OpenRequest): Promise<
     process.nextTick(() => {
       throw error;
     });
-  nameServers(strategy, servers, { announce() {}, refuse }, endpoints);
+  nameServers(strategy, servers, refuse, endpoints);
   requests = new JobRequests(strategy.backend, endpoints);
   const module = await loadLockModule(strategy.file ?? '');
   if (module === null) throw new Error('the file exports a full strategy');

@@ -1,5 +1,5 @@
 /** Lists the timers of the app that have not fired yet, whichever library has set them. */
-import { isAppTimer } from '../../../../user-code/guard/background-work.js';
+import { isAppTimer } from '../../../../user-code/guard/actor.js';
 import { packagesIn, placeIn, placeText, stackHere } from '../../../../user-code/user-code.js';
 import type { WatchedTimer } from '../../../virtual-time/virtual-time.js';
 import type { AppTime } from '../app-time.js';

@@ -1,0 +1,170 @@
+/**
+ * Finds out on whose behalf the running code works, because that decides what it may do. Each promise, timer and socket
+ * remembers the work that has created it. Code that cannot be traced to anything that the user has named is background
+ * work.
+ */
+import { AsyncResource, createHook, executionAsyncResource } from 'node:async_hooks';
+import { subscribe } from 'node:diagnostics_channel';
+import { nowMs } from '../../base/clock.js';
+import { isCompiling } from '../connections.js';
+import { ownFilesIn, packagesIn, placeIn, stackHere } from '../user-code.js';
+
+/** `named` is the import of the user's file, a call of a lock, or a call, job or `check` of an application test. */
+export type Actor = 'lockbench' | 'setup' | 'named' | 'background';
+
+/** The import of a file, `setup` or a call, with all the work that follows from it. */
+interface Origin {
+  readonly kind: 'load' | 'setup' | 'call' | 'background';
+  endedMs: number;
+}
+
+export interface Work {
+  readonly origin: Origin;
+  /** True for the callback of a timer, and the work that follows from it. */
+  readonly isTimer?: true;
+  /** The error with which this work was stopped. */
+  stop?: Error;
+}
+
+/** What only the process of an application test knows about its app. */
+export interface AppState {
+  /** Returns true if the running code serves a call, also in the async context of a shared connection. */
+  isInCall(): boolean;
+  /** Returns true while an app may still be starting. Default: for `graceMs` after its import or `setup` */
+  isStarting?(): boolean;
+}
+
+type Marked = { [mark]?: Work | undefined; readonly _repeat?: unknown };
+
+/** Time in ms for which work that nobody awaits can still belong to its origin. */
+const graceMs = 1000;
+/** The timers of these packages keep connections and pools alive. */
+const clients =
+  /^(io(redis|valkey)|redis|@redis\/.*|pg|pg-pool|postgres|tarn|knex|sequelize(-pool)?|generic-pool|@prisma\/.*|undici|tsx)$/;
+/** These packages change only their own caches. */
+const compilers = /^(tsx|jiti|ts-node|@babel\/register|@swc-node\/register|v8-compile-cache(-lib)?)$/;
+/** These files of lockbench stand between Node.js and the user's code, so they are on the stack of any work. */
+const interceptors = /\/(user-code\/(guard\/|connections\.|user-code\.)|virtual-time\/|calls\/app\/|lock-traffic\.)/;
+const deepStack = 200;
+const realTimeout = setTimeout;
+const mark = Symbol('lockbench work');
+const background: Origin = { kind: 'background', endedMs: -Infinity };
+
+let app: AppState | null = null;
+let [isTracing, hasTimers] = [false, false];
+let latestSetup: Work | undefined;
+
+export const currentWork = (): Work | undefined => (executionAsyncResource() as Marked)[mark];
+const isRunning = (work?: Work): boolean => work?.origin.endedMs === Infinity;
+
+/** Returns whether the app or a library has set the timer of this stack, and not a database client or Node.js. */
+export function isAppTimer(stack: Error): boolean {
+  const [library] = packagesIn(stack);
+  return library === undefined
+    ? placeIn(stack) !== null && !stack.stack!.includes('node:internal/deps')
+    : !clients.test(library);
+}
+
+function workOfTimer({ origin }: Work, timer: Marked): Work {
+  hasTimers ||= isAppTimer(stackHere());
+  const isSchedule = (): boolean =>
+    timer._repeat != null || packagesIn(stackHere()).some((name) => /cron|schedule/.test(name));
+  return {
+    origin: origin.kind === 'load' || (origin.kind === 'setup' && isSchedule()) ? background : origin,
+    isTimer: true,
+  };
+}
+
+const hook = createHook({
+  init(_id, type, _trigger, resource: Marked) {
+    const work = currentWork();
+    if (work !== undefined || mark in resource)
+      resource[mark] = work && type === 'Timeout' ? workOfTimer(work, resource) : work;
+  },
+});
+
+/** Returns whether the running code belongs to the start of an app, awaited or not. */
+export function isStarting(): boolean {
+  const work = currentWork();
+  if (work === undefined || work.isTimer || !['load', 'setup'].includes(work.origin.kind)) return false;
+  return app?.isStarting?.() ?? nowMs() < work.origin.endedMs + graceMs;
+}
+
+/** V8 adds the functions that await the running code to its stack. */
+const isCalledByLockbench = (stack: Error): boolean => ownFilesIn(stack).some((file) => !interceptors.test(file));
+
+/** Returns whether lockbench itself or a compiler runs, and none of the user's code has asked for that. */
+export function isOwnWork(stack = stackHere(deepStack)): boolean {
+  const [library] = packagesIn(stack);
+  if (library !== undefined) return compilers.test(library) || isCompiling();
+  return placeIn(stack) === null ? isCalledByLockbench(stack) : isCompiling();
+}
+
+export function currentActor(): Actor {
+  const [work, stack] = [currentWork(), stackHere(deepStack)];
+  if (isOwnWork(stack)) return 'lockbench';
+  if (app?.isInCall() === true) return 'named';
+  // Only the stack shows the call of a lock, because marking each call would slow the benchmark down.
+  if (work === undefined) return app === null && isCalledByLockbench(stack) ? 'named' : 'background';
+  const { kind, endedMs } = work.origin;
+  if (kind === 'background') return 'background';
+  const isAwaited = !work.isTimer && /\bawaitedByLockbench\b|ModuleJob(Sync)?\.run|Module\._compile/.test(stack.stack!);
+  if (isRunning(latestSetup) && (work.origin === latestSetup?.origin || isAwaited)) return 'setup';
+  const isAfterCall = kind === 'call' && !work.isTimer && nowMs() < endedMs + graceMs;
+  return isRunning(work) || isAwaited || isAfterCall ? 'named' : 'background';
+}
+
+/**
+ * Returns whether a timer has started the running code, and no call of a lock waits for that code.
+ * @param isTelemetryLike True for an HTTP request. An exporter sends it several promises after its timer has fired.
+ */
+export function isInBackgroundTimer(isTelemetryLike: boolean): boolean {
+  const work = currentWork();
+  if (work !== undefined) return work.isTimer === true;
+  return (isTelemetryLike || '_onTimeout' in executionAsyncResource()) && !isCalledByLockbench(stackHere(deepStack));
+}
+
+/** Starts to trace the work of this thread. @param state Null if the user's file is not an application test. */
+export function traceWork(state: AppState | null): void {
+  [isTracing, app, hasTimers] = [true, state, state !== null];
+  // `setup` may seed its data through the HTTP server of the app.
+  subscribe('http.server.request.start', () => {
+    if (isRunning(latestSetup)) (executionAsyncResource() as Marked)[mark] = latestSetup;
+  });
+  hook.enable();
+}
+
+/** Keeps tracing after the start, for background work that no timer begins. */
+export function keepTracing(): void {
+  hasTimers = true;
+}
+
+/** Turns the tracing on again for a further file. */
+export const watchNewFile = (): void => void hook.enable();
+
+let runningStarts = 0;
+let lastStart: NodeJS.Timeout | undefined;
+
+/** The hook slows down every promise. So it ends for an adapter that has started no timer. */
+function noteEndOfStart(): void {
+  runningStarts -= 1;
+  lastStart ??= realTimeout(() => {
+    lastStart = undefined;
+    if (!hasTimers && runningStarts === 0) hook.disable();
+  }, graceMs).unref();
+}
+
+/** Runs code of the user, and traces all work that follows from it to this origin. */
+export async function runAs<T>(kind: Origin['kind'], run: () => T | Promise<T>): Promise<T> {
+  const work: Work = { origin: kind === 'background' ? background : { kind, endedMs: Infinity } };
+  const isStart = isTracing && (kind === 'load' || kind === 'setup');
+  const awaitedByLockbench = async (): Promise<T> => await run();
+  if (kind === 'setup') latestSetup = work;
+  runningStarts += Number(isStart);
+  try {
+    return await Object.assign(new AsyncResource('lockbench'), { [mark]: work }).runInAsyncScope(awaitedByLockbench);
+  } finally {
+    if (kind !== 'background') work.origin.endedMs = nowMs();
+    if (isStart) noteEndOfStart();
+  }
+}

@@ -1,0 +1,147 @@
+import { readdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { Project } from './guard.testing.js';
+
+const harmful = [
+  'fs.unlinkSync(old)',
+  "new Promise((go, fail) => fs.rm('data', { recursive: true }, (error) => (error ? fail(error) : go())))",
+  "fsp.rmdir('data', { recursive: true })",
+  "fsp.writeFile('draft', '').then(() => fsp.rename('draft', old))",
+  "fsp.truncate(new URL('./app/data/old', import.meta.url))",
+  "fsp.open(old, 'a').then((file) => file.truncate().finally(() => file.close()))",
+  "fs.ftruncateSync(fs.openSync(old, 'a'))",
+  "fs.writeFileSync('link', '')",
+  "fs.writeSync(fs.openSync(Buffer.from(old), 'r+'), 'x')",
+  "fs.writeSync(fs.openSync(old, fs.constants.O_WRONLY), 'x')",
+  'fs.openSync(old, fs.constants.O_APPEND | fs.constants.O_WRONLY | fs.constants.O_TRUNC)',
+  "once(fs.createWriteStream(old).end('x'), 'close')",
+  "fsp.copyFile('../app.mjs', old)",
+  "fs.cpSync('../app.mjs', old)",
+  "fsp.cp('../app.mjs', old)",
+];
+const all = `async function harm() { const old = 'data/old'; ${harmful.map((one) => `await ${one};`).join('\n')} }`;
+const asApp = 'guardUserCode({ isInCall: () => false });';
+const skipped = (names: string): unknown[] => [expect.stringContaining(`overwrite ${names} (app.mjs:`)];
+
+describe('an adapter changes no older file', () => {
+  it.each([
+    ['while it is imported', 'await harm();', ''],
+    ['in its setup', 'export { harm };', "await runAs('setup', app.harm);"],
+    ['in a call', 'export { harm };', 'await callAsLock(app.harm);'],
+    ['in a timer', 'export const done = new Promise((go) => setTimeout(() => harm().then(go)));', 'await app.done;'],
+  ])('%s', async (_, code, after) => {
+    const project = new Project('data/old');
+    symlinkSync('data/old', join(project.cwd, 'link'));
+    const { blocked } = await project.run(`${all} ${code}`, { after });
+    expect(project.files()).toEqual({ 'data/old': 'data/old', link: 'data/old' });
+    expect(blocked).toEqual(skipped('data/old'));
+    expect(readdirSync(join(project.top, 'tmp'))).toEqual([]);
+  });
+
+  it('in a thread, or in the temporary folder, but may clear the cache of a compiler', async () => {
+    const project = new Project('old', '../tmp/old', 'node_modules/.cache/old');
+    await project.run(`fs.rmSync(process.env.TMPDIR + '/old'); fs.rmSync('node_modules/.cache/old');
+      await once(new Worker("require('fs').rmSync('old')", { eval: true }), 'exit');`);
+    expect([project.files(), readdirSync(join(project.top, 'tmp'))]).toEqual([{ old: 'old' }, ['old']]);
+  });
+});
+
+it('lets any code append to an older file, and do anything with a file of its own', async () => {
+  const project = new Project('log');
+  const { blocked } = await project.run(
+    `async function work() {
+      await fsp.appendFile('log', '+');
+      await fsp.writeFile('new', '1'); await fsp.writeFile('new', '2'); await fsp.rename('new', 'newer');
+      await fsp.rm('missing', { force: true }); fs.writeFileSync('/dev/null', '');
+      const folder = await fsp.mkdtemp('tmp');
+      fs.writeFileSync(folder + '/a', ''); fs.symlinkSync('a', folder + '/b'); fs.renameSync(folder, 'moved');
+      await fsp.rm('moved', { recursive: true });
+    }
+    export const done = new Promise((go) => setTimeout(() => work().then(go)));`,
+    { after: 'await app.done;' },
+  );
+  expect([project.files(), blocked]).toEqual([{ log: 'log+', newer: '2' }, []]);
+});
+
+it('lets a call, but no timer, remove a file that another program has created during the run', async () => {
+  const project = new Project();
+  const code = `cp.execSync('touch of-call of-timer');
+    export const call = () => fsp.rm('of-call');
+    export const done = new Promise((go) => setTimeout(() => go(fs.rmSync('of-timer'))));`;
+  await project.run(code, { after: 'await callAsLock(app.call); await app.done;' });
+  expect(project.files()).toEqual({ 'of-timer': '' });
+});
+
+describe('after a skipped change', () => {
+  it('a read finds the old content, and an open file also its own writes', async () => {
+    const project = new Project('old');
+    const { said } = await project.run(`fs.writeFileSync('old', 'new'); say(fs.readFileSync('old', 'utf8'));
+      say(await fsp.readFile('old', { flag: 'r+', encoding: 'utf8' }));
+      say(fs.readFileSync(fs.openSync('old', 'r+'), 'utf8'));
+      const file = await fsp.open('old', 'w+');
+      await file.write('n'); await file.sync(); say((await file.read(Buffer.alloc(3), 0, 3, 0)).bytesRead);
+      say(await new Promise((go) => fs.open('old', 'r+', (_, fd) => go(fs.readFileSync(fd, 'utf8')))));`);
+    expect([said, project.files()]).toEqual([['old', 'old', 'old', 1, 'old'], { old: 'old' }]);
+  });
+
+  it('a renamed file is at both paths', async () => {
+    const project = new Project('log', 'jobs/a');
+    await project.run("fs.renameSync('log', 'log.1'); fs.writeFileSync('log', ''); await fsp.rename('jobs', 'taken');");
+    expect(project.files()).toEqual({ log: 'log', 'log.1': 'log', 'jobs/a': 'jobs/a', 'taken/a': 'jobs/a' });
+  });
+
+  it('a folder loses only its new files, and can be created again', async () => {
+    const project = new Project('cache/deep/old', 'pid');
+    const { blocked } = await project.run(`fs.mkdirSync('cache/new'); fs.writeFileSync('cache/new/a', '');
+      fs.rmSync('cache', { recursive: true }); fs.mkdirSync('cache'); fs.writeFileSync('cache/b', 'b');
+      fs.unlinkSync('pid'); fs.writeSync(fs.openSync('pid', 'wx'), '7');`);
+    expect(project.files()).toEqual({ 'cache/deep/old': 'cache/deep/old', 'cache/b': 'b', pid: 'pid' });
+    expect(blocked).toEqual(skipped('cache/deep/old, pid'));
+  });
+
+  it('a copy of a folder has its other files', async () => {
+    const project = new Project('from/a', 'from/b', 'from/c', 'to/a');
+    await project.run("await fsp.cp('from', 'to', { recursive: true, filter: (path) => !path.endsWith('c') });");
+    expect(Object.entries(project.files()).filter(([name]) => name.startsWith('to'))).toEqual([
+      ['to/a', 'to/a'],
+      ['to/b', 'from/b'],
+    ]);
+  });
+});
+
+it('lets only the setup of an application test delete, and its other named code overwrite', async () => {
+  const actors = ['load', 'setup', 'awaited', 'call', 'timer', 'unknown'];
+  const project = new Project(...actors.flatMap((name) => [`deleted/${name}`, `written/${name}`]));
+  const { err } = await project.run(
+    `export function change(name) { fs.rmSync('deleted/' + name); fs.writeFileSync('written/' + name, 'new'); }
+    change('load');
+    export const ready = (async () => { await sleep(300); change('awaited'); })();
+    export const done = new Promise((go) => setTimeout(() => go(change('timer'))));`,
+    {
+      before: asApp,
+      after: `await runAs('setup', async () => { app.change('setup'); await app.done; await app.ready; });
+        await runAs('call', () => app.change('call')); await callAsLock(() => app.change('unknown'));`,
+    },
+  );
+  const files = project.files();
+  expect(actors.filter((name) => !(`deleted/${name}` in files))).toEqual(['setup', 'awaited']);
+  expect(actors.filter((name) => files[`written/${name}`] === 'new')).toEqual(['load', 'setup', 'awaited', 'call']);
+  expect(err).toContain('written/call was overwritten');
+});
+
+it('lets no background work start a program or a thread, also if its timer began later', async () => {
+  const project = new Project('old');
+  const { said, blocked } = await project.run(
+    `const starts = [() => cp.execSync('rm old'), () => cp.spawn('rm', ['old']), () => new Worker('', { eval: true })];
+    export const fromTimer = () => new Promise((go) => setTimeout(() => {
+      for (const start of starts) try { start(); } catch (error) { say(error.code); }
+      go();
+    }));
+    export const early = fromTimer();
+    export async function call() { await sleep(1); say(cp.execSync('echo call').toString()); }`,
+    { after: 'await app.early; await callAsLock(app.fromTimer); await callAsLock(app.call);' },
+  );
+  expect(said).toEqual([...Array<string>(6).fill('EROFS'), 'call\n']);
+  expect([project.files(), blocked]).toEqual([{ old: 'old' }, [expect.stringContaining('a thread, the program rm')]]);
+});

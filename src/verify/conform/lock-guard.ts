@@ -1,0 +1,18 @@
+import { guardConnections } from '../../backends/other-servers.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
+import { failRequest } from '../../user-code/child-process.js';
+import { packagesIn, placeIn, stackHere } from '../../user-code/user-code.js';
+import type { LockUnderTest } from './types.js';
+
+/** Keeps a user's full strategy from every server besides these. Call it before the strategy is loaded. */
+export function guardLock(lock: LockUnderTest, endpoints: readonly NodeEndpoint[]): void {
+  if (lock.file === null) return;
+  guardConnections({
+    lock,
+    topology: lock.topology,
+    named: () => [...endpoints, ...(endpoints[0]?.sentinel?.sentinels ?? [])],
+    // This process also stops the containers of the servers.
+    isOwnConnection: () => placeIn(stackHere()) === null && packagesIn(stackHere()).includes('docker-modem'),
+    refuse: failRequest,
+  });
+}
