@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import yargs from 'yargs';
 import { LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
@@ -113,13 +112,10 @@ async function refuseUnknown(args: Args, commands: readonly string[]): Promise<v
     );
 }
 
-/**
- * Returns a hint if the value of a wrong option is the name of a new report file, as in `--output result.html`. A file
- * that exists is more likely an input.
- */
+/** Returns a hint if the value of a wrong option is the name of a report file, as in `--output result.html`. */
 function fileHint(value: unknown): string | null {
   const isReport = typeof value === 'string' && formatOfFile(value) !== null && !/\.json$/i.test(value);
-  return isReport && !existsSync(value) ? `To write a report, use --report ${unusedPath(value)}` : null;
+  return isReport ? `To write a report, use --report ${unusedPath(value)}` : null;
 }
 
 /** Throws if an option has an empty value. For example, `--redis "$REDIS"` is empty if the variable is not set. */

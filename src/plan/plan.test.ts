@@ -231,7 +231,7 @@ describe('a stored plan', () => {
 it.each([null, '', ' ', undefined])('refuses a stored plan with the label %j', (label) => {
   const stored = plan({});
   const text = JSON.stringify({ ...stored, strategies: [{ ...stored.strategies[0], label }] });
-  expect(() => parseStoredPlan(text)).toThrow('the plan has no label for the strategy redlock');
+  expect(() => restorePlan(parseStoredPlan(text), catalogue)).toThrow('the plan has no label for the strategy redlock');
 });
 
 it('allows 32 locks in one run, which is enough for all built-in ones', () => {

@@ -37,9 +37,6 @@ export function parseStoredPlan(text: string): Plan {
   const { strategies } = plan;
   if (!Array.isArray(strategies) || strategies.length === 0 || strategies.some((one) => typeof one?.name !== 'string'))
     throw new LockbenchError('BAD_PLAN', 'the plan contains no strategies', hint);
-  const unlabelled = strategies.find(({ label }) => typeof label !== 'string' || label.trim() === '');
-  if (unlabelled !== undefined)
-    throw new LockbenchError('BAD_PLAN', `the plan has no label for the strategy ${unlabelled.name}`, hint);
   const current = plan.schemaVersion === planSchemaVersion ? plan : fromFirstVersion(plan);
   return { ...current, measurements: current.measurements ?? [] };
 }
@@ -75,6 +72,9 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
     if (error instanceof LockbenchError && error.code !== 'BAD_ARGUMENT') throw error;
     throw new LockbenchError('BAD_PLAN', `the plan contains invalid options:\n${(error as Error).message}`, hint);
   }
+  const unlabelled = stored.strategies.find(({ label }) => typeof label !== 'string' || label.trim() === '');
+  if (unlabelled !== undefined)
+    throw new LockbenchError('BAD_PLAN', `the plan has no label for the strategy ${unlabelled.name}`, hint);
   // The stored options no longer show which of them the user has typed.
   const pick = ({ label, raisedMs, calls, accepted }: StrategyPlan) => ({
     label,

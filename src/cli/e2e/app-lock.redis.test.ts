@@ -57,7 +57,8 @@ describe('the lock of an app', () => {
     try {
       const room = folderWith({ 'lock.mjs': app('process.env.OWN_REDIS'), 'our-lock.mjs': ownLock });
       const { host, port } = server.endpoint;
-      const args = '--strategy ./our-lock.mjs --isolate process --fault kill@300ms+500ms --duration 2s --format json';
+      const args =
+        '--strategy ./our-lock.mjs --isolate process --fault kill@300ms+500ms --duration 2s --format json --allow-other-servers';
       const { out, err } = await run(room, args, { OWN_REDIS: `redis://${host}:${port}` });
       const said = err.indexOf(`this lock connects to ${host}:${port}, and not to the servers`);
       expect(said, err).toBeGreaterThan(-1);

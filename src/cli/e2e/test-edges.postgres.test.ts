@@ -12,12 +12,13 @@ afterAll(removeTempFolders);
 type Case = readonly [app: string, variables: string, options: string, exitCode: number, text: string | RegExp];
 
 /** Matches a status line without skipped parts or remarks, each of which follows a full stop. */
+const keptUpload = 'tried to delete or overwrite uploads/a (';
 const cleanPass = /PASS \S+ no bugs found[^.]* This does not prove/;
 const deposits = '--story deposit:1,deposit:1';
 /** This app deletes files in its working folder, so it needs the whole program. */
 const deleting: readonly Case[] = [
-  ['cleanup', 'AS=cron', '--stories 1', 0, 'Skipped: the cron job "0 3 * * *" (it was about to delete uploads/a'],
-  ['cleanup', 'AS=queue', deposits, 0, 'Skipped: a job of files (it was about to delete'],
+  ['cleanup', 'AS=cron', '--stories 1', 0, keptUpload],
+  ['cleanup', 'AS=queue', deposits, 0, keptUpload],
 ];
 const usual: readonly Case[] = [
   ['bull', 'V=bad-plain BULLMQ=bullmq-6', `${deposits},switch@A.2`, 5, 'balance = 10'],
@@ -35,10 +36,10 @@ const usual: readonly Case[] = [
   ['same-words', '', '--story bid:1,bid:1,switch@A.1', 5, '(price 101)'],
 ];
 const further: readonly Case[] = [
-  ['cleanup', 'AS=interval', '', 0, 'about to delete'],
-  ['cleanup', 'AS=loop', '', 0, 'about to delete'],
-  ['cleanup', 'AS=named', '', 0, 'no bugs found'],
-  ['cleanup', 'AS=awaited', deposits, 0, cleanPass],
+  ['cleanup', 'AS=interval', '', 0, keptUpload],
+  ['cleanup', 'AS=loop', '', 0, keptUpload],
+  ['cleanup', 'AS=named', '', 0, keptUpload],
+  ['cleanup', 'AS=awaited', deposits, 0, keptUpload],
   ['bull', 'V=ok-wait BULLMQ=bullmq-6', '', 0, 'a job of deposits bursts'],
   ['bull', 'V=ok-elsewhere', '', 0, 'Skipped: the work that deposit leaves in bull:deposits:wait.'],
   ['bull', 'V=ok-sandbox', deposits, 0, 'about to start the program node'],
@@ -65,9 +66,7 @@ async function expectEnd(
   const { code, out, err } = await bench(words, { room, env: envOf(variables) }).ended;
   expect(`exit ${code}: ${out}${err}`.replace(/\s+/g, ' ')).toMatch(text);
   expect(code, out + err).toBe(exitCode);
-  const mayRemove = /named|awaited/.test(variables);
-  expect(readdirSync(join(room, 'uploads'))).toEqual(mayRemove ? [] : ['a']);
-  expect(err.includes('uploads/a was removed')).toBe(mayRemove);
+  expect(readdirSync(join(room, 'uploads'))).toEqual(['a']);
 }
 
 const fileOf = (app: string): string => join(appsFolder, 'edges', `${app}.calls.mjs`);
@@ -78,7 +77,7 @@ const load = (as: string): Promise<void> =>
     ['--strategy', fileOf('cleanup'), ...'--workers 1 --warmup 0 --duration 1s'.split(' ')],
     `AS=${as}`,
     0,
-    'Not tested: background work',
+    keptUpload,
   );
 
 describe.skipIf(!runsPostgres)('the edges of the search', () => {
@@ -105,6 +104,6 @@ describe.skipIf(!runsPostgres)('the edges of the search', () => {
       setInterval(() => rm('uploads/a'), 100);
       export { default } from ${JSON.stringify(join(appsFolder, '../../docs/our-lock.mjs'))};`,
     );
-    return expectEnd([command, file, ...options], '', 0, 'not tested: background work (it was about to delete');
+    return expectEnd([command, file, ...options], '', 0, keptUpload);
   });
 });

@@ -95,10 +95,10 @@ describe('--report', () => {
   for (const name of ['plan', 'summary']) writeFileSync(join(room, 'stored', `${name}.json`), '{}');
   eachCase(
     [
-      ['--report html story.html', 'Did you mean --report html=story.html?'],
-      ['--format story.html', 'use --report story.html'],
-      ['--out story.html', 'use --report story.html'],
-      ['--output story.html', 'use --report story.html'],
+      ['--report html story.html', 'Did you mean --report html=story-2.html?'],
+      ['--format story.html', 'use --report story-2.html'],
+      ['--out story.html', 'use --report story-2.html'],
+      ['--output story.html', 'use --report story-2.html'],
       ['--report story.pdf', 'does not show its format'],
       ['--report a.html,b.json', 'expected one file'],
       ['--report stored/summary.json', 'report stored/summary.json'],
