@@ -27,9 +27,13 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
     return (await client.query({ text, rowMode: 'array' }).finally(() => closeConnection(client))).rows;
   };
   /** Returns the messages about skipped statements, without the name of the file. */
-  const run = async (content: string | Buffer, endpoint = on('target')): Promise<readonly string[]> => {
+  const run = async (
+    content: string | Buffer,
+    endpoint = on('target'),
+    isExternal = false,
+  ): Promise<readonly string[]> => {
     writeFileSync(file, content);
-    return skippedText('a.sql', await runSqlFile(endpoint, file)).map((text) => text.replace('a.sql:', ''));
+    return skippedText('a.sql', await runSqlFile(endpoint, file, isExternal)).map((text) => text.replace('a.sql:', ''));
   };
 
   beforeAll(async () => void (own = await postgres()));
@@ -72,6 +76,17 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
       await ask(`INSERT INTO job_locks VALUES ('a', 'b', now()); INSERT INTO "My App"."Job;s" DEFAULT VALUES`);
       const inUse = contentOf('target');
       expect(await run(dumps.get(form)!)).toContainEqual(expect.stringContaining('existing objects'));
+      expect(contentOf('target')).toBe(inUse);
+    });
+
+    it.each(forms)('%s also loads twice on a server of the user', async (form) => {
+      const options = form === '--schema-only' ? [form] : [];
+      await run(dumps.get(form)!, on('target'), true);
+      expect(contentOf('target', ...options)).toBe(contentOf('app', ...options));
+      await ask(`INSERT INTO job_locks VALUES ('a', 'b', now()); INSERT INTO "My App"."Job;s" DEFAULT VALUES`);
+      const inUse = contentOf('target');
+      // With another host name, the file does not count as one that this process has already loaded.
+      await run(dumps.get(form)!, { ...on('target'), host: 'localhost' }, true);
       expect(contentOf('target')).toBe(inUse);
     });
 
@@ -124,6 +139,23 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
     expect(await run(table('old') + table('new'))).toEqual([expect.stringMatching(/^1: .* 2 more \(up to line 1\)/)]);
     expect(await ask('SELECT (SELECT count(*)::int FROM old), id FROM new')).toEqual([[0, 1]]);
     expect(await ask(`SELECT tablename FROM pg_indexes WHERE schemaname = 'public'`)).toEqual([['new']]);
+  });
+
+  it('on a server of the user, is refused if it reaches an existing table through a function', async () => {
+    await ask(`CREATE TABLE orders AS SELECT 1; CREATE FUNCTION wipe() RETURNS void LANGUAGE sql AS 'TRUNCATE orders'`);
+    const content = "CREATE TABLE a AS SELECT now(); COMMIT; SELECT wipe(); ALTER ROLE gone PASSWORD 'hunter2'";
+    await expect(run(content, on('target'), true)).rejects.toThrow(
+      /only add new objects\n.*through the function wipe\n.*PASSWORD \.\.\." is not a statement that only adds$/,
+    );
+    expect(await ask(`SELECT *, to_regclass('a') FROM orders`)).toEqual([[1, null]]);
+  });
+
+  it('on a server of the user, does not fail the second run of a sweep with what the first has created', async () => {
+    const content = 'DROP TABLE IF EXISTS a; CREATE TABLE a (id int)';
+    expect(await run(content, on('target'), true)).toEqual([]);
+    await ask('INSERT INTO a VALUES (1)');
+    expect(await run(content, on('target'), true)).toEqual([expect.stringContaining('skipped "DROP TABLE')]);
+    expect(await ask('TABLE a')).toEqual([[1]]);
   });
 
   it('can be written by hand, with DROP and with transactions', async () => {

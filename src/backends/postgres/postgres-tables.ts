@@ -1,18 +1,23 @@
 /** Runs an SQL file, such as a dump with the tables of a user's app. */
+import { createHash } from 'node:crypto';
 import { relative } from 'node:path';
 import { Query, type Client } from 'pg';
 import { after } from '../../base/clock.js';
+import { shellQuoted } from '../../base/shell-text.js';
 import { whyUnreadable } from '../../base/small-file.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
-import { closeConnection, openConnection } from './postgres-connection.js';
+import { closeConnection, openConnection, unreachable } from './postgres-connection.js';
+import { readExistingObjects } from './existing-objects.js';
+import { checkOnlyAdds, type Harmful } from './only-adding.js';
 import { readSqlFile, statementsIn, type Statement } from './sql-file.js';
-import { SqlRules, type SqlError } from './sql-rules.js';
+import { existingReason, SqlRules, type SqlError } from './sql-rules.js';
 import { loadSqlParser } from '../../base/sql/parse-sql.js';
 
 const connectLimitMs = 10_000;
 const statementLimitMs = 120_000;
 const shownCharacters = 60;
+const shownRefusals = 5;
 const fileHint =
   'The file must be plain SQL for PostgreSQL. To get it from your database: pg_dump --schema-only DATABASE';
 
@@ -41,10 +46,16 @@ export interface Skipped extends Statement {
  * Runs an SQL file in one transaction, so a file with an error changes nothing, unless it has a `COMMIT` of its own,
  * or a statement that needs one, such as `CREATE INDEX CONCURRENTLY`.
  * Returns the statements that were skipped. The caller must show them to the user: see `skippedText`.
+ * @param isExternal True on a server of the user. The file is then refused unless it only adds objects.
  */
-export async function runSqlFile(endpoint: NodeEndpoint, path: string): Promise<readonly Skipped[]> {
-  const { statements, dumpedFrom } = load(path);
+export async function runSqlFile(
+  endpoint: NodeEndpoint,
+  path: string,
+  isExternal = false,
+): Promise<readonly Skipped[]> {
+  const { statements, dumpedFrom } = loadSqlFile(path);
   await loadSqlParser();
+  const withheld = isExternal ? await withheldStatements(endpoint, path, statements) : null;
   const client = await openConnection(endpoint, connectLimitMs, 'lockbench');
   const rules = new SqlRules();
   const skipped: Skipped[] = [];
@@ -83,12 +94,13 @@ export async function runSqlFile(endpoint: NodeEndpoint, path: string): Promise<
     version = parseInt((await client.query<{ server_version: string }>('SHOW server_version')).rows[0]!.server_version);
     await send(client, 'BEGIN');
     for (current of statements) {
-      const reason = rules.whySkipped(current.text) ?? (await run(current));
+      const reason = rules.whySkipped(current.text) ?? withheld?.get(current) ?? (await run(current));
       if (reason !== null) skipped.push({ ...current, reason });
     }
     current = null;
     // Behind a pooler, other clients get this session later. They must not get the empty `search_path` of a dump.
     await send(client, 'SET CONSTRAINTS ALL IMMEDIATE; RESET SESSION AUTHORIZATION; RESET ROLE; RESET ALL; COMMIT');
+    if (isExternal) loadedFiles.add(loadKey(endpoint, statements));
     return skipped;
   } catch (cause) {
     const { message, where } = cause as SqlError;
@@ -113,6 +125,45 @@ export async function runSqlFile(endpoint: NodeEndpoint, path: string): Promise<
   }
 }
 
+/** The files that this process has run on a user's database. Each run of a sweep loads its file again. */
+const loadedFiles = new Set<string>();
+
+function loadKey({ host, port, database }: NodeEndpoint, statements: readonly Statement[]): string {
+  return createHash('sha256')
+    .update(JSON.stringify([host, port, database, statements]))
+    .digest('hex');
+}
+
+/** Returns the statements that must not reach a user's server, with the reason. Throws if the file needs one of them. */
+async function withheldStatements(
+  endpoint: NodeEndpoint,
+  path: string,
+  statements: readonly Statement[],
+): Promise<ReadonlyMap<Statement, string>> {
+  const client = await openConnection(endpoint, connectLimitMs, 'lockbench');
+  const existing = await readExistingObjects(client)
+    .catch((error: Error) => Promise.reject(unreachable(endpoint, error.message)))
+    .finally(() => closeConnection(client));
+  const { skipped, harmful } = checkOnlyAdds(statements, existing);
+  if (harmful.length > 0 && !loadedFiles.has(loadKey(endpoint, statements))) throw refusal(endpoint, path, harmful);
+  return new Map([...skipped, ...harmful.map(({ statement }) => [statement, existingReason] as const)]);
+}
+
+function refusal(endpoint: NodeEndpoint, path: string, harmful: readonly Harmful[]): LockbenchError {
+  const file = relative('', path);
+  const lines = harmful
+    .slice(0, shownRefusals)
+    .map(({ statement: { text, line }, why }) => `${file}:${line}: "${startOf(text)}" ${why}`);
+  if (harmful.length > lines.length) lines.push(`and ${harmful.length - lines.length} more`);
+  const { host, port, username = 'postgres', database = 'postgres' } = endpoint;
+  const words = ['-h', host, '-p', String(port), '-U', username, '-d', database, '-f', file];
+  return new LockbenchError(
+    'BAD_ARGUMENT',
+    [`no statement of ${file} was run, because on your own server --sql may only add new objects`, ...lines].join('\n'),
+    `If you want these changes, run the file yourself, and then omit --sql: psql ${words.map(shellQuoted).join(' ')}`,
+  );
+}
+
 /** Returns one sentence for each reason why statements of a file were skipped. */
 export function skippedText(path: string, skipped: readonly Skipped[]): readonly string[] {
   return [...new Set(skipped.map(({ reason }) => reason))].map((reason) => {
@@ -123,12 +174,13 @@ export function skippedText(path: string, skipped: readonly Skipped[]): readonly
 }
 
 function startOf(text: string): string {
-  const start = text.split(/\s+\(?\n|\n/, 1)[0]!.slice(0, shownCharacters);
+  // A role or a user mapping can have a password.
+  const start = text.split(/\s+\(?\n|\n|(?<=\bpassword)\s+E?['$]/i, 1)[0]!.slice(0, shownCharacters);
   return start === text ? text : `${start} ...`;
 }
 
 /** Returns the statements of a file, and the version of the server that it was dumped from (NaN if unknown). */
-function load(path: string): { readonly statements: readonly Statement[]; readonly dumpedFrom: number } {
+export function loadSqlFile(path: string): { readonly statements: readonly Statement[]; readonly dumpedFrom: number } {
   const refuse = (what: string, hint: string, cause?: unknown): never => {
     throw new LockbenchError('BAD_ARGUMENT', `${relative('', path)}${what}`, hint, { cause });
   };

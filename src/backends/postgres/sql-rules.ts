@@ -38,6 +38,15 @@ export class SqlRules {
   #hasDatabase = false;
   #current = row;
 
+  get isDump(): boolean {
+    return this.#isDump;
+  }
+
+  /** True once an object that the file creates has turned out to exist already. */
+  get hasExisting(): boolean {
+    return this.#existing.size > 0;
+  }
+
   /** Returns why a statement must not run. Null if it can run. */
   whySkipped(text: string): string | null {
     // A file can have a million rows, and their table matters only if some table existed before.
@@ -50,10 +59,10 @@ export class SqlRules {
     if (this.#isCleaning && isCleaning) return 'a dump may not delete anything';
     if (role === 'start' || role === 'setting') return null;
     this.#isCleaning = false;
-    if (role === 'schema') return this.#existingSchemas.has(name) ? existing : null;
+    if (role === 'schema') return this.#existingSchemas.has(name) ? existingReason : null;
     // Once an object has turned out to exist already, the file may only add objects, and change those it has added.
     if (this.#existing.size === 0 || creates !== 'no') return null;
-    return this.#created.has(name) && !this.#existing.has(name) ? null : existing;
+    return this.#created.has(name) && !this.#existing.has(name) ? null : existingReason;
   }
 
   succeeded(): void {
@@ -64,16 +73,21 @@ export class SqlRules {
 
   /** Returns why the failure of a statement can be ignored. Null if the rest of the file must not run. */
   whyHarmless(error: SqlError): string | null {
-    const { role, name, isOptional } = this.#current;
+    const { role, isOptional } = this.#current;
     if (error.severity !== 'ERROR' || (error.code === syntaxError && error.position !== undefined)) return null;
     if (role === 'statistics') return 'the server does not accept the statistics of the dump';
     if (isOptional || (role === 'policy' && error.code === unknownObject)) return error.message;
     if (!alreadyExists(error)) return null;
-    (error.code === existingSchema ? this.#existingSchemas : this.#existing).add(name);
-    return existing;
+    this.existed(error.code === existingSchema);
+    return existingReason;
+  }
+
+  /** Records that the object which the statement creates already exists. */
+  existed(isSchema: boolean): void {
+    (isSchema ? this.#existingSchemas : this.#existing).add(this.#current.name);
   }
 }
 
-const existing = 'lockbench does not change existing objects';
+export const existingReason = 'lockbench does not change existing objects';
 const [syntaxError, unknownObject, existingSchema] = ['42601', '42704', '42P06'];
 const row: DumpStatement = { name: '', parts: [], creates: 'no', role: null, isCleaning: false, isOptional: false };

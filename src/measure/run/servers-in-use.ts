@@ -131,7 +131,8 @@ export async function provisionAll(
     return group === null ? noServers : firstOf(all[groups.indexOf(group)], serverCount(topology));
   });
   try {
-    for (const [at, strategy] of strategies.entries()) await createTables(strategy, seen[at].endpoints);
+    for (const [at, strategy] of strategies.entries())
+      await createTables(strategy, seen[at].endpoints, hosts.isExternal(strategy.backend));
     await Promise.all(proxies.map((one, at) => one.spreadOverZones(groups[at].topology)));
   } catch (cause) {
     await stop();

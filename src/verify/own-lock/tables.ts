@@ -34,15 +34,17 @@ function note(text: string): void {
   shownNotes.add(text);
 }
 
+/** @param isExternal True if `endpoints` are servers of the user. */
 export async function createTables(
   strategy: LockSource & Pick<StrategyPlan, 'sql'>,
   endpoints: readonly NodeEndpoint[],
+  isExternal = false,
 ): Promise<void> {
   const { backend, env, file, label, sql } = strategy;
   if (backend !== 'postgres' || env === undefined) return;
   if (sql !== undefined && filesRun.get(endpoints[0]!) !== sql) {
     const { runSqlFile, skippedText } = await import('../../backends/postgres/postgres-tables.js');
-    for (const text of skippedText(sql, await runSqlFile(endpoints[0]!, sql))) note(text);
+    for (const text of skippedText(sql, await runSqlFile(endpoints[0]!, sql, isExternal))) note(text);
     filesRun.set(endpoints[0]!, sql);
   }
   if (file!.startsWith('exec:')) return;

@@ -1,0 +1,136 @@
+/**
+ * Finds statements that can write to any table through a function, trigger, rule or view. For example, an `INSERT`
+ * into a new table can fire a trigger that empties an old one. The code of a function is not read: like PostgreSQL,
+ * this file assumes that only a `VOLATILE` function writes.
+ */
+import { namesIn, nodesIn, valuesIn, type NodeOf, type SqlNode } from '../../base/sql/parse-sql.js';
+import type { ExistingObjects } from './existing-objects.js';
+import { changesRows, named, sequenceOf, type Effect } from './statement-effect.js';
+
+/** Functions of PostgreSQL and its extensions that are volatile only because each call has another result. */
+const generators =
+  /^(random|clock_timestamp|gen_random_uuid|gen_random_bytes|uuid_generate_v[14]|uuid_generate_v1mc|uuidv[47])$/;
+/** The bit for `INSERT` among the events of a trigger. Source: TRIGGER_TYPE_INSERT in PostgreSQL's pg_trigger.h. */
+const insertEvent = 1 << 2;
+
+/** Returns the text of an option of `CREATE FUNCTION`, such as `volatility`. */
+export function functionOption({ options = [] }: NodeOf<'CreateFunctionStmt'>, name: string): string | undefined {
+  return namesIn(options.find((one: SqlNode) => one.DefElem?.defname === name))[0];
+}
+
+/** Returns the arguments of the statement `SELECT set_config(...)`. Null for any other statement. */
+export function configCall({ SelectStmt: select }: SqlNode): readonly string[] | null {
+  const [call, ...others] = nodesIn(select).flatMap((one) => one.FuncCall ?? []);
+  if (others.length > 0 || namesIn(call?.funcname).at(-1) !== 'set_config' || select?.whereClause) return null;
+  const isConstant = call.args?.every((one: SqlNode) => one.A_Const !== undefined) === true;
+  return isConstant ? valuesIn(call.args).map(String) : null;
+}
+
+/** Follows the statements of one file. Call `cause` for each, and then `add` if it runs. */
+export class IndirectWrites {
+  /** For each function of the file, whether it is volatile. */
+  readonly #functions = new Map<string, boolean>();
+  /** Views and foreign tables of the file. A write to one of them reaches another table. */
+  readonly #views = new Set<string>();
+  /** Views of the file whose query calls a function that can write, with that cause. */
+  readonly #writingViews = new Map<string, string>();
+  /** Columns whose default calls a function that can write. */
+  readonly #defaults: { readonly table: string; readonly column: string; readonly cause: string }[] = [];
+  /**
+   * What runs when any row is inserted, and when any row is changed. Neither is kept for each table, because
+   * partitions and foreign keys pass a write on to other tables.
+   */
+  #onInsert: string | undefined;
+  #onChange: string | undefined;
+
+  constructor(private readonly existing: ExistingObjects) {}
+
+  /** Returns what can write when the statement runs, such as "the function wipe". Undefined if nothing can. */
+  cause(statement: SqlNode, { changes = [] }: Effect): string | undefined {
+    const { CreateTableAsStmt: filled, RefreshMatViewStmt: refresh, AlterTableStmt: alter } = statement;
+    if (refresh !== undefined) return this.#writingViews.get(refresh.relation?.relname ?? '');
+    // A new column or constraint is evaluated for each row. A new default is not.
+    if (alter !== undefined) return this.#callIn(alter.cmds?.filter((one) => !isDefault(one)));
+    if (statement.AlterDomainStmt !== undefined) return this.#callIn(statement);
+    const kind = Object.keys(statement)[0];
+    const isQuery = /^(Select|Insert|Update|Delete|Merge|Copy|Truncate|CreateTableAs)Stmt$/.test(kind);
+    if (!isQuery || filled?.into?.skipData === true || configCall(statement) !== null) return undefined;
+    const direct = this.#callIn(statement);
+    if (direct !== undefined || changes.length === 0) return direct;
+    const view = changes.find(({ name }) => this.#views.has(name));
+    if (view !== undefined) return `the view ${view.name}`;
+    const onChange = changesRows(statement) ? this.#onChange : undefined;
+    return this.#onInsert ?? onChange ?? this.#defaultIn(statement, changes);
+  }
+
+  add(statement: SqlNode, { creates, changes = [] }: Effect): void {
+    const { CreateFunctionStmt: routine, CreateTrigStmt: trigger, RuleStmt: rule } = statement;
+    const name = (creates ?? changes.at(0))?.name ?? '';
+    if (routine !== undefined) {
+      const isVolatile = (functionOption(routine, 'volatility') ?? 'volatile') === 'volatile';
+      this.#functions.set(name, isVolatile || this.#functions.get(name) === true);
+    } else if (trigger !== undefined)
+      this.#addHook(`the trigger ${trigger.trigname}`, ((trigger.events ?? 0) & insertEvent) !== 0);
+    else if (rule !== undefined) this.#addHook(`the rule ${rule.rulename}`, rule.event === 'CMD_INSERT');
+    else if (statement.RenameStmt !== undefined) this.#addRenamed(name);
+    else if (statement.ViewStmt ?? statement.CreateTableAsStmt ?? statement.CreateForeignTableStmt) {
+      const cause = this.#callIn(statement);
+      if (cause !== undefined) this.#writingViews.set(name, cause);
+      if (statement.CreateTableAsStmt === undefined) this.#views.add(name);
+    } else this.#addExpressions(statement, name);
+  }
+
+  #addHook(cause: string | undefined, isOnInsert: boolean): void {
+    if (isOnInsert) this.#onInsert ??= cause;
+    this.#onChange ??= cause;
+  }
+
+  /** Stops tracking a renamed view or default by its name, and assumes that any write can reach it. */
+  #addRenamed(name: string): void {
+    const ofDefault = this.#defaults.find(({ table }) => table === name)?.cause;
+    this.#addHook(this.#views.has(name) ? `the view ${name}` : ofDefault, true);
+  }
+
+  /** Records the defaults, checks and policies that later rows will evaluate. */
+  #addExpressions(statement: SqlNode, table: string): void {
+    this.#addHook(this.#callIn([statement.CreateDomainStmt, statement.CreatePolicyStmt]), true);
+    for (const node of nodesIn([statement.CreateStmt, statement.AlterTableStmt])) {
+      if (node.Constraint?.contype === 'CONSTR_CHECK') this.#addHook(this.#callIn(node), true);
+      const column = node.ColumnDef?.colname ?? (isDefault(node) ? node.AlterTableCmd?.name : undefined);
+      const cause = column === undefined ? undefined : this.#callIn(node);
+      if (column !== undefined && cause !== undefined) this.#defaults.push({ table, column, cause });
+    }
+  }
+
+  /** Returns the cause if a write can use a default that writes. The `COPY` of a dump names every column, and uses none. */
+  #defaultIn(statement: SqlNode, tables: NonNullable<Effect['changes']>): string | undefined {
+    const given = namesIn(statement.CopyStmt?.attlist);
+    const defaults = this.#defaults.filter(({ table }) => tables.some(({ name }) => name === table));
+    return defaults.find(({ column }) => !given.includes(column))?.cause;
+  }
+
+  #callIn(tree: unknown): string | undefined {
+    for (const { FuncCall: call, RangeVar: table } of nodesIn(tree)) {
+      if (call !== undefined && this.#canWrite(call)) return `the function ${namesIn(call.funcname).join('.')}`;
+      const ofView = this.#writingViews.get(table?.relname ?? '');
+      if (ofView !== undefined) return ofView;
+    }
+    return undefined;
+  }
+
+  #canWrite(call: NodeOf<'FuncCall'>): boolean {
+    const called = named('function', namesIn(call.funcname));
+    const ofFile = this.#functions.get(called.name);
+    if (ofFile === true) return true;
+    if (generators.test(called.name)) return false;
+    if (/^(next|set)val$/.test(called.name)) {
+      const sequence = sequenceOf(call);
+      return sequence === null || this.existing.find(sequence).length > 0;
+    }
+    const found = this.existing.find(called);
+    // A function that neither the server nor the file defines comes from a new extension, such as dblink.
+    return found.some(({ isVolatile }) => isVolatile) || (found.length === 0 && ofFile === undefined);
+  }
+}
+
+const isDefault = ({ AlterTableCmd: command }: SqlNode): boolean => command?.subtype === 'AT_ColumnDefault';
