@@ -4,6 +4,7 @@ import { request, type RequestOptions } from 'node:http';
 import { connect } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { atAfterHostText, hasAtAfterHost } from '../base/address-text.js';
 
 export interface DockerEngine {
   readonly available: boolean;
@@ -44,6 +45,7 @@ function probeAddress(address: string): Promise<DockerEngine> {
     const path = address.slice('unix://'.length);
     return ping({ socketPath: path }, path);
   }
+  if (hasAtAfterHost(address)) return Promise.resolve({ available: false, reason: `DOCKER_HOST: ${atAfterHostText}` });
   const url = URL.parse(address);
   if (url === null || url.hostname === '') {
     return Promise.resolve({

@@ -1,5 +1,5 @@
 /** Opens connections to PostgreSQL, directly or through a connection pooler such as PgBouncer. */
-import type { ConnectionOptions } from 'node:tls';
+import { TLSSocket, type ConnectionOptions } from 'node:tls';
 import { Client, type QueryConfig } from 'pg';
 import { yieldTurn } from '../../base/clock.js';
 import { LockbenchError } from '../../contract/index.js';
@@ -50,10 +50,18 @@ export async function openConnection(endpoint: NodeEndpoint, limitMs: number, cl
       return client;
     } catch (error) {
       closeConnection(client);
-      reasons.add((error as Error).message);
+      const { message, syscall } = error as NodeJS.ErrnoException;
+      reasons.add(message);
+      // If the server cannot be reached, another TLS setting would only double the wait.
+      if (syscall === 'connect' || message === 'timeout expired') break;
     }
   }
+  if (reasons.size > 1) reasons.delete('The server does not support SSL connections');
   throw unreachable(endpoint, [...reasons].join('. '));
+}
+
+export function usesTls(client: Client): boolean {
+  return client.connection.stream instanceof TLSSocket;
 }
 
 export function unreachable({ host, port }: NodeEndpoint, reason: string): LockbenchError {

@@ -9,7 +9,7 @@ import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
 import type { ServerSettings } from '../../servers/backend-servers.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { postgresAdminCommands } from './postgres-admin-commands.js';
-import { closeConnection, openConnection, query, unreachable } from './postgres-connection.js';
+import { closeConnection, openConnection, query, unreachable, usesTls } from './postgres-connection.js';
 import { chooseLeaseTable } from './postgres-lease-table.js';
 import { maxSessions } from './connection-limits.js';
 
@@ -27,10 +27,19 @@ const exchange = `SELECT current_setting('lockbench.client', true), set_config('
 
 /** Inspects a user's PostgreSQL server. Returns the endpoint, with `sharesSessions` and `leaseTable` set if needed. */
 export async function inspectPostgres(given: NodeEndpoint, settings: ServerSettings): Promise<NodeEndpoint> {
-  const endpoint = await withPooling(given, settings);
+  const endpoint = await withPooling(await withTlsChosen(given), settings);
   if (settings.clients?.strategies.some(({ name }) => name === 'postgres-lease') !== true) return endpoint;
   const admin = await postgresAdminCommands.openAdmin(endpoint, limitMs);
   return { ...endpoint, leaseTable: await chooseLeaseTable(admin, settings).finally(() => admin.close()) };
+}
+
+/** Turns TLS off if the server does not offer it. Otherwise, each client of the benchmark would connect twice. */
+async function withTlsChosen(endpoint: NodeEndpoint): Promise<NodeEndpoint> {
+  if (endpoint.sslMode !== 'prefer') return endpoint;
+  const client = await openConnection(endpoint, limitMs, 'lockbench');
+  const isOffered = usesTls(client);
+  closeConnection(client);
+  return isOffered ? endpoint : { ...endpoint, sslMode: 'disable' };
 }
 
 /**

@@ -6,7 +6,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { delay } from '../../base/clock.js';
 import type { SslMode } from '../../servers/endpoint.js';
 import { giveToServerUser } from '../../servers/server-user.js';
+import { addressesOf } from '../addresses.js';
+import { serverUrl } from '../registry.js';
 import { closeConnection, openConnection, query } from './postgres-connection.js';
+import { inspectPostgres } from './postgres-external.js';
 import { postgres, runsPostgres, skipped } from './postgres.testing.js';
 
 const longMs = 5_000;
@@ -27,9 +30,17 @@ describe.skipIf(!runsPostgres || !hasOpenssl)(`sslmode${skipped || ' (skipped wi
     return rows[0]![0];
   };
 
+  /** Returns the mode that a run uses for an address without `sslmode`. */
+  const chosenMode = async (): Promise<SslMode> => {
+    const { postgres: [given] = [] } = addressesOf({ postgres: serverUrl(own.servers.endpoints[0], 'postgres') });
+    const settings = { kind: 'external', image: '', persistence: 'none', keyPrefix: 'test:' } as const;
+    return (await inspectPostgres(given, settings)).sslMode!;
+  };
+
   beforeAll(async () => {
     own = await postgres();
     expect(await connect('prefer')).toBe(false);
+    expect(await chosenMode()).toBe('disable');
     const subject = ['-subj', '/CN=db.example', '-addext', 'subjectAltName=DNS:db.example'];
     const files = ['-keyout', key, '-out', certificate];
     execFileSync(openssl, ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '2', ...files, ...subject], {
@@ -52,6 +63,10 @@ describe.skipIf(!runsPostgres || !hasOpenssl)(`sslmode${skipped || ' (skipped wi
   it('chooses a connection with or without TLS as psql does', async () => {
     const modes = ['disable', 'allow', 'prefer', 'require'] as const;
     expect(await Promise.all(modes.map(connect))).toEqual([false, false, true, true]);
+  });
+
+  it('uses TLS for an address without sslmode, if the server offers it', async () => {
+    expect(await connect(await chosenMode())).toBe(true);
   });
 
   it('verify-full refuses an unknown certificate, with advice how to trust it', async () => {

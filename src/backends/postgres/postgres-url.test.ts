@@ -6,10 +6,10 @@ it.each([
   ['db.example:6000', { host: 'db.example', port: 6000, tls: false }],
   ['postgres://u@h/d', { host: 'h', port: 5432, tls: false, username: 'u', database: 'd' }],
   ['postgresql://u:p%40ss@[::1]:1/', { host: '::1', port: 1, tls: false, username: 'u', password: 'p@ss' }],
-  ['postgres://h/?sslmode=prefer', { host: 'h', port: 5432, tls: false, sslMode: 'prefer' }],
+  ['postgres://h/?sslmode=disable', { host: 'h', port: 5432, tls: false, sslMode: 'disable' }],
   ['postgres://h/?sslmode=require', { host: 'h', port: 5432, tls: true, sslMode: 'require' }],
 ])('parses %s', (text, endpoint) =>
-  expect(readPostgresUrl(text, {})).toEqual({ endpoints: [{ sslMode: 'disable', ...endpoint }] }),
+  expect(readPostgresUrl(text, {})).toEqual({ endpoints: [{ sslMode: 'prefer', ...endpoint }] }),
 );
 
 it('reads user and password from the environment if the text has none', () => {
@@ -25,6 +25,7 @@ it.each([
   ['redis://u:topsecret@h', /begins with redis:/],
   ['postgres://u:topsecret@h?sslmode=maybe', /sslmode is "maybe"/],
   ['postgres://u:topsecret@h?options=x', /remove options from the address/],
+  ['postgres://u:Pa@topsecret#x@h/db', /an @ after its host/],
   ['postgres://', /no host/],
   ['postgres://u:topsecret%@h', /write %25/],
 ])('refuses %s without printing the password', (text, words) => {

@@ -2,6 +2,7 @@
  * Parses the option `--postgres`: postgres://user:password@host:port/database?sslmode=require, or only host:port. Error
  * messages must not repeat the value of the option, because it may contain a password.
  */
+import { atAfterHostText, hasAtAfterHost } from '../../base/address-text.js';
 import { ownVariable } from '../../base/own-variable.js';
 import { sslModes, type NodeEndpoint } from '../../servers/endpoint.js';
 
@@ -13,11 +14,12 @@ export type ReadPostgres = { readonly endpoints: readonly NodeEndpoint[] } | { r
 
 /** Parses an address. If `text` contains no user or password, uses the variables PGUSER and PGPASSWORD from `env`. */
 export function readPostgresUrl(text: string, env: Readonly<Record<string, string | undefined>>): ReadPostgres {
+  if (hasAtAfterHost(text)) return { problem: `${atAfterHostText}. Or set the password in PGPASSWORD` };
   const url = URL.parse(/^[a-z]+:\/\//i.test(text) ? text : `postgres://${text}`);
   if (url === null || url.hostname === '') return { problem: `the address contains no host name; ${form}` };
   if (url.protocol !== 'postgres:' && url.protocol !== 'postgresql:')
     return { problem: `the address begins with ${url.protocol}//; ${form}` };
-  const modeText = url.searchParams.get('sslmode') ?? 'disable';
+  const modeText = url.searchParams.get('sslmode') ?? 'prefer';
   const sslMode = sslModes.find((one) => one === modeText);
   const others = [...url.searchParams.keys()].filter((name) => name !== 'sslmode');
   if (others.length > 0)

@@ -36,7 +36,7 @@ export interface ClockReading {
 export function coordinatorEndpoint(text: string, env: NodeJS.ProcessEnv): NodeEndpoint {
   const url = URL.canParse(text) ? new URL(text) : null;
   const isRedis = url !== null && ['redis:', 'rediss:'].includes(url.protocol) && url.hostname !== '';
-  if (!isRedis || url.username !== '' || url.password !== '' || !['', '/'].includes(url.pathname + url.search))
+  if (!isRedis || text.includes('@') || !['', '/'].includes(url.pathname + url.search))
     throw new LockbenchError(
       'BAD_ARGUMENT',
       '--join needs the address of a Redis server, without a password, such as redis://coordinator:6379',

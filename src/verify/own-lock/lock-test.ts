@@ -118,7 +118,8 @@ async function testOnOwnServers(request: LockTestRequest, options: RealOptions):
   }
 }
 
-function testCasesPerTest(): number | null {
+/** Returns the value of BENCH_STORIES, or null if it is not set. Throws if it is invalid. */
+export function testCasesPerTest(): number | null {
   const text = process.env['BENCH_STORIES']?.trim() ?? '';
   if (text === '') return null;
   const count = Number(text.replace(/[,_ ](?=\d{3}(\D|$))/g, ''));
@@ -203,6 +204,8 @@ function withAdvice(error: unknown, { backend }: StrategyPlan, others: readonly 
   const changed = (message: string, hint: string): LockbenchError =>
     new LockbenchError(error.code, message, hint, { cause: error });
   if (others.length > 0) return changed(`${error.message}. Note that ${otherServersText(others)}`, error.hint);
+  if (backend === 'postgres' && error.message.includes('no encryption'))
+    return changed(error.message, 'Add ?sslmode=require to --postgres, so that your lock gets an address with TLS.');
   return backend === 'postgres' && /(relation|function|schema) .* does not exist/.test(error.message)
     ? changed(
         error.message,
