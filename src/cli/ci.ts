@@ -10,6 +10,7 @@ import { hidePasswords } from '../base/passwords.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { painter, printable } from '../base/terminal-text.js';
 import { readSmallFile, whyUnreadable } from '../base/small-file.js';
+import { refuseUnusableInputs, refuseWrongPrograms } from '../measure/run/before-contact.js';
 import { fieldsOf, parseConfig, type ConfigSection, type ConfigStep } from '../plan/config.js';
 import { configFile, runOptions } from '../plan/options.js';
 import type { Args } from './args.js';
@@ -100,10 +101,15 @@ async function prepare(
   args: Args,
   onPhase: (text: string) => void,
 ): Promise<PreparedCommand> {
+  let step: PreparedCommand | undefined;
   try {
     chooseLoading(options, onPhase);
-    return await prepares[section]({ _: [section], ...options, config: file, quiet: args['quiet'] }, onPhase);
+    step = await prepares[section]({ _: [section], ...options, config: file, quiet: args['quiet'] }, onPhase);
+    await refuseUnusableInputs(step.locks);
+    await refuseWrongPrograms(step.locks);
+    return step;
   } catch (error) {
+    step?.dispose();
     if (!(error instanceof LockbenchError)) throw error;
     const message = error.message
       .split('\n')

@@ -14,6 +14,8 @@ import { topologiesByOption } from '../plan/resolve-strategies.js';
 import type { StrategyDescription } from '../plan/strategy-file.js';
 import { fileKey, isPath, parseStrategies, type StrategyText, isCommand } from '../plan/strategy-text.js';
 import { parsedOption, textOption, type Args } from './args.js';
+import { refuseDifferentTopologies } from '../measure/compare/experiment.js';
+import { refuseUnusableInputs } from '../measure/run/before-contact.js';
 import { externalServers, givenOptions } from './make-plan.js';
 import { backendNames } from '../backends/registry.js';
 import { isCallsFile } from '../user-code/calls-file.js';
@@ -55,6 +57,8 @@ export async function chooseComparison(
       : await resolveSide(candidate, { ...resolving, other: baseline, seed: first.plan.seed }).catch(
           renameOption(named[1]),
         );
+  await refuseUnusableInputs([first.side, second.side]);
+  refuseDifferentTopologies({ baseline: first.side, candidate: second.side, external });
   const { seed, servers, image, persistence, keyPrefix, contenders, keyChoice } = first.plan;
   const { ttlMs, holdMs, holdSpread, thinkMs, waitMs } = first.plan;
   const keys = given['keys'] === undefined ? null : first.plan.keys;

@@ -14,6 +14,7 @@ import { readSmallFile, whyUnreadable } from '../base/small-file.js';
 import { parseEndpoints, readRedisAuth } from '../backends/redis/external-url.js';
 import { addressesOf, addressOptions } from '../backends/addresses.js';
 import type { NodeEndpoint } from '../servers/endpoint.js';
+import { refuseBeforeContact } from '../measure/run/before-contact.js';
 import { catalogueFor, openCatalogue } from '../plan/catalogue.js';
 import { missingUnits } from '../plan/missing-units.js';
 import { resolvePlan } from '../plan/resolve.js';
@@ -42,7 +43,15 @@ export interface PlannedRun {
 /** @param defaults Options that apply unless the user or the scenario sets them. */
 export async function createPlan(args: Args, defaults: RawOptions = {}): Promise<PlannedRun> {
   const given = givenOptions(args);
-  if (given['plan'] !== undefined) return chooseStored(given, textOption(given, 'plan'));
+  const isStored = given['plan'] !== undefined;
+  const planned = await (isStored ? chooseStored(given, textOption(given, 'plan')) : chooseNew(args, given, defaults));
+  await refuseBeforeContact(planned.plan);
+  if (planned.plan.machines !== undefined)
+    (await import('../measure/machines/coordinator.js')).coordinatorEndpoint(textOption(given, 'join'), process.env);
+  return planned;
+}
+
+async function chooseNew(args: Args, given: RawOptions, defaults: RawOptions): Promise<PlannedRun> {
   const scenario =
     given['scenario'] === undefined
       ? {}

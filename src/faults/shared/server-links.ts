@@ -28,6 +28,19 @@ export interface ServerLinks {
   close(): Promise<void>;
 }
 
+/** Returns whether the clients of a lock reach their servers through proxies. */
+export function needsProxies(
+  { zonesMs, latencyMs }: Plan,
+  { topology }: StrategyPlan,
+  needs: readonly FaultNeeds[],
+): boolean {
+  return (
+    zonesMs !== undefined ||
+    latencyMs.length > 0 ||
+    needs.some((need) => need.relay === true || (need.movingAddress === true && topology.kind === 'replicated'))
+  );
+}
+
 export async function openServerLinks(
   plan: Plan,
   strategy: StrategyPlan,
@@ -36,17 +49,14 @@ export async function openServerLinks(
   peerProxies: PeerProxies | null = null,
 ): Promise<ServerLinks> {
   const { topology } = strategy;
-  const { zonesMs, latencyMs, seed } = plan;
+  const { zonesMs, seed } = plan;
   const shared = peerProxies?.shared ?? [];
   const needsReplicationProxies =
     topology.replicas > 0 &&
     shared.length === 0 &&
     (zonesMs !== undefined || needs.some((one) => one.replicationRelay));
-  const needsProxies =
-    zonesMs !== undefined ||
-    latencyMs.length > 0 ||
-    needs.some((need) => need.relay === true || (need.movingAddress === true && topology.kind === 'replicated'));
-  if (servers.endpoints.length === 0 || (!needsProxies && !needsReplicationProxies)) return direct(servers.endpoints);
+  if (servers.endpoints.length === 0 || (!needsProxies(plan, strategy, needs) && !needsReplicationProxies))
+    return direct(servers.endpoints);
   const thread = await openProxyThread();
   try {
     const roundTripsMs = clientRoundTripsMs(plan, topology);

@@ -163,7 +163,6 @@ async function onServers(
     const found = await hosts.all(sides.map((side) => plan[side]));
     const external = found.length > 0 && found.every(({ kind: how }) => how === 'external');
     observer.phase(external ? 'connecting to the servers' : 'starting the servers');
-    if (external) refuseDifferentTopologies(plan);
     servers = await provisionAll(
       hosts,
       sides.map((side) => plan[side]),
@@ -195,7 +194,12 @@ async function onServers(
  * Throws if the baseline and the candidate need different server topologies. With `--redis`, both locks must use the
  * same servers.
  */
-function refuseDifferentTopologies({ baseline, candidate }: ComparePlan): void {
+export function refuseDifferentTopologies({
+  baseline,
+  candidate,
+  external,
+}: Pick<ComparePlan, 'baseline' | 'candidate' | 'external'>): void {
+  if (external[baseline.backend] === undefined) return;
   const topologies = [baseline.topology, candidate.topology] as const;
   if (baseline.backend !== candidate.backend || topologies.some(({ kind }) => kind === 'none')) return;
   if (commonTopology(...topologies) !== null) return;

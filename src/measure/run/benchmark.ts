@@ -5,6 +5,7 @@ import { checkRecords } from './check-records.js';
 import { groupsOf, prepareLocks, simulateApps, startServers, whyToEndEarly } from './lock-group.js';
 import { failureOf, openRun } from './open-run.js';
 import { measurePhases } from './phases.js';
+import { refuseBeforeContact } from './before-contact.js';
 import type { BenchmarkOptions } from './run-options.js';
 import { RunRecords } from './run-records.js';
 import { warmUp } from './warm-up.js';
@@ -17,6 +18,7 @@ export type { BenchmarkOptions, RunOptions } from './run-options.js';
  * before the first round, this function throws instead.
  */
 export async function runBenchmark(plan: Plan, options: BenchmarkOptions): Promise<Result> {
+  await refuseBeforeContact(plan);
   const run = await openRun(plan, options);
   const records = new RunRecords(options);
   let endedEarly: string | null = null;

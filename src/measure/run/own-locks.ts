@@ -1,6 +1,7 @@
 /** Runs a correctness test on each lock from a user's file before the lock is benchmarked. */
+import { withoutPassword } from '../../backends/addresses.js';
 import { serverUrl } from '../../backends/registry.js';
-import { hidePasswords } from '../../base/passwords.js';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import {
   costKinds,
   type Claims,
@@ -14,7 +15,6 @@ import {
 import type { Observer } from '../../base/observer.js';
 import { serverUseText } from '../../user-code/server-use.js';
 import { testLock } from '../../verify/own-lock/lock-test.js';
-import { refuseLatency } from '../../verify/own-lock/sentinel-hint.js';
 import { growthKinds } from '../../contract/growth.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 import type { LockUnderTest } from './servers-in-use.js';
@@ -34,7 +34,6 @@ export async function testOwnLocks(
   const tested = await Promise.all(
     own.map(async ({ strategy, servers, keyPrefix }) => {
       const label = lockLabelOf(strategy);
-      if (plan.latencyMs.some((ms) => ms > 0)) await refuseLatency(strategy);
       const test = await testLock({
         strategy: { ...strategy, label },
         endpoints: servers.endpoints,
@@ -46,7 +45,8 @@ export async function testOwnLocks(
         onPhase: (text) => observer.phase(`${label}: ${text}`),
       });
       for (const text of test.findings.map(serverUseText)) if (text !== null) observer.note(`${label}: ${text}`);
-      return [label, strategy.backend === 'postgres' ? withOwnServer(test, plan) : test] as const;
+      const isOnOwnPostgres = strategy.backend === 'postgres' && plan.external.postgres !== undefined;
+      return [label, isOnOwnPostgres ? withOwnServer(test, servers.endpoints[0]) : test] as const;
     }),
   );
   return new Map([...known, ...tested]);
@@ -59,9 +59,8 @@ function countsGrowth({ thresholds }: Plan, { failover }: StrategyPlan): boolean
 }
 
 /** Adds the user's server to the replay commands, because a finding can need it, as with a pooler. */
-function withOwnServer(test: LockTest, { external }: Plan): LockTest {
-  if (external.postgres === undefined) return test;
-  const words = ['--postgres', external.postgres.map((one) => hidePasswords(serverUrl(one, 'postgres'))).join()];
+function withOwnServer(test: LockTest, endpoint: NodeEndpoint): LockTest {
+  const words = ['--postgres', serverUrl(withoutPassword(endpoint), 'postgres')];
   return {
     ...test,
     findings: test.findings.map((one) => (one.lockWords ? { ...one, lockWords: [...one.lockWords, ...words] } : one)),
