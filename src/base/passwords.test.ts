@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest';
+import { inspect } from 'node:util';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { hidePasswords, hideSecrets, rememberPassword, streamMasker } from './passwords.js';
 
 it.each([
@@ -19,6 +20,8 @@ it.each([
     "{ password: '***' } and host=db PGPASSWORD=*** port=1",
   ],
   ['{ host: db, password: abc, port: 1 }', {}, '{ host: db, password: ***, port: 1 }'],
+  ['the line password=... If so, password=...x', {}, 'the line password=... If so, password=***'],
+  ['the lines password=..., each once', {}, 'the lines password=..., each once'],
   ['the check did not pass: twice', {}, 'the check did not pass: twice'],
   ['--postgres postgres://db as postgres', { PGPASSWORD: 'postgres' }, '--postgres postgres://db as ***'],
   ['AUTH hunter2 failed', { REDIS_PASSWORD: 'hunter2' }, 'AUTH *** failed'],
@@ -48,6 +51,29 @@ describe('a password that lockbench has read', () => {
       expect(masked(line.slice(0, cut)) + masked(line.slice(cut)), `cut at ${cut}`).not.toMatch(/Qz|k\/w|abc|0123/);
     }
   });
+});
+
+describe.each(['Jv8\\"Rq5', 'Jv8\\"\'`Rq5', "Jv8 é/'\tRq5", 'Jv8-0123456789abcdef\nRq5-0123456789abcdef'.repeat(3)])(
+  'the secret %j',
+  (secret) => {
+    it.each<readonly [string, (text: string) => string]>([
+      ['console.log', (text) => inspect(['AUTH', text])],
+      ['console.log of JSON', (text) => inspect([JSON.stringify(text)])],
+      ['JSON in JSON', (text) => JSON.stringify(JSON.stringify(text))],
+      ['a query string', (text) => new URLSearchParams({ q: text }).toString()],
+      ['an SQL string', (text) => `'${text.replaceAll("'", "''")}'`],
+      ['a logged Buffer', (text) => inspect(Buffer.from(text))],
+    ])('is masked in %s', (_, write) => {
+      expect(hideSecrets(write(secret), { APP_SECRET: secret })).not.toMatch(/Jv8|Rq5|4a 76/);
+    });
+  },
+);
+
+it('masks the secret of a variable that is split between two chunks', () => {
+  vi.stubEnv('STRIPE_KEY', 'sk_live_4eC39Hq');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const masked = streamMasker();
+  expect(masked('using sk_live_4e') + masked('C39Hq\n')).toBe('using ***\n');
 });
 
 // Quadratic masking would take hours for each of these texts, so the test would run into its timeout.

@@ -2,7 +2,8 @@
  * Masks secrets in text that lockbench did not write, such as a server's reply or the output of a user's lock. Every
  * password that lockbench reads or generates is collected here. All functions take time in proportion to the text.
  */
-import { unescape } from 'node:querystring';
+import { secretsIn, shortestSecret } from './secret-variables.js';
+import { spellingsOf } from './spellings.js';
 
 const mask = '***';
 
@@ -14,10 +15,7 @@ delete process.env[passwordsVariable];
 
 /** Makes `hideSecrets` mask a password from now on, in this thread and in the processes that it starts. */
 export function rememberPassword(password: string | undefined): void {
-  if (password === undefined || password === '') return;
-  // A lock gets its password inside a URL, and a logger can print it as JSON.
-  for (const spelling of [password, encodeURIComponent(password), JSON.stringify(password).slice(1, -1)])
-    passwords.add(spelling);
+  if (password !== undefined && password !== '') passwords.add(password);
 }
 
 export const knownPasswords = (): readonly string[] => [...passwords];
@@ -39,26 +37,27 @@ export function hidePasswords(text: string): string {
   });
 }
 
-/** Matches a password after its name, as in `password=x`, `"password":"x"` or `password: 'x'`. */
+/** Matches a password after its name, as in `password=x`, `"password":"x"` or `password: 'x'`. The value `...` is a placeholder. */
 const namedPassword =
-  /(\b(?:\w*pass(?:word|wd)|pass|pwd|\w*secret)\\?["']?\s*(?:=\s*|:\s*(?=\\?["'])))(?:(\\?["']).*?\2|[^\s&;,)]+)/gi;
+  /(\b(?:\w*pass(?:word|wd)|pass|pwd|\w*secret)\\?["']?\s*(?:=\s*|:\s*(?=\\?["'])))(?:(\\?["']).*?\2|(?!\.\.\.(?![^\s,]))[^\s&;,)]+)/gi;
 /** Matches `password: x`. The name `pass` does not count here, because it also ends ordinary sentences. */
 const unquotedPassword = /(\b(?:\w*pass(?:word|wd)|pwd|\w*secret)["']?:[ \t]*)(?!\\?["'])[^\s,;)}]+/gi;
-const secretVariable = /PASS|SECRET|TOKEN|AUTH$|API_?KEY/i;
-/** A shorter value, such as `1` or `true`, also occurs inside harmless words. */
-const shortestSecret = 6;
 /** Matches a password such as `postgres`, which is also a part of options and addresses. */
 const plainWord = /^[a-z]{1,9}$/;
 /** The start of a secret is masked if it has this many characters, because Redis cuts the arguments that it quotes. */
 const shortestPrefix = 16;
 
-function secretsIn(env: NodeJS.ProcessEnv): string[] {
-  const values = Object.entries(env).flatMap(([name, value = '']) => {
-    const [, inAddress] = /\/\/[^\s/:@]*:(\S+)@/.exec(value) ?? [];
-    if (inAddress !== undefined) return [inAddress, unescape(inAddress)];
-    return secretVariable.test(name) ? [value] : [];
+/** Caches the spellings of each secret, because a lock can log thousands of lines per second. */
+const spellings = new Map<string, readonly string[]>();
+
+/** Returns every spelling of every secret. The longest comes first, because one secret can contain another. */
+function allSpellings(env: NodeJS.ProcessEnv): readonly string[] {
+  const all = [...passwords, ...secretsIn(env)].flatMap((secret) => {
+    const known = spellings.get(secret) ?? spellingsOf(secret);
+    spellings.set(secret, known);
+    return known;
   });
-  return values.filter(({ length }) => length >= shortestSecret);
+  return [...new Set(all)].sort((a, b) => b.length - a.length);
 }
 
 /** Masks a password where it stands alone, but not inside a word, an option or the scheme of a URL. */
@@ -93,8 +92,10 @@ function hideStart(text: string, secret: string): string {
  * `password=x`. Call it before cutting a text, because the cut could leave a part of a secret that is not recognised.
  */
 export function hideSecrets(text: string, env: NodeJS.ProcessEnv = process.env): string {
-  // The longest comes first, because one secret can contain another.
-  const secrets = [...passwords, ...secretsIn(env)].sort((a, b) => b.length - a.length);
+  return hideAll(text, allSpellings(env));
+}
+
+function hideAll(text: string, secrets: readonly string[]): string {
   let masked = text;
   for (const secret of secrets) masked = hideWhole(masked, secret);
   for (const secret of secrets) masked = hideStart(masked, secret);
@@ -109,13 +110,13 @@ export function maskIfSecret(name: string, json: string): string {
 }
 
 /** Returns the index from which the rest of a chunk could belong to a password that continues in the next chunk. */
-function startOfOpenPassword(text: string): number {
+function startOfOpenPassword(text: string, secrets: readonly string[]): number {
   let start = text.length;
-  for (const password of passwords)
+  for (const password of secrets)
     for (let at = Math.max(0, text.length - password.length + 1); at < start; at += 1)
       if (password.startsWith(text.slice(at))) start = at;
   // The end of a complete password can look like the start of the next one.
-  for (const password of passwords) {
+  for (const password of secrets) {
     const at = text.lastIndexOf(password, start - 1);
     if (at >= 0 && at < start && at + password.length > start) start = at;
   }
@@ -130,8 +131,9 @@ export function streamMasker(): (chunk: string) => string {
   let heldBack = '';
   return (chunk) => {
     const text = heldBack + chunk;
-    const end = startOfOpenPassword(text);
+    const secrets = allSpellings(process.env);
+    const end = startOfOpenPassword(text, secrets);
     heldBack = text.slice(end);
-    return hideSecrets(text.slice(0, end));
+    return hideAll(text.slice(0, end), secrets);
   };
 }
