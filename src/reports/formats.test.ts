@@ -166,6 +166,20 @@ describe('markdown', () => {
     );
   });
 
+  it('escapes titles, and keeps a command with | inside its cell', () => {
+    const title = '<img src=x>';
+    const page = conformancePage(conformDocument);
+    const cells = [{ text: 'run: npx lockbench --strategy a|<b>' }];
+    const blocks = [
+      { kind: 'facts', title, facts: [] },
+      { kind: 'findings', title, findings: [] },
+      { kind: 'table', title, label: 'lock', rows: [{ label: 'a' }], columns: [{ title: 'hint', cells }], remarks: [] },
+    ] as unknown as Page['blocks'];
+    const text = markdown.render({ ...page, title, blocks });
+    expect(text.match(/^#+ \\<img src=x\\>$/gm)).toHaveLength(4);
+    expect(text).toContain('| run: `npx lockbench --strategy a\\|<b>` |');
+  });
+
   it('escapes markup and mentions of people', () => {
     const text = rendered(markdown, result([run('single', { incidents: [nasty] })]));
     expect(text).toContain('\\<\\&\\>"');

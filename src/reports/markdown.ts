@@ -47,7 +47,7 @@ export default {
     ];
     const isBold = (at: number): boolean => at === 0 || verdict.kind !== 'status';
     const opening = top.map((text, at) => (isBold(at) ? `**${escaped(text)}**  ` : `${escaped(text)}  `));
-    const start = verdict.kind === 'load-test' ? overviewLines(verdict.overview) : [[`## ${title}`], opening];
+    const start = verdict.kind === 'load-test' ? overviewLines(verdict.overview) : [[`## ${escaped(title)}`], opening];
     const parts = [...start, ...(isFolded ? folded : details)];
     return `${parts
       .filter((lines) => lines.length > 0)
@@ -87,9 +87,9 @@ function blockLines(block: Block): readonly string[] {
     case 'matrix':
       return matrixLines(block);
     case 'timeline':
-      return [`### ${block.title}`, '', ...codeBlock(drawTimeline(block, timelineWidth).map(({ text }) => text))];
+      return [...titleLines(block.title), ...codeBlock(drawTimeline(block, timelineWidth).map(({ text }) => text))];
     case 'facts':
-      return [`### ${block.title}`, '', ...block.facts.map((fact) => `- ${factText(fact)}`)];
+      return [...titleLines(block.title), ...block.facts.map((fact) => `- ${factText(fact)}`)];
     case 'lanes':
     case 'trace':
       return [...titleLines(block.title), ...codeBlock(traceLines(block, timelineWidth))];
@@ -98,7 +98,7 @@ function blockLines(block: Block): readonly string[] {
     case 'lines':
       return [...titleLines(block.title), ...labelledList(block.lines)];
     case 'findings':
-      return [`### ${block.title}`, '', ...block.findings.flatMap(findingLines)];
+      return [...titleLines(block.title), ...block.findings.flatMap(findingLines)];
   }
 }
 
@@ -124,7 +124,7 @@ function titledTrace(trace: NonNullable<Diagnostic['trace']>): readonly string[]
   const block = codeBlock(traceLines(trace, timelineWidth));
   if (trace.kind !== 'evidence') return [escaped(trace.title), '', ...block];
   // Evidence can take a screen for each run, and would push the tables out of sight.
-  return [`<details><summary>${trace.title}</summary>`, '', ...block, '', '</details>'];
+  return [`<details><summary>${inHtml(trace.title)}</summary>`, '', ...block, '', '</details>'];
 }
 
 function diagnosticLines({ label, name, summary, place, explanation, trace, actions }: Diagnostic): readonly string[] {
@@ -157,7 +157,7 @@ function tableLines({ title, label, rows, columns, remarks, legend = [] }: Table
     ...rows.flatMap((row, at) => [
       ...headingLines(at),
       line([
-        codeInTable(row.label),
+        code(row.label),
         ...columns.map(({ cells }) => escaped(cells[at].text)),
         ...(hasRemarks ? [escaped(row.remark?.trim() ?? '')] : []),
       ]),
@@ -178,7 +178,7 @@ function matrixLines({ label, columns, rows }: Matrix): readonly string[] {
     '',
     line([label, ...columns.map((column) => column.label)].map(escaped)),
     line([label, ...columns].map(() => '---')),
-    ...rows.map((row) => line([`${codeInTable(row.label)}<br>${escaped(row.text)}`, ...row.cells.map(cell)])),
+    ...rows.map((row) => line([`${code(row.label)}<br>${escaped(row.text)}`, ...row.cells.map(cell)])),
     '',
     ...notes.map((note, at) => `[^${at + 1}]: ${escaped(note)}`),
   ];
@@ -197,8 +197,9 @@ function factText({ labels, text }: Fact): string {
   return `${labels.length > 0 ? `${labels.map(code).join(', ')}: ` : ''}${escaped(text)}`;
 }
 
+/** Returns a table row. Escapes the `|` in code too, because it would end the cell, and so also the code. */
 function line(cells: readonly string[]): string {
-  return `| ${cells.join(' | ')} |`;
+  return `| ${cells.map((cell) => cell.replace(/(?<!\\)(?:\\\\)*(?=\|)/g, '$&\\')).join(' | ')} |`;
 }
 
 function codeBlock(lines: readonly string[]): readonly string[] {
@@ -209,7 +210,16 @@ function codeBlock(lines: readonly string[]): readonly string[] {
 function escaped(text: string): string {
   const [prose, command] = splitAtCommand(printable(text));
   if (command !== null) return `${escaped(prose)} ${code(command)}`;
-  return prose.replace(/[\\`*_[\]<>|#~$&]/g, '\\$&').replace(/(^|[^A-Za-z0-9])@/g, '$1@\u200b');
+  return withoutMentions(prose.replace(/[\\`*_[\]<>|#~$&]/g, '\\$&'));
+}
+
+function withoutMentions(text: string): string {
+  return text.replace(/(^|[^A-Za-z0-9])@/g, '$1@\u200b');
+}
+
+/** Escapes text inside an HTML element, where the backslashes of Markdown have no effect. */
+function inHtml(text: string): string {
+  return withoutMentions(printable(text)).replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
 /** Returns text as code. If it contains backticks, more backticks must enclose it. */
@@ -218,9 +228,4 @@ function code(text: string): string {
   const mark = '`'.repeat(longest + 1);
   const space = longest > 0 ? ' ' : '';
   return mark + space + printable(text) + space + mark;
-}
-
-/** Escapes `|`, because it ends a table cell even within code. */
-function codeInTable(text: string): string {
-  return code(text).replaceAll('|', '\\|');
 }
