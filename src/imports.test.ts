@@ -37,7 +37,8 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/backends': ['src/servers'],
   strategies: ['src/backends/registry.ts'],
   'src/faults': ['src/servers', 'src/backends'],
-  'src/plan/revisions': [],
+  // The guardian deletes a checkout after `kill -9`.
+  'src/plan/revisions': ['src/servers/guardian.ts'],
   'src/plan': [
     'src/backends/registry.ts',
     'src/plan/revisions',

@@ -9,6 +9,7 @@ import {
   rmSync,
   symlinkSync,
   utimesSync,
+  writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -327,8 +328,9 @@ describe('a command in the copy', () => {
     expect(textIn(app.folder, 'node_modules/stored/index.js')).toBe('stored');
   });
 
-  it('ends with lockbench after kill -9, and the next run removes only that copy', async () => {
+  it('ends with lockbench after kill -9, leaves no .env behind, and the next run removes only abandoned copies', async () => {
     const app = repositoryWith({});
+    writeFileSync(join(app.folder, '.env'), 'STRIPE_KEY=sk_live_1');
     const temp = makeTempFolder();
     vi.stubEnv('TMPDIR', temp);
     const program = `const { checkOut } = await import(${JSON.stringify(new URL('./checkout.js', import.meta.url).href)});
@@ -341,13 +343,14 @@ describe('a command in the copy', () => {
     const nextCopy = async (name: string): Promise<string> =>
       basename(dirname((await checkOut(app.folder, name, quiet)).tree));
     const kept = [await nextCopy('main'), 'lockbench-revision-00000000-1-recent', 'lockbench-revision-my-notes'];
-    expect(readdirSync(temp)).toContain(killed);
+    expect(existsSync(join(temp, killed, 'current', '.env'))).toBe(true);
     child.kill('SIGKILL');
     await once(child, 'exit');
     expect(await processesLeftIn(temp)).toEqual([]);
-    for (const name of [...kept.slice(1), 'lockbench-revision-00000000-1-oldest']) {
+    await expect.poll(() => readdirSync(temp), { timeout: 60_000 }).not.toContain(killed);
+    for (const name of [...kept.slice(1), killed, 'lockbench-revision-00000000-1-oldest']) {
       mkdirSync(join(temp, name));
-      if (!name.endsWith('recent')) utimesSync(join(temp, name), 0, 0);
+      if (!name.endsWith('recent') && name !== killed) utimesSync(join(temp, name), 0, 0);
     }
     kept.push(await nextCopy('HEAD'));
     expect(readdirSync(temp).toSorted()).toEqual(kept.toSorted());

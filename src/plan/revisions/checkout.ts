@@ -12,13 +12,14 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, delimiter, dirname, isAbsolute, join, relative } from 'node:path';
-import { hidePasswords } from '../../base/passwords.js';
+import { hideSecrets } from '../../base/passwords.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { currentName, revisionPrefix, treeName } from '../../user-code/revision-folder.js';
 import { newProcessFolder } from '../../base/temp-folder.js';
 import { printable } from '../../base/terminal-text.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { PackageChange } from '../../contract/package-change.js';
+import { openGuardian, type Guardian } from '../../servers/guardian.js';
 import { baseOf, findRevision } from './commits.js';
 import { isIgnored, repositoryOf, withoutRepository } from './git.js';
 import { isInside, placeInCopy, realPath, type Trees } from './links.js';
@@ -51,14 +52,17 @@ export interface CheckoutOptions {
 
 const keptOutputLines = 8;
 const checkouts = new Map<string, Promise<Checkout>>();
-const folders: string[] = [];
+const folders: { readonly path: string; readonly guardian: Guardian }[] = [];
 /** Process group IDs of the install and build commands that are still running. */
 const running = new Set<number>();
 
 export function removeCheckouts(): void {
   for (const pid of running) process.kill(-pid, 'SIGKILL');
   running.clear();
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  for (const { path, guardian } of folders.splice(0)) {
+    rmSync(path, { recursive: true, force: true, maxRetries: 5 });
+    void guardian.close();
+  }
   checkouts.clear();
 }
 
@@ -80,7 +84,8 @@ async function copy(folder: string, name: string, options: CheckoutOptions): Pro
   const root = await repositoryOf(folder);
   if (!process.listeners('exit').includes(removeCheckouts)) process.once('exit', removeCheckouts);
   const top = newProcessFolder(revisionPrefix);
-  folders.push(top);
+  // The copy gets the user's .env files, so it must also disappear after `kill -9`.
+  folders.push({ path: top, guardian: openGuardian(top) });
   const trees = { root, tree: join(top, treeName) };
   const repository = await TempRepository.open(trees, onPhase);
   const revision = await findRevision(repository, name);
@@ -101,6 +106,7 @@ async function copy(folder: string, name: string, options: CheckoutOptions): Pro
   await addPackages(trees, projects, installation, isWritten ? 'copy' : 'link');
   if (installation !== null) await applyPatches(trees.tree, projects, installation);
   // The user's .env files are local settings that apply to every revision. Some password managers make them pipes.
+  // A file is copied instead of linked, because a build command that writes .env would change the user's file.
   for (const file of readdirSync('.').filter((one) => /^\.env(\.|$)/.test(one) && !existsSync(join(current, one)))) {
     const stats = statSync(file, { throwIfNoEntry: false });
     if (stats?.isFile() === true) copyFileSync(file, join(current, file));
@@ -155,7 +161,7 @@ function run(command: string, cwd: string, trees: Trees, failure: string): Promi
   return new Promise((resolve, reject) =>
     child.on('close', (code) => {
       if (code === 0) return resolve();
-      const lines = hidePasswords(output).trim().split('\n').slice(-keptOutputLines);
+      const lines = hideSecrets(output).trim().split('\n').slice(-keptOutputLines);
       const message = [`${failure}. The command ${command} ended with ${code}:`, ...lines].join('\n');
       reject(
         new LockbenchError('SERVER_FAILED', message, 'Check that this command works in a clone of that revision.'),
