@@ -11,6 +11,7 @@ import { currentPlace } from '../user-code/user-code.js';
 import { warnUser } from '../user-code/warnings.js';
 import { currentPermission } from '../user-code/permission.js';
 import { backends } from './registry.js';
+import { hideSecrets } from '../base/passwords.js';
 
 export interface OtherServer {
   /** `host:port`, or the path of a Unix socket. */
@@ -72,7 +73,7 @@ export function notAllowedError(
 
 /** Returns the notice that the user sees before a lock first sends data to unexpected servers. */
 export function announcement({ label, env = [] }: OwnLock, servers: readonly OtherServer[]): string {
-  const addresses = servers.map(({ address }) => address);
+  const addresses = servers.map(({ address }) => hideSecrets(address));
   const advice = env.length === 0 ? `. ${adviceFor(servers)}` : '';
   return (
     `${label} connects to ${addresses.join(' and ')}, which lockbench did not provide for this test. The test puts ` +

@@ -23,3 +23,8 @@ it.each([
   ['GITHUB_SHA', '58288c00a1b2c3d4e5f60718293a4b5c6d7e8f90'],
   ['GITHUB_REF_NAME', 'FixTheCheckoutLockOnRedis7'],
 ])('finds none in %s', (name, value) => expect(secretsIn({ [name]: value })).toEqual([]));
+
+it('counts the host that a client would take from a password as a secret, but no other host', () => {
+  const found = secretsIn({ A: 'postgres://u:Pa@Rt#x@db/app', B: 'redis://:p@ss/w@cache', C: 'redis://cache:7000' });
+  expect(found.filter((one) => /:\d+$/.test(one))).toEqual(['rt:5432', 'ss:6379']);
+});

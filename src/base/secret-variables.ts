@@ -1,5 +1,6 @@
 /** Finds the secrets in environment variables. Masking an ordinary value, such as a lock name, would garble the output. */
 import { unescape } from 'node:querystring';
+import { hasAtAfterHost } from './address-text.js';
 
 const secretName = /PASS|SECRET|TOKEN|AUTH$|API_?KEY/i;
 /** Matches names such as STRIPE_KEY, whose value is a secret unless it looks ordinary. */
@@ -32,10 +33,18 @@ function secretsOfUrl(url: URL, isLikely: boolean): string[] {
   return [...parameters.map(([, value]) => value), ...user, ...inPath];
 }
 
+/** Returns the `host:port` that a client takes from a database's address with an `@` after its host. It is a part of the login. */
+function falseHostOf(value: string, { protocol, hostname, port }: URL): string[] {
+  const usualPort = /^(redis|valkey)/.test(protocol) ? 6379 : 5432;
+  return hasAtAfterHost(value) && !protocol.startsWith('http')
+    ? [`${hostname.toLowerCase()}:${port || usualPort}`]
+    : [];
+}
+
 function secretsOf(name: string, value: string): string[] {
   const isLikely = likelyName.test(name) && !ordinaryName.test(name);
   const url = value.includes('://') ? URL.parse(value) : null;
-  const ofUrl = url === null ? [] : secretsOfUrl(url, isLikely);
+  const ofUrl = url === null ? [] : [...secretsOfUrl(url, isLikely), ...falseHostOf(value, url)];
   const [, password] = /\/\/[^\s/:@]*:(\S+)@/.exec(value) ?? [];
   if (password !== undefined) return [password, unescape(password), ...ofUrl];
   if (secretName.test(name)) return [value, ...ofUrl];

@@ -1,6 +1,7 @@
 /** Passes what the guards have done from any thread or child process on to the main process, which reports it. */
 import { BroadcastChannel, isMainThread } from 'node:worker_threads';
 import { printable } from '../base/terminal-text.js';
+import { hideSecrets } from '../base/passwords.js';
 
 /** A side effect of the user's code that a guard has prevented. */
 export interface Blocked {
@@ -61,7 +62,7 @@ export function blockedTexts(all: readonly Blocked[] = [...blocked.values()]): r
     const others = own.length > mostNamed ? ` and ${own.length - mostNamed} more` : '';
     const places = [...new Set(named.flatMap(({ place }) => place ?? []))];
     const where = places.length === 0 ? '' : ` (${places.join(', ')})`;
-    return printable(sentence(`${named.map(({ target }) => target).join(', ')}${others}${where}`));
+    return printable(hideSecrets(sentence(`${named.map(({ target }) => target).join(', ')}${others}${where}`)));
   });
 }
 
