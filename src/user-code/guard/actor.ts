@@ -61,7 +61,7 @@ const isRunning = (work?: Work): boolean => work?.origin.endedMs === Infinity;
 export function isAppTimer(stack: Error): boolean {
   const [library] = packagesIn(stack);
   return library === undefined
-    ? placeIn(stack) !== null && !stack.stack!.includes('node:internal/deps')
+    ? placeIn(stack) !== null && !String(stack.stack).includes('node:internal/deps')
     : !clients.test(library);
 }
 
@@ -108,7 +108,8 @@ export function currentActor(): Actor {
   if (work === undefined) return app === null && isCalledByLockbench(stack) ? 'named' : 'background';
   const { kind, endedMs } = work.origin;
   if (kind === 'background') return 'background';
-  const isAwaited = !work.isTimer && /\bawaitedByLockbench\b|ModuleJob(Sync)?\.run|Module\._compile/.test(stack.stack!);
+  const isAwaited =
+    !work.isTimer && /\bawaitedByLockbench\b|ModuleJob(Sync)?\.run|Module\._compile/.test(String(stack.stack));
   if (isRunning(latestSetup) && (work.origin === latestSetup?.origin || isAwaited)) return 'setup';
   const isAfterCall = kind === 'call' && !work.isTimer && nowMs() < endedMs + graceMs;
   return isRunning(work) || isAwaited || isAfterCall ? 'named' : 'background';

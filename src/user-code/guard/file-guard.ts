@@ -95,7 +95,7 @@ function backUp({ harmed, isRecursive = false }: Changes): void {
 
 /** Node.js does the work of `rm` and `cp` through other guarded functions, after the whole call was checked. */
 function isPartOfCheckedCall(): boolean {
-  const frames = stackHere(10).stack!.split('\n').slice(1);
+  const frames = String(stackHere(10).stack).split('\n').slice(1);
   const caller = frames.find((line) => !/\/(user-code|virtual-time)\//.test(line) || line.includes('node:'));
   return /node:internal\/fs\/(rimraf|cp\/)/.test(caller ?? '');
 }

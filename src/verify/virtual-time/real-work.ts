@@ -97,7 +97,7 @@ export function refuseRealWork(
     target: object,
     names: RegExp,
     what: string | ((args: unknown[]) => LockbenchError),
-    isExempt = (_: unknown[]) => false,
+    isExempt: (args: unknown[]) => boolean = () => false,
   ): void => {
     const check = (args: unknown[]): void => {
       if (time.current !== null && !isCompiling() && !isExempt(args))
