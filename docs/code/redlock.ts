@@ -8,6 +8,9 @@
 // whose key is set on a bare majority is aborted if one of those servers fails. A renewal does not restore a lost key,
 // so a rolling restart without persistence aborts a long job.
 //
+// Configuration: a server that rejects the password, ACL or certificate cannot vote, and causes a process warning. If
+// too few servers are left for a majority, calls fail immediately.
+//
 // Safety: two jobs can run concurrently if a server loses a key (restart, eviction, failover to a replica) or its clock
 // jumps. Keep a crashed server down for longer than the longest TTL in use.
 //
@@ -19,12 +22,21 @@ let servers: Server[] | undefined;
 let isClosed = false;
 /** The servers whose last command has failed. */
 const failing = new Set<Server>();
+/** The servers that have caused a warning, and have not worked since. */
+const reported = new Set<Server>();
 
 function readServers(): Server[] {
   const urls = process.env['REDIS_URLS']?.match(/[^,\s]+/g) ?? [];
   const all = urls.map((url) => serverAt(url, 'REDIS_URLS'));
   if (all.length >= 3 && new Set(all.map(({ address }) => address)).size === all.length) return all;
   throw new PermanentError('REDIS_URLS must have the addresses of 3 or more different servers, separated by commas');
+}
+
+/** Warns once about a misconfigured server, which the majority would otherwise hide until another server fails. */
+function report(server: Server, error: unknown): void {
+  if (!(error instanceof PermanentError) || reported.has(server)) return;
+  reported.add(server);
+  process.emitWarning(`Redlock cannot use one of its servers. ${error.message}`, 'RedlockWarning');
 }
 
 /**
@@ -44,9 +56,11 @@ function vote(ask: (server: Server) => Promise<boolean>): Promise<boolean> {
         if (await ask(server)) yes += 1;
         else no += 1;
         failing.delete(server);
+        reported.delete(server);
       } catch (error) {
         errors.push(error as Error);
         failing.add(server);
+        report(server, error);
       }
       pending.delete(server);
       if (yes >= majority || no > minority) return resolve(yes >= majority);

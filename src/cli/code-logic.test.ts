@@ -1,16 +1,8 @@
 /** The logic of `docs/code/`, with a written store and a clock that only the test moves. */
-import { readFileSync } from 'node:fs';
-import { compileFunction } from 'node:vm';
 import { describe, expect, it, vi } from 'vitest';
 import { withFakeTimers } from '../measure/worker/contender.testing.js';
 import { delay, nowMs } from '../base/clock.js';
-
-/** Runs a compiled file with the given values in place of its imports and globals, and returns one export. */
-function load<T>(file: string, name: string, scope: object): T {
-  const code = readFileSync(new URL(`../../docs/code/${file}.js`, import.meta.url), 'utf8');
-  const body = `${code.replace(/^import .*|^export /gm, '')}\nreturn ${name};`;
-  return (compileFunction(body, Object.keys(scope)) as (...values: unknown[]) => T)(...Object.values(scope));
-}
+import { load } from './code.testing.js';
 
 type Job = (lease: { signal: AbortSignal }) => Promise<unknown>;
 type WithLock = (name: string, ttlMs: number, job: Job, waitMs: number, maxHoldMs: number) => Promise<unknown>;
@@ -124,6 +116,22 @@ describe('Redlock', () => {
     });
     expect(await store.take().then((grant) => (grant ? 'granted' : 'taken'), String)).toContain(expected);
     expect(release).toHaveBeenCalledTimes(releases);
+  });
+
+  it('warns once about a misconfigured server, and again only after it has worked', async () => {
+    const emitWarning = vi.fn();
+    const rejected = () => Promise.reject(new TypeError('WRONGPASS'));
+    let third = broken as () => Promise<boolean>;
+    const serverAt = (address: string) => ({ address, take: async () => address !== 'c' || third() });
+    const scope = { serverAt, process: { env: { REDIS_URLS: 'a,b,c' }, emitWarning }, PermanentError: TypeError };
+    const store = load<{ take(): Promise<unknown> }>('redlock', 'store', scope);
+    const warnings: number[] = [];
+    for (third of [broken, rejected, rejected, async () => true, rejected]) {
+      expect(await store.take()).toEqual({});
+      await delay(1);
+      warnings.push(emitWarning.mock.calls.length);
+    }
+    expect(warnings).toEqual([0, 1, 1, 1, 2]);
   });
 });
 

@@ -21,6 +21,8 @@ interface Lock {
   withLock<T>(name: string, ttlMs: number, job: Job<T>, waitMs?: number, maxHoldMs?: number): Promise<T>;
   close(): Promise<void>;
   LockTimeout: typeof Error;
+  /** The process warnings of this copy. */
+  warnings: string[];
 }
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
@@ -140,7 +142,9 @@ describe('the written Redis locks', () => {
     async function load(urls = direct(), edit = (text: string) => text): Promise<Lock> {
       const file = join(room, 'dist', `${randomUUID()}.js`);
       const text = edit(readFileSync(join(room, 'dist', `${id}.js`), 'utf8'));
-      writeFileSync(file, `const process = { env: ${JSON.stringify(envOf(urls))} };\n${text}`);
+      const ownProcess = `export const warnings = [];
+        const process = { env: ${JSON.stringify(envOf(urls))}, emitWarning: (text) => warnings.push(text) };`;
+      writeFileSync(file, `${ownProcess}\n${text}`);
       const lock = (await import(pathToFileURL(file).href)) as Lock;
       cleanups.push(lock.close);
       return lock;
@@ -289,6 +293,14 @@ describe('the written Redis locks', () => {
     });
 
     if (design === 'single') return;
+
+    it('keeps working if one server rejects the password, and warns once without showing it', async ({ expect }) => {
+      const lock = await load([...direct().slice(0, 2), urlOf(ports[2], 'wrong-secret')]);
+      await expect.poll(() => use(lock).then(() => lock.warnings), { timeout: patienceMs }).not.toEqual([]);
+      expect(await use(lock)).toBe('done');
+      expect(lock.warnings).toEqual([expect.stringMatching(`Redis at 127.0.0.1:${ports[2]} .*WRONGPASS`)]);
+      expect(lock.warnings[0]).not.toContain('secret');
+    });
 
     it('does not wait in a split vote for a server that has failed before', async ({ expect }) => {
       const { lock, proxies } = await loadBehindProxies();
