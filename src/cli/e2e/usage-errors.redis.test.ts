@@ -92,13 +92,14 @@ describe('--report', () => {
   });
 
   mkdirSync(join(room, 'stored'));
+  writeFileSync(join(room, 'old.html'), 'an earlier report');
   for (const name of ['plan', 'summary']) writeFileSync(join(room, 'stored', `${name}.json`), '{}');
   eachCase(
     [
-      ['--report html story.html', 'Did you mean --report html=story-2.html?'],
-      ['--format story.html', 'use --report story-2.html'],
-      ['--out story.html', 'use --report story-2.html'],
-      ['--output story.html', 'use --report story-2.html'],
+      ['--report html old.html', 'Did you mean --report html=old-2.html?'],
+      ['--format old.html', 'use --report old-2.html'],
+      ['--out old.html', 'use --report old-2.html'],
+      ['--output old.html', 'use --report old-2.html'],
       ['--report story.pdf', 'does not show its format'],
       ['--report a.html,b.json', 'expected one file'],
       ['--report stored/summary.json', 'report stored/summary.json'],
