@@ -84,3 +84,9 @@ it.each(['{"u":"http://api.example:8080/v1/a"},', '//a:', 'password', "pwd:'\n",
     expect(hideSecrets(`${text}\npassword=x`, {}).slice(-13)).toBe('\npassword=***');
   },
 );
+
+it('masks the whole of a secret that contains a shorter one', () => {
+  expect(hideSecrets('sent key-9f3a7c-live-81d2', { A_TOKEN: '9f3a7c', B_TOKEN: 'key-9f3a7c-live-81d2' })).toBe(
+    'sent ***',
+  );
+});

@@ -1,5 +1,8 @@
-/** Reads text files in UTF-8 or UTF-16. Editors on Windows may save files as UTF-16. */
+/** Reads text files in UTF-8, or in UTF-16 with a byte order mark, as editors on Windows may save them. */
+import { isUtf8 } from 'node:buffer';
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import type * as Encoding from '@exodus/bytes/encoding-lite.js';
 
 const limitBytes = 16 * 1024 * 1024;
 const chunkBytes = 64 * 1024;
@@ -35,30 +38,16 @@ export function readTextFile(path: string): string {
   return decodeText(readFileSync(path));
 }
 
-export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';
-
-/**
- * Detects the encoding from the first two bytes of a file. A byte-order mark or a zero byte means UTF-16. Assumes that
- * the text begins with an ASCII character.
- */
-export function encodingOf([first, second]: Uint8Array): Encoding {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  return (first === 0xfe && second === 0xff) || (first === 0 && second !== 0) ? 'utf-16be' : 'utf-8';
-}
-
-/** Returns the text without a byte-order mark. Throws if the encoding is unknown, instead of guessing characters. */
+/** Returns the text without a byte order mark. Throws if the encoding is unknown, instead of guessing characters. */
 export function decodeText(bytes: Uint8Array): string {
-  const encoding = encodingOf(bytes);
-  const read = (fatal: boolean): string => new TextDecoder(encoding, { fatal }).decode(bytes);
-  let text: string;
-  try {
-    text = read(true);
-  } catch {
-    const line = read(false).split('\ufffd', 1)[0].split('\n').length;
-    throw new Error(`line ${line} has characters that are not stored as UTF-8. Save the file as UTF-8`);
-  }
+  // Loading the package takes 10 ms, which the many processes that read no file should not pay.
+  const { legacyHookDecode } = createRequire(import.meta.url)('@exodus/bytes/encoding-lite.js') as typeof Encoding;
+  const text = legacyHookDecode(bytes);
   if (text.includes('\0')) throw new Error('the file is not a text file in UTF-8. Save it as UTF-8');
-  return text;
+  const wrongAt = isUtf8(bytes) ? -1 : text.indexOf('\ufffd');
+  if (wrongAt < 0) return text;
+  const line = text.slice(0, wrongAt).split('\n').length;
+  throw new Error(`line ${line} has characters that are not stored as UTF-8. Save the file as UTF-8`);
 }
 
 export function whyUnreadable(error: unknown): string {

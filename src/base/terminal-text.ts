@@ -2,21 +2,14 @@
  * Colours text for terminals, and escapes control characters. Pad a text before colouring it, because the colour codes
  * add to its length.
  */
+import { styleText } from 'node:util';
 
 export type TextStyle = 'bold' | 'dim' | 'red' | 'yellow' | 'green';
 export type Paint = (ink: TextStyle, text: string) => string;
 
-const codes: Readonly<Record<TextStyle, readonly [on: number, off: number]>> = {
-  bold: [1, 22],
-  dim: [2, 22],
-  red: [31, 39],
-  yellow: [33, 39],
-  green: [32, 39],
-};
-
 export function painter(colour: boolean): Paint {
   if (!colour) return (_, text) => text;
-  return (ink, text) => (text === '' ? '' : `\u001b[${codes[ink][0]}m${text}\u001b[${codes[ink][1]}m`);
+  return (ink, text) => (text === '' ? '' : styleText(ink, text, { validateStream: false }));
 }
 
 /**

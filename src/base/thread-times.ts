@@ -1,5 +1,6 @@
 /** Reads CPU times from /proc on Linux. On other systems, all functions return null. */
 import { readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
+import { sum } from './sum.js';
 
 export interface ScheduleTimes {
   readonly cpuNs: number;
@@ -71,7 +72,7 @@ export interface MachineTimes {
 export function machineTimes(): MachineTimes | null {
   try {
     const fields = readFileSync('/proc/stat', 'utf8').split('\n', 1)[0].trim().split(/\s+/).slice(1, 9).map(Number);
-    const total = fields.reduce((sum, field) => sum + field, 0);
+    const total = sum(fields);
     return { busy: total - fields[3] - fields[4], steal: fields[7] ?? 0, total };
   } catch {
     return null;

@@ -8,13 +8,14 @@
  */
 import type { Fault, FaultServer } from '../contract/index.js';
 import { names } from './shared/held-lock.js';
+import { sum } from '../base/sum.js';
 
 interface SlowFsyncOptions {
   readonly by: number;
 }
 
 function setDelay(servers: readonly FaultServer[], ms: number): number {
-  return servers.reduce((delayed, server) => delayed + server.delayFsync(ms), 0);
+  return sum(servers, (server) => server.delayFsync(ms));
 }
 
 export default {

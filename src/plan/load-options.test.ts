@@ -62,3 +62,7 @@ it.each(Object.keys(loadOptions))('repeats a run with its value of --%s', async 
   expect(loadOfPlan(planOf(storedOptions(plan)))[name]).toEqual(restored);
   expect(reusedLoad(loadOfPlan(plan))[name]).toEqual(['isolate', 'warmup'].includes(name) ? undefined : restored);
 });
+
+it("reads a stored run's clients as those of one worker", () => {
+  expect(loadOptions['contenders'].ofResult?.({ contenders: 12, workers: 3 } as never)).toBe(4);
+});

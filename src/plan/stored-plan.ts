@@ -21,6 +21,7 @@ import { topologiesByOption } from './resolve-strategies.js';
 import { resolveThresholds } from './resolve-thresholds.js';
 import type { Catalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
+import { sum } from '../base/sum.js';
 
 const hint = 'Use an unmodified plan.json written by lockbench.';
 
@@ -111,7 +112,7 @@ function measurementsOf(
   { measurements, generations, durationMs }: Plan,
   resolved: Plan,
 ): Pick<Plan, 'measurements' | 'generations'> {
-  const share = measurements.reduce((sum, one) => sum + one.windowMs * one.windows * one.generations, 0) / durationMs;
+  const share = sum(measurements, (one) => one.windowMs * one.windows * one.generations) / durationMs;
   return share >= leastShare && share <= mostShare
     ? { measurements, generations }
     : { measurements: resolved.measurements, generations: resolved.generations };

@@ -6,6 +6,7 @@ import { visible } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import type { Reporter, JunitCase, TestSuite } from './shared/page.js';
 import { omit } from '../base/omit.js';
+import { sum } from '../base/sum.js';
 
 export default {
   name: 'junit',
@@ -15,7 +16,7 @@ export default {
       name: 'lockbench',
       // junit-10.xsd, against which Jenkins validates, allows `skipped` only on a single suite.
       ...omit(counts(suites.flatMap(({ cases }) => cases)), 'skipped'),
-      time: seconds(suites.reduce((sum, { durationMs }) => sum + durationMs, 0)),
+      time: seconds(sum(suites, ({ durationMs }) => durationMs)),
     };
     const lines = linesOfXml(
       element(

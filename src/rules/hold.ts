@@ -1,6 +1,7 @@
 /** Jobs of different lengths, as `--hold 10ms..50ms` or `--hold p50=30ms,p99=800ms` describes them. */
 import type { Hold, HoldSpread } from '../contract/index.js';
 import { formatSettingMs, parseDurationMs } from '../base/units.js';
+import { sum } from '../base/sum.js';
 
 const longestAllowedMs = 86_400_000;
 const namedShares: Readonly<Record<string, number>> = { min: 0, median: 0.5, max: 1 };
@@ -41,7 +42,7 @@ export function parseHold(text: string): Required<Hold> | string | null {
       ? 'each percentile only once, with times that do not decrease as the percentile rises'
       : 'the shorter time first';
   const samples = Array.from({ length: 10_000 }, (_, at) => lengthAt(spread, (at + 0.5) / 10_000));
-  const meanMs = samples.reduce((sum, ms) => sum + ms, 0) / samples.length;
+  const meanMs = sum(samples) / samples.length;
   return { holdMs: Number(meanMs.toPrecision(3)), holdSpread: spread };
 }
 

@@ -1,10 +1,11 @@
 /** Finds a server program. Tries the path in an environment variable, then PATH, then the user's cache folder. */
-import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { delimiter, dirname, join, resolve } from 'node:path';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { cacheFolder } from '../base/cache-folder.js';
 import { commandLine } from '../base/command-line.js';
 import { ownVariable } from '../base/own-variable.js';
 import { LockbenchError, type ErrorCode } from '../contract/index.js';
+import { isProgram, programsOnPath } from '../base/programs.js';
 
 export interface ProgramBinary {
   readonly path: string;
@@ -53,15 +54,8 @@ export function findProgram({ variable, names, cacheName }: ProgramWanted): Prog
       `Set ${variable} to the full path of ${names.join(' or ')}. Or unset it, and lockbench searches for the program.`,
     );
   }
-  for (const name of names) {
-    for (const folder of (process.env['PATH'] ?? '').split(delimiter)) {
-      const path = resolve(folder, name);
-      if (folder !== '' && isProgram(path)) {
-        return { path, libraryPath: null, tree: null, origin: 'PATH' };
-      }
-    }
-  }
-  return cached(cacheName);
+  const [path] = names.flatMap((name) => programsOnPath(name));
+  return path === undefined ? cached(cacheName) : { path, libraryPath: null, tree: null, origin: 'PATH' };
 }
 
 function cached(name: string): ProgramBinary | null {
@@ -89,15 +83,6 @@ export function unpackedFolderOf(path: string): string | null {
   return folder;
 }
 
-function isProgram(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
-}
-
 export type Way = readonly [platform: string, line: string];
 
 const installAdvice: Way = [
@@ -114,7 +99,7 @@ const packageManagers: Readonly<Record<string, string>> = {
 };
 
 export function isOnPath(name: string): boolean {
-  return (process.env['PATH'] ?? '').split(delimiter).some((folder) => isProgram(resolve(folder, name)));
+  return programsOnPath(name).length > 0;
 }
 
 export const dockerAdvice: Way = ['Docker', 'start Docker, and lockbench runs the servers in containers'];

@@ -7,7 +7,6 @@ import { pathToFileURL } from 'node:url';
 import { installedPackage } from '../base/packages.js';
 import { addResolveHook, namesIn } from './resolve-hook.js';
 import { enterRevision } from './revision-folder.js';
-import { encodingOf } from '../base/small-file.js';
 import { thrownOf } from './app-errors.js';
 import { ExitCall } from './user-code.js';
 import { runAs, watchNewFile } from './guard/actor.js';
@@ -193,9 +192,8 @@ export async function explainImportError(file: string, error: unknown): Promise<
   if (code === 'ERR_UNKNOWN_FILE_EXTENSION' || code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX')
     return { reason: message, hint: await fileTypeHint(file, message) };
   // tsx reports syntax errors as TransformError.
-  const encoding = ['SyntaxError', 'TransformError'].includes(name) ? encodingOf(readFileSync(file)) : 'utf-8';
-  if (encoding !== 'utf-8')
-    return { reason: `the file is saved as ${encoding.toUpperCase()}`, hint: 'Save the file as UTF-8.' };
+  if (['SyntaxError', 'TransformError'].includes(name) && readFileSync(file).includes(0))
+    return { reason: 'the file is saved as UTF-16, or is not text', hint: 'Save the file as UTF-8.' };
   const isSyntaxError = error instanceof SyntaxError && lineIn(file, error) === null;
   const line = isSyntaxError ? lineOfSyntaxError(file) : lineIn(file, error);
   const { text, place } = thrownOf(error);

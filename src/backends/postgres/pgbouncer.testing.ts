@@ -1,14 +1,14 @@
 /** Starts PgBouncer for tests. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { runsPostgres, skipped as skippedPostgres } from './postgres.testing.js';
 import { startServer, type ServerProgram } from '../../servers/server-process.js';
+import { programsOnPath } from '../../base/programs.js';
 
 // Debian installs PgBouncer into /usr/sbin, which only root has on PATH.
-const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin'];
-const path = folders.map((folder) => join(folder, 'pgbouncer')).find((file) => existsSync(file));
+const path = programsOnPath('pgbouncer', `${process.env['PATH']}:/usr/sbin`).at(0);
 
 export const runsPgbouncer = runsPostgres && path !== undefined;
 export const skipped = path === undefined ? ' (skipped: no pgbouncer on PATH or in /usr/sbin)' : skippedPostgres;

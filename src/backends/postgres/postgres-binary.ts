@@ -3,13 +3,14 @@
  * installation folders, and lockbench's cache folder.
  */
 import { accessSync, constants, readdirSync, realpathSync } from 'node:fs';
-import { delimiter, join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { LockbenchError } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
 import { cacheFolder } from '../../base/cache-folder.js';
 import { ownVariable } from '../../base/own-variable.js';
 import { missingServerError, dockerAdvice, unpackedFolderOf } from '../../servers/program-binary.js';
 import { reachableFolder, type ServerUser } from '../../servers/server-user.js';
+import { programsOnPath } from '../../base/programs.js';
 
 interface Programs {
   /**
@@ -64,8 +65,8 @@ export function findPostgres(): PostgresBinaries | null {
       'Set BENCH_POSTGRES_BIN to the folder that contains both programs, such as /usr/lib/postgresql/15/bin. Or unset it, and lockbench searches for them.',
     );
   }
-  for (const folder of (process.env['PATH'] ?? '').split(delimiter)) {
-    const found = folder === '' ? null : inFolder(folder);
+  for (const path of programsOnPath('postgres')) {
+    const found = inFolder(dirname(path));
     if (found !== null) return { ...found, ...systemInstallation, origin: 'PATH' };
   }
   for (const folder of usualFolders.flatMap(([parent, pattern]) => versionsIn(parent, pattern))) {

@@ -2,12 +2,12 @@
  * Finds the installed Java program. Search order: the environment variable JAVA_HOME, PATH, and lockbench's cache
  * folder.
  */
-import { accessSync, constants } from 'node:fs';
-import { delimiter, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { cacheFolder } from '../../base/cache-folder.js';
 import { missingServerError } from '../../servers/program-binary.js';
 import { reachableFolder, type ServerUser } from '../../servers/server-user.js';
 import type { LockbenchError } from '../../contract/index.js';
+import { isProgram, programsOnPath } from '../../base/programs.js';
 
 export interface JavaBinary {
   readonly path: string;
@@ -21,9 +21,7 @@ export const javaInHome = join('bin', 'java');
 
 export function findJava(): JavaBinary | null {
   const home = process.env['JAVA_HOME'] ?? '';
-  const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
-  const places = [...(home === '' ? [] : [join(home, javaInHome)]), ...folders.map((folder) => join(folder, 'java'))];
-  const path = places.map((place) => resolve(place)).find(isProgram);
+  const [path] = [...(home === '' ? [] : programsOnPath(resolve(home, javaInHome))), ...programsOnPath('java')];
   if (path !== undefined) return { path, tree: null };
   const tree = cacheFolder(javaCacheName);
   return isProgram(join(tree, javaInHome)) ? { path: join(tree, javaInHome), tree } : null;
@@ -37,15 +35,6 @@ export async function reachableJava(java: JavaBinary, user: ServerUser | null, d
   if (java.tree === null) return java;
   const tree = await reachableFolder(java.tree, user, dir);
   return { path: join(tree, javaInHome), tree };
-}
-
-function isProgram(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 export function noJava(details: string): LockbenchError {

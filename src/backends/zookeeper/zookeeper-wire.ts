@@ -3,6 +3,7 @@
  * each message. A text or a list begins with its length.
  */
 import type { Znode, ZookeeperFailure, ZookeeperRefusal } from '../../contract/index.js';
+import { sum } from '../../base/sum.js';
 
 export const ops = { create: 15, delete: 2, get: 4, sync: 9, children: 12, close: -11 } as const;
 export type Op = (typeof ops)[keyof typeof ops];
@@ -67,7 +68,7 @@ export function requestFrame(xid: number, op: Op, fields: Buffer): Buffer {
 }
 
 function frameOf(...parts: readonly Buffer[]): Buffer {
-  const length = parts.reduce((sum, part) => sum + part.length, 0);
+  const length = sum(parts, (part) => part.length);
   return Buffer.concat([int(length), ...parts]);
 }
 

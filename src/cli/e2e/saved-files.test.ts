@@ -98,10 +98,14 @@ describe.each(Object.entries(files))('%s', { timeout: 90_000 }, (_, { name, text
     return read(folder);
   };
 
-  it.each(Object.entries(forms))('can have %s', async (form, save) => {
+  // lockbench writes a calibration itself, and measures again if it cannot read one.
+  const tried = Object.entries(forms).filter(
+    ([form]) => name !== 'calibration.json' || !form.endsWith('without a mark'),
+  );
+  it.each(tried)('can have %s', async (form, save) => {
     const expected = await readAs(text);
     expect(expected).toBeTruthy();
-    const { [form]: message } = refused;
+    const message = form.endsWith('without a mark') ? 'Save it as UTF-8' : refused[form];
     if (message === undefined) expect(await readAs(save(text))).toEqual(expected);
     else await expect(readAs(save(text))).rejects.toThrow(message);
   });

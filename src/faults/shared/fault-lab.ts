@@ -11,7 +11,6 @@ import {
   type FaultPlan,
   type FaultServer,
   type InjectedFault,
-  type Plan,
   type StrategyPlan,
 } from '../../contract/index.js';
 import { delay, nowMs, sleep, backgroundDelay } from '../../base/clock.js';
@@ -23,9 +22,10 @@ import { targetOf, type Target } from './targets.js';
 import type { RunningServers } from '../../backends/open-servers.js';
 import type { ServerLinks } from './server-links.js';
 import { longestJobMs } from '../../rules/hold.js';
+import type { RoundPlan } from '../../rules/round-plan.js';
 
 export interface World {
-  readonly plan: Plan;
+  readonly plan: RoundPlan;
   readonly strategy: StrategyPlan;
   readonly round: number;
   readonly servers: RunningServers;

@@ -2,6 +2,7 @@
 import type { AffectedContender, FaultLab, FaultLink, LinkState, InjectedFault } from '../../contract/index.js';
 import { keepHolderInside, names } from './held-lock.js';
 import { eventTimeout } from './missed-event.js';
+import { sum } from '../../base/sum.js';
 
 export const passing: LinkState = { requests: 'pass', replies: 'pass', delayMs: 0, jitterMs: 0 };
 
@@ -32,7 +33,7 @@ export async function changeLinks(
 
 export async function countTouchedChunks(links: readonly FaultLink[]): Promise<number> {
   const counts = await Promise.all(links.map((link) => link.touched()));
-  return counts.reduce((sum, count) => sum + count, 0);
+  return sum(counts);
 }
 
 const workerOf = ({ name }: FaultLink): string => name.split(' to ')[0];

@@ -7,6 +7,7 @@ import { part } from './stopwatch.js';
 import type { LoggedRequests } from '../record/request-log.js';
 import { requestsIn, seriesOfCall } from '../record/request-series.js';
 import { frequentResults } from './results.js';
+import { sum } from '../../base/sum.js';
 
 export interface LoggedTally extends CallsTally {
   readonly requests: readonly LoggedRequests[];
@@ -25,8 +26,6 @@ const logsOf = (tallies: readonly LoggedTally[], name: string): readonly LoggedR
 const mostHotKeys = 3;
 /** A key that is held for more than this share of the run has had several holders, as a semaphore does. */
 const sharedRatio = 1.05;
-
-const sum = <T>(all: readonly T[], of: (one: T) => number): number => all.reduce((total, one) => total + of(one), 0);
 
 function byName<T>(maps: readonly ReadonlyMap<string, T>[]): readonly (readonly [string, readonly T[]])[] {
   const all = new Map<string, T[]>();

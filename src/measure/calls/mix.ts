@@ -1,6 +1,7 @@
 /** Chooses the calls of a load test by their weights. */
 import type { Random } from '../../base/random.js';
 import type { Calls } from '../../contract/index.js';
+import { sum } from '../../base/sum.js';
 
 export interface CallRequest {
   /** An index into the `names` of the mix. */
@@ -18,7 +19,7 @@ export interface CallMix {
 /** Returns each call's share of all requests, in the order of the calls. */
 export function sharesOf({ calls, weights = {} }: Pick<Calls, 'calls' | 'weights'>): readonly number[] {
   const all = Object.keys(calls).map((name) => (Object.hasOwn(weights, name) ? Number(weights[name]) : 1));
-  const total = all.reduce((sum, weight) => sum + weight, 0);
+  const total = sum(all);
   return all.map((weight) => weight / total);
 }
 

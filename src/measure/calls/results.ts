@@ -7,6 +7,7 @@ import { hideSecrets, maskIfSecret } from '../../base/passwords.js';
 import type { Random } from '../../base/random.js';
 import type { CallResults } from '../../contract/index.js';
 import { plainData } from '../../user-code/calls-file.js';
+import { sum } from '../../base/sum.js';
 
 /** Number of calls that each worker keeps in each round. */
 const sampleSize = 1000;
@@ -134,7 +135,7 @@ function resultText(call: SampledCall, values: ReadonlyMap<string, FieldValues>)
 /** @param hasNames True if the file has several calls, so that each result needs the name of its call. */
 export function frequentResults(samples: readonly SampledCalls[], hasNames: boolean): CallResults {
   const calls = samples.flatMap((sample) => sample.calls);
-  const total = samples.reduce((sum, { count }) => sum + count, 0);
+  const total = sum(samples, ({ count }) => count);
   const values = valuesByField(calls);
   const ratios = new Map<string, number>();
   for (const sample of samples)

@@ -40,6 +40,7 @@ import { allowanceOf } from './allowance.js';
 import { runProbes, type Probed } from './probes/probes.js';
 import { lockAnswer } from './gate-answer.js';
 import { withHeartbeat } from '../../base/heartbeat.js';
+import { sum } from '../../base/sum.js';
 
 export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'external' | 'budgetShares'> {
   readonly keys: RealTimePart['keys'];
@@ -191,7 +192,7 @@ async function exactPart(
 /** Returns how long the faults of a finding's test case last. */
 function faultMsOf({ story }: LockFinding): number {
   const faults = story?.text === undefined ? [] : parseTestCase(story.text, Object.keys(faultKinds)).faults;
-  return faults.reduce((ms, { forMs }) => ms + Math.max(1, forMs), 0);
+  return sum(faults, ({ forMs }) => Math.max(1, forMs));
 }
 
 function versionOf(

@@ -5,6 +5,7 @@
 import type { WorkerSetResults } from './worker-set.js';
 import { evaluate, slowdownOf, type SmallestRelevantChanges } from './evaluate.js';
 import type { Side } from './plan.js';
+import { sum } from '../../base/sum.js';
 
 /** A collapse is this many times as slow as the limit allows. With the default limit of 25 %, that is 5 times. */
 const timesTheLimit = 4;
@@ -17,7 +18,7 @@ const factorOf = ({ throughput }: SmallestRelevantChanges): number => timesTheLi
 
 /** Returns whether the total throughput of one set of workers suggests a collapse. Always false without `--against`. */
 export function looksCollapsed(pairs: WorkerSetResults['pairs'], floors: SmallestRelevantChanges): boolean {
-  const total = (side: Side): number => pairs.reduce((sum, pair) => sum + pair[side].locks / pair[side].windowMs, 0);
+  const total = (side: Side): number => sum(pairs, (pair) => pair[side].locks / pair[side].windowMs);
   return floors.isStrict === true && total('baseline') > factorOf(floors) * total('candidate');
 }
 

@@ -14,6 +14,7 @@ import type { RoundCounts } from '../run/round-summary.js';
 import type { CompareDocument } from './document.js';
 import type { Totals, WorkerSetResults } from './worker-set.js';
 import { sides, type ComparePlan, type Side } from './plan.js';
+import { sum } from '../../base/sum.js';
 
 export function comparePlanWithEarlierNames(plan: ComparePlan): ComparePlan {
   return { ...withOtherAddresses(plan), ...forBoth((side) => strategyWithEarlierNames(plan[side])) };
@@ -74,7 +75,7 @@ function generationWithEarlierNames(generation: WorkerSetResults): WorkerSetResu
     queuedMs: window.queuedMs ?? null,
   });
   const knownTotals = (side: Side): Totals => ({
-    cycles: pairs.reduce((sum, pair) => sum + pair[side].locks, 0),
+    cycles: sum(pairs, (pair) => pair[side].locks),
     cycleP50Us: null,
     cycleP99Us: cycleP99Us?.[side] ?? null,
     acquireP50Us: null,

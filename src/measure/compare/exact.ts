@@ -3,6 +3,7 @@ import { sentPerGrant } from '../record/counters.js';
 import type { WorkerSetResults } from './worker-set.js';
 import { contended, type ComparePlan, type Side } from './plan.js';
 import type { RoundCounts } from '../run/round-summary.js';
+import { sum } from '../../base/sum.js';
 
 export interface SideCounts {
   /**
@@ -66,8 +67,4 @@ export function countsOf(windows: readonly RoundCounts[], shareKeys: boolean): S
     commandsPerGrant: perGrant('commands'),
     roundTripsPerGrant: perGrant('roundTrips'),
   };
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }

@@ -5,6 +5,7 @@
 import { formatPercent } from '../../base/units.js';
 import { median } from '../../base/statistics.js';
 import type { WorkerSetResults } from './worker-set.js';
+import { sum } from '../../base/sum.js';
 
 export interface Noise {
   readonly stealRatio: number | null;
@@ -63,7 +64,7 @@ export function noiseOf(generations: readonly WorkerSetResults[]): Noise {
 }
 
 function meanOf(values: readonly number[]): number | null {
-  return values.length === 0 ? null : values.reduce((sum, value) => sum + value, 0) / values.length;
+  return values.length === 0 ? null : sum(values) / values.length;
 }
 
 function variation(values: readonly number[]): number | null {

@@ -7,6 +7,7 @@
 import { hottestShare } from '../../rules/keys.js';
 import type { KeyChoice, PlannedRequests, Requests, RunResult, SeriesPoint } from '../../contract/index.js';
 import { subjectOf } from '../../rules/subject.js';
+import { sum } from '../../base/sum.js';
 
 export const toleratedLoss = 0.01;
 /** A backlog counts as growing from this share of the new requests, and from this number. Less can be chance. */
@@ -22,8 +23,6 @@ export const stepDown = 0.85;
 
 export type Overload = 'key' | 'backlog' | 'lost';
 
-export const sum = <T>(all: readonly T[], of: (one: T) => number): number =>
-  all.reduce((total, one) => total + of(one), 0);
 export const plannedIn = (series: readonly SeriesPoint[]): readonly PlannedRequests[] =>
   series.flatMap(({ planned }) => planned ?? []);
 

@@ -31,6 +31,7 @@ import { assess } from './assessment.js';
 import { costLabels, growthLabels } from '../../rules/cost-labels.js';
 import { subjectOf } from '../../rules/subject.js';
 import { timeStatistics } from '../../contract/latency.js';
+import { sum } from '../../base/sum.js';
 
 export interface Metric {
   /** Name for the option `--threshold`. */
@@ -185,7 +186,7 @@ const allMetrics: readonly Metric[] = [
     field: null,
     of: ({ calls }) =>
       calls?.locks.some(({ ttlMs }) => ttlMs !== null) === true
-        ? calls.locks.reduce((total, { overruns }) => total + overruns, 0)
+        ? sum(calls.locks, ({ overruns }) => overruns)
         : 'this run has no calls that use a lock with a TTL that lockbench recognises',
   },
   ...timeStatistics.filter((statistic) => statistic !== 'p999').map(holdMetric),
@@ -363,11 +364,7 @@ export function costOrReason(name: CostName, costs: Costs | undefined): number |
   const values = costs.values[name];
   if (values === undefined)
     return `this cost could not be counted, because ${costs.skipped?.[name] ?? costs.whyMissing ?? 'it does not apply to this lock'}`;
-  return Number((values.reduce((total, value) => total + value, 0) / values.length).toFixed(3));
-}
-
-function sum(rounds: readonly Round[], of: (round: Round) => number): number {
-  return rounds.reduce((total, round) => total + of(round), 0);
+  return Number((sum(values) / values.length).toFixed(3));
 }
 
 function uncontended(

@@ -9,10 +9,10 @@ import {
   overloadOf,
   plannedIn,
   stepDown,
-  sum,
   toleratedLoss,
   type Overload,
 } from './capacity.js';
+import { sum } from '../../base/sum.js';
 
 /** A part of a ramp is evaluated if it has this many points and requests. */
 const leastPoints = 3;

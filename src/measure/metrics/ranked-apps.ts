@@ -1,6 +1,7 @@
 /** Decides which application tests of a comparison can be ranked. A design must not win by doing less work. */
 import type { CallResults, RunResult } from '../../contract/index.js';
 import { assess } from './assessment.js';
+import { sum } from '../../base/sum.js';
 
 export type WhyUnranked = 'fault' | 'bug' | 'invalid' | 'no-calls' | 'other-results';
 
@@ -13,7 +14,7 @@ const leastDistance = 4;
 function highestRatio({ frequent }: CallResults, text: string): number {
   const ratio = frequent.find((one) => one.text === text)?.ratio;
   if (ratio !== undefined) return ratio;
-  const rest = 1 - frequent.reduce((sum, one) => sum + one.ratio, 0);
+  const rest = 1 - sum(frequent, (one) => one.ratio);
   return Math.max(0, Math.min(rest, frequent.at(-1)?.ratio ?? 1));
 }
 

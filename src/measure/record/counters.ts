@@ -1,5 +1,6 @@
 /** Counters in shared memory. The main thread can read the counters of a worker even after the worker has died. */
 import type { Counters, FailureCode, NodeFailure } from '../../contract/index.js';
+import { sum } from '../../base/sum.js';
 
 export const counterNames = [
   'attempts',
@@ -25,7 +26,7 @@ export const at = Object.fromEntries(counterNames.map((name, index) => [name, in
 
 export function sumCounters(parts: readonly Float64Array[]): Counters {
   return Object.fromEntries(
-    counterNames.map((name, index) => [name, parts.reduce((sum, part) => sum + part[index], 0)]),
+    counterNames.map((name, index) => [name, sum(parts, (part) => part[index])]),
   ) as unknown as Counters;
 }
 

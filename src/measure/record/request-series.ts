@@ -2,9 +2,8 @@
 import type { FaultRecord, Requests, SeriesPoint } from '../../contract/index.js';
 import { samplesFor } from './histogram.js';
 import { nsOfBucket, outcomeIndex, type LoggedRequests, type Slot } from './request-log.js';
+import { sum } from '../../base/sum.js';
 
-const sum = (slots: readonly Slot[], of: (slot: Slot) => number): number =>
-  slots.reduce((total, slot) => total + of(slot), 0);
 const maxUsOf = (slots: readonly Slot[]): number => slots.reduce((ns, { maxNs }) => Math.max(ns, maxNs), 0) / 1000;
 
 export function requestsIn(slots: readonly Slot[]): Requests {

@@ -5,6 +5,7 @@
 import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ResourceRows } from '../../contract/index.js';
+import { sum } from '../../base/sum.js';
 
 const rowWords = 12;
 const rowBytes = rowWords * 4;
@@ -79,7 +80,7 @@ export function readResource(folder: string): ResourceRecord | null {
   const file = openSync(path, 'r');
   try {
     const { chunks, cut } = findChunks(file, fstatSync(file).size);
-    const columns = emptyColumns(chunks.reduce((sum, { count }) => sum + count, 0));
+    const columns = emptyColumns(sum(chunks, ({ count }) => count));
     let row = 0;
     for (const { at, count } of chunks) {
       fill(columns, row, readWords(file, at, count * rowWords), count);

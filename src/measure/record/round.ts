@@ -31,6 +31,8 @@ export interface Round {
   readonly measurement: Measurement['name'];
   /** Sequence number of this measurement, starting at 1. */
   readonly round: number;
+  /** The set of workers that ran it, starting at 0. Only within one set does an index mean the same client. */
+  readonly workerSet: number;
   /** Input for the correctness checks. The omitted fields are large and are stored in separate files. */
   readonly history: Omit<History, 'rows' | 'resource' | 'trace'>;
   /**

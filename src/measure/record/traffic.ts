@@ -5,8 +5,7 @@
 import { attemptsOf, sumCounters } from './counters.js';
 import type { MeasuredTraffic } from './round.js';
 import { liveIndex, type WorkerColumns } from './shared.js';
-
-const sum = <T>(all: readonly T[], of: (one: T) => number): number => all.reduce((total, one) => total + of(one), 0);
+import { sum } from '../../base/sum.js';
 
 /** The totals of one worker at one moment, and the number of its clients in each stage. */
 export interface TrafficSample {

@@ -4,6 +4,7 @@
  */
 import { enterNsAt, keyAt, leaveNsAt, rowsPerChunk, rowWords } from './chunks.js';
 import { readPlaces, type RowRange } from './chunk-places.js';
+import { sum } from '../../base/sum.js';
 
 /** Number of rows of one worker that are read and sorted together. */
 export const rowsPerGroup = 8 * rowsPerChunk;
@@ -66,7 +67,7 @@ export function scanGroups(
 }
 
 function rowsOf(places: readonly RowRange[]): number {
-  return places.reduce((sum, { count }) => sum + count, 0);
+  return sum(places, ({ count }) => count);
 }
 
 function split(places: readonly RowRange[], groupRows: number): RowRange[][] {

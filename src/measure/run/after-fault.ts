@@ -1,11 +1,12 @@
 /** Measures a free lock once more after a fault, because the servers that remain can be farther away. */
-import type { FaultServer, Reply, SeriesPoint, Zones } from '../../contract/index.js';
+import type { Plan, FaultServer, Reply, SeriesPoint, Zones } from '../../contract/index.js';
 import { fieldsOf } from '../../backends/redis/redis-facts.js';
 import { backgroundDelay } from '../../base/clock.js';
 import { timesInZones } from './light-load.js';
-import { freeLoadOf, planFor, type RoundSpec } from './round-spec.js';
+import { freeLoadOf, type RoundSpec } from './round-spec.js';
 import { runRound } from './run-round.js';
 import { medianUs } from './round-summary.js';
+import { roundPlanOf } from '../../rules/round-plan.js';
 
 /** A lock without a grant in this last part of the measurement has not recovered, and is not measured again. */
 const recentMs = 3000;
@@ -14,15 +15,16 @@ const warmupMs = 1000;
 const answerLimitMs = 500;
 
 /** Adds the measurement to a round, if the run has zones and faults. */
-export function withAfterFault(spec: RoundSpec): RoundSpec {
-  const { zonesMs, faults, measurements } = spec.plan;
-  if (zonesMs === undefined || faults.length === 0 || measurements[0].name !== 'free') return spec;
+export function withAfterFault(spec: RoundSpec, ofRun: Plan): RoundSpec {
+  const { zonesMs, faults } = spec.plan;
+  if (zonesMs === undefined || faults.length === 0 || ofRun.measurements[0].name !== 'free') return spec;
   const lasting = { ...spec, endsDuringFault: faults.some(({ durationMs }) => durationMs === null) };
-  return { ...lasting, beforeHealing: (series) => measureAfter(lasting, series) };
+  return { ...lasting, beforeHealing: (series) => measureAfter(lasting, ofRun, series) };
 }
 
 async function measureAfter(
   spec: RoundSpec,
+  ofRun: Plan,
   series: readonly SeriesPoint[],
 ): Promise<NonNullable<Zones['afterFault']>> {
   const { plan, strategy, signal, observer } = spec;
@@ -34,7 +36,7 @@ async function measureAfter(
     ...spec,
     ...freeLoadOf(plan),
     plan: {
-      ...planFor(plan, 'free', strategy),
+      ...roundPlanOf(ofRun, 'free', strategy),
       keyPrefix: `${plan.keyPrefix}after:`,
       warmupMs: warmupMs + 20 * Math.max(...plan.zonesMs!),
     },

@@ -9,12 +9,13 @@ import { withAfterFault } from './after-fault.js';
 import { needsRound } from './enough-samples.js';
 import { withFailover } from './failover/failover-watch.js';
 import type { MeasuredRound } from './measure.js';
-import { freeLoadOf, planFor, type Phase, type RoundSpec } from './round-spec.js';
+import { freeLoadOf, type Phase, type RoundSpec } from './round-spec.js';
 import { summariseRound } from './round-summary.js';
 import { runRound } from './run-round.js';
 import type { LockUnderTest } from './servers-in-use.js';
 import { warmupMs } from './steady-state.js';
-import type { WorkerSet } from './worker-set.js';
+import { roundBasisOf, type WorkerSet } from './worker-set.js';
+import { roundPlanOf } from '../../rules/round-plan.js';
 
 /** Shows the throughput of a finished round. A short round ends before the progress line would show it. */
 export function showRate(observer: Observer, round: MeasuredRound): void {
@@ -30,30 +31,24 @@ export function showRate(observer: Observer, round: MeasuredRound): void {
  */
 function roundSpecOf(set: WorkerSet, phase: Phase, at: number, turn: number): RoundSpec {
   const { plan, repeat, index, store, clock, observer } = set;
-  const { strategy, servers, serverLinks, keyPrefix, doubleGrantLimit = Infinity } = set.locks[at];
+  const { strategy, keyPrefix } = set.locks[at];
   const earlierSets = phase.generations * (repeat - 1) + index - (plan.generations - phase.generations);
   const round = earlierSets * phase.windows + turn + 1;
   const folderName = `${keyPrefix.replace(':', '')}-${strategy.name}-${phase.name}-${round}`;
   return {
-    ...set,
+    ...roundBasisOf(set, at),
     ...(phase.name === 'free' && freeLoadOf(plan)),
     observer: clock.observe(observer, phase.name),
     plan: {
-      ...planFor(plan, phase.name, strategy),
+      ...roundPlanOf(plan, phase.name, strategy),
       // The late-release phase uses other keys, because clients of the phase before it may still wait for the old ones.
       keyPrefix: `${plan.keyPrefix}${keyPrefix}${phase.name === 'late' ? 'late:' : ''}`,
       warmupMs: warmupMs(plan, set.phases, phase, turn),
     },
     phase: phase.name,
     round,
-    strategy,
-    servers,
-    serverLinks,
-    startedWorkers: set.workers[at],
-    logFile: store.logFile,
     secondsFolder: store.where,
     historyFolder: phase.name === 'free' ? null : store.historyFolder(folderName),
-    doubleGrantLimit,
   };
 }
 
@@ -72,7 +67,7 @@ export async function* measureInTurns(
     for (const at of shuffled([...locks.keys()], random)) {
       signal.throwIfAborted();
       const spec = roundSpecOf(set, phase, at, turn);
-      const round = await runRound(withFailover(withAfterFault(spec)));
+      const round = await runRound(withFailover(withAfterFault(spec, plan)));
       if (phase.name === 'free' && set.isComparison !== true) showRate(spec.observer, round);
       clock.finished(phase.name);
       yield { lock: locks[at], round };

@@ -27,6 +27,7 @@ import { trafficBetween } from '../record/traffic.js';
 import { WaitSplitter } from './wait-breakdown.js';
 import { subjectOf } from '../../rules/subject.js';
 import { Overtaking } from './fairness.js';
+import { sum } from '../../base/sum.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
@@ -59,6 +60,7 @@ export function collect(finished: MeasuredRound, afterRun: ServersAfterRun): Col
     strategy: spec.strategy.label,
     measurement: spec.phase,
     round: spec.round,
+    workerSet: spec.workerSet,
     memory: stored.memory,
     history: { ...stored.history, faults },
     nodeNames: spec.servers.servers.map(({ name }) => name),
@@ -165,9 +167,9 @@ function requestFiguresOf(columns: Columns, reports: readonly WorkerReport[]) {
     grantsInWindow: liveTotal(columns, 'grantsInWindow'),
     startedInWindow: liveTotal(columns, 'startedInWindow'),
     backlog: {
-      pending: backlogs.reduce((sum, { pending }) => sum + pending, 0),
+      pending: sum(backlogs, ({ pending }) => pending),
       peak: Math.max(0, ...backlogs.map(({ peak }) => peak)),
-      dropped: backlogs.reduce((sum, { dropped }) => sum + dropped, 0),
+      dropped: sum(backlogs, ({ dropped }) => dropped),
     },
   } satisfies Partial<Round>;
 }
@@ -273,9 +275,7 @@ function resourceOf({ plan }: RoundSpec, shared: SharedBuffers, reports: readonl
   if (plan.resource !== 'memory') return null;
   return {
     kind: 'memory',
-    believed: Array.from({ length: plan.keys }, (_, key) =>
-      reports.reduce((sum, report) => sum + report.expectedUpdates[key], 0),
-    ),
+    believed: Array.from({ length: plan.keys }, (_, key) => sum(reports, (report) => report.expectedUpdates[key])),
     found: [...new Int32Array(shared.resource)],
   };
 }

@@ -41,12 +41,14 @@ import { environment } from './environment.js';
 import { machineResults } from './machine-results.js';
 import { verdictOf, withTest, type LockTests } from './own-locks.js';
 import { comparisonsOf, tailComparisonsOf } from './ranking.js';
-import { planFor, type BenchmarkContext } from './round-spec.js';
+import type { BenchmarkContext } from './round-spec.js';
 import { loadWithSuggestion } from './suggested-clients.js';
 import { summarise } from './summarise.js';
 import type { UncontendedResults } from './round-summary.js';
 import { type EvaluatedRound, allRoundsOf, noRounds, type LockRounds } from './lock-rounds.js';
 import { withAppTest, type AppTests } from './app-tests.js';
+import { roundPlanOf } from '../../rules/round-plan.js';
+import { sum } from '../../base/sum.js';
 
 /** The results of all rounds. The key of each map is the label of a lock, such as `redlock@fanout=sequential`. */
 export interface Rounds {
@@ -75,7 +77,7 @@ export function contextOfRound(
   { harm }: Pick<Workload, 'harm'>,
   { measurement: phase, nodeNames }: Pick<Round, 'measurement' | 'nodeNames'>,
 ): CheckContext {
-  const own = planFor(plan, phase, strategy);
+  const own = roundPlanOf(plan, phase, strategy);
   return contextOf(own, strategy, own.workload === plan.workload ? harm : null, nodeNames);
 }
 
@@ -159,8 +161,8 @@ function powerOfMeasuredControl({ strategies }: Plan, { evaluated }: Rounds): Ru
     name === 'none' ? allRoundsOf(evaluated.get(label) ?? noRounds) : [],
   );
   const verdicts = rounds.flatMap((round) => round.verdicts).filter(({ check }) => check === 'mutual-exclusion');
-  const violations = verdicts.reduce((sum, verdict) => sum + verdict.violations, 0);
-  const grants = rounds.reduce((sum, { round }) => sum + round.history.counters.grants, 0);
+  const violations = sum(verdicts, (verdict) => verdict.violations);
+  const grants = sum(rounds, ({ round }) => round.history.counters.grants);
   return violations === 0 ? null : { grants, violationsPer1000: (1000 * violations) / grants };
 }
 

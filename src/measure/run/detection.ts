@@ -2,24 +2,25 @@
  * Runs the benchmark for a short time without any lock, and counts how often two clients work at the same time. If this
  * never happens, the benchmark cannot show that a lock works.
  */
-import type { GrantHistory, LockStrategy, Plan, RunResult, StrategyPlan } from '../../contract/index.js';
+import type { GrantHistory, LockStrategy, RunResult, StrategyPlan } from '../../contract/index.js';
 import { omit } from '../../base/omit.js';
 import { loadPlugin } from '../../user-code/plugins.js';
 import { OverlapSweep } from '../../verify/checks/shared/overlaps.js';
-import { type BenchmarkContext, type RoundSpec, planFor } from './round-spec.js';
+import { type BenchmarkContext, type RoundSpec } from './round-spec.js';
 import { killWorkers, startWorkers } from '../worker/start-workers.js';
 import { noServers } from './servers-in-use.js';
 import { silent } from '../../base/observer.js';
 import { collect } from './collect.js';
 import { direct } from '../../faults/shared/server-links.js';
 import { runRound } from './run-round.js';
+import { roundPlanOf, type RoundPlan } from '../../rules/round-plan.js';
 
 const leastMs = 300;
 const mostMs = 2000;
 /** Minimum number of successful acquires for a reliable error rate. */
 const leastGrants = 20;
 
-function controlMs({ thinkMs, holdMs, rateHz }: Plan): number {
+function controlMs({ thinkMs, holdMs, rateHz }: RoundPlan): number {
   const cycleMs = rateHz === null ? thinkMs + holdMs : (1000 * leastGrants) / rateHz;
   return Math.min(mostMs, Math.max(leastMs, 5 * cycleMs));
 }
@@ -49,7 +50,7 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
     leastTtlMs: 0,
     redisKeys: {},
   };
-  const measured = planFor(parts.plan, parts.plan.measurements.find(({ name }) => name !== 'free')!.name, strategy);
+  const measured = roundPlanOf(parts.plan, parts.plan.measurements.find(({ name }) => name !== 'free')!.name, strategy);
   // If the request rate rises during the run, use the final rate, because it causes the most contention.
   const own = { ...omit(measured, 'rampToHz'), rateHz: measured.rampToHz ?? measured.rateHz };
   const startedWorkers = startWorkers(own, strategy, parts.machines);
@@ -66,6 +67,7 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
     strategy,
     phase: 'chosen',
     round: 0,
+    workerSet: 0,
     historyFolder: parts.store.historyFolder('control'),
     servers: noServers,
     serverLinks: direct([]),

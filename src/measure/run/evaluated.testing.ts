@@ -52,6 +52,7 @@ export function evaluatedRound({
     strategy: 'single',
     measurement: 'hot',
     round: 1,
+    workerSet: 0,
     history: historyOf([], { counters: measured, windowNs: [0, ms * 1e6], ...history }),
     memory: null,
     nodeNames: ['primary'],

@@ -6,6 +6,7 @@ import { jainIndex, median } from '../../base/statistics.js';
 import { rowFlags, type GrantRows, type Plan, type RunResult } from '../../contract/index.js';
 import { windowMs, type Round } from '../record/round.js';
 import type { MissedRequest } from '../worker/protocol.js';
+import { sum } from '../../base/sum.js';
 
 /** Finds the clients that were overtaken in one round. It must read the acquires in time order. */
 export class Overtaking {
@@ -64,13 +65,9 @@ export class Overtaking {
 }
 
 /** Groups the rounds that the same workers ran. Only within such a group does an index mean the same client. */
-function bySetOfWorkers({ measurements }: Plan, rounds: readonly Round[]): readonly (readonly Round[])[] {
+function bySetOfWorkers(rounds: readonly Round[]): readonly (readonly Round[])[] {
   const sets = new Map<number, Round[]>();
-  for (const round of rounds) {
-    const roundsPerSet = measurements.find(({ name }) => name === round.measurement)?.windows ?? 1;
-    const set = Math.floor((round.round - 1) / roundsPerSet);
-    sets.set(set, [...(sets.get(set) ?? []), round]);
-  }
+  for (const round of rounds) sets.set(round.workerSet, [...(sets.get(round.workerSet) ?? []), round]);
   return [...sets.values()];
 }
 
@@ -96,15 +93,15 @@ function jainOf(rounds: readonly Round[], isOpenLoop: boolean): number | null {
   const areShort =
     rounds.length > 1 &&
     rounds.every((round) => windowMs(round) < shortRoundMs && round.grantsOf.length === each[0].length);
-  const totalOf = (client: number): number => rounds.reduce((total, { grantsOf }) => total + grantsOf[client], 0);
+  const totalOf = (client: number): number => sum(rounds, ({ grantsOf }) => grantsOf[client]);
   const shares = areShort ? [each[0].map((_, client) => totalOf(client))] : each;
   const indices = shares.flatMap((grants) => jainIndex(grants) ?? []);
   return indices.length > 0 ? median(indices) : null;
 }
 
-export function fairnessOf(plan: Plan, rounds: readonly Round[]): RunResult['fairness'] {
+export function fairnessOf(plan: Pick<Plan, 'rateHz'>, rounds: readonly Round[]): RunResult['fairness'] {
   const jain = jainOf(rounds, plan.rateHz !== null);
-  const sets = bySetOfWorkers(plan, rounds);
+  const sets = bySetOfWorkers(rounds);
   const mostIn = (clientsOf: (set: readonly Round[]) => readonly number[]): number =>
     Math.max(0, ...sets.map((set) => clientsOf(set).length));
   return {

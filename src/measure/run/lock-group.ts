@@ -9,8 +9,8 @@ import type { Rounds } from './conclude.js';
 import { allRoundsOf, noRounds } from './lock-rounds.js';
 import type { Run } from './open-run.js';
 import { testOwnLocks, withTest, type LockTests } from './own-locks.js';
-import { planFor } from './round-spec.js';
 import { placeLocks, provisionAll, type LockUnderTest, type ServersInUse } from './servers-in-use.js';
+import { roundPlanOf } from '../../rules/round-plan.js';
 
 /** Locks that take turns on the same servers. */
 export interface LockGroup {
@@ -68,7 +68,7 @@ export async function startServers(run: Run, group: LockGroup): Promise<StartedG
   const { strategies } = group;
   if (signal.aborted) return null;
   const firstWorkers = strategies.map((strategy) =>
-    startWorkers(planFor(plan, plan.measurements[0].name, strategy), strategy, machines),
+    startWorkers(roundPlanOf(plan, plan.measurements[0].name, strategy), strategy, machines),
   );
   let servers: ServersInUse | null = null;
   let locks: readonly LockUnderTest[] = [];

@@ -7,7 +7,10 @@ import { liveIndex, type WorkerColumns } from '../record/shared.js';
 import { workersByMachine } from './round-spec.js';
 import type { Machine } from '../machines/machines.js';
 
-export function machineRounds({ machines = 0 }: Plan, workers: readonly WorkerColumns[]): readonly MachineRound[] {
+export function machineRounds(
+  { machines = 0 }: Pick<Plan, 'machines'>,
+  workers: readonly WorkerColumns[],
+): readonly MachineRound[] {
   return workersByMachine(machines, workers).map((own) => ({
     grants: own.reduce((sum, { live }) => sum + live[liveIndex.grantsInWindow], 0),
     acquire: sumOf(own.map(({ histograms }) => histograms.acquire)),

@@ -1,7 +1,7 @@
 /** Starts the clients of a round, watches them during the measured time, and stops them. */
 import { after, delay, nowNs } from '../../base/clock.js';
 import { standstillLimitMs, StandstillWatch } from '../../base/standstill.js';
-import type { ErrorTable, History, Plan } from '../../contract/index.js';
+import type { ErrorTable, History } from '../../contract/index.js';
 import { controlOf, liveIndex, windowIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import type { Round } from '../record/round.js';
 import type { WorkerReport } from '../worker/protocol.js';
@@ -18,6 +18,8 @@ import type { FailoverRecords } from './failover/recovery-verdict.js';
 import { StarvationWatch, type Period } from '../../base/starvation.js';
 import { drainOf } from '../../rules/drain.js';
 import { ConnectionWatch } from './live/connection-watch.js';
+import type { RoundPlan } from '../../rules/round-plan.js';
+import { sum } from '../../base/sum.js';
 
 const pollMs = 20;
 /** If the last requests take longer than this many ms to finish, the progress line says so. */
@@ -156,7 +158,7 @@ async function watchClients({ spec, shared, workerPool, watcher, failover }: Rou
   const connections = new ConnectionWatch(spec);
   const leader = watchLeader(spec);
   const columns = shared.workers.map(workerColumns);
-  const total = (index: number): number => columns.reduce((sum, { live }) => sum + live[index], 0);
+  const total = (index: number): number => sum(columns, ({ live }) => live[index]);
   const isOver = (): boolean => signal.aborted || allGranted(plan, shared) || failover?.mayEnd === true;
   let ended = false;
   let reachedLimit = false;
@@ -210,14 +212,14 @@ function hasReachedLimit(spec: RoundSpec, watcher: Watcher, window: Float64Array
  * Returns true if the number of acquires has reached the `--operations` limit. Always false for worker threads,
  * which check this limit themselves.
  */
-function allGranted({ isolate, operations }: Plan, shared: SharedBuffers): boolean {
+function allGranted({ isolate, operations }: RoundPlan, shared: SharedBuffers): boolean {
   if (isolate === 'thread' || operations === null) return false;
   return (
     shared.workers.map(workerColumns).reduce((sum, { live }) => sum + live[liveIndex.grantsInWindow], 0) >= operations
   );
 }
 
-function closeWindow({ isolate, machines }: Plan, window: Float64Array, workerPool: WorkerPool): void {
+function closeWindow({ isolate, machines }: RoundPlan, window: Float64Array, workerPool: WorkerPool): void {
   const messageMs = machines === undefined ? noticeMs : remoteNoticeMs;
   const closeNs = nowNs() + (isolate === 'process' ? messageMs * 1e6 : 0);
   window[windowIndex.openNs] = Math.min(window[windowIndex.openNs], closeNs);
@@ -263,7 +265,7 @@ export function remarks(reports: readonly WorkerReport[]): string[] {
   const own = [...new Set(reports.flatMap((report) => report.remarks))];
   // An application test reports its unfinished calls in its own table.
   if (reports.some(({ calls }) => calls !== undefined)) return own;
-  const total = (what: 'unsettled' | 'stillWaiting'): number => reports.reduce((sum, report) => sum + report[what], 0);
+  const total = (what: 'unsettled' | 'stillWaiting'): number => sum(reports, (report) => report[what]);
   const [unsettled, waiting] = [total('unsettled'), total('stillWaiting')];
   const isSilent = reports.some(({ nodeFailures }) => nodeFailures.some(isUnanswered));
   const releases = `${unsettled === 1 ? 'a release' : `${unsettled} releases`} did not finish${isSilent ? ', because the servers did not reply' : ' in time'}`;

@@ -11,6 +11,7 @@ import { runPage } from '../../reports/benchmark/page.js';
 import { flawless, lockFiles } from './lock-files.testing.js';
 import { withTest } from './own-locks.js';
 import { planOf } from './testing.js';
+import { wholeRoundOf } from '../../rules/round-plan.js';
 
 const { file, measure, remove } = lockFiles();
 afterAll(remove);
@@ -109,7 +110,7 @@ export default ({ urls }) => {
     const [own] = plan.strategies;
     const test = { ...flawless, findings: [{ name: 'kept-after-job', isMistake: false, ms: 2900 }] } as const;
     const limits = [own, withTest(own, new Map([[own.label, test]]))].map((one) =>
-      stallLimitMs(contextOf(plan, one, null, []), historyOf([])),
+      stallLimitMs(contextOf(wholeRoundOf(plan), one, null, []), historyOf([])),
     );
     expect(limits[1] - limits[0]).toBe(2900);
   });

@@ -8,8 +8,6 @@ import type { WorkerSet } from './worker-set.js';
 interface FinishedRound {
   readonly kind: 'round';
   readonly round: MeasuredRound;
-  /** Which set of workers measured the round. With `--repeat`, the numbering continues across repetitions. */
-  readonly workerSet: number;
 }
 
 /** The acquire times of a single client that has the lock and its servers to itself. */
@@ -42,12 +40,11 @@ async function measureLightLoads(
 
 /** Yields each result as soon as it is measured, so that the caller keeps it if a later round fails. */
 export async function* measurePhases(set: WorkerSet): AsyncGenerator<PhaseResult> {
-  const workerSet = (set.repeat - 1) * set.plan.generations + set.index;
   for (const phase of set.phases) {
     const lastRounds = new Map<string, MeasuredRound>();
     for await (const { lock, round } of measureInTurns(set, phase)) {
       lastRounds.set(lock.strategy.label, round);
-      yield { kind: 'round', round, workerSet };
+      yield { kind: 'round', round };
     }
     if (phase.name === 'free') yield* await measureLightLoads(set, lastRounds);
   }

@@ -6,6 +6,7 @@ import type { Comparison, Measurement, RunResult } from '../../contract/index.js
 import { meanInterval, median, pooledInterval } from '../../base/statistics.js';
 import { rankedTails } from '../metrics/tail.js';
 import { comparableRuns } from '../metrics/ranked-apps.js';
+import { sum } from '../../base/sum.js';
 
 interface LockRates {
   readonly strategy: string;
@@ -111,7 +112,7 @@ function ratioOf(fastest: LockRates, other: LockRates, deviation: number): Compa
     return each.length === 0 ? [] : [each];
   });
   // Measurements that used the same workers are correlated, so their average counts as one sample.
-  const means = differences.map((each) => each.reduce((sum, one) => sum + one, 0) / each.length);
+  const means = differences.map((each) => sum(each) / each.length);
   const interval = meanInterval(means) ?? pooledInterval(differences, deviation, 3);
   if (interval === null) return null;
   const { estimate, low, high } = interval;

@@ -25,6 +25,7 @@ import type { BenchmarkContext, RoundSpec } from './round-spec.js';
 import { noServers } from './servers-in-use.js';
 import { UncontendedResults, summariseRound } from './round-summary.js';
 import { type EvaluatedRound, noRounds, withRound } from './lock-rounds.js';
+import { wholeRoundOf } from '../../rules/round-plan.js';
 
 /** One request of a client. */
 export interface WrittenRequest {
@@ -160,6 +161,10 @@ async function record(context: BenchmarkContext, written: WrittenRound, round: n
   const { measurement = 'chosen', course } = written;
   const spec: Partial<RoundSpec> = {
     ...context,
+    plan: wholeRoundOf(context.plan),
+    workerSet: Math.floor(
+      (round - 1) / (context.plan.measurements.find(({ name }) => name === measurement)?.windows ?? 1),
+    ),
     strategy,
     phase: measurement,
     round,

@@ -4,21 +4,25 @@ import type { Machines } from '../machines/machines.js';
 import type { StartedWorker } from '../worker/start-workers.js';
 import type { ServerLinks } from '../../faults/shared/server-links.js';
 import closed from '../worker/load/closed.js';
-import { omit } from '../../base/omit.js';
+import type { RoundPlan } from '../../rules/round-plan.js';
 import type { Observer } from '../../base/observer.js';
 import type { Round } from '../record/round.js';
 import type { RunStore } from '../record/run-folder.js';
 import { contendersInZones } from '../../rules/zones.js';
+import { sum } from '../../base/sum.js';
 
 /** One phase of a run, such as the contended one. Plans and results store it under the name "measurement". */
 export type Phase = Measurement;
 
 /** Everything that is needed to measure one round of one lock. */
 export interface RoundSpec {
-  readonly plan: Plan;
+  readonly plan: RoundPlan;
   readonly strategy: StrategyPlan;
   readonly phase: Phase['name'];
+  /** Counts the rounds of this phase and lock, starting at 1. 0 for a round that is not reported by itself. */
   readonly round: number;
+  /** Counts the sets of workers, starting at 0 and continuing across repetitions. */
+  readonly workerSet: number;
   readonly workload: Workload;
   readonly shape: LoadShape;
   /** Maximum number of clients in each worker that ask for locks. Default: all */
@@ -61,26 +65,8 @@ export interface BenchmarkContext {
   readonly machines: Machines | null;
 }
 
-/**
- * Returns the settings for one round of the phase `name`. Returns `plan` unchanged if it has no such phase, as in
- * results with schema version 1.
- */
-export function planFor(
-  plan: Plan,
-  name: Phase['name'],
-  { leastTtlMs, fencing }: Pick<StrategyPlan, 'leastTtlMs' | 'fencing'>,
-): Plan {
-  const phase = plan.measurements.find((one) => one.name === name);
-  if (phase === undefined) return plan;
-  const base = phase.settings.holdMs === undefined ? plan : omit(plan, 'holdSpread');
-  const own = { ...base, ...phase.settings, fencing, durationMs: phase.windowMs };
-  const ttlMs = Math.max(own.ttlMs, leastTtlMs);
-  if (name !== 'free') return { ...own, ttlMs };
-  return { ...omit(own, 'rampToHz'), ttlMs, faults: [], load: closed.name, rateHz: null, operations: null };
-}
-
 /** Returns the load of the uncontended phase. It is a closed loop, also in a run with `--rate`. */
-export function freeLoadOf({ zonesMs }: Plan): Pick<RoundSpec, 'shape' | 'mostContenders'> {
+export function freeLoadOf({ zonesMs }: Pick<Plan, 'zonesMs'>): Pick<RoundSpec, 'shape' | 'mostContenders'> {
   return { shape: closed, ...(zonesMs !== undefined && { mostContenders: contendersInZones }) };
 }
 
@@ -93,5 +79,5 @@ export function workersByMachine<T>(machines: number, workers: readonly T[]): re
 /** Returns how many rounds each lock gets, without those of the uncontended phase. */
 export function recordedRounds({ measurements, repeat }: Plan): number {
   const each = measurements.map((one) => (one.name === 'free' ? 0 : one.windows * one.generations));
-  return repeat * (each.length === 0 ? 1 : each.reduce((sum, count) => sum + count, 0));
+  return repeat * (each.length === 0 ? 1 : sum(each));
 }

@@ -7,6 +7,7 @@ import { controlIndex, controlOf, liveIndex, windowIndex, workerColumns } from '
 import type { TripCounts, WorkerReport } from '../worker/protocol.js';
 import type { MeasuredRound } from './measure.js';
 import { requestsIn } from '../record/request-series.js';
+import { sum } from '../../base/sum.js';
 
 /**
  * The counts of one round. The field `locks` and the latencies cover only the measured time. The other counters also
@@ -66,7 +67,7 @@ export function summariseRound({ shared, measured }: MeasuredRound): RoundSummar
   const { grants, busy, cancelled, unreachable, tooLate } = sumCounters(columns.map(({ all }) => all));
   const histograms = mergeHistograms(columns.map((worker) => worker.histograms));
   const cycles = mergedHistogram(columns.map((worker) => worker.cycles));
-  const total = (of: (report: WorkerReport) => number): number => reports.reduce((sum, report) => sum + of(report), 0);
+  const total = (of: (report: WorkerReport) => number): number => sum(reports, of);
   const result: RoundCounts = {
     windowMs: (window[windowIndex.closeNs] - window[windowIndex.openNs]) / 1e6,
     locks: columns.reduce((sum, { live }) => sum + live[liveIndex.grantsInWindow], 0),

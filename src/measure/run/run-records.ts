@@ -52,11 +52,11 @@ export class RunRecords implements Rounds {
 
   addMeasured(result: PhaseResult): void {
     if (result.kind === 'light-load') return void this.free.get(result.label)?.lightLoads.push(result.histogram);
-    const { round, workerSet } = result;
+    const { round } = result;
     this.reachedLimit ||= round.measured.reachedLimit;
     // In the late-release phase, a correct lock may log errors, so its output is left out.
     if (round.spec.phase !== 'late') this.#addLogLines(round);
-    if (round.spec.historyFolder === null) this.#addUncontended(round, workerSet);
+    if (round.spec.historyFolder === null) this.#addUncontended(round);
     else this.#unchecked.push(round);
   }
 
@@ -84,8 +84,8 @@ export class RunRecords implements Rounds {
     this.logLines.set(strategy.label, mergeErrorTables([this.logLines.get(strategy.label) ?? noErrors, ...tables]));
   }
 
-  #addUncontended(round: MeasuredRound, workerSet: number): void {
-    const { strategy, signal } = round.spec;
+  #addUncontended(round: MeasuredRound): void {
+    const { strategy, signal, workerSet } = round.spec;
     const summary = summariseRound(round);
     if (signal.aborted && (summary.result.locks === 0 || summary.result.windowMs < leastUncontendedMs)) return;
     const results = this.free.get(strategy.label) ?? new UncontendedResults();

@@ -33,6 +33,7 @@ import { withRequests } from '../record/request-series.js';
 import { FailoverWatch } from './failover/failover-watch.js';
 import { LateWorker } from './failover/late-worker.js';
 import { subjectOf } from '../../rules/subject.js';
+import { workerPlanOf } from '../../rules/round-plan.js';
 
 export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
   const { plan, strategy, observer, historyFolder, machines } = spec;
@@ -158,7 +159,7 @@ function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProce
   const { endsDuringFault, mostContenders } = spec;
   return shared.workers.map((_, index) => ({
     index,
-    plan,
+    plan: workerPlanOf(plan),
     strategy,
     // A failover test has one extra worker, which connects after the failover. It uses the addresses of worker 0.
     endpoints: serverLinks.endpointsOf(index % plan.workers),

@@ -21,7 +21,6 @@ import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../
 import { topologyWithoutFaults } from './servers-in-use.js';
 import type { UncontendedResults, RoundCounts } from './round-summary.js';
 import { accountOf } from './outages/account.js';
-import { planFor } from './round-spec.js';
 import type { Durability } from './durability.js';
 import { mergeHistograms, windowMs, type Round } from '../record/round.js';
 import { formatMs } from '../../base/units.js';
@@ -40,6 +39,8 @@ import { fairnessOf } from './fairness.js';
 import { allRoundsOf, type EvaluatedRound, type LockRounds } from './lock-rounds.js';
 import { backendsOfApp } from '../../rules/subject.js';
 import { persistenceFor } from '../../backends/open-servers.js';
+import { roundPlanOf } from '../../rules/round-plan.js';
+import { sum } from '../../base/sum.js';
 
 /** Combines all rounds of one lock into its result. The caller evaluates the thresholds afterwards. */
 export function summarise(
@@ -176,7 +177,7 @@ export function summarise(
     seriesRound: shown?.round.round ?? 1,
     repeats,
     freeKey,
-    lateHolders: late.length === 0 ? null : lateHoldersOf(late, planFor(plan, 'late', strategy).ttlMs),
+    lateHolders: late.length === 0 ? null : lateHoldersOf(late, roundPlanOf(plan, 'late', strategy).ttlMs),
     ...(rounds[0]?.calls && {
       calls: {
         ...callsLoadOf(
@@ -186,7 +187,7 @@ export function summarise(
           {
             points: shown.round.series,
             tallies: shown.calls!.tallies,
-            slotMs: slotMsOf(planFor(plan, shown.round.measurement, strategy)),
+            slotMs: slotMsOf(roundPlanOf(plan, shown.round.measurement, strategy)),
           },
         ),
         servers: appServersOf(plan, strategy),
@@ -326,8 +327,7 @@ function summariseFreeKeys({ windows, histograms, standstillMs, costs, failedSha
     const known = costs.flatMap((one) => one[name] ?? []);
     return known.length === 0 ? null : median(known);
   };
-  const total = (of: (window: RoundCounts) => number): number =>
-    windows.reduce((count, { result }) => count + of(result), 0);
+  const total = (of: (window: RoundCounts) => number): number => sum(windows, ({ result }) => of(result));
   const grants = total((window) => window.grants);
   const ratesHz = windows.map(({ result }) => (result.locks * 1000) / result.windowMs);
   const throughputHz = median(ratesHz);
@@ -424,8 +424,4 @@ function sumErrors(rounds: readonly EvaluatedRound[]): Record<string, number> {
   for (const { round } of rounds)
     for (const [code, count] of Object.entries(round.errors)) errors[code] = (errors[code] ?? 0) + count;
   return errors;
-}
-
-function sum(rounds: readonly EvaluatedRound[], of: (one: EvaluatedRound) => number): number {
-  return rounds.reduce((total, one) => total + of(one), 0);
 }

@@ -19,6 +19,7 @@ import { WorkerPool } from '../worker/worker-pool.js';
 import { startWorkers } from '../worker/start-workers.js';
 import { noServers } from './servers-in-use.js';
 import { contenderFaults } from './contender-faults.js';
+import { wholeRoundOf, workerPlanOf } from '../../rules/round-plan.js';
 
 export async function planOf(raw: RawOptions): Promise<Plan> {
   const options = { warmup: '0', ...raw };
@@ -57,7 +58,7 @@ export async function startRun(raw: RawOptions): Promise<TestRun> {
   controlOf(shared).window.set([openNs, openNs + plan.durationMs * 1e6, openNs]);
   const tasks = Array.from({ length: plan.workers }, (_, index) => ({
     index,
-    plan,
+    plan: workerPlanOf(wholeRoundOf(plan)),
     strategy,
     endpoints: servers.endpoints,
     shared,

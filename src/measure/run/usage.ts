@@ -2,6 +2,7 @@
 import type { Resources } from '../../contract/index.js';
 import { endedChildrenCpuNs, machineTimes, processTimes, type ScheduleTimes } from '../../base/thread-times.js';
 import type { WorkerReport } from '../worker/protocol.js';
+import { sum } from '../../base/sum.js';
 
 /** A thread that uses more than 85 % of a CPU core counts as fully loaded. */
 const fullCore = 0.85;
@@ -29,10 +30,9 @@ function timesOf([pid, ...children]: readonly number[]): ServerTimes | null {
   const own = pid === undefined ? null : processTimes(pid);
   if (pid === undefined || own === null) return null;
   const all = [own, ...children.flatMap((child) => processTimes(child) ?? [])];
-  const sum = (of: (times: ScheduleTimes) => number): number => all.reduce((total, one) => total + of(one), 0);
   // PostgreSQL has a process for each connection, whose time would be lost when it closes.
   const endedNs = children.length > 0 ? endedChildrenCpuNs(pid) : 0;
-  return { pid, cpuNs: sum(({ cpuNs }) => cpuNs) + endedNs, queuedNs: sum(({ queuedNs }) => queuedNs) };
+  return { pid, cpuNs: sum(all, ({ cpuNs }) => cpuNs) + endedNs, queuedNs: sum(all, ({ queuedNs }) => queuedNs) };
 }
 
 /**
@@ -101,7 +101,7 @@ export function resourcesUsed({ begin, end, windowMs, grants, reports, serverCpu
     runQueueWaitRatio: atMostOne(largestShare(queuedMs, windowMs)),
     eventLoopUtilisation: utilisation,
     eventLoopDelayUsP99: delays.length > 0 ? Math.max(...delays) : null,
-    pacerCpuRatio: pacerCpuMs.length > 0 && windowMs > 0 ? sumOf(pacerCpuMs) / windowMs : null,
+    pacerCpuRatio: pacerCpuMs.length > 0 && windowMs > 0 ? sum(pacerCpuMs) / windowMs : null,
   };
 }
 
@@ -146,11 +146,7 @@ function atMostOne(ratio: number | null): number | null {
 }
 
 function sumKnown(values: readonly number[]): number | null {
-  return values.length > 0 && values.every((value) => !Number.isNaN(value)) ? sumOf(values) : null;
-}
-
-function sumOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0);
+  return values.length > 0 && values.every((value) => !Number.isNaN(value)) ? sum(values) : null;
 }
 
 /** Returns the largest value divided by `windowMs`, or null if no value is known. */

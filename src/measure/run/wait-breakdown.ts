@@ -5,6 +5,7 @@
  */
 import { seededRandom } from '../../base/random.js';
 import { rowFlags, type GrantHistory, type GrantRows, type WaitBreakdown } from '../../contract/index.js';
+import { sum } from '../../base/sum.js';
 
 export interface SplitLimits {
   /** Capacity of the ring buffer. */
@@ -122,10 +123,10 @@ export class WaitSplitter {
 /** Returns the mean over several rounds. Null if one of them has no breakdown, or if no request succeeded. */
 export function combineBreakdowns(rounds: readonly (WaitBreakdown | undefined)[]): WaitBreakdown | null {
   const known = rounds.filter((one) => one !== undefined);
-  const requests = known.reduce((sum, one) => sum + one.requests, 0);
+  const requests = sum(known, (one) => one.requests);
   if (requests === 0 || known.length < rounds.length) return null;
   const mean = (part: keyof WaitBreakdown): number =>
-    Number((known.reduce((sum, one) => sum + one[part] * one.requests, 0) / requests).toFixed(1));
+    Number((sum(known, (one) => one[part] * one.requests) / requests).toFixed(1));
   return {
     requests,
     queuedUs: mean('queuedUs'),

@@ -3,11 +3,11 @@
  * so: those that were unfinished at the end, and those that starved from the warm-up on, and were never measured.
  */
 import type { LatencySummary, Plan, RunResult, WaitCheck } from '../../contract/index.js';
-import { sum } from '../metrics/capacity.js';
 import { withLowerBounds } from '../metrics/failed.js';
 import { summariseLatency } from '../record/hdr.js';
 import { exactSumNs } from '../record/histogram.js';
 import { windowMs, type Histograms, type Round, type RoundWaiting } from '../record/round.js';
+import { sum } from '../../base/sum.js';
 
 type Settings = Pick<Plan, 'waitMs' | 'durationMs' | 'operations'>;
 type Waits = Pick<RunResult, 'waitUs' | 'latencyUs' | 'waitCheck' | 'starvedRequests' | 'unservedRequests'>;

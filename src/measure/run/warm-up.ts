@@ -1,14 +1,13 @@
 /** Warms up new workers, until V8 has optimised their code and their speed is steady. */
 import { nowMs } from '../../base/clock.js';
-import { omit } from '../../base/omit.js';
-import { freeKeySettings } from '../../rules/keys.js';
 import closed from '../worker/load/closed.js';
 import { showRate } from './by-turns.js';
-import { planFor, type RoundSpec } from './round-spec.js';
+import type { RoundSpec } from './round-spec.js';
 import { summariseRound } from './round-summary.js';
 import { runRound } from './run-round.js';
 import { isSteady, sampleEveryMs } from './steady-state.js';
-import type { WorkerSet } from './worker-set.js';
+import { roundBasisOf, type WorkerSet } from './worker-set.js';
+import { warmupPlanOf } from '../../rules/round-plan.js';
 
 export interface Warmup {
   readonly label: string;
@@ -22,27 +21,15 @@ const openWarmupContenders = 16;
 
 /** Returns a short round in which each client acquires its own key at full speed. */
 function warmupRound(set: WorkerSet, at: number): RoundSpec {
-  const { plan, store, shape } = set;
-  const lock = set.locks[at];
+  const { plan, shape } = set;
+  const { strategy, keyPrefix } = set.locks[at];
   return {
-    ...set,
-    ...lock,
-    plan: {
-      ...omit(planFor(plan, plan.measurements[0].name, lock.strategy), 'holdSpread', 'rampToHz'),
-      ...freeKeySettings(plan),
-      keyPrefix: `${plan.keyPrefix}${lock.keyPrefix}`,
-      load: closed.name,
-      rateHz: null,
-      operations: null,
-      warmupMs: 0,
-      durationMs: sampleEveryMs,
-    },
+    ...roundBasisOf(set, at),
+    plan: { ...warmupPlanOf(plan, strategy, sampleEveryMs), keyPrefix: `${plan.keyPrefix}${keyPrefix}` },
     shape: closed,
     ...(shape.open && { mostContenders: openWarmupContenders }),
     phase: 'free',
     round: 0,
-    startedWorkers: set.workers[at],
-    logFile: store.logFile,
     secondsFolder: null,
     historyFolder: null,
     doubleGrantLimit: Infinity,

@@ -6,9 +6,10 @@ import { seededRandom, type Random } from '../../base/random.js';
 import { endWorkers, killWorkers, startWorkers, type StartedWorker } from '../worker/start-workers.js';
 import type { StartedGroup } from './lock-group.js';
 import type { Run } from './open-run.js';
-import { planFor, type BenchmarkContext, type Phase, type RoundSpec } from './round-spec.js';
+import { type BenchmarkContext, type Phase, type RoundSpec } from './round-spec.js';
 import type { RunClock } from './run-clock.js';
 import type { LockUnderTest } from './servers-in-use.js';
+import { roundPlanOf } from '../../rules/round-plan.js';
 
 export interface WorkerSetPlan extends BenchmarkContext, Pick<RoundSpec, 'isComparison'> {
   readonly locks: readonly LockUnderTest[];
@@ -34,12 +35,37 @@ export function startWorkerSet(set: WorkerSetPlan, running?: WorkerSet['workers'
   // A phase may need only some of the run's sets of workers (`generations` in the plan). It then uses the last ones.
   const phases = plan.measurements.filter(({ generations }) => index >= plan.generations - generations);
   const workers =
-    running ?? locks.map(({ strategy }) => startWorkers(planFor(plan, phases[0].name, strategy), strategy, machines));
+    running ??
+    locks.map(({ strategy }) => startWorkers(roundPlanOf(plan, phases[0].name, strategy), strategy, machines));
   return {
     ...set,
     workers,
     phases,
     random: seededRandom(plan.seed, `order of generation ${index} in round ${repeat}`),
+  };
+}
+
+type OwnOfRound = 'plan' | 'phase' | 'round' | 'historyFolder' | 'secondsFolder';
+
+/** Returns the part of a round that is the same for all rounds of the lock at the index `at`, with these workers. */
+export function roundBasisOf(set: WorkerSet, at: number): Omit<RoundSpec, OwnOfRound> {
+  const { plan, repeat, index, store, workload, shape, machines, faults, observer, signal, isComparison = false } = set;
+  const { strategy, servers, serverLinks, doubleGrantLimit = Infinity } = set.locks[at];
+  return {
+    strategy,
+    workerSet: (repeat - 1) * plan.generations + index,
+    workload,
+    shape,
+    logFile: store.logFile,
+    servers,
+    startedWorkers: set.workers[at],
+    machines,
+    serverLinks,
+    faults,
+    observer,
+    signal,
+    doubleGrantLimit,
+    isComparison,
   };
 }
 

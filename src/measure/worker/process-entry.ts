@@ -3,7 +3,6 @@
  * regularly.
  */
 import { resolve } from 'node:path';
-import type { Plan } from '../../contract/index.js';
 import { exitWithParent, sendToParent, sendToParentNow } from '../../user-code/child-process.js';
 import { after, nowNs } from '../../base/clock.js';
 import { errorData, LockbenchError } from '../../contract/errors.js';
@@ -19,6 +18,7 @@ import {
   type WindowNs,
 } from './protocol.js';
 import { preloadPlugins, RoundRunner } from './rounds.js';
+import type { WorkerPlan } from '../../rules/round-plan.js';
 
 /** Interval for sending the counters to the main process. */
 const frameMs = 100;
@@ -86,7 +86,7 @@ function writeWindow({ window }: Control, [openNs, closeNs]: WindowNs): void {
   window[windowIndex.closeNs] = closeNs;
 }
 
-function sendFrames(frames: FrameSource, { window }: Control, { operations, machines }: Plan): () => void {
+function sendFrames(frames: FrameSource, { window }: Control, { operations, machines }: WorkerPlan): () => void {
   const everyMs = machines === undefined ? local : remote;
   const usualMs = operations === null ? everyMs.frameMs : everyMs.countingFrameMs;
   let stop = (): void => {};

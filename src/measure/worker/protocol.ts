@@ -7,7 +7,6 @@ import type {
   FreeKey,
   Measurement,
   NodeFailure,
-  Plan,
   StrategyPlan,
   Wait,
 } from '../../contract/index.js';
@@ -21,6 +20,7 @@ import type { FailedSpan } from '../record/failure-log.js';
 import type { LoggedRequests } from '../record/request-log.js';
 import type { UnsentRequests } from './open-schedule.js';
 import type { Period } from '../../base/starvation.js';
+import type { WorkerPlan } from '../../rules/round-plan.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
 export interface WorkerPlugins {
@@ -34,7 +34,7 @@ export interface WorkerPlugins {
 
 export interface WorkerTask {
   readonly index: number;
-  readonly plan: Plan;
+  readonly plan: WorkerPlan;
   readonly strategy: StrategyPlan;
   readonly endpoints: readonly NodeEndpoint[];
   readonly shared: SharedBuffers;

@@ -3,7 +3,6 @@ import type {
   AcquireRequest,
   Cancel,
   AdapterSession,
-  Plan,
   AdapterEnv,
   LoadSpec,
   Workload,
@@ -29,9 +28,10 @@ import type { Triggers } from './triggers.js';
 import { MemoryResource } from '../workloads/resource/memory.js';
 import { connectResource } from '../workloads/resource/client.js';
 import type { CallMix } from '../calls/mix.js';
+import type { WorkerPlan } from '../../rules/round-plan.js';
 
 export interface WorkerContext {
-  readonly plan: Plan;
+  readonly plan: WorkerPlan;
   readonly nameOf: (key: number) => string;
   /** Returns the length of the next job in ms. Null if all jobs have the same length. */
   readonly nextJobMs: (() => number) | null;

@@ -18,6 +18,7 @@ import { diagnosisOf } from './diagnosis.js';
 import { faultTexts, lostRequestsText } from './requests.js';
 import { callCapacities } from '../../measure/metrics/ramp-capacity.js';
 import { simulationCheck } from './simulated.js';
+import { sum } from '../../base/sum.js';
 
 /** Waiting is named as a problem from this share of the time of the calls, and from this time for each call. */
 const notableShare = 0.2;
@@ -36,13 +37,12 @@ const partTitles: Readonly<Record<keyof CallParts, readonly [top: string, bottom
 };
 const partNames = Object.keys(partTitles) as (keyof CallParts)[];
 
-const total = ({ calls }: CallsLoad, of: (call: CallFigures) => number): number =>
-  calls.reduce((sum, call) => sum + of(call), 0);
+const total = ({ calls }: CallsLoad, of: (call: CallFigures) => number): number => sum(calls, of);
 const countOf = (load: CallsLoad): number => total(load, ({ timeUs }) => timeUs.count);
 const meanUs = (load: CallsLoad, part: keyof CallParts): number =>
   total(load, ({ partsUs, timeUs }) => (partsUs[part] ?? 0) * timeUs.count) / countOf(load);
 const shareOf = (load: CallsLoad, part: keyof CallParts): number =>
-  meanUs(load, part) / partNames.reduce((sum, one) => sum + meanUs(load, one), 0);
+  meanUs(load, part) / sum(partNames, (one) => meanUs(load, one));
 const percent = (ratio: number): string => formatPercent(ratio, 2);
 
 function overrunTexts(load: CallsLoad): readonly string[] {

@@ -5,6 +5,7 @@ import { kindOfCommands } from '../../measure/record/error-kinds.js';
 import type { Table } from '../shared/page.js';
 import { countOf, inWords, plural } from '../shared/text.js';
 import { subjectOf } from '../../rules/subject.js';
+import { sum } from '../../base/sum.js';
 
 /** What the user's code wrote to stderr, by the label of its lock. */
 export type LogLines = ReadonlyMap<string, ErrorTable>;
@@ -41,7 +42,7 @@ function thrownByLock(run: RunResult): readonly ErrorKind[] {
   return (run.errorTable?.kinds ?? []).filter(({ source, during }) => source === 'thrown' && during !== 'job');
 }
 
-const totalOf = (kinds: readonly ErrorKind[]): number => kinds.reduce((total, { count }) => total + count, 0);
+const totalOf = (kinds: readonly ErrorKind[]): number => sum(kinds, ({ count }) => count);
 
 /** Returns the end of the line of a threshold on `errors`: the thrown errors that this metric leaves out. */
 export function retriedErrorsText(run: RunResult): string {

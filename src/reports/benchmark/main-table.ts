@@ -20,8 +20,8 @@ import {
 } from './loads.js';
 import { atLeast, notableShare } from './waits.js';
 import { assess } from '../../measure/metrics/assessment.js';
-import { sum } from '../../measure/metrics/capacity.js';
 import { isMetricLowerBound } from '../../measure/metrics/exported.js';
+import { sum } from '../../base/sum.js';
 
 interface Load {
   readonly run: RunResult;

@@ -3,7 +3,6 @@ import { withFullStop } from '../../base/command-line.js';
 import { formatRate } from '../../base/units.js';
 import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
-import { sum } from '../../measure/metrics/capacity.js';
 import type { PageContent } from '../shared/page.js';
 import { capitalised, countOf, inWords, plural } from '../shared/text.js';
 import { controlNotes, failureAnswer, partialAnswer, replicaAnswer, thresholdAnswer } from './answer.js';
@@ -15,6 +14,7 @@ import { hasFaults, isRamp, runsWithoutLock } from './run-facts.js';
 import { speedFindings } from './speed.js';
 import { subjectOf } from '../../rules/subject.js';
 import { mostConclusions, type OverviewParts } from './load-test-verdict.js';
+import { sum } from '../../base/sum.js';
 
 /** A title counts its further locks after this many. */
 const mostNames = 5;

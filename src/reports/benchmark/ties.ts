@@ -1,12 +1,12 @@
 /** Finds the locks that a load cannot tell apart, and says which setting dominates their wait. */
 import { formatPercent } from '../../base/units.js';
 import type { Comparison, RunResult } from '../../contract/index.js';
-import { sum } from '../../measure/metrics/capacity.js';
 import { formatRetry } from '../../rules/retry-name.js';
 import { inWords } from '../shared/text.js';
 import type { Compared } from './compared.js';
 import { usesRetryPolicy } from './loads.js';
 import { leastRatio } from './ratios.js';
+import { sum } from '../../base/sum.js';
 
 /** With this many retries per request, the request at the 99th percentile is one that retried. */
 const leastRetries = 0.05;

@@ -6,6 +6,7 @@ import { longestOutage } from '../../measure/metrics/outage.js';
 import { numberCell, type Cell, type ZoneMap } from '../shared/page.js';
 import { runsWithoutLock, shownFaults, windowMs } from './run-facts.js';
 import { faultTitle, lostZone } from './fault-answer.js';
+import { sum } from '../../base/sum.js';
 
 const startOfFault = (run: RunResult): number => Math.min(...shownFaults(run).map(({ startedMs }) => startedMs!));
 
@@ -18,7 +19,7 @@ export function shareZones(runs: readonly RunResult[]): boolean {
 export function throughputBeforeFault(run: RunResult): number | null {
   if (run.zones === undefined || shownFaults(run).length === 0) return null;
   const before = run.series.filter(({ tMs }) => tMs <= startOfFault(run));
-  return before.length === 0 ? null : (1000 * before.reduce((sum, { grants }) => sum + grants, 0)) / before.at(-1)!.tMs;
+  return before.length === 0 ? null : (1000 * sum(before, ({ grants }) => grants)) / before.at(-1)!.tMs;
 }
 
 export function afterFaultCell({ zones }: RunResult): Cell {

@@ -14,12 +14,13 @@ import { acceptValue } from '../../rules/limits.js';
 import { excessText, limitOf, notChecked, type ChangeGroup, type ChangeRow } from '../shared/changes.js';
 import { countOf, inWords } from '../shared/text.js';
 import { explained, type MetricChange } from './metric-change.js';
+import { sum } from '../../base/sum.js';
 
 type Cost = Regression['cost'];
 type Description = Pick<MetricChange, 'text' | 'cause' | 'observed'>;
 
 const heldText = (hold: Hold): string => formatSettingMs(heldMs(hold));
-const effectsIn = ({ effects }: Hold): number => effects.reduce((sum, { count }) => sum + count, 0);
+const effectsIn = ({ effects }: Hold): number => sum(effects, ({ count }) => count);
 const perSecond = (hold: Hold): number => Number((1000 / (heldMs(hold) + roundTripMs)).toPrecision(2));
 
 function longerHold({ call, hold, cause }: Regression, before: Hold): Description {

@@ -22,6 +22,7 @@ import {
 import { bugsOf, simulationCaveats, withDiagnostics, type SimulatedLock } from '../benchmark/simulated.js';
 import { countOf, inWords, plural } from '../shared/text.js';
 import { outcomeOf } from '../shared/verdict.js';
+import { sum } from '../../base/sum.js';
 
 interface Mark {
   readonly text: string;
@@ -76,7 +77,7 @@ export function conformancePage(document: ConformDocument): Page {
     suites: results.map((result) => ({
       name: lockName(result),
       summary: countsText(result),
-      durationMs: result.cases.reduce((sum, { durationMs }) => sum + durationMs, 0),
+      durationMs: sum(result.cases, ({ durationMs }) => durationMs),
       properties: {
         strategy: result.strategy,
         client: platformName(result),

@@ -16,7 +16,7 @@ import { colourOf } from './style.js';
 import { isLong } from './tables.js';
 import { aroundFaultChart, zonesChart } from './zones.js';
 import { drawOperations } from './lanes.js';
-import { sum } from '../../measure/metrics/capacity.js';
+import { sum } from '../../base/sum.js';
 
 /** Returns all charts. The first one shows the finding: a violation, a fault or an outage, or else the latency. */
 export function orderedCharts(page: Page, labels: readonly string[]): readonly Markup[] {

@@ -3,6 +3,7 @@ import { formatCount, formatRate, formatSettingMs } from '../../base/units.js';
 import type { TextStyle } from '../../base/terminal-text.js';
 import type { Timeline } from './page.js';
 import { plural } from './text.js';
+import { sum } from '../../base/sum.js';
 
 export interface DrawnLine {
   readonly text: string;
@@ -55,7 +56,7 @@ interface Row {
 
 function rowsOf({ series, faults, windowMs }: Timeline['locks'][number], limit: number): readonly Row[] {
   const topHz = Math.max(0, ...series.map((_, at) => rateHzAt(series, at)));
-  const violations = series.reduce((sum, point) => sum + point.violations, 0);
+  const violations = sum(series, (point) => point.violations);
   const label = `${plural(violations, 'violation')} (${formatCount(violations)})`;
   return [
     { label: `acquires, peak ${formatRate(topHz)}`, plot: (scale) => bars(series, topHz, scale) },

@@ -3,10 +3,11 @@
  * library works only with a matching version of the C standard library.
  */
 import { execFile, spawnSync } from 'node:child_process';
-import { accessSync, constants, statSync, writeFileSync } from 'node:fs';
-import { delimiter, join, resolve } from 'node:path';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LockbenchError } from '../../contract/index.js';
+import { programsOnPath } from '../../base/programs.js';
 
 export type Compiler =
   | { readonly found: true; readonly program: string; readonly args: readonly string[] }
@@ -31,7 +32,7 @@ export function findCompiler(): Compiler {
       ? 'there is no C compiler (gcc, cc or clang)'
       : `there is no C compiler, because CC is set to ${named}, which does not exist`;
   for (const [name, more] of candidates) {
-    const program = onPath(name);
+    const program = programsOnPath(name).at(0) ?? null;
     if (program === null) continue;
     if (findsHeaders(program, more)) return { found: true, program, args: more };
     reason = `the header files that the C compiler ${name} needs are not installed (on Debian: apt-get install libc6-dev)`;
@@ -58,21 +59,6 @@ export async function compile(folder: string, name: string, source: string): Pro
     );
   }
   return to;
-}
-
-function onPath(name: string): string | null {
-  if (name.includes('/')) return isProgram(resolve(name)) ? resolve(name) : null;
-  const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
-  return folders.map((folder) => resolve(folder, name)).find(isProgram) ?? null;
-}
-
-function isProgram(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
 }
 
 function findsHeaders(program: string, args: readonly string[]): boolean {

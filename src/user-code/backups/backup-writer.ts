@@ -19,6 +19,7 @@ import {
   type Move,
 } from './backup-folder.js';
 import { currentBackupRun, type BackupRun } from './backup-run.js';
+import { sum } from '../../base/sum.js';
 
 const limitGiB = 2;
 
@@ -92,7 +93,7 @@ class BackupWriter {
   save(files: readonly OldFile[]): void {
     const folder = this.#open();
     const missing = files.filter((file) => !fs.existsSync(join(folder.path, this.#nameOf(file))));
-    const bytes = missing.reduce((sum, { stats }) => sum + stats.size, 0);
+    const bytes = sum(missing, ({ stats }) => stats.size);
     if (bytes > 0 && this.#usedBytes + bytes > limitGiB * 2 ** 30)
       throw new Error(`the backups of one run are limited to ${limitGiB} GiB`);
     for (const file of missing) this.#copy(file, folder);

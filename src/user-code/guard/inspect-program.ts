@@ -3,7 +3,7 @@
  * the guard. A shell script is inspected command by command. The result names each program that can find an address
  * elsewhere, such as in a configuration file of its own.
  */
-import { accessSync, closeSync, constants, openSync, readSync, statSync } from 'node:fs';
+import { closeSync, openSync, readSync } from 'node:fs';
 import { basename, dirname, relative, resolve } from 'node:path';
 import {
   addressesIn,
@@ -18,6 +18,7 @@ import {
 } from './given-addresses.js';
 import { computed, expand, type Variables } from './shell-commands.js';
 import { readScript } from './read-script.js';
+import { programsOnPath } from '../../base/programs.js';
 
 export interface ProgramContext {
   readonly env: Variables;
@@ -47,17 +48,8 @@ const assignment = /^([A-Za-z_]\w*)=(.*)$/s;
 const deepestScript = 8;
 
 export function findProgram(name: string, { env, cwd }: Pick<ProgramContext, 'env' | 'cwd'>): string | undefined {
-  const folders = name.includes('/') ? [''] : (env['PATH'] ?? '/usr/bin:/bin').split(':');
-  return folders
-    .map((folder) => resolve(cwd, folder, name))
-    .find((path) => {
-      try {
-        accessSync(path, constants.X_OK);
-        return statSync(path).isFile();
-      } catch {
-        return false;
-      }
-    });
+  // An empty entry of the PATH means the working folder.
+  return programsOnPath(name, (env['PATH'] ?? '/usr/bin:/bin').replace(/(?<=^|:)(?=:|$)/g, '.'), cwd).at(0);
 }
 
 /** Returns the words after `#!` in the first line of a script. */

@@ -14,6 +14,7 @@ import {
 } from '../../contract/index.js';
 import { whyLatenessIsIgnored, because, evaluatedIfComplete, undecided, wasStarvedAt } from './shared/verdict.js';
 import { SectionFinder, diagramOfGrants, resourceEvidence, writesSeen } from './shared/resource-operations.js';
+import { sum } from '../../base/sum.js';
 
 const name = 'lost-updates';
 const maxEvidence = 4;
@@ -82,7 +83,7 @@ function inMemory(
     return isExplained ? [] : [{ kind: 'count', what: 'updates', seen, expected, key }];
   });
   const lost = evidence.reduce((sum, { seen, expected }) => sum + Math.abs(expected - seen), 0);
-  const made = believed.reduce((sum, count) => sum + count, 0);
+  const made = sum(believed);
   if (made === 0 && lost === 0 && history.lost.length === 0)
     return undecided(name, context.claims.exclusion, because('nothing-written'));
   return {

@@ -13,6 +13,7 @@ import { limits } from './limits.js';
 import { conformSchemaVersion, type CaseResult, type ConformDocument, type LockResult } from './results.js';
 import { lockFileCases, caseResult, realJobs, runLockFile, type Described, type LockFileSetup } from './lock-file.js';
 import { notTested, wasTooBusy } from './run-case.js';
+import { sum } from '../../base/sum.js';
 
 export interface ConformPlan {
   readonly contestants: readonly LockUnderTest[];
@@ -89,9 +90,8 @@ function announce(plan: ConformPlan): void {
     if (!isLockFile(one)) return { count: plan.cases(one).length, seconds: plan.cases(one).length * caseSeconds };
     return { count: wantedForFiles(plan).length + casesForOthers(plan, one).length, seconds: lockFileSeconds };
   });
-  const total = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0);
   const seconds = counts.map((one) => one.seconds);
-  plan.onStart(total(counts.map(({ count }) => count)), Math.max(...seconds, total(seconds) / parallelCores));
+  plan.onStart(sum(counts.map(({ count }) => count)), Math.max(...seconds, sum(seconds) / parallelCores));
 }
 
 /** Returns the tests to run on a user's lock file. Always includes `realJobs`, because the other tests depend on it. */

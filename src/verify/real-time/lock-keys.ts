@@ -6,6 +6,7 @@ import { nowMs } from '../../base/clock.js';
 import type { LibraryServers, StrategyPlan } from '../../contract/index.js';
 import { aged, type FoundKey, type StoredLocks } from './stored-locks.js';
 import { parseInfo, versionIn } from '../../backends/redis/redis-facts.js';
+import { sum } from '../../base/sum.js';
 
 /** The part of an ioredis client that is needed here. */
 interface Redis {
@@ -70,7 +71,7 @@ export class LockKeys implements StoredLocks {
     const primaries = this.clients[0]?.nodes?.('master') ?? [];
     const infos = await Promise.all(primaries.map((server) => server.call('INFO', 'errorstats').catch(() => '')));
     const counts = infos.map((info) => Number(/errorstat_MOVED:count=(\d+)/.exec(String(info))?.[1] ?? 0));
-    return counts.reduce((sum, count) => sum + count, 0);
+    return sum(counts);
   }
 
   async version(): Promise<string> {

@@ -17,6 +17,7 @@ import { VirtualClients } from './virtual-clients.testing.js';
 import { between, VirtualRun, type Planned, type Recorded } from './virtual-run.testing.js';
 import { startVirtualServers, type VirtualServers } from './virtual-servers.js';
 import { World } from './world.js';
+import { wholeRoundOf } from '../../rules/round-plan.js';
 
 const mostServers = 5;
 
@@ -61,7 +62,7 @@ export class VirtualBench {
     try {
       world.reset(random);
       const recorded = await new VirtualRun(world, planned, conditions).toEnd();
-      const context = { ...contextOf(plan, planned.strategy, harm, []), holdMs: null };
+      const context = { ...contextOf(wholeRoundOf(plan), planned.strategy, harm, []), holdMs: null };
       const evaluate = (check: Check): readonly Verdict[] =>
         evaluateHistory([check], check.name === 'fencing-order' ? recorded.withTokens : recorded.history, context);
       return { ...recorded, verdicts: this.checks.flatMap(evaluate) };

@@ -26,6 +26,7 @@ import { keysOn } from './network.js';
 import { SimProcess } from './virtual-time.js';
 import { virtualUrls, type World } from './world.js';
 import { createTicket } from '../../measure/worker/ticket.js';
+import { wholeRoundOf, workerPlanOf } from '../../rules/round-plan.js';
 
 /** An unwritable path. It forces the workers to keep their records in memory. */
 const nowhere = join(fileURLToPath(import.meta.url), 'records');
@@ -64,7 +65,7 @@ export function taskOf({ plan, strategy }: Planned, shared: SharedBuffers, index
   }));
   return {
     index,
-    plan,
+    plan: workerPlanOf(wholeRoundOf(plan)),
     strategy,
     endpoints,
     shared,

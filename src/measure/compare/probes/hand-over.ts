@@ -4,12 +4,11 @@ import { median } from '../../../base/statistics.js';
 import type { RealSetup } from '../../../verify/real-time/real-runner.js';
 import { cannotFinish, withClients, type Client } from './client.js';
 import type { Readings } from './verdicts.js';
+import { sum } from '../../../base/sum.js';
 
 /** The times are irregular, so that no interval of polling meets all releases at the same phase. */
 const firstHoldsMs = [113, 239, 571];
 const confirmingHoldsMs = [137, 167, 211, 283, 359, 449, 631];
-
-const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
 /** Returns null if the lock does not wait for that long. */
 async function handOverAfter(holdMs: number, holder: Client, waiter: Client) {

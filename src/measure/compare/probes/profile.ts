@@ -6,6 +6,7 @@ import { findSourceMap } from 'node:module';
 import { isAbsolute, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { GrownFunction } from '../../../contract/probes.js';
+import { sum } from '../../../base/sum.js';
 
 export interface LineShare extends Omit<GrownFunction, 'addedUs'> {
   /** The source text, by which a line is found again after it has moved. */
@@ -59,7 +60,7 @@ function placeOf(frame: Runtime.CallFrame, where: number | string): Omit<LineSha
 function sharesOf({ nodes }: Profiler.Profile): readonly LineShare[] {
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const counted = nodes.filter(({ callFrame }) => callFrame.url !== '' || !inKernel.test(callFrame.functionName));
-  const all = counted.reduce((sum, { hitCount = 0 }) => sum + hitCount, 0);
+  const all = sum(counted, ({ hitCount = 0 }) => hitCount);
   const shares: LineShare[] = [];
   const visit = (id: number, owner: Runtime.CallFrame | null, callee: string | null): void => {
     const node = byId.get(id);

@@ -4,6 +4,7 @@ import { probeSizes } from '../../../contract/probes.js';
 import type { RealSetup } from '../../../verify/real-time/real-runner.js';
 import { cannotFinish, withClients } from './client.js';
 import type { Readings } from './verdicts.js';
+import { sum } from '../../../base/sum.js';
 
 /** With this many jobs, one sweep at the start of a process stays far below the floor of the probe. */
 const jobs = 100;
@@ -54,7 +55,7 @@ async function count(setup: RealSetup, query: Query, isConfirming: boolean): Pro
   if ((await storedRows(query)) < probeSizes.heldLocks / 2)
     throw cannotFinish('the rows of the held locks did not stay');
   const [most] = read.toSorted((a, b) => b.rows - a.rows);
-  const value = read.reduce((sum, { rows }) => sum + rows, 0) / jobs;
+  const value = sum(read, ({ rows }) => rows) / jobs;
   return { 'cost.rowsRead': { value, cause: { text: `most are in the table ${most.table}`, origin: null } } };
 }
 

@@ -2,13 +2,14 @@
 import { nowMs } from '../../../base/clock.js';
 import { isFailover, recoveryLimitMs } from '../../../rules/failover-runs.js';
 import { shortestOutageMs, type GrantGap } from '../../../rules/outages.js';
-import type { FaultPlan, InjectedFault, Plan } from '../../../contract/index.js';
+import type { FaultPlan, InjectedFault } from '../../../contract/index.js';
 import { probePauseMs } from '../../worker/own-key-probe.js';
 import type { Probed } from '../../worker/protocol.js';
 import type { WorkerPool } from '../../worker/worker-pool.js';
 import type { RoundSpec } from '../round-spec.js';
 import type { LateWorker } from './late-worker.js';
 import type { FailoverRecords, ProcessRecord } from './recovery-verdict.js';
+import type { RoundPlan } from '../../../rules/round-plan.js';
 
 /** Keeps the end of a run clear of the limit at which it would not be decided. */
 const marginMs = 1000;
@@ -46,7 +47,7 @@ export class FailoverWatch {
   #readyMs = Infinity;
 
   constructor(
-    private readonly plan: Plan,
+    private readonly plan: RoundPlan,
     workerPool: WorkerPool,
     readonly lateWorker: LateWorker,
     private readonly hasNewProcess: boolean,

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { wantedHz } from '../../../rules/ramp.js';
 import type { Plan } from '../../../contract/index.js';
 import { OutageWatch } from './outages.js';
+import { wholeRoundOf } from '../../../rules/round-plan.js';
 
 const plan = { rateHz: 300, durationMs: 10_000, holdMs: 2, thinkMs: 0, faults: [], latencyMs: [] } as unknown as Plan;
 
@@ -18,7 +19,7 @@ it.each([
   ['idle clients', [], 0, 0, null, []],
 ])('three seconds without a grant, with %s', async (_, silent, waiting, holding, shownMs, outages) => {
   const watch = new OutageWatch(
-    plan,
+    wholeRoundOf(plan),
     500,
     () => Promise.resolve(silent),
     () => {},

@@ -1,9 +1,10 @@
 /** Follows an outage while it lasts, and checks which servers still respond. Reports take its times from the records. */
 import { longestJobMs } from '../../../rules/hold.js';
-import type { Outage, Plan } from '../../../contract/index.js';
+import type { Outage } from '../../../contract/index.js';
 import type { Observer } from '../../../base/observer.js';
 import { leastOutageMs, lengthOf, longestFirst, outageIn, type Demand } from '../../../rules/outages.js';
 import { formatMs } from '../../../base/units.js';
+import type { RoundPlan } from '../../../rules/round-plan.js';
 
 /** If no client gets a lock for this many ms longer than expected, lockbench checks the health of the servers. */
 const suspectMs = 300;
@@ -41,7 +42,7 @@ export class OutageWatch {
 
   /** @param silentServers Runs a health check, and resolves with the names of the servers that do not respond. */
   constructor(
-    private readonly plan: Plan,
+    private readonly plan: RoundPlan,
     private readonly retryMaxMs: number,
     private readonly silentServers: () => Promise<readonly string[]>,
     private readonly onEvent: NonNullable<Observer['event']>,

@@ -4,10 +4,11 @@
  */
 import { wantedHz } from '../../../rules/ramp.js';
 import { evaluateFigure, thresholdsFor } from '../../metrics/thresholds.js';
-import type { Plan, RampLimit, SeriesPoint, StrategyPlan, ThresholdPlan } from '../../../contract/index.js';
+import type { RampLimit, SeriesPoint, StrategyPlan, ThresholdPlan } from '../../../contract/index.js';
 import { slotMsOf, type LoggedRequests } from '../../record/request-log.js';
 import { quantilesOf, slotsByPoint } from '../../record/request-series.js';
 import { quantileUs, type Snapshot } from './snapshot.js';
+import type { RoundPlan } from '../../../rules/round-plan.js';
 
 interface Watched {
   readonly threshold: ThresholdPlan;
@@ -26,7 +27,7 @@ export class RampLimits {
   readonly #watched: readonly Watched[];
 
   constructor(
-    private readonly plan: Plan,
+    private readonly plan: RoundPlan,
     strategy: StrategyPlan,
   ) {
     this.#watched = thresholdsFor(plan, strategy).flatMap((threshold) => {

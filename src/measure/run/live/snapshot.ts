@@ -2,6 +2,7 @@
 import { sumCounters } from '../../record/counters.js';
 import { addHistogram, bucketCount, emptyHistogram, lowestInBucket, samplesFor } from '../../record/histogram.js';
 import { liveIndex, type WorkerColumns } from '../../record/shared.js';
+import { sum } from '../../../base/sum.js';
 
 export interface Snapshot {
   /** Time since the start of the measurement. */
@@ -19,7 +20,7 @@ export interface Snapshot {
 }
 
 export function liveTotal(workers: readonly WorkerColumns[], index: number): number {
-  return workers.reduce((sum, { live }) => sum + live[index], 0);
+  return sum(workers, ({ live }) => live[index]);
 }
 
 export function failedTotal(workers: readonly WorkerColumns[]): number {

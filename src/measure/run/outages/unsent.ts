@@ -14,6 +14,7 @@ import {
   type Slot,
 } from '../../record/request-log.js';
 import { requestsIn } from '../../record/request-series.js';
+import { sum } from '../../../base/sum.js';
 
 export interface ClosedLoop {
   readonly logs: readonly LoggedRequests[];
@@ -60,7 +61,7 @@ function patienceMsOf(loop: ClosedLoop, { fromMs, untilMs }: Span): number {
   const slots = lostIn(inside) >= clients ? inside : touched;
   const lost = lostIn(slots);
   if (lost === 0) return Infinity;
-  const meanMs = slots.reduce((sum, { lostNs = 0 }) => sum + lostNs, 0) / lost / 1e6;
+  const meanMs = sum(slots, ({ lostNs = 0 }) => lostNs) / lost / 1e6;
   // A broken connection fails the requests that were under way. That says nothing about later ones.
   const failedOnlyAtStart = lostIn(inside) === 0 && meanMs < (untilMs - fromMs) / 4;
   return failedOnlyAtStart && lost <= clients ? Infinity : meanMs;

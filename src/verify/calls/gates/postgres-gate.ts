@@ -32,6 +32,7 @@ import { sqlAccess, statementsOf, tableWithPolicies } from './sql-access.js';
 import { endsTransaction } from '../../../base/sql/read-sql.js';
 import { withTimeFunctions } from '../../../base/sql/time-keywords.js';
 import { setTransactionClock } from '../../../backends/postgres/snapshot/test-case-clock.js';
+import { sum } from '../../../base/sum.js';
 
 const statementLimitMs = 30_000;
 const releasing = wireMessage('Q', 'rollback; select pg_advisory_unlock_all()\0');
@@ -125,7 +126,7 @@ class PostgresConnection implements Connection {
       batch.push(message);
       if ('PBDECd'.includes(message.type)) continue;
       cut(
-        batch.reduce((sum, one) => sum + one.bytes.length, 0),
+        sum(batch, (one) => one.bytes.length),
         commandsIn(batch, this.#statements),
       );
       batch = [];

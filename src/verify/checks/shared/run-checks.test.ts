@@ -26,6 +26,7 @@ import {
 import { heldTwice } from '../../../measure/metrics/assessment.testing.js';
 import { assess } from '../../../measure/metrics/assessment.js';
 import { run as runOf } from '../../../reports/benchmark/testing.js';
+import { wholeRoundOf } from '../../../rules/round-plan.js';
 
 const text = (words: string): Evidence => ({ kind: 'text', text: words });
 const hit = faultOf('kill', ['master 1'], 10, 20);
@@ -43,7 +44,7 @@ describe('the context of the checks', () => {
     options: {},
   } as StrategyPlan;
   const contextWith = (ofPlan: Partial<Plan>, ofStrategy: Partial<StrategyPlan>): CheckContext =>
-    contextOf({ ...plan, ...ofPlan }, { ...strategy, ...ofStrategy }, context.harm, ['a', 'b', 'c']);
+    contextOf(wholeRoundOf({ ...plan, ...ofPlan }), { ...strategy, ...ofStrategy }, context.harm, ['a', 'b', 'c']);
 
   it('has the settings of the run, and names a client by its worker', () => {
     const { contenderNames, workerOf, ...settings } = contextWith({}, {});

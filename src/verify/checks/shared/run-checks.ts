@@ -11,7 +11,6 @@ import type {
   Harm,
   History,
   CheckResult,
-  Plan,
   ReasonEvidence,
   RunResult,
   StrategyPlan,
@@ -19,9 +18,11 @@ import type {
 } from '../../../contract/index.js';
 import { countHarm } from './resource-operations.js';
 import { because, undecided } from './verdict.js';
+import type { RoundPlan } from '../../../rules/round-plan.js';
+import { sum } from '../../../base/sum.js';
 
 export function contextOf(
-  plan: Plan,
+  plan: RoundPlan,
   strategy: StrategyPlan,
   harm: Harm | null,
   nodeNames: readonly string[],
@@ -132,11 +133,14 @@ export function combineVerdicts(rounds: readonly (readonly Verdict[])[]): Verdic
     const worst = (['fail', 'undecided'] as const).flatMap((kind) =>
       verdicts.filter(({ verdict }) => verdict === kind),
     );
-    const sum = (of: 'violations' | 'samples'): number => verdicts.reduce((total, one) => total + one[of], 0);
     // If all checks passed, prefers a result with details for the report, such as a write that the storage refused.
     const shown =
       worst.find(isViolation) ?? worst[0] ?? verdicts.find(({ evidence }) => evidence.length > 0) ?? verdicts[0];
-    return { ...shown, violations: sum('violations'), samples: sum('samples') };
+    return {
+      ...shown,
+      violations: sum(verdicts, (one) => one.violations),
+      samples: sum(verdicts, (one) => one.samples),
+    };
   });
 }
 

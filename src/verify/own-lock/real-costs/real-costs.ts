@@ -7,6 +7,7 @@ import { withOwnServers } from '../lock-test.js';
 import type { CountedJob, JobsAnswer, JobsRequest } from './jobs-main.js';
 import { findLeftovers } from './leftovers.js';
 import { itemListers } from './server-items.js';
+import { sum } from '../../../base/sum.js';
 
 /** The first jobs load scripts, prepare statements and fill connection pools. */
 const warmUpJobs = 30;
@@ -23,7 +24,7 @@ const isSeen = (jobs: Jobs): boolean => jobs.some(({ acquireWaits }) => acquireW
 
 function trimmedMean(counts: readonly number[]): number {
   const middle = counts.toSorted((a, b) => a - b).slice(trimmedJobs, -trimmedJobs);
-  return middle.reduce((sum, count) => sum + count, 0) / middle.length;
+  return sum(middle) / middle.length;
 }
 
 class CostCounter {
@@ -77,7 +78,7 @@ class CostCounter {
           'cost.connections': each((job) => job.connections),
         }),
         ...(commands.length > 0 && { 'cost.commands': each((job) => job.commands.length) }),
-        ...(leaks && { 'cost.leaks': [leaks.reduce((sum, leak) => sum + leak.perThousandJobs, 0)] }),
+        ...(leaks && { 'cost.leaks': [sum(leaks, (leak) => leak.perThousandJobs)] }),
       },
       whyMissing: failure ?? limit,
       isAtRealServer: true,

@@ -17,6 +17,7 @@ import {
 import { findLeaks } from './leaks.js';
 import { frequentCommands } from './readings.js';
 import { measureStalls } from './stalls.js';
+import { sum } from '../../../base/sum.js';
 
 type Values = Partial<Record<CostName, number>>;
 
@@ -64,7 +65,7 @@ export async function measureCosts(given: CostSetup): Promise<Costs> {
   const waiter = await measure(0, longWait);
   const leaks = await findLeaks(setup, true);
   if (typeof leaks === 'string') whyMissing ??= leaks;
-  else values['cost.leaks'] = [leaks.reduce((sum, leak) => sum + leak.perThousandJobs, 0)];
+  else values['cost.leaks'] = [sum(leaks, (leak) => leak.perThousandJobs)];
   const stalls = await measureStalls(setup);
   return {
     ...stalls,
@@ -78,7 +79,7 @@ export async function measureCosts(given: CostSetup): Promise<Costs> {
 }
 
 function mean(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
+  return sum(values) / Math.max(1, values.length);
 }
 
 function between(sent: readonly Sent[], fromMs: number, untilMs: number): readonly Sent[] {

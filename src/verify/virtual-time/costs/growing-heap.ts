@@ -3,6 +3,7 @@ import { growthKinds, largeSizes } from '../../../contract/growth.js';
 import type { CostStage } from './cost-stage.js';
 import { heapBytes, HeapWatch } from './heap-watch.js';
 import type { Reading } from './readings.js';
+import { sum } from '../../../base/sum.js';
 
 const namesPerStep = largeSizes.names;
 /** A step that adds fewer bytes counts as flat. This is well below the limit of a leak, because the heap is noisy. */
@@ -47,6 +48,6 @@ export async function heapGrowth(
   } while (!isBounded && names < largeSizes.mostNames && stage.setup.world.time.steps < mostHeapEvents);
   // A hash table doubles its size, so a leak is the mean of the whole second half.
   const last = rises.slice(isBounded ? -flatSteps : Math.floor(rises.length / 2));
-  const value = last.reduce((sum, bytes) => sum + bytes, 0) / last.length;
+  const value = sum(last) / last.length;
   return { value, followedUpTo: names, cause: watch.cause() };
 }

@@ -1,6 +1,7 @@
 /** The conditions of `growth.ts` in which clients wait: many waiters, a late waiter, and waiters that give up. */
 import { tracedProcesses, type Client, type CostStage, type JobTimes } from './cost-stage.js';
 import { commandsIn, usualCause, type Reading, type Readings } from './readings.js';
+import { sum } from '../../../base/sum.js';
 
 const name = 'the-lock';
 const jobMs = 10;
@@ -36,7 +37,7 @@ export function waiters(kind: 'waiters' | 'localWaiters'): (stage: CostStage, si
     const [worst] = gaps
       .filter(({ client }) => client.process.number <= tracedProcesses)
       .sort((a, b) => lengthOf(b) - lengthOf(a));
-    const meanMs = gaps.reduce((ms, gap) => ms + lengthOf(gap), 0) / Math.max(1, gaps.length);
+    const meanMs = sum(gaps, (gap) => lengthOf(gap)) / Math.max(1, gaps.length);
     // In one process, the commands of the waiters cannot be told apart.
     const slept =
       worst && kind === 'waiters' && lengthOf(worst) >= meanMs / 2

@@ -8,6 +8,7 @@ import { keyChooser } from '../../../rules/keys.js';
 import { seededRandom, shuffled } from '../../../base/random.js';
 import type { LoadFigures, LoadTrial } from '../../../contract/index.js';
 import { CostStage, type Client, type CostSetup } from './cost-stage.js';
+import { sum } from '../../../base/sum.js';
 
 /** Maximum number of simulated processes. If there are more clients, they share processes. */
 const mostProcesses = 25;
@@ -71,7 +72,7 @@ async function script(stage: CostStage, trial: LoadTrial): Promise<LoadFigures> 
   return {
     reachedHz: (1000 * (until - from) * entries.length) / (at(entries, until) - at(entries, from)),
     waitUs: { p50: at(waits, 0.5), p90: at(waits, 0.9), p99: at(waits, 0.99), max: at(waits, 1) },
-    meanWaitUs: waits.reduce((sum, us) => sum + us, 0) / waits.length,
+    meanWaitUs: sum(waits) / waits.length,
     // The last job of a burst may wait for all others.
     lateShare: waits.filter((us) => us / 1000 > waitMs + (load.burstMs ?? 0)).length / jobs,
     commandsPerJob: (stage.sent.length - sentBefore) / jobs,

@@ -1,0 +1,60 @@
+/** Derives the settings of one round from the plan of a run, and from those the part that a worker gets. */
+import { omit } from '../base/omit.js';
+import type { Measurement, Plan, StrategyPlan } from '../contract/index.js';
+import { freeKeySettings } from './keys.js';
+
+/** These fields describe a whole run, and mean nothing for one of its rounds. */
+const ofRun = [
+  'schemaVersion',
+  'strategies',
+  'repeat',
+  'trials',
+  'measurements',
+  'generations',
+  'steadyLimitMs',
+  'servers',
+  'image',
+  'postgresPersistence',
+] as const;
+
+/** The settings of one round of one lock. `durationMs` and `warmupMs` are those of that round. */
+export interface RoundPlan extends Omit<Plan, (typeof ofRun)[number]> {
+  /** Keeps a `Plan` from being passed in its place. */
+  readonly measurements?: never;
+}
+
+/** Only the main process needs these fields of a round. */
+const ofMainProcess = ['thresholds', 'abortOnFail', 'endsWhenDecided'] as const;
+
+/** The settings of a round that a worker gets. */
+export interface WorkerPlan extends Omit<RoundPlan, (typeof ofMainProcess)[number]> {
+  /** Keeps a `RoundPlan` from being passed in its place. */
+  readonly thresholds?: never;
+}
+
+type LockLimits = Pick<StrategyPlan, 'leastTtlMs' | 'fencing'>;
+
+/** Each client asks again as soon as it has released its lock, whatever the load of the run is. */
+const closedLoop = { load: 'closed', rateHz: null, operations: null } as const;
+
+/** Returns the settings of a round that lasts for the whole run. */
+export const wholeRoundOf = (plan: Plan): RoundPlan => omit(plan, ...ofRun);
+
+/** Returns the settings for one round of the phase `name`. A plan without that phase gives the settings of its run. */
+export function roundPlanOf(plan: Plan, name: Measurement['name'], { leastTtlMs, fencing }: LockLimits): RoundPlan {
+  const whole = wholeRoundOf(plan);
+  const phase = plan.measurements.find((one) => one.name === name);
+  if (phase === undefined) return whole;
+  const base = phase.settings.holdMs === undefined ? whole : omit(whole, 'holdSpread');
+  const own = { ...base, ...phase.settings, fencing, durationMs: phase.windowMs };
+  const ttlMs = Math.max(own.ttlMs, leastTtlMs);
+  return name === 'free' ? { ...omit(own, 'rampToHz'), ...closedLoop, ttlMs, faults: [] } : { ...own, ttlMs };
+}
+
+/** Returns the settings of a warm-up round, in which each client acquires its own key at full speed. */
+export function warmupPlanOf(plan: Plan, lock: LockLimits, durationMs: number): RoundPlan {
+  const first = omit(roundPlanOf(plan, plan.measurements[0].name, lock), 'holdSpread', 'rampToHz');
+  return { ...first, ...freeKeySettings(plan), ...closedLoop, warmupMs: 0, durationMs };
+}
+
+export const workerPlanOf = (plan: RoundPlan): WorkerPlan => omit(plan, ...ofMainProcess);
