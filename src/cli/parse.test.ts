@@ -69,4 +69,12 @@ describe('a hint', () => {
     for (const name of [file, file.replace('.csv', '-2.csv')]) writeFileSync(name, 'data');
     expect(await hint()).not.toMatch(/prod(-2)?\.csv/);
   });
+
+  it.each(['--export-json', '--summary-export'])('to %s suggests an unused name for a JSON file', async (option) => {
+    const folder = makeTempFolder();
+    writeFileSync(join(folder, 'summary.json'), '{}');
+    await expect(parse(option, join(folder, 'summary.json'))).rejects.toMatchObject({
+      hint: expect.stringMatching(/--report .*summary-2\.json/),
+    });
+  });
 });

@@ -1,12 +1,27 @@
 /** Runs a user's file under the guards, in a child process as lockbench starts one. */
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { onTestFinished } from 'vitest';
 import { newTempFolder } from '../../base/temp-folder.js';
 
 const urlOf = (path: string): string => JSON.stringify(new URL(path, import.meta.url).href);
+
+/** Starts a server that counts its connections, and greets each with `reply`. */
+export async function countingServer(reply = ''): Promise<{ port: number; address: string; connections: number }> {
+  const listener = createServer((socket) => {
+    counted.connections += 1;
+    socket.on('error', () => {}).end(reply);
+  });
+  await once(listener.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void listener.close());
+  const { port } = listener.address() as AddressInfo;
+  const counted = { port, address: `127.0.0.1:${port}`, connections: 0 };
+  return counted;
+}
 
 export class Project {
   readonly top = newTempFolder('lockbench-test-');

@@ -1,27 +1,14 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { Project } from './guard.testing.js';
-
-/** Starts a server that counts its connections, and greets each with `reply`. */
-async function server(reply = ''): Promise<{ port: number; address: string; connections: number }> {
-  const listener = createServer((socket) => {
-    counted.connections += 1;
-    socket.on('error', () => {}).end(reply);
-  });
-  await once(listener.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void listener.close());
-  const { port } = listener.address() as AddressInfo;
-  const counted = { port, address: `127.0.0.1:${port}`, connections: 0 };
-  return counted;
-}
+import { countingServer as server, Project } from './guard.testing.js';
 
 /** Returns the statement that installs the guard. A refusal ends the process, as it ends a run. */
 const guard = (allowed: readonly string[], more = ''): string =>
   `guardLockNetwork({ allowed: () => ${JSON.stringify(allowed)}, variables: [], ${more}
     onOther: (address) => (say('refused ' + address), process.exit()),
     refuse: ({ code }) => (say(code), process.exit()) });`;
+const otherServers = new URL('../../backends/other-servers.js', import.meta.url);
 const forever = 'await new Promise((go) => setTimeout(go, 60_000));';
 
 it.each([
@@ -96,4 +83,21 @@ it.each([true, false])('follows the announcement of an allowed server: %s', asyn
   const { said } = await new Project().run(app, { before: guard([named.address], `learnsAddresses: ${learns},`) });
   const refused = learns ? other : announced;
   expect([said, announced.connections, other.connections]).toEqual([[`refused ${refused.address}`], Number(learns), 0]);
+});
+
+it.each([
+  ['redis-cluster', true],
+  ['sentinel', true],
+  ['single', false],
+])('lets a lock on the topology %s follow an announcement: %s', async (kind, follows) => {
+  const [announced, other] = [await server(), await server()];
+  const named = await server(`-MOVED 3999 ${announced.address}\r\n`);
+  const app = [named, announced, other]
+    .map(({ port }) => `await once(net.connect(${port}).resume(), 'close');`)
+    .join('');
+  const before = `const { guardConnections } = await import(${JSON.stringify(otherServers.href)});
+    guardConnections({ lock: { label: 'lock', backend: 'redis' }, topology: { kind: '${kind}' },
+      named: () => [{ host: '127.0.0.1', port: ${named.port} }], refuse: ({ code }) => (say(code), process.exit()) });`;
+  const { said } = await new Project().run(app, { before });
+  expect([said, announced.connections, other.connections]).toEqual([['OTHER_SERVER'], Number(follows), 0]);
 });
