@@ -27,7 +27,7 @@ describe('the command line', () => {
 
 describe('a flag with a value', () => {
   it.each(['1', 'true', 'TRUE', 'yes', 'on'])('is on with %s', async (value) => {
-    expect(await parse(`--dry-run=${value}`, `--auto-extend=${value}`)).toMatchObject({
+    expect(await parse('--dry-run', value, `--auto-extend=${value}`)).toMatchObject({
       'dry-run': true,
       'auto-extend': true,
     });
@@ -37,12 +37,9 @@ describe('a flag with a value', () => {
     expect(await parse(`--allow-other-servers=${value}`)).toMatchObject({ 'allow-other-servers': false });
   });
 
-  it.each(['--dry-run=2', '--dry-run=nope', '--dry-run.a=1', '--dry-run 1', '--dry-run yes'])(
-    'is refused as %s',
-    async (words) => {
-      await expect(parse(...words.split(' '))).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
-    },
-  );
+  it.each(['--dry-run=2', '--dry-run=nope', '--dry-run.a=1', '--dry-run 2'])('is refused as %s', async (words) => {
+    await expect(parse(...words.split(' '))).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
+  });
 
   it('leaves other options, and the words after --, as they are', async () => {
     expect(await parse('report', '--out=1', '--', '--quiet=2')).toMatchObject({ out: '1', _: ['report', '--quiet=2'] });

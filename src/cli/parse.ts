@@ -44,12 +44,15 @@ const flagValues: Readonly<Record<string, RegExp>> = { true: /^(true|1|yes|on)$/
 /** Rewrites a flag with a value, such as `--dry-run=1`, because yargs reads every value but `true` as false. */
 function withPlainFlags(words: readonly string[]): string[] {
   const end = words.includes('--') ? words.indexOf('--') : words.length;
+  const isFlag = (name = ''): boolean => Object.hasOwn(infoOptions, name) || allOptions[name]?.kind === 'boolean';
+  const valueOf = (text: string): string | undefined =>
+    Object.keys(flagValues).find((one) => flagValues[one].test(text.trim()));
   return words.map((word, at) => {
-    const [, name = '', text = ''] = /^--([\w-]+)=(.+)$/s.exec(word) ?? [];
-    const isFlag = Object.hasOwn(infoOptions, name) || allOptions[name]?.kind === 'boolean';
-    if (!isFlag || at > end) return word;
-    const value = Object.keys(flagValues).find((one) => flagValues[one].test(text.trim()));
-    if (value !== undefined) return `--${name}=${value}`;
+    if (at > end) return word;
+    if (isFlag(/^--(.*)/.exec(words[at - 1] ?? '')?.[1]) && valueOf(word) !== undefined) return String(valueOf(word));
+    const [, name, text = ''] = /^--([\w-]+)=(.+)$/s.exec(word) ?? [];
+    if (!isFlag(name)) return word;
+    if (valueOf(text) !== undefined) return `--${name}=${valueOf(text)}`;
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `--${name}: got ${JSON.stringify(text)}, expected true or false`,

@@ -90,6 +90,9 @@ class FileSoFar {
       const isRedundant = effect.extends === true && changed.every((one) => this.#declared.has(one));
       return { why: `could change or drop ${fullName(changed[0])}, which already exists`, isRedundant };
     }
+    const isNew = creates !== undefined && this.existing.findInPlaceOf(creates).length === 0;
+    const [referenced] = isNew ? (effect.references ?? []).flatMap((one) => this.existing.find(one)) : [];
+    if (referenced !== undefined) return { why: `adds a foreign key to ${fullName(referenced)}, which already exists` };
     const cause = this.#indirect.cause(tree, effect);
     return cause === undefined ? null : { why: `could change existing data through ${cause}` };
   }

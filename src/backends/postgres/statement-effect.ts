@@ -6,6 +6,8 @@ import { namesIn, nodesIn, valuesIn, type NodeOf, type SqlNode } from '../../bas
 import type { ObjectKind, ObjectName } from './existing-objects.js';
 
 export interface Effect {
+  /** The tables that the foreign keys of a new table refer to. Default: none */
+  readonly references?: readonly ObjectName[];
   readonly creates?: ObjectName;
   /** True for `CREATE OR REPLACE`. Default: false */
   readonly replaces?: boolean;
@@ -64,6 +66,10 @@ const extending = (...tables: readonly (NodeOf<'RangeVar'> | undefined)[]): Effe
 
 const tablesIn = (tree: unknown): readonly NodeOf<'RangeVar'>[] => nodesIn(tree).flatMap((one) => one.RangeVar ?? []);
 
+/** A foreign key adds triggers to the table that it refers to, which then refuses a `TRUNCATE` and some `DELETE`s. */
+const referencedIn = (tree: unknown): readonly NodeOf<'RangeVar'>[] =>
+  nodesIn(tree).flatMap((one) => one.Constraint?.pktable ?? []);
+
 /** Returns the table of `OWNED BY table.column`. */
 function ownerIn(options: readonly SqlNode[] = []): readonly ObjectName[] {
   const owners = options.filter(({ DefElem: option }) => option?.defname === 'owned_by');
@@ -72,7 +78,7 @@ function ownerIn(options: readonly SqlNode[] = []): readonly ObjectName[] {
 
 function alterTable({ relation: table, cmds }: NodeOf<'AlterTableStmt'>): Effect {
   const nodes = nodesIn(cmds);
-  const others = [...tablesIn(cmds), ...nodes.flatMap((one) => one.PartitionCmd?.name ?? [])];
+  const others = [...tablesIn(cmds), ...referencedIn(cmds), ...nodes.flatMap((one) => one.PartitionCmd?.name ?? [])];
   const commands = nodes.flatMap((one) => one.AlterTableCmd?.subtype ?? []);
   return {
     ...extending(table, ...others),
@@ -102,9 +108,10 @@ export function changesRows(tree: unknown): boolean {
 }
 
 /** A partition or a child table changes what its parent contains. */
-const createTable = ({ relation: table, inhRelations }: NodeOf<'CreateStmt'> = {}): Effect => ({
+const createTable = ({ relation: table, inhRelations, tableElts }: NodeOf<'CreateStmt'> = {}): Effect => ({
   ...extending(...tablesIn(inhRelations)),
   creates: relation(table),
+  references: referencedIn(tableElts).map((one) => relation(one)),
 });
 
 /** The effect of a statement that changes no object. It fails if the object that it creates exists. */

@@ -3,7 +3,7 @@
  * error that the lock ignores would look like a busy lock.
  */
 import { errorMonitor, type EventEmitter } from 'node:events';
-import { Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import type { BackendName, NodeFailure } from '../../contract/index.js';
 import type { Meter } from '../../backends/shared/client.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
@@ -95,8 +95,8 @@ export class LockTraffic implements Meter {
    * has not read yet.
    */
   #watch(socket: Socket, node: number): void {
-    const { prototype } = Socket;
-    const push = socket.push.bind(socket);
+    const [push, write] = [socket.push.bind(socket), socket._write.bind(socket)];
+    const writeParts = socket._writev?.bind(socket);
     const isCounted = (): boolean => !this.#isStopped && !socketsOfLockbench.has(socket);
     socket.push = (chunk: unknown, encoding) => {
       this.#last = null;
@@ -107,11 +107,11 @@ export class LockTraffic implements Meter {
     (socket as EventEmitter).once(errorMonitor, () => this.#onBroken(node));
     socket._write = (chunk: Buffer | string, encoding, done) => {
       if (isCounted()) this.#wrote(chunk.toString('latin1'), node);
-      prototype._write.call(socket, chunk, encoding, done);
+      write(chunk, encoding, done);
     };
     socket._writev = (parts, done) => {
       if (isCounted()) this.#wrote(parts.map(({ chunk }) => (chunk as Buffer).toString('latin1')).join(''), node);
-      prototype._writev!.call(socket, parts, done);
+      writeParts?.(parts, done);
     };
   }
 

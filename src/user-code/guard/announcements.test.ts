@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
 import { expect, it } from 'vitest';
-import { addressesAnnouncedIn, watchAnnouncements } from './announcements.js';
+import { watchAnnouncements } from './announcements.js';
 
 type Reply = string | number | readonly Reply[];
 
@@ -13,6 +13,17 @@ function resp(reply: Reply): string {
 
 const id = 'a1'.repeat(20);
 const slots = resp([[0, 5460, ['db-1.example', 7000, id], ['', 7003, id]]]);
+
+/** Returns the addresses that a client learns from the parts of a reply to a command. */
+function learned(command: readonly string[], ...parts: string[]): string[] {
+  const [socket, announced] = [new Socket(), new Set<string>()];
+  socket._write = () => {};
+  watchAnnouncements(socket, '10.0.0.1:7000', announced);
+  socket._write(resp(command), 'utf8', () => {});
+  for (const part of parts) socket.push(Buffer.from(part));
+  expect(socket.readableLength).toBe(parts.join('').length);
+  return [...announced];
+}
 
 it.each([
   ['-MOVED 3999 10.0.0.2:6381\r\n', ['10.0.0.2:6381']],
@@ -27,15 +38,18 @@ it.each([
   [resp('redis://10.0.0.8:6379'), []],
   [resp(['10.0.0.8', '6379', 'more']), []],
 ])('finds the addresses in %j', (text, expected) => {
-  expect(addressesAnnouncedIn(text, '10.0.0.1')).toEqual(expected);
+  expect([...new Set(['CLUSTER', 'sentinel'].flatMap((command) => learned([command, 'x'], text)))]).toEqual(expected);
 });
 
-it('finds them wherever the reply is split, and passes every byte on', () => {
+it('takes no stored data for an announcement', () => {
+  const replies = [resp(['10.0.0.5', '6379']), resp(['ip', '10.0.0.5', 'port', '6379']), slots];
+  for (const reply of replies) expect(learned(['HMGET', 'sentinel', 'host', 'port'], reply)).toEqual([]);
+  expect(learned(['CLUSTER', 'SLOTS'], replies[0])).toEqual([]);
+});
+
+it('finds them wherever the reply is split', () => {
   for (let at = 1; at < slots.length; at += 1) {
-    const [socket, announced] = [new Socket(), new Set<string>()];
-    watchAnnouncements(socket, '10.0.0.1:7000', announced);
-    for (const part of ['+OK\r\n', slots.slice(0, at), slots.slice(at)]) socket.push(Buffer.from(part));
-    expect([...announced].sort(), `split at ${at}`).toEqual(['10.0.0.1:7003', 'db-1.example:7000']);
-    expect(socket.readableLength).toBe(5 + slots.length);
+    const found = learned(['cluster', 'slots'], '+OK\r\n', slots.slice(0, at), slots.slice(at));
+    expect(found, `split at ${at}`).toEqual(['db-1.example:7000', '10.0.0.1:7003']);
   }
 });

@@ -9,25 +9,37 @@ const bulk = String.raw`\r\n\$\d+\r\n`;
 const host = String.raw`(?<host>[\w.:?-]*)`;
 const port = String.raw`(?<port>\d{1,5})`;
 
-const patterns = [
-  // Cluster: a redirection, and the replies to CLUSTER SLOTS, CLUSTER NODES and CLUSTER SHARDS.
-  String.raw`-(?:MOVED|ASK) \d+ ${host}:${port}\r`,
-  String.raw`${bulk}${host}\r\n:${port}\r\n\$40\r\n`,
-  String.raw`[0-9a-f]{40} ${host}:${port}@`,
-  String.raw`port\r\n:${port}\r\n(?:.*\r\n){4,8}?\$8\r\nendpoint${bulk}${host}\r`,
-  // Sentinel: the address of the primary, the lists of servers, and the event +switch-master.
-  String.raw`(?:^|\n)\*2${bulk}${host}${bulk}${port}\r`,
-  String.raw`\nip${bulk}${host}${bulk}port${bulk}${port}\r`,
+const patternsOf = (...sources: string[]): readonly RegExp[] => sources.map((source) => new RegExp(source, 'g'));
+
+/** A redirection of a Cluster, and the event of a Sentinel about a new primary. */
+const unasked = patternsOf(
+  String.raw`(?:^|\n)-(?:MOVED|ASK) \d+ ${host}:${port}\r`,
   String.raw`\+switch-master${bulk}\S+ \S+ \d+ ${host} ${port}\r`,
-].map((source) => new RegExp(source, 'g'));
+);
+
+/** The replies to these commands look like stored data, so they count only on a connection that has sent the command. */
+const replies: Readonly<Record<string, readonly RegExp[]>> = {
+  // CLUSTER SLOTS, NODES and SHARDS.
+  cluster: patternsOf(
+    String.raw`${bulk}${host}\r\n:${port}\r\n\$40\r\n`,
+    String.raw`[0-9a-f]{40} ${host}:${port}@`,
+    String.raw`port\r\n:${port}\r\n(?:.*\r\n){4,8}?\$8\r\nendpoint${bulk}${host}\r`,
+  ),
+  // The address of the primary, and the lists of servers.
+  sentinel: patternsOf(
+    String.raw`(?:^|\n)\*2${bulk}${host}${bulk}${port}\r`,
+    String.raw`\nip${bulk}${host}${bulk}port${bulk}${port}\r`,
+  ),
+};
+const question = /\*\d+\r\n\$[78]\r\n(cluster|sentinel)\r/i;
 
 /** No announcement is shorter, in bytes. The replies to a lock's own commands usually are. */
 const shortest = 16;
 /** An announcement can be split over two reads, so this many bytes of the earlier one are searched again. */
 const overlap = 512;
 
-/** @param ownHost The host of the server that has sent the text. A Cluster leaves the host out if it is that one. */
-export function addressesAnnouncedIn(text: string, ownHost: string): readonly string[] {
+function addressesIn(text: string, patterns: readonly RegExp[], ownHost: string): readonly string[] {
+  // A Cluster leaves the host out if it is that of the replying server.
   return patterns
     .flatMap((pattern) => [...text.matchAll(pattern)])
     .map(({ groups = {} }) =>
@@ -39,13 +51,26 @@ export function addressesAnnouncedIn(text: string, ownHost: string): readonly st
 export function watchAnnouncements(socket: Socket, address: string, announced: Set<string>): void {
   const ownHost = address.replace(/:\d+$/, '');
   const push = socket.push.bind(socket);
-  let earlier = '';
+  const [write, writeParts] = [socket._write.bind(socket), socket._writev?.bind(socket)];
+  let [earlier, patterns] = ['', unasked];
+  const noteQuestion = (text: string): void => {
+    const command = patterns === unasked ? question.exec(text)?.[1] : undefined;
+    if (command !== undefined) patterns = [...unasked, ...replies[command.toLowerCase()]];
+  };
+  socket._write = (chunk: Buffer | string, encoding, done) => {
+    noteQuestion(chunk.toString());
+    write(chunk, encoding, done);
+  };
+  socket._writev = (parts, done) => {
+    noteQuestion(parts.map(({ chunk }) => String(chunk)).join(''));
+    writeParts?.(parts, done);
+  };
   socket.push = (chunk: unknown, encoding) => {
     if (!Buffer.isBuffer(chunk)) return push(chunk, encoding);
     const isShortReply = chunk.length < shortest && chunk.at(-1) === 0x0a;
     if (earlier !== '' || !isShortReply) {
       const text = earlier + chunk.toString('latin1');
-      for (const one of addressesAnnouncedIn(text, ownHost)) announced.add(one);
+      for (const one of addressesIn(text, patterns, ownHost)) announced.add(one);
       earlier = isShortReply ? '' : text.slice(-overlap);
     }
     return push(chunk, encoding);

@@ -26,6 +26,10 @@ export async function withEnvHint(error: unknown, lock: LockSource, isVirtual = 
   const forSentinel = await sentinelHint(lock);
   if (forSentinel !== null) return hinted(forSentinel);
   const { speaks, servers, isFailing } = await lookAtLock(lock, true);
+  if (speaks !== null && isVirtual && error.code === 'OTHER_SERVER')
+    return hinted(
+      'Let the adapter import only the lock. To put load on that server anyway, add --real-time --allow-other-servers.',
+    );
   if (speaks !== null || (isVirtual && error.code === 'BAD_PLUGIN' && servers.length > 0)) return error;
   const fix = await provenFix(lock);
   if (fix !== null) return hinted(fix);
