@@ -20,7 +20,7 @@ import { noCounts } from '../src/measure/record/counters.js';
 import type { Round } from '../src/measure/record/round.js';
 import { chunkFile } from '../src/measure/record/run-folder.js';
 import { result, run } from '../src/reports/benchmark/testing.js';
-import { readRounds } from '../src/measure/record/stored-run.js';
+import { readRounds } from '../src/stored/round.js';
 import { WaitSplitter } from '../src/measure/run/wait-breakdown.js';
 
 const { values } = parseArgs({

@@ -13,6 +13,7 @@ const foundation = ['src/contract', 'src/base', 'src/rules', 'src/user-code'];
 const order = [
   'api',
   'cli',
+  'stored',
   'reports',
   'scorecard',
   'plan',
@@ -102,6 +103,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/verify',
     'src/scorecard',
   ],
+  'src/stored': ['src/measure', 'src/plan', 'src/scorecard'],
   'src/api': ['src', 'strategies'],
   'src/cli': ['src'],
   'bench/scenarios': ['src/cli'],

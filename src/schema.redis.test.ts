@@ -9,7 +9,7 @@ import type { CompareDocument } from './measure/compare/document.js';
 import { documentOf, generationsOf, still } from './measure/compare/testing.js';
 import { result, run, resultWithFaults } from './reports/benchmark/testing.js';
 import { sweepOf } from './reports/sweep/testing.js';
-import { lostFields, releasedDocument } from './api/earlier/fields.testing.js';
+import { lostCurrentFields, releasedDocument } from './stored/fields.testing.js';
 import { eachCase, long } from './base/cases.testing.js';
 import { minSamplesAbove } from './measure/record/histogram.js';
 import { whyDisturbed } from './measure/compare/noise.testing.js';
@@ -196,7 +196,7 @@ describe('the output of a comparison', () => {
         .filter(existsSync);
       expect(JSON.parse(readFileSync(written, 'utf8'))).toEqual(document);
       const earlier = releasedDocument('1661b1c/results/calibration/compare.json');
-      expect(lostFields(earlier, document)).toEqual(['plan.external: object instead of list']);
+      expect(lostCurrentFields(earlier, document)).toEqual([]);
       const [{ pairs, totals }] = document.generations.filter((one) => one.pairs.length > 0);
       // On a busy machine, the undisturbed windows can have too few locks for a median.
       expect(totals!.baseline.cycleP50Us === null).toBe(totals!.baseline.cycles < 2 * minSamplesAbove);

@@ -1,5 +1,5 @@
 /** Compares the wait for a fair lock with the formula for a queue with random arrivals and one server. */
-import { readRounds } from '../../src/measure/record/stored-run.js';
+import { readRounds } from '../../src/stored/round.js';
 import { lockbench, run, type Part, type Row } from './part.js';
 
 const lock = '--strategy single-fair --keys 1 --hold 10ms --contenders 50';

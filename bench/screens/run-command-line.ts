@@ -7,7 +7,6 @@ import { privateServers } from '../../src/servers/private.testing.js';
 import { ownServers } from './command-lines.js';
 import { contradictionsOf, screenColumns, screenOf } from './contradictions.js';
 import { disagreementsOf } from './formats.js';
-import { withoutEarlierVerdicts } from '../../src/base/earlier-names.js';
 
 export interface FinishedRun {
   /** Null if a signal has ended the command. */
@@ -22,9 +21,7 @@ const timeoutMs = 150_000;
 const resultFile = (folder: string): string => join(folder, 'result.json');
 
 function storedResult(folder: string): Result | null {
-  return existsSync(resultFile(folder))
-    ? withoutEarlierVerdicts(JSON.parse(readFileSync(resultFile(folder), 'utf8')) as Result)
-    : null;
+  return existsSync(resultFile(folder)) ? (JSON.parse(readFileSync(resultFile(folder), 'utf8')) as Result) : null;
 }
 
 function problemsOf(result: Result, screen: string): string[] {

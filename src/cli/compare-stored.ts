@@ -9,11 +9,12 @@ import { commandLine } from '../base/command-line.js';
 import { loadOfPlan, loadOfResult, reusedLoad } from '../rules/load-options.js';
 import { readSmallFile, whyUnreadable } from '../base/small-file.js';
 import { withBaseline, type Baseline } from '../measure/compare/count-changes.js';
-import { currentResult } from '../measure/record/stored-run.js';
+import { currentResult } from '../stored/run.js';
 import type { RawOptions } from '../plan/options.js';
 import { parseJson } from '../plan/parse-json.js';
 import { topologiesByOption } from '../plan/resolve-strategies.js';
-import { parseStoredPlan, retryOption } from '../plan/stored-plan.js';
+import { retryOption } from '../plan/stored-plan.js';
+import { parseStoredPlan } from '../stored/plan.js';
 import { isPath, parseStrategies } from '../plan/strategy-text.js';
 import { parsedOption, type Args } from './args.js';
 import { givenOptions } from './make-plan.js';
@@ -60,7 +61,7 @@ export function readStoredRun(path: string, option: string): { result: Result; p
     refuse(`--${option}: ${file} is not the result of a lock benchmark`, hint);
   const planFile = join(dirname(file), 'plan.json');
   return {
-    result: currentResult(stored as Result, dirname(file)),
+    result: { ...currentResult(stored as Result, dirname(file)), folder: dirname(file) },
     planFile: basename(file) === summaryFile && existsSync(planFile) ? planFile : null,
   };
 }

@@ -7,7 +7,6 @@ import { commandLine } from '../base/command-line.js';
 import { holdText } from '../rules/lease-text.js';
 import { formatSettingMs } from '../base/units.js';
 import type { CompareDocument } from '../measure/compare/document.js';
-import { comparePlanInFirstVersion, comparePlanWithEarlierNames } from '../measure/compare/earlier-fields.js';
 import { runExperiment } from '../measure/compare/experiment.js';
 import { confirmingDesign, designMs, type ComparePlan } from '../measure/compare/plan.js';
 import { designOf } from '../measure/compare/comparison-run.js';
@@ -49,8 +48,7 @@ async function prepare(
     // Create the header before any server starts, because `headerOf` throws if the time budget is too short.
     const header = headerOf(kind, comparison.plan);
     return {
-      plan: comparePlanWithEarlierNames(comparison.plan),
-      firstVersion: comparePlanInFirstVersion(comparison.plan),
+      plan: comparison.plan,
       locks: comparison.benchmark.strategies,
       warnings: comparison.warnings,
       dispose: () => revisions.remove(),

@@ -14,8 +14,6 @@ import { lockFileCases, realJobs } from '../verify/conform/lock-file.js';
 import { listCases, type LockUnderTest } from '../verify/conform/types.js';
 import type { ServerChoice } from '../verify/conform/case-servers.js';
 import type { ConformDocument } from '../verify/conform/results.js';
-import { earlierCaseNames } from '../verify/conform/earlier-case-names.js';
-import { strategyWithEarlierNames } from '../base/earlier-names.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import { ownLockOptions, type RawOptions } from '../plan/options.js';
 import { defaultValues } from '../plan/read-options.js';
@@ -46,7 +44,7 @@ export const prepareConformance: PrepareCommand = async (args) => {
   const contestants = await chosenLocks(given);
   const facts = await factsOf(given, wantedCases, contestants);
   return {
-    plan: { contestants: contestants.map(strategyWithEarlierNames), cases: names ?? cases.map(({ name }) => name) },
+    plan: { contestants, cases: names ?? cases.map(({ name }) => name) },
     locks: contestants as readonly StrategyPlan[],
     dispose: () => {},
     async run(progress, interruption) {
@@ -86,12 +84,11 @@ function listOf(value: RawOptions[string]): string {
   return [value].flat().join(',');
 }
 
-/** Parses the list in `--case`, and translates old names of test cases. Throws if a name is unknown. */
+/** Parses the list in `--case`. Throws if a name is unknown. */
 async function caseNames(wanted: string): Promise<readonly string[]> {
   const known = [...new Set([...(await listCases()), ...lockFileCases, realJobs].map(({ name }) => name))];
   return wanted.split(',').map((name) => {
-    const found = known.find((one) => one === name || one === earlierCaseNames[name]);
-    if (found !== undefined) return found;
+    if (known.includes(name)) return name;
     throw unknownName('test case', name, known);
   });
 }

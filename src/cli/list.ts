@@ -26,28 +26,20 @@ const kinds: Readonly<Record<string, PluginKind>> = {
   scenarios: 'scenario',
 };
 
-/** Old aliases of `lockbench list reporters`. They list only the report formats that work without latency data. */
-const earlierReporterLists = ['compare-reporters', 'conform-reporters'];
-
 /** `bench list metrics` prints the metrics for the option `--threshold`. */
 const metricList = 'metrics';
-type Listed = Named & { readonly help: string; readonly needs?: string };
+type Listed = Named & { readonly help: string };
 
 export async function listCommand(args: Args): Promise<number> {
   const [, wanted] = args._;
   const lists = [...Object.keys(kinds), metricList];
-  if (wanted !== undefined && ![...lists, ...earlierReporterLists].includes(wanted)) {
+  if (wanted !== undefined && !lists.includes(wanted)) {
     const near = nearest(wanted, lists);
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `there is no list with the name ${JSON.stringify(wanted)}`,
       near.length > 0 ? `Did you mean ${near[0]}?` : `Use one of these lists: ${lists.join(', ')}.`,
     );
-  }
-  if (wanted !== undefined && earlierReporterLists.includes(wanted)) {
-    const reporters = (await listPlugins<Listed>('reporter')).filter(({ needs }) => needs === undefined);
-    await print(`${[wanted, ...reporters.map(line)].join('\n')}\n`);
-    return exitCodes.ok;
   }
   const sections: string[] = [];
   for (const [title, kind] of Object.entries(kinds)) {

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { LockbenchError, exitCodes } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
-import { readHistograms, readResult, readStored, unreadable } from '../measure/record/stored-run.js';
 import { runPage } from '../reports/benchmark/page.js';
 import { severalRunsPage, type StoredRun } from '../reports/benchmark/several.js';
 import { againstPage } from '../reports/comparison/against-page.js';
@@ -12,15 +11,16 @@ import { scorecardPage } from '../reports/scorecard/page.js';
 import type { Page } from '../reports/shared/page.js';
 import { sweepPage } from '../reports/sweep/page.js';
 import { againstFile, type AgainstDocument } from '../measure/compare/against-document.js';
-import { compareSchemaVersion, type CompareDocument } from '../measure/compare/document.js';
-import { currentComparison } from '../measure/compare/stored.js';
-import { parseSweep, sweepFile, withFaultTextsOfRuns } from '../measure/sweeps/sweep.js';
+import { sweepFile } from '../measure/sweeps/sweep.js';
 import { scorecardFile, type Scorecard } from '../scorecard/scorecard.js';
+import { readComparison } from '../stored/comparison.js';
+import { readStored, unknownVersion } from '../stored/file.js';
+import { readHistograms, readResult, withStoredFaultTexts } from '../stored/run.js';
+import { readSweep, withFaultTextsOfRuns } from '../stored/sweep.js';
 import type { Args } from './args.js';
 import { chooseReports, noteOnStderr, publish } from './write-reports.js';
 import { callsAgainstFile, type CallsAgainstDocument } from '../measure/compare/calls/document.js';
 import { callsAgainstPage } from '../reports/comparison/calls-page.js';
-import { withStoredFaultTexts } from '../measure/record/fault-texts.js';
 
 export async function reportCommand(args: Args): Promise<number> {
   const given = [runFolder(args, 'report'), ...args._.slice(2)];
@@ -57,27 +57,23 @@ function isComparison(folder: string): boolean {
 export function pageOf(folder: string): Page {
   if (existsSync(join(folder, scorecardFile))) {
     const card = readStored(join(folder, scorecardFile), JSON.parse) as Scorecard;
-    if (card.schemaVersion !== 1) throw unreadable(folder, card.schemaVersion, 1);
+    if (card.schemaVersion !== 1) throw unknownVersion(folder, card.schemaVersion, 1);
     return scorecardPage(card, card.exitCode ?? exitCodes.ok, '', folder);
   }
-  if (isSweep(folder))
-    return sweepPage(withFaultTextsOfRuns({ ...readStored(join(folder, sweepFile), parseSweep), folder }));
+  if (isSweep(folder)) return sweepPage(withFaultTextsOfRuns(readSweep(folder)));
   if (!isComparison(folder))
     return runPage(withStoredFaultTexts(readResult(folder), folder), () => readHistograms(folder));
   if (existsSync(join(folder, againstFile))) {
     const against = readStored(join(folder, againstFile), JSON.parse) as AgainstDocument;
-    if (against.schemaVersion !== 1) throw unreadable(folder, against.schemaVersion, 1);
+    if (against.schemaVersion !== 1) throw unknownVersion(folder, against.schemaVersion, 1);
     return againstPage({ ...against, folder });
   }
   if (existsSync(join(folder, callsAgainstFile))) {
     const against = readStored(join(folder, callsAgainstFile), JSON.parse) as CallsAgainstDocument;
-    if (against.schemaVersion !== 1) throw unreadable(folder, against.schemaVersion, 1);
+    if (against.schemaVersion !== 1) throw unknownVersion(folder, against.schemaVersion, 1);
     return callsAgainstPage({ ...against, folder });
   }
-  const stored = readStored(join(folder, 'compare.json'), JSON.parse) as CompareDocument;
-  const document = currentComparison(stored);
-  if (document === null) throw unreadable(folder, stored.schemaVersion, compareSchemaVersion);
-  return comparisonPage({ ...document, folder });
+  return comparisonPage(readComparison(folder));
 }
 
 export function runFolder(args: Args, command: string): string {

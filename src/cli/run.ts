@@ -1,4 +1,3 @@
-import { planInFirstVersion, planWithEarlierNames } from '../base/earlier-names.js';
 import { describePlan } from '../plan/describe.js';
 import { variedOptions } from '../plan/sweep.js';
 import { runBenchmark, type BenchmarkOptions } from '../measure/run/benchmark.js';
@@ -23,8 +22,7 @@ export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['ame
   const warnings = [...planned.warnings, ...planned.unused];
   const reports = await chooseReports(args, true);
   return {
-    plan: planWithEarlierNames(plan),
-    firstVersion: planInFirstVersion(plan),
+    plan,
     locks: plan.strategies,
     warnings,
     dispose: () => {},
@@ -50,7 +48,7 @@ export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['ame
       // Load the modules for the report after the run, so that the run starts faster.
       const [{ runPage }, { readHistograms }, { withFaultTexts }] = await Promise.all([
         import('../reports/benchmark/page.js'),
-        import('../measure/record/stored-run.js'),
+        import('../stored/run.js'),
         import('../measure/record/fault-texts.js'),
       ]);
       const shown = withFaultTexts(result, planned.plan.faults);

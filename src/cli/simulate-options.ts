@@ -13,6 +13,7 @@ import { checkSimulation, simulate, type SimulationRequest } from '../verify/vir
 import { faultKinds } from '../verify/test-cases/faults.js';
 import { troublesOfNumber } from '../verify/findings/lock-test.js';
 import { parseTestCase } from '../verify/test-cases/test-case.js';
+import { currentTestCase } from '../stored/test-case.js';
 import { parsedOption } from './args.js';
 
 export type SimulationPlan = Omit<SimulationRequest, 'signal' | 'onPhase'> & { readonly isRealTime?: true };
@@ -39,7 +40,8 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
     );
   const { client, nodes, topology, replicas, fault = [], story } = options;
   const text = story === undefined ? null : String(story).trim();
-  const printed = text === null || /^\d+$/.test(text) ? null : parseTestCase(text, Object.keys(faultKinds));
+  const printed =
+    text === null || /^\d+$/.test(text) ? null : parseTestCase(currentTestCase(text), Object.keys(faultKinds));
   const raw: RawOptions = { ...ownLockOptions(options), strategy: lock, client, nodes, topology, replicas };
   const strategy = resolvePlan(raw, await catalogueFor(raw), 0).strategies[0]!;
   const kinds = kindsOf([fault].flat().map(String));

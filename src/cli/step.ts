@@ -16,8 +16,6 @@ import { nowMs, yieldTurn } from '../base/clock.js';
 export interface PreparedCommand extends LocksOfCommand {
   /** The validated settings, which --dry-run prints as JSON. */
   readonly plan: unknown;
-  /** The settings in the older format that --dry-run --format json-v1 prints. Default: the same as `plan` */
-  readonly firstVersion?: unknown;
   /** Warnings about the options. --dry-run prints them. In a real run, the method `run` must print them. */
   readonly warnings?: readonly string[];
   /**
@@ -52,8 +50,7 @@ export async function perform(args: Args, prepare: PrepareCommand): Promise<numb
       return await step.run(progress, interruption);
     }
     for (const text of step.warnings ?? []) progress.note(text);
-    const plan = args['format'] === 'json-v1' ? (step.firstVersion ?? step.plan) : step.plan;
-    await print(`${JSON.stringify(plan, null, 2)}\n`);
+    await print(`${JSON.stringify(step.plan, null, 2)}\n`);
     return exitCodes.ok;
   } catch (error) {
     return await exitCodeAfter(error, interruption);

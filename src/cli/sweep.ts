@@ -8,14 +8,8 @@ import { wallClock } from '../base/clock.js';
 import { combinationsOf } from '../plan/sweep.js';
 import { sweepPage } from '../reports/sweep/page.js';
 import { firstHz, neededDurationMs, rateSearch } from '../measure/sweeps/rate-search.js';
-import {
-  allRuns,
-  findUnfinished,
-  runSweep,
-  type PlannedSweep,
-  type Sweep,
-  withFaultTextsOfRuns,
-} from '../measure/sweeps/sweep.js';
+import { allRuns, runSweep, type PlannedSweep, type Sweep } from '../measure/sweeps/sweep.js';
+import { findUnfinished, withFaultTextsOfRuns } from '../stored/sweep.js';
 import { textOption, type Args } from './args.js';
 import { estimateLines } from './progress.js';
 import { expectedTime } from '../measure/run/expected-time.js';

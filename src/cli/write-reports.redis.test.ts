@@ -81,7 +81,7 @@ describe('bench conform', () => {
     const { room, env } = job();
     const claims = '{ exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 }';
     const code = `export default { name: 'mine', help: 'grants nothing', backend: 'redis', topology: 'single', options: {},
-      judge: () => ({ claims: ${claims}, ttl: { minMs: 1, maxMs: 1e8 } }),
+      guarantees: () => ({ claims: ${claims}, ttl: { minMs: 1, maxMs: 1e8 } }),
       open: async () => ({ acquire: async () => ({ kind: 'refused', why: 'busy' }), release: async () => ({ kind: 'lost' }) }) };`;
     writeFileSync(join(room, 'mine.mjs'), code);
     const args = [...conform.with(2, './mine.mjs'), ...reports('json=file/no.json')];

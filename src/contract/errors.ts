@@ -45,8 +45,6 @@ export const errorCodes = {
   SERVER_FAILED: exitCodes.environment,
   UNREACHABLE: exitCodes.environment,
   NO_PERMISSION: exitCodes.environment,
-  /** Unused. Kept for compatibility with programs that were written for earlier versions. */
-  NOT_EMPTY: exitCodes.environment,
   WRONG_ROLE: exitCodes.environment,
   NOT_WRITABLE: exitCodes.environment,
   /** The operating system has run out of file descriptors, processes, memory, ports or disk space. */

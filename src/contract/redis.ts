@@ -44,33 +44,6 @@ export interface Failure {
  */
 export type OnReply = (tag: number, failure: Failure | null, reply: Reply) => void;
 
-/** The simulated Redis database that earlier versions of lockbench used. Times are in ms. */
-export interface ModelDb {
-  get(key: string): string | null;
-  /** Sets the value of a key. `pxMs` is the time to live in ms, or null if the key never expires. */
-  set(key: string, value: string, pxMs: number | null): void;
-  /** Deletes the key. Returns false if the key did not exist. */
-  del(key: string): boolean;
-  /** Sets the time to live of a key, in ms. Returns false if the key does not exist. */
-  pexpire(key: string, ms: number): boolean;
-  /** Does the same as the command `SET key value NX PX pxMs`. Returns false if the key already exists. */
-  setIfAbsent(key: string, value: string, pxMs: number): boolean;
-  incr(key: string): number;
-  /** Returns the remaining time to live in ms, -1 if the key never expires, or -2 if the key does not exist. */
-  pttl(key: string): number;
-  exists(key: string): boolean;
-  timeMs(): number;
-  hget(key: string, field: string): string | null;
-  hgetall(key: string): readonly (readonly [field: string, value: string])[];
-  hset(key: string, field: string, value: string): void;
-  hdel(key: string, field: string): void;
-  zrange(key: string): readonly (readonly [member: string, score: number])[];
-  zscore(key: string, member: string): number | null;
-  zadd(key: string, score: number, member: string): void;
-  zrem(key: string, member: string): void;
-  publish(channel: string, payload: string): number;
-}
-
 /** A Lua script for Redis. */
 export interface ScriptDecl {
   readonly name: string;
@@ -78,8 +51,6 @@ export interface ScriptDecl {
   /** SHA-1 hash of `lua` in hexadecimal, for the command EVALSHA. */
   readonly sha: string;
   readonly keys: number;
-  /** Ignored by lockbench. The field exists only for locks that were written for earlier versions. */
-  readonly model?: (db: ModelDb, keys: readonly string[], args: readonly string[]) => Reply;
 }
 
 /** A Redis command. Its encoding is cached, so reuse the object to send the same command to several servers. */
@@ -99,11 +70,6 @@ export interface RedisConnection {
    * first connection.
    */
   readonly connectionNumber: number;
-  /**
-   * Old name of `connectionNumber`. Only set for locks that were written for earlier versions of lockbench. Such locks
-   * have a field `engine`.
-   */
-  readonly incarnation?: number;
   /** True if the connection is usable. Otherwise, `send` fails immediately with the code DOWN. */
   readonly up: boolean;
   /** Sends one command. After `timeoutMs` without a reply, the command fails with the code TIMEOUT. */

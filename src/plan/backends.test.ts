@@ -3,7 +3,8 @@ import type { ClientName, LockStrategy } from '../contract/index.js';
 import { openCatalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 import { resolvePlan } from './resolve.js';
-import { parseStoredPlan, restorePlan } from './stored-plan.js';
+import { restorePlan } from './stored-plan.js';
+import { parseStoredPlan } from '../stored/plan.js';
 
 const known = await openCatalogue();
 const single = known.strategies.find(({ name }) => name === 'single')!;

@@ -3,7 +3,8 @@ import { openCatalogue, type Catalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 import { parseFault } from './resolve-faults.js';
 import { resolvePlan } from './resolve.js';
-import { parseStoredPlan, restorePlan } from './stored-plan.js';
+import { restorePlan } from './stored-plan.js';
+import { parseStoredPlan } from '../stored/plan.js';
 
 let catalogue: Catalogue;
 beforeAll(async () => {

@@ -7,7 +7,8 @@ import { resolvePlan } from './resolve.js';
 import type { RawOptions } from './options.js';
 import { formatRetry } from '../rules/retry-name.js';
 import { parseRetry } from './retry-text.js';
-import { parseStoredPlan, restorePlan } from './stored-plan.js';
+import { restorePlan } from './stored-plan.js';
+import { parseStoredPlan } from '../stored/plan.js';
 import { parseStrategies } from './strategy-text.js';
 
 let catalogue: Catalogue;

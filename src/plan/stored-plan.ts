@@ -1,20 +1,8 @@
-/**
- * Reads the settings of an earlier run from plan.json, and validates them like command-line options. Missing fields get
- * their defaults, so files from older lockbench versions still work.
- */
-import {
-  LockbenchError,
-  planSchemaVersion,
-  type Addresses,
-  type Endpoint,
-  type Plan,
-  type StrategyPlan,
-} from '../contract/index.js';
-import { addressesOf, backendOf, planWithEarlierNames, type Engine } from '../base/earlier-names.js';
+/** Validates the plan.json of an earlier run like command-line options. Missing fields get their defaults. */
+import { LockbenchError, type Plan, type StrategyPlan } from '../contract/index.js';
 import { loadOfPlan } from '../rules/load-options.js';
 import { failureTimerOf } from '../backends/registry.js';
 import { omit } from '../base/omit.js';
-import { parseJson } from './parse-json.js';
 import { Problems } from './problems.js';
 import { deepFreeze, resolvePlan } from './resolve.js';
 import { topologiesByOption } from './resolve-strategies.js';
@@ -23,44 +11,7 @@ import type { Catalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 import { sum } from '../base/sum.js';
 
-const hint = 'Use an unmodified plan.json written by lockbench.';
-
-export function parseStoredPlan(text: string): Plan {
-  const plan = parseJson(text, 'the plan', hint) as StoredPlan | null;
-  if (plan === null || !readableVersions.includes(plan.schemaVersion)) {
-    const version = JSON.stringify(plan?.schemaVersion ?? null);
-    throw new LockbenchError(
-      'BAD_PLAN',
-      `the plan has the schema version ${version}, but this lockbench can read only the versions ${readableVersions.join(' and ')}`,
-      hint,
-    );
-  }
-  const { strategies } = plan;
-  if (!Array.isArray(strategies) || strategies.length === 0 || strategies.some((one) => typeof one?.name !== 'string'))
-    throw new LockbenchError('BAD_PLAN', 'the plan contains no strategies', hint);
-  const current = plan.schemaVersion === planSchemaVersion ? plan : fromFirstVersion(plan);
-  return { ...current, measurements: current.measurements ?? [] };
-}
-
-const readableVersions: readonly unknown[] = [1, planSchemaVersion];
-
-type StoredPlan = Plan | FirstPlan;
-
-type FirstPlan = Omit<Plan, 'schemaVersion' | 'external' | 'strategies'> & {
-  readonly schemaVersion: 1;
-  readonly external: readonly Endpoint[];
-  readonly addresses?: Addresses;
-  readonly strategies: readonly (Omit<StrategyPlan, 'backend'> & { readonly engine?: Engine })[];
-};
-
-function fromFirstVersion({ addresses, external, strategies, ...plan }: FirstPlan): Plan {
-  return {
-    ...plan,
-    schemaVersion: planSchemaVersion,
-    external: addressesOf(external, addresses),
-    strategies: strategies.map(({ engine, ...one }) => ({ ...one, backend: backendOf(engine) })),
-  };
-}
+export const planFileHint = 'Use an unmodified plan.json written by lockbench.';
 
 /** Validates the benchmark settings from a plan.json. Throws if they are invalid or were edited by hand. */
 export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
@@ -71,11 +22,15 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
     thresholds = thresholdsOf(stored);
   } catch (error) {
     if (error instanceof LockbenchError && error.code !== 'BAD_ARGUMENT') throw error;
-    throw new LockbenchError('BAD_PLAN', `the plan contains invalid options:\n${(error as Error).message}`, hint);
+    throw new LockbenchError(
+      'BAD_PLAN',
+      `the plan contains invalid options:\n${(error as Error).message}`,
+      planFileHint,
+    );
   }
   const unlabelled = stored.strategies.find(({ label }) => typeof label !== 'string' || label.trim() === '');
   if (unlabelled !== undefined)
-    throw new LockbenchError('BAD_PLAN', `the plan has no label for the strategy ${unlabelled.name}`, hint);
+    throw new LockbenchError('BAD_PLAN', `the plan has no label for the strategy ${unlabelled.name}`, planFileHint);
   // The stored options no longer show which of them the user has typed.
   const pick = ({ label, raisedMs, calls, accepted }: StrategyPlan) => ({
     label,
@@ -94,9 +49,9 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
     ...(stored.endsWhenDecided === true && { endsWhenDecided: true }),
     ...(Number(stored.steadyLimitMs) > 0 && { steadyLimitMs: Number(stored.steadyLimitMs) }),
   };
-  const problems = differences(withoutClaims(stored), planWithEarlierNames(plan));
+  const problems = differences(withoutClaims(stored), plan);
   if (problems.length > 0)
-    throw new LockbenchError('BAD_PLAN', `the plan in this file was edited: ${problems.join('; ')}`, hint);
+    throw new LockbenchError('BAD_PLAN', `the plan in this file was edited: ${problems.join('; ')}`, planFileHint);
   return deepFreeze(plan);
 }
 

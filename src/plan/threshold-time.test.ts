@@ -3,7 +3,8 @@ import { openCatalogue } from './catalogue.js';
 import { describePlan } from './describe.js';
 import type { RawOptions } from './options.js';
 import { resolvePlan } from './resolve.js';
-import { parseStoredPlan, restorePlan } from './stored-plan.js';
+import { restorePlan } from './stored-plan.js';
+import { parseStoredPlan } from '../stored/plan.js';
 
 const catalogue = await openCatalogue();
 const plan = (threshold: string, more: RawOptions = {}) => resolvePlan({ threshold, ...more }, catalogue, 7);

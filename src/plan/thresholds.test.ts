@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { openCatalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 import { resolvePlan } from './resolve.js';
-import { parseStoredPlan, restorePlan } from './stored-plan.js';
+import { restorePlan } from './stored-plan.js';
+import { parseStoredPlan } from '../stored/plan.js';
 
 const catalogue = await openCatalogue();
 const plan = (raw: RawOptions) => resolvePlan(raw, catalogue, 7);

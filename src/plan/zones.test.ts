@@ -2,7 +2,8 @@ import { beforeAll, expect, it } from 'vitest';
 import { openCatalogue, type Catalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 import { resolvePlan } from './resolve.js';
-import { parseStoredPlan, restorePlan } from './stored-plan.js';
+import { restorePlan } from './stored-plan.js';
+import { parseStoredPlan } from '../stored/plan.js';
 
 let catalogue: Catalogue;
 beforeAll(async () => {

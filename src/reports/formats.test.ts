@@ -2,7 +2,6 @@
 import { HistogramLogReader } from 'hdr-histogram-js';
 import { describe, expect, it } from 'vitest';
 import { latencyNames, type Result, type StoredHistograms, type ThresholdResult } from '../contract/index.js';
-import { omit } from '../base/omit.js';
 import { listPlugins } from '../user-code/plugins.js';
 import { encodeHistogram, summariseLatency } from '../measure/record/hdr.js';
 import { emptyHistogram, recordNs } from '../measure/record/histogram.js';
@@ -18,7 +17,6 @@ import hgrm from './hgrm.js';
 import html from './html.js';
 import hlog from './hlog.js';
 import json from './json.js';
-import jsonV1 from './json-v1.js';
 import junit from './junit.js';
 import markdown from './markdown.js';
 import { runPage } from './benchmark/page.js';
@@ -72,30 +70,10 @@ describe.each((await listPlugins<Reporter>('reporter')).map((one) => [one.name, 
   );
 });
 
-describe('json', () => {
+it('json prints the result, with the metrics and the assessment of each run', () => {
   const of = resultWithFaults();
-  const parsed = (reporter: Reporter) => JSON.parse(rendered(reporter, of)) as { runs: Record<string, unknown>[] };
-
-  it('prints the result, and names of version 1 beside the current ones', () => {
-    expect(parsed(json)).toMatchObject({ ...of, runs: of.runs.map((one) => omit(one, 'verdicts')) });
-    const [redlock] = parsed(json).runs;
-    expect(redlock).toMatchObject({
-      engine: 'redis',
-      faults: [{ target: 'master 2, master 4' }, { target: 'master 3' }],
-    });
-    expect(redlock['verdicts']).toContainEqual({ ...passed('accounting'), upperBound: 3 / 31_204 });
-  });
-
-  it('prints version 1 with sentences as evidence', () => {
-    const [redlock, , single] = parsed(jsonV1).runs;
-    expect(redlock).not.toHaveProperty('backend');
-    const verdicts = redlock['verdicts'] as { check: string; evidence: string[] }[];
-    const { evidence } = verdicts.find(({ check }) => check === 'mutual-exclusion')!;
-    expect(evidence[0]).toMatch(/^key 0: /);
-    expect(single).toMatchObject({
-      faults: [{}, { what: 'the clock of primary stepped by 3000 ms; no effect: its clock did not move' }],
-    });
-  });
+  const runs = of.runs.map((one) => ({ ...one, metrics: expect.any(Object), assessment: expect.any(Object) }));
+  expect(JSON.parse(rendered(json, of))).toEqual({ ...of, runs });
 });
 
 describe('csv', () => {

@@ -9,10 +9,11 @@ import {
   type BackendName,
   type LockModule,
   type AdapterStrategy,
+  type StrategyDefinition,
   type StrategyPlan,
 } from '../contract/index.js';
 import { importPlugin, lockModuleIn, lockModuleOf, nameOfFile } from './lock-file.js';
-import { completeStrategy, type UserStrategy } from './user-strategy.js';
+import { completeStrategy } from './user-strategy.js';
 
 export interface Named {
   readonly name: string;
@@ -95,7 +96,6 @@ async function pluginsIn<T extends Named>(kind: PluginKind, files: readonly Plug
 }
 
 const lockModules = new URL('../../strategies/shared/lock-module.js', import.meta.url).href;
-const earlierStrategies = new URL('../api/earlier/strategy.js', import.meta.url).href;
 
 /**
  * Loads a plug-in from a file in any folder. For a lock in another language, `file` can be a command, such as
@@ -105,7 +105,7 @@ export async function loadPluginFile<T extends Named>(kind: PluginKind, file: st
   const plugin = await importPlugin(kind, file);
   if (kind !== 'strategy') return named(kind, basename(file), plugin as T);
   const module = lockModuleOf(plugin, file);
-  if (module === null) return completeStrategy(await inCurrentForm(plugin as UserStrategy), file) as Named as T;
+  if (module === null) return completeStrategy(plugin as StrategyDefinition, file) as Named as T;
   return (await strategyOf(file, module)) as Named as T;
 }
 
@@ -118,13 +118,6 @@ export async function strategyOf(
     strategyOf(name: string, module: LockModule, backend: BackendName): AdapterStrategy;
   };
   return modules.strategyOf(nameOfFile(file), module, backend);
-}
-
-/** Adapts a lock from an earlier lockbench version to the current interface. Such locks have the field `engine`. */
-async function inCurrentForm<T extends object>(strategy: T): Promise<T> {
-  if (!('engine' in strategy) || 'backend' in strategy) return strategy;
-  const { fromEarlierStrategy } = (await import(earlierStrategies)) as { fromEarlierStrategy(strategy: T): T };
-  return fromEarlierStrategy(strategy);
 }
 
 export type StrategySource = Pick<StrategyPlan, 'name' | 'file' | 'env' | 'topology' | 'backend'>;

@@ -1,26 +1,29 @@
 import { expect, it } from 'vitest';
 import { Lease } from '../../strategies/shared/lease.js';
 import { ManualEnv, oneAttempt } from '../../strategies/shared/manual.testing.js';
-import { withGuarantees, withJudge } from '../api/earlier/strategy.js';
-import { completeStrategy, type UserStrategy } from './user-strategy.js';
+import type { StrategyDefinition } from '../contract/index.js';
+import { completeStrategy } from './user-strategy.js';
 
 const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
 const claims = { exclusion: true, expires: true, ownerRelease: false, toleratesDown: 0, toleratesLoss: 1 };
 const grant = new Lease('lock', 'token', 1000, 0);
 const least = { acquire: async () => ({ kind: 'granted', grant }), release: async () => ({ kind: 'released' }) };
-const complete = (fields: object) => completeStrategy(fields as UserStrategy, 'locks/mine.mjs');
+const complete = (fields: object) => completeStrategy(fields as StrategyDefinition, 'locks/mine.mjs');
 const open = (session: unknown) => complete({ open: () => session }).open([], new ManualEnv(), {});
 
-it.each(['guarantees', 'judge'])('gives a strategy with %s its name, options and TTL range', (method) => {
-  const strategy = complete({ [method]: () => ({ claims, ttl: { minMs: 50 } }) });
+it('gives a strategy its name, options and TTL range', () => {
+  const strategy = complete({ guarantees: () => ({ claims, ttl: { minMs: 50 } }) });
   expect(strategy).toMatchObject({ name: 'mine', options: {} });
   expect(strategy.guarantees({}, topology)).toEqual({ claims, ttl: { minMs: 50, maxMs: 86_400_000 } });
 });
 
-it.each(['guarantees', 'judge'])('lets a copy of a strategy from the catalogue override %s', (method) => {
-  const copy = { ...withJudge(complete({ guarantees: () => ({ claims }) })), [method]: () => ({ refused: 'no' }) };
-  for (const strategy of [complete(copy), withGuarantees(copy)])
-    expect(strategy.guarantees({}, topology)).toEqual({ refused: 'no' });
+it.each([
+  [{ judge: () => ({ refused: 'no' }) }, 'judge is no longer supported. Rename it to guarantees'],
+  [{ engine: 'etcd' }, "engine is no longer supported. Replace it with backend: 'etcd'"],
+  [{ engine: 'library' }, "Replace it with backend: 'redis' and library"],
+])('refuses a renamed field, also in a copy of a valid strategy: %#', (renamed, text) => {
+  expect(() => complete(renamed)).toThrow(text);
+  expect(() => complete({ backend: 'redis', guarantees: () => ({ claims }), ...renamed })).toThrow(text);
 });
 
 it.each([undefined, claims, { claims: { exclusive: true } }])('rejects the guarantees %j', (result) => {
@@ -30,10 +33,9 @@ it.each([undefined, claims, { claims: { exclusive: true } }])('rejects the guara
 it.each([
   ['no guarantee ownerRelase', { exclusion: true, expires: true, ownerRelase: false }],
   ['ownerRelease must be true or false', { exclusion: true, expires: true }],
-])('says "%s", but accepts the same claims from an older strategy', (text, given) => {
+])('says "%s"', (text, given) => {
   const claim = (): object => ({ claims: given });
   expect(() => complete({ guarantees: claim }).guarantees({}, topology)).toThrow(text);
-  expect(complete({ judge: claim }).guarantees({}, topology)).toMatchObject({ claims: given });
 });
 
 it('assumes that a lock tolerates no failed server, unless it claims that', () => {

@@ -12,19 +12,27 @@ import { InvalidStrategy } from './invalid-strategy.js';
 import { nameOfFile } from './lock-file.js';
 import { omit } from '../base/omit.js';
 
-/** `judge` is the older name of `guarantees`. */
-export type UserStrategy = StrategyDefinition & { readonly judge?: StrategyDefinition['guarantees'] };
-
 const shown = (value: unknown): string => inspect(value, { depth: 0, breakLength: Infinity, maxStringLength: 60 });
 
 /** Returns the fields of any value. A primitive, null and undefined have none. */
 const fieldsOf = (value: unknown): Record<string, unknown> => Object(value) as Record<string, unknown>;
 
+/** Refuses the fields that were renamed. In a copy of another strategy, they would be ignored without a word. */
+function refuseRenamedFields(strategy: StrategyDefinition, file: string): void {
+  const { judge, engine } = fieldsOf(strategy);
+  const problems: string[] = [];
+  if (judge !== undefined) problems.push('judge is no longer supported. Rename it to guarantees');
+  if (typeof engine === 'string') {
+    const replacement = engine === 'library' ? "backend: 'redis' and library" : `backend: '${engine}'`;
+    problems.push(`engine is no longer supported. Replace it with ${replacement}`);
+  }
+  if (problems.length > 0) throw new InvalidStrategy(file, problems.join('; '));
+}
+
 /** A missing function stays missing, so that `checkStrategy` can list it with all other problems. */
-export function completeStrategy(strategy: UserStrategy, file: string): LockStrategy {
+export function completeStrategy(strategy: StrategyDefinition, file: string): LockStrategy {
+  refuseRenamedFields(strategy, file);
   const { help = '', options = {}, scripts } = strategy;
-  // An older program can copy a built-in strategy, and override only `judge`.
-  const method = strategy.judge === undefined ? 'guarantees' : 'judge';
   const open: LockStrategy['open'] = async (...given) => completeSession(await strategy.open(...given), file);
   return {
     ...strategy,
@@ -33,39 +41,33 @@ export function completeStrategy(strategy: UserStrategy, file: string): LockStra
     options,
     ...(scripts && { scripts }),
     ...(strategy.check && { check: strategy.check.bind(strategy) }),
-    ...(typeof strategy[method] === 'function' && { guarantees: checkedGuarantees(strategy, method, file) }),
+    ...(typeof strategy.guarantees === 'function' && { guarantees: checkedGuarantees(strategy, file) }),
     ...(typeof strategy.open === 'function' && { open }),
   } as LockStrategy;
 }
 
-function checkedGuarantees(
-  strategy: UserStrategy,
-  method: 'guarantees' | 'judge',
-  file: string,
-): LockStrategy['guarantees'] {
+function checkedGuarantees(strategy: StrategyDefinition, file: string): LockStrategy['guarantees'] {
   return (options, topology) => {
     let result;
     try {
-      result = strategy[method]?.(options, topology);
+      result = strategy.guarantees(options, topology);
     } catch (error) {
-      throw new InvalidStrategy(file, `${method}() threw ${String(error)}`);
+      throw new InvalidStrategy(file, `guarantees() threw ${String(error)}`);
     }
     if (typeof result === 'object' && result !== null) {
       if ('refused' in result && fieldsOf(result)['refused'] !== undefined) return result;
       // Without this claim, two holders would silently be no violation.
       if ('claims' in result && fieldsOf(result.claims)['exclusion'] !== undefined) {
-        // Strategies with `judge` are older than the check of the other claims, and must keep working.
-        const claims = method === 'judge' ? result.claims : checkedClaims(result.claims, file);
         return {
           ...omit(result as typeof result & { refused?: undefined }, 'refused'),
-          claims,
+          claims: checkedClaims(result.claims, file),
           ttl: { ...defaultTtlRules, ...result.ttl },
         };
       }
     }
     throw new InvalidStrategy(
       file,
-      `${method}() returned ${shown(result)}, which has neither claims.exclusion nor refused`,
+      `guarantees() returned ${shown(result)}, which has neither claims.exclusion nor refused`,
     );
   };
 }

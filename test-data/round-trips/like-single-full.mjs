@@ -33,7 +33,7 @@ export default {
   clients: ['ioredis'],
   topology: 'single',
   options: {},
-  judge: () => ({
+  guarantees: () => ({
     claims: { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 },
     ttl: { minMs: 1, maxMs: 86_400_000 },
   }),

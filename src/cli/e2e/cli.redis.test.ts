@@ -282,11 +282,11 @@ describe('bench', () => {
   eachCase(
     [
       [
-        "import single from 'X'; export default { ...single, judge: () => 'yes', name: 'odd' };",
-        'odd.mjs is not a valid strategy: judge() returned',
+        "import single from 'X'; export default { ...single, guarantees: () => 'yes', name: 'odd' };",
+        'odd.mjs is not a valid strategy: guarantees() returned',
       ],
       [
-        "import single from 'X'; export default { ...single, judge() { throw new Error('boom'); }, name: 'odd' };",
+        "import single from 'X'; export default { ...single, guarantees() { throw new Error('boom'); }, name: 'odd' };",
         'Error: boom',
       ],
       [

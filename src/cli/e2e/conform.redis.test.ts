@@ -34,7 +34,7 @@ describe('bench conform', () => {
     const room = makeTempFolder();
     const claims = '{ exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 }';
     const code = `export default { name: 'mine', help: 'grants nothing', backend: 'redis', topology: 'single', options: {},
-      judge: () => ({ claims: ${claims}, ttl: { minMs: 1, maxMs: 1e8 } }),
+      guarantees: () => ({ claims: ${claims}, ttl: { minMs: 1, maxMs: 1e8 } }),
       open: async () => ({ acquire: () => new Promise(() => {}), release: async () => ({ kind: 'lost' }) }) };`;
     writeFileSync(join(room, 'package.json'), '{"type":"module"}');
     writeFileSync(join(room, 'mine.js'), code);

@@ -24,7 +24,7 @@ const acquiring = (instead: string): string => `import single from '${single}';
   } };`;
 const files = {
   'ends at import': 'process.exit(0); export default {};',
-  'ends in judge()': `import single from '${single}'; export default { ...single, name: 'hostile', judge() { process.exit(0); } };`,
+  'ends in guarantees()': `import single from '${single}'; export default { ...single, name: 'hostile', guarantees() { process.exit(0); } };`,
   'ends from a timer': `import single from '${single}'; setTimeout(() => process.exit(0), 300); export default { ...single, name: 'hostile' };`,
   'ends in acquire()': acquiring('process.exit(0);'),
   'blocks for ever in acquire()': acquiring('for (;;);'),
@@ -61,8 +61,8 @@ describe('a strategy file', () => {
     [
       ['ends at import', 'run'],
       ['ends at import', 'ci'],
-      ['ends in judge()', 'compare'],
-      ['ends in judge()', 'conform'],
+      ['ends in guarantees()', 'compare'],
+      ['ends in guarantees()', 'conform'],
       ['ends in acquire()', 'run'],
       long(['ends in acquire()', 'conform']),
       long(['blocks for ever in acquire()', 'run']),
@@ -78,7 +78,7 @@ describe('a strategy file', () => {
     ] as const,
     'that %s makes %s fail',
     async (when, command) => {
-      const atOnce = when.includes('import') || when.includes('judge');
+      const atOnce = when.includes('import') || when.includes('guarantees');
       const { code, err } = await bench(commands[command], { room: roomWith(files[when]) }).ended;
       expect(err).not.toContain('please report it');
       expect(code).toBe(atOnce ? 2 : command === 'conform' ? 5 : 6);

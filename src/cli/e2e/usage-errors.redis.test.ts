@@ -82,7 +82,7 @@ describe('--report', () => {
     ['tests.xml', 'junit', 'tests.xml'],
     ['html:story.html', 'html', 'story.html'],
     ['MD=a=b.txt', 'markdown', 'a=b.txt'],
-    ['json-v1=a.json', 'json-v1', 'a.json'],
+    ['github-action-benchmark=a.json', 'github-action-benchmark', 'a.json'],
   ])('reads %s', (text, format, path) => expect(splitReport(text)).toMatchObject({ format, path }));
 
   it('writes the format that the name of the file shows', { tags: ['long'] }, async () => {

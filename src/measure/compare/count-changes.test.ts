@@ -69,8 +69,12 @@ describe('the changes of counts', () => {
     ['an accepted acquire', waiting(2, 2), ['cost.roundTrips=2'], 'accepted accepted same'],
     ['one accepted part of two', waiting(2, 3), ['cost.roundTrips=2'], 'accepted worse worse'],
     ['an accepted cost that has not risen', waiting(1, 2), ['cost.roundTrips'], 'same same same'],
-    ['the old name of the sum', waiting(2, 2), ['cost.releaseRoundTrips'], 'worse accepted same'],
-    ['that name and an own client', waiting(2, 2, ownClient), ['cost.releaseRoundTrips'], 'accepted accepted same'],
+    [
+      'an accepted release, but a longer acquire',
+      waiting(2, 2, ownClient),
+      ['cost.releaseRoundTrips'],
+      'worse worse same',
+    ],
     ['two parts that rise within their limits', waiting(1.3, 2.3), [], 'same same same'],
     ['an own client', waiting(2, 2, ownClient), [], 'worse worse same'],
   ])('evaluate the acquire, the sum and the release for %s', (_, now, accepted, verdicts) => {

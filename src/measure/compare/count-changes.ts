@@ -55,19 +55,12 @@ export function countChanges(
     const isAccepted = verdict === 'worse' && (isIgnored || accepts(accepted, cost, costKinds[cost], candidate));
     return { name, cost, baseline, candidate, verdict: isAccepted ? 'accepted' : verdict };
   };
-  // Earlier versions suggested this name for the sum, which was the only count of round trips for a lock file.
-  const acceptsSum = accepted.includes('cost.releaseRoundTrips');
-  const acquire = change(
-    'acquireRoundTrips',
-    'cost.roundTrips',
-    trips('acquire'),
-    acceptsSum && runs.some(hasOwnClient),
-  );
+  const acquire = change('acquireRoundTrips', 'cost.roundTrips', trips('acquire'));
   const release = change('releaseRoundTrips', 'cost.releaseRoundTrips', trips('release'));
   const parts = [acquire.verdict, release.verdict];
   const partsPass = !parts.includes('worse') && !parts.includes('unknown');
   const { cost } = acquire.verdict === 'same' ? release : acquire;
-  const sum = change('roundTripsPerGrant', cost, trips('total'), acceptsSum || partsPass);
+  const sum = change('roundTripsPerGrant', cost, trips('total'), partsPass);
   // If both parts are within their limits, their sum is too, and nobody has to accept it.
   const isWithinLimits = sum.verdict === 'accepted' && partsPass && !parts.includes('accepted');
   const commands = runs.map((run) => freeCountOf(run, 'commandsPerGrant'));

@@ -14,7 +14,6 @@ import { conclude } from './conclude.js';
 import { ComparisonRun, designOf } from './comparison-run.js';
 import { floorFor } from './contended-floor.js';
 import { compareSchemaVersion, exitCodeOf, type CompareDocument } from './document.js';
-import { comparisonWithEarlierNames } from './earlier-fields.js';
 import { sides, type ComparePlan } from './plan.js';
 import { describeServers } from '../../backends/describe-servers.js';
 
@@ -126,7 +125,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     generations,
     confirming,
   };
-  store.writeJson('compare.json', comparisonWithEarlierNames(document));
+  store.writeJson('compare.json', document);
   const calibration = calibrating ? calibrationOf(document) : null;
   if (calibration !== null) writeCalibration(options.out, calibration);
   return { ...document, folder: store.where };

@@ -131,7 +131,6 @@ it.each<[string, Result, Result, string[], number, RegExp]>([
   ['fewer waits', waits(3, 4), waits(1, 4), [], 0, /Only uncontended counts/],
   ['an accepted size', waits(1, 4), waits(3, 4), ['cost.roundTrips=3'], 0, /1 accepted regression/],
   ['too small a size', waits(1, 4), waits(3, 4), ['cost.roundTrips=2'], 4, /: 1 regression/],
-  ['the name that earlier versions suggested', waits(1, 2), waits(3, 4), ['cost.releaseRoundTrips'], 0, /accepted/],
   ['an older run of a file', ofFile({}), waits(1, 4), [], 0, /Inconclusive: round trips/],
   ['an older acquire', builtIn(1, 2), builtIn(2, 3), [], 4, /--accept cost.roundTrips=2$/m],
   ['an older release', builtIn(1, 2), builtIn(1, 3), [], 4, /--accept cost.releaseRoundTrips=2$/m],

@@ -12,12 +12,18 @@ it('averages the known figures of the machine', () => {
     stealRatio: 0.0625,
     pressureRatio: 0.5,
     baselineVariation: null,
+    loopDelayMs: null,
     tooNoisy: [],
   });
 });
 
+it('takes the median event loop delay of all rounds that measured one', () => {
+  const pairs = [pairOf({ loopDelayMs: 1 }, { loopDelayMs: 9 }), pairOf({ loopDelayMs: null }, { loopDelayMs: 2 })];
+  expect(noiseOf([setOf(pairs)]).loopDelayMs).toBe(2);
+});
+
 it('does not take an unknown figure for 0', () => {
-  const unknown = { stealRatio: null, pressureRatio: null, baselineVariation: null, tooNoisy: [] };
+  const unknown = { stealRatio: null, pressureRatio: null, baselineVariation: null, loopDelayMs: null, tooNoisy: [] };
   expect(noiseOf([machine(null, null)])).toEqual(unknown);
 });
 

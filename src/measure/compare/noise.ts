@@ -14,6 +14,8 @@ export interface Noise {
    * How much the throughput of the baseline varied during the comparison: standard deviation / mean. Null if unknown.
    */
   readonly baselineVariation: number | null;
+  /** Median of the longest event loop delay in each round, in ms. Null if unknown. */
+  readonly loopDelayMs: number | null;
   /** A message for each limit that was exceeded. Empty if the comparison is valid. */
   readonly tooNoisy: readonly string[];
 }
@@ -60,7 +62,10 @@ export function noiseOf(generations: readonly WorkerSetResults[]): Noise {
         `${formatPercent(baselineVariation)}, but at most ${formatPercent(variationLimit)} is allowed. ` +
         'Compare again, or use a quieter machine',
     );
-  return { stealRatio, pressureRatio, baselineVariation, tooNoisy };
+  const rounds = generations.flatMap(({ pairs }) => pairs.flatMap(({ baseline, candidate }) => [baseline, candidate]));
+  const delaysMs = rounds.flatMap((round) => round.loopDelayMs ?? []);
+  const loopDelayMs = delaysMs.length === 0 ? null : median(delaysMs);
+  return { stealRatio, pressureRatio, baselineVariation, loopDelayMs, tooNoisy };
 }
 
 function meanOf(values: readonly number[]): number | null {

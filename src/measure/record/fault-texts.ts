@@ -1,7 +1,5 @@
 /** Gives the faults of a result the text of their `--fault` option, such as `kill:2`, for titles and headings. */
-import { join } from 'node:path';
 import type { FaultPlan, FaultRecord, Result } from '../../contract/index.js';
-import { readStored } from './stored-run.js';
 
 /** Only the plan stores the text. As a symbol, the property stays out of every JSON report. */
 const optionText = Symbol('the text of the --fault option');
@@ -18,15 +16,4 @@ export function withFaultTexts(result: Result, planned: readonly FaultPlan[]): R
     return plan === undefined ? fault : Object.assign({ [optionText]: plan.text }, fault);
   };
   return { ...result, runs: result.runs.map((run) => ({ ...run, faults: run.faults.map(withText) })) };
-}
-
-/** Reads the texts from the plan in `folder`. Without a readable plan, the faults keep only their names. */
-export function withStoredFaultTexts(result: Result, folder: string): Result {
-  if (result.runs.every(({ faults }) => faults.length === 0)) return result;
-  try {
-    const { faults } = readStored(join(folder, 'plan.json'), JSON.parse) as { readonly faults: readonly FaultPlan[] };
-    return withFaultTexts(result, faults);
-  } catch {
-    return result;
-  }
 }

@@ -1,6 +1,5 @@
 /** The last step of a benchmark. */
 import { existsSync } from 'node:fs';
-import { planWithEarlierNames } from '../../base/earlier-names.js';
 import { exitCodes, type Result } from '../../contract/index.js';
 import type { Ending } from './conclude.js';
 import type { Run } from './open-run.js';
@@ -18,7 +17,7 @@ export async function buildResult(
   if (existsSync(store.logFile)) observer.note(`the output of your ${subject.noun} is in ${store.logFile}`);
   options.onLogLines?.(records.logLines);
   // Writes the plan again, because the folder may have been renamed or deleted since the start.
-  store.writeJson('plan.json', planWithEarlierNames(run.storedPlan));
+  store.writeJson('plan.json', run.storedPlan);
   // This module is large, so importing it at the top would delay the start of every run.
   const { conclude } = await import('./conclude.js');
   return conclude(context, records, {

@@ -1,5 +1,4 @@
 /** Reads what the workers have recorded in each round, runs the safety checks on it, and stores it. */
-import { faultWithTarget } from '../../base/earlier-names.js';
 import { leftoverKeys } from '../../base/run-keys.js';
 import type { Environment } from '../../contract/index.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
@@ -56,12 +55,8 @@ async function keysLeftBy({ strategy, servers, keyPrefix }: LockUnderTest): Prom
 }
 
 function storeRound(store: RunStore, { folder, kept, round }: CollectedRound): void {
-  const { history } = round;
   kept.forEach((bytes, i) => store.write(`history/${folder}/kept-${String(i).padStart(3, '0')}.chunk`, bytes));
-  store.writeJson(`history/${folder}/round.json`, {
-    ...round,
-    history: { ...history, faults: history.faults.map(faultWithTarget) },
-  });
+  store.writeJson(`history/${folder}/round.json`, round);
 }
 
 /** Checks the rounds of a group of locks. The servers must still be running, because the checks ask them for their keys. */

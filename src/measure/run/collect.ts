@@ -9,7 +9,7 @@ import { isUnanswered, sumCounters, sumOfSent, mergeNodeFailures } from '../reco
 import { Handoffs, ViolationSeries, OrphanedLocks, CutShortJobs } from './grant-counts.js';
 import { mergeHistograms, type Histograms, type Round, type RoundData } from '../record/round.js';
 import { controlOf, liveIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
-import { readHistory } from '../record/stored-run.js';
+import { readHistory } from '../record/read-history.js';
 import type { WorkerReport } from '../worker/protocol.js';
 import type { MeasuredRound } from './measure.js';
 import { WorkerGaps } from './outages/cut-off.js';

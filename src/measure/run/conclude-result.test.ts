@@ -263,7 +263,7 @@ describe('the result of a run', () => {
         { ...b, startMs: 0, durationMs: 500, freeKey: { sumNs: 3000 } },
       ],
       'series.json': [{ ...a, series: series([4]) }, b],
-      'faults.json': [{ ...a, faults: [{ target: 'master 2, master 4' }] }, b],
+      'faults.json': [{ ...a, faults: [{ servers: ['master 2', 'master 4'] }] }, b],
       'verdicts.json': [
         { ...a, verdicts },
         { ...b, verdicts },

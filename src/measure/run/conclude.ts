@@ -1,5 +1,4 @@
 /** Checks the recorded lock operations of a run, and creates the result with its exit code. */
-import { faultWithTarget, verdictsWithEarlierNames, withEarlierNames } from '../../base/earlier-names.js';
 import { formatSettingMs } from '../../base/units.js';
 import {
   errorCodes,
@@ -278,7 +277,7 @@ function writeResult(store: RunStore, result: Result, { evaluated, free }: Round
     rounds.map(({ round }) => ({
       strategy: round.strategy,
       round: round.round,
-      faults: round.history.faults.map(faultWithTarget),
+      faults: round.history.faults,
     })),
   );
   store.writeJson(
@@ -286,14 +285,14 @@ function writeResult(store: RunStore, result: Result, { evaluated, free }: Round
     rounds.map(({ round, verdicts }) => ({
       strategy: round.strategy,
       round: round.round,
-      verdicts: verdictsWithEarlierNames(verdicts),
+      verdicts,
     })),
   );
   const stored = (): Result => {
     const exitCode = result.exitCode === exitCodes.ok && !store.isAsRequested ? exitCodes.environment : result.exitCode;
     return { ...result, exitCode, folder: store.where };
   };
-  store.writeJson('summary.json', withEarlierNames(stored()));
+  store.writeJson('summary.json', stored());
   return stored();
 }
 

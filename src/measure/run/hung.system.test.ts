@@ -18,7 +18,7 @@ writeFileSync(
 const claims = { exclusion: false, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 };
 export default {
   name: 'hangs', help: 'the third acquire of a worker never settles', backend: 'redis', topology: 'none', options: {},
-  judge: () => ({ claims, ttl: { minMs: 1, maxMs: 60_000 } }),
+  guarantees: () => ({ claims, ttl: { minMs: 1, maxMs: 60_000 } }),
   open: async (_, env) => ({
     async acquire(key, { ttlMs }) {
       if ((calls += 1) === 3) return new Promise(() => {});

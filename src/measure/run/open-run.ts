@@ -1,7 +1,6 @@
 /** The first step of a benchmark, and what happens if a later step fails. */
 import { ServerHosts } from '../../backends/open-servers.js';
 import { wallClock, yieldTurn } from '../../base/clock.js';
-import { planWithEarlierNames } from '../../base/earlier-names.js';
 import { silent } from '../../base/observer.js';
 import { keysOfRun } from '../../base/run-keys.js';
 import { explainSystemError } from '../../base/system-errors.js';
@@ -51,7 +50,7 @@ export async function openRun(given: Plan, options: BenchmarkOptions): Promise<R
   const { out, folderName } = options;
   const store =
     folderName === undefined ? RunStore.create(out, given, startedAt, warn) : RunStore.inside(out, folderName, warn);
-  store.writeJson('plan.json', planWithEarlierNames(given));
+  store.writeJson('plan.json', given);
   const keys = keysOfRun(given.strategies, given.keyPrefix);
   const context: BenchmarkContext = {
     plan: { ...given, strategies: runsOfPlan(given), keyPrefix: keys.keyPrefix },

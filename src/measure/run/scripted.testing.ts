@@ -5,7 +5,7 @@ import { rowFlags, type Plan } from '../../contract/index.js';
 import { openCatalogue } from '../../plan/catalogue.js';
 import type { RawOptions } from '../../plan/options.js';
 import { resolvePlan } from '../../plan/resolve.js';
-import { readRounds } from '../record/stored-run.js';
+import { readRounds } from '../../stored/round.js';
 import { allRows } from '../record/testing.js';
 import { runBenchmark } from './benchmark.js';
 

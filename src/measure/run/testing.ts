@@ -10,7 +10,7 @@ import { resolvePlan } from '../../plan/resolve.js';
 import { sumCounters } from '../record/counters.js';
 import { allocateShared, controlOf, workerColumns } from '../record/shared.js';
 import { chunkFile } from '../record/run-folder.js';
-import { chunkFiles } from '../record/stored-run.js';
+import { chunkFiles } from '../record/read-history.js';
 import { readAll } from '../record/testing.js';
 import { readTrace, traceFile } from '../record/trace.js';
 import { ServerHosts, type RunningServers } from '../../backends/open-servers.js';

@@ -2,8 +2,6 @@
  * Runs a sweep: several benchmarks with different options. A `PlannedSweep` decides which one is next. The results are
  * saved after each benchmark, so that an interrupted sweep can be continued.
  */
-import { existsSync, readdirSync } from 'node:fs';
-import { basename, join } from 'node:path';
 import {
   errorCodes,
   exitCodes,
@@ -14,17 +12,14 @@ import {
   type Settings,
   type VariedOption,
 } from '../../contract/index.js';
-import { withEarlierNames, withoutEarlierVerdicts } from '../../base/earlier-names.js';
 import type { Observer } from '../../base/observer.js';
 import { seededRandom, shuffled } from '../../base/random.js';
-import { readTextFile } from '../../base/small-file.js';
 import { RunStore } from '../record/run-folder.js';
 import { runBenchmark, type RunOptions } from '../run/benchmark.js';
 import { lockTestsOf } from '../run/own-locks.js';
 import { expectedTime } from '../run/expected-time.js';
 import { runSteps, type Step } from './steps.js';
 import { appTestsOf } from '../run/app-tests.js';
-import { withStoredFaultTexts } from '../record/fault-texts.js';
 
 export interface SweepRun {
   readonly settings: Settings;
@@ -76,35 +71,6 @@ export interface PlannedSweep extends Pick<Sweep, 'id' | 'seed' | 'thresholds'> 
 }
 
 export const sweepFile = 'study.json';
-
-/** Parses the content of study.json. */
-export function parseSweep(text: string): Sweep {
-  return mapResults(JSON.parse(text) as Sweep, withoutEarlierVerdicts);
-}
-
-export function mapResults(sweep: Sweep, convert: (result: Result) => Result): Sweep {
-  const runs = sweep.runs.map((run) => ({ ...run, result: run.result === null ? null : convert(run.result) }));
-  return { ...sweep, runs };
-}
-
-/**
- * Returns the newest interrupted sweep with this ID in the folder `out`, or null if there is
- * none.
- */
-export function findUnfinished(out: string, id: string): Sweep | null {
-  if (!existsSync(out)) return null;
-  for (const name of readdirSync(out).sort().reverse()) {
-    const file = join(out, name, sweepFile);
-    if (!existsSync(file)) continue;
-    try {
-      const sweep = parseSweep(readTextFile(file));
-      if (sweep.id === id && sweep.partial) return { ...sweep, folder: join(out, name) };
-    } catch {
-      // Skip a file that cannot be read, for example because the program was killed while writing it.
-    }
-  }
-  return null;
-}
 
 export function usesOwnServers({ external }: Plan): boolean {
   return Object.keys(external).length > 0;
@@ -221,7 +187,7 @@ export async function runSweep(
         run: (runObserver) => measure(step, runObserver),
         keep(run) {
           finished.set(title, run);
-          store.writeJson(sweepFile, mapResults(sweep(), withEarlierNames));
+          store.writeJson(sweepFile, sweep());
         },
       };
     }
@@ -232,7 +198,7 @@ export async function runSweep(
     throw failure;
   }
   const ended = sweep(signal.aborted ? interruptedExitCode() : undefined);
-  store.writeJson(sweepFile, mapResults(ended, withEarlierNames));
+  store.writeJson(sweepFile, ended);
   return ended;
 }
 
@@ -241,9 +207,4 @@ export function settingsText(settings: Settings): string {
   return Object.entries(settings)
     .map(([name, value]) => `--${name} ${value}`)
     .join(' ');
-}
-
-/** Reads the texts of the faults from the plan of each run, whose folder is inside that of the sweep. */
-export function withFaultTextsOfRuns(sweep: Sweep): Sweep {
-  return mapResults(sweep, (result) => withStoredFaultTexts(result, join(sweep.folder, basename(result.folder ?? ''))));
 }

@@ -61,7 +61,6 @@ it.each<[number, RunResult, RunResult, string, RegExp]>([
   [0, counted(), counted({ acquireWaits: 1.3, releaseWaits: 1.3 }), '', passes],
   [0, counted(), counted({ releaseWaits: 0 }), '', passes],
   [0, counted(), counted({ acquireWaits: 2 }), 'cost.roundTrips=2', /: 1 accepted regression/],
-  [0, counted(), counted({ acquireWaits: 2 }, ownClient), 'cost.releaseRoundTrips', /: 1 accepted regression/],
   [
     4,
     counted(),

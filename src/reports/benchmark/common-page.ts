@@ -1,6 +1,5 @@
 /** The parts that the reports of a lock and of an application have in common. */
 import { commandLine } from '../../base/command-line.js';
-import { withEarlierNames } from '../../base/earlier-names.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { formatNumber } from '../../base/units.js';
 import type { Result, RunResult } from '../../contract/index.js';
@@ -27,7 +26,6 @@ import { rateFacts, thresholdFacts } from './facts.js';
 import { failoverSummary } from './failover-answer.js';
 import { failoverBars, failoverRuns } from './failover-table.js';
 import { faultFacts } from './faults.js';
-import { firstVersionOf } from './first-version.js';
 import { pointsOf, suiteOf, type SuiteTexts } from './for-ci.js';
 import { runsWithoutLock, windowMs } from './run-facts.js';
 import { simulatedLocks, withDiagnostics } from './simulated.js';
@@ -75,8 +73,7 @@ export function commonPage(
     startedAt: result.startedAt,
     partial: result.partial ? partialText(result) : null,
     folder,
-    document: withEarlierNames({ ...result, runs: runs.map(withExportedFields) }),
-    firstVersion: () => firstVersionOf(result),
+    document: { ...result, runs: runs.map(withExportedFields) },
     suites: runs.map((run) => suiteOf(run, result, texts)),
     csvTable: csvTableOf(result),
     points: runs.filter((run) => !runsWithoutLock(run)).flatMap((run) => pointsOf(run, result)),

@@ -80,7 +80,6 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
     environment: [...new Set(pages.map(({ environment }) => environment))].join(' '),
     partial: pages.find(({ partial }) => partial !== null)?.partial ?? null,
     document: pages.map(({ document }) => document),
-    firstVersion: () => pages.map(({ firstVersion }) => firstVersion?.()),
     csvTable: { columns: pages[0].csvTable.columns, rows: pages.flatMap(({ csvTable }) => csvTable.rows) },
     suites: pages.flatMap(({ suites }) => suites),
     points: pages.flatMap(({ points }) => points),

@@ -118,7 +118,3 @@ it('keeps violations without checked grants, and leaves a stored count of 0 empt
     baselineRoundTripsPerGrant: null,
   });
 });
-
-it('can give its document in the first version of the schema', () => {
-  expect(pageOf().firstVersion!()).toMatchObject({ schemaVersion: 1, verdict: 'regression' });
-});

@@ -2,7 +2,6 @@
 import { describeServers } from '../../backends/describe-servers.js';
 import { withFullStop } from '../../base/command-line.js';
 import type { CompareDocument } from '../../measure/compare/document.js';
-import { comparisonInFirstVersion, comparisonWithEarlierNames } from '../../measure/compare/earlier-fields.js';
 import type { Metric } from '../../measure/compare/evaluate.js';
 import { sides } from '../../measure/compare/plan.js';
 import { summaryText } from '../shared/gate-words.js';
@@ -66,8 +65,7 @@ export function comparisonPage(document: CompareDocument): Page {
       ? 'the comparison did not finish, so its results are based on fewer measurements than planned'
       : null,
     folder,
-    document: comparisonWithEarlierNames(document),
-    firstVersion: () => comparisonInFirstVersion(document),
+    document,
     suites: [
       {
         name: titleOf(document),

@@ -197,7 +197,14 @@ it.each([
   [{ baselineVariation: 0.07 }, 'the throughput of the baseline varied by 7.0 %'],
   [{}, 'it is not known whether other programs disturbed the comparison'],
 ])('tells only the known noise: %j', (known, sentence) => {
-  const noise = { stealRatio: null, pressureRatio: null, baselineVariation: null, tooNoisy: [], ...known };
+  const noise = {
+    stealRatio: null,
+    pressureRatio: null,
+    baselineVariation: null,
+    loopDelayMs: null,
+    tooNoisy: [],
+    ...known,
+  };
   expect(noiseSentence(documentWith({ noise }))).toBe(sentence);
 });
 

@@ -1,5 +1,4 @@
 import { withFullStop } from '../../base/command-line.js';
-import { claimNamesWithEarlierNames } from '../../base/earlier-names.js';
 import { sentinelCount, type Topology } from '../../contract/index.js';
 import {
   realJobsName,
@@ -44,14 +43,6 @@ const maxColumns = 4;
 
 const interrupted = 'The run was interrupted, so some behaviours were not tested.';
 
-function withEarlierClaimNames(document: ConformDocument): unknown {
-  const results = document.results.map((result) => ({
-    ...result,
-    cases: result.cases.map((one) => ({ ...one, missingClaims: claimNamesWithEarlierNames(one.missingClaims) })),
-  }));
-  return { ...document, results };
-}
-
 export function conformancePage(document: ConformDocument): Page {
   const { results, partial, exitCode, command, versions = {} } = document;
   const isLong = results.length > maxColumns;
@@ -73,7 +64,7 @@ export function conformancePage(document: ConformDocument): Page {
     startedAt: null,
     partial: partial ? interrupted : null,
     folder: null,
-    document: withEarlierClaimNames(document),
+    document,
     suites: results.map((result) => ({
       name: lockName(result),
       summary: countsText(result),

@@ -19,7 +19,6 @@ function lockUnderTest(client: 'ioredis' | 'node-redis', cases: CaseResult[]): L
     strategy: 'redlock@quorum=all',
     options: {},
     backend: 'redis',
-    engine: 'redis',
     client,
     topology: { kind: 'quorum', nodes: 5, replicas: 0 },
     claims: { exclusion: true, expires: true, ownerRelease: false, toleratesDown: 0, toleratesLoss: 0 },

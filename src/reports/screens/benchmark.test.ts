@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Result } from '../../contract/index.js';
-import { currentResult } from '../../measure/record/stored-run.js';
+import { currentResult } from '../../stored/run.js';
 import { checkedPage, runPage } from '../benchmark/page.js';
 import html from '../html.js';
 import markdown from '../markdown.js';
@@ -8,7 +8,7 @@ import { printed, exitLineIn } from '../shared/testing.js';
 import table from '../table.js';
 import { expectScreen, recordOf } from './screens.testing.js';
 
-const resultOf = (name: string): Result => currentResult(recordOf<Result>(name), 'results/RUN');
+const resultOf = (name: string): Result => ({ ...currentResult(recordOf<Result>(name), name), folder: 'results/RUN' });
 
 it.each([
   ['benchmark-default', '--strategy redlock', 0],

@@ -42,8 +42,6 @@ export interface Page {
   readonly htmlFile?: string;
 
   readonly document: unknown;
-  /** Returns the JSON result in schema version 1. Missing if the format has only one version. */
-  readonly firstVersion?: () => unknown;
   readonly suites: readonly TestSuite[];
   readonly csvTable: { readonly columns: readonly string[]; readonly rows: readonly (readonly Field[])[] };
   readonly points: readonly ChartPoint[];

@@ -2,10 +2,9 @@
  * Builds the report for a sweep. Its table has a row for each combination of option values.
  */
 import { commandLine } from '../../base/command-line.js';
-import { withEarlierNames } from '../../base/earlier-names.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { rateRangeOf } from '../../measure/sweeps/rate-search.js';
-import { mapResults, settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
+import { settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
 import { csvTableOf } from '../benchmark/columns.js';
 import { exitLineOf } from '../benchmark/exit-line.js';
 import { sharedRetryHeading } from '../benchmark/loads.js';
@@ -87,7 +86,7 @@ export function sweepPage(sweep: Sweep): Page {
       ? `${finished} of ${runs.length} runs are finished. To continue, run the same command again.`
       : null,
     folder,
-    document: mapResults(sweep, withEarlierNames),
+    document: sweep,
     suites: pages.flatMap(({ suites }) => suites),
     csvTable: {
       columns: [...options.map(({ name }) => `option ${name}`), ...(csvTables[0]?.columns ?? [])],

@@ -116,7 +116,7 @@ const granted = (key, env, ttlMs) => ({ kind: 'granted', tries: 1, roundMs: 0,
 const idle = { quiesce: async () => {}, backlog: () => ({ pending: 0, peak: 0, dropped: 0 }), close: async () => {},
   release: async () => ({ kind: 'released' }) };
 const design = (name, acquire, more = {}) => ({ name, help: 'for the tests of conform', backend: 'redis', topology: 'single',
-  options: {}, judge: () => ({ claims, ttl: { minMs: 1, maxMs: 1e6 } }),
+  options: {}, guarantees: () => ({ claims, ttl: { minMs: 1, maxMs: 1e6 } }),
   open: async (nodes, env) => ({ ...idle, acquire: (key, r) => acquire(key, r, env), ...more }) });
 `;
 

@@ -5,7 +5,6 @@
 import { exitCodes } from '../../contract/index.js';
 import { RequestChild } from '../../user-code/child-process.js';
 import { nowMs } from '../../base/clock.js';
-import { claimsWithEarlierNames } from '../../base/earlier-names.js';
 import { ServerHosts } from '../../backends/open-servers.js';
 import { firstCase, missingClaims, type LockUnderTest, type ConformCase } from './types.js';
 import { hostsSettings, type ServerChoice } from './case-servers.js';
@@ -120,9 +119,8 @@ function isLockFile({ env }: LockUnderTest): boolean {
 }
 
 function resultOf(lockUnderTest: LockUnderTest, cases: readonly CaseResult[]): LockResult {
-  const { label, options, backend, library, client, topology, claims } = lockUnderTest;
-  const engine = library === null ? backend : 'library';
-  return { strategy: label, options, backend, engine, client, topology, claims: claimsWithEarlierNames(claims), cases };
+  const { label, options, backend, client, topology, claims } = lockUnderTest;
+  return { strategy: label, options, backend, client, topology, claims, cases };
 }
 
 /**

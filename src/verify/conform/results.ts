@@ -43,8 +43,6 @@ export interface LockResult {
   readonly strategy: string;
   readonly options: Options;
   readonly backend: BackendName;
-  /** The backend name, or `library` if the lock comes from a published library. Kept for backward compatibility. */
-  readonly engine: BackendName | 'library';
   /** Name of the Redis client library. Null if the lock does not use Redis. */
   readonly client: ClientName | null;
   readonly topology: Topology;

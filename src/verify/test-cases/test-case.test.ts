@@ -18,18 +18,18 @@ it('reads each test case that it has printed', () => {
 });
 
 it('reads a test case that users have stored', () => {
-  expect(parseTestCase('ttl=2000,seed=3,p1@0+400:fails, p2@100+50:lock2:dies,p3@rival,pause@p1.2+1250', kinds)).toEqual(
-    {
-      ttlMs: 2000,
-      seed: 3,
-      clients: [
-        { process: 1, atMs: 0, jobMs: 400, end: 'fails' },
-        { process: 2, atMs: 100, jobMs: 50, lock: 1, end: 'dies' },
-      ],
-      rivals: [3],
-      faults: [{ kind: 'pause-holder', process: 1, step: 2, forMs: 1250 }],
-    },
-  );
+  expect(
+    parseTestCase('ttl=2000,seed=3,p1@0+400:fails, p2@100+50:lock2:dies,p3@rival,pause-holder@p1.2+1250', kinds),
+  ).toEqual({
+    ttlMs: 2000,
+    seed: 3,
+    clients: [
+      { process: 1, atMs: 0, jobMs: 400, end: 'fails' },
+      { process: 2, atMs: 100, jobMs: 50, lock: 1, end: 'dies' },
+    ],
+    rivals: [3],
+    faults: [{ kind: 'pause-holder', process: 1, step: 2, forMs: 1250 }],
+  });
 });
 
 it.each([

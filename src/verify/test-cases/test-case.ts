@@ -76,14 +76,6 @@ export function testCaseText({ ttlMs, seed, clients, rivals, faults }: TestCase)
 
 const mostClients = 20;
 
-/** Aliases for fault names, kept for compatibility with saved test cases. */
-export const earlierFaultNames = new Map<string | undefined, string>([
-  ['die', 'crash-holder'],
-  ['pause', 'pause-holder'],
-  ['lost-answer', 'cut-replies'],
-  ['lost-scripts', 'script-flush'],
-]);
-
 /**
  * Parses a test case in the format that `testCaseText` writes.
  * @param kinds The names of all valid faults.
@@ -109,7 +101,7 @@ export function parseTestCase(text: string, kinds: readonly string[]): TestCase 
       /^p([1-9]\d?)@(\d{1,18})\+(\d{1,18})((?::(?:lock[23]|fails|dies|extends-early|extends-late|once))*)$/.exec(part);
     const rival = /^p([1-9]\d?)@rival$/.exec(part);
     const fault = /^([a-z-]+)@p([1-9]\d?)\.(\d{1,9})(?:\+(\d{1,18}))?$/.exec(part);
-    const kind = earlierFaultNames.get(fault?.[1]) ?? fault?.[1] ?? '';
+    const kind = fault?.[1] ?? '';
     if (setting !== null) testCase[setting[1] === 'ttl' ? 'ttlMs' : 'seed'] = Number(setting[2]);
     else if (client !== null) testCase.clients.push(clientOf(client));
     else if (rival !== null) testCase.rivals.push(Number(rival[1]));

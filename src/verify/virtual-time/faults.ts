@@ -3,7 +3,6 @@ import { LockbenchError, severeTroubles, type Trouble } from '../../contract/ind
 import { commandLine } from '../../base/command-line.js';
 import { nearest } from '../../user-code/plugins.js';
 import { faultKinds, severeFaults, usualFaults } from '../test-cases/faults.js';
-import { earlierFaultNames } from '../test-cases/test-case.js';
 
 const searched = Object.keys({ ...usualFaults, ...severeFaults });
 
@@ -20,7 +19,6 @@ const similar: Readonly<Record<string, readonly string[]>> = {
 /** Returns the faults of the search that a name stands for. JSON and CSV reports print the name of a category. */
 function kindsNamed(name: string): readonly string[] {
   if (searched.includes(name)) return [name];
-  if (earlierFaultNames.has(name)) return [earlierFaultNames.get(name)!];
   return Object.hasOwn(similar, name) ? similar[name]! : searched.filter((kind) => faultKinds[kind]!.trouble === name);
 }
 

@@ -17,7 +17,7 @@ import {
 import { readConflicts } from '../../measure/record/cell.js';
 import { sumCounters } from '../../measure/record/counters.js';
 import { allocateShared, controlOf, workerColumns, type SharedBuffers } from '../../measure/record/shared.js';
-import { readHistory } from '../../measure/record/stored-run.js';
+import { readHistory } from '../../measure/record/read-history.js';
 import { connect, type Connection } from '../../measure/worker/connection.js';
 import type { FromWorker, Port, WorkerReport, WorkerTask } from '../../measure/worker/protocol.js';
 import { WorkerRound } from '../../measure/worker/work.js';

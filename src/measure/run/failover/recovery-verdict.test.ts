@@ -4,7 +4,8 @@ import type { FaultRecord, Plan } from '../../../contract/index.js';
 import { openCatalogue } from '../../../plan/catalogue.js';
 import type { RawOptions } from '../../../plan/options.js';
 import { resolvePlan } from '../../../plan/resolve.js';
-import { parseStoredPlan, restorePlan } from '../../../plan/stored-plan.js';
+import { restorePlan } from '../../../plan/stored-plan.js';
+import { parseStoredPlan } from '../../../stored/plan.js';
 import { thresholdsFor } from '../../metrics/thresholds.js';
 import { evaluateFailover, type FailoverFacts, type ProcessRecord } from './recovery-verdict.js';
 

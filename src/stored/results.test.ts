@@ -1,28 +1,25 @@
-/**
- * Opens results of earlier versions of lockbench. They are stored beside this file, in a folder for each version, and
- * are never changed.
- */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+/** Opens the results that earlier commits have stored. They are in `test-data/released`, and are never changed. */
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { Ajv2020 } from 'ajv/dist/2020.js';
 import { afterAll, describe, expect, it } from 'vitest';
-import { currentCheck, withoutEarlierVerdicts } from '../../base/earlier-names.js';
-import { omit } from '../../base/omit.js';
-import { listPlugins } from '../../user-code/plugins.js';
-import { formatNumber, formatUs } from '../../base/units.js';
-import { pageOf } from '../../cli/report.js';
-import { bench, removeTempFolders } from '../../cli/testing.js';
-import type { Plan, Result, RunResult, Verdict } from '../../contract/index.js';
-import { openCatalogue } from '../../plan/catalogue.js';
-import { parseStoredPlan, restorePlan, storedOptions } from '../../plan/stored-plan.js';
-import { figureText } from '../../reports/comparison/words.js';
-import type { Page, Reporter } from '../../reports/shared/page.js';
-import { printed } from '../../reports/shared/testing.js';
-import type { CompareDocument } from '../../measure/compare/document.js';
-import { mapResults, type Sweep } from '../../measure/sweeps/sweep.js';
-import { lostFields, releasedDocument } from './fields.testing.js';
+import { omit } from '../base/omit.js';
+import { listPlugins } from '../user-code/plugins.js';
+import { formatNumber, formatUs } from '../base/units.js';
+import { pageOf } from '../cli/report.js';
+import { bench, makeTempFolder, removeTempFolders } from '../cli/testing.js';
+import type { Plan, Result, RunResult, Verdict } from '../contract/index.js';
+import { openCatalogue } from '../plan/catalogue.js';
+import { restorePlan, storedOptions } from '../plan/stored-plan.js';
+import { parseStoredPlan } from './plan.js';
+import { figureText } from '../reports/comparison/words.js';
+import type { Page, Reporter } from '../reports/shared/page.js';
+import { printed } from '../reports/shared/testing.js';
+import type { CompareDocument } from '../measure/compare/document.js';
+import { type Sweep } from '../measure/sweeps/sweep.js';
 
-const released = fileURLToPath(new URL('../../../../test-data/released/', import.meta.url));
+const released = fileURLToPath(new URL('../../../test-data/released/', import.meta.url));
 const reporters = await listPlugins<Reporter>('reporter');
 const folders = readdirSync(released, { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
@@ -34,12 +31,44 @@ const read = (folder: string, file: string): unknown => JSON.parse(readFileSync(
 
 afterAll(removeTempFolders);
 
-/** A result of any version. Its verdicts can contain sentences as evidence. */
-type StoredResult = Omit<Result, 'schemaVersion'> & { readonly schemaVersion: 1 | 2 };
+const currentCheck = (check: string): string => check.replace('mutual-exclusion-cell', 'mutual-exclusion-recheck');
 
-/** Removes the verdict with the earlier name for the only version that did not write it. */
-const asWrittenBy = (folder: string, result: Result): Result =>
-  folder.startsWith('72363dd') ? withoutEarlierVerdicts(result) : result;
+/** Returns the paths at which `opened` lacks a value of `stored`, or has another one. */
+function lostValues(stored: unknown, opened: unknown, path = ''): string[] {
+  if (typeof stored !== 'object' || stored === null) return stored === opened ? [] : [`${path}=${String(stored)}`];
+  const fields = Object(opened) as Record<string, unknown>;
+  return Object.entries(stored).flatMap(([name, value]) => lostValues(value, fields[name], `${path}.${name}`));
+}
+
+/** The values that get another name or form, which the tests of each migration check, and the 0 for "not counted". */
+const converted = [
+  /^\.(schemaVersion|folder)=/,
+  /\.(engine|upperBound|waitsAsAsked|target)=|\.addresses\.|\.external\.\d|\.pairs\.\d+\.\w+\.cycles=/,
+  /\.check=mutual-exclusion-cell$|\.evidence\.\d+=|\.faults\.\d+\.what=/,
+  /\.(commandsPerGrant|roundTripsPerGrant|discardMs)=0$/,
+];
+
+/** Returns the stored values that the JSON report lacks. */
+function lostIn(page: Page, stored: unknown): string[] {
+  // Some files of version 2 list one check twice, the second time under its name of version 1.
+  const withoutRepeats = (name: string, value: unknown): unknown =>
+    name === 'verdicts'
+      ? (value as Verdict[]).filter(
+          ({ check }, at, all) => all.findIndex((one) => currentCheck(one.check) === currentCheck(check)) === at,
+        )
+      : value;
+  const lost = lostValues(JSON.parse(JSON.stringify(stored, withoutRepeats)), JSON.parse(reportIn('json', page)));
+  return lost.filter((path) => !converted.some((pattern) => pattern.test(path)));
+}
+
+const schemaOf = (name: string): object =>
+  JSON.parse(readFileSync(join(released, `../../results/schema/${name}.schema.json`), 'utf8')) as object;
+const schemas = new Ajv2020({ allowUnionTypes: true, schemas: ['summary', 'compare', 'study'].map(schemaOf) });
+
+/** Returns the violations of today's JSON schema, which allows no unknown fields. */
+function violationsOf(schema: string, page: Page): unknown {
+  return schemas.validate(`urn:lockbench:schema:${schema}`, JSON.parse(reportIn('json', page))) ? [] : schemas.errors;
+}
 
 function reportIn(format: string, page: Page): string {
   const reporter = reporters.find(({ name }) => name === format)!;
@@ -105,13 +134,12 @@ const expectedText: Readonly<Record<string, (run: RunResult) => readonly string[
 };
 
 describe.each(foldersWith('summary.json'))('the run %s', (folder) => {
-  const stored = read(folder, 'summary.json') as StoredResult;
+  const stored = read(folder, 'summary.json') as Result;
   const page = pageOf(join(released, folder));
 
-  it('has the same content as JSON', () => {
-    const format = stored.schemaVersion === 1 ? 'json-v1' : 'json';
-    const document = JSON.parse(reportIn(format, page)) as Result;
-    expect(asWrittenBy(folder, document)).toMatchObject(omit(stored, 'folder'));
+  it('has all its values in JSON of the current schema', () => {
+    expect(lostIn(page, stored)).toEqual([]);
+    expect(violationsOf('summary:2', page)).toEqual([]);
   });
 
   it.each(reporters.map(({ name }) => name))(
@@ -126,13 +154,23 @@ describe.each(foldersWith('summary.json'))('the run %s', (folder) => {
   );
 });
 
+/** Returns the folder with the user's locks. The one of version 1 is first upgraded as the changelog says. */
+function programsOf(folder: string): string {
+  const programs = join(released, folder, '../../programs/');
+  if (!folder.startsWith('1661b1c')) return programs;
+  const upgraded = makeTempFolder();
+  const source = readFileSync(join(programs, 'bare-lock.mjs'), 'utf8');
+  writeFileSync(
+    join(upgraded, 'bare-lock.mjs'),
+    source.replace('engine:', 'backend:').replace('judge:', 'guarantees:'),
+  );
+  return `${upgraded}/`;
+}
+
 describe.each(foldersWith('plan.json'))('the plan of %s', (folder) => {
   it('leads to the same settings', async () => {
     // The plan contains the path of a lock that the user has written.
-    const text = readFileSync(join(released, folder, 'plan.json'), 'utf8').replaceAll(
-      '/home/me/',
-      join(released, folder, '../../programs/'),
-    );
+    const text = readFileSync(join(released, folder, 'plan.json'), 'utf8').replaceAll('/home/me/', programsOf(folder));
     const parsed = parseStoredPlan(text);
     const plan = restorePlan(parsed, await openCatalogue(storedOptions(parsed)));
     const stored = JSON.parse(text) as Plan & { readonly addresses?: unknown };
@@ -152,9 +190,11 @@ describe.each(foldersWith('history'))('the records of %s', (folder) => {
     const { out, err } = await bench(['check', join(released, folder), '--format', 'json']).ended;
     expect(out, err).not.toBe('');
     const checked = JSON.parse(out) as Result;
-    const { runs } = read(folder, 'summary.json') as StoredResult;
+    const { runs } = read(folder, 'summary.json') as Result;
     const found = (of: RunResult): unknown =>
-      Object.fromEntries(of.verdicts.map(({ check, verdict, violations }) => [check, [verdict, violations]]));
+      Object.fromEntries(
+        of.verdicts.map(({ check, verdict, violations }) => [currentCheck(check), [verdict, violations]]),
+      );
     expect(checked.runs.map(found)).toMatchObject(runs.map(found));
   });
 });
@@ -163,16 +203,9 @@ describe.each(foldersWith('compare.json'))('the comparison %s', (folder) => {
   const stored = read(folder, 'compare.json') as CompareDocument;
   const page = pageOf(join(released, folder));
 
-  it('has the same results as JSON', () => {
-    expect(JSON.parse(reportIn('json', page))).toMatchObject(omit(stored, 'schemaVersion', 'folder', 'plan'));
-  });
-
-  it('has all fields of version 1 in the format json-v1', () => {
-    const first: unknown = JSON.parse(reportIn('json-v1', page));
-    const lost = lostFields(releasedDocument('1661b1c/results/comparison/compare.json'), first);
-    // Each lock and each client has other options.
-    expect(lost.filter((field) => !/options\./i.test(field))).toEqual([]);
-    expect(first).toMatchObject(folder.startsWith('1661b1c') ? omit(stored, 'folder') : { schemaVersion: 1 });
+  it('has all its values in JSON of the current schema', () => {
+    expect(lostIn(page, stored)).toEqual([]);
+    expect(violationsOf('compare:2', page)).toEqual([]);
   });
 
   it.each(['table', 'markdown', 'html', 'csv', 'junit'])('has its verdict and figures in the format %s', (format) => {
@@ -190,9 +223,9 @@ describe.each(foldersWith('study.json'))('the sweep %s', (folder) => {
   const stored = read(folder, 'study.json') as Sweep;
   const page = pageOf(join(released, folder));
 
-  it('has the same content as JSON', () => {
-    const document = JSON.parse(reportIn('json', page)) as Sweep;
-    expect(mapResults(document, (result) => asWrittenBy(folder, result))).toMatchObject(omit(stored, 'folder'));
+  it('has all its values in JSON of the current schema', () => {
+    expect(lostIn(page, stored)).toEqual([]);
+    expect(violationsOf('study:1', page)).toEqual([]);
   });
 
   it.each(['table', 'markdown', 'html', 'csv'])('has the figures of all runs in the format %s', (format) => {

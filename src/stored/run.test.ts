@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
-import type { Result } from '../../contract/index.js';
-import { runPage } from '../../reports/benchmark/page.js';
-import { result, run } from '../../reports/benchmark/testing.js';
-import { convertResult, convertRound, type OldResult } from './version-1.js';
+import type { Result } from '../contract/index.js';
+import { runPage } from '../reports/benchmark/page.js';
+import { result, run } from '../reports/benchmark/testing.js';
+import { currentRound, type RoundFile } from './round.js';
+import { currentResult, type StoredResult } from './run.js';
 
 const oldFault = {
   name: 'cut',
@@ -17,7 +18,7 @@ const oldFault = {
   round: 1,
 };
 
-function oldResult(): OldResult {
+function oldResult(): StoredResult {
   const { design: _, backend: __, ...rest } = run('redlock@quorum=all');
   const verdicts = [
     { check: 'assumptions', verdict: 'pass', claimed: true, violations: 0, upperBound: 3 / 1200, evidence: [] },
@@ -32,11 +33,11 @@ function oldResult(): OldResult {
     },
   ];
   const old = { ...rest, engine: 'library', verdicts, faults: [oldFault] };
-  return { ...result([]), schemaVersion: 1, runs: [old] } as unknown as OldResult;
+  return { ...result([]), schemaVersion: 1, runs: [old] } as unknown as StoredResult;
 }
 
 it('converts the verdicts and faults of a result of version 1', () => {
-  const converted: Result = convertResult(oldResult());
+  const converted: Result = currentResult(oldResult(), 'run');
   expect(converted.runs[0]).toMatchObject({
     design: 'redlock',
     backend: 'redis',
@@ -58,8 +59,8 @@ it('converts the verdicts and faults of a result of version 1', () => {
 });
 
 it('converts the faults of a round of version 1, and does not change a current round', () => {
-  const round = (fault: unknown) => ({ history: { faults: [fault] } }) as unknown as Parameters<typeof convertRound>[0];
-  const converted = convertRound(round(oldFault));
+  const round = (fault: unknown) => ({ history: { faults: [fault] } }) as unknown as RoundFile;
+  const converted = currentRound(round(oldFault));
   expect(converted.history.faults[0].servers).toEqual(['master 2', 'master 4']);
-  expect(convertRound(converted)).toEqual(converted);
+  expect(currentRound(converted)).toEqual(converted);
 });

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 
 /** Reads a JSON file of an earlier version, such as `1661b1c/results/faults/plan.json`. */
 export function releasedDocument(path: string): unknown {
-  return JSON.parse(readFileSync(new URL(`../../../../test-data/released/${path}`, import.meta.url), 'utf8'));
+  return JSON.parse(readFileSync(new URL(`../../../test-data/released/${path}`, import.meta.url), 'utf8'));
 }
 
 type Fields = Map<string, Set<string>>;
@@ -23,7 +23,7 @@ function fieldsOf(value: unknown, path = '', fields: Fields = new Map()): Fields
  * Returns the fields of `earlier` that `current` has removed or changed to another type. A null value or an empty list
  * does not count as a change, because these vary from run to run.
  */
-export function lostFields(earlier: unknown, current: unknown): string[] {
+function lostFields(earlier: unknown, current: unknown): string[] {
   const found = fieldsOf(current);
   const withoutNull = (types: ReadonlySet<string>): string[] => [...types].filter((type) => type !== 'null');
   return [...fieldsOf(earlier)].flatMap(([path, types]) => {
@@ -36,4 +36,13 @@ export function lostFields(earlier: unknown, current: unknown): string[] {
     const isKept = before.length === 0 || after.length === 0 || before.some((type) => after.includes(type));
     return isKept ? [] : `${path}: ${after.join(' or ')} instead of ${before.join(' or ')}`;
   });
+}
+
+/** The fields that only schema version 1 has, or that had another type in it. */
+const ofFirstVersion =
+  /(^|\.)(engine|addresses|upperBound|waitsAsAsked|discardMs)$|faults\[\]\.target$|pairs\[\]\.\w+\.cycles$|(evidence\[\]|external): /;
+
+/** Like `lostFields`, but ignores the fields of schema version 1, which lockbench no longer writes. */
+export function lostCurrentFields(earlier: unknown, current: unknown): string[] {
+  return lostFields(earlier, current).filter((field) => !ofFirstVersion.test(field));
 }
