@@ -19,7 +19,7 @@ const sweep = sweepOf({ contenders: numbers(20), retry: numbers(10).map((ms) => 
   ['single', 'redlock', 'redlock@fanout=sequential'].map((name) =>
     run(name, {
       series: series(clients),
-      fairness: { jain: 1, starved: 0, grantsOf: clients, waitUsOf: clients },
+      fairness: { jain: 1, starved: 0, overtaken: 0, grantsOf: clients, waitUsOf: clients },
     }),
   ),
 );

@@ -103,7 +103,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/verify',
     'src/scorecard',
   ],
-  'src/stored': ['src/measure', 'src/plan', 'src/scorecard'],
+  'src/stored': ['src/measure', 'src/plan', 'src/reports/shared/lock-findings.ts', 'src/scorecard'],
   'src/api': ['src', 'strategies'],
   'src/cli': ['src'],
   'bench/scenarios': ['src/cli'],

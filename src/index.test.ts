@@ -10,7 +10,7 @@ const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort(
 
 it('exports the values that the examples and the tests of init import, and the class of its errors', () => {
   const files = readdirSync(docs, { recursive: true, encoding: 'utf8' }).filter((file) => /\.(md|mjs|ts)$/.test(file));
-  const imports = /(?<=\{)[\w\s,]+(?=\} (?:from 'lockbench'|= await import\('lockbench'\)))/g;
+  const imports = /(?<=\{)[\w\s,]+(?=\}[^\n{]*'lockbench')/g;
   const imported = files.flatMap((file) => textOf(file).match(imports)?.join().match(/\w+/g) ?? []);
   expect(Object.keys(lockbench).sort()).toEqual(sorted([...imported, 'LockbenchError']));
 });

@@ -64,7 +64,7 @@ const edgeHzOf = ({ keys, contenders, durationMs, repeats }: RunResult): number 
   (1000 * Math.min(keys, contenders) * repeats.length) / durationMs;
 
 /** Returns whether the intervals leave a difference of five times or more open. */
-function hasUnclearFivefold({ comparisons, tailComparisons = [], runs }: Result): boolean {
+function hasUnclearFivefold({ comparisons, tailComparisons, runs }: Result): boolean {
   const isCompared = runs.every(({ faults, load }) => faults.length === 0 && load.rampToHz === undefined);
   const all = isCompared ? [...comparisons, ...tailComparisons] : [];
   return all.some(({ ratio }) => ratio !== null && ratio.estimate >= 5 && ratio.low <= 1.05);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { lostShare, requestsOf } from '../../src/measure/metrics/capacity.js';
+import { lostShare } from '../../src/measure/metrics/capacity.js';
 import { resultOfRecords, type WrittenRequest, type WrittenRound } from '../../src/measure/run/records.testing.js';
 import { planOf } from '../../src/measure/run/testing.js';
 import type { RawOptions } from '../../src/plan/options.js';
@@ -97,7 +97,7 @@ it.each([
   [2200, 1 / 101],
 ])('a request that succeeds after %i ms in the drain counts against the capacity with %f', async (wait, lost) => {
   const { run } = await report({}, round({ at: 9900, wait }));
-  expect([run.metrics?.['failed'], lostShare([requestsOf(run)])]).toEqual([0, lost]);
+  expect([run.metrics?.['failed'], lostShare([run.requests])]).toEqual([0, lost]);
 });
 
 it('finds a screen or an exit code that disagrees', async () => {

@@ -10,16 +10,17 @@ import { comparisonPage } from '../reports/comparison/page.js';
 import { scorecardPage } from '../reports/scorecard/page.js';
 import type { Page } from '../reports/shared/page.js';
 import { sweepPage } from '../reports/sweep/page.js';
-import { againstFile, type AgainstDocument } from '../measure/compare/against-document.js';
+import { againstFile } from '../measure/compare/against-document.js';
 import { sweepFile } from '../measure/sweeps/sweep.js';
-import { scorecardFile, type Scorecard } from '../scorecard/scorecard.js';
+import { scorecardFile } from '../scorecard/scorecard.js';
 import { readComparison } from '../stored/comparison.js';
-import { readStored, unknownVersion } from '../stored/file.js';
+import { readAgainst, readCallsAgainst } from '../stored/against.js';
+import { readScorecard } from '../stored/scorecard.js';
 import { readHistograms, readResult, withStoredFaultTexts } from '../stored/run.js';
 import { readSweep, withFaultTextsOfRuns } from '../stored/sweep.js';
 import type { Args } from './args.js';
 import { chooseReports, noteOnStderr, publish } from './write-reports.js';
-import { callsAgainstFile, type CallsAgainstDocument } from '../measure/compare/calls/document.js';
+import { callsAgainstFile } from '../measure/compare/calls/document.js';
 import { callsAgainstPage } from '../reports/comparison/calls-page.js';
 
 export async function reportCommand(args: Args): Promise<number> {
@@ -56,23 +57,14 @@ function isComparison(folder: string): boolean {
 /** Returns the report of a stored run, comparison, sweep or scorecard. */
 export function pageOf(folder: string): Page {
   if (existsSync(join(folder, scorecardFile))) {
-    const card = readStored(join(folder, scorecardFile), JSON.parse) as Scorecard;
-    if (card.schemaVersion !== 1) throw unknownVersion(folder, card.schemaVersion, 1);
+    const card = readScorecard(folder);
     return scorecardPage(card, card.exitCode ?? exitCodes.ok, '', folder);
   }
   if (isSweep(folder)) return sweepPage(withFaultTextsOfRuns(readSweep(folder)));
   if (!isComparison(folder))
     return runPage(withStoredFaultTexts(readResult(folder), folder), () => readHistograms(folder));
-  if (existsSync(join(folder, againstFile))) {
-    const against = readStored(join(folder, againstFile), JSON.parse) as AgainstDocument;
-    if (against.schemaVersion !== 1) throw unknownVersion(folder, against.schemaVersion, 1);
-    return againstPage({ ...against, folder });
-  }
-  if (existsSync(join(folder, callsAgainstFile))) {
-    const against = readStored(join(folder, callsAgainstFile), JSON.parse) as CallsAgainstDocument;
-    if (against.schemaVersion !== 1) throw unknownVersion(folder, against.schemaVersion, 1);
-    return callsAgainstPage({ ...against, folder });
-  }
+  if (existsSync(join(folder, againstFile))) return againstPage(readAgainst(folder));
+  if (existsSync(join(folder, callsAgainstFile))) return callsAgainstPage(readCallsAgainst(folder));
   return comparisonPage(readComparison(folder));
 }
 

@@ -19,6 +19,7 @@ import { knownDesignFor, testKnownLock } from '../scorecard/known-lock.js';
 import { isSimulated } from '../scorecard/simulated-cell.js';
 import { shortagesOf } from '../scorecard/load-limits.js';
 import { runScorecard, type Scorecard, scorecardFile, type ScorecardOptions } from '../scorecard/scorecard.js';
+import { readFinishedTests } from '../stored/scorecard.js';
 import { choose, isWorseThanSingle } from '../scorecard/choice.js';
 import { isUntested, bugsOf } from '../scorecard/row.js';
 import { gatingFaults, testsOf } from '../scorecard/tests.js';
@@ -86,7 +87,7 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
         resolve: (options) => resolvePlan({ ...options, ...(isOwn(options['strategy']) ? own : {}) }, catalogue, seed),
         writeCode: (design, settings) => writeCode(store.where, design, settings, seed),
         out: store.where,
-        file: finished,
+        finished: readFinishedTests(finished),
         startedAt,
         observer: progress,
         signal: interruption.signal,

@@ -20,16 +20,16 @@ export interface OptionChange {
 }
 
 export interface StoredBaseline {
-  /** The verdict for all compared locks. Missing in `further`, and in older results. */
+  /** The verdict for all compared locks. Missing in `further`. */
   readonly answer?: GateAnswer;
   /** With two stored runs: the baselines of the second and later locks, and the locks that only one run has. */
   readonly further?: readonly StoredBaseline[];
   readonly unmatched?: readonly string[];
   /** The load of the stored run, if it differs from the candidate's. */
   readonly otherLoad?: string;
-  /** The options that differ between the runs. Missing in older results. */
-  readonly optionChanges?: readonly OptionChange[];
-  /** The adapter of the stored run. Missing for a built-in lock, and in older results. */
+  /** The options that differ between the runs. Null if they were not compared. */
+  readonly optionChanges: readonly OptionChange[] | null;
+  /** The adapter of the stored run. Missing for a built-in lock. */
   readonly file?: string;
   readonly path: string;
   readonly strategy: string;

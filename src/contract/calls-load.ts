@@ -20,14 +20,14 @@ export interface CallFigures {
   /** Duration of a call. Includes calls that threw or did not finish. */
   readonly timeUs: LatencySummary;
   readonly partsUs: CallParts;
-  /** The call's share of the mix, by its weight. Results of older versions lack this field and the next four. */
-  readonly share?: number;
-  readonly requests?: Requests;
+  /** The call's share of the mix, by its weight. This field and the next four are null if they were not recorded. */
+  readonly share: number | null;
+  readonly requests: Requests | null;
   /** The time from the planned start of a call to its end. */
-  readonly responseUs?: LatencySummary;
+  readonly responseUs: LatencySummary | null;
   /** Calls per second that have succeeded. */
-  readonly throughputHz?: number;
-  readonly series?: readonly SeriesPoint[];
+  readonly throughputHz: number | null;
+  readonly series: readonly SeriesPoint[] | null;
   /** Number of calls that threw, or returned a status of 500 or higher. */
   readonly errors: number;
   /** The message of the first error. Null if there was none. */
@@ -56,8 +56,8 @@ export interface LockFigures {
 export interface KeyFigures {
   readonly key: string;
   readonly server: LockFigures['server'];
-  /** The names of the calls that requested this key. Missing in results of older versions. */
-  readonly calls?: readonly string[];
+  /** The names of the calls that requested this key. Null if they were not recorded. */
+  readonly calls: readonly string[] | null;
   /** Fraction of all calls that requested this key. `waitRatio` is the key's fraction of the total lock wait. */
   readonly askedRatio: number;
   readonly waitRatio: number;
@@ -112,8 +112,8 @@ export interface CallsLoad {
   readonly calls: readonly CallFigures[];
   /** Missing unless the run compared application tests. */
   readonly results?: CallResults;
-  /** Missing in results of older versions. */
-  readonly servers?: readonly AppServer[];
+  /** Null if they were not recorded. */
+  readonly servers: readonly AppServer[] | null;
   readonly locks: readonly LockFigures[];
   readonly hottestKeys: readonly KeyFigures[];
   /** The pool for which calls waited longest. `size` is for one worker. Null if no pool was seen. */

@@ -118,6 +118,6 @@ export interface IgnoredDifference {
     | 'unread-key'
     | 'other-answer';
   readonly what: string;
-  /** The entries for `ignore` that name this difference. Missing if it has none, and in older results. */
+  /** The entries for `ignore` that name this difference. Missing if it has none. */
   readonly ignore?: readonly string[];
 }

@@ -227,7 +227,8 @@ export interface Verdict {
    */
   readonly isHarmless?: true;
   readonly violations: number;
-  readonly samples: number;
+  /** Number of cases that the check has examined. Null if it was not recorded. */
+  readonly samples: number | null;
   /** Reasons for the verdict, the most important one first. */
   readonly evidence: readonly Evidence[];
 }

@@ -95,7 +95,7 @@ export interface Costs {
   readonly commands: readonly JobCommand[];
   /** The typical retry delay on a held lock. Null if waiting clients do not retry. */
   readonly retry: { readonly ms: number; readonly origin: Origin | null } | null;
-  /** The commands that a waiter sends most often, the most frequent first. Missing in older results. */
-  readonly waiterCommands?: readonly RepeatedCommand[];
+  /** The commands that a waiter sends most often, the most frequent first. Null if they were not recorded. */
+  readonly waiterCommands: readonly RepeatedCommand[] | null;
   readonly leaks: readonly Leak[];
 }

@@ -423,7 +423,7 @@ export interface FaultRecord {
   readonly lost: readonly string[];
   /** Servers that lost their data while no lock was held. New fencing tokens can then be smaller than old ones. */
   readonly emptied: readonly string[];
-  /** Time at which the servers were up again, if the fault restarts them immediately. Missing in older results. */
+  /** Time at which the servers were up again, if the fault restarts them immediately. */
   readonly restartedMs?: number;
   /** The client that had to keep its lock longer because of the fault. Null if there was none. */
   readonly keptInside: { readonly name: string; readonly fromMs: number; readonly untilMs: number } | null;
@@ -444,16 +444,16 @@ export interface FaultRecord {
    * never dropped or never recovered.
    */
   readonly recoveredMs: number | null;
-  /** The longest period in ms without a successful acquire before the fault. Missing in older results. */
-  readonly gapBeforeMs?: number;
-  /** The median wait of the requests, by their planned start. Null with too few requests. Missing in older results. */
-  readonly medianUs?: Readonly<Record<'before' | 'during' | 'after', number | null>>;
+  /** The longest period in ms without a successful acquire before the fault. Null if it was not measured. */
+  readonly gapBeforeMs: number | null;
   /**
-   * The share of the finished requests that did not acquire the lock. Null if none has finished. Missing in older
-   * results.
+   * The median wait of the requests, by their planned start. Null with too few requests. Like the next two fields, it
+   * is missing if it was not measured, for example because the fault never began.
    */
+  readonly medianUs?: Readonly<Record<'before' | 'during' | 'after', number | null>>;
+  /** The share of the finished requests that did not acquire the lock. Null if none has finished. */
   readonly failedShare?: Readonly<Record<'before' | 'during' | 'after', number | null>>;
-  /** The share of all requests that have not finished. Null without requests. Missing in older results. */
+  /** The share of all requests that have not finished. Null without requests. */
   readonly openShare?: Readonly<Record<'before' | 'during' | 'after', number | null>>;
   readonly round: number;
 }

@@ -120,8 +120,8 @@ export function isCallBug(name: CallFindingName): boolean {
   return callBugs.some((one) => one === name);
 }
 
-/** Name of a problem in a lock or in calls. `story` is a legacy name that occurs only in old result files. */
-export type LockFindingName = BugName | (typeof noteNames)[number] | CallFindingName | 'story';
+/** Name of a problem in a lock or in calls. */
+export type LockFindingName = BugName | (typeof noteNames)[number] | CallFindingName;
 
 export function isBugName(name: string): name is BugName {
   return Object.hasOwn(bugRules, name);

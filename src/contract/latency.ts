@@ -9,17 +9,10 @@ export const percentileNames = Object.keys(percentiles) as readonly PercentileNa
 /** All statistics of a latency except its number of samples. */
 export const timeStatistics = ['mean', ...percentileNames, 'max'] as const;
 
-/**
- * Latencies in microseconds. A percentile is null if there are too few samples. Results of older versions have only the
- * four percentiles that are listed here.
- */
-export interface LatencySummary extends Readonly<Partial<Record<PercentileName, number | null>>> {
+/** Latencies in microseconds. A percentile is null if there are too few samples, or if it was not recorded. */
+export interface LatencySummary extends Readonly<Record<PercentileName, number | null>> {
   readonly count: number;
   readonly mean: number | null;
-  readonly p50: number | null;
-  readonly p90: number | null;
-  readonly p99: number | null;
-  readonly p999: number | null;
   readonly max: number | null;
   /** The statistics that are only lower bounds, because requests were unfinished or starved. Missing if there is none. */
   readonly atLeast?: readonly (typeof timeStatistics)[number][];

@@ -42,9 +42,9 @@ export interface LoadFigures {
   readonly reachedHz: number;
   /** Time from the planned start of a job until it has the lock, in microseconds. */
   readonly waitUs: Readonly<Record<'p50' | 'p90' | 'p99' | 'max', number>>;
-  /** The average of these times. Missing in results of older versions. */
-  readonly meanWaitUs?: number;
+  /** The average of these times. Null if it was not recorded. */
+  readonly meanWaitUs: number | null;
   readonly commandsPerJob: number;
-  /** The share of the jobs that waited for longer than `waitMs`. Missing in results of older versions. */
-  readonly lateShare?: number;
+  /** The share of the jobs that waited for longer than `waitMs`. Null if it was not recorded. */
+  readonly lateShare: number | null;
 }

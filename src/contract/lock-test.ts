@@ -51,13 +51,13 @@ export interface LockFinding {
   readonly isMistake: boolean;
   /** True if the user has named this finding with `--accept`. Missing otherwise. */
   readonly isAccepted?: true;
-  /** The rule that the lock breaks. Missing for facts about the lock, and in results of older versions. */
+  /** The rule that the lock breaks. Missing for facts about the lock, and if it was not recorded. */
   readonly rule?: LockRule;
   /** The kind of command that breaks the rule, such as "deleted releases". Comparisons use it. */
   readonly kind?: string;
-  /** The finding in words, made from the recorded events. Missing if `rule` is missing. */
+  /** The finding in words, made from the recorded events. Missing for facts about the lock. */
   readonly text?: string;
-  /** The content of `text`, in parts. Missing if `text` is missing, and in results of older versions. */
+  /** The content of `text`, in parts. Missing if only the whole sentence is known. */
   readonly explanation?: FindingExplanation;
   /** The names of the calls in the test case. Missing for a lock. */
   readonly calls?: readonly string[];
@@ -140,8 +140,8 @@ export interface LockTest {
   readonly findings: readonly LockFinding[];
   /** Parts of the test that were inconclusive, for example because the lock crashed its processes. */
   readonly untested: readonly LockTestPart[];
-  /** The test cases and faults that were tested. Missing in results of older versions. */
-  readonly coverage?: Coverage;
+  /** The test cases and faults that were tested. Null if they were not recorded. */
+  readonly coverage: Coverage | null;
   /**
    * Overhead of the lock, such as round trips. Missing if it was not requested, or if the test ran on the wall clock.
    */
@@ -150,9 +150,9 @@ export interface LockTest {
   readonly growth?: Growth;
   /**
    * Handoff time in ms. It starts when a holder finishes its work, and ends when a waiting client acquires the lock.
-   * Missing in results of older versions.
+   * Null if it was not measured.
    */
-  readonly handOverMs?: number;
+  readonly handOverMs: number | null;
   /** True if the lock extends its own lease while a job is running. */
   readonly renews: boolean;
   /** True if the lock has no TTL and is released when the holder's connection closes. Missing otherwise. */

@@ -88,24 +88,21 @@ export interface SeriesPoint {
   readonly tMs: number;
   /** Number of requests that succeeded in this interval, whenever they had begun. */
   readonly grants: number;
-  /** Missing in results of older versions, which count a request at its end in all fields. */
-  readonly planned?: PlannedRequests;
-  /** The requests that ended without a lock in this interval, whenever they had begun. Missing in older results. */
-  readonly ended?: Pick<Requests, 'gaveUp' | 'failed'>;
+  /** Null if the planned starts are not known. All fields then count a request at its end. */
+  readonly planned: PlannedRequests | null;
+  /** The requests that ended without a lock in this interval, whenever they had begun. Null if not counted. */
+  readonly ended: Pick<Requests, 'gaveUp' | 'failed'> | null;
   /** Target request rate per second, from the option `--rate`. Missing without this option. */
   readonly wantedHz?: number;
-  /**
-   * Number of the `planned` requests that gave up or failed. Missing in results of older versions, which also lack `errors`,
-   * `p90Us` and `limitedBy`.
-   */
-  readonly failed?: number;
-  /** Number of failed commands plus errors that the lock threw. */
-  readonly errors?: number;
+  /** Number of the `planned` requests that gave up or failed. Null if not counted. */
+  readonly failed: number | null;
+  /** Number of failed commands plus errors that the lock threw. Null if not counted. */
+  readonly errors: number | null;
   /** Percentiles of the `planned` requests. Intervals with too few samples are combined, and then have the same values. */
   readonly p50Us: number | null;
-  readonly p90Us?: number | null;
+  readonly p90Us: number | null;
   readonly p99Us: number | null;
-  readonly limitedBy?: Bottleneck;
+  readonly limitedBy: Bottleneck | null;
   readonly violations: number;
   /**
    * Time of the first violation in this interval, in ms since the start of the measurement. Null if there was no

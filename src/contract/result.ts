@@ -115,21 +115,20 @@ export interface RepeatResult {
 export interface FreeKey {
   /**
    * Round trips per uncontended acquire, that is, how often the client waits for a server. Concurrent requests count
-   * once. Null if they were not counted. Missing in older results.
+   * once. Null if they were not counted.
    */
-  readonly acquireWaits?: number | null;
+  readonly acquireWaits: number | null;
   /** Round trips to release the lock, counted like `acquireWaits`. */
-  readonly releaseWaits?: number | null;
+  readonly releaseWaits: number | null;
   /**
-   * Writes to each server per uncontended acquire. Prefer `acquireWaits`. Null if not counted. Missing in older
-   * results.
+   * Writes to each server per uncontended acquire. Prefer `acquireWaits`. Null if not counted.
    */
-  readonly acquireRoundTrips?: number | null;
-  /** CPU time in microseconds per acquire and release. Null if it was not measured. Missing in older results. */
-  readonly clientCpuUs?: number | null;
-  readonly busiestServerCpuUs?: number | null;
-  /** True if the clients and the servers have shared the cores of one machine. Missing in older results. */
-  readonly isLocal?: boolean;
+  readonly acquireRoundTrips: number | null;
+  /** CPU time in microseconds per acquire and release. Null if it was not measured. */
+  readonly clientCpuUs: number | null;
+  readonly busiestServerCpuUs: number | null;
+  /** True if the clients and the servers have shared the cores of one machine. Null if unknown. */
+  readonly isLocal: boolean | null;
   /** Successful acquires per second. Null if the measurement ended before the first one. */
   readonly throughputHz: number | null;
   readonly acquireUs: LatencySummary;
@@ -138,9 +137,9 @@ export interface FreeKey {
   /** Also counts the requests that the end of a window has cancelled. */
   readonly failed: number;
   /**
-   * Share of the finished requests that did not acquire the lock. Null if none has finished. Missing in older results.
+   * Share of the finished requests that did not acquire the lock. Null if none has finished, or if unknown.
    */
-  readonly failedShare?: number | null;
+  readonly failedShare: number | null;
   readonly commandsPerGrant: number | null;
   readonly roundTripsPerGrant: number | null;
   readonly windows: readonly {
@@ -251,23 +250,24 @@ export interface RunResult extends Hold {
    * if there were none.
    */
   readonly warmup?: { readonly longestMs: number; readonly count: number; readonly unsteady: number };
-  /** Missing in results of older versions. */
-  readonly requests?: Requests;
+  readonly requests: Requests;
   /** Included in `waitUs` and in the metric `failed`, but not in the request counts. Missing if there were none. */
   readonly unsent?: UnsentRequests;
   /** Number of warm-up requests that waited through a whole round. They count only in `waitUs.max`. Missing if 0. */
   readonly starvedRequests?: number;
   /** The part of `starvedRequests` that never acquired the lock. They count as unfinished. Missing if 0. */
   readonly unservedRequests?: number;
-  /** Missing in older results. */
-  readonly waitCheck?: WaitCheck;
+  /** Null if it was not measured. */
+  readonly waitCheck: WaitCheck | null;
   readonly cutOff?: CutOffClients;
   /** Number of jobs that had to stop because their lease expired. Missing if there were none. */
   readonly cutShortJobs?: number;
   /** Number of jobs that stopped at the end of a lease that lockbench had only assumed. Missing if there were none. */
   readonly assumedLeaseStops?: number;
-  /** The outages of all rounds. Missing in results of older versions. */
-  readonly outages?: readonly MeasuredOutage[];
+  /** The outages of all rounds. Null if they were not measured. */
+  readonly outages: readonly MeasuredOutage[] | null;
+  /** If `outages` is null: the long periods without an acquire, even if no client requested the lock. Else missing. */
+  readonly estimatedOutages?: readonly MeasuredOutage[];
   /** The highest rate sustained during a ramp. Null if the ramp did not find the limit. Missing without a ramp. */
   readonly capacityHz?: number | null;
   readonly attempts: number;
@@ -284,8 +284,8 @@ export interface RunResult extends Hold {
   readonly unknown: number | null;
   readonly errors: Readonly<Record<string, number>>;
   readonly nodeFailures: readonly NodeFailure[];
-  /** Every error, including those that were retried or ignored. Missing in older results. */
-  readonly errorTable?: ErrorTable;
+  /** Every error, including those that were retried or ignored. */
+  readonly errorTable: ErrorTable;
 
   readonly claims: Claims;
   readonly unreachable: readonly string[];
@@ -306,30 +306,29 @@ export interface RunResult extends Hold {
     readonly starved: number | null;
     /**
      * Number of clients that waited while another client acquired the same key twice, or that gave up. Like `starved`,
-     * it is the highest count of any set of workers. Missing in older results.
+     * it is the highest count of any set of workers. Null if it was not counted.
      */
-    readonly overtaken?: number;
+    readonly overtaken: number | null;
     /**
-     * Number of successful acquires per client, with one entry for each client and measurement interval. Missing in
-     * older results.
+     * Number of successful acquires per client, with one entry for each client and measurement interval. Null if it
+     * was not recorded.
      */
-    readonly grantsOf?: readonly number[];
+    readonly grantsOf: readonly number[] | null;
     /**
      * Average waiting time of each client in microseconds, including failed requests. The order is the same as in
-     * `grantsOf`. An entry is null if the client made no request during the measurement. Results of older versions lack
-     * this field.
+     * `grantsOf`. An entry is null if the client made no request during the measurement. The whole list is null if it
+     * was not recorded.
      */
-    readonly waitUsOf?: readonly (number | null)[];
+    readonly waitUsOf: readonly (number | null)[] | null;
   };
   /** Time from the planned start of a lock request to its result. Includes requests that did not acquire the lock. */
   readonly waitUs: LatencySummary;
   readonly latencyUs: Readonly<Record<Exclude<LatencyName, 'wait'>, LatencySummary>>;
   /**
-   * Where the mean wait went. Missing for application tests, on several machines, in older results, and if records are
-   * missing.
+   * Where the mean wait went. Missing for application tests, on several machines, and without complete records.
    */
   readonly waitBreakdown?: WaitBreakdown;
-  /** Missing in older results. */
+  /** Missing if no round has measured it. */
   readonly serverLoad?: ServerLoad;
   readonly backlog: { readonly peak: number; readonly dropped: number };
   readonly resources: Resources;
@@ -354,8 +353,8 @@ export interface RunResult extends Hold {
    * duplicate work. Null if the test cannot cause any damage.
    */
   readonly harm: { readonly words: string; readonly count: number; readonly costOnly: boolean } | null;
-  /** Number of reads and writes that the storage refused, because their fencing token was too old. */
-  readonly refusedOperations: number;
+  /** Number of reads and writes that the storage refused, because their fencing token was too old. Null if not counted. */
+  readonly refusedOperations: number | null;
   /** Locks whose holder crashed: their number, and the longest time in ms that one of them blocked other clients. */
   readonly orphans: { readonly count: number; readonly longestMs: number };
   /**
@@ -382,7 +381,7 @@ export interface RunResult extends Hold {
    * 3. the first repetition
    */
   readonly series: readonly SeriesPoint[];
-  /** Start time and outages of the repetition that `series` shows. Missing in results of older versions. */
+  /** Start time and outages of the repetition that `series` shows. Missing if they were not recorded. */
   readonly course?: Course;
   /** The data points of all repetitions, concatenated. Only set if each repetition has too few points for a chart. */
   readonly joinedSeries?: readonly SeriesPoint[];
@@ -392,16 +391,16 @@ export interface RunResult extends Hold {
   readonly freeKey: FreeKey | null;
   /**
    * Median latency of an uncontended acquire under light load, in microseconds. Unlike `freeKey`, it includes no
-   * queueing behind other clients. Null if it was not measured. Missing in older results.
+   * queueing behind other clients. Null if it was not measured.
    */
-  readonly freeLockUs?: number | null;
+  readonly freeLockUs: number | null;
   /** Result of the late-release phase, in which some holders release after their lease has expired. Null if skipped. */
   readonly lateHolders: {
     readonly grants: number;
-    /** Number of violations in this phase. Missing if 0, and in older results. */
-    readonly violations?: number;
-    /** TTL of the locks in this test, in ms. Missing in results of older versions. */
-    readonly ttlMs?: number;
+    /** Number of violations in this phase. */
+    readonly violations: number;
+    /** TTL of the locks in this test, in ms. Null if it was not recorded. */
+    readonly ttlMs: number | null;
     /** The error that kept all clients from acquiring the lock. Missing if any acquire succeeded. */
     readonly error?: string;
   } | null;
@@ -417,7 +416,7 @@ export interface RunResult extends Hold {
   readonly thresholds: readonly ThresholdResult[];
   /** Every metric by its threshold name, such as `wait.p99`. Times are in microseconds, and null is not measured. */
   readonly metrics?: Readonly<Record<string, number | null>>;
-  /** The verdict that the reports show. Like `metrics`, it is missing only in the files of older versions. */
+  /** The verdict that the reports show. Like `metrics`, it is added when the result is stored or printed. */
   readonly assessment?: RunAssessment;
 }
 
@@ -476,8 +475,8 @@ export interface Result {
   readonly runs: readonly RunResult[];
   /** Comparisons of the fastest lock design with each of the others. Empty if only one lock design was measured. */
   readonly comparisons: readonly Comparison[];
-  /** The same for the p99 of the wait. `ratio` says how many times as long the other's is. Missing in older results. */
-  readonly tailComparisons?: readonly Comparison[];
+  /** The same for the p99 of the wait. `ratio` says how many times as long the other's is. */
+  readonly tailComparisons: readonly Comparison[];
   /** Missing unless the run was compared with a stored one. */
   readonly baseline?: StoredBaseline;
 }
@@ -486,9 +485,9 @@ export interface StoredHistograms {
   readonly strategy: string;
   readonly round: number;
   readonly unit: 'ns';
-  /** Start of this time window, in ms since the start of the first time window. */
-  readonly startMs: number;
-  readonly durationMs: number;
+  /** Start of this time window, in ms since the start of the first time window. Both times are null if unknown. */
+  readonly startMs: number | null;
+  readonly durationMs: number | null;
   readonly histograms: Readonly<Record<LatencyName, EncodedHistogram>>;
   /** Uncontended acquire latencies. Only in the first entry of a lock, and only if they were measured. */
   readonly freeKey?: EncodedHistogram;

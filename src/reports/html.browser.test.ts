@@ -282,6 +282,7 @@ describe('the HTML report in a browser', () => {
       backend: 'redis' as const,
       servers: 3,
       topology: 'sentinel' as const,
+      setUp: null,
       hasTokens: true,
       hasMistake: false,
       freeLockUs: 12_345,

@@ -10,7 +10,7 @@ import { holdOption } from './hold.js';
 type Value = OptionValue | readonly OptionValue[] | undefined;
 
 export interface LoadOption {
-  /** Reads the value from a stored plan. A plan of an older version can lack any field. */
+  /** Reads the value from a stored plan. The file is not validated yet, so it can lack any field. */
   readonly ofPlan: (plan: Plan) => Value;
   /**
    * A function that reads the option's value from a stored result, for use if the result's plan is missing. An option

@@ -30,7 +30,6 @@ it.each([
 it.each<[LockFindingName, boolean]>([
   ['other-servers', false],
   ['kept-after-failure', false],
-  ['story', false],
   ['crashes', false],
   ['stuck', false],
   ['blocks-itself', false],

@@ -19,6 +19,7 @@ function row(
     backend: 'redis',
     servers: 1,
     topology: 'single',
+    setUp: null,
     hasTokens: false,
     hasMistake: false,
     ...more,
@@ -35,9 +36,9 @@ it('chooses a lock for each need', () => {
     row('not measured', null, { kill: 'held' }),
     single,
     row('quorum', 5300, { kill: 'held', 'pause-before-write': 'late write' }),
-    row('loses tokens', 400, { ...fenced, 'restart-empty': 'BROKEN' }, { hasTokens: true }),
-    row('consensus', 5400, { ...fenced, kill: 'held' }, { hasTokens: true }),
-    row('untried tokens', 9000, { kill: 'no lock' }, { hasTokens: true }),
+    row('loses tokens', 400, { ...fenced, 'restart-empty': 'BROKEN' }, { setUp: null, hasTokens: true }),
+    row('consensus', 5400, { ...fenced, kill: 'held' }, { setUp: null, hasTokens: true }),
+    row('untried tokens', 9000, { kill: 'no lock' }, { setUp: null, hasTokens: true }),
   ]);
   expect(choice.simplest).toBe(single);
   expect(names(choice.fast)).toEqual(['single', 'quorum', 'loses tokens']);

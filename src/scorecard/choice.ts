@@ -56,7 +56,6 @@ function fastestOf(rows: readonly ScorecardRow[]): readonly ScorecardRow[] {
 const unwanted: ReadonlySet<LockFindingName> = new Set([
   'other-servers',
   'kept-after-failure',
-  'story',
   'crashes',
   'stuck',
   'blocks-itself',

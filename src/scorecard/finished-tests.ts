@@ -1,6 +1,5 @@
-import { existsSync, renameSync } from 'node:fs';
+import { renameSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { readTextFile } from '../base/small-file.js';
 import { writeWholeFile } from '../base/whole-file.js';
 import { makeFolder } from '../measure/record/run-folder.js';
 import { commandLine } from '../base/command-line.js';
@@ -9,9 +8,12 @@ import { commandLine } from '../base/command-line.js';
 export class FinishedTests {
   readonly #results: Record<string, unknown>;
 
-  constructor(private readonly file: string | null) {
-    const text = file !== null && existsSync(file) ? readTextFile(file) : '{}';
-    this.#results = JSON.parse(text) as Record<string, unknown>;
+  /** @param results The tests that the file already has. */
+  constructor(
+    readonly file: string | null,
+    results: Readonly<Record<string, unknown>> = {},
+  ) {
+    this.#results = { ...results };
   }
 
   find<T>(key: string): T | undefined {

@@ -1,6 +1,7 @@
 /** Takes the code of `init --like` through the events of a user's lock, so that a limit of the design shows as one. */
 import type { StrategyPlan } from '../contract/index.js';
 import { reasonOf } from './cell.js';
+import { FinishedTests } from './finished-tests.js';
 import type { ScorecardRow } from './row.js';
 import { runScorecard, type Scorecard, type ScorecardOptions } from './scorecard.js';
 
@@ -28,7 +29,7 @@ export async function testKnownLock(
       withEvents: [code.file],
       hasOnlyEvents: true,
       load: null,
-      file: null,
+      finished: new FinishedTests(null),
       resolve: (given) => code.resolve({ ...code.options, ...given }),
     });
     return { ...rows[0], strategy: `--like ${design}` };

@@ -68,6 +68,7 @@ it('rejects a lock whose code fails, and tests the next one', async () => {
     backend: 'redis',
     servers: 1,
     topology: 'single',
+    setUp: null,
     hasTokens: false,
     hasMistake: false,
     freeLockUs: 300,

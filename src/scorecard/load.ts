@@ -6,7 +6,7 @@ import { holdOption, longestJobMs } from '../rules/hold.js';
 import { omit } from '../base/omit.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { formatSettingMs } from '../base/units.js';
-import { highestCarried, overloadOf, requestsOf, toleratedLoss } from '../measure/metrics/capacity.js';
+import { highestCarried, overloadOf, toleratedLoss } from '../measure/metrics/capacity.js';
 import { overloadOfRun, rateReached } from '../measure/metrics/run-validity.js';
 import {
   LockbenchError,
@@ -256,7 +256,7 @@ async function inRealTime(strategy: string, options: LoadOptions, settings: Lock
     const isLowerBound = isSmall(most) && (most.throughputHz ?? 0) < ceilingHz(load) / 2;
     if (!carries && (isSmall(paced) || isLowerBound))
       return { ...empty, why: 'this machine is too small or too busy for the load' };
-    const { asked, gaveUp } = requestsOf(most);
+    const { asked, gaveUp } = most.requests;
     const mostHz = await capacityOf(load, { hz: most.throughputHz ?? 0, lost: gaveUp / asked }, carries, async (hz) => {
       const tried = await run({ ...paceOf({ ...load, rateHz: Number(hz.toPrecision(3)) }), duration: `${seconds}s` });
       return tried !== undefined && overloadOfRun(tried) === null;
@@ -335,7 +335,7 @@ export function evaluateLastRun(run: RunResult): Partial<Confirmation> {
   };
   const violation = assess(run).failures.at(0);
   if (violation !== undefined) return { ...measured, carries: false, why: `the check ${violation.check} failed` };
-  const finished = run.grants - (run.requests?.overdue ?? 0);
+  const finished = run.grants - (run.requests.overdue ?? 0);
   const hasKeptUp = rateReached(run) || finished >= keptUpShare * run.attempts;
   if (assess(run).whyUntested === 'disturbed') return { ...measured, why: 'the run was disturbed' };
   if (failed === 0 && hasKeptUp) return { ...measured, carries: true };

@@ -22,8 +22,8 @@ export interface ScorecardRow {
   readonly missing?: string;
   readonly servers: number;
   readonly topology: TopologyKind;
-  /** The servers of all tests and of `freeLockUs`. Missing in results of older versions. */
-  readonly setUp?: { readonly nodes: number; readonly replicas: number; readonly hasFsync: boolean };
+  /** The servers of all tests and of `freeLockUs`. Null if they were not recorded. */
+  readonly setUp: { readonly nodes: number; readonly replicas: number; readonly hasFsync: boolean } | null;
   readonly cures?: readonly Mitigation[];
   readonly hasTokens: boolean;
   /** True if the lock has a known bug. For example, it may never expire, or may release another client's lock. */

@@ -7,7 +7,7 @@ import { confirmChoice } from './last-step.js';
 import { tryLoad, type LoadOptions, type LoadResult, type Tuning } from './load.js';
 import { bugsOf, type ScorecardRow } from './row.js';
 import { withHeartbeat } from '../base/heartbeat.js';
-import { FinishedTests, keyOf } from './finished-tests.js';
+import { keyOf, type FinishedTests } from './finished-tests.js';
 import { measureFreeLocks } from './free-locks.js';
 import { brokenAnyway, emptyCell, interrupted, type ScorecardCell } from './cell.js';
 import { titleOf } from './events.js';
@@ -28,7 +28,7 @@ export interface Scorecard {
   readonly rows: readonly ScorecardRow[];
   /** A known lock on the backend of the user's lock, with the same events. It is never recommended or evaluated. */
   readonly known?: ScorecardRow;
-  /** Missing in results of older versions. */
+  /** Added when the scorecard is stored. */
   readonly exitCode?: number;
   /** The workload that the user described. Missing if the user gave none. */
   readonly load?: Load;
@@ -50,8 +50,8 @@ export interface ScorecardOptions extends Pick<LoadOptions, 'writeCode'> {
   readonly load: Load | null;
   /** The scorecard's own folder. Each run gets a folder inside it. */
   readonly out: string;
-  /** File that stores finished tests, so that an interrupted run can resume. Null if results are not stored. */
-  readonly file: string | null;
+  /** Stores finished tests, so that an interrupted run can resume. */
+  readonly finished: FinishedTests;
   readonly startedAt: Date;
   readonly observer?: Observer;
   readonly signal: AbortSignal;
@@ -62,8 +62,7 @@ export function runScorecard(options: ScorecardOptions): Promise<Scorecard> {
 }
 
 async function testLocks(options: ScorecardOptions, observer: Observer): Promise<Scorecard> {
-  const { strategies, faults, resolve, signal, file, trials, load } = options;
-  const finished = new FinishedTests(file);
+  const { strategies, faults, resolve, signal, finished, trials, load } = options;
   const choices = choicesOf(options);
   if (strategies.length > 0) observer.phase('measuring the uncontended acquire time of each lock');
   const { measured, missing } = await measureFreeLocks(options, finished);
@@ -180,16 +179,16 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
     startedAt: options.startedAt.toISOString(),
     trials,
     partial: signal.aborted,
-    full: file !== null,
+    full: finished.file !== null,
     rows,
     ...(load === null ? {} : { load }),
     ...(tuning === null ? {} : { tuning }),
   };
 }
 
-function choicesOf({ hasOnlyEvents, file, faults }: ScorecardOptions): readonly (readonly string[])[] {
+function choicesOf({ hasOnlyEvents, finished, faults }: ScorecardOptions): readonly (readonly string[])[] {
   if (hasOnlyEvents === true) return [['restart-empty']];
-  return file === null ? [...gatingFaults.values()] : faults.map(({ name }) => [name]);
+  return finished.file === null ? [...gatingFaults.values()] : faults.map(({ name }) => [name]);
 }
 
 /** Returns a placeholder result if the test makes no sense for the user's lock. Otherwise returns null. */

@@ -1,4 +1,5 @@
 /** Reads a file of a results folder, and explains why that fails. */
+import { join } from 'node:path';
 import { LockbenchError } from '../contract/index.js';
 import { readTextFile, whyUnreadable } from '../base/small-file.js';
 
@@ -15,6 +16,13 @@ export function readStored<T>(path: string, parse: (text: string) => T): T {
       { cause },
     );
   }
+}
+
+/** Reads a JSON file of a kind that has had only one schema version. */
+export function readVersion1<T extends { readonly schemaVersion: 1 }>(folder: string, file: string): T {
+  const stored = readStored(join(folder, file), JSON.parse) as T;
+  if (stored.schemaVersion !== 1) throw unknownVersion(folder, stored.schemaVersion, 1);
+  return stored;
 }
 
 export function unknownVersion(folder: string, version: unknown, latest: number): LockbenchError {

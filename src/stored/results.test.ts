@@ -44,7 +44,7 @@ function lostValues(stored: unknown, opened: unknown, path = ''): string[] {
 const converted = [
   /^\.(schemaVersion|folder)=/,
   /\.(engine|upperBound|waitsAsAsked|target)=|\.addresses\.|\.external\.\d|\.pairs\.\d+\.\w+\.cycles=/,
-  /\.check=mutual-exclusion-cell$|\.evidence\.\d+=|\.faults\.\d+\.what=/,
+  /\.check=mutual-exclusion-cell$|\.name=story$|\.evidence\.\d+=|\.faults\.\d+\.what=/,
   /\.(commandsPerGrant|roundTripsPerGrant|discardMs)=0$/,
 ];
 

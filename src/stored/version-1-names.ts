@@ -38,7 +38,8 @@ interface FirstFault extends Omit<FaultRecord, 'servers' | 'clients' | 'whyNoEff
 export type StoredFault = FirstFault | (FaultRecord & { readonly target?: string });
 
 export function currentFault({ target = '', ...fault }: StoredFault): FaultRecord {
-  if ('servers' in fault) return fault;
+  const gapBeforeMs = fault.gapBeforeMs ?? null;
+  if ('servers' in fault) return { ...fault, gapBeforeMs };
   const [, what = '', whyNoEffect, whyNotHealed = null] =
     /^(.*?)(?:; no effect: (.*?))?(?:; not healed: (.*))?$/s.exec(fault.what) ?? [];
   const hasBegun = fault.startedMs !== null;
@@ -49,6 +50,7 @@ export function currentFault({ target = '', ...fault }: StoredFault): FaultRecor
     what: hasBegun ? what : '',
     whyNoEffect: fault.effective ? null : (whyNoEffect ?? what),
     whyNotHealed,
+    gapBeforeMs,
     emptied: fault.emptied ?? [],
     steps: fault.steps.map((step) => ({ ...step, server: null })),
   };

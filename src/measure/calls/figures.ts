@@ -42,7 +42,7 @@ export function callsLoadOf(
   durationMs: number,
   whyUnlearned: string | null,
   shown: ShownRound,
-): CallsLoad {
+): Omit<CallsLoad, 'servers'> {
   const clients = new Set(tallies.flatMap((one) => [...one.clients]));
   const locks = byName(tallies.map((one) => one.locks)).map(([pattern, all]): LockFigures => {
     const ttls = all.flatMap(({ ttlMs }) => ttlMs ?? []);
@@ -95,7 +95,7 @@ export function callsLoadOf(
     sum(keys, ([, all]) => sum(all, (one) => one.waitMs)),
   ];
   const succeeded = sum(calls, ({ timeUs, errors, unfinished }) => timeUs.count - errors - unfinished);
-  const succeededHz = sum(calls, ({ throughputHz = 0 }) => throughputHz);
+  const succeededHz = sum(calls, ({ throughputHz }) => throughputHz ?? 0);
   const hottestKeys = keys
     .map(([key, all]): KeyFigures => {
       const [heldMs, taken] = [sum(all, (one) => one.heldMs), sum(all, (one) => one.taken)];

@@ -29,7 +29,7 @@ export const realTimeName = 'real-time';
 export interface Version {
   /** Costs such as round trips and commands. Null if the lock cannot be simulated. */
   readonly costs: Costs | null;
-  /** How the costs grow. Missing if the lock cannot be simulated, and in older results. */
+  /** How the costs grow. Missing if the lock cannot be simulated. */
   readonly growth?: Growth;
   /** Names of the bugs that were found, except those that the user has accepted. */
   readonly mistakes: readonly string[];
@@ -77,7 +77,7 @@ export interface AgainstDocument {
   readonly folder: string | null;
   readonly partial: boolean;
   readonly exitCode: number;
-  /** Missing in older results. */
+  /** Derived from the other fields when the document is stored. */
   readonly answer?: GateAnswer;
   readonly revision: {
     readonly name: string;
@@ -93,16 +93,16 @@ export interface AgainstDocument {
   readonly whyNoBaseline: string | null;
   /**
    * True if all files and packages are the same in both versions. The lock is then not tested, and its costs are counted
-   * only for thresholds. Absent in results of older versions.
+   * only for thresholds.
    */
-  readonly isIdentical?: boolean;
-  /** The servers on which both versions ran. Missing in older results. */
-  readonly testedOn?: Pick<StrategyPlan, 'backend' | 'topology'>;
+  readonly isIdentical: boolean;
+  /** The servers on which both versions ran. Null if they were not recorded. */
+  readonly testedOn: Pick<StrategyPlan, 'backend' | 'topology'> | null;
   readonly packages: readonly PackageChange[];
   readonly accepted: readonly string[];
   readonly inconclusiveFails: boolean;
   readonly exact: ExactPart;
-  /** Missing if the exact part has decided, and in older results. */
+  /** Missing if the exact part has decided, or if no probe ran. */
   readonly probes?: readonly ProbeChange[];
   /** Missing without probes, and for a lock in another program. */
   readonly jobsAtOnce?: JobsAtOnce;
@@ -183,7 +183,7 @@ export function undecidedInRealTime({ realTime }: Evaluated): readonly RealTimeP
 
 /** Returns true if the search for bugs was needed, but has no result. */
 export function isSearchUndecided({ exact, isIdentical }: Evaluated): boolean {
-  return !exact.candidate.isDecided && isIdentical !== true;
+  return !exact.candidate.isDecided && !isIdentical;
 }
 
 export function exitCodeAgainst(evaluated: Evaluated): number {

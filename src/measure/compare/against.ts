@@ -201,7 +201,7 @@ function versionOf(
 ): Version {
   const mistakes = [...new Set([...findings, ...more].filter(({ isMistake }) => isMistake).map(({ name }) => name))];
   const isDecided = mistakes.length > 0 || (untested.length === 0 && usedServers?.length !== 0);
-  return { costs: costs ?? null, ...(growth && { growth }), mistakes, coverage: coverage ?? null, isDecided };
+  return { costs: costs ?? null, ...(growth && { growth }), mistakes, coverage, isDecided };
 }
 
 function test(

@@ -9,6 +9,7 @@ function verdictOf(name: CostName, ...sides: readonly (readonly number[] | undef
     whyMissing: null,
     commands: [],
     retry: null,
+    waiterCommands: null,
     leaks: [],
   }));
   return costChanges(before!, now!, []).find((one) => one.name === name)!.verdict;
@@ -48,7 +49,14 @@ it.each([
 });
 
 it('has the mean of the seeds for a version that was counted alone', () => {
-  const costs = { values: { 'cost.roundTrips': [2, 3] }, whyMissing: null, commands: [], retry: null, leaks: [] };
+  const costs = {
+    values: { 'cost.roundTrips': [2, 3] },
+    whyMissing: null,
+    commands: [],
+    retry: null,
+    waiterCommands: null,
+    leaks: [],
+  };
   const alone = { name: 'cost.roundTrips', verdict: 'unknown' };
   const accepted = ['cost.roundTrips=3'];
   expect(costChanges(null, costs, accepted)[0]).toEqual({ ...alone, baseline: null, candidate: 2.5, isAccepted: true });

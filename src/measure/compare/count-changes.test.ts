@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import type { FreeKey, LockTest, RunResult } from '../../contract/index.js';
+import type { FreeKey, RunResult } from '../../contract/index.js';
 import { fault, freeKey, latency, result, run, type RunChanges } from '../../reports/benchmark/testing.js';
-import { omit } from '../../base/omit.js';
+import { flawless } from '../run/lock-files.testing.js';
 import { countChanges, freeCountOf, withBaseline, type Baseline } from './count-changes.js';
 
 function waiting(acquireWaits: number, releaseWaits: number, more: RunChanges = {}): RunResult {
   return run('lock', { freeKey: freeKey({ acquireWaits, releaseWaits }), ...more });
 }
 
-/** Returns a run of an older version, which has not counted how often the lock waits for a server. */
+/** Returns a run that has not counted how often the lock waits for a server. */
 function older(counts: Partial<FreeKey>, more: RunChanges = {}): RunResult {
-  return run('lock', { freeKey: omit(freeKey(counts), 'acquireWaits', 'releaseWaits'), ...more });
+  return run('lock', { freeKey: freeKey({ ...counts, acquireWaits: null, releaseWaits: null }), ...more });
 }
 
 const ownClient = { file: 'lock.mjs', client: null };
@@ -52,12 +52,22 @@ describe('the changes of counts', () => {
     ['has a sum below its acquire', older({ acquireRoundTrips: 2, roundTripsPerGrant: 1.9 }), [2, 1.9, 0], [5, 12, 7]],
     ['has only a sum', older({ roundTripsPerGrant: 8 }), [null, 8, null], [1, 12, 3]],
     ['has only an acquire', older({ acquireRoundTrips: 2, roundTripsPerGrant: null }), [2, null, null], [5, 4, 3]],
-    ['lacks the waits of the acquire', withFreeKey(omit(freeKey(reported), 'acquireWaits')), [5, 12, 1], [5, 12, 3]],
-    ['lacks the waits of the release', withFreeKey(omit(freeKey(reported), 'releaseWaits')), [1, 12, 7], [1, 12, 7]],
+    [
+      'lacks the waits of the acquire',
+      withFreeKey(freeKey({ ...reported, acquireWaits: null })),
+      [5, 12, 1],
+      [5, 12, 3],
+    ],
+    [
+      'lacks the waits of the release',
+      withFreeKey(freeKey({ ...reported, releaseWaits: null })),
+      [1, 12, 7],
+      [1, 12, 7],
+    ],
     ['used a file with our client', older(reported, { file: 'lock.mjs' }), [5, 12, 7], [5, 12, 7]],
     ['used our lock without a Redis client', older(reported, { client: null }), [5, 12, 7], [5, 12, 7]],
     ['used its own client', older(reported, ownClient), [null, null, null], [1, 4, 3]],
-    ['used a tested lock file', older(reported, { lockTest: {} as LockTest }), [null, null, null], [1, 4, 3]],
+    ['used a tested lock file', older(reported, { lockTest: flawless }), [null, null, null], [1, 4, 3]],
   ])('count both runs in one way if the stored run %s', (_, stored, baseline, candidate) => {
     const trips = countChanges(stored, both).filter(({ name }) => name !== 'commandsPerGrant');
     expect([trips.map((one) => one.baseline), trips.map((one) => one.candidate)]).toEqual([baseline, candidate]);

@@ -10,7 +10,7 @@ type RoundTrips = Readonly<Record<'acquire' | 'release' | 'total', number | null
 
 /** Returns a count for a lock that nobody else wants. Null if the run has not measured it. */
 export function freeCountOf(run: RunResult, name: 'roundTripsPerGrant' | 'commandsPerGrant'): number | null {
-  if (run.freeKey != null) return run.freeKey[name] ?? null;
+  if (run.freeKey !== null) return run.freeKey[name];
   return run.keyChoice === 'own' && run.faults.length === 0 ? run[name] : null;
 }
 
@@ -18,7 +18,7 @@ function hasOwnClient({ lockTest, file, client }: RunResult): boolean {
   return lockTest !== undefined || (file !== undefined && client === null);
 }
 
-/** Returns how often the lock waits for a server. Older results lack these counts. */
+/** Returns how often the lock waits for a server. */
 function waitsOf({ freeKey }: RunResult): RoundTrips {
   const acquire = freeKey?.acquireWaits ?? null;
   const release = freeKey?.releaseWaits ?? null;

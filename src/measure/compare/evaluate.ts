@@ -58,7 +58,7 @@ const perWindow: Readonly<
     gated: true,
   },
   acquireP50: { figure: ({ acquireP50Us }) => acquireP50Us, better: 'lower', gated: true },
-  cycleP50: { figure: ({ cycleP50Us = null }) => cycleP50Us, better: 'lower', gated: false },
+  cycleP50: { figure: ({ cycleP50Us }) => cycleP50Us, better: 'lower', gated: false },
 };
 
 /** Changes below these values are too small to matter. 0.05 means 5 %. */

@@ -52,7 +52,9 @@ it.each<[string, number, Change]>([
   const { accepted = [], inconclusiveFails = false } = change;
   const part = { keys: 'free', verdict: 'improvement', why: '', metrics: [], folder: null } as const;
   const realTime = [{ ...part, violations: { baseline: 0, candidate: 0 }, ...change.realTime }];
-  expect(exitCodeAgainst({ exact: exactOf(change), realTime, accepted, inconclusiveFails })).toBe(exitCode);
+  expect(exitCodeAgainst({ exact: exactOf(change), realTime, accepted, inconclusiveFails, isIdentical: false })).toBe(
+    exitCode,
+  );
 });
 
 it.each([

@@ -3,7 +3,7 @@ import { isGrowth, type Growth, type GrowthFigure } from '../../contract/growth.
 import type { FreeKey, Result, RunResult } from '../../contract/index.js';
 import { runPage } from '../../reports/benchmark/page.js';
 import { severalRunsPage } from '../../reports/benchmark/several.js';
-import { latency, result, run } from '../../reports/benchmark/testing.js';
+import { uncounted, latency, result, run } from '../../reports/benchmark/testing.js';
 import { withBaseline } from './count-changes.js';
 import { newGrowths } from './growth-changes.js';
 import { statusIn } from '../../reports/shared/testing.js';
@@ -88,6 +88,7 @@ function night(
     commandsPerGrant,
     roundTripsPerGrant: 2,
     windows: [],
+    ...uncounted,
     ...counts,
   };
   const plain = result([run('redlock', { freeKey, ...more })]);

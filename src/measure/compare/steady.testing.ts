@@ -16,7 +16,8 @@ export function pairOf(candidate: Changes = {}, baseline: Changes = {}): Pair {
 /** Returns the results of one set of workers on a quiet machine, without a p99. */
 export function setOf(pairs: readonly Pair[], more: Partial<WorkerSetResults> = {}): WorkerSetResults {
   const machine = { stealRatio: 0, pressureRatio: 0 };
-  return { pairs, acquireP99Us: { baseline: null, candidate: null }, machine, ...more };
+  const unknown = { baseline: null, candidate: null };
+  return { pairs, acquireP99Us: unknown, cycleP99Us: unknown, totals: null, machine, ...more };
 }
 
 export function repeated<T>(count: number, value: T): T[] {

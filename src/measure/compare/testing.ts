@@ -57,6 +57,8 @@ export function windowWith(locks: number, more: Partial<RoundCounts> = {}): Roun
     roundTrips: 2 * locks,
     violations: 0,
     unsettled: 0,
+    loopDelayMs: null,
+    queuedMs: null,
     ...more,
   };
 }
@@ -93,7 +95,13 @@ export function generationsOf(world: World, seed: number): WorkerSetResults[] {
       return { first: 'baseline' as const, baseline: drawn(0), candidate: drawn(world.effect + bias) };
     });
     const acquireP99Us = { baseline: p99(0), candidate: p99(world.effect) };
-    return { pairs, acquireP99Us, cycleP99Us: acquireP99Us, machine: { stealRatio: 0, pressureRatio: 0.2 } };
+    return {
+      pairs,
+      acquireP99Us,
+      cycleP99Us: acquireP99Us,
+      totals: null,
+      machine: { stealRatio: 0, pressureRatio: 0.2 },
+    };
   });
 }
 

@@ -164,12 +164,9 @@ export interface WorkerSetResults {
   readonly pairs: readonly RoundPair[];
   /** 99th percentile of the time to get the lock, in microseconds. Null if there are too few measured values. */
   readonly acquireP99Us: Readonly<Record<Side, number | null>>;
-  /** 99th percentile of acquire time plus release time, in microseconds. Missing in results of older versions. */
-  readonly cycleP99Us?: Readonly<Record<Side, number | null>>;
-  /**
-   * Latency summary of each lock. Missing in some older result files, and null in interrupted results of schema version
-   * 1.
-   */
-  readonly totals?: Readonly<Record<Side, Totals>> | null;
+  /** 99th percentile of acquire time plus release time, in microseconds. */
+  readonly cycleP99Us: Readonly<Record<Side, number | null>>;
+  /** Latency summary of each lock. Null if it was not recorded. */
+  readonly totals: Readonly<Record<Side, Totals>> | null;
   readonly machine: MachineNoise;
 }

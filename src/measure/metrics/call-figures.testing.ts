@@ -3,7 +3,7 @@ import type { CallFigures, CallsLoad, KeyFigures, LockFigures } from '../../cont
 import { latency } from '../../reports/benchmark/testing.js';
 
 export function callsLoad(changes: Partial<CallsLoad> = {}): CallsLoad {
-  return { calls: [], locks: [], hottestKeys: [], pool: null, leftOut: [], ...changes };
+  return { calls: [], locks: [], hottestKeys: [], pool: null, servers: null, leftOut: [], ...changes };
 }
 
 export function call(name: string, changes: Partial<CallFigures> = {}): CallFigures {
@@ -11,6 +11,11 @@ export function call(name: string, changes: Partial<CallFigures> = {}): CallFigu
     name,
     timeUs: latency(1000, 2000, 3000, 10),
     partsUs: { lockWait: null, poolWait: null, holding: null, database: null, rest: 0 },
+    share: 1,
+    requests: null,
+    responseUs: null,
+    throughputHz: null,
+    series: null,
     errors: 0,
     firstError: null,
     unfinished: 0,
@@ -34,5 +39,5 @@ export function lockFigures(pattern: string, changes: Partial<LockFigures> = {})
 }
 
 export function hotKey(mostHz: number | null, askedRatio: number, changes: Partial<KeyFigures> = {}): KeyFigures {
-  return { key: 'order:1', server: 'redis', askedRatio, waitRatio: 0, busyRatio: 0, mostHz, ...changes };
+  return { key: 'order:1', server: 'redis', calls: null, askedRatio, waitRatio: 0, busyRatio: 0, mostHz, ...changes };
 }

@@ -9,21 +9,11 @@ import {
   keyLimitHz,
   keyLimitOf,
   lostShare,
-  requestsOf,
   standingQueueOf,
 } from './capacity.js';
 
 const { claims } = run('a');
 const atRate = (targetHz: number): RunChanges => ({ load: { shape: 'rate', targetHz, achievedHz: targetHz } });
-
-it.each([
-  [100, 20, { gaveUp: 20, failed: 7 }],
-  [100, null, { gaveUp: 0, failed: 27 }],
-  [90, 20, { gaveUp: 20, failed: 0 }],
-])('takes the requests of an earlier result from its %i attempts and %s refusals', (attempts, busy, expected) => {
-  const counters = { attempts, grants: 70, cancelled: 3, refused: { busy, tooLate: 0, unreachable: 0 } };
-  expect(requestsOf(run('a', counters))).toEqual({ asked: attempts, succeeded: 70, open: 3, ...expected });
-});
 
 it('loses no share of no requests', () => expect(lostShare([])).toBe(0));
 

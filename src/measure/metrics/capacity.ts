@@ -26,20 +26,6 @@ export type Overload = 'key' | 'backlog' | 'lost';
 export const plannedIn = (series: readonly SeriesPoint[]): readonly PlannedRequests[] =>
   series.flatMap(({ planned }) => planned ?? []);
 
-/** Returns the requests of a run. Results of older versions have them only as separate counters. */
-export function requestsOf({ requests, attempts, grants, refused, cancelled }: RunResult): Requests {
-  const gaveUp = refused.busy ?? 0;
-  return (
-    requests ?? {
-      asked: attempts,
-      succeeded: grants,
-      gaveUp,
-      failed: Math.max(0, attempts - grants - gaveUp - cancelled),
-      open: cancelled,
-    }
-  );
-}
-
 /** Counts the requests that were still open after the short drain, so that a longer drain cannot raise the capacity. */
 const unfinished = ({ open, overdue = 0 }: Requests): number => open + overdue;
 

@@ -1,6 +1,5 @@
 import type { LatencySummary, RunResult } from '../../contract/index.js';
 import { formatPercent } from '../../base/units.js';
-import { requestsOf } from './capacity.js';
 import { subjectOf } from '../../rules/subject.js';
 import { percentiles, timeStatistics } from '../../contract/latency.js';
 
@@ -10,7 +9,7 @@ import { percentiles, timeStatistics } from '../../contract/latency.js';
  * kept their request rate from before the outage.
  */
 export function failedShare(run: RunResult): number | null {
-  const { succeeded, gaveUp, failed } = requestsOf(run);
+  const { succeeded, gaveUp, failed } = run.requests;
   const unsent = run.unsent ?? { count: 0, failed: 0, open: 0, surplus: 0 };
   const lost = gaveUp + failed - unsent.surplus;
   const finished = succeeded + lost + unsent.count - unsent.open;
@@ -22,11 +21,11 @@ export function failedShare(run: RunResult): number | null {
  * warm-up request that starved through the measurement counts as open.
  */
 export function sharesOf(run: RunResult): Record<'open' | 'cutShort', number | null> {
-  const { asked, open, succeeded } = requestsOf(run);
+  const { asked, open, succeeded } = run.requests;
   const unsent = run.unsent ?? { count: 0, failed: 0, open: 0, surplus: 0 };
   const unserved = run.unservedRequests ?? 0;
   const all = asked + unsent.count - unsent.surplus + unserved;
-  // Older results of an application count every call.
+  // Only the job of a lock can be cut short by its lease.
   const cutShort = subjectOf(run).recordsHolders ? (run.cutShortJobs ?? 0) : 0;
   return {
     open: all === 0 ? null : (open + unsent.open + unserved) / all,

@@ -1,4 +1,4 @@
-/** The figures of a free lock, also in results of older versions. */
+/** The figures of a free lock. */
 import type { RunResult } from '../../contract/index.js';
 
 /** Returns whether a grant can wait for a message between two servers. The file of a user does not say so. */
@@ -8,7 +8,7 @@ export function serversWaitForEachOther({ topology, options }: Pick<RunResult, '
     : topology.replicas > 0 && String(options['waitReplicas']) !== '0';
 }
 
-/** Returns the round trips to get a free lock. Results of older versions have only the number of writes. */
+/** Returns the round trips to get a free lock. Uses the number of writes if they were not counted. */
 export function tripsToLock({ freeKey }: Pick<RunResult, 'freeKey'>): number | null {
   return freeKey?.acquireWaits ?? freeKey?.acquireRoundTrips ?? null;
 }

@@ -1,6 +1,6 @@
 /**
  * The entries of a result's `warnings` that repeat why a run is invalid. They are for programs that read the JSON.
- * Reports print the assessment instead, and skip these entries, so their wording must stay the same for older results.
+ * Reports print the assessment instead, and recognise these entries by their wording, so never reword them.
  */
 import type { RunResult } from '../../contract/index.js';
 import { dueHzOf, fellBehindInFailover, startedOnTime } from './run-validity.js';

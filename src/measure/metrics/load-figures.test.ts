@@ -1,17 +1,16 @@
 import { expect, it } from 'vitest';
 import type { SeriesPoint } from '../../contract/index.js';
-import { fault, run } from '../../reports/benchmark/testing.js';
+import { onlyGrants, fault, run } from '../../reports/benchmark/testing.js';
 import { missedRateBeforeFault } from './run-validity.js';
 import { heldTwice } from './assessment.testing.js';
 
 /** Returns one point for each second, with 100 new requests. */
 function seriesOf(grantsEachSecond: readonly number[]): SeriesPoint[] {
   const requests = { asked: 100, succeeded: 100, gaveUp: 0, failed: 0, open: 0, minUs: 1, meanUs: 1, maxUs: 1 };
-  const rest = { p50Us: null, p99Us: null, violations: 0, violationMs: null };
   let backlog = 0;
   return grantsEachSecond.map((grants, at) => {
     backlog += requests.asked - grants;
-    return { ...rest, tMs: 1000 * (at + 1), grants, planned: { ...requests, backlog } };
+    return { ...onlyGrants, tMs: 1000 * (at + 1), grants, planned: { ...requests, backlog } };
   });
 }
 

@@ -107,7 +107,7 @@ describe('the reason for a missing value', () => {
       uncounted(because('too-short'), because('records-missing')),
       'the commands of a worker that failed were not counted',
     ],
-    ['wait.p95', {}, 'this result is from a version that did not store p95'],
+    ['wait.p95', {}, 'wait.p95 was not recorded'],
     [
       'wait.p99',
       rare(600),
@@ -175,6 +175,7 @@ describe('the figures of a lock file', () => {
     whyMissing: 'the lock hangs',
     commands: [],
     retry: null,
+    waiterCommands: null,
     leaks: [],
   };
   const growth: LockTest['growth'] = {

@@ -205,10 +205,7 @@ const allMetrics: readonly Metric[] = [
       (free, run) => figureOf('uncontended.wait', statistic, free.acquireUs, run),
     ),
   ),
-  uncontended('failed', 'FailedShare', 'ratio', ({ failed, failedShare: share }) => {
-    if (share === undefined) return failed === 0 ? 0 : 'this result is from a version that did not store it';
-    return share ?? 'no request has finished';
-  }),
+  uncontended('failed', 'FailedShare', 'ratio', (free) => free.failedShare ?? 'no request has finished'),
 ];
 
 export const metrics = allMetrics.map(unlessCalls);
@@ -291,7 +288,7 @@ function perGrant(what: 'commands' | 'roundTrips', help: string): Metric {
       const measured = rounds.flatMap((round) => round.measuredTraffic ?? []);
       return overall === null || measured.length < rounds.length ? overall : perMeasuredCycle(what, measured, overall);
     },
-    // Treat 0 as "not counted", because result files of earlier versions stored 0 in that case.
+    // No lock is acquired without a command, so 0 means "not counted" too.
     of: (run) => run[name] || whyNotCounted(run),
   };
 }
@@ -413,9 +410,9 @@ function figureOf(
   summary: LatencySummary,
   { operations }: RunResult,
 ): number | string {
-  if (summary.count === 0 && (summary[statistic] ?? null) === null) return `no ${latency} latency was measured`;
-  if (summary[statistic] === undefined) return `this result is from a version that did not store ${statistic}`;
+  if (summary.count === 0 && summary[statistic] === null) return `no ${latency} latency was measured`;
   const needed = neededSamples(`${latency}.${statistic}`);
+  if (summary.count >= needed) return summary[statistic] ?? `${latency}.${statistic} was not recorded`;
   const factor = Math.ceil((safetyFactor * needed) / summary.count);
   const longer =
     operations === null ? `a --duration that is ${factor} times as long` : `--operations ${factor * operations}`;

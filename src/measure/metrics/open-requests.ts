@@ -1,7 +1,6 @@
 /** What the requests that were still waiting at the end of a run could add to its metrics. */
 import type { LatencySummary, RunResult } from '../../contract/index.js';
 import { formatCount, formatMs } from '../../base/units.js';
-import { requestsOf } from './capacity.js';
 import { failedShare, sharesOf, sharesText } from './failed.js';
 
 /** From this share of open requests, a threshold on `failed` must hold even if they all fail. */
@@ -31,7 +30,7 @@ const unmeasuredIn = ({ waitCheck }: RunResult): number => (waitCheck?.isUnderst
 function worstMeanUs(metric: string, { count }: LatencySummary, meanUs: number, run: RunResult): number {
   const added = metric === 'wait.mean' ? run.unsent : undefined;
   const all = count + (added?.count ?? 0);
-  const open = requestsOf(run).open + (added?.open ?? 0);
+  const open = run.requests.open + (added?.open ?? 0);
   const remainingMs = Math.max(0, open * run.waitMs - (run.waitCheck?.unfinishedMs ?? 0));
   const unmeasured = unmeasuredIn(run);
   const unmeasuredMs = unmeasured === 0 ? 0 : (run.waitCheck?.carriedOverMs ?? 0);
@@ -44,7 +43,7 @@ function worstMeanUs(metric: string, { count }: LatencySummary, meanUs: number, 
  */
 function longestMissingMs(run: RunResult): number {
   const carriedOverMs = run.waitCheck?.longestCarriedOverMs ?? 0;
-  const hasOnlyWarmup = hasUnderstatedWaits(run) && requestsOf(run).open + (run.unsent?.open ?? 0) === 0;
+  const hasOnlyWarmup = hasUnderstatedWaits(run) && run.requests.open + (run.unsent?.open ?? 0) === 0;
   return hasOnlyWarmup ? carriedOverMs : Math.max(carriedOverMs, run.waitMs);
 }
 
@@ -68,7 +67,7 @@ export function stillWaitingText(run: RunResult): string {
     const clients = Math.ceil(unmeasured / Math.max(1, run.repeats.length));
     return `${clients} of ${run.contenders} clients ${clients === 1 ? 'was' : 'were'} still waiting from the warm-up`;
   }
-  const count = Math.max(1, requestsOf(run).open + Math.max(unmeasured, run.unservedRequests ?? 0));
+  const count = Math.max(1, run.requests.open + Math.max(unmeasured, run.unservedRequests ?? 0));
   return `${formatCount(count)} ${count === 1 ? 'request was' : 'requests were'} still waiting`;
 }
 

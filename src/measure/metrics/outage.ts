@@ -1,5 +1,5 @@
 /** Reads the outages of a result. `src/rules/outages.ts` defines them. */
-import { leastOutageMs, lengthOf, longestFirst, shortestOutageMs } from '../../rules/outages.js';
+import { lengthOf, longestFirst } from '../../rules/outages.js';
 import type { FaultRecord, MeasuredOutage, RunResult } from '../../contract/index.js';
 
 export interface OutageOfRun {
@@ -8,21 +8,6 @@ export interface OutageOfRun {
   readonly ms: number;
   /** Null if the lock had not recovered at the end of the measurement. */
   readonly untilMs: number | null;
-}
-
-/** An older result has only times without a grant. */
-function earlierOutages({ faults, course, seriesRound, series, retry }: RunResult): MeasuredOutage[] {
-  const endMs = series.at(-1)?.tMs ?? 0;
-  if (faults.length === 0)
-    return (course?.outages ?? []).map((one) => ({ ...one, round: seriesRound, hasEnded: one.untilMs < endMs }));
-  return faults.flatMap(({ round, effective, startedMs, longestGap: gap, gapBeforeMs = 0, keptInside }) => {
-    if (!effective || gap === null || startedMs === null) return [];
-    const untilMs = gap.untilMs ?? Math.max(endMs, startedMs + gap.ms);
-    const fromMs = untilMs - gap.ms;
-    const isAtFault = fromMs <= (keptInside?.untilMs ?? startedMs) + gapBeforeMs + shortestOutageMs;
-    if (gap.ms <= leastOutageMs(isAtFault || gap.untilMs === null, gapBeforeMs, retry.maxMs)) return [];
-    return { round, fromMs, untilMs, hasEnded: gap.untilMs !== null };
-  });
 }
 
 /** An outage follows a fault unless it began after the end of this fault, and a later one had begun. */
@@ -39,7 +24,7 @@ function follows(outage: MeasuredOutage, fault: FaultRecord, all: readonly Fault
  * @param faults Selects the outages that followed these faults. Default: all outages
  */
 export function longestOutage(run: RunResult, faults?: readonly FaultRecord[]): OutageOfRun | null {
-  const all = run.outages ?? earlierOutages(run);
+  const all = run.outages ?? run.estimatedOutages ?? [];
   const chosen = all.filter((outage) => faults?.some((fault) => follows(outage, fault, run.faults)) ?? true);
   const unended = chosen.filter(({ hasEnded }) => !hasEnded);
   const longest = longestFirst(unended.length > 0 ? unended : chosen).at(0);

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { parseHold } from '../../rules/hold.js';
 import { median } from '../../base/statistics.js';
 import type { Hold, RunResult } from '../../contract/index.js';
-import { lostShare, requestsOf, standingQueueOf } from './capacity.js';
+import { lostShare, standingQueueOf } from './capacity.js';
 import { modelledRun, type PollingLock } from './polling-lock.testing.js';
 import { capacityOfRamp } from './ramp-capacity.js';
 import { invalidity, overloadOfRun, rateReached } from './run-validity.js';
@@ -19,7 +19,7 @@ const runsAt = (lock: PollingLock, rateHz: number): readonly RunResult[] =>
   seeds.map((seed) => modelledRun(lock, { rateHz, durationMs: 10_000, seed }));
 
 function lostInLongRun(lock: PollingLock, rateHz: number): number {
-  return lostShare([requestsOf(modelledRun(lock, { rateHz, durationMs: 300_000, seed: 1 }))]);
+  return lostShare([modelledRun(lock, { rateHz, durationMs: 300_000, seed: 1 }).requests]);
 }
 
 describe.each([

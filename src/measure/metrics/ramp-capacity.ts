@@ -120,7 +120,8 @@ export function callCapacities(run: RunResult): readonly (RampCapacity & { reado
   const { calls } = run;
   if (calls === undefined) return [];
   return calls.calls
-    .flatMap(({ name, series = [], share = 1 }) => {
+    .flatMap(({ name, series, share }) => {
+      if (series === null || share === null) return [];
       const hottestKeys = calls.hottestKeys.filter((key) => key.calls?.includes(name));
       const found = rampCapacity(series, share * keyLimitOf({ ...run, calls: { ...calls, hottestKeys } }));
       if (found === null) return [];

@@ -18,7 +18,13 @@ const leastGrants = 20;
 /** A successful acquire in the last 100 ms of a fault shows that the lock stayed available. */
 const pauseMs = 100;
 
-const notMeasured: Pick<FaultRecord, Flow> = { longestGap: null, firstGrantMs: null, dipped: false, recoveredMs: null };
+const notMeasured: Pick<FaultRecord, Flow> = {
+  longestGap: null,
+  firstGrantMs: null,
+  dipped: false,
+  recoveredMs: null,
+  gapBeforeMs: null,
+};
 
 /** Measures how one fault affected the throughput. All times are in ms since the start of the measurement. */
 export class Recovery {

@@ -3,15 +3,7 @@ import type { CountName, Evidence, FailureCode, NodeFailure, RunResult } from '.
 import { standstillEvidence } from '../../verify/checks/assumptions.js';
 import { isInvalid, missedFaults } from '../../verify/checks/shared/run-checks.js';
 import { because } from '../../verify/checks/shared/verdict.js';
-import {
-  backlogGrows,
-  keyLimitOf,
-  lostShare,
-  overloadOf,
-  requestsOf,
-  standingQueueOf,
-  type Overload,
-} from './capacity.js';
+import { backlogGrows, keyLimitOf, lostShare, overloadOf, standingQueueOf, type Overload } from './capacity.js';
 import { subjectOf } from '../../rules/subject.js';
 import { isUnanswered } from '../record/counters.js';
 
@@ -24,12 +16,12 @@ const endedShare = 0.98;
 const endedTooFew = (ended: number, asked: number): boolean => ended < endedShare * asked - 1.5 * Math.sqrt(asked);
 
 /**
- * Evaluates a result of an older version, which has no backlog. Long calls also end after the run, so the calls must
- * have spent most of their time waiting.
+ * Decides from the totals whether calls piled up, if their backlog was not recorded. Long calls also end after the
+ * run, so the calls must have spent most of their time waiting.
  */
-function piledUpEarlier({ calls: seen, series, attempts }: RunResult): boolean {
+function piledUpByTotals({ calls: seen, series, attempts }: RunResult): boolean {
   if (seen === undefined) return false;
-  const ended = series.reduce((sum, { grants, failed = 0, errors = 0 }) => sum + grants + failed + errors, 0);
+  const ended = series.reduce((sum, { grants, failed, errors }) => sum + grants + (failed ?? 0) + (errors ?? 0), 0);
   const blockedShare = (seen.sessions?.blocked ?? 0) / (seen.sessions?.inUse || 1);
   let [waitUs, allUs] = [0, 0];
   for (const { partsUs, timeUs } of seen.calls) {
@@ -45,7 +37,7 @@ export function pileUp(run: RunResult): boolean {
   const { series, faults, load, calls, holdSpread } = run;
   if (load.targetHz === null || load.rampToHz !== undefined || load.shape === 'bursts' || faults.length > 0)
     return false;
-  if (series[0]?.planned === undefined) return piledUpEarlier(run);
+  if ((series[0]?.planned ?? null) === null) return piledUpByTotals(run);
   // A few long jobs can keep a queue growing for a whole run, although the key could sustain the rate.
   if (holdSpread !== undefined && load.targetHz < keyLimitOf(run)) return false;
   return (calls?.calls ?? [run]).some((one) => backlogGrows(one.series ?? [], standingQueueOf(run)));
@@ -55,7 +47,7 @@ export const rateReached = (run: RunResult): boolean => startedOnTime(run) && !p
 
 /** Returns why a run has not sustained its constant rate. Null if it has. See `capacity.ts`. */
 export function overloadOfRun(run: RunResult): Overload | null {
-  const all = [requestsOf(run), ...(run.calls?.calls.flatMap(({ requests }) => requests ?? []) ?? [])];
+  const all = [run.requests, ...(run.calls?.calls.flatMap(({ requests }) => requests ?? []) ?? [])];
   return overloadOf(
     run.load.targetHz ?? 0,
     keyLimitOf(run),
@@ -91,14 +83,14 @@ export function missedRateBeforeFault(run: RunResult): boolean {
     load.shape === 'bursts' && run.thinkMs > 0 ? run.thinkMs * Math.floor(faultMs / run.thinkMs) : faultMs;
   const before = series.filter(({ tMs }) => tMs <= untilMs);
   const asked = before.reduce((sum, { planned }) => sum + (planned?.asked ?? 0), 0);
-  const ended = before.reduce((sum, { grants, failed = 0 }) => sum + grants + failed, 0);
+  const ended = before.reduce((sum, { grants, failed }) => sum + grants + (failed ?? 0), 0);
   const standingQueue = standingQueueOf(run);
   return endedTooFew(ended + standingQueue, asked) || (load.shape !== 'bursts' && backlogGrows(before, standingQueue));
 }
 
 /** Returns true if clients got locks until the end, as after a failover that the user caused. */
 function worksAtEnd({ outages, series }: RunResult): boolean {
-  if (outages === undefined) return false;
+  if (outages === null) return false;
   return (series.at(-1)?.grants ?? 0) > 0 || (outages.length > 0 && outages.every(({ hasEnded }) => hasEnded));
 }
 
@@ -226,7 +218,7 @@ export function wasOnlyRejected({ grants, grantsInWindow, freeKey, nodeFailures 
 function wasTooShort(run: RunResult): boolean {
   const { durationMs, holdMs, unknown, errors, refused, lockTest } = run;
   if (wasOnlyRejected(run)) return false;
-  const keptMs = lockTest?.handOverMs ?? lockTest?.findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
+  const keptMs = lockTest?.handOverMs ?? 0;
   const hasFailed = unknown !== 0 || (refused.unreachable ?? 0) > 0 || Object.values(errors).some((count) => count > 0);
   return !hasFailed && durationMs < Math.max(minMeasuredMs, minHoldsPerMeasurement * (holdMs + keptMs));
 }

@@ -30,11 +30,18 @@ function runOfCall(run: RunResult, call: string): RunResult | null {
     throughputHz = null,
     errors = 0,
   } = run.calls?.calls.find(({ name }) => name === call) ?? {};
-  if (responseUs === undefined || !requests?.asked) return null;
+  if (!responseUs || !requests?.asked) return null;
   const response = withLowerBounds(responseUs, requests.open / requests.asked);
   const latencies = { waitUs: response, latencyUs: { ...run.latencyUs, response } };
   const counts = { attempts: requests.asked, grants: requests.succeeded, errors: { errors } };
-  return { ...omit(run, 'unsent', 'waitCheck', 'unservedRequests'), ...latencies, ...counts, requests, throughputHz };
+  return {
+    ...omit(run, 'unsent', 'unservedRequests'),
+    waitCheck: null,
+    ...latencies,
+    ...counts,
+    requests,
+    throughputHz,
+  };
 }
 
 /** Returns the share of a threshold's requests that were still open at the end. */

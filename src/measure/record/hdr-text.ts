@@ -26,8 +26,9 @@ export function taggedHistograms(stored: readonly StoredHistograms[]): readonly 
       strategy,
       latency,
       round,
-      startMs,
-      durationMs,
+      // The log format needs both times, so an unknown interval is written without a length.
+      startMs: startMs ?? 0,
+      durationMs: durationMs ?? 0,
       encoded: histograms[latency],
     })),
   );

@@ -43,50 +43,47 @@ export interface Round {
   /** Names of the servers, such as "master 3". */
   readonly nodeNames: readonly string[];
   readonly measured: Readonly<Counters>;
-  /** The requests of the workers that have sent their report. Missing in results of older versions. */
-  readonly requests?: Requests;
+  /** The requests of the workers that have sent their report. */
+  readonly requests: Requests;
   readonly unsent?: UnsentRequests;
   /** The warm-up requests that waited through the whole round, and the longest wait if they are included. */
   readonly starvedRequests?: { readonly count: number; readonly longestWaitUs: number };
-  /** Missing in results of older versions. */
-  readonly waiting?: RoundWaiting;
+  readonly waiting: RoundWaiting;
   readonly cutOff?: CutOffClients;
   /** Number of jobs that had to stop because their lease ended. Missing if there were none. */
   readonly cutShortJobs?: number;
   readonly assumedLeaseStops?: number;
-  /** Missing in results of older versions. */
-  readonly outages?: readonly MeasuredOutage[];
+  readonly outages: readonly MeasuredOutage[];
   readonly grantsInWindow: number;
   /** Number of operations that started during the measurement. Includes delayed operations that were due earlier. */
   readonly startedInWindow: number;
   readonly handoffs: number;
   /** Number of times that each client got the lock during the measurement. */
   readonly grantsOf: readonly number[];
-  /** The clients that were overtaken, as indices of `grantsOf`. See `Overtaking`. Missing in older results. */
-  readonly overtakenClients?: readonly number[];
+  /** The clients that were overtaken, as indices of `grantsOf`. See `Overtaking`. */
+  readonly overtakenClients: readonly number[];
   /**
    * Average time in us that each client waited for the lock, including requests without success. Null for a client
-   * without requests. Missing in results of older versions.
+   * without requests.
    */
-  readonly waitUsOf?: readonly (number | null)[];
+  readonly waitUsOf: readonly (number | null)[];
   /** Number of commands that the lock sent to the servers. Null if they were not counted. */
   readonly commands: number | null;
   readonly roundTrips: number | null;
-  /** The part of `commands` and `roundTrips` that was sent during the measurement. Missing in older results. */
+  /** The part of `commands` and `roundTrips` that was sent during the measurement. Missing if it was not counted. */
   readonly measuredTraffic?: MeasuredTraffic;
   readonly errors: Readonly<Record<string, number>>;
   readonly nodeFailures: readonly NodeFailure[];
-  /** Missing in results of older versions. */
-  readonly errorTable?: ErrorTable;
+  readonly errorTable: ErrorTable;
   /** Missing if the records cannot support it. */
   readonly waitBreakdown?: WaitBreakdown;
-  readonly serverLoad?: ServerLoad;
+  readonly serverLoad: ServerLoad;
   readonly backlog: Backlog;
   readonly orphans: RunResult['orphans'];
   readonly unheld: RunResult['unheld'];
   readonly resources: Resources;
   readonly series: readonly SeriesPoint[];
-  /** Timeline of the measurement, such as its start time and outages. Missing in results of older versions. */
+  /** Timeline of the measurement, such as its start time and outages. Missing if the measurement never began. */
   readonly course?: Course;
   readonly afterFault?: NonNullable<NonNullable<RunResult['zones']>['afterFault']>;
   readonly failover?: FailoverResult;

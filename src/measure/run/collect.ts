@@ -73,6 +73,7 @@ export function collect(finished: MeasuredRound, afterRun: ServersAfterRun): Col
     nodeFailures,
     ...otherFields,
     series: scanned.series.result(),
+    outages: [],
     interrupted: spec.signal.aborted,
   };
   return {

@@ -14,7 +14,7 @@ const crossed: ThresholdResult = {
   why: '',
 };
 
-const nothing = { count: 0, mean: null, p50: null, p90: null, p99: null, p999: null, max: null };
+const nothing = { count: 0, mean: null, p50: null, p90: null, p95: null, p99: null, p999: null, max: null };
 const repeat = (round: number, throughputHz: number): RepeatResult => ({
   round,
   throughputHz,

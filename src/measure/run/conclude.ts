@@ -130,7 +130,6 @@ export function resultOf(
   const result = {
     ...evaluatedRun,
     load: loadWithSuggestion(plan, summary),
-    freeLockUs: freeKeys?.freeLockUs ?? null,
     thresholds,
     ...(warmups.has(strategy.label) && { warmup: warmups.get(strategy.label)! }),
     ...(plan.rampToHz !== undefined && { capacityHz: hadOutage ? null : (capacityOfRamp(summary)?.hz ?? null) }),

@@ -60,7 +60,22 @@ export function evaluatedRound({
     grantsInWindow: measured.grants,
     startedInWindow: measured.attempts,
     handoffs: 0,
+    requests: requestsIn([]),
+    waiting: {
+      waitingNs: 0,
+      unfinishedWaitNs: 0,
+      carriedOver: 0,
+      carriedOverNs: 0,
+      longestCarriedOverNs: 0,
+      unservedFromWarmup: 0,
+      unfinishedFromWarmup: 0,
+    },
+    outages: [],
     grantsOf: [50, 50],
+    overtakenClients: [],
+    waitUsOf: (changes.grantsOf ?? [50, 50]).map(() => null),
+    errorTable: { kinds: [], otherCount: 0 },
+    serverLoad: { cpuRatio: null, peakConnections: null },
     commands: null,
     roundTrips: null,
     errors: {},
@@ -88,7 +103,7 @@ export function freeKeysOf(windows: readonly WindowChanges[], incidents: readonl
   const noFailures = { refused: 0, errors: {}, nodeFailures: [], violations: 0, unsettled: 0 };
   const costs = { clientCpuUs: null, busiestServerCpuUs: null };
   for (const [generation, { more, ...changes }] of windows.entries()) {
-    const result = { ...usual, ...noFailures, ...changes };
+    const result = { ...usual, ...noFailures, cycleP50Us: null, loopDelayMs: null, queuedMs: null, ...changes };
     const window = { result, costs, standstillMs: 0, histograms: noLatencies, cycles: noLatencies.wait, ...more };
     all.add(generation, { requests: requestsIn([]), ...window }, incidents);
   }

@@ -72,7 +72,7 @@ function bySetOfWorkers(rounds: readonly Round[]): readonly (readonly Round[])[]
 }
 
 const overtakenIn = (rounds: readonly Round[]): readonly number[] => [
-  ...new Set(rounds.flatMap(({ overtakenClients = [] }) => overtakenClients)),
+  ...new Set(rounds.flatMap(({ overtakenClients }) => overtakenClients)),
 ];
 
 const starvedIn = (rounds: readonly Round[]): readonly number[] =>
@@ -84,7 +84,7 @@ const shortRoundMs = 2000;
 /** Returns each client's acquires. If an open loop has few requests, it leaves out the clients that got no request. */
 function withoutIdleClients({ grantsOf, waitUsOf, measured }: Round): readonly number[] {
   if (measured.attempts >= 2 * grantsOf.length) return grantsOf;
-  return grantsOf.filter((grants, client) => grants > 0 || waitUsOf?.[client] !== null);
+  return grantsOf.filter((grants, client) => grants > 0 || waitUsOf[client] !== null);
 }
 
 /** Returns the median of the rounds' indices, because their sum would hide an unfair round. Short rounds count as one. */
@@ -109,6 +109,6 @@ export function fairnessOf(plan: Pick<Plan, 'rateHz'>, rounds: readonly Round[])
     starved: jain === null ? null : mostIn(starvedIn),
     overtaken: mostIn(overtakenIn),
     grantsOf: rounds.flatMap(({ grantsOf }) => grantsOf),
-    waitUsOf: rounds.flatMap(({ grantsOf, waitUsOf }) => waitUsOf ?? grantsOf.map(() => null)),
+    waitUsOf: rounds.flatMap(({ waitUsOf }) => waitUsOf),
   };
 }

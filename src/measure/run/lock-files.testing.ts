@@ -9,6 +9,8 @@ import { runBenchmark } from './benchmark.js';
 import { planOf } from './testing.js';
 
 export const flawless: LockTest = {
+  coverage: null,
+  handOverMs: null,
   ttlMs: 1000,
   findings: [],
   untested: [],

@@ -83,7 +83,7 @@ export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan
   const test = tests.get(lockLabelOf(strategy));
   if (test === undefined) return strategy;
   const { standingSuffixes = [], renews, keyParts, findings } = test;
-  const handOverMs = test.handOverMs ?? findings.find(({ name }) => name === 'kept-after-job')?.ms ?? 0;
+  const handOverMs = test.handOverMs ?? 0;
   const isKeptAfterJob = findings.some(({ name }) => name === 'kept-after-job' || name === 'release-without-effect');
   const tested = { ...strategy, handOverMs, isKeptAfterJob, redisKeys: { ...strategy.redisKeys, standingSuffixes } };
   return { ...tested, claims: claimsOf(strategy, test), ...(renews ? { leaseKey: keyParts } : {}) };

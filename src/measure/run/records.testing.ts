@@ -131,7 +131,13 @@ function seriesOf({ ms, requests }: WrittenRound, slotMs: number): MeasuredRound
   return Array.from({ length: ms / slotMs }, (_, at) => ({
     tMs: (at + 1) * slotMs,
     grants: slots.filter((slot) => slot === at).length,
+    planned: null,
+    ended: null,
+    failed: null,
+    errors: null,
+    limitedBy: null,
     p50Us: null,
+    p90Us: null,
     p99Us: null,
     violations: 0,
     violationMs: null,

@@ -79,5 +79,5 @@ export function workersByMachine<T>(machines: number, workers: readonly T[]): re
 /** Returns how many rounds each lock gets, without those of the uncontended phase. */
 export function recordedRounds({ measurements, repeat }: Plan): number {
   const each = measurements.map((one) => (one.name === 'free' ? 0 : one.windows * one.generations));
-  return repeat * (each.length === 0 ? 1 : sum(each));
+  return repeat * sum(each);
 }

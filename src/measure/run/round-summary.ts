@@ -18,8 +18,8 @@ export interface RoundCounts {
   readonly locks: number;
   /** Median time to get a lock, in microseconds, including retries. Null if unknown. */
   readonly acquireP50Us: number | null;
-  /** Median time to get and release a lock, in microseconds. Null if unknown. Missing in results of older versions. */
-  readonly cycleP50Us?: number | null;
+  /** Median time to get and release a lock, in microseconds. Null if unknown. */
+  readonly cycleP50Us: number | null;
   readonly grants: number;
   /** Number of acquires that ended without a lock, because the lock was busy or the wait was cancelled. */
   readonly refused: number;
@@ -32,19 +32,17 @@ export interface RoundCounts {
   readonly violations: number;
   /** Number of release requests that did not finish in time. */
   readonly unsettled: number;
-  /** Longest delay of the event loop of a worker. Null if unknown. Missing in results of older versions. */
-  readonly loopDelayMs?: number | null;
-  /**
-   * Highest total time that one worker waited for a CPU core. Null if unknown. Missing in results of older versions.
-   */
-  readonly queuedMs?: number | null;
+  /** Longest delay of the event loop of a worker. Null if unknown. */
+  readonly loopDelayMs: number | null;
+  /** Highest total time that one worker waited for a CPU core. Null if unknown. */
+  readonly queuedMs: number | null;
 }
 
 /** A round counts as disturbed if lockbench was paused for over 250 ms and over 10 % of the round. */
 const leastStandstillMs = 250;
 const standstillShare = 0.1;
 
-export type RoundCosts = TripCounts & Required<Pick<FreeKey, 'clientCpuUs' | 'busiestServerCpuUs'>>;
+export type RoundCosts = TripCounts & Pick<FreeKey, 'clientCpuUs' | 'busiestServerCpuUs'>;
 
 export interface RoundSummary {
   readonly costs: RoundCosts;

@@ -143,7 +143,6 @@ describe('the fairness', () => {
     ['leaves out the clients that a rate has never used', [of([4, 0, 0], idle)], 5, 0.5],
     ['does so in one short round too', [of([4, 0, 0], { ...idle, ...short })], 5, 0.5],
     ['counts all clients of a closed loop', [of([4, 0, 0], idle)], null, 1 / 3],
-    ['counts all clients of an earlier result', [of([4, 0, 0], { counters: idle.counters })], 5, 1 / 3],
   ])('%s', (_, rounds, rateHz, jain) => {
     expect(summaryOf(rounds, { plan: { rateHz } }).fairness.jain).toBe(jain);
   });
@@ -188,9 +187,9 @@ describe('the late releases', () => {
   const incidents = ['first', 'second', 'last'];
 
   it.each<[string, RoundChanges[], RunResult['lateHolders']]>([
-    ['grants', [late(3, { incidents }), late(4)], { grants: 7, ttlMs: 200 }],
-    ['no grant and no error', [late(0)], { grants: 0, ttlMs: 200 }],
-    ['errors of the lock', [late(0, { incidents })], { grants: 0, ttlMs: 200, error: 'last' }],
+    ['grants', [late(3, { incidents }), late(4)], { grants: 7, ttlMs: 200, violations: 0 }],
+    ['no grant and no error', [late(0)], { grants: 0, ttlMs: 200, violations: 0 }],
+    ['errors of the lock', [late(0, { incidents })], { grants: 0, ttlMs: 200, violations: 0, error: 'last' }],
   ])('with %s', (_, rounds, expected) => expect(summaryOf(rounds).lateHolders).toStrictEqual(expected));
 
   it('add their verdicts and the error replies of the servers, but no figures', () => {

@@ -31,7 +31,6 @@ import { failureTimerOf } from '../../backends/registry.js';
 import { zonesOf } from '../../rules/zones.js';
 import { rolesOf, sentinelRolesOf } from '../../servers/roles.js';
 import { worstFailover } from './failover/recovery-verdict.js';
-import { noErrors } from '../record/error-kinds.js';
 import { errorTableOf } from './error-table.js';
 import { waitsOf } from './waits.js';
 import { combineBreakdowns } from './wait-breakdown.js';
@@ -51,8 +50,7 @@ export function summarise(
   { persistence, durability }: Durability,
   harm: Harm | null,
 ): RunResult {
-  const freeKey =
-    free === null ? null : { ...summariseFreeKeys(free), isLocal: plan.external[strategy.backend] === undefined };
+  const { freeKey, freeLockUs } = uncontendedOf(free, plan.external[strategy.backend] === undefined);
   const freeIncidents = [...new Set(free?.incidents), ...standstillNote(freeKey)];
   const { timed: rounds, lateRelease: late } = checked;
   const evaluated = allRoundsOf(checked).filter(({ round }) => isEvaluated(round));
@@ -177,6 +175,7 @@ export function summarise(
     seriesRound: shown?.round.round ?? 1,
     repeats,
     freeKey,
+    freeLockUs,
     lateHolders: late.length === 0 ? null : lateHoldersOf(late, roundPlanOf(plan, 'late', strategy).ttlMs),
     ...(rounds[0]?.calls && {
       calls: {
@@ -207,14 +206,14 @@ function appServersOf(plan: Plan, strategy: StrategyPlan): readonly AppServer[] 
 
 /** Returns the errors of all phases. From the late-release phase, only the servers' error replies count, because a correct lock may throw there. */
 function errorTablesOf({ timed, lateRelease }: LockRounds, free: UncontendedResults | null): readonly ErrorTable[] {
-  const tableOf = ({ round }: EvaluatedRound): ErrorTable => round.errorTable ?? noErrors;
+  const tableOf = ({ round }: EvaluatedRound): ErrorTable => round.errorTable;
   const replies = lateRelease.flatMap((one) => tableOf(one).kinds.filter(({ source }) => source === 'reply'));
   return [...timed.map(tableOf), { kinds: replies, otherCount: 0 }, ...(free?.errorTables ?? [])];
 }
 
 function contentionOf(rounds: readonly Round[]): Pick<RunResult, 'waitBreakdown' | 'serverLoad'> {
   const waitBreakdown = combineBreakdowns(rounds.map((round) => round.waitBreakdown));
-  const loads = rounds.flatMap((round) => round.serverLoad ?? []);
+  const loads = rounds.map((round) => round.serverLoad);
   const ratios = loads.flatMap(({ cpuRatio }) => cpuRatio ?? []);
   const peaks = loads.flatMap(({ peakConnections }) => peakConnections ?? []);
   const serverLoad = {
@@ -246,7 +245,7 @@ const typedPath = (file: string): string => (isAbsolute(file) ? relative('', fil
 
 function totalRequests(rounds: readonly EvaluatedRound[]): Requests {
   const all = rounds.map(({ round: { requests, measured } }): Requests => {
-    if (requests?.asked === measured.attempts) return requests;
+    if (requests.asked === measured.attempts) return requests;
     // A worker died before it sent its report, so use its counters from shared memory instead.
     const { attempts, grants, busy, tooLate, unreachable, unknown, errors } = measured;
     const failed = tooLate + unreachable + unknown + errors;
@@ -301,7 +300,7 @@ function joinedSeries(all: readonly Round['series'][]): Pick<RunResult, 'joinedS
 function lateHoldersOf(rounds: readonly EvaluatedRound[], ttlMs: number): RunResult['lateHolders'] {
   const grants = sum(rounds, ({ round }) => round.history.counters.grants);
   const refusal = rounds.flatMap(({ round }) => round.nodeFailures).find(({ message }) => message !== undefined);
-  const thrown = rounds.flatMap(({ round }) => round.errorTable?.kinds ?? []).find(({ source }) => source === 'thrown');
+  const thrown = rounds.flatMap(({ round }) => round.errorTable.kinds).find(({ source }) => source === 'thrown');
   let error = rounds.flatMap(({ round }) => round.incidents).at(-1);
   if (thrown !== undefined) error = `the lock threw ${thrown.message}`;
   if (refusal !== undefined) error = `the server replied ${refusal.message}`;
@@ -309,7 +308,7 @@ function lateHoldersOf(rounds: readonly EvaluatedRound[], ttlMs: number): RunRes
     rounds.filter(({ round }) => isEvaluated(round)),
     violationsOf,
   );
-  const counts = { grants, ttlMs, ...(violations > 0 && { violations }) };
+  const counts = { grants, ttlMs, violations };
   return grants > 0 || error === undefined ? counts : { ...counts, error };
 }
 
@@ -322,7 +321,18 @@ function standstillNote(freeKey: FreeKey | null): string[] {
   ];
 }
 
-function summariseFreeKeys({ windows, histograms, standstillMs, costs, failedShare }: UncontendedResults): FreeKey {
+function uncontendedOf(free: UncontendedResults | null, isLocal: boolean): Pick<RunResult, 'freeKey' | 'freeLockUs'> {
+  if (free === null) return { freeKey: null, freeLockUs: null };
+  return { freeKey: { ...summariseFreeKeys(free), isLocal }, freeLockUs: free.freeLockUs };
+}
+
+function summariseFreeKeys({
+  windows,
+  histograms,
+  standstillMs,
+  costs,
+  failedShare,
+}: UncontendedResults): Omit<FreeKey, 'isLocal'> {
   const costOf = (name: keyof (typeof costs)[number]): number | null => {
     const known = costs.flatMap((one) => one[name] ?? []);
     return known.length === 0 ? null : median(known);

@@ -18,7 +18,7 @@ const leastExplainedShare = 0.5;
 const timeoutsPerRound = 3;
 
 const totalOf = (rounds: readonly Round[], name: keyof RoundWaiting): number =>
-  sum(rounds, ({ waiting }) => waiting?.[name] ?? 0);
+  sum(rounds, ({ waiting }) => waiting[name]);
 
 /** Returns a `--duration` for one lock on its own. Null if the rounds were that long, or `--operations` ends them. */
 function neededDurationMs({ waitMs, durationMs, operations }: Settings, rounds: readonly Round[]): number | null {
@@ -42,7 +42,7 @@ function checkWaits(plan: Settings, rounds: readonly Round[], waits: Float64Arra
     unfinishedMs: totalOf(rounds, 'unfinishedWaitNs') / 1e6,
     carriedOver,
     carriedOverMs: totalOf(rounds, 'carriedOverNs') / 1e6,
-    longestCarriedOverMs: Math.max(0, ...rounds.map(({ waiting }) => waiting?.longestCarriedOverNs ?? 0)) / 1e6,
+    longestCarriedOverMs: Math.max(0, ...rounds.map(({ waiting }) => waiting.longestCarriedOverNs)) / 1e6,
     unfinishedCarriedOver: totalOf(rounds, 'unfinishedFromWarmup'),
     isUnderstated,
     ...(suggestedDurationMs !== null && { suggestedDurationMs }),
@@ -53,9 +53,9 @@ function checkWaits(plan: Settings, rounds: readonly Round[], waits: Float64Arra
  * Returns the number of real requests whose wait the end of a round has cut short. lockbench then ends its faults, so a
  * request that has waited until then can succeed only through this help.
  */
-function cutShortIn({ outages = [], series, requests }: Round): number {
+function cutShortIn({ outages, series, requests }: Round): number {
   const hasRecovered = outages.every(({ hasEnded }) => hasEnded);
-  return (hasRecovered ? requests?.open : series.at(-1)?.planned?.backlog) ?? 0;
+  return (hasRecovered ? requests.open : series.at(-1)?.planned?.backlog) ?? 0;
 }
 
 /** Raises the maximum to the longest wait of a request from the warm-up. */

@@ -224,4 +224,4 @@ export function blockThread(ms: number): void {
   Atomics.wait(neverChanged, 0, 0, ms);
 }
 
-export type TripCounts = Pick<FreeKey, 'acquireWaits' | 'releaseWaits' | 'acquireRoundTrips'>;
+export type TripCounts = Partial<Pick<FreeKey, 'acquireWaits' | 'releaseWaits' | 'acquireRoundTrips'>>;

@@ -3,7 +3,18 @@ import type { Evidence } from '../../contract/index.js';
 import table from '../table.js';
 import { printed } from '../shared/testing.js';
 import { runPage } from './page.js';
-import { answerOf, failed, fault, latency, nothingMeasured, result, round, run, undecided } from './testing.js';
+import {
+  uncounted,
+  answerOf,
+  failed,
+  fault,
+  latency,
+  nothingMeasured,
+  result,
+  round,
+  run,
+  undecided,
+} from './testing.js';
 
 const answer = (...given: Parameters<typeof run>): string => answerOf(result([run(...given)])).join('\n');
 
@@ -28,6 +39,7 @@ describe('the first lines of a report', () => {
       commandsPerGrant: 2,
       roundTripsPerGrant: 2,
       windows: [],
+      ...uncounted,
     };
     const tooShort = run('single', { grants: 3, throughputHz: 0, repeats: [round(1, 0)], freeKey });
     const text = printed(table, runPage(result([tooShort])));
@@ -56,6 +68,7 @@ describe('the first lines of a report', () => {
       commandsPerGrant: 2,
       roundTripsPerGrant: 2,
       windows: [],
+      ...uncounted,
       standstillMs: 20_000,
     };
     const text = answer('single', { freeKey });

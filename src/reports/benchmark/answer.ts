@@ -209,7 +209,7 @@ function ungrantedAnswer(run: RunResult): readonly string[] {
 
 function lateAnswer({ strategy, lateHolders }: RunResult): readonly string[] {
   if (lateHolders?.error === undefined) return [];
-  const ttl = lateHolders.ttlMs === undefined ? '' : `, with a TTL of ${formatSettingMs(lateHolders.ttlMs)}`;
+  const ttl = lateHolders.ttlMs === null ? '' : `, with a TTL of ${formatSettingMs(lateHolders.ttlMs)}`;
   return [
     `${strategy}: the test of releases after lease expiry is inconclusive. In that phase${ttl}, no client acquired the lock: ${lateHolders.error.replace(/\.$/, '')}.`,
   ];

@@ -171,17 +171,17 @@ function callsOfMix({ calls }: RunResult): readonly CallFigures[] {
 
 function timelinesOfCalls(run: RunResult): Timeline['locks'] {
   const whole = timelineOf(omit(run, 'joinedSeries'));
-  return callsOfMix(run).map(({ name, series = [] }) => ({ ...whole, label: name, series }));
+  return callsOfMix(run).map(({ name, series }) => ({ ...whole, label: name, series: series ?? [] }));
 }
 
 /** Gives each call of a mix its own curve, against the rate of all calls. */
 function rampLines(run: RunResult): readonly RampLine[] {
   const calls = callsOfMix(run).slice(0, mostCurves);
   if (calls.length === 0) return [run];
-  return calls.map(({ name, series = [] }) => ({
+  return calls.map(({ name, series }) => ({
     strategy: name,
     load: run.load,
     capacityHz: run.capacityHz ?? null,
-    series: series.map((point, at) => ({ ...point, wantedHz: run.series[at].wantedHz ?? 0 })),
+    series: (series ?? []).map((point, at) => ({ ...point, wantedHz: run.series[at].wantedHz ?? 0 })),
   }));
 }

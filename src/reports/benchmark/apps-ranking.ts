@@ -31,7 +31,7 @@ export function nameOf(run: RunResult): string {
 /** At a given rate, all designs that keep up have the same throughput, so the p99 decides. */
 const isRankedByTail = (runs: readonly RunResult[]): boolean => runs.some(({ load }) => load.targetHz !== null);
 
-function comparisonsOf({ runs, comparisons, tailComparisons = [] }: Result): readonly Comparison[] {
+function comparisonsOf({ runs, comparisons, tailComparisons }: Result): readonly Comparison[] {
   if (runs.some(isRamp)) return [];
   return isRankedByTail(runs) ? tailComparisons : comparisons;
 }

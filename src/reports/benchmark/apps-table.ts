@@ -27,13 +27,13 @@ export function serverNamesOf(servers: readonly Pick<AppServer, 'backend'>[]): s
   return inWords(servers.map(({ backend }) => serverNames[backend]).sort());
 }
 
-/** Returns the servers of an application test. An older result knows only the server that `--latency` has delayed. */
+/** Returns the servers of an application test that `--latency` has delayed. */
 function delayedServers({ calls, backend }: RunResult): readonly Pick<AppServer, 'backend'>[] {
   return calls?.servers?.filter(({ isDelayed }) => isDelayed) ?? [{ backend: backend as AppServer['backend'] }];
 }
 
 function fsyncText({ calls, persistence }: RunResult): string {
-  if (calls?.servers === undefined) return persistence === 'always' ? 'fsync' : 'no fsync';
+  if (!calls?.servers) return persistence === 'always' ? 'fsync' : 'no fsync';
   const synced = calls.servers.filter(({ hasFsync }) => hasFsync);
   if (synced.length === 0) return 'no fsync';
   return `fsync ${synced.length < calls.servers.length ? 'only ' : ''}on ${serverNamesOf(synced)}`;

@@ -8,8 +8,8 @@ import { testedOnText } from '../shared/tested-on.js';
 /** The options that a lock can also have after its `@`. */
 const ofOneLock = new Set(['--nodes', '--client', '--retry']);
 
-function sideOf(lock: string, side: 'baseline' | 'candidate', { optionChanges = [] }: StoredBaseline): string {
-  const settings = optionChanges
+function sideOf(lock: string, side: 'baseline' | 'candidate', { optionChanges }: StoredBaseline): string {
+  const settings = (optionChanges ?? [])
     .filter((one) => ofOneLock.has(one.option) && !lock.includes(`${one.option.slice(2)}=`))
     .filter((one) => !['none', '1'].includes(one[side]))
     .map((one) => `${one.option.slice(2)}=${one[side]}`);

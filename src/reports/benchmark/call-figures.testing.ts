@@ -8,6 +8,11 @@ export function call(name: string, parts: Partial<CallParts> = {}, more: Partial
     name,
     timeUs: latency(11_000, 47_000, 90_000, 1000),
     partsUs,
+    share: 1,
+    requests: null,
+    responseUs: null,
+    throughputHz: null,
+    series: null,
     errors: 0,
     firstError: null,
     unfinished: 0,
@@ -28,6 +33,7 @@ export const advisory: LockFigures = { ...lock, pattern: 'advisory *', server: '
 export const key: KeyFigures = {
   key: 'order:7',
   server: 'redis',
+  calls: null,
   askedRatio: 0.4,
   waitRatio: 0.8,
   busyRatio: 0.9,
@@ -41,6 +47,7 @@ export function shop(more: Partial<CallsLoad> = {}, changes: RunChanges = {}): R
     locks: [lock],
     hottestKeys: [],
     pool: { library: 'pg', size: 2 },
+    servers: null,
     leftOut: [],
     ...more,
   };

@@ -156,7 +156,7 @@ const prefixed = ({ strategy }: RunResult, texts: readonly string[]): string[] =
 export function callsProblems(run: RunResult): readonly string[] {
   const load = run.calls!;
   if (countOf(load) === 0) {
-    const hasErrors = run.incidents.length + (run.errorTable?.kinds.length ?? 0) > 0;
+    const hasErrors = run.incidents.length + run.errorTable.kinds.length > 0;
     const advice = hasErrors ? 'The errors and warnings below say why' : 'Use a longer --duration';
     return prefixed(run, [`no call was measured. ${advice}`]);
   }

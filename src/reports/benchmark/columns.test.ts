@@ -184,7 +184,7 @@ it.each<[string, RunChanges, Record<string, unknown>]>([
 );
 
 it('leaves the settings and counts of locks empty for calls', () => {
-  const calls = { calls: [], locks: [], hottestKeys: [], pool: null, leftOut: [] };
+  const calls = { calls: [], locks: [], hottestKeys: [], pool: null, servers: null, leftOut: [] };
   const ofCalls = Object.fromEntries(
     fieldsOf({ ...full, calls, verdicts: full.verdicts.filter(({ verdict }) => verdict === 'pass') }),
   );

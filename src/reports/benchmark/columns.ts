@@ -124,7 +124,7 @@ const appendedColumns: Columns = {
   lowerBounds: (run) => exportedAssessment(run).lowerBounds.join(';'),
   neverRecovered: (run) => exportedAssessment(run).neverRecovered,
   uncontendedRoundTrips: tripsToLock,
-  uncontendedOneClientP50Us: (run) => run.freeLockUs ?? null,
+  uncontendedOneClientP50Us: (run) => run.freeLockUs,
   uncontendedCommands: (run) => run.freeKey?.commandsPerGrant ?? null,
   uncontendedClientCpuUs: (run) => run.freeKey?.clientCpuUs ?? null,
   uncontendedBusiestServerCpuUs: (run) => run.freeKey?.busiestServerCpuUs ?? null,

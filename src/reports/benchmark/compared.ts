@@ -12,7 +12,7 @@ export interface Compared {
   readonly tail: readonly Comparison[];
 }
 
-export function comparedIn({ runs, comparisons, tailComparisons = [] }: Result): Compared {
+export function comparedIn({ runs, comparisons, tailComparisons }: Result): Compared {
   // At a given rate, all locks that keep up have the same throughput.
   const isClosedLoop = runs.every(({ load }) => load.targetHz === null);
   const underLoad = comparisons.filter(({ measurement }) => measurement !== 'free');

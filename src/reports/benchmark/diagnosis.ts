@@ -52,7 +52,7 @@ export function ceilingWords(run: RunResult): string {
 }
 
 function backlogText(run: RunResult): string {
-  const call = run.calls?.calls.find(({ series = [] }) => backlogGrows(series));
+  const call = run.calls?.calls.find(({ series }) => backlogGrows(series ?? []));
   const backlog = (call?.series ?? run.series).at(-1)?.planned?.backlog;
   if (!pileUp(run) || backlog === undefined) return '';
   return `. The backlog${call === undefined ? '' : ` of ${call.name}`} kept growing, to ${formatCount(backlog)} at the end`;
@@ -142,7 +142,7 @@ export function clientLimitText({ load, contenders }: RunResult): string {
 
 /** Returns the index in `series` from which clients wait much longer than at the start. Null if they never do. */
 export function growthOf(series: readonly SeriesPoint[]): { readonly at: number; readonly firstUs: number } | null {
-  const waits = series.map((point) => (isCutOff(point) ? null : (point.p90Us ?? null)));
+  const waits = series.map((point) => (isCutOff(point) ? null : point.p90Us));
   const known = waits.filter((us) => us !== null);
   if (known.length === 0) return null;
   const firstUs = median(known.slice(0, Math.ceil(known.length / 10)));
@@ -155,7 +155,7 @@ const roundedRate = (hz = 0): string => formatCount(Number(hz.toPrecision(3)));
 const perSecond = (run: RunResult, hz: number | undefined): string => `${roundedRate(hz)} ${nounOf(run)}s per second`;
 
 function capacityOf(run: RunResult): ReturnType<typeof capacityOfRamp> {
-  return run.series.at(-1)?.planned === undefined ? earlierCapacity(run) : capacityOfRamp(run);
+  return run.series.at(-1)?.planned ? capacityOfRamp(run) : capacityByRate(run);
 }
 
 function thresholdTexts(run: RunResult, capacity: RampCapacity | null): readonly string[] {
@@ -176,7 +176,7 @@ function waitingText(run: RunResult): string {
   const later = series.slice(growth.at);
   const start = `at ${perSecond(run, later[0].wantedHz)}, ${subject} rises from ${formatUs(growth.firstUs)}`;
   const open = later.reduce((sum, { planned }) => sum + (planned?.open ?? 0), 0);
-  if (open === 0) return `${start} to ${formatUs(later[0].p90Us ?? null)}, and ends at ${formatUs(last.p90Us ?? null)}`;
+  if (open === 0) return `${start} to ${formatUs(later[0].p90Us)}, and ends at ${formatUs(last.p90Us)}`;
   const highestUs = Math.max(...later.map(({ p90Us }) => p90Us ?? 0));
   return `${start} to at least ${formatUs(highestUs)}, and ${formatCount(open)} ${plural(open, 'request')} never finished`;
 }
@@ -230,8 +230,8 @@ export function loadAnswer(runs: readonly RunResult[]): readonly string[] {
 export const rampDetails = (runs: readonly RunResult[]): readonly string[] =>
   runs.every(isPlainRamp) ? runs.flatMap(diagnosisOf) : [];
 
-/** Returns the capacity in a ramp of an older version, whose points have only the reached rate. */
-function earlierCapacity(run: RunResult): ReturnType<typeof capacityOfRamp> {
+/** Returns the capacity in a ramp whose points have only the reached rate, and no backlog. */
+function capacityByRate(run: RunResult): ReturnType<typeof capacityOfRamp> {
   const { series } = run;
   const at = series.findLastIndex((_, point) => !isBehind(run, point)) + 1;
   const reachedHz = series.map((_, point) => rateHzAt(series, point)).slice(at);

@@ -1,7 +1,6 @@
 /** The table of errors, with one row for each kind. */
 import { formatCount, noFigure } from '../../base/units.js';
 import type { ErrorKind, ErrorTable, RunResult } from '../../contract/index.js';
-import { kindOfCommands } from '../../measure/record/error-kinds.js';
 import type { Table } from '../shared/page.js';
 import { countOf, inWords, plural } from '../shared/text.js';
 import { subjectOf } from '../../rules/subject.js';
@@ -24,22 +23,9 @@ interface ErrorRow {
   readonly isDetail?: boolean;
 }
 
-/** Returns the errors of a run. Results of older versions have only counts by code, and the servers' replies. */
-function tableOf({ errorTable, errors, nodeFailures, calls }: RunResult): ErrorTable {
-  if (errorTable !== undefined) return errorTable;
-  const thrown = (during: string | null, message: string, count: number): ErrorKind => {
-    return { count, source: 'thrown', during, message };
-  };
-  const operations =
-    calls?.calls.map((call) => thrown(call.name, call.firstError ?? '', call.errors)) ??
-    Object.entries(errors).map(([code, count]) => thrown(null, code, count));
-  const kinds = [...operations, ...nodeFailures.map(kindOfCommands)].filter(({ count }) => count > 0);
-  return { kinds: kinds.sort((a, b) => b.count - a.count), otherCount: 0 };
-}
-
 function thrownByLock(run: RunResult): readonly ErrorKind[] {
   if (!subjectOf(run).recordsHolders) return [];
-  return (run.errorTable?.kinds ?? []).filter(({ source, during }) => source === 'thrown' && during !== 'job');
+  return run.errorTable.kinds.filter(({ source, during }) => source === 'thrown' && during !== 'job');
 }
 
 const totalOf = (kinds: readonly ErrorKind[]): number => sum(kinds, ({ count }) => count);
@@ -75,7 +61,7 @@ function whereOf({ source, place, servers = [], code = '' }: ErrorKind, { nodes,
 
 function rowsOf(run: RunResult, logLines: LogLines): readonly ErrorRow[] {
   const lock = run.strategy;
-  const { kinds, otherCount } = tableOf(run);
+  const { kinds, otherCount } = run.errorTable;
   const rows = kinds.map((kind, at) => ({ ...kind, lock, where: whereOf(kind, run), isDetail: at >= mostBriefKinds }));
   const others = { lock, count: otherCount, during: null, message: 'errors of other kinds', where: noFigure };
   const logged = logLines.get(lock)?.kinds.slice(0, mostLogLines) ?? [];
@@ -84,7 +70,7 @@ function rowsOf(run: RunResult, logLines: LogLines): readonly ErrorRow[] {
 
 function remarksOf(runs: readonly RunResult[]): readonly string[] {
   const hasLostReplies = (run: RunResult): boolean =>
-    tableOf(run).kinds.some(({ during, code }) => during === 'acquire' && (code === 'TIMEOUT' || code === 'RESET'));
+    run.errorTable.kinds.some(({ during, code }) => during === 'acquire' && (code === 'TIMEOUT' || code === 'RESET'));
   return [
     'The counts include retries, the warm-up and the drain.',
     ...(runs.some(hasLostReplies) ? ['An acquire that got no reply may have set the key anyway.'] : []),

@@ -65,7 +65,7 @@ export function planLines(result: Result): readonly string[] {
 function otherTtls(runs: readonly RunResult[]): readonly string[] {
   const parts = [
     ['the simulation', ({ lockTest }: RunResult) => lockTest?.ttlMs],
-    ['the late-release phase', ({ lateHolders }: RunResult) => lateHolders?.ttlMs],
+    ['the late-release phase', ({ lateHolders }: RunResult) => lateHolders?.ttlMs ?? undefined],
   ] as const;
   return parts.flatMap(([part, ttlOf]) => {
     const groups = groupBy(

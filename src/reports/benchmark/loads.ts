@@ -76,7 +76,7 @@ export function loadHeadingWith(run: RunResult, faults: readonly string[]): Head
 }
 
 export function lateHeading({ lateHolders }: RunResult): Heading {
-  const ttl = lateHolders?.ttlMs === undefined ? [] : [`TTL ${formatSettingMs(lateHolders.ttlMs)}`];
+  const ttl = lateHolders?.ttlMs == null ? [] : [`TTL ${formatSettingMs(lateHolders.ttlMs)}`];
   return { phase: 'late-release phase', settings: ['holders release after their lease has expired', ...ttl] };
 }
 

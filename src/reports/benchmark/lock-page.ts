@@ -38,8 +38,8 @@ export const lockReport: SubjectReport = {
     blocks: blocksOf(result, logLines),
     flaws: flawsOf(result.runs),
     ...rampTrends(result.runs, lockSubject),
-    shares: result.runs.flatMap(({ strategy, fairness: { grantsOf = [], waitUsOf = [] } }) =>
-      grantsOf.length < 2 ? [] : [{ label: strategy, grantsOf, waitUsOf }],
+    shares: result.runs.flatMap(({ strategy, fairness: { grantsOf, waitUsOf } }) =>
+      grantsOf === null || grantsOf.length < 2 ? [] : [{ label: strategy, grantsOf, waitUsOf: waitUsOf ?? [] }],
     ),
   }),
   overview: lockOverview,

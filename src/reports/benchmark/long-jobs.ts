@@ -1,7 +1,6 @@
 /** The sentences about jobs that are too long for their lease, or for the time that other clients will wait. */
 import { formatPercent, formatSettingMs } from '../../base/units.js';
 import type { RunResult } from '../../contract/index.js';
-import { requestsOf } from '../../measure/metrics/capacity.js';
 import { sharesOf } from '../../measure/metrics/failed.js';
 import { longestJobMs } from '../../rules/hold.js';
 import { subjectOf } from '../../rules/subject.js';
@@ -15,7 +14,7 @@ const leastJobs = 2;
 const busyShare = 0.5;
 
 const isNotable = (run: RunResult, jobs = 0): boolean =>
-  jobs >= leastJobs && jobs >= notableShare * requestsOf(run).succeeded;
+  jobs >= leastJobs && jobs >= notableShare * run.requests.succeeded;
 
 /** Returns whether many jobs outlasted their lease, and no fault explains that. */
 export function outlastsLease(run: RunResult): boolean {
@@ -43,7 +42,7 @@ export function outlastedAnswer(all: readonly RunResult[]): readonly string[] {
 export function assumedLeaseAnswer(all: readonly RunResult[]): readonly string[] {
   const runs = all.filter((run) => isNotable(run, run.assumedLeaseStops));
   if (runs.length === 0) return [];
-  const shares = runs.map((run) => (run.assumedLeaseStops ?? 0) / requestsOf(run).succeeded);
+  const shares = runs.map((run) => (run.assumedLeaseStops ?? 0) / run.requests.succeeded);
   return [
     `${shortNamesOf(runs)}: lockbench stopped ${rangeText(shares, formatPercent)} of jobs early, at the end of a lease that it had only assumed. The real lease may be longer. To tell lockbench, return expiresAt from the adapter's acquire.`,
   ];
@@ -55,7 +54,7 @@ export function assumedLeaseAnswer(all: readonly RunResult[]): readonly string[]
  */
 function impossibleLoadText(run: RunResult): string | null {
   const { load, contenders, keys, keyChoice, holdMs, thinkMs, waitMs, throughputHz, retry, claims } = run;
-  const gaveUpAfterWait = requestsOf(run).gaveUp > 0 && retry.limit === null && claims.honoursWaitTime !== false;
+  const gaveUpAfterWait = run.requests.gaveUp > 0 && retry.limit === null && claims.honoursWaitTime !== false;
   if (load.targetHz !== null || keyChoice === 'own' || !gaveUpAfterWait || runsWithoutLock(run)) return null;
   const isCut = (sharesOf(run).cutShort ?? 0) >= notableShare || isNotable(run, run.assumedLeaseStops);
   const others = Math.floor(contenders / keys) - 1;

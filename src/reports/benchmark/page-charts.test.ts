@@ -21,6 +21,8 @@ function call(name: string, meanUs: number, changes: Partial<CallFigures> = {}):
     partsUs: { lockWait: 0, poolWait: 0, holding: 1, database: null, rest: 0 },
     requests: { asked: 9, succeeded: 9, gaveUp: 0, failed: 0, open: 0 },
     series: [1, 2].map((second) => point(second, {}, { p90Us: meanUs + second })),
+    share: null,
+    throughputHz: null,
     errors: 0,
     firstError: null,
     unfinished: 0,
@@ -30,7 +32,7 @@ function call(name: string, meanUs: number, changes: Partial<CallFigures> = {}):
 }
 const app = (calls: CallFigures[], changes: RunChanges = {}): RunResult =>
   run('app', {
-    calls: { calls, locks: [], hottestKeys: [], pool: null, leftOut: [] },
+    calls: { calls, locks: [], hottestKeys: [], pool: null, servers: null, leftOut: [] },
     series: rising(50, 60),
     ...changes,
   });

@@ -73,7 +73,15 @@ describe('the sections', () => {
     const firstTitles = (given: Result): string[] => mainTables(given).map(({ columns }) => columns[0].title);
     const runs = [run('a', { freeKey: freeKey() })];
     const times = { freeLockUs: 1, meanWaitUs: 2, throughputHz: 3 };
-    const baseline = { path: 'old', strategy: 'a', startedAt: '2026-02-01', projectCommit: null, counts: [], times };
+    const baseline = {
+      path: 'old',
+      strategy: 'a',
+      startedAt: '2026-02-01',
+      projectCommit: null,
+      optionChanges: null,
+      counts: [],
+      times,
+    };
     expect(firstTitles(result(runs))).toEqual(['throughput', 'round trips']);
     expect(firstTitles(result(runs, { baseline }))).toEqual(['throughput']);
   });
@@ -211,7 +219,7 @@ describe('the test suite for CI', () => {
   });
 
   it('of an app speaks of calls, and quotes the reason of a failed check', () => {
-    const calls = { calls: [], locks: [], hottestKeys: [], pool: null, leftOut: [] };
+    const calls = { calls: [], locks: [], hottestKeys: [], pool: null, servers: null, leftOut: [] };
     const page = pageOf(run('app', { calls, verdicts: [failed('own', 1, ['a call hung'])] }));
     expect([page.suites[0].summary, caseLinesOf(page)[0]]).toEqual([
       '3,120 calls per second, p99 41.2ms',

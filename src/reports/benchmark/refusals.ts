@@ -28,7 +28,7 @@ export const overlapWithoutLock = ({ strategy }: RunResult): string =>
 export function uniqueKeyAnswer(run: RunResult): readonly string[] {
   const { strategy, fencing, harm, refusedOperations: count } = run;
   const overlaps = hasHarmlessOverlaps(run) ? [`${overlapWithoutLock(run)} This did no harm.`] : [];
-  if (fencing !== 'unique' || harm?.count !== 0 || count === 0) return overlaps;
+  if (fencing !== 'unique' || harm?.count !== 0 || !count) return overlaps;
   return [
     `${strategy}: 0 ${harm.words}, because the storage's unique key rejected ${formatCount(count)} duplicate ${plural(count, 'write')}.`,
     ...overlaps,
@@ -39,8 +39,8 @@ export function refusalFindings(runs: readonly RunResult[]): readonly Finding[] 
   return runs.flatMap((run) =>
     run.verdicts.flatMap((verdict) => {
       const evidence = verdict.evidence.filter(isRefusal);
-      if (evidence.length === 0) return [];
       const count = run.refusedOperations;
+      if (evidence.length === 0 || count === null) return [];
       const text = `the storage rejected ${formatCount(count)} stale ${plural(count, wordOf(evidence[0]!), 'reads and writes')}, because ${plural(count, 'its fencing token was', 'their fencing tokens were')} too old`;
       // Keeps only the diagrams from the evidence, because its sentences describe the same events.
       const diagrams = evidenceItemsOf({ ...verdict, evidence }).filter((item) => typeof item !== 'string');

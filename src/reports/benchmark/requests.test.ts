@@ -26,7 +26,14 @@ it('tells what a fault did to the requests that were planned while it lasted', (
   ]);
 });
 
-const app = (...calls: CallFigures[]): CallsLoad => ({ calls, locks: [], hottestKeys: [], pool: null, leftOut: [] });
+const app = (...calls: CallFigures[]): CallsLoad => ({
+  calls,
+  locks: [],
+  hottestKeys: [],
+  pool: null,
+  servers: null,
+  leftOut: [],
+});
 const waiting = { ...all, succeeded: 98, open: 2 };
 const stillOpen = '98 succeeded and 2 were unfinished at the end of the run';
 
@@ -106,7 +113,11 @@ describe('the text about a fault', () => {
       firstError: null,
       unfinished: 0,
       refused: 0,
-      ...(points.length > 0 && { series: points }),
+      share: null,
+      requests: null,
+      responseUs: null,
+      throughputHz: null,
+      series: points.length > 0 ? points : null,
     });
     const slowed = (name: string, maxUs = 4000): CallFigures => call(name, point(1), point(3, { maxUs }));
     const named = (name: string): string => `calls of ${name} took up to 4.00ms (before it: 1.00ms)`;

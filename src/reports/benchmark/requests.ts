@@ -1,7 +1,6 @@
 /** The sentences about requests that did not succeed, and about what each fault did to them. For locks and for calls. */
 import { formatCount, formatMs, formatPercent, formatUs } from '../../base/units.js';
 import type { FaultRecord, PlannedRequests, Requests, RunResult, SeriesPoint } from '../../contract/index.js';
-import { requestsOf } from '../../measure/metrics/capacity.js';
 import { inWords, plural } from '../shared/text.js';
 import { startMs } from '../shared/timeline.js';
 import { faultName, windowMs } from './run-facts.js';
@@ -25,7 +24,7 @@ function lossesOf({ gaveUp, failed, open }: Omit<Requests, 'asked' | 'succeeded'
 
 /** Returns a sentence without its full stop, if requests were lost. */
 export function lostRequestsText(run: RunResult): readonly string[] {
-  const requests = requestsOf(run);
+  const requests = run.requests;
   const { asked, succeeded } = requests;
   const losses = lossesOf(requests);
   // In a closed loop, each client can be waiting for its lock when a window closes.
@@ -85,8 +84,8 @@ function faultText(fault: FaultRecord, run: RunResult): string {
   const { healedMs, round } = fault;
   const [fromMs, untilMs] = [fault.startedMs!, Math.min(healedMs ?? Infinity, windowMs(run))];
   const when = untilMs - fromMs < 10 ? `at ${formatMs(fromMs)}` : `from ${formatMs(fromMs)} to ${formatMs(untilMs)}`;
-  const hit = (run.calls?.calls ?? []).flatMap(({ name, series = [] }) => {
-    const effect = effectOf(series, fromMs, untilMs);
+  const hit = (run.calls?.calls ?? []).flatMap(({ name, series }) => {
+    const effect = effectOf(series ?? [], fromMs, untilMs);
     return effect?.isClear === true ? `calls of ${name} ${effect.text}` : [];
   });
   const all = effectOf(run.series, fromMs, untilMs);

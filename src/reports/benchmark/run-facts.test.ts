@@ -68,7 +68,7 @@ it('tells faults that were planned, that had an effect, and that the time series
 });
 
 it('has the words for calls, rounds and trials', () => {
-  const calls = { calls: [], locks: [], hottestKeys: [], pool: null, leftOut: [] };
+  const calls = { calls: [], locks: [], hottestKeys: [], pool: null, servers: null, leftOut: [] };
   const trials = { count: 1, violated: 0 };
   expect([run('a'), run('b', { calls })].map(nounOf)).toEqual(['acquire', 'call']);
   expect([roundsWord(run('a')), roundsWord(run('b', { trials }), 1)]).toEqual(['rounds', 'trial']);

@@ -67,7 +67,10 @@ export function libraryOf({ client, clientOptions, backend }: RunResult): string
  * or had no result.
  */
 export function cleanGrants({ verdicts }: RunResult): number {
-  return Math.max(0, ...verdicts.flatMap((one) => (isExclusion(one) && one.verdict === 'pass' ? one.samples : [])));
+  return Math.max(
+    0,
+    ...verdicts.flatMap((one) => (isExclusion(one) && one.verdict === 'pass' ? (one.samples ?? []) : [])),
+  );
 }
 
 /** Returns text such as "14 of 20 trials". */
@@ -119,11 +122,4 @@ export function detectionPowerOf(runs: readonly RunResult[]): RunResult['detecti
 }
 
 /** Returns the number of violations in the late-release phase. */
-export function lateViolationsOf(run: RunResult): number {
-  const { lateHolders, repeats } = run;
-  if (lateHolders === null) return 0;
-  if (lateHolders.violations !== undefined) return lateHolders.violations;
-  // An older result has no count for that phase, but a violation outside its contended rounds must be from there.
-  if (repeats.length === 0 || repeats.some(({ violations }) => violations > 0)) return 0;
-  return Math.max(0, ...assess(run).failures.map(({ check, violations }) => (check === 'real-jobs' ? 0 : violations)));
-}
+export const lateViolationsOf = ({ lateHolders }: RunResult): number => lateHolders?.violations ?? 0;

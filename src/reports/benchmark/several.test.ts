@@ -81,7 +81,15 @@ it('tells a failure once, and always prints that the runs were separate', () => 
 
 it('does not show the baseline of the first run as that of all', () => {
   const times = { freeLockUs: 1, meanWaitUs: 2, throughputHz: 3 };
-  const baseline = { path: 'old', strategy: 'a', startedAt: '2026-02-01', projectCommit: null, counts: [], times };
+  const baseline = {
+    path: 'old',
+    strategy: 'a',
+    startedAt: '2026-02-01',
+    projectCommit: null,
+    optionChanges: null,
+    counts: [],
+    times,
+  };
   const { blocks } = pageOf(result([run('a')], { baseline }), result([run('b')]));
   expect(blocks[0]).toMatchObject({ label: 'strategy', rows: [{ label: 'a' }, { label: 'b' }] });
 });

@@ -97,7 +97,7 @@ function trailingBlocks(run: SimulatedLock): readonly Block[] {
     ...warnings.map((one) => diagnosticOf(one, { ...common, isDetail: hasBugs && !affectsResults(one) })),
     ...accepted.map((one) => diagnosticOf(one, { ...common, isDetail: true })),
   ];
-  if (coverage === undefined || hasBugs) return blocks;
+  if (!coverage || hasBugs) return blocks;
   const title = `Simulation of ${strategy}: no ${accepted.length > 0 ? 'unaccepted ' : ''}bugs found`;
   return [...blocks, { kind: 'lines', title, lines: coverageLines(coverage) }];
 }

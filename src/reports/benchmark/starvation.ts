@@ -1,7 +1,6 @@
 /** The sentences about requests that waited so long that the measured waits do not show them. */
 import { formatSettingMs, formatUs } from '../../base/units.js';
 import type { RunResult } from '../../contract/index.js';
-import { requestsOf } from '../../measure/metrics/capacity.js';
 import { hasUnderstatedWaits, stillWaitingText } from '../../measure/metrics/open-requests.js';
 import { inWords, rangeText } from '../shared/text.js';
 import { shortNamesOf } from './run-facts.js';
@@ -11,8 +10,8 @@ import { shortNamesOf } from './run-facts.js';
  * exceeds the longest wait, because the run then had too few requests for that law.
  */
 function impliedMeanUs(run: RunResult): number | null {
-  if (run.waitCheck === undefined) return null;
-  const meanMs = run.waitCheck.waitingMs / (requestsOf(run).asked + (run.unsent?.count ?? 0));
+  if (run.waitCheck === null) return null;
+  const meanMs = run.waitCheck.waitingMs / (run.requests.asked + (run.unsent?.count ?? 0));
   return meanMs <= run.waitCheck.longestCarriedOverMs ? 1000 * meanMs : null;
 }
 

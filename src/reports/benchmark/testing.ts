@@ -17,14 +17,15 @@ import { missedFaults } from '../../verify/checks/shared/run-checks.js';
 import { historyOf, verdictOf } from '../../verify/checks/testing.js';
 import type { Finding, Reporter } from '../shared/page.js';
 import { printed } from '../shared/testing.js';
+import { currentRun, type StoredRun } from '../../stored/run-of-lock.js';
 import { runPage } from './page.js';
 import { summaryOfRun } from './answer.js';
 
-const none = { mean: null, p50: null, p90: null, p99: null, p999: null, max: null };
+const none = { mean: null, p50: null, p90: null, p95: null, p99: null, p999: null, max: null };
 export const nothingMeasured: LatencySummary = { count: 0, ...none };
 
 export function latency(p50: number, p99: number | null, max: number, count = 31_204): LatencySummary {
-  return { count, mean: p50, p50, p90: p99 === null ? null : (p50 + p99) / 2, p99, p999: null, max };
+  return { count, mean: p50, p50, p90: p99 === null ? null : (p50 + p99) / 2, p95: null, p99, p999: null, max };
 }
 
 export function passed(check: string, trials = 31_204): Verdict {
@@ -89,10 +90,25 @@ export function fault(changes: Partial<FaultRecord> = {}): FaultRecord {
     dipped: true,
     firstGrantMs: 31.2,
     recoveredMs: 1204,
+    gapBeforeMs: null,
     round: 1,
     ...changes,
   };
 }
+
+/** The fields of a point in a time series of which only the acquires were counted. */
+export const onlyGrants = {
+  planned: null,
+  ended: null,
+  failed: null,
+  errors: null,
+  p50Us: null,
+  p90Us: null,
+  p99Us: null,
+  limitedBy: null,
+  violations: 0,
+  violationMs: null,
+} as const;
 
 /**
  * Creates a time series with one point every 500 ms.
@@ -103,16 +119,25 @@ export function series(grants: readonly number[], violations: Readonly<Record<nu
   return grants.map((count, at) => {
     const seen = violations[at] ?? 0;
     const violationMs = seen > 0 ? at * 500 + 250 : null;
-    return { tMs: (at + 1) * 500, grants: count, p50Us: null, p99Us: null, violations: seen, violationMs };
+    return { ...onlyGrants, tMs: (at + 1) * 500, grants: count, violations: seen, violationMs };
   });
 }
 
 type Latencies = Readonly<Record<Exclude<LatencyName, 'wait'>, LatencySummary>>;
-export type RunChanges = Omit<Partial<RunResult>, 'latencyUs'> & { readonly latencyUs?: Partial<Latencies> };
+export interface RunChanges extends Omit<Partial<RunResult>, 'latencyUs' | 'fairness' | 'lateHolders'> {
+  readonly latencyUs?: Partial<Latencies>;
+  readonly fairness?: StoredRun['fairness'];
+  readonly lateHolders?: StoredRun['lateHolders'];
+}
 
-/** Creates a result with one server and no violations. `changes` replaces single fields. */
+/**
+ * Creates a result with one server and no violations. `changes` replaces single fields, and the requests, outages and
+ * errors follow from the others unless it has them.
+ */
 export function run(strategy: string, { latencyUs, ...changes }: RunChanges = {}): RunResult {
-  return {
+  return currentRun({
+    waitCheck: null,
+    freeLockUs: null,
     strategy,
     design: strategy.split('@', 1)[0],
     options: {},
@@ -185,7 +210,7 @@ export function run(strategy: string, { latencyUs, ...changes }: RunChanges = {}
     lateHolders: null,
     thresholds: [],
     ...changes,
-  };
+  });
 }
 
 export function control(violations: number): RunResult {
@@ -227,6 +252,7 @@ export function result(runs: readonly RunResult[], changes: Partial<Result> = {}
     warnings: [],
     runs,
     comparisons: [],
+    tailComparisons: [],
     ...changes,
   };
 }
@@ -319,11 +345,23 @@ export const etcd = {
   claims: { ...run('').claims, toleratesDown: 1 },
 } as const;
 
+/** The optional figures of a free lock, none of which was measured. */
+export const uncounted = {
+  acquireWaits: null,
+  releaseWaits: null,
+  acquireRoundTrips: null,
+  clientCpuUs: null,
+  busiestServerCpuUs: null,
+  isLocal: null,
+  failedShare: null,
+} as const;
+
 /** Creates the figures of a free lock that needs one round trip each to lock and to unlock. */
 export function freeKey(changes: Partial<FreeKey> = {}): FreeKey {
   return {
     acquireWaits: 1,
     releaseWaits: 1,
+    acquireRoundTrips: null,
     commandsPerGrant: 2,
     roundTripsPerGrant: 2,
     clientCpuUs: 70,
@@ -334,6 +372,7 @@ export function freeKey(changes: Partial<FreeKey> = {}): FreeKey {
     releaseUs: latency(500, 1400, 3000),
     grants: 18_000,
     failed: 0,
+    failedShare: null,
     windows: [],
     ...changes,
   };

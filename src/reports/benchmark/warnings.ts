@@ -153,8 +153,8 @@ export function starvedClients(run: RunResult): number {
 }
 
 export function starvedText(runs: readonly RunResult[]): string {
-  // Older results count starvation for each round, so a client may have acquired the lock in the others.
-  const isPerRound = runs.some(({ repeats, fairness }) => repeats.length > 1 && fairness.overtaken === undefined);
+  // Without `overtaken`, `starved` counts each round on its own, so a client may have acquired the lock in the others.
+  const isPerRound = runs.some(({ repeats, fairness }) => repeats.length > 1 && fairness.overtaken === null);
   const when = isPerRound ? ' during at least one round' : '';
   const clients = rangeText(runs.map(({ contenders }) => contenders));
   return `${rangeText(runs.map(starvedClients))} of ${clients} clients never acquired the lock${when}`;

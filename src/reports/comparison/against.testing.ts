@@ -21,7 +21,15 @@ export function version(
   more: Partial<Costs> = {},
 ): Counted {
   const zeros = Object.fromEntries(costNames.filter((name) => !isStallCost(name)).map((name) => [name, [0]]));
-  const costs = { values: { ...zeros, ...values }, whyMissing: null, commands: [], retry: null, leaks: [], ...more };
+  const costs = {
+    values: { ...zeros, ...values },
+    whyMissing: null,
+    commands: [],
+    retry: null,
+    waiterCommands: null,
+    leaks: [],
+    ...more,
+  };
   return { costs, growth: { figures: [], missing: {}, ...growth }, mistakes: [], coverage: null, isDecided: true };
 }
 
@@ -37,7 +45,7 @@ export function compared(baseline: Counted, candidate: Counted, accept = ''): Ag
     newNotes: [],
     thresholds: [],
   };
-  const evaluated = { exact, accepted, realTime: [], inconclusiveFails: false };
+  const evaluated = { exact, accepted, realTime: [], inconclusiveFails: false, isIdentical: false };
   return {
     ...evaluated,
     schemaVersion: 1,
@@ -49,6 +57,7 @@ export function compared(baseline: Counted, candidate: Counted, accept = ''): Ag
     exitCode: exitCodeAgainst(evaluated),
     revision: { name: 'main', commit: 'a' },
     workTree: { commit: 'b', hasChanges: false },
+    testedOn: null,
     whyNoBaseline: null,
     packages: [],
   };

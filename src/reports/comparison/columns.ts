@@ -10,9 +10,8 @@ const counts: Readonly<Record<string, (side: SideCounts) => Field>> = {
   Grants: ({ grants }) => grants,
   CheckedGrants: ({ checked }) => checked,
   Violations: ({ checked, violations }) => (checked === 0 && violations === 0 ? null : violations),
-  // In results from older lockbench versions, 0 means "not counted".
-  CommandsPerGrant: ({ commandsPerGrant }) => commandsPerGrant || null,
-  RoundTripsPerGrant: ({ roundTripsPerGrant }) => roundTripsPerGrant || null,
+  CommandsPerGrant: ({ commandsPerGrant }) => commandsPerGrant,
+  RoundTripsPerGrant: ({ roundTripsPerGrant }) => roundTripsPerGrant,
 };
 
 const columns: Columns = {

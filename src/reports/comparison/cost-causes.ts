@@ -61,7 +61,7 @@ function commandAction(name: CostName, before: Costs, now: Costs): Action | null
   const added = addedCommands(old, current);
   const named = added.find(({ origin }) => origin !== null) ?? added.at(0);
   if (named !== undefined) return [named.origin, `sends ${inWords([...new Set(added.map((one) => one.name))])}`];
-  const later = current.find(
+  const later = current?.find(
     (one, at) => at < old.length && one.roundTrip - current[0].roundTrip > old[at].roundTrip - old[0].roundTrip,
   );
   return later === undefined ? null : [later.origin, `waits for a reply before it sends ${later.name}`];
@@ -75,8 +75,8 @@ function retryAction(name: CostName, before: Costs, { retry }: Costs): Action | 
   return [retry.origin, `retries ${delayText(retry.ms)}${oldMs === Infinity ? '' : ` instead of ${delayText(oldMs)}`}`];
 }
 
-function addedWaiterCommand({ waiterCommands: old }: Costs, { waiterCommands: current = [] }: Costs): Action | null {
-  const added = current.find(({ name }) => old?.every((one) => kindOf(one.name) !== kindOf(name)));
+function addedWaiterCommand({ waiterCommands: old }: Costs, { waiterCommands: current }: Costs): Action | null {
+  const added = current?.find(({ name }) => old?.every((one) => kindOf(one.name) !== kindOf(name)));
   return added === undefined ? null : [added.origin, `sends ${added.name} while the client waits`];
 }
 

@@ -27,6 +27,7 @@ function sets(candidate = slower): WorkerSetResults[] {
     pairs: [{ first: 'baseline', baseline, candidate }],
     acquireP99Us: { baseline: 900, candidate: 990 },
     cycleP99Us: { baseline: 0, candidate: 5000 },
+    totals: null,
     machine: { stealRatio: 0.03, pressureRatio: 0.4 },
   }));
 }

@@ -84,7 +84,7 @@ function skippedTexts(document: AgainstDocument): readonly string[] {
 }
 
 export function gapLines(document: AgainstDocument): readonly LabelledLine[] {
-  if (document.isIdentical === true) return [];
+  if (document.isIdentical) return [];
   const figures = document.exact.candidate.growth?.figures ?? [];
   const cutOff = figures.filter(({ isAtLeast }) => isAtLeast).map((one) => `${one.name} (${largeText(one)})`);
   const unfinished = [...probeRows(document), ...cpuRows(document)].flatMap(({ name, why }) =>

@@ -109,9 +109,9 @@ it('explains why counts under contention are not compared', () => {
   );
 });
 
-it('keeps violations without checked grants, and leaves a stored count of 0 empty', () => {
+it('keeps violations without checked grants, and leaves an unknown count empty', () => {
   const document = documentOf([setOf([pairOf({ violations: 3 })])]);
-  const baseline = { ...document.exact.baseline, commandsPerGrant: 0, roundTripsPerGrant: 0 };
+  const baseline = { ...document.exact.baseline, commandsPerGrant: null, roundTripsPerGrant: null };
   expect(csvRowsOf(comparisonPage({ ...document, exact: { ...document.exact, baseline } }))[0]).toMatchObject({
     candidateViolations: 3,
     baselineCommandsPerGrant: null,

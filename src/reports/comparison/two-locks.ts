@@ -57,8 +57,7 @@ const gatedRows = (document: CompareDocument): readonly ChangeRow[] =>
 
 export function countRows({ exact, plan }: CompareDocument): readonly ChangeRow[] {
   const row = (label: string, cost: CostName | null, field: 'commandsPerGrant' | 'roundTripsPerGrant'): ChangeRow => {
-    // In results from older lockbench versions, 0 means "not counted".
-    const [before, now] = sides.map((side) => exact[side][field] || null);
+    const [before, now] = sides.map((side) => exact[side][field]);
     const figure = (count: number | null): string => (count === null ? notCounted : formatNumber(count));
     const verdict = exact.comparable && cost !== null ? verdictOf(cost, before, now) : 'unknown';
     return { label, before: figure(before), now: figure(now), mark: verdict === 'worse' ? 'warning' : verdict };

@@ -150,8 +150,8 @@ it('tells a single failure in the singular', () => {
   ]);
 });
 
-it('takes a stored count of 0 for not counted', () => {
-  expect(countRows(counted({ commandsPerGrant: 0 }, { roundTripsPerGrant: 2.5 }, true))).toMatchObject([
+it('compares only the counts that both sides have', () => {
+  expect(countRows(counted({ commandsPerGrant: null }, { roundTripsPerGrant: 2.5 }, true))).toMatchObject([
     { before: 'not counted', now: '2.00', mark: 'unknown' },
     { before: '2.00', now: '2.50', mark: 'warning' },
   ]);

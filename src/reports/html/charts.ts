@@ -111,7 +111,7 @@ type LockTimeline = Timeline['locks'][number];
 function overTimeChart(one: LockTimeline, labels: readonly string[]): Chart {
   const hints = [
     one.startedAt === undefined ? '' : `The time axis starts at ${timeOfDay(one.startedAt, 0)} UTC.`,
-    one.series[0]?.planned === undefined
+    !one.series[0]?.planned
       ? ''
       : 'Successes and failures are plotted when they happen, and latencies at the scheduled start of their request.',
     one.faults.length === 0 ? '' : 'Yellow marks the fault.',

@@ -197,20 +197,20 @@ function ratePanel(series: readonly SeriesPoint[], title: string): Panel {
 }
 
 function errorPanel(series: readonly SeriesPoint[]): readonly Panel[] {
-  const perSecond = (count: (point: SeriesPoint) => number | undefined): readonly number[] =>
+  const perSecond = (count: (point: SeriesPoint) => number | null | undefined): readonly number[] =>
     series.map((point, at) => (1000 * (count(point) ?? 0)) / Math.max(1, point.tMs - startMs(series, at)));
   const lines: readonly Line[] = [
     {
       name: '',
       look: 'errors',
-      values: perSecond(({ planned, errors, ended = planned }) =>
-        series.some((one) => one.planned?.failed) ? ended?.failed : errors,
+      values: perSecond(({ planned, errors, ended }) =>
+        series.some((one) => one.planned?.failed) ? (ended ?? planned)?.failed : errors,
       ),
     },
     {
       name: 'gave up',
       look: 'dotted',
-      values: perSecond(({ planned, failed, ended = planned }) => ended?.gaveUp ?? failed),
+      values: perSecond(({ planned, failed, ended }) => (ended ?? planned)?.gaveUp ?? failed),
     },
     { name: 'open', look: 'thin', values: perSecond(({ planned }) => planned?.open) },
   ];
@@ -222,7 +222,7 @@ function errorPanel(series: readonly SeriesPoint[]): readonly Panel[] {
 function waitPanel(series: readonly SeriesPoint[], title: string): readonly Panel[] {
   // A p99 that must span most of the run would hide when something happened. The longest time is known for each point.
   const hasFewSamples =
-    series[0]?.planned !== undefined && new Set(series.map(({ p99Us }) => p99Us)).size < series.length / 3;
+    Boolean(series[0]?.planned) && new Set(series.map(({ p99Us }) => p99Us)).size < series.length / 3;
   const lines = (
     [
       [hasFewSamples ? 'max' : 'p99', 'curve'],

@@ -10,6 +10,8 @@ import { scorecardPage } from './page.js';
 import type { EventName } from '../../scorecard/event-names.js';
 
 export const cleanSearch: LockTest = {
+  coverage: null,
+  handOverMs: null,
   ttlMs: 1000,
   findings: [],
   untested: [],
@@ -52,6 +54,7 @@ export function row(strategy: string, cells: ScorecardCell[] = [], more: Partial
     backend: 'redis',
     servers: 1,
     topology: 'single',
+    setUp: null,
     hasTokens: false,
     hasMistake: false,
     freeLockUs: 300,

@@ -42,7 +42,7 @@ function headLines(rows: readonly ScorecardRow[], kind: Kind): readonly Line[] {
     cellOf: ({ freeLockUs }) => numberCell(freeLockUs, formatUs),
   };
   if (kind === 'further') return [];
-  if (kind === 'own' || rows.some(({ setUp }) => setUp === undefined)) return [speed];
+  if (kind === 'own' || rows.some(({ setUp }) => setUp === null)) return [speed];
   return [
     { label: 'Setup', cellOf: (row) => ({ text: setupText(row) }) },
     { label: 'Persistence', cellOf: ({ setUp }) => ({ text: setUp?.hasFsync ? 'fsync' : 'none' }) },
@@ -80,7 +80,7 @@ function tableOf(rows: readonly ScorecardRow[], kind: Kind, trials: number): Tab
   return {
     kind: 'table',
     ...headings[kind],
-    // An older result has no events, so only the table of other faults shows a dead server.
+    // Without events, only the table of other faults shows a dead server.
     ...(kind === 'further' && rows.some(hasEvents) ? { isDetail: true } : { isLeading: true }),
     isWide: true,
     rows: lines.map(({ label }) => ({ label })),

@@ -75,7 +75,7 @@ export function warningBlocks(rows: readonly ScorecardRow[]): readonly Diagnosti
 export function coverageBlocks(rows: readonly ScorecardRow[]): readonly LabelledLines[] {
   return rows.flatMap((row) => {
     const coverage = row.lockTest?.coverage;
-    if (coverage === undefined || hasBug(row)) return [];
+    if (!coverage || hasBug(row)) return [];
     // The scorecard's own tests cover failovers.
     const leftOut = coverage.leftOut.filter((name) => name !== 'sentinel' || !hasEvents(row));
     return { kind: 'lines', title: `Simulation of ${row.strategy}`, lines: coverageLines({ ...coverage, leftOut }) };

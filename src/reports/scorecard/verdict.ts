@@ -40,7 +40,6 @@ function findingCounts(rows: readonly ScorecardRow[]): Readonly<Record<string, n
 
 function bugOpening(rows: readonly ScorecardRow[]): Opening {
   const subject = inWords(rows.map(({ strategy }) => strategy));
-  // Older results lack their exit code, and a bug has always given this one.
   return opening({ exitCode: exitCodes.violation, subject, counts: findingCounts(rows) }, [
     'A lock with a bug is not tested further. Fix it, and run the scorecard again.',
   ]);

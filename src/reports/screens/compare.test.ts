@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Result } from '../../contract/index.js';
-import type { AgainstDocument } from '../../measure/compare/against-document.js';
 import type { CallsAgainstDocument } from '../../measure/compare/calls/document.js';
-import type { CompareDocument } from '../../measure/compare/document.js';
+import { currentAgainst } from '../../stored/against.js';
+import { currentComparison } from '../../stored/comparison.js';
+import { currentResult } from '../../stored/run.js';
 import { runPage } from '../benchmark/page.js';
 import { againstPage } from '../comparison/against-page.js';
 import { callsAgainstPage } from '../comparison/calls-page.js';
@@ -17,7 +17,7 @@ import { expectScreen, recordOf } from './screens.testing.js';
 it.each(['compare-existing-bug', 'compare-regression', 'compare-new-bug', 'compare-inconclusive'])(
   '%s',
   async (name) => {
-    await expectScreen(name, againstPage(recordOf<AgainstDocument>(name)));
+    await expectScreen(name, againstPage(currentAgainst(recordOf(name))));
   },
 );
 
@@ -26,18 +26,18 @@ it('compare-application', async () => {
 });
 
 it('compare-stored-baseline', async () => {
-  await expectScreen('compare-stored-baseline', runPage(recordOf<Result>('compare-stored-baseline')));
+  await expectScreen('compare-stored-baseline', runPage(currentResult(recordOf('compare-stored-baseline'), '')));
 });
 
 it('compare-two-locks', async () => {
-  await expectScreen('compare-two-locks', comparisonPage(recordOf<CompareDocument>('compare-two-locks')));
+  await expectScreen('compare-two-locks', comparisonPage(currentComparison(recordOf('compare-two-locks'))));
 });
 
 it.each<Reporter>([markdown, html, junit, github])(
   'the format $name names the line of a regression, without its code',
   (format) => {
     const style = { columns: 80, colour: false, readSource: () => 'secret code\n'.repeat(20) };
-    const text = format.render(againstPage(recordOf<AgainstDocument>('compare-regression')), style);
+    const text = format.render(againstPage(currentAgainst(recordOf('compare-regression'))), style);
     expect(text).toContain('exists-lock.mjs:9');
     expect(text).not.toContain('secret code');
   },

@@ -79,7 +79,7 @@ it('escapes control characters, hides passwords and cuts long lines in a code fr
 });
 
 it('links each finding to a heading that exists', () => {
-  const names = [...Object.keys(bugRules), ...noteNames, 'story'].map((name) => ({ name }));
+  const names = [...Object.keys(bugRules), ...noteNames].map((name) => ({ name }));
   for (const fields of [...names, { calls: ['pay'] }, { calls: ['pay'], excuse: 'leftover' }]) {
     const { actions } = diagnosticOf({ ...bug, ...fields } as LockFinding);
     const [file, anchor] = actions.find(({ label }) => label === 'Docs')!.code!.split('#');

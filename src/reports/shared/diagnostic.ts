@@ -26,9 +26,8 @@ export interface DiagnosticOptions {
 }
 
 export function diagnosticOf(finding: LockFinding, options: DiagnosticOptions = {}): Diagnostic {
-  const { calls = [], job, explanation } = finding;
+  const { name, calls = [], job, explanation } = finding;
   const subject = options.subject ?? inWords(job === undefined ? calls : [...calls, job]);
-  const name = finding.name === 'story' ? (finding.story?.mistake ?? 'overlap') : finding.name;
   const source = sourceOf(finding);
   return {
     kind: 'diagnostic',
@@ -108,6 +107,6 @@ function docsLines({ calls, excuse }: LockFinding, name: string): readonly Label
       { label: 'Docs', text: `See the rule "${excuse}".` },
     ];
   if (calls !== undefined) return link('calls.md', 'findings');
-  // An older result can have a name that the manual no longer lists.
+  // Only these names have a section in findings.md.
   return isBugName(name) || noteNames.some((one) => one === name) ? link('findings.md', name) : [];
 }

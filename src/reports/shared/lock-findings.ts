@@ -1,17 +1,8 @@
 /** Formats the findings about a lock as sentences. Shows a fix only if a replay has proven it. */
 import { basename } from 'node:path';
-import type {
-  Leak,
-  Origin,
-  LockFinding,
-  LockFindingName,
-  LockRule,
-  LockTest,
-  LockTestPart,
-} from '../../contract/index.js';
+import type { Leak, Origin, LockFinding, LockFindingName, LockTest, LockTestPart } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
-import { isBugName, bugRules, ruleTexts } from '../../contract/finding-names.js';
-import { formatCount, formatLease, formatMs } from '../../base/units.js';
+import { formatCount, formatLease } from '../../base/units.js';
 import { serverUseText } from '../../user-code/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { inWords } from './text.js';
@@ -35,7 +26,7 @@ export function leakText(leak: Leak): string {
 
 /** Describes a finding in one paragraph, without its fix and without the name of the lock. */
 export function findingSentence(finding: LockFinding): string {
-  return finding.text ?? factText(finding) ?? storedText(finding);
+  return finding.text ?? factText(finding) ?? finding.name;
 }
 
 /** Describes a finding and its proven fix in one paragraph. */
@@ -45,7 +36,7 @@ export function lockFindingText(finding: LockFinding): string {
 }
 
 /** Describes what lockbench has measured about a lock without a test case. Null for all other findings. */
-function factText(finding: LockFinding): string | null {
+export function factText(finding: LockFinding): string | null {
   const time = formatLease(finding.ms ?? 0);
   const texts: Partial<Readonly<Record<LockFindingName, string>>> = {
     'kept-after-death': `if a holder crashes, its lock stays held for ${time}`,
@@ -58,26 +49,6 @@ function factText(finding: LockFinding): string | null {
     'no-stories': `tested on the wall clock, with fewer test cases, because ${finding.reason}`,
   };
   return finding.leak === undefined ? (texts[finding.name] ?? serverUseText(finding)) : leakText(finding.leak);
-}
-
-/** The rules for the names of older versions that are no rule themselves. */
-const storedRules: Readonly<Record<string, LockRule>> = {
-  'renewal-too-rare': 'renewal-stops',
-  'wrong-unit': 'never-expires',
-  'never-granted': 'locked-out',
-  'lost-script': 'locked-out',
-  'release-fails': 'kept-after-job',
-  'release-without-effect': 'kept-after-job',
-  'kept-after-failure': 'kept-after-job',
-};
-
-/** Describes a finding of an older version, which has stored no sentence. */
-function storedText({ name, story, place, command, error, ms }: LockFinding): string {
-  const rule = name === 'story' ? (story?.mistake ?? 'overlap') : isBugName(name) ? bugRules[name] : name;
-  const facts = [place, command ?? error, ms === undefined ? undefined : formatMs(ms)].filter(
-    (one) => one !== undefined,
-  );
-  return `${ruleTexts[storedRules[rule] ?? (rule as LockRule)]}${facts.length === 0 ? '' : ` (${facts.join(': ')})`}`;
 }
 
 /** Describes the fix that a replay has proven. Undefined if there is none. */
@@ -107,7 +78,7 @@ export function replayOf({ story, lockWords }: LockFinding): string | null {
 /** Returns the description of a lock's bug, the bug's name in brackets, and a command that reproduces the bug. */
 export function bugText(finding: LockFinding): string {
   const replay = replayOf(finding);
-  const text = `${lockFindingText(finding)}${finding.name === 'story' ? '' : ` [${finding.name}]`}`;
+  const text = `${lockFindingText(finding)} [${finding.name}]`;
   return replay === null ? text : `${text}. Replay: ${replay}`;
 }
 
@@ -187,6 +158,6 @@ export function lockTestSentences(test: LockTest): readonly string[] {
     ...grave.map(bugText),
     ...(untested.length > 0 ? [untestedText(untested)] : []),
     ...noteTexts({ ...test, findings: findings.filter((one) => !grave.includes(one)) }),
-    ...(coverage === undefined ? [] : [coverageText(coverage, grave.length > 0)]),
+    ...(coverage === null ? [] : [coverageText(coverage, grave.length > 0)]),
   ];
 }

@@ -146,7 +146,7 @@ export interface TrendCurve {
 export interface ClientShares {
   readonly label: string;
   readonly grantsOf: readonly number[];
-  /** Average waiting time of each client in us, ordered like `grantsOf`. Null if unknown. Empty in older results. */
+  /** Average waiting time of each client in us, ordered like `grantsOf`. Null if unknown. Empty if not recorded. */
   readonly waitUsOf: readonly (number | null)[];
 }
 

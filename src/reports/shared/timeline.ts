@@ -147,5 +147,5 @@ export const distortingShare = 0.1;
 
 /** Returns whether so many requests of a point never ended that its times show only how soon the run ended. */
 export function isCutOff({ planned }: SeriesPoint): boolean {
-  return planned !== undefined && planned.open > 0 && planned.open >= distortingShare * planned.asked;
+  return planned !== null && planned.open > 0 && planned.open >= distortingShare * planned.asked;
 }

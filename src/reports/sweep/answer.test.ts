@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { RunResult, ThresholdResult } from '../../contract/index.js';
+import type { ThresholdResult } from '../../contract/index.js';
 import { sharesOf } from '../../measure/metrics/failed.js';
 import { failed, failing, fault, latency, run, type RunChanges } from '../benchmark/testing.js';
 import html from '../html.js';
@@ -83,7 +83,7 @@ it('says which values met the thresholds', () => {
 });
 
 it('does not take the calls of an application for jobs that were cut short', () => {
-  const calls = { calls: [], leftOut: [] } as unknown as NonNullable<RunResult['calls']>;
+  const calls = { calls: [], locks: [], hottestKeys: [], pool: null, servers: null, leftOut: [] };
   const changes = { ...failing(0), cutShortJobs: 100 };
   expect([run('lock', changes), run('app', { ...changes, calls })].map((one) => sharesOf(one).cutShort)).toEqual([
     1, 0,

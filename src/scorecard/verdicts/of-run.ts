@@ -59,7 +59,7 @@ export function outcomeOf(run: RunResult, test: Pick<Test, 'isInstant' | 'plan'>
   if (hasFaultRemovedLock(run)) return ['not decided', disappeared];
   if (outcome === 'failed') return ['not decided', `the check ${reason} failed, although two holders were not seen`];
   if (outcome === 'invalid') return ['not decided', `the run was not valid (${reason})`];
-  return [run.refusedOperations > 0 ? 'refused' : 'held', ''];
+  return [run.refusedOperations ? 'refused' : 'held', ''];
 }
 
 /** Returns the outcome of a fault that missed the lock, or left it unavailable. Otherwise null. */

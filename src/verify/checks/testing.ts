@@ -125,6 +125,7 @@ export function faultOf(name: string, servers: readonly string[], startedMs: num
     dipped: true,
     firstGrantMs: null,
     recoveredMs: null,
+    gapBeforeMs: null,
     round: 1,
   };
 }

@@ -62,13 +62,14 @@ export async function tracedRunOf(plan: TestCase, history: TestCaseHistory, setu
   const verdict = evaluate(history, setup.strict);
   const traceOf = (violation: Violation | null): TestCaseTrace => {
     const events = eventsOf(history, violation, verdict, setup.lockFile);
-    const name = violation?.name ?? 'story';
-    const cause = overlapCauseOf(name);
+    const name = violation?.name;
+    const cause = name === undefined ? null : overlapCauseOf(name);
     return {
       number: 0,
       text: testCaseText(plan),
       trouble: troubleOf(plan, history.facts.leaseMs),
-      mistake: isBugName(name) ? bugRules[name] : (tracedWarnings.find((note) => note === name) ?? null),
+      mistake:
+        name !== undefined && isBugName(name) ? bugRules[name] : (tracedWarnings.find((note) => note === name) ?? null),
       ...(cause === null ? {} : { cause }),
       ...(verdict.refusals.length === 0 ? {} : { refusedWrites: verdict.refusals.length }),
       events,

@@ -162,8 +162,12 @@ export class Watcher {
       ...(wanted !== null && { wantedHz: wanted }),
       errors: now.errors - last.errors,
       limitedBy: limitBetween(open.usage, usage, ms, busy),
-      // The percentiles and the violations are filled in after the measurement.
+      // The requests, their percentiles and the violations are filled in after the measurement.
+      planned: null,
+      ended: null,
+      failed: null,
       p50Us: null,
+      p90Us: null,
       p99Us: null,
       violations: 0,
       violationMs: null,

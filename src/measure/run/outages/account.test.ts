@@ -7,6 +7,7 @@ import { emptyHistogram, exactSumNs, recordManyNs } from '../../record/histogram
 import { mergeHistograms, type Histograms, type Round } from '../../record/round.js';
 import type { FailoverRecords } from '../failover/recovery-verdict.js';
 import type { MeasuredRound } from '../measure.js';
+import { evaluatedRound } from '../evaluated.testing.js';
 import { waitsOf } from '../waits.js';
 import { accountOf, withOutages } from './account.js';
 import { GrantGaps } from './grant-gaps.js';
@@ -167,10 +168,13 @@ describe('all rounds together', () => {
   const waits = histogramOf([1000, 1]);
   const nothing = { count: 0, failed: 0, open: 0, surplus: 0 };
   const histograms = { ...mergeHistograms([]), wait: waits };
-  const combine = (...rounds: Partial<Round>[]) => ({
-    ...accountOf(rounds as Round[]),
-    ...waitsOf({ waitMs: 5000, durationMs: 3000, operations: null }, rounds as Round[], histograms),
-  });
+  const combine = (...changes: Partial<Round>[]) => {
+    const rounds = changes.map((one) => ({ ...evaluatedRound().round, ...one }));
+    return {
+      ...accountOf(rounds),
+      ...waitsOf({ waitMs: 5000, durationMs: 3000, operations: null }, rounds, histograms),
+    };
+  };
   const withOpen = (open: number) => ({ asked: open, succeeded: 0, gaveUp: 0, failed: 0, open });
   const backlogs = (...all: number[]) => all.map((backlog) => ({ planned: { backlog } }) as SeriesPoint);
   const unrecovered = [outage(0, 500), outage(1000, 3000, false)];

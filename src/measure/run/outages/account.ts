@@ -98,7 +98,7 @@ export function accountOf(
   const cutShortJobs = rounds.reduce((sum, round) => sum + (round.cutShortJobs ?? 0), 0);
   const assumedLeaseStops = rounds.reduce((sum, round) => sum + (round.assumedLeaseStops ?? 0), 0);
   return {
-    outages: rounds.flatMap(({ outages = [] }) => outages),
+    outages: rounds.flatMap(({ outages }) => outages),
     ...(unsent.count + unsent.surplus > 0 && { unsent }),
     ...(cutOff && { cutOff }),
     ...(cutShortJobs > 0 && { cutShortJobs }),

@@ -139,7 +139,7 @@ export function combineVerdicts(rounds: readonly (readonly Verdict[])[]): Verdic
     return {
       ...shown,
       violations: sum(verdicts, (one) => one.violations),
-      samples: sum(verdicts, (one) => one.samples),
+      samples: sum(verdicts, (one) => one.samples ?? 0),
     };
   });
 }

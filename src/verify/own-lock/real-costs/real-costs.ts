@@ -84,6 +84,7 @@ class CostCounter {
       isAtRealServer: true,
       commands,
       retry: null,
+      waiterCommands: null,
       leaks: leaks ?? [],
     };
   }
