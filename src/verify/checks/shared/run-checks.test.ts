@@ -248,7 +248,11 @@ it.each<[number | 'undecided' | null, Verdict[], RunResult['faults']]>([
 describe('"held twice"', () => {
   const power = (violationsPer1000: number) => ({ violationsPer1000 }) as RunResult['detectionPower'];
   const afterTestCase = (mistake: string | undefined): Verdict[] => {
-    const finding = { name: 'never-expires', isMistake: true, ...(mistake && { story: { mistake } }) } as LockFinding;
+    const finding = {
+      name: mistake ?? 'never-expires',
+      isMistake: true,
+      ...(mistake && { story: { mistake } }),
+    } as LockFinding;
     return [exclusive, failed('real-jobs', 1, 1, { kind: 'lock-finding', finding })];
   };
 
