@@ -2,8 +2,16 @@
  * `bench check RUN`: reads the records of an earlier run and checks again that the lock worked correctly. Starts no
  * servers.
  */
+import { labelledSentenceOf } from '../measure/metrics/warnings/sentences.js';
 import { join } from 'node:path';
-import { LockbenchError, type Check, type CheckContext, type Verdict, type Workload } from '../contract/index.js';
+import {
+  LockbenchError,
+  type Check,
+  type CheckContext,
+  type Verdict,
+  type Warning,
+  type Workload,
+} from '../contract/index.js';
 import { combineVerdicts, evaluateHistory } from '../verify/checks/shared/run-checks.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
@@ -15,7 +23,7 @@ import { readStored } from '../stored/file.js';
 import { readRounds, type StoredRound } from '../stored/round.js';
 import { readHistograms, readResult } from '../stored/run.js';
 import { contextOfRound } from '../measure/run/conclude.js';
-import { lockTestsOf, withTest } from '../measure/run/own-locks.js';
+import { lockTestsOf, verdictOf, withTest } from '../measure/run/own-locks.js';
 import { recordedRounds } from '../measure/run/round-spec.js';
 import { isEvaluated } from '../measure/run/summarise.js';
 import type { Args } from './args.js';
@@ -46,14 +54,18 @@ export async function checkCommand(args: Args): Promise<number> {
   const progress = progressFor(args);
   const lockTests = lockTestsOf(result.runs);
   const verdictsOf = new Map<string, readonly Verdict[]>();
-  const missing: string[] = result.partial ? ['the run ended early'] : [];
+  const missing: Warning[] = [];
+  const lacks = (lock: string | null, text: string): number =>
+    missing.push({ code: 'records-missing', lock, values: { text } });
+  if (result.partial) lacks(null, 'the run ended early');
   for (const strategy of runsOfPlan(plan)) {
     const own = rounds.filter(({ round }) => round.strategy === strategy.label);
     const expected = recordedRounds(plan);
-    if (own.length === 0) missing.push(`${strategy.label} was not measured`);
+    if (own.length === 0) lacks(null, `${strategy.label} was not measured`);
     else if (own.length < expected && !result.partial)
-      missing.push(
-        `${strategy.label}: ${expected - own.length} of ${expected} rounds were not checked, because their records are missing`,
+      lacks(
+        strategy.label,
+        `${expected - own.length} of ${expected} rounds were not checked, because their records are missing`,
       );
     const tested = withTest(strategy, lockTests);
     const evaluated = own
@@ -62,10 +74,16 @@ export async function checkCommand(args: Args): Promise<number> {
     verdictsOf.set(strategy.label, combineVerdicts(evaluated));
   }
   progress.end();
-  const runs = result.runs.map((run) => ({ ...run, verdicts: verdictsOf.get(run.strategy) ?? [] }));
+  const runs = result.runs.map((run) => {
+    // The simulation cannot be repeated from the records, but a bug that it found is still a bug.
+    const simulated = run.lockTest === undefined ? [] : [verdictOf(run.lockTest)];
+    return { ...run, verdicts: [...simulated, ...(verdictsOf.get(run.strategy) ?? [])] };
+  });
   const withoutThresholds = runs.map((run) => ({ ...run, thresholds: [] }));
   const exitCode = exitCodeOf(withoutThresholds, missing.length > 0);
-  const page = checkedPage({ ...result, runs, exitCode, warnings: missing }, () => readHistograms(folder));
+  const warnings = missing.map(labelledSentenceOf);
+  const checked = { ...result, runs, exitCode, warnings, recordedWarnings: missing };
+  const page = checkedPage(checked, () => readHistograms(folder));
   return publish({ ...reports, brief: false }, page, exitCode, noteOnStderr);
 }
 

@@ -40,7 +40,7 @@ function stepOf(title: string, result: StepResult | undefined): Step {
   if (reported?.kind === 'load-test' && reported.warning !== null)
     return { title, verdict: 'WARN (exit 0)', detail: `: ${reported.warning}`, isPartial: isUndecided };
   // A benchmark that met its thresholds has passed, as its own last line says, even if its clients never competed.
-  if (reported?.kind === 'load-test' && isUndecided)
+  if (reported?.kind === 'load-test' && isUndecided && reported.overview.status.verdict === 'PASS')
     return { title, verdict: 'PASS', detail: ': mutual exclusion is inconclusive', isPartial: true };
   const isConclusive = status === undefined ? !isUndecided : status.verdict !== 'INCONCLUSIVE (exit 0)';
   const hasWarning = status?.verdict === 'WARN (exit 0)';

@@ -2,6 +2,7 @@
  * Writes the reports of a command: to standard output, to the files that `--report` names, and to the summary page of a
  * GitHub Actions job.
  */
+import { withUnwrittenReport } from '../reports/shared/assessment.js';
 import { appendFileSync, existsSync, statSync, truncateSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { commandLine, typedName } from '../base/command-line.js';
@@ -98,12 +99,18 @@ function isFolder(path: string): boolean {
  * Writes all reports. Returns `exitCode`, or an error code if the command succeeded but a report could not be written.
  */
 export async function publish(
-  { printed, files, brief, isLive, terminalBlocks }: Reports,
+  reports: Reports,
   page: Page,
   exitCode: number,
   onNote: (text: string) => void,
 ): Promise<number> {
-  const areWritten = files.map((file) => writeReport(file, page, onNote)).every((isWritten) => isWritten);
+  const { printed, files, brief, isLive, terminalBlocks } = reports;
+  const written = files.filter((file) => writeReport(file, page, onNote));
+  if (written.length < files.length && exitCode === exitCodes.ok) {
+    // The files that were written must not say PASS either.
+    const rest = { ...reports, files: written };
+    return publish(rest, withUnwrittenReport(page), exitCodes.environment, onNote);
+  }
   await reportToGithub(page, printed.name === 'github', onNote);
   const shown = printed.name === 'table' && terminalBlocks !== undefined ? { ...page, blocks: terminalBlocks } : page;
   const text = printed.render(shown, {
@@ -117,7 +124,7 @@ export async function publish(
   if (page.verdict.kind === 'status') conclusion.unshift(statusLine(page.verdict.status));
   // Standard output often goes to a file or a program. The log of a failed job must still show the reason.
   if (exitCode !== exitCodes.ok && !formatsForPeople.has(printed.name)) for (const line of conclusion) onNote(line);
-  return areWritten || exitCode !== exitCodes.ok ? exitCode : exitCodes.environment;
+  return exitCode;
 }
 
 /**
@@ -174,8 +181,8 @@ export async function saveAndPublish(
     for (const [format, file] of Object.entries(files)) writeWholeFile(file, await renderAs(format, page));
   } catch (error) {
     onNote(`the report could not be saved in ${folder}: ${(error as Error).message}`);
-    const code = await publish(reports, page, exitCode, onNote);
-    return code === exitCodes.ok ? exitCodes.environment : code;
+    if (exitCode !== exitCodes.ok) return publish(reports, page, exitCode, onNote);
+    return publish(reports, withUnwrittenReport(page), exitCodes.environment, onNote);
   }
   return publish(reports, { ...page, htmlFile: files.html }, exitCode, onNote);
 }

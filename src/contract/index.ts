@@ -30,3 +30,4 @@ export type * from './requests.js';
 export * from './assessment.js';
 export * from './wait-breakdown.js';
 export type * from './adapter-strategy.js';
+export type * from './warnings.js';

@@ -2,6 +2,7 @@
  * The result of a run, as printed by `--format json` and stored in `summary.json`. Other programs read this format. If
  * the meaning of a field changes, increase `resultSchemaVersion`.
  */
+import type { ResultAssessment, Warning } from './warnings.js';
 import type { StoredBaseline } from './baseline.js';
 import type { AppTest, CallsLoad } from './calls-load.js';
 import type { Verdict } from './check.js';
@@ -471,7 +472,12 @@ export interface Result {
   readonly startedAt: string;
   readonly folder: string | null;
   readonly environment: Environment;
+  /** The sentences of `recordedWarnings`, each after the label of its lock. */
   readonly warnings: readonly string[];
+  /** The warnings that cannot be derived from `runs`, because they come from the plan or from the course of the run. */
+  readonly recordedWarnings: readonly Warning[];
+  /** The status and all warnings, for other programs. lockbench derives them again whenever it reads a result. */
+  readonly assessment?: ResultAssessment;
   readonly runs: readonly RunResult[];
   /** Comparisons of the fastest lock design with each of the others. Empty if only one lock design was measured. */
   readonly comparisons: readonly Comparison[];

@@ -73,7 +73,11 @@ describe.each((await listPlugins<Reporter>('reporter')).map((one) => [one.name, 
 it('json prints the result, with the metrics and the assessment of each run', () => {
   const of = resultWithFaults();
   const runs = of.runs.map((one) => ({ ...one, metrics: expect.any(Object), assessment: expect.any(Object) }));
-  expect(JSON.parse(rendered(json, of))).toEqual({ ...of, runs });
+  expect(JSON.parse(rendered(json, of))).toEqual({
+    ...of,
+    runs,
+    assessment: expect.objectContaining({ status: 'FAIL' }),
+  });
 });
 
 describe('csv', () => {
@@ -249,7 +253,13 @@ describe('github', () => {
     const verdicts = [failed('mutual-exclusion', 2, ['100 % sure', 'a, b: c'])];
     const of = result([run('redlock@quorum=2,nodes=3', { verdicts, thresholds: [met, crossed], load })]);
     const lines = rendered(github, of).trimEnd().split('\n');
-    expect(lines.map((line) => line.split(' ')[0])).toEqual(['::error', '::error', '::warning', '::notice']);
+    expect(lines.map((line) => line.split(' ')[0])).toEqual([
+      '::error',
+      '::error',
+      '::warning',
+      '::notice',
+      '::notice',
+    ]);
     expect(lines[0]).toMatch(
       /^::error title=redlock@quorum=2%2Cnodes=3%3A mutual-exclusion::two clients held the lock at the same time/,
     );
@@ -264,7 +274,7 @@ describe('github', () => {
       '::warning title=lockbench%3A not complete::the run ended early: x. The results cover',
     );
     expect(rendered(github, result([run('single')]))).toMatch(
-      /^::notice title=lockbench%3A single::[^\n]*0 violations found/,
+      /^::notice title=lockbench%3A single::[^\n]*0 violations found/m,
     );
   });
 });

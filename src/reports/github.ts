@@ -2,10 +2,11 @@
  * Prints messages that GitHub Actions shows as annotations of a job. Special characters are escaped as in @actions/core
  * (packages/core/src/command.ts). GitHub shows only ten annotations of each level.
  */
+import { assessmentOf, statusIn } from './shared/assessment.js';
 import { relative } from 'node:path';
 import { visible } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
-import type { Reporter, JunitCase } from './shared/page.js';
+import type { JunitCase, Page, Reporter } from './shared/page.js';
 import { groupBy } from './shared/text.js';
 
 /** The labels for test cases whose names are fixed by JUnit, by group and name. */
@@ -25,7 +26,8 @@ const labelled = (one: JunitCase): JunitCase => ({
 export default {
   name: 'github',
   help: 'messages for the page of a GitHub Actions job: failures, invalid results and main metrics',
-  render({ suites, partial }) {
+  render(page) {
+    const { suites, partial } = page;
     const found = (level: 'error' | 'warning', outcome: JunitCase['outcome']): string[] =>
       suites.flatMap((suite) =>
         onePerLine(suite.cases.filter((one) => one.outcome === outcome).map(labelled)).map(
@@ -37,10 +39,24 @@ export default {
       ...found('error', 'failure'),
       ...found('warning', 'error'),
       ...(partial === null ? [] : [annotation('warning', 'lockbench: not complete', partial)]),
+      ...statusAnnotations(page),
       ...suites.map(({ name, summary }) => annotation('notice', `lockbench: ${name}`, summary)),
     ].join('');
   },
 } satisfies Reporter;
+
+/** Returns the status, and a line for each warning. A failure's level is left to the annotations that explain it. */
+function statusAnnotations(page: Page): readonly string[] {
+  const { status, warnings } = assessmentOf(page);
+  const level = status === 'WARN' || status === 'INCONCLUSIVE' ? 'warning' : 'notice';
+  const lines = warnings.map(
+    ({ code, lock, message }) => `warning [${code}]${lock === null ? '' : ` in ${lock}`}: ${message}`,
+  );
+  const text = [statusIn(page)?.text ?? '', ...lines].filter((line) => line !== '').join('\n');
+  return status === null && warnings.length === 0
+    ? []
+    : [annotation(level, `lockbench: ${status ?? 'warnings'}`, text)];
+}
 
 /** Merges the cases that mark the same source line. */
 function onePerLine(cases: readonly JunitCase[]): readonly JunitCase[] {

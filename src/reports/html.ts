@@ -1,4 +1,5 @@
 /** Writes the report as a web page. The page is a single file and loads nothing from the network. */
+import { warningCodeLines } from './shared/assessment.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { browserScript, policyFor } from './html/browser-script.js';
@@ -35,6 +36,7 @@ export default {
         </style>
         <main class="${page.verdict.kind === 'load-test' ? 'overview' : ''}">
           ${headerOf(page)} ${bodyOf(page, labels)} ${everyFigure(page, labels)} ${introOf(page)}
+          ${warningCodeLines(page).map((text) => html`<p class="hint">${text}</p>`)}
           ${
             repeat === null
               ? nothing

@@ -2,6 +2,7 @@
  * Prints JUnit XML for CI servers. The details of failures are also written to `system-out`, because some CI servers
  * show only that element.
  */
+import { assessedSuites } from './shared/assessed-suites.js';
 import { visible } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import type { Reporter, JunitCase, TestSuite } from './shared/page.js';
@@ -11,7 +12,9 @@ import { sum } from '../base/sum.js';
 export default {
   name: 'junit',
   help: 'JUnit XML for CI servers, with one test suite for each lock',
-  render({ suites, startedAt }) {
+  render(page) {
+    const suites = assessedSuites(page);
+    const { startedAt } = page;
     const attributes = {
       name: 'lockbench',
       // junit-10.xsd, against which Jenkins validates, allows `skipped` only on a single suite.

@@ -1,3 +1,4 @@
+import { warningCodeLines } from './shared/assessment.js';
 import { splitAtCommand } from '../base/command-line.js';
 import { printable } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
@@ -34,6 +35,7 @@ export default {
       notesAfterOverview(page).map(({ text }) => `- ${escaped(text)}`),
       intro.map((line) => `${escaped(line)}  `),
       ...rest.map(blockLines),
+      warningCodeLines(page).map(escaped),
       [escaped(environment)],
       repeat === null ? [] : [`${escaped(repeat.text)} ${code(repeat.command)}`],
       folder === null ? [] : [`Results: ${code(folder)}`],

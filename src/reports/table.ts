@@ -1,3 +1,4 @@
+import { warningCodeLines } from './shared/assessment.js';
 import { allPrintable, painter, type TextStyle, type Paint } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import { withoutDetails, withWrappedColumn } from './shared/fit-table.js';
@@ -76,6 +77,7 @@ export default {
       ...rest.map(draw),
       [
         ...(repeat === null || verdict.outcome !== 'failed' ? [] : [repeat.text, `  ${repeat.command}`]),
+        ...warningCodeLines(page).flatMap((text) => wrap(text, width, '', 2)),
         ...serversLine(page),
         ...(folder === null ? [] : [`Results: ${folder}`]),
         ...(htmlFile === undefined ? [] : [`HTML report: ${htmlFile}`]),
@@ -154,7 +156,10 @@ function briefly(
     ...blocks.filter(({ kind }) => kind !== 'findings').map(draw),
     [...noteLines(printed, width), ...findings.flatMap((finding) => briefLines(finding, width, paint))],
     hiddenDiagnostics(page, width),
-    closingLines(page, notes.length - printed.length),
+    [
+      ...warningCodeLines(page).flatMap((text) => wrap(text, width, '', 2)),
+      ...closingLines(page, notes.length - printed.length),
+    ],
   ];
   // The report of a passed application test begins with a description of the run. That is not worth repeating at the
   // end.

@@ -1,4 +1,5 @@
 /** Reads the result of a benchmark, `summary.json`, and its histograms. */
+import { warningsOfSentences } from './warnings.js';
 import { join } from 'node:path';
 import { resultSchemaVersion, type FaultPlan, type Result, type StoredHistograms } from '../contract/index.js';
 import type { StoredBaseline } from '../contract/baseline.js';
@@ -8,7 +9,7 @@ import { withNulls, type Lacking } from './lacking.js';
 import { currentRun, type StoredRun } from './run-of-lock.js';
 
 export interface StoredResult extends Omit<
-  Lacking<Result, 'endedEarly' | 'comparisons' | 'tailComparisons'>,
+  Lacking<Result, 'endedEarly' | 'recordedWarnings' | 'comparisons' | 'tailComparisons'>,
   'schemaVersion' | 'runs'
 > {
   readonly schemaVersion: 1 | 2;
@@ -24,11 +25,13 @@ export function currentResult(stored: StoredResult, place: string): Result {
   const { schemaVersion, endedEarly = null, comparisons = [], tailComparisons = [], baseline } = stored;
   if (![1, resultSchemaVersion].includes(schemaVersion))
     throw unknownVersion(place, schemaVersion, resultSchemaVersion);
+  const runs = stored.runs.map(currentRun);
   return {
     ...stored,
     schemaVersion: resultSchemaVersion,
     endedEarly,
-    runs: stored.runs.map(currentRun),
+    recordedWarnings: stored.recordedWarnings ?? warningsOfSentences(stored.warnings, runs),
+    runs,
     comparisons,
     tailComparisons,
     ...(baseline && { baseline: currentBaseline(baseline) }),

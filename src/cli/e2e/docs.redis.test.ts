@@ -1,4 +1,5 @@
 /** Tests the documentation: commands must work, links must be valid, and lists must be up to date. */
+import { warningsPage } from './warnings-page.testing.js';
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -146,6 +147,12 @@ describe('the documents', () => {
   it('docs/options.md lists all options (update it with npx vitest run dist/src/cli/e2e/docs -u)', async () => {
     await expect(await format(optionsPage(), { parser: 'markdown' })).toMatchFileSnapshot(
       join(root, 'docs/options.md'),
+    );
+  });
+
+  it('docs/warnings.md lists all codes (update it with npx vitest run dist/src/cli/e2e/docs -u)', async () => {
+    await expect(await format(warningsPage(), { parser: 'markdown' })).toMatchFileSnapshot(
+      join(root, 'docs/warnings.md'),
     );
   });
 

@@ -1,10 +1,13 @@
 /** The last step of a benchmark. */
 import { existsSync } from 'node:fs';
-import { exitCodes, type Result } from '../../contract/index.js';
+import { exitCodes, type Result, type Warning } from '../../contract/index.js';
 import type { Ending } from './conclude.js';
 import type { Run } from './open-run.js';
 import type { RunRecords } from './run-records.js';
 import { blockedTexts } from '../../user-code/warnings.js';
+
+const quoted = (code: 'setup' | 'blocked-effect', texts: readonly string[]): Warning[] =>
+  texts.map((text) => ({ code, lock: null, values: { text } }));
 
 /** Builds the result from the records of a run, and writes it into the run's folder. */
 export async function buildResult(
@@ -23,7 +26,7 @@ export async function buildResult(
   return conclude(context, records, {
     ...ending,
     startedAt,
-    warnings: [...warnings, ...blockedTexts()],
+    warnings: [...quoted('setup', warnings), ...quoted('blocked-effect', blockedTexts())],
     amend: options.amend,
     control: (options.control ?? true) && subject.recordsHolders,
     interruptedExitCode: options.interruptedExitCode?.() ?? exitCodes.interrupted,

@@ -191,7 +191,10 @@ describe('the result of a run', () => {
       [strategyOf('switched'), { failover }],
       [strategyOf('skipped')],
     ];
-    const result = await concluded(locks, { rounds: { serversOf }, ending: { warnings: ['a warning'] } });
+    const result = await concluded(locks, {
+      rounds: { serversOf },
+      ending: { warnings: [{ code: 'setup', lock: null, values: { text: 'a warning' } }] },
+    });
     expect(result.environment.servers.map(({ name }) => name)).toEqual(['d', 'e', 'f', 'b', 'c']);
     expect(result).toMatchObject({
       partial: false,

@@ -1,5 +1,4 @@
 /** Checks the recorded lock operations of a run, and creates the result with its exit code. */
-import { formatSettingMs } from '../../base/units.js';
 import {
   errorCodes,
   exitCodes,
@@ -14,18 +13,17 @@ import {
   type RunResult,
   type StoredHistograms,
   type StrategyPlan,
+  type Warning,
   type Workload,
 } from '../../contract/index.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
-import { longestJobMs } from '../../rules/hold.js';
-import { subjectOf } from '../../rules/subject.js';
-import { tooFarServers } from '../../rules/zones.js';
 import { listPlugins } from '../../user-code/plugins.js';
 import { countHarm, countRefused } from '../../verify/checks/shared/resource-operations.js';
 import { contextOf, evaluateHistory } from '../../verify/checks/shared/run-checks.js';
 import { exitCodeOf } from '../metrics/assessment.js';
-import { withExportedFields } from '../metrics/exported.js';
-import { invalidityWarnings } from '../metrics/invalidity-warnings.js';
+import { exportedResult } from '../metrics/status.js';
+import { planWarnings, unmeasuredWarnings } from '../metrics/warnings/of-plan.js';
+import { labelledSentenceOf } from '../metrics/warnings/sentences.js';
 import { longestOutage } from '../metrics/outage.js';
 import { capacityOfRamp } from '../metrics/ramp-capacity.js';
 import { hasLostTooManyServers } from '../metrics/run-validity.js';
@@ -62,7 +60,7 @@ export interface Rounds {
 
 export interface Ending {
   readonly startedAt: Date;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Warning[];
   readonly failure: LockbenchError | null;
   readonly endedEarly: string | null;
   readonly control: boolean;
@@ -173,10 +171,15 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
   const { startedAt, warnings, failure, endedEarly, control, interruptedExitCode } = ending;
   const isPossible = !signal.aborted && failure === null && parts.machines?.isComplete !== false;
   const power = control && isPossible ? (powerOfMeasuredControl(plan, rounds) ?? (await detectionPower(parts))) : null;
-  const runs = plan.strategies.flatMap((strategy) => resultOf(parts, rounds, strategy, power)).map(withExportedFields);
+  const runs = plan.strategies.flatMap((strategy) => resultOf(parts, rounds, strategy, power));
   const compared = runs.filter(({ failover }) => failover === undefined);
   const interrupted = signal.aborted;
   const lost = [...rounds.evaluated.values()].flatMap(allRoundsOf).some(({ round }) => round.history.lost.length > 0);
+  const recordedWarnings = [
+    ...warnings,
+    ...(interrupted || failure !== null ? unmeasuredWarnings(plan, runs) : []),
+    ...planWarnings(plan, runs),
+  ];
   const result: Result = {
     schemaVersion: resultSchemaVersion,
     seed: plan.seed,
@@ -186,11 +189,8 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
     startedAt: startedAt.toISOString(),
     folder: store.where,
     environment: environment(mostServers(rounds), rounds.clients),
-    warnings: [
-      ...warnings,
-      ...(interrupted || failure !== null ? unmeasured(plan, runs) : []),
-      ...warningsOf(plan, runs),
-    ],
+    warnings: recordedWarnings.map(labelledSentenceOf),
+    recordedWarnings,
     runs,
     comparisons: comparisonsOf(compared, plan.measurements),
     tailComparisons: tailComparisonsOf(compared, plan.measurements, ({ strategy }) =>
@@ -200,57 +200,6 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
     ),
   };
   return writeResult(store, ending.amend?.(result) ?? result, rounds);
-}
-
-/** Returns a warning for each lock that was not measured, or only partly, because the run ended early. */
-function unmeasured({ strategies, measurements }: Plan, runs: readonly RunResult[]): string[] {
-  if (runs.length === 0) return [];
-  return strategies.flatMap(({ label, calls }) => {
-    const run = runs.find(({ strategy }) => strategy === label);
-    if (run === undefined) return [`${label}: this ${calls === undefined ? 'lock' : 'file'} was not measured`];
-    const isPlanned = measurements.some(({ name }) => name === 'hot');
-    return run.repeats.length > 0 || !isPlanned ? [] : [`${label}: the contended phase was not measured`];
-  });
-}
-
-function warningsOf(plan: Plan, runs: readonly RunResult[]): string[] {
-  if (!subjectOf(plan.strategies[0]).recordsHolders) return [];
-  const invalid = runs.flatMap((run) => invalidityWarnings(run).map((text) => `${run.strategy}: ${text}`));
-  const unextended = runs
-    .filter((run) => plan.extendEveryMs !== null && run.grants > 0 && run.latencyUs.extend.count === 0)
-    .map(
-      (run) =>
-        `${run.strategy}: no lease was renewed. Either this lock cannot renew leases, or no client held it for ` +
-        `${formatSettingMs(plan.extendEveryMs ?? 0)}. In the second case, use a longer --hold`,
-    );
-  return [...invalid, ...unextended, ...leaseWarnings(plan, runs), ...timeoutWarnings(plan, runs)];
-}
-
-/** Warns if `--hold` is longer than the lease, because the lock then expires before the holder has finished. */
-function leaseWarnings({ extendEveryMs, maxExtensions }: Plan, runs: readonly RunResult[]): string[] {
-  return runs.flatMap((run) => {
-    const { strategy, ttlMs, options } = run;
-    const { expires, lease } = run.claims;
-    const extensions = Number(options['maxExtensions'] ?? maxExtensions);
-    const isExtended = extendEveryMs !== null && extendEveryMs < ttlMs;
-    const leaseMs = isExtended ? ttlMs + extensions * extendEveryMs : ttlMs;
-    if (!expires || lease !== undefined || longestJobMs(run) <= leaseMs) return [];
-    const wayOut = isExtended ? 'a higher --max-extensions' : '--auto-extend';
-    return [
-      `${strategy}: jobs run longer than their lease of ${formatSettingMs(leaseMs)}. Use ${wayOut} or a longer --ttl`,
-    ];
-  });
-}
-
-/** Warns if a server is so far away that each request to it times out. */
-function timeoutWarnings(plan: Plan, runs: readonly RunResult[]): string[] {
-  return runs.flatMap(({ strategy, options, topology }) =>
-    tooFarServers(plan, topology, options).map(
-      ({ option, timeoutMs, servers }) =>
-        `${strategy}: ${servers.length === 1 ? 'server' : 'servers'} ${servers.map((at) => at + 1).join(', ')} cannot reply in time, because ` +
-        `${plan.zonesMs ? 'the round trip' : '--latency'} is at least as long as the lock's timeout of ${timeoutMs} ms. Increase the lock's option ${option}`,
-    ),
-  );
 }
 
 /**
@@ -289,7 +238,7 @@ function writeResult(store: RunStore, result: Result, { evaluated, free }: Round
   );
   const stored = (): Result => {
     const exitCode = result.exitCode === exitCodes.ok && !store.isAsRequested ? exitCodes.environment : result.exitCode;
-    return { ...result, exitCode, folder: store.where };
+    return exportedResult({ ...result, exitCode, folder: store.where });
   };
   store.writeJson('summary.json', stored());
   return stored();

@@ -24,7 +24,8 @@ import {
   shortNamesOf,
 } from './run-facts.js';
 import { loadAnswer, rampDetails } from './diagnosis.js';
-import { isUndecided, measuredText } from './facts.js';
+import { measuredText } from './facts.js';
+import { isUndecided } from '../../measure/metrics/status.js';
 import { troubleAnswer } from './fault-answer.js';
 import { mainTable } from './main-table.js';
 import { outageNotes } from './outages.js';

@@ -35,8 +35,8 @@ export function appsProblems(result: Result): readonly string[] {
   ];
 }
 
-function skippedTexts({ strategy, appTest }: RunResult): readonly string[] {
-  return appTest?.skipped.length ? [`${strategy}: the simulation skipped ${inWords(appTest.skipped)}.`] : [];
+function skippedTexts({ appTest }: RunResult): readonly string[] {
+  return appTest?.skipped.length ? [`the simulation skipped ${inWords(appTest.skipped)}.`] : [];
 }
 
 /** Explains the cells of the column "race conditions" that say less than "none found". */
@@ -46,7 +46,7 @@ export function simulationTexts(runs: readonly RunResult[]): readonly string[] {
     if (appTest === undefined || raceCell(run).level === 'violation') return [];
     if (appTest.whyUntested !== null)
       return `${strategy} was not tested for race conditions. Reason: ${appTest.whyUntested.replace(/\.$/, '')}.`;
-    return raceCell(run).level === undefined ? skippedTexts(run) : [];
+    return raceCell(run).level === undefined ? skippedTexts(run).map((text) => `${strategy}: ${text}`) : [];
   });
 }
 
@@ -99,10 +99,7 @@ export function simulationWarnings(runs: readonly RunResult[]): readonly Block[]
 export function detailsOfApp(run: RunResult): readonly Block[] {
   const { strategy, calls } = run;
   if (calls === undefined) return [];
-  const facts = [...callsDetails(run), ...skippedTexts(run)].map((text) => ({
-    labels: [],
-    text: text.replace(`${strategy}: `, ''),
-  }));
+  const facts = [...callsDetails(run, [], false), ...skippedTexts(run)].map((text) => ({ labels: [], text }));
   return [
     ...factsBlock(`Details of ${strategy}`, facts),
     ...callsTables(calls, run).map((table) => ({ ...table, title: `${strategy}, by ${table.label}`, isDetail: true })),

@@ -23,9 +23,8 @@ const unrankedReasons: Readonly<Record<Exclude<WhyUnranked, 'fault'>, string>> =
 
 /** Puts what is known against a design next to its name. */
 export function nameOf(run: RunResult): string {
-  const { text, level } = raceCell(run);
-  if (level === undefined) return run.strategy;
-  return `${run.strategy} (${text.replace(/^after/, 'race condition after').replace(/^not tested/, 'not tested for race conditions')})`;
+  const { text, level } = raceCell(run, 'outside the table');
+  return level === undefined ? run.strategy : `${run.strategy} (${text})`;
 }
 
 /** At a given rate, all designs that keep up have the same throughput, so the p99 decides. */

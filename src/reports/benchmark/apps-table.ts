@@ -63,17 +63,19 @@ export function faultRaces({ appTest }: RunResult): readonly LockFinding[] {
   return appTest?.findings.filter((one) => !one.isMistake && !one.isAccepted && faultOf(one) !== undefined) ?? [];
 }
 
-export function raceCell(run: RunResult): Cell {
+/** @param place Outside the table, the text must name what the column's title says. */
+export function raceCell(run: RunResult, place: 'in the table' | 'outside the table' = 'in the table'): Cell {
+  const [topic, forTopic] = place === 'in the table' ? ['', ''] : ['race condition ', ' for race conditions'];
   const { appTest } = run;
   const bugs = [...new Set(appTest?.findings.filter(({ isMistake }) => isMistake).map(({ name }) => name))];
   if (bugs.length > 0) return { text: `bug [${bugs.join(', ')}]`, level: 'violation' };
   if (assess(run).failures.length > 0) return { text: 'check() failed', level: 'violation' };
-  if (appTest?.whyUntested !== null) return { text: 'not tested', level: 'warning' };
+  if (appTest?.whyUntested !== null) return { text: `not tested${forTopic}`, level: 'warning' };
   const faults = [...new Set(faultRaces(run).flatMap((one) => faultOf(one) ?? []))];
   const open = [
     ...(appTest.findings.some(({ isAccepted }) => isAccepted) ? ['accepted bug'] : []),
     ...(appTest.findings.some(({ isQuestion, isAccepted }) => isQuestion && !isAccepted) ? ['open question'] : []),
-    ...(faults.length > 0 ? [`after ${inWords(faults, 'or')}`] : []),
+    ...(faults.length > 0 ? [`${topic}after ${inWords(faults, 'or')}`] : []),
   ];
   if (open.length > 0) return { text: open.join(', '), level: 'warning' };
   return { text: appTest.skipped.length > 0 ? 'none found (partial)' : 'none found' };
@@ -101,7 +103,7 @@ export function appsTable(given: readonly RunResult[], isSweep = false): Table {
     ...lossColumns(runs),
   ];
   if (!isSweep || runs.some(({ appTest }) => appTest !== undefined))
-    columns.push({ title: 'race conditions', isLeftAligned: true, cells: runs.map(raceCell) });
+    columns.push({ title: 'race conditions', isLeftAligned: true, cells: runs.map((run) => raceCell(run)) });
   const lacksTail = columns[3].cells.some(({ text }) => text === noFigure);
   return {
     kind: 'table',

@@ -90,13 +90,18 @@ function statusFor(result: Result, { projectCommit, startedAt }: StoredBaseline,
     'accepted regression': countsWith(result, 'accepted').length,
     warning: warningCount(result, page),
   };
+  const trouble = page.verdict.kind === 'load-test' ? page.verdict.warning : null;
   const failsAsInconclusive = exitCode === exitCodes.threshold && counts.regression + counts['failed threshold'] === 0;
   return gateStatus(storedRunAnswer(result, baselines), {
     exitCode,
     subject: `${locks} against the stored run (${commit}${startedAt.slice(0, 10)})`,
     result: exitCode === exitCodes.violation ? 'a safety check failed' : undefined,
     counts,
-    remarks: failsAsInconclusive ? ['--inconclusive fail makes this a failure'] : [],
+    hasWarning: trouble !== null,
+    remarks: [
+      ...(trouble === null ? [] : [trouble]),
+      ...(failsAsInconclusive ? ['--inconclusive fail makes this a failure'] : []),
+    ],
   });
 }
 

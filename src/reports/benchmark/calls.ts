@@ -175,15 +175,17 @@ export function callsProblems(run: RunResult): readonly string[] {
  * Returns the sentences about where the time went.
  * @param others Sentences about the run itself, such as missed thresholds.
  */
-export function callsDetails(run: RunResult, others: readonly string[] = []): readonly string[] {
+export function callsDetails(run: RunResult, others: readonly string[] = [], isNamed = true): readonly string[] {
+  const sentences = (texts: readonly string[]): string[] =>
+    isNamed ? prefixed(run, texts) : texts.map((text) => `${text}.`);
   const load = run.calls!;
   if (countOf(load) === 0) return [];
   const isChecked = run.verdicts.some(({ check, verdict }) => check === 'check' && verdict === 'pass');
   return [
-    ...prefixed(run, [...faultTexts(run), ...waitTexts(load), ...lostRequestsText(run)]),
+    ...sentences([...faultTexts(run), ...waitTexts(load), ...lostRequestsText(run)]),
     ...diagnosisOf(run),
     ...others,
-    ...(run.grants === 0 ? [] : prefixed(run, [speedText(run, load)])),
+    ...(run.grants === 0 ? [] : sentences([speedText(run, load)])),
     ...load.leftOut.map((text) => `${text}.`),
     ...(isChecked ? ['Your check() passed after the load test.'] : []),
   ];

@@ -177,6 +177,8 @@ const expected = {
   rateRecoveredAfterMaxMs: 44,
   thresholds: 'x>1 met 8;y>1 crossed 0',
   thresholdsCrossed: 1,
+  status: 'FAIL',
+  warnings: 'releases-dropped;requests-failed;uncontended-failed;starved;latency-not-between-servers;late-starts',
   failedShare: 0.05,
   outageUs: 1_500_000,
   uncontendedThroughputHz: 9000,

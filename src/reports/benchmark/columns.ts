@@ -2,6 +2,8 @@
  * Columns of the CSV report, with one row for each lock. All runs have the same columns, so that their files can be
  * joined.
  */
+import { assessAlone, assessResult, lacksRecords } from '../../measure/metrics/status.js';
+import { codesOf } from '../shared/assessment.js';
 import { latencyNames, type FaultRecord, type Result, type RunResult, type Verdict } from '../../contract/index.js';
 import { endedBeforeMetrics, metrics, valueOf } from '../../measure/metrics/metrics.js';
 import { highestRate } from '../shared/evidence.js';
@@ -136,13 +138,22 @@ const appendedColumns: Columns = {
   peakConnections: (run) => run.serverLoad?.peakConnections ?? null,
 };
 
+/** The status that the lock would have if it had been measured alone, and the codes of its warnings. */
+const statusColumns: Columns = {
+  status: (run, result) => assessAlone(run, lacksRecords(result)).status,
+  warnings: (run, result) =>
+    codesOf(
+      assessResult({ ...result, runs: [run] }).warnings.filter(({ lock }) => lock === null || lock === run.strategy),
+    ).join(';'),
+};
+
 /** These columns are empty for the calls of an app, because its own code takes the locks. */
 const onlyForLocks =
   /^(client|holder|workload|(ttl|hold|wait)Ms|tries|checkedAcquires|refused[A-Z].*|backlog.*|resource|fencing|orphans.*)$/;
 
 export function csvTableOf(result: Result): Page['csvTable'] {
   // Appends the metrics that have no fixed position in `columns`.
-  const all = { ...columns, ...appendedColumns, ...metricColumns() };
+  const all = { ...columns, ...appendedColumns, ...metricColumns(), ...statusColumns };
   return {
     columns: Object.keys(all),
     rows: result.runs.map((run) =>

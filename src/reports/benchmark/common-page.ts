@@ -1,9 +1,9 @@
 /** The parts that the reports of a lock and of an application have in common. */
+import { exportedResult } from '../../measure/metrics/status.js';
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { formatNumber } from '../../base/units.js';
 import type { Result, RunResult } from '../../contract/index.js';
-import { withExportedFields } from '../../measure/metrics/exported.js';
 import type { Subject } from '../../rules/subject.js';
 import { subjectOf } from '../../rules/subject.js';
 import type { Summary } from '../shared/first-screen.js';
@@ -73,7 +73,7 @@ export function commonPage(
     startedAt: result.startedAt,
     partial: result.partial ? partialText(result) : null,
     folder,
-    document: { ...result, runs: runs.map(withExportedFields) },
+    document: exportedResult(result),
     suites: runs.map((run) => suiteOf(run, result, texts)),
     csvTable: csvTableOf(result),
     points: runs.filter((run) => !runsWithoutLock(run)).flatMap((run) => pointsOf(run, result)),

@@ -1,9 +1,9 @@
 /** The table of errors, with one row for each kind. */
+import { thrownByLock } from '../../measure/metrics/warnings/troubles.js';
 import { formatCount, noFigure } from '../../base/units.js';
 import type { ErrorKind, ErrorTable, RunResult } from '../../contract/index.js';
 import type { Table } from '../shared/page.js';
 import { countOf, inWords, plural } from '../shared/text.js';
-import { subjectOf } from '../../rules/subject.js';
 import { sum } from '../../base/sum.js';
 
 /** What the user's code wrote to stderr, by the label of its lock. */
@@ -23,11 +23,6 @@ interface ErrorRow {
   readonly isDetail?: boolean;
 }
 
-function thrownByLock(run: RunResult): readonly ErrorKind[] {
-  if (!subjectOf(run).recordsHolders) return [];
-  return run.errorTable.kinds.filter(({ source, during }) => source === 'thrown' && during !== 'job');
-}
-
 const totalOf = (kinds: readonly ErrorKind[]): number => sum(kinds, ({ count }) => count);
 
 /** Returns the end of the line of a threshold on `errors`: the thrown errors that this metric leaves out. */
@@ -36,16 +31,6 @@ export function retriedErrorsText(run: RunResult): string {
   const retried = totalOf(kinds) - Object.values(run.errors).reduce((total, count) => total + count, 0);
   if (retried <= 0) return '';
   return `, not counting ${countOf(retried, 'retried error')} (${kinds.length > 1 ? 'mostly ' : ''}${kinds[0].message})`;
-}
-
-export const programmingErrorsOf = (run: RunResult): readonly ErrorKind[] =>
-  thrownByLock(run).filter(({ programmingError }) => programmingError !== undefined);
-
-export function programmingErrorsText(runs: readonly RunResult[]): string {
-  const kinds = runs.flatMap(programmingErrorsOf);
-  const names = [...new Set(kinds.flatMap(({ programmingError }) => programmingError ?? []))];
-  const place = kinds[0].place === undefined ? '' : `, ${kinds.length > 1 ? 'for example ' : ''}at ${kinds[0].place}`;
-  return `the lock threw a ${names.join(' or ')} ${countOf(totalOf(kinds), 'time')}${place}`;
 }
 
 const replyCodes = /^(ERR|NOPERM|READONLY|LOADING|BUSY|OOM|MISCONF|NOREPLICAS)$/;

@@ -1,3 +1,4 @@
+import { isUndecided } from '../../measure/metrics/status.js';
 import {
   sentinelCount,
   type Result,
@@ -21,7 +22,7 @@ import type { Fact } from '../shared/page.js';
 import { groupBy, plural } from '../shared/text.js';
 import { libraryOf, roundsWord, timesText } from './run-facts.js';
 import { headingText, shortLoadHeading } from './loads.js';
-import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
+import { assess } from '../../measure/metrics/assessment.js';
 import { openShareFor } from '../../measure/metrics/thresholds.js';
 import { isMetricLowerBound } from '../../measure/metrics/exported.js';
 import { retriedErrorsText } from './errors.js';
@@ -205,12 +206,6 @@ export function rateFacts({ runs }: Result): readonly Fact[] {
         `${formatNumber(achievedHz)} requests/s (${formatPercent(achievedHz! / targetHz!)} of --rate), ` +
         `p99 response time ${formatUs(latencyUs.response.p99)}, started ${formatUs(latencyUs.sendDelay.p99)} late (p99)`,
     }));
-}
-
-/** Returns whether a threshold on violations has no result, and has not set the exit code either. */
-export function isUndecided({ ok, metric }: ThresholdResult, run: RunResult): boolean {
-  if (metric !== 'violations' && metric !== 'trialsViolated') return false;
-  return isSafetyInconclusive(run) && (ok || assess(run).outcome === 'invalid');
 }
 
 export function thresholdFacts({ runs }: Result): readonly Fact[] {

@@ -7,7 +7,8 @@ import { failedShare } from '../../measure/metrics/failed.js';
 import { inWords, plural, rangeText } from '../shared/text.js';
 import { namesOf, runsWithoutLock, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
 import { hasManyFailures, medianCell } from './waits.js';
-import { impossibleLoadTexts, outlastsLease } from './long-jobs.js';
+import { impossibleLoadTexts } from './long-jobs.js';
+import { outlastsLease } from '../../measure/metrics/warnings/troubles.js';
 
 /** Returns the zone that all faults have hit, counted from 0. Null if there is no such zone. */
 export function lostZone(runs: readonly RunResult[]): number | null {

@@ -130,9 +130,10 @@ describe('a run with faults', () => {
     );
     expect(places).toEqual([...places].sort((a, b) => a - b));
     expect(places[0]).toBeGreaterThan(0);
-    expect(output.slice(-6, -2)).toEqual([
+    expect(output.slice(-7, -2)).toEqual([
       'To repeat this run with the same seed (3735928559):',
       '  npx lockbench --plan results/20260302T101530Z-redlock-3735928559/plan.json',
+      'Warning codes: exclusion-untested',
       'Results: results/20260302T101530Z-redlock-3735928559',
       '',
     ]);

@@ -1,7 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import type { Result, RunResult } from '../../contract/index.js';
 import { missedFaults } from '../../verify/checks/shared/run-checks.js';
-import { calm, control, failed, fault, findingsOf, passed, result, run, undecided } from './testing.js';
+import {
+  calm,
+  control,
+  failed,
+  fault,
+  findingsOf,
+  passed,
+  result,
+  run,
+  undecided,
+  withSetupWarnings,
+} from './testing.js';
 
 type Changes = NonNullable<Parameters<typeof run>[1]>;
 
@@ -79,11 +90,11 @@ describe('a result', () => {
     const of = result([run('redlock', { verdicts: [failed('mutual-exclusion', 3)], ...changes })], {
       partial: true,
       exitCode: 130,
-      warnings: ['900 of 2000 arrivals per second were served'],
+      ...withSetupWarnings('900 of 2000 arrivals per second were served'),
     });
     expect(said(of)).toEqual([
+      'warning 900 of 2000 arrivals per second were served',
       'warning redlock: server 1 went away',
-      'warning redlock: 900 of 2000 arrivals per second were served',
     ]);
   });
 

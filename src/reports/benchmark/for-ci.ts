@@ -7,7 +7,8 @@ import { evidenceItemsOf, reasonOf, sentence } from '../shared/evidence.js';
 import { type ChartPoint, type JunitCase, type TestSuite } from '../shared/page.js';
 import { baselineCases } from './baseline.js';
 import { libraryOf } from './run-facts.js';
-import { isUndecided, loadOfThreshold, thresholdText } from './facts.js';
+import { loadOfThreshold, thresholdText } from './facts.js';
+import { isUndecided } from '../../measure/metrics/status.js';
 
 export interface SuiteTexts {
   summary(run: RunResult): string;

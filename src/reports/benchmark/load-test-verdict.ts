@@ -1,7 +1,10 @@
 /** Builds the verdict of a benchmark, a sweep or several stored runs. */
 import type { Page } from '../shared/page.js';
-import { verdictOf } from '../shared/status.js';
-import { outcomeOf, type Ending, type LoadTestVerdict, type Overview } from '../shared/verdict.js';
+import type { Result, ResultAssessment } from '../../contract/index.js';
+import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
+import { verdictText } from '../shared/status.js';
+import { exitLineOf, troubleText } from './exit-line.js';
+import { outcomeOf, type LoadTestVerdict, type Overview } from '../shared/verdict.js';
 
 export const mostConclusions = 3;
 /** A first statement with up to this many characters follows the warning on the verdict's line. */
@@ -14,11 +17,10 @@ export interface OverviewParts extends Pick<Overview, 'title' | 'caveats'> {
   readonly coversWarning?: boolean;
 }
 
-export interface VerdictParts extends Pick<LoadTestVerdict, 'warning'>, Pick<Page, 'blocks'> {
-  readonly exitCode: number;
-  /** False if mutual exclusion was not tested in some run. */
-  readonly isDecided: boolean;
-  readonly ending: Ending | null;
+export interface VerdictParts extends Pick<Result, 'exitCode' | 'runs'>, Pick<Page, 'blocks'> {
+  readonly assessment: ResultAssessment;
+  /** The sentences before the last line of a terminal. Null for a report without that line. */
+  readonly conclusions: readonly string[] | null;
 }
 
 /** Names the first warning among the blocks, and counts the others. */
@@ -39,8 +41,11 @@ function warningTexts(blocks: Page['blocks'], verdict: string): readonly string[
 
 export function loadTestVerdict(
   { title, caveats, statements, coversWarning = false }: OverviewParts,
-  { exitCode, isDecided, warning, ending, blocks }: VerdictParts,
+  { assessment, exitCode, runs, conclusions, blocks }: VerdictParts,
 ): LoadTestVerdict {
+  const warning = assessment.status === 'WARN' ? troubleText(assessment, runs) : null;
+  const isDecided = assessment.status !== 'INCONCLUSIVE' && !runs.some(isSafetyInconclusive);
+  const ending = conclusions && { conclusions, exitLine: exitLineOf(assessment, exitCode, runs) };
   const [first = '', ...rest] = new Set(statements);
   const startsWithWarning = warning !== null && !coversWarning;
   const isJoined = !startsWithWarning || first.length <= longestJoined;
@@ -48,7 +53,7 @@ export function loadTestVerdict(
   const others = isJoined ? rest : [first, ...rest];
   const overview = {
     title,
-    status: { verdict: verdictOf({ exitCode, hasWarning: warning !== null }), text },
+    status: { verdict: verdictText(assessment.status, exitCode), text },
     conclusions: others.slice(0, mostConclusions),
     caveats: [...caveats, ...warningTexts(blocks, text)],
     more: others.slice(mostConclusions),

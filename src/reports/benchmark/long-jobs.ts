@@ -2,45 +2,27 @@
 import { formatPercent, formatSettingMs } from '../../base/units.js';
 import type { RunResult } from '../../contract/index.js';
 import { sharesOf } from '../../measure/metrics/failed.js';
-import { longestJobMs } from '../../rules/hold.js';
-import { subjectOf } from '../../rules/subject.js';
 import { countOf, rangeText } from '../shared/text.js';
 import { runsWithoutLock, shortNamesOf } from './run-facts.js';
-import { notableShare } from './waits.js';
+import { areNotableJobs, notableShare, outlastsLease } from '../../measure/metrics/warnings/troubles.js';
+import { sentenceOf } from '../../measure/metrics/warnings/sentences.js';
 
-/** A single stopped job can come from a stall of the machine. */
-const leastJobs = 2;
 /** The lock counts as busy if jobs ran for at least this share of the time. */
 const busyShare = 0.5;
-
-const isNotable = (run: RunResult, jobs = 0): boolean =>
-  jobs >= leastJobs && jobs >= notableShare * run.requests.succeeded;
-
-/** Returns whether many jobs outlasted their lease, and no fault explains that. */
-export function outlastsLease(run: RunResult): boolean {
-  const isOwnDoing =
-    run.faults.length === 0 ||
-    (longestJobMs(run) >= run.ttlMs && run.latencyUs.extend.count === 0 && run.claims.lease === undefined);
-  return subjectOf(run).recordsHolders && isOwnDoing && isNotable(run, run.cutShortJobs);
-}
-
-export function outlastedText(runs: readonly RunResult[]): string {
-  return `${rangeText(
-    runs.map((run) => sharesOf(run).cutShort),
-    formatPercent,
-  )} of jobs outlasted their lease`;
-}
 
 export function outlastedAnswer(all: readonly RunResult[]): readonly string[] {
   const runs = all.filter(outlastsLease);
   if (runs.length === 0) return [];
+  const text = sentenceOf(
+    runs.map((run) => ({ code: 'lease-outlasted', lock: run.strategy, values: { share: sharesOf(run).cutShort } })),
+  );
   return [
-    `${shortNamesOf(runs)}: ${outlastedText(runs)}, and lockbench stopped them. A job that does not check its lease could overlap the next holder. To test that, add --holder naive.`,
+    `${shortNamesOf(runs)}: ${text}, and lockbench stopped them. A job that does not check its lease could overlap the next holder. To test that, add --holder naive.`,
   ];
 }
 
 export function assumedLeaseAnswer(all: readonly RunResult[]): readonly string[] {
-  const runs = all.filter((run) => isNotable(run, run.assumedLeaseStops));
+  const runs = all.filter((run) => areNotableJobs(run, run.assumedLeaseStops));
   if (runs.length === 0) return [];
   const shares = runs.map((run) => (run.assumedLeaseStops ?? 0) / run.requests.succeeded);
   return [
@@ -56,7 +38,7 @@ function impossibleLoadText(run: RunResult): string | null {
   const { load, contenders, keys, keyChoice, holdMs, thinkMs, waitMs, throughputHz, retry, claims } = run;
   const gaveUpAfterWait = run.requests.gaveUp > 0 && retry.limit === null && claims.honoursWaitTime !== false;
   if (load.targetHz !== null || keyChoice === 'own' || !gaveUpAfterWait || runsWithoutLock(run)) return null;
-  const isCut = (sharesOf(run).cutShort ?? 0) >= notableShare || isNotable(run, run.assumedLeaseStops);
+  const isCut = (sharesOf(run).cutShort ?? 0) >= notableShare || areNotableJobs(run, run.assumedLeaseStops);
   const others = Math.floor(contenders / keys) - 1;
   const isBusy = ((throughputHz ?? 0) * holdMs) / 1000 >= busyShare * keys;
   if (isCut || !isBusy || others * holdMs - thinkMs <= waitMs) return null;

@@ -18,7 +18,8 @@ import {
   sharedRetryHeading,
   uncontendedHeading,
 } from './loads.js';
-import { atLeast, notableShare } from './waits.js';
+import { atLeast } from './waits.js';
+import { notableShare } from '../../measure/metrics/warnings/troubles.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { isMetricLowerBound } from '../../measure/metrics/exported.js';
 import { sum } from '../../base/sum.js';

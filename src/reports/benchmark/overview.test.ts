@@ -4,7 +4,18 @@ import html from '../html.js';
 import markdown from '../markdown.js';
 import table from '../table.js';
 import { runPage } from './page.js';
-import { control, failed, failing, fault, rendered, result, round, run, type RunChanges } from './testing.js';
+import {
+  control,
+  failed,
+  failing,
+  fault,
+  rendered,
+  result,
+  round,
+  run,
+  type RunChanges,
+  withSetupWarnings,
+} from './testing.js';
 import { overviewIn } from '../shared/testing.js';
 
 const overviewOf = (runs: readonly RunResult[], changes: Partial<Result> = {}) =>
@@ -58,7 +69,9 @@ describe('the overview of a benchmark', () => {
   });
 
   it('points to the warnings', () => {
-    expect(overviewOf([run('a')], { warnings: ['disk full'] }).caveats.at(-1)).toBe('Warning, see below: disk full.');
+    expect(overviewOf([run('a')], withSetupWarnings('disk full')).caveats.at(-1)).toBe(
+      'Warning, see below: disk full.',
+    );
   });
 
   it('starts the Markdown report', () => {

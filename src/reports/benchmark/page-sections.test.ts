@@ -5,7 +5,17 @@ import { cleanSearch } from '../scorecard/cards.testing.js';
 import { caseLinesOf } from '../shared/lines.testing.js';
 import type { Page } from '../shared/page.js';
 import { checkedPage, runPage } from './page.js';
-import { failed, findingsOf, freeKey, passed, result, run, undecided, type RunChanges } from './testing.js';
+import {
+  failed,
+  findingsOf,
+  freeKey,
+  passed,
+  result,
+  run,
+  undecided,
+  type RunChanges,
+  withSetupWarnings,
+} from './testing.js';
 import { mainTables } from './lock-page.js';
 
 const pageOf = (...runs: RunResult[]): Page => runPage(result(runs));
@@ -62,7 +72,7 @@ describe('the frame of a report', () => {
 
 describe('the sections', () => {
   it('are only the findings if nothing was measured', () => {
-    expect([pageOf(), runPage(result([], { warnings: ['x'] }))].map(titlesOf)).toEqual([[], ['Findings']]);
+    expect([pageOf(), runPage(result([], withSetupWarnings('x')))].map(titlesOf)).toEqual([[], ['Findings']]);
   });
 
   it('of a calm run have no timeline, rate, thresholds or faults', () => {
@@ -94,7 +104,7 @@ describe('the sections', () => {
 
   it('of checked records have failures, then doubts, then checks without a result', () => {
     const verdicts = [undecided('overstay', 'it hung'), failed('accounting', 1, ['a gap']), failed('own', 1)];
-    const { blocks } = checkedPage(result([run('a', { verdicts })], { warnings: ['a file is missing'] }), () => []);
+    const { blocks } = checkedPage(result([run('a', { verdicts })], withSetupWarnings('a file is missing')), () => []);
     expect(blocks[0]).toMatchObject({ kind: 'diagnostic', name: '[own]' });
     expect(blocks.find((block) => block.kind === 'findings')?.findings.map(({ text }) => text)).toEqual([
       'the run is inconclusive, because a gap',

@@ -3,7 +3,19 @@ import type { LockFinding, ThresholdResult } from '../../contract/index.js';
 import { cleanSearch } from '../scorecard/cards.testing.js';
 import { caseLinesOf, csvRowsOf, textsOf } from '../shared/lines.testing.js';
 import { checkedPage, runPage } from './page.js';
-import { control, failed, fault, passed, result, round, run, series, undecided, type RunChanges } from './testing.js';
+import {
+  control,
+  failed,
+  fault,
+  passed,
+  result,
+  round,
+  run,
+  series,
+  undecided,
+  type RunChanges,
+  withSetupWarnings,
+} from './testing.js';
 import type { Block } from '../shared/page.js';
 
 const limit = (text: string, ok: boolean, observed: number | null = 7) =>
@@ -146,7 +158,7 @@ it('says where it ran, and how to repeat it', () => {
 });
 
 it('says nothing about speed if only the records are checked', () => {
-  const page = checkedPage(result([run('a')], { warnings: ['a file is missing'] }), () => []);
+  const page = checkedPage(result([run('a')], withSetupWarnings('a file is missing')), () => []);
   expect(textsOf(page)).toEqual([
     'No lock was held by two clients at the same time (31,204 acquires checked).',
     'Control run with no lock: 41 % of jobs overlapped, so violations are detectable.',

@@ -1,3 +1,6 @@
+import { verdictText } from '../shared/status.js';
+import { namesOf } from './run-facts.js';
+import { assessResult } from '../../measure/metrics/status.js';
 import { omit } from '../../base/omit.js';
 import type { Result, RunResult, StoredHistograms } from '../../contract/index.js';
 import { appSubject, subjectOf } from '../../rules/subject.js';
@@ -5,18 +8,13 @@ import { type Facts, type Page } from '../shared/page.js';
 import { safetyAnswer } from './answer.js';
 import { appReport } from './app-page.js';
 import { withBaselineAnswer } from './baseline.js';
-import { findingsBlock, type SubjectReport } from './common-page.js';
+import { explained, findingsBlock, type SubjectReport } from './common-page.js';
 import { type LogLines } from './errors.js';
 import { checkFacts } from './facts.js';
 import { lockReport } from './lock-page.js';
-import { createFinding } from './run-facts.js';
-import { uncheckedBugs } from './simulated.js';
 import { harmFindings, invalidityFindings, undecidedFindings } from './verdicts.js';
-import { withViolations } from './violations.js';
-import { storedWarningTexts } from './warnings.js';
-import { exitLineOf } from './exit-line.js';
+import { warningFindings } from './warnings.js';
 import { loadTestVerdict } from './load-test-verdict.js';
-import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 
 /** Only `lockbench report` with several folders can mix locks and applications. */
 export function reportFor(runs: readonly RunResult[]): SubjectReport {
@@ -34,29 +32,27 @@ export function runPage(
 ): Page {
   const report = reportFor(result.runs);
   const content = report.page(result, logLines);
-  const { exitCode, runs } = result;
-  const { exitLine, warning } = exitLineOf(exitCode, runs);
-  const verdict = loadTestVerdict(report.overview(content, result), {
-    exitCode,
-    isDecided: !runs.some(isSafetyInconclusive),
-    warning,
-    ending: { conclusions: [], exitLine },
-    blocks: content.blocks,
-  });
-  return withBaselineAnswer({ ...content, verdict, histograms }, result);
+  const assessment = assessResult(result);
+  const parts = { ...result, assessment, conclusions: [], blocks: content.blocks };
+  const verdict = loadTestVerdict(report.overview(content, result), parts);
+  return withBaselineAnswer({ ...content, verdict, warnings: assessment.warnings, histograms }, result);
 }
 
 /** Creates the report of `bench check`, which contains only the results of the checks. */
 export function checkedPage(result: Result, histograms: () => readonly StoredHistograms[]): Page {
   const checks: Facts = { kind: 'facts', title: 'Checks', facts: checkFacts(result) };
-  const missing = storedWarningTexts(result).map((text) => createFinding('warning', null, text));
+  const missing = warningFindings(result.recordedWarnings);
   const invalid = result.runs.flatMap(invalidityFindings);
   const findings = [...result.runs.flatMap(harmFindings), ...invalid, ...missing, ...undecidedFindings(result)];
-  const page = runPage(result, histograms);
+  const page = runPage(omit(result, 'baseline'), histograms);
+  const status = {
+    verdict: verdictText(assessResult(result).status, result.exitCode),
+    text: `${namesOf(result.runs) || 'No lock'}: the records were checked again`,
+  };
   return {
     ...omit(page, 'notes'),
-    verdict: { kind: 'plain', outcome: page.verdict.outcome },
-    answer: [...safetyAnswer(result), ...uncheckedBugs(result.runs)],
-    blocks: [...withViolations(result.runs, [checks]), ...findingsBlock(findings)],
+    verdict: { kind: 'status', outcome: page.verdict.outcome, status },
+    answer: safetyAnswer(result),
+    blocks: [...explained(result.runs, [checks]), ...findingsBlock(findings)],
   };
 }

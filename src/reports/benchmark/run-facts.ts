@@ -6,13 +6,10 @@ import type { EvidenceItem, Finding, Level } from '../shared/page.js';
 import { groupBy, inWords, plural } from '../shared/text.js';
 import { assess, exitCodeOf } from '../../measure/metrics/assessment.js';
 import { subjectOf } from '../../rules/subject.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 
-/**
- * Returns whether this is the control run, `--strategy none`. It uses no lock, so the checks should find violations.
- */
-export function runsWithoutLock(run: RunResult): boolean {
-  return run.topology.kind === 'none' && !run.claims.exclusion;
-}
+export { runsWithoutLock };
+export { isRamp, windowMs } from '../../measure/metrics/warnings/of-measurement.js';
 
 /** Returns whether a run is valid, has no violations and meets all thresholds. */
 export function hasPassed(run: RunResult): boolean {
@@ -41,7 +38,6 @@ export function damageOf({ harm }: RunResult): RunResult['harm'] {
   return harm === null || harm.count === 0 || harm.costOnly ? null : harm;
 }
 
-export const isRamp = ({ load }: RunResult): boolean => load.rampToHz !== undefined;
 export const hasFaults = (runs: readonly RunResult[]): boolean => runs.some(({ faults }) => faults.length > 0);
 export const wasHit = ({ faults }: RunResult): boolean => faults.some(({ effective }) => effective);
 
@@ -80,11 +76,6 @@ export function trialsText({ count, violated }: NonNullable<RunResult['trials']>
 
 export function roundsWord({ trials }: RunResult, count = 2): string {
   return plural(count, trials === null ? 'round' : 'trial');
-}
-
-/** Returns the length of one measurement in ms. `durationMs` is the total length of all repetitions. */
-export function windowMs({ durationMs, repeats }: RunResult): number {
-  return durationMs / Math.max(1, repeats.length);
 }
 
 /** Returns text such as "cut (master 2, master 4)". */

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Result, StoredHistograms } from '../../contract/index.js';
 import { csvRowsOf, textsOf } from '../shared/lines.testing.js';
 import { severalRunsPage } from './several.js';
-import { failed, result, run } from './testing.js';
+import { failed, result, run, withSetupWarnings } from './testing.js';
 import type { Outcome } from '../shared/verdict.js';
 import type { Page } from '../shared/page.js';
 
@@ -42,9 +42,9 @@ it('gives the histograms the names of the rows', () => {
 
 it('keeps the seed, the folder, the machine and the warnings of each run', () => {
   const page = pageOf(
-    result([run('a'), run('b')], { seed: 1, folder: 'first', warnings: ['disk full'] }),
+    result([run('a'), run('b')], { seed: 1, folder: 'first', ...withSetupWarnings('disk full') }),
     result([run('c')], { seed: 2, folder: null, environment: { ...environment, cores: 2 } }),
-    result([run('d')], { seed: 3, folder: 'third', warnings: ['clock slow'] }),
+    result([run('d')], { seed: 3, folder: 'third', ...withSetupWarnings('clock slow') }),
   );
   expect(page.intro).toEqual([
     expect.stringMatching(/^first \(a, b\): lockbench 0\.1\.0, seed 1, /),

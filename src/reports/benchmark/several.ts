@@ -1,3 +1,4 @@
+import { assessResult } from '../../measure/metrics/status.js';
 import { exitCodes, mostSeriousExitCode, type Result, type StoredHistograms } from '../../contract/index.js';
 import type { Page } from '../shared/page.js';
 import { omit } from '../../base/omit.js';
@@ -7,8 +8,7 @@ import { historyAnswer, historyTrends } from './history.js';
 import { figureTexts, safetyCaveats, titleOf } from './overview.js';
 import { reportFor, runPage } from './page.js';
 import { runTags } from './run-names.js';
-import { hasFailed, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
-import { exitLineOf } from './exit-line.js';
+import { hasFailed } from '../../measure/metrics/assessment.js';
 import { loadTestVerdict } from './load-test-verdict.js';
 
 export interface StoredRun {
@@ -34,7 +34,13 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
       const tag = tagOf(result, one.strategy);
       return tag === '' ? one : { ...one, strategy: `${one.strategy} (${tag})` };
     };
-    return { result: { ...result, runs: result.runs.map(rename) }, histograms: () => histograms().map(rename) };
+    const recordedWarnings = result.recordedWarnings.map((warning) =>
+      warning.lock === null ? warning : { ...warning, lock: rename({ strategy: warning.lock }).strategy },
+    );
+    return {
+      result: { ...result, recordedWarnings, runs: result.runs.map(rename) },
+      histograms: () => histograms().map(rename),
+    };
   });
   const results = renamed.map(({ result }) => result);
   const pages = results.map((result) => runPage(result));
@@ -44,7 +50,7 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
     exitCode: jointExitCode(results),
     environment: { ...results[0].environment, servers: results.flatMap(({ environment }) => environment.servers) },
     folder: null,
-    warnings: results.flatMap(({ warnings }) => warnings),
+    recordedWarnings: results.flatMap(({ recordedWarnings }) => recordedWarnings),
     runs: results.flatMap(({ runs }) => runs),
     comparisons: [],
   };
@@ -63,10 +69,9 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
     ...joint,
     answer,
     verdict: loadTestVerdict(overview, {
-      exitCode: all.exitCode,
-      isDecided: !all.runs.some(isSafetyInconclusive),
-      warning: exitLineOf(all.exitCode, all.runs).warning,
-      ending: null,
+      ...all,
+      assessment: assessResult(all),
+      conclusions: null,
       blocks: joint.blocks,
     }),
     notes: [...noted('always', [chance]), ...tableNotes(all.runs)],

@@ -46,16 +46,6 @@ export function bugAnswer(run: RunResult): string[] {
     .map((one) => withFullStop(`${failed}: ${sentence(one)}`));
 }
 
-/** Names the bugs that `lockbench check` cannot see, because it reads only the records of the benchmark. */
-export function uncheckedBugs(runs: readonly RunResult[]): readonly string[] {
-  return simulatedLocks(runs)
-    .filter((run) => bugsOf(run).length > 0)
-    .map(
-      (run) =>
-        `${run.strategy}: the simulation before this run found ${countOf(bugsOf(run).length, 'bug')}. This check reads only the benchmark's records, so its exit code ignores the simulation.`,
-    );
-}
-
 /** Returns the results of the simulation that belong above the tables, although they change no exit code. */
 export function simulationCaveats(run: SimulatedLock): readonly string[] {
   const { strategy, lockTest } = run;

@@ -250,6 +250,7 @@ export function result(runs: readonly RunResult[], changes: Partial<Result> = {}
       clients: { ioredis: '6.0.0', 'node-redis': '6.3.1' },
     },
     warnings: [],
+    recordedWarnings: [],
     runs,
     comparisons: [],
     tailComparisons: [],
@@ -403,3 +404,8 @@ export function point(
   };
   return { ...series([100])[0], tMs: 1000 * second, planned: all, ...changes };
 }
+
+/** Returns the part of a result with these warnings about the whole run. */
+export const withSetupWarnings = (...texts: string[]): Pick<Result, 'recordedWarnings'> => ({
+  recordedWarnings: texts.map((text) => ({ code: 'setup', lock: null, values: { text } })),
+});

@@ -1,4 +1,5 @@
 /** The columns and notes about waits. A failure is no quick success, and an unfinished wait is only a lower bound. */
+import { notableShare } from '../../measure/metrics/warnings/troubles.js';
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { FaultRecord, RunResult } from '../../contract/index.js';
 import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
@@ -12,9 +13,6 @@ import { subjectOf } from '../../rules/subject.js';
 
 export const phases = ['before', 'during', 'after'] as const;
 export type Phase = (typeof phases)[number];
-
-/** Failures get a sentence from this share of the requests. The table shows each share. */
-export const notableShare = 0.01;
 
 export const hasManyFailures = (run: RunResult): boolean => (failedShare(run) ?? 0) >= notableShare;
 

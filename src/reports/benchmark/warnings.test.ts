@@ -1,3 +1,4 @@
+import { warningsOfSentences } from '../../stored/warnings.js';
 import { expect, it } from 'vitest';
 import { defaultRetry, type Resources } from '../../contract/index.js';
 import table from '../table.js';
@@ -55,8 +56,8 @@ it('does not say that --retry had no effect if its delay has starved a client', 
 
 it('the short report drops no warning, and has each kind once', () => {
   const runs = kinds.map(([, changes], at) => run(`l${at}`, changes));
-  const warnings = ['l0: 3 jobs were slow', 'l1: 4 jobs were slow'];
-  const text = table.render(runPage(result(runs, { warnings })), { columns: 80, colour: false, brief: true });
+  const recordedWarnings = warningsOfSentences(['l0: 3 jobs were slow', 'l1: 4 jobs were slow'], runs);
+  const text = table.render(runPage(result(runs, { recordedWarnings })), { columns: 80, colour: false, brief: true });
   const lines = text.match(/^warning.*/gm);
   expect(lines).toHaveLength(kinds.length + 1);
   expect(lines).toContain('warning (l0, l1): 3 jobs were slow (and 1 similar)');

@@ -42,6 +42,7 @@ function diagnosticOf(changes: readonly MetricChange[], label: string): Diagnost
     level: mark === 'worse' ? 'violation' : 'warning',
     label,
     name: `[${changes.map(({ name }) => name).join(', ')}]`,
+    ...(mark !== 'worse' && { warningCodes: changes.map(({ name }) => name) }),
     summary: text,
     ...(source && { place: `${source.file}:${source.line}`, source }),
     explanation,

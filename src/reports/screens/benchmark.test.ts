@@ -41,14 +41,20 @@ it.each([table, markdown, html])(
   },
 );
 
-it('lockbench check says that it does not repeat a simulation that found a bug', () => {
-  const answerOf = (name: string): string => checkedPage(resultOf(name), () => []).answer.join(' ');
-  expect(answerOf('benchmark-bug')).toContain('the simulation before this run found 1 bug');
-  expect(answerOf('benchmark-default')).not.toContain('simulation');
+it('lockbench check shows the bug that the simulation found', () => {
+  const page = checkedPage(resultOf('benchmark-bug'), () => []);
+  expect(printed(table, page)).toMatch(/^FAIL {2}lock: [^]*^bug \[late-release]/m);
+  expect(
+    printed(
+      table,
+      checkedPage(resultOf('benchmark-default'), () => []),
+    ),
+  ).toMatch(/^PASS {2}redlock: /);
 });
 
 it('the last line of a pass says if mutual exclusion was not tested', () => {
-  const untested = { ...resultOf('benchmark-threshold'), exitCode: 0 };
+  const missed = resultOf('benchmark-threshold');
+  const untested = { ...missed, exitCode: 0, runs: missed.runs.map((run) => ({ ...run, thresholds: [] })) };
   expect(exitLineIn(runPage(untested))).toBe('PASS (exit 0). Mutual exclusion was not tested.');
   const mixed = { ...untested, runs: [...untested.runs, ...resultOf('benchmark-default').runs] };
   expect(exitLineIn(runPage(mixed))).toBe('PASS (exit 0). Mutual exclusion was not tested in 1 of 2 runs.');

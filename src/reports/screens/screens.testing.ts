@@ -1,5 +1,5 @@
 /** Compares whole terminal reports with the snapshots in `test-data/screens/`, where their wording is reviewed. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { readSource } from '../shared/code-frame.js';
@@ -23,3 +23,7 @@ export async function expectScreen(name: string, page: Page): Promise<void> {
   expect(screen).not.toMatch(/ $/m);
   await expect(screen).toMatchFileSnapshot(join(folder, `${name}.txt`));
 }
+
+/** Returns the names of all stored results. */
+export const storedScreens = (): string[] =>
+  readdirSync(folder).flatMap((file) => (file.endsWith('.json') ? file.slice(0, -'.json'.length) : []));

@@ -1,3 +1,4 @@
+import { assessmentOf } from './assessment.js';
 import type { Page } from './page.js';
 
 /**
@@ -5,9 +6,14 @@ import type { Page } from './page.js';
  * @param texts One sentence for each kind of side effect.
  */
 export function withBlocked(page: Page, texts: readonly string[]): Page {
-  const { warnings = [] } = Object(page.document) as { readonly warnings?: readonly unknown[] };
-  const missing = texts.filter((text) => !warnings.includes(text));
+  const { warnings } = assessmentOf(page);
+  const missing = texts.filter((text) => !warnings.some(({ message }) => message === text));
   if (missing.length === 0) return page;
   const findings = missing.map((text) => ({ level: 'warning', labels: [], text, evidence: [] }) as const);
-  return { ...page, blocks: [...page.blocks, { kind: 'findings', title: 'Blocked side effects', findings }] };
+  const blocked = { code: 'blocked-effect', lock: null, affectsStatus: false };
+  return {
+    ...page,
+    warnings: [...warnings, ...missing.map((text) => ({ ...blocked, values: { text }, message: text }))],
+    blocks: [...page.blocks, { kind: 'findings', title: 'Blocked side effects', findings }],
+  };
 }

@@ -84,6 +84,8 @@ export interface Diagnostic extends AnyBlock {
   readonly label: string;
   /** The name that `--accept` takes, and the affected lock or calls, such as "[race] in pay". */
   readonly name: string;
+  /** The codes under which other formats list this warning. Missing for a bug, and for what the user has accepted. */
+  readonly warningCodes?: readonly string[];
   readonly summary: string;
   /** The source location to print, such as "src/lock.mjs:11". */
   readonly place?: string | undefined;

@@ -35,6 +35,7 @@ export function diagnosticOf(finding: LockFinding, options: DiagnosticOptions = 
     level: finding.isMistake ? 'violation' : 'warning',
     label: options.label ?? labelOf(finding),
     name: subject === '' ? `[${name}]` : `[${name}] in ${subject}`,
+    ...(!finding.isMistake && !finding.isAccepted && { warningCodes: [name] }),
     summary: explanation?.summary ?? findingSentence(finding),
     // A path outside the project, such as a temporary checkout, would mean nothing to the reader.
     place: source === undefined || source.file.startsWith('..') ? finding.place : `${source.file}:${source.line}`,

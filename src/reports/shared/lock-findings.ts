@@ -1,4 +1,5 @@
 /** Formats the findings about a lock as sentences. Shows a fix only if a replay has proven it. */
+import { isReportedWarning } from '../../rules/lock-warnings.js';
 import { basename } from 'node:path';
 import type { Leak, Origin, LockFinding, LockFindingName, LockTest, LockTestPart } from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
@@ -109,16 +110,10 @@ export function untestedText(untested: readonly LockTestPart[]): string {
   return `inconclusive: ${untestedParts(untested)}`;
 }
 
-/**
- * Returns the warnings worth reporting, the serious ones first. A crashed client's lock is reported only if it stays
- * for more than two TTLs, because a shorter time is normal.
- */
-export function warningsOf({ findings, ttlMs }: Pick<LockTest, 'findings' | 'ttlMs'>): readonly LockFinding[] {
-  const usualMs = findings.some(({ name }) => name === 'longer-ttl') ? Infinity : 2 * ttlMs;
-  const warnings = findings.filter(
-    ({ name, isMistake, isAccepted, ms = 0 }) =>
-      !isMistake && !isAccepted && (name !== 'kept-after-death' || ms > usualMs),
-  );
+/** Returns the warnings worth reporting, the serious ones first. */
+export function warningsOf(test: Pick<LockTest, 'findings' | 'ttlMs'>): readonly LockFinding[] {
+  const { findings } = test;
+  const warnings = findings.filter((finding) => isReportedWarning(finding, test));
   return [...new Set([...graveNotes(findings), ...warnings])];
 }
 

@@ -14,9 +14,19 @@ import type { AnyBlock, Diagnostic, EvidenceItem, LabelledLines, Lanes, Trace } 
 import type { Subject } from '../../rules/subject.js';
 import type { PageVerdict } from './verdict.js';
 
+export interface PageWarning {
+  readonly code: string;
+  readonly lock: string | null;
+  readonly values: object;
+  readonly affectsStatus: boolean;
+  readonly message: string;
+}
+
 export interface Page {
   readonly title: string;
   readonly verdict: PageVerdict;
+  /** The warnings of the result's assessment. Default: one for each diagnostic that is a warning */
+  readonly warnings?: readonly PageWarning[];
   /** The main result in a few sentences. Can be empty. */
   readonly answer: readonly string[];
   /** The sentences below the tables. */

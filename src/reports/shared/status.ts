@@ -1,5 +1,6 @@
 /** The first line of a report that passes or fails. Its verdict comes from the exit code, so the two always agree. */
-import { exitCodes } from '../../contract/index.js';
+import { exitCodes, type RunStatus } from '../../contract/index.js';
+import { statusOfExitCode } from '../../measure/metrics/status.js';
 import { formatCount } from '../../base/units.js';
 import { plural } from './text.js';
 
@@ -28,10 +29,14 @@ export interface StatusParts {
   readonly remarks?: readonly string[];
 }
 
-export function verdictOf(parts: Omit<StatusParts, 'subject'>): Status['verdict'] {
-  const { exitCode, isConclusive = true, hasWarning = false } = parts;
-  if (exitCode === exitCodes.threshold || exitCode === exitCodes.violation) return 'FAIL';
-  if (exitCode !== exitCodes.ok) return 'INCONCLUSIVE';
+/** Returns a status as reports print it. An exit code of 0 is named, unless the status is PASS. */
+export function verdictText(status: RunStatus, exitCode: number): Status['verdict'] {
+  if (status === 'WARN') return 'WARN (exit 0)';
+  return status === 'INCONCLUSIVE' && exitCode === exitCodes.ok ? 'INCONCLUSIVE (exit 0)' : status;
+}
+
+function verdictOf({ exitCode, isConclusive = true, hasWarning = false }: StatusParts): Status['verdict'] {
+  if (exitCode !== exitCodes.ok) return verdictText(statusOfExitCode(exitCode), exitCode);
   if (!isConclusive) return 'INCONCLUSIVE (exit 0)';
   return hasWarning ? 'WARN (exit 0)' : 'PASS';
 }

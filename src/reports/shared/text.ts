@@ -1,7 +1,8 @@
 import { printable } from '../../base/terminal-text.js';
 import { splitAtCommand } from '../../base/command-line.js';
 import { stringWidth } from './width.js';
-import { formatCount } from '../../base/units.js';
+
+export { countOf, inWords, plural, rangeText } from '../../base/words.js';
 
 /**
  * Wraps text to `width` characters. A shell command at the end of the text gets its own line and is never wrapped.
@@ -40,31 +41,6 @@ export function chunks(word: string, size: number): string[] {
     if (stringWidth(parts.at(-1) + segment) > size) parts.push(segment);
     else parts[parts.length - 1] += segment;
   return parts;
-}
-
-/** Returns text such as `a`, `a and b`, or `a, b and c`. */
-export function inWords(items: readonly string[], conjunction: 'and' | 'or' = 'and'): string {
-  if (items.length < 2) return items.join('');
-  return `${items.slice(0, -1).join(', ')} ${conjunction} ${items[items.length - 1]}`;
-}
-
-export function plural(count: number, one: string, many = `${one}s`): string {
-  return count === 1 ? one : many;
-}
-
-/** Returns text such as `1 bug` or `1,200 bugs`. */
-export function countOf(count: number, noun: string): string {
-  return `${formatCount(count)} ${plural(count, noun)}`;
-}
-
-/** Returns the lowest and the highest known value, such as `3 to 5`, or one value if they look the same. */
-export function rangeText(
-  values: readonly (number | null | undefined)[],
-  format: (value: number | null) => string = formatCount,
-): string {
-  const known = values.flatMap((value) => value ?? []);
-  if (known.length === 0) return format(null);
-  return [...new Set([format(Math.min(...known)), format(Math.max(...known))])].join(' to ');
 }
 
 export function groupBy<T>(items: readonly T[], textOf: (item: T) => string): [text: string, items: T[]][] {

@@ -1,17 +1,17 @@
 /** The answer of a sweep: the values that passed, or those with the lowest p99 and the highest throughput. */
 import { formatRate, formatUs } from '../../base/units.js';
-import { exitCodes, type RunResult } from '../../contract/index.js';
+import { type RunResult, type RunStatus } from '../../contract/index.js';
 import { rankedTails } from '../../measure/metrics/tail.js';
 import { settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
 import { subjectOf } from '../../rules/subject.js';
-import { briefWarningOf, exitLineOf } from '../benchmark/exit-line.js';
+import { briefTroubleOf, troubleText } from '../benchmark/exit-line.js';
 import { metricCell } from '../benchmark/main-table.js';
 import { hasPassed, throughputOf } from '../benchmark/run-facts.js';
 import { unrankedTexts } from '../benchmark/speed.js';
 import { capitalised, countOf, groupBy, inWords } from '../shared/text.js';
 import { measuredLocks, resultsOf, type Measured } from './measured.js';
 import { appsRanking } from '../benchmark/apps-ranking.js';
-import { hasGoal, resultOfValue, type ValueResult } from './results.js';
+import { hasGoal, assessValue } from './results.js';
 
 /** A sentence counts its further values after this many. */
 const mostValues = 12;
@@ -29,10 +29,11 @@ function valuesText<T extends Pick<Measured, 'settings'>>(
 }
 
 /** Names what went wrong in a run that exits with 0, because a reader is likely to choose its value. */
-function drawbacksOf({ run }: Measured): string {
+function drawbacksOf(measured: Measured): string {
+  const { run } = measured;
   const outage = metricCell('outage', run);
   const drawbacks = [
-    exitLineOf(exitCodes.ok, [run]).warning,
+    troubleText(assessValue(measured), [run]),
     outage.value && `outage ${outage.text}`,
     subjectOf(run).recordsHolders && run.cutShortJobs && `${countOf(run.cutShortJobs, 'job')} cut short`,
   ].filter(Boolean);
@@ -41,18 +42,19 @@ function drawbacksOf({ run }: Measured): string {
 
 /** Returns the words before "with --ttl 1s". A warning is named by its reason, such as "Did not recover". */
 function resultWords(one: Measured): string {
-  const words = { FAIL: 'failed', INCONCLUSIVE: 'inconclusive', WARN: briefWarningOf(one.run), PASS: 'passed' };
-  return capitalised(words[resultOfValue(one)] ?? 'warning');
+  const assessment = assessValue(one);
+  const words = { FAIL: 'failed', INCONCLUSIVE: 'inconclusive', WARN: briefTroubleOf(assessment), PASS: 'passed' };
+  return capitalised(words[assessment.status] ?? 'warning');
 }
 
 /** Says which values had which result, the worst result first. */
 function outcomeText(measured: readonly Measured[]): string {
-  const order: readonly ValueResult[] = ['FAIL', 'INCONCLUSIVE', 'WARN', 'PASS'];
-  const sorted = order.flatMap((result) => measured.filter((one) => resultOfValue(one) === result));
+  const order: readonly RunStatus[] = ['FAIL', 'INCONCLUSIVE', 'WARN', 'PASS'];
+  const sorted = order.flatMap((result) => measured.filter((one) => assessValue(one).status === result));
   return groupBy(sorted, resultWords)
     .map(
       ([words, of]) =>
-        `${words} with ${resultOfValue(of[0]) === 'PASS' ? valuesText(of, drawbacksOf) : valuesText(of)}.`,
+        `${words} with ${assessValue(of[0]).status === 'PASS' ? valuesText(of, drawbacksOf) : valuesText(of)}.`,
     )
     .join(' ');
 }

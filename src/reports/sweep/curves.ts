@@ -1,4 +1,5 @@
 /** Builds the charts for a series of benchmarks. Each chart has one of the varied options on the x-axis. */
+import { assessAlone } from '../../measure/metrics/status.js';
 import type { RunResult } from '../../contract/index.js';
 import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
 import { settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
@@ -7,7 +8,6 @@ import type { Trend, TrendCurve } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { bendFactor, bendOf, highPercentile, loadHz, runsWith } from './load.js';
 import { isValid, measuredLocks, without } from './measured.js';
-import { briefWarningOf } from '../benchmark/exit-line.js';
 
 /** Maximum number of curves in one chart. With more, some of them would have the same colour. */
 const curveLimit = 7;
@@ -90,7 +90,7 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
 
 const hasMissed = (run: RunResult): boolean => isValid(run) && !hasPassed(run);
 
-const hasWarned = (run: RunResult): boolean => hasPassed(run) && briefWarningOf(run) !== null;
+const hasWarned = (run: RunResult): boolean => assessAlone(run, false).status === 'WARN';
 
 function marksOf(found: SweepCurve['found']): Pick<TrendCurve, 'failed' | 'warned'> {
   return {

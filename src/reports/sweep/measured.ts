@@ -1,3 +1,4 @@
+import { lacksRecords } from '../../measure/metrics/status.js';
 import type { Result, RunResult, Settings } from '../../contract/index.js';
 import { type Sweep, settingsText } from '../../measure/sweeps/sweep.js';
 import { assess } from '../../measure/metrics/assessment.js';
@@ -15,8 +16,6 @@ export function resultsOf({
 }: Pick<Sweep, 'runs'>): readonly { readonly settings: Settings; readonly result: Result }[] {
   return runs.flatMap(({ settings, result }) => (result === null ? [] : { settings, result }));
 }
-
-export const lacksRecords = ({ partial, endedEarly }: Result): boolean => partial && endedEarly === null;
 
 /** Groups the results of a series of benchmarks by lock name. */
 export function measuredLocks(sweep: Pick<Sweep, 'runs'>): ReadonlyMap<string, readonly Measured[]> {
@@ -45,11 +44,10 @@ export function withSettings(result: Result, settings: Settings): Result {
     strategy: `${run.strategy} ${values}`,
     ...(run.failover && { failover: { ...run.failover, lock: `${run.failover.lock} ${values}` } }),
   }));
-  const warnings = result.warnings.flatMap((text) => {
-    const own = result.runs.find(({ strategy }) => text.startsWith(`${strategy}: `))?.strategy;
-    return own === undefined
-      ? runs.map(({ strategy }) => `${strategy}: ${text}`)
-      : `${own} ${values}${text.slice(own.length)}`;
+  // A warning about the whole run applies only to this value of the sweep, so it gets the names of that value's locks.
+  const recordedWarnings = result.recordedWarnings.flatMap((warning) => {
+    const locks = warning.lock === null ? runs.map(({ strategy }) => strategy) : [`${warning.lock} ${values}`];
+    return locks.map((lock) => ({ ...warning, lock }));
   });
-  return { ...result, runs, warnings, comparisons: [] };
+  return { ...result, runs, recordedWarnings, comparisons: [] };
 }

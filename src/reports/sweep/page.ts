@@ -1,16 +1,15 @@
 /**
  * Builds the report for a sweep. Its table has a row for each combination of option values.
  */
+import { assessResult } from '../../measure/metrics/status.js';
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { rateRangeOf } from '../../measure/sweeps/rate-search.js';
 import { settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
 import { csvTableOf } from '../benchmark/columns.js';
-import { exitLineOf } from '../benchmark/exit-line.js';
 import { sharedRetryHeading } from '../benchmark/loads.js';
 import { loadTexts, safetyCaveats, titleOf } from '../benchmark/overview.js';
 import { runPage } from '../benchmark/page.js';
-import { runsWithoutLock } from '../benchmark/run-facts.js';
 import { noted } from '../shared/first-screen.js';
 import type { Page } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
@@ -18,7 +17,6 @@ import { trendsOf } from './curves.js';
 import { measuredLocks, resultsOf, withSettings } from './measured.js';
 import { goalText } from './rate-answer.js';
 import { reportOfRows } from './rows.js';
-import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { loadTestVerdict } from '../benchmark/load-test-verdict.js';
 
 const noiseRemark = 'Each value was measured in a separate run, so small differences may be noise.';
@@ -29,14 +27,13 @@ export function sweepPage(sweep: Sweep): Page {
   const finished = runs.filter((run) => run.exitCode !== null).length;
   const pages = results.map(({ settings, result }) => runPage(withSettings(result, settings)));
   const csvTables = results.map(({ result }) => csvTableOf(result));
-  const isDecided = results.every(({ result }) =>
-    result.runs.every((run) => runsWithoutLock(run) || !isSafetyInconclusive(run)),
-  );
   const missing = runs.filter(({ exitCode: code, result }) => code !== null && result === null);
   const { statements, conclusions, coversWarning, ...report } = reportOfRows(sweep);
   const isSearch = sweep.thresholds !== undefined;
-  const named = results.flatMap(({ settings, result }) => withSettings(result, settings).runs);
-  const { exitLine, warning } = exitLineOf(exitCode, named, isSearch);
+  const renamed = results.map(({ settings, result }) => withSettings(result, settings));
+  const named = renamed.flatMap((result) => result.runs);
+  const recordedWarnings = renamed.flatMap((result) => result.recordedWarnings);
+  const assessment = assessResult({ exitCode, runs: named, recordedWarnings }, isSearch);
   const caveats = [noiseRemark, ...safetyCaveats(named), ...loadTexts(named, sharedRetryHeading)];
   const kind = isSearch ? 'Highest rate of' : `Sweep of ${inWords(options.map(({ name }) => `--${name}`))} for`;
   const title = titleOf(
@@ -48,8 +45,9 @@ export function sweepPage(sweep: Sweep): Page {
     title: isSearch ? 'Highest rate' : 'Parameter sweep',
     verdict: loadTestVerdict(
       { title, statements, caveats, coversWarning },
-      { exitCode, isDecided, warning, ending: { conclusions, exitLine }, blocks: report.blocks },
+      { assessment, exitCode, runs: named, conclusions, blocks: report.blocks },
     ),
+    warnings: assessment.warnings,
     ...report,
     notes: [...(report.notes ?? []), ...noted('always', repeatRemark(sweep))],
     intro: [

@@ -1,14 +1,12 @@
 /** The result of each value of a sweep, as its own run would end: PASS, WARN, FAIL or INCONCLUSIVE. */
-import { exitCodes, type RunResult } from '../../contract/index.js';
-import { assess, exitCodeOf, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
-import { briefWarningOf } from '../benchmark/exit-line.js';
-import { isUndecided, measuredText } from '../benchmark/facts.js';
+import { assessAlone } from '../../measure/metrics/status.js';
+import { type ResultAssessment, type RunResult, type RunStatus } from '../../contract/index.js';
+import { briefTroubleOf } from '../benchmark/exit-line.js';
+import { measuredText } from '../benchmark/facts.js';
 import { metricCell, violationsCell } from '../benchmark/main-table.js';
 import { hasFaults } from '../benchmark/run-facts.js';
 import type { Cell, Column, Table } from '../shared/page.js';
 import type { Measured } from './measured.js';
-
-export type ValueResult = 'FAIL' | 'INCONCLUSIVE' | 'WARN' | 'PASS';
 
 type MeasuredRun = Pick<Measured, 'run' | 'isIncomplete'>;
 
@@ -16,17 +14,9 @@ type MeasuredRun = Pick<Measured, 'run' | 'isIncomplete'>;
 export const hasGoal = (runs: readonly RunResult[]): boolean =>
   hasFaults(runs) || runs.some(({ thresholds }) => thresholds.length > 0);
 
-export function resultOfValue({ run, isIncomplete }: MeasuredRun): ValueResult {
-  const exitCode = exitCodeOf([run], isIncomplete);
-  if (exitCode === exitCodes.invalid) return 'INCONCLUSIVE';
-  if (exitCode !== exitCodes.ok) return 'FAIL';
-  if (briefWarningOf(run) !== null) return 'WARN';
-  const lacksTest = isSafetyInconclusive(run) || (assess(run).violations === null && run.thresholds.length === 0);
-  if (hasFaults([run]) && lacksTest) return 'INCONCLUSIVE';
-  return run.thresholds.some((threshold) => isUndecided(threshold, run)) ? 'INCONCLUSIVE' : 'PASS';
-}
+export const assessValue = ({ run, isIncomplete }: MeasuredRun): ResultAssessment => assessAlone(run, isIncomplete);
 
-const resultCells: Readonly<Record<ValueResult, Cell>> = {
+const resultCells: Readonly<Record<RunStatus, Cell>> = {
   PASS: { text: 'PASS', isGood: true },
   WARN: { text: 'WARN', level: 'warning' },
   INCONCLUSIVE: { text: 'INCONCLUSIVE', level: 'warning' },
@@ -52,12 +42,12 @@ function thresholdColumns(runs: readonly RunResult[]): readonly Column[] {
 /** Returns the table with the result of each value. Its rows are labelled with the names of the runs. */
 export function valueResultsTable(measured: readonly MeasuredRun[]): Table {
   const runs = measured.map(({ run }) => run);
-  const results = measured.map(resultOfValue);
+  const results = measured.map(assessValue);
   const outages = runs.map(outageCell);
-  const warnings = runs.map((run, at) => ({ text: results[at] === 'WARN' ? (briefWarningOf(run) ?? '') : '' }));
+  const warnings = results.map((one) => ({ text: one.status === 'WARN' ? (briefTroubleOf(one) ?? '') : '' }));
   const hasWarnings = warnings.some(({ text }) => text !== '');
   const columns: Column[] = [
-    { title: 'result', isLeftAligned: true, cells: results.map((result) => resultCells[result]) },
+    { title: 'result', isLeftAligned: true, cells: results.map(({ status }) => resultCells[status]) },
     ...(runs.some(({ calls }) => calls !== undefined)
       ? []
       : [{ title: 'violations', cells: runs.map(violationsCell) }]),

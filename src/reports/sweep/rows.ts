@@ -12,7 +12,8 @@ import { reportFor } from '../benchmark/page.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import { type Block, type Page, type Table, numberCell } from '../shared/page.js';
 import { sweepAnswer } from './answer.js';
-import { isValid, lacksRecords, resultsOf, withSettings } from './measured.js';
+import { isValid, resultsOf, withSettings } from './measured.js';
+import { lacksRecords } from '../../measure/metrics/status.js';
 import { searchAnswer } from './rate-answer.js';
 import { formatCount } from '../../base/units.js';
 import { resultsTables } from '../benchmark/apps-table.js';
@@ -92,7 +93,7 @@ export function reportOfRows(sweep: Sweep): SweepRows {
   const all = {
     ...(results.find(({ partial }) => partial) ?? results[0]),
     runs,
-    warnings: results.flatMap(({ warnings }) => warnings),
+    recordedWarnings: results.flatMap(({ recordedWarnings }) => recordedWarnings),
   };
   const report = reportFor(runs);
   const [main, ...others] = report.sweepTables(all);

@@ -1,0 +1,94 @@
+/** The warnings that turn a PASS into a WARN, unless a threshold on their metric allows them. */
+import { sum } from '../../../base/sum.js';
+import type { ErrorKind, RunResult, Warning, WarningCode } from '../../../contract/index.js';
+import { longestJobMs } from '../../../rules/hold.js';
+import { subjectOf } from '../../../rules/subject.js';
+import { exportedAssessment } from '../exported.js';
+import { failedShare, sharesOf } from '../failed.js';
+import { hasUnderstatedWaits } from '../open-requests.js';
+
+/** From this share, failed requests or late jobs are worth a warning. */
+export const notableShare = 0.01;
+/** A single late job can come from a stall of the machine. */
+const leastJobs = 2;
+
+/** The threshold that fails on a warning. Any threshold on its metric takes the warning's place. */
+export const thresholdsOfWarnings: Partial<Record<WarningCode, { readonly metric: string; readonly text: string }>> = {
+  'not-recovered': { metric: 'outage', text: 'outage<1s' },
+  'requests-failed': { metric: 'failed', text: 'failed<1%' },
+  'uncontended-failed': { metric: 'uncontended.failed', text: 'uncontended.failed<1%' },
+  starved: { metric: 'starved', text: 'starved==0' },
+};
+
+/** Returns whether this is the control run, `--strategy none`, in which the checks should find violations. */
+export function runsWithoutLock(run: RunResult): boolean {
+  return run.topology.kind === 'none' && !run.claims.exclusion;
+}
+
+export const hasThreshold = ({ thresholds }: RunResult, metric: string | undefined): boolean =>
+  thresholds.some((one) => one.metric === metric && one.call === undefined);
+
+export const areNotableJobs = (run: RunResult, jobs = 0): boolean =>
+  jobs >= leastJobs && jobs >= notableShare * run.requests.succeeded;
+
+/** Returns whether many jobs outlasted their lease, and no fault explains that. */
+export function outlastsLease(run: RunResult): boolean {
+  const isOwnDoing =
+    run.faults.length === 0 ||
+    (longestJobMs(run) >= run.ttlMs && run.latencyUs.extend.count === 0 && run.claims.lease === undefined);
+  return subjectOf(run).recordsHolders && isOwnDoing && areNotableJobs(run, run.cutShortJobs);
+}
+
+/** At a given rate, a client can be without a lock only because there were too few requests for all. */
+export function showsFairness(run: RunResult): boolean {
+  const { contenders, grants, load } = run;
+  return !runsWithoutLock(run) && contenders > 1 && grants >= (load.targetHz === null ? 1 : 5 * contenders);
+}
+
+export function starvedClients(run: RunResult): number {
+  return subjectOf(run).recordsHolders && showsFairness(run) ? (run.fairness.starved ?? 0) : 0;
+}
+
+export function starvationWarnings(run: RunResult): Warning[] {
+  const { strategy: lock, contenders: clients, repeats, fairness } = run;
+  const starved = starvedClients(run);
+  // Without `overtaken`, `starved` counts each round on its own, so a client may have acquired the lock in the others.
+  const isPerRound = repeats.length > 1 && fairness.overtaken === null;
+  return starved === 0 ? [] : [{ code: 'starved', lock, values: { starved, clients, isPerRound } }];
+}
+
+export function thrownByLock(run: RunResult): readonly ErrorKind[] {
+  if (!subjectOf(run).recordsHolders) return [];
+  return run.errorTable.kinds.filter(({ source, during }) => source === 'thrown' && during !== 'job');
+}
+
+function programmingErrorWarnings(run: RunResult): Warning[] {
+  const kinds = thrownByLock(run).filter(({ programmingError }) => programmingError !== undefined);
+  if (kinds.length === 0) return [];
+  const errors = [...new Set(kinds.flatMap(({ programmingError }) => programmingError ?? []))];
+  const places = [...new Set(kinds.flatMap(({ place }) => place ?? []))];
+  return [
+    { code: 'code-threw', lock: run.strategy, values: { count: sum(kinds, ({ count }) => count), errors, places } },
+  ];
+}
+
+/** Returns what went wrong in a run without a threshold that allows it, the worst first. */
+export function troublesOf(run: RunResult): readonly Warning[] {
+  if (runsWithoutLock(run)) return [];
+  const lock = run.strategy;
+  const failed = failedShare(run);
+  const uncontendedFailed = run.freeKey?.failedShare ?? 0;
+  const found: Warning[] = [];
+  if (exportedAssessment(run).neverRecovered) found.push({ code: 'not-recovered', lock, values: {} });
+  if (run.faults.length === 0 && outlastsLease(run))
+    found.push({ code: 'lease-outlasted', lock, values: { share: sharesOf(run).cutShort } });
+  if ((failed ?? 0) >= notableShare) found.push({ code: 'requests-failed', lock, values: { share: failed } });
+  if (uncontendedFailed >= notableShare)
+    found.push({ code: 'uncontended-failed', lock, values: { share: uncontendedFailed } });
+  found.push(...starvationWarnings(run));
+  // The warning about starved clients says the same, unless a threshold has removed it.
+  if (hasUnderstatedWaits(run) && (starvedClients(run) === 0 || hasThreshold(run, 'starved')))
+    found.push({ code: 'waits-understated', lock, values: {} });
+  found.push(...programmingErrorWarnings(run));
+  return found.filter(({ code }) => !hasThreshold(run, thresholdsOfWarnings[code]?.metric));
+}
