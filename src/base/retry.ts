@@ -72,7 +72,10 @@ export async function acquireWithRetry(
     const delayMs = env.retry.delayMs(tries, env.random);
     const leftMs = deadlineMs - env.nowMs();
     if (delayMs === null || leftMs <= 0) return { ...outcome, tries };
-    if (outcome.kind === 'unknown') env.onFailure?.('acquire', outcome.failure);
+    if (outcome.kind === 'unknown') {
+      env.onFailure?.('acquire', outcome.failure);
+      request.onRetriedFailure?.(outcome.failure);
+    }
     await pause(delayMs, leftMs, outcome);
   }
 }

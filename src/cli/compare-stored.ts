@@ -99,6 +99,7 @@ function serversOf({ file, topology: { kind, nodes, replicas } }: RunResult): Ra
 }
 
 function retryOf({ retry }: RunResult): RawOptions {
+  if (retry.onlyIfSingleAttempt) return {};
   return { retry: retryOption(retry), ...(retry.limit != null && { retries: retry.limit }) };
 }
 

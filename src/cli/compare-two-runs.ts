@@ -57,7 +57,9 @@ function withThresholds(result: Result, args: Args): Result {
   const thresholds = resolveThresholds(texts, { strategies, trials: true, rateHz: 1, extendEveryMs: 1 }, problems);
   problems.throwIfAny();
   const runs = result.runs.map((run, at) => {
-    const added = thresholdsFor({ thresholds }, strategies[at]).map((one) => evaluateThreshold(one, run));
+    const added = thresholdsFor({ thresholds }, strategies[at]).map((one, _, all) =>
+      evaluateThreshold(one, run, [...all, ...run.thresholds]),
+    );
     return { ...run, thresholds: [...run.thresholds.filter(({ text }) => !texts.includes(text)), ...added] };
   });
   return { ...result, runs };

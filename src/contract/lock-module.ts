@@ -25,7 +25,7 @@ export interface JobLock {
 export interface HandleLock {
   /**
    * Acquires the lock, and resolves with any object that represents it. Resolve with null if the lock is busy, and
-   * lockbench retries. Your function may also wait up to `waitMs` for a busy lock.
+   * lockbench retries. If your function waits for a busy lock, for up to `waitMs`, lockbench adds no retries.
    */
   acquire(key: string, ttlMs: number, waitMs: number): Promise<unknown>;
   release(lock: unknown): Promise<unknown>;

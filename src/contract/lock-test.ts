@@ -157,6 +157,8 @@ export interface LockTest {
   readonly renews: boolean;
   /** True if the lock has no TTL and is released when the holder's connection closes. Missing otherwise. */
   readonly endsWithConnection?: true;
+  /** True if the lock was seen to wait or retry while another client held its key. Missing otherwise. */
+  readonly waitsByItself?: true;
   /** The prefix and suffix that the lock adds to a lock name to form its Redis key. Null if there is no such key. */
   readonly keyParts: readonly [before: string, after: string] | null;
   /**

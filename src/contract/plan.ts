@@ -49,6 +49,11 @@ export interface RetryPlan {
   readonly maxMs: number;
   /** Maximum number of retries. Null if clients retry until the time limit `waitMs`. */
   readonly limit: number | null;
+  /**
+   * True if lockbench does not retry around a lock that waits or retries by itself. Set for an adapter, unless the user
+   * has passed `--retry` or `--retries`.
+   */
+  readonly onlyIfSingleAttempt?: true;
 }
 
 /** Distribution of hold times. Each pair is a quantile from 0 to 1, and the hold time in ms at that quantile. */
@@ -116,6 +121,8 @@ export interface StrategyPlan {
   readonly handOverMs?: number;
   /** True if a user's lock stays held after its release. Only set during a run. */
   readonly isKeptAfterJob?: boolean;
+  /** True if a user's lock waits or retries by itself, and lockbench adds no retries. Only set during a run. */
+  readonly hasOnlyOwnRetries?: boolean;
   /** Only set during a run with the fault `failover`. */
   readonly failover?: FailoverRun;
 }

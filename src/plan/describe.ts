@@ -39,7 +39,10 @@ export function describePlan(plan: Plan): string[] {
 }
 
 function lockLines(plan: Plan): string[] {
-  const retries = [...new Set(plan.strategies.map((strategy) => formatRetry(strategy.retry)))].join(', ');
+  const policies = plan.strategies.map(
+    ({ retry }) => formatRetry(retry) + (retry.onlyIfSingleAttempt ? ' (unless the lock waits by itself)' : ''),
+  );
+  const retries = [...new Set(policies)].join(', ');
   const holder = plan.holder === 'naive' ? ', --holder naive (clients do not check their lease)' : '';
   const options = `options: --ttl ${formatSettingMs(plan.ttlMs)}, --wait ${formatSettingMs(plan.waitMs)}, --retry ${retries}, --workload ${plan.workload}${holder}`;
   const load = `${clientsText(plan, 'key')}, hold ${holdText(plan)}, ${paceText(plan, 'requests')}`;

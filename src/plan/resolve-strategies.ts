@@ -323,11 +323,13 @@ export function settingsOf(
     );
   const client = clientFor(strategy, options.client ?? null, Object.hasOwn(own, 'client'));
   if ('refused' in client) problems.refuse(where('client'), options.client ?? '', client.refused);
-  const retry = options.retry ?? defaultValues.retry;
+  const retry = retryOf(options.retry ?? defaultValues.retry, options.retries ?? null, where('retry'), problems);
+  const leavesRetriesToLock =
+    strategy.isModule === true && options.retry === undefined && options.retries === undefined;
   return {
     options: strategyOptions(strategy, chosen, given['max-extensions'], nameOf, problems),
     topology,
-    retry: retryOf(retry, options.retries ?? null, where('retry'), problems),
+    retry: leavesRetriesToLock ? { ...retry, onlyIfSingleAttempt: true } : retry,
     fencing: options.fencing ?? defaultValues.fencing,
     client: 'client' in client ? client.client : null,
   };

@@ -126,7 +126,7 @@ function strategyText(strategy: StrategyPlan): string {
     ...(portable.includes(topology?.kind) ? [`topology=${topology?.kind}`] : []),
     ...(topology?.replicas > 0 ? [`replicas=${topology.replicas / topology.nodes}`] : []),
     ...(topology?.timerMs === undefined ? [] : [`${failureTimerOf(strategy)?.option}=${topology.timerMs}ms`]),
-    ...(retry === undefined ? [] : [`retry=${retryOption(retry)}`]),
+    ...(retry === undefined || retry.onlyIfSingleAttempt ? [] : [`retry=${retryOption(retry)}`]),
     ...(retry?.limit == null ? [] : [`retries=${retry.limit}`]),
     ...(fencing === undefined ? [] : [`fencing=${fencing}`]),
   ];

@@ -162,7 +162,7 @@ describe('open requests', () => {
       { worker: 2, at: 10, wait: 3000, refusal: 'busy' },
     ];
     expect((await resultOf(requests)).runs[0].waitUs).toMatchObject({ max: 4.3e6, atLeast: ['max'] });
-    expect(await passes(requests, 'wait.max<4500ms', 'wait.mean<80ms')).toEqual([false, true]);
+    expect(await passes(requests, 'wait.max<4500ms', 'wait.mean<80ms', 'failed<50%')).toEqual([false, true, true]);
   });
 });
 

@@ -16,9 +16,9 @@ async function reportWithRetried(error: Error, during = 'acquire') {
   return { line: thresholdFacts(result)[0].text, exitLine: exitLineIn(runPage(result)) };
 }
 
-it('errors==0 names the retried errors that it leaves out', async () => {
+it('errors==0 names the errors that it leaves out', async () => {
   const { line, exitLine } = await reportWithRetried(new Error('the key is busy'));
-  expect(line).toMatch(/^✓ .*: 0, not counting 3 retried errors \(Error: the key is busy\)$/);
+  expect(line).toMatch(/^✓ .*: 0, not counting 3 errors taken to mean a busy key \(Error: the key is busy\)$/);
   expect(exitLine).toBe('PASS (exit 0)');
 });
 

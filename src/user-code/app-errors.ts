@@ -19,7 +19,7 @@ export function messageOf(error: unknown): string {
 }
 
 /** Returns an error and the errors that it wraps. */
-function chainOf(error: unknown, depth = 0): readonly unknown[] {
+export function chainOf(error: unknown, depth = 0): readonly unknown[] {
   const { cause, errors, original } = Object(error) as Record<string, unknown>;
   const inner = depth > 4 ? [] : [cause, original, errors].flat().filter((one) => one != null);
   return [error, ...inner.slice(0, 5).flatMap((one) => chainOf(one, depth + 1))];

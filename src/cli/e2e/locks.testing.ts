@@ -103,6 +103,7 @@ export const realTimeLocks: readonly (readonly [
   ['postgres/select-then-update.mjs', 'overlap', '--env', 'DATABASE_URL'],
   ['postgres/select-then-update-repaired.mjs', null, '--env', 'DATABASE_URL'],
   ['postgres/advisory.mjs', null],
+  ['postgres/row-nowait.mjs', null, '--env', 'DATABASE_URL'],
   ['postgres/outside-transaction-repaired.mjs', null, '--env', 'PG_URL'],
   ['postgres/row-for-30s.mjs', null, '--env', 'DATABASE_URL', '--sql', 'postgres/tables.sql'],
   ...['php programs/twins.php', 'python3 programs/twins.py'].flatMap((program) =>

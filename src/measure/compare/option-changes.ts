@@ -2,7 +2,7 @@
 import type { OptionChange } from '../../contract/baseline.js';
 import type { RunResult } from '../../contract/index.js';
 import { shownLoad } from '../../rules/load-options.js';
-import { formatRetry } from '../../rules/retry-name.js';
+import { formatRetry, hasOnlyOwnRetries } from '../../rules/retry-name.js';
 
 type Settings = Readonly<Record<string, string | number | boolean | null | undefined>>;
 
@@ -14,7 +14,7 @@ function optionsOf(run: RunResult): Settings {
     '--replicas': topology.replicas,
     '--persistence': run.persistence,
     '--client': run.client,
-    '--retry': formatRetry(retry),
+    '--retry': hasOnlyOwnRetries(run) ? null : formatRetry(retry),
     '--retries': retry.limit,
     ...shownLoad(run),
     ...run.options,

@@ -39,7 +39,7 @@ export function sharesText(open: number, failed: number): string {
 }
 
 /** Returns the share of the samples that can be missing without a change of the statistic, such as 0.01 for p99. */
-function shareAbove(name: (typeof timeStatistics)[number]): number {
+export function shareAbove(name: (typeof timeStatistics)[number]): number {
   return name === 'mean' || name === 'max' ? 0 : Math.round(1e6 * (100 - percentiles[name])) / 1e8;
 }
 

@@ -35,7 +35,7 @@ it.each([
   ['attempts', 'count', undefined, 'number of lock requests, not counting retries'],
   ['grants', 'count', undefined, 'number of successful acquires'],
   ['unknown', 'count', undefined, 'acquires whose outcome is unknown, because no reply arrived'],
-  ['errors', 'count', null, 'errors that the lock threw, not counting those that were retried'],
+  ['errors', 'count', null, 'errors that the lock threw, except for acquires of a key that another client held or wanted'],
   ['commandsPerGrant', 'number', undefined, 'server commands per successful acquire'],
   ['roundTripsPerGrant', 'number', undefined, 'round trips per successful acquire'],
   ['trialsViolated', 'count', undefined, 'trials in which the lock broke (see --trials)'],

@@ -149,7 +149,7 @@ const allMetrics: readonly Metric[] = [
   counter('unknown', 'acquires whose outcome is unknown, because no reply arrived'),
   {
     name: 'errors',
-    help: 'errors that the lock threw, not counting those that were retried',
+    help: 'errors that the lock threw, except for acquires of a key that another client held or wanted',
     unit: 'count',
     field: null,
     of: (run) => Object.values(run.errors).reduce((total, count) => total + count, 0),

@@ -10,6 +10,7 @@ import { metricNamed, neededSamples, valueOrReason } from './metrics.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 import { whyRecoveryIsOpen } from './failover-symptom.js';
 import { sharesOf, withLowerBounds } from './failed.js';
+import { whyGivingUpHelps, type Limit } from './giving-up.js';
 import { whyUnconfirmed, worstCaseOf } from './open-requests.js';
 
 /** Returns the thresholds for one strategy. The baseline `none` (no lock) gets only the thresholds that name it. */
@@ -90,7 +91,7 @@ export function lacksSamples(threshold: ThresholdResult, run: RunResult): boolea
 function passedByMaximum(threshold: ThresholdPlan, run: RunResult): ThresholdResult | null {
   const { metric, operator } = threshold;
   if (!operator.startsWith('<') || samplesOf(threshold, run) < neededSamples(metric, 3)) return null;
-  const ofMaximum = evaluateThreshold({ ...threshold, metric: withStatistic(metric, 'max') }, run);
+  const ofMaximum = evaluateValue({ ...threshold, metric: withStatistic(metric, 'max') }, run);
   return ofMaximum.ok ? { ...ofMaximum, metric, isUpperBound: true } : null;
 }
 
@@ -105,7 +106,19 @@ function whyUnbounded({ metric, operator }: ThresholdPlan, run: RunResult): stri
   return `the lock did not recover in the last ${formatMs(outage.ms)} of the run, so this metric has no upper bound`;
 }
 
-export function evaluateThreshold(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
+/** @param all All thresholds of this lock, because a limit on `failed` changes what a limit on a latency requires. */
+export function evaluateThreshold(
+  threshold: ThresholdPlan,
+  run: RunResult,
+  all: readonly Limit[] = [],
+): ThresholdResult {
+  const evaluated = evaluateValue(threshold, run);
+  const scope = threshold.call === undefined ? run : runOfCall(run, threshold.call);
+  const why = evaluated.ok && scope !== null ? whyGivingUpHelps(threshold, scope, all) : null;
+  return why === null ? evaluated : evaluateFigure(threshold, why);
+}
+
+function evaluateValue(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
   const evaluated = evaluateFigure(threshold, valueFor(threshold, run));
   if (!evaluated.ok && evaluated.observed !== null) return evaluated;
   const bounded = lacksSamples(evaluated, run) ? passedByMaximum(threshold, run) : null;
@@ -149,7 +162,7 @@ export function firstImpossibleThreshold(
   last: boolean,
 ): ThresholdResult | null {
   for (const threshold of thresholds) {
-    const evaluated = evaluateThreshold(threshold, run);
+    const evaluated = evaluateThreshold(threshold, run, thresholds);
     if (evaluated.ok) continue;
     if (last || (evaluated.observed !== null && isPermanentlyCrossed(threshold, evaluated.observed))) return evaluated;
   }

@@ -52,6 +52,13 @@ export interface KeyColumns {
   readonly owner: Int32Array;
   /** End of the holder's lease, in units of 0.1 ms. 0 if the end is not known yet. */
   readonly deadline: Int32Array;
+  /** Number of clients that request, hold or release the lock. Only `KeyUsers` writes this and the next columns. */
+  readonly users: Int32Array;
+  /** Number of the client whose request ended last, plus one, and until when that request can block others, in ms. */
+  readonly lastUser: Int32Array;
+  readonly usedUntil: Int32Array;
+  /** Until when the servers may keep the lock without a holder, in ms. */
+  readonly remainsUntil: Int32Array;
 }
 
 export interface WorkerColumns {
@@ -105,6 +112,7 @@ const liveLength = Object.keys(liveIndex).length;
 
 const doubleBytes = 8;
 const wordBytes = 4;
+const wordsPerKey = 6;
 const fixedLength = 2 * counterNames.length + liveLength + (latencyNames.length + 1) * histogramLength;
 /** Number of values that are recorded for each client: `grantsOf`, `requestsOf` and `waitNsOf`. */
 const lengthPerClient = 3;
@@ -112,7 +120,7 @@ const lengthPerClient = 3;
 export function allocateShared(shape: SharedShape): SharedBuffers {
   return {
     control: new SharedArrayBuffer(4 * doubleBytes + 8 * wordBytes),
-    keys: new SharedArrayBuffer(2 * shape.keys * wordBytes),
+    keys: new SharedArrayBuffer(wordsPerKey * shape.keys * wordBytes),
     resource: new SharedArrayBuffer(shape.keys * wordBytes),
     conflicts: new SharedArrayBuffer(conflictLimit * conflictFields * doubleBytes),
     workers: Array.from(
@@ -133,9 +141,16 @@ export function controlOf(buffers: SharedBuffers): Control {
 }
 
 export function keyColumns(buffers: SharedBuffers): KeyColumns {
-  const keys = buffers.keys.byteLength / wordBytes / 2;
+  const keys = buffers.keys.byteLength / wordBytes / wordsPerKey;
   const column = (n: number): Int32Array => new Int32Array(buffers.keys, n * keys * wordBytes, keys);
-  return { owner: column(0), deadline: column(1) };
+  return {
+    owner: column(0),
+    deadline: column(1),
+    users: column(2),
+    lastUser: column(3),
+    usedUntil: column(4),
+    remainsUntil: column(5),
+  };
 }
 
 export function workerColumns(buffer: SharedArrayBuffer): WorkerColumns {

@@ -123,7 +123,7 @@ export function resultOf(
       ? withAppTest(summary, appTests.get(strategy.label))
       : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
   // Evaluate the thresholds last. The metric `violations` must include the findings of the correctness test.
-  const thresholds = thresholdsFor(plan, strategy).map((threshold) => evaluateThreshold(threshold, evaluatedRun));
+  const thresholds = thresholdsFor(plan, strategy).map((one, _, all) => evaluateThreshold(one, evaluatedRun, all));
   const hadOutage = longestOutage(summary, summary.faults) !== null;
   const result = {
     ...evaluatedRun,

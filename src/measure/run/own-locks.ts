@@ -17,6 +17,7 @@ import { serverUseText } from '../../user-code/server-use.js';
 import { testLock } from '../../verify/own-lock/lock-test.js';
 import { growthKinds } from '../../contract/growth.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
+import { hasOnlyOwnRetries } from '../../rules/retry-name.js';
 import type { LockUnderTest } from './servers-in-use.js';
 
 /** Results of the correctness tests, by lock name. A lock has no entry if its file exports a full `LockStrategy`. */
@@ -86,7 +87,12 @@ export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan
   const handOverMs = test.handOverMs ?? 0;
   const isKeptAfterJob = findings.some(({ name }) => name === 'kept-after-job' || name === 'release-without-effect');
   const tested = { ...strategy, handOverMs, isKeptAfterJob, redisKeys: { ...strategy.redisKeys, standingSuffixes } };
-  return { ...tested, claims: claimsOf(strategy, test), ...(renews ? { leaseKey: keyParts } : {}) };
+  return {
+    ...tested,
+    claims: claimsOf(strategy, test),
+    ...(renews ? { leaseKey: keyParts } : {}),
+    ...(hasOnlyOwnRetries({ retry: strategy.retry, lockTest: test }) && { hasOnlyOwnRetries: true }),
+  };
 }
 
 export function claimsOf({ claims, backend }: StrategyPlan, { renews, endsWithConnection }: LockTest): Claims {

@@ -116,7 +116,11 @@ export function summarise(
     grantsInWindow: sum(rounds, ({ round }) => round.grantsInWindow),
     refused: { busy: known(counters.busy), tooLate: known(counters.tooLate), unreachable: known(counters.unreachable) },
     cancelled: counters.cancelled,
-    errors: sumErrors(rounds),
+    errors: sumErrors([
+      ...rounds.map(({ round }) => round),
+      // An adapter's errors on uncontended keys are the clearest ones, because none of them can mean a busy key.
+      ...(strategy.env === undefined ? [] : (free?.windows ?? []).map(({ result }) => result)),
+    ]),
     nodeFailures: mergeNodeFailures([
       ...rounds.map(({ round }) => round.nodeFailures),
       // Also include the servers' error replies from the uncontended and the late-release phase.
@@ -429,9 +433,9 @@ function startedHz(rounds: readonly EvaluatedRound[], durationMs: number): numbe
   return durationMs === 0 ? null : (sum(rounds, ({ round }) => round.startedInWindow) * 1000) / durationMs;
 }
 
-function sumErrors(rounds: readonly EvaluatedRound[]): Record<string, number> {
+function sumErrors(rounds: readonly Pick<Round, 'errors'>[]): Record<string, number> {
   const errors: Record<string, number> = {};
-  for (const { round } of rounds)
+  for (const round of rounds)
     for (const [code, count] of Object.entries(round.errors)) errors[code] = (errors[code] ?? 0) + count;
   return errors;
 }

@@ -60,6 +60,8 @@ export interface Connection {
    * lockbench cannot tell.
    */
   readonly wasAnsweredSince?: (ns: number) => boolean;
+  /** Returns whether too few servers have worked since a time in ns. False or missing if lockbench cannot tell. */
+  readonly hasLostServersSince?: (ns: number) => boolean;
   meter(): () => Usage;
   /**
    * Waits until all pending releases have finished, up to a timeout. Returns the number of releases still pending.
@@ -121,6 +123,7 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
     wasAnsweredSince: (ns) =>
       traffic?.wasAnsweredSince(ns, strategy.topology.kind === 'quorum') ??
       (opened.meter.commands > 0 && opened.isUp() && failures().length === 0),
+    hasLostServersSince: (ns) => traffic?.hasLostServersSince(ns, strategy.topology.kind === 'quorum') ?? false,
     useFirstServer: () => opened.useFirstServer?.(),
     meter() {
       const meter = traffic ?? opened.meter;

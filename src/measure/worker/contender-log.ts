@@ -2,7 +2,7 @@
  * Records the latencies and results of one client. This code must be fast, because it runs during the measurement.
  * After a change, check its speed with `npm run bench:micro`.
  */
-import { rowFlags, type AcquireOutcome, type Grant } from '../../contract/index.js';
+import { rowFlags, type AcquireOutcome, type Failure, type Grant } from '../../contract/index.js';
 import { nowNs } from '../../base/clock.js';
 import type { ConflictDetector } from '../record/cell.js';
 import type { Row } from '../record/chunks.js';
@@ -11,6 +11,7 @@ import { tooFewServers } from '../record/error-kinds.js';
 import { recordNs } from '../record/histogram.js';
 import { liveIndex, type WorkerColumns } from '../record/shared.js';
 import type { WaitLog } from '../record/waits.js';
+import { canMeanBusy } from './error-causes.js';
 import { isBlockedSince } from './watch.js';
 import type { WorkerContext } from './worker-context.js';
 import type { ReleaseKind, Tally } from './tally.js';
@@ -30,6 +31,8 @@ export interface LogTargets {
   readonly waits: WaitLog;
   readonly writer: WorkerContext['writer'];
   readonly wasAnsweredSince?: WorkerContext['wasAnsweredSince'];
+  readonly hasLostServersSince?: WorkerContext['hasLostServersSince'];
+  readonly keyUsers?: WorkerContext['keyUsers'];
 }
 
 type Stage = 'outside' | 'acquiring' | 'inside' | 'releasing';
@@ -56,6 +59,8 @@ export class ContenderLog {
   #pendingAt: number | null = null;
   #intendedNs = 0;
   #startNs = 0;
+  /** Time of the request's latest error that was retried, or else its start. */
+  #attemptNs = 0;
   #leftNs = 0;
   /** End of the lease on this machine's clock, in ns. */
   #leaseEndNs = 0;
@@ -85,7 +90,8 @@ export class ContenderLog {
     const { tally, columns } = this.targets;
     const { row, open } = this;
     const startNs = nowNs();
-    this.#startNs = startNs;
+    this.#startNs = this.#attemptNs = startNs;
+    this.targets.keyUsers?.requested(key);
     // With a fixed request rate, measure from the scheduled time. Otherwise measure from now, because a late timer is
     // not the fault of the lock.
     this.#intendedNs = open ? intendedNs : startNs;
@@ -108,8 +114,9 @@ export class ContenderLog {
     const { row, measured } = this;
     const endNs = nowNs();
     tally.count(at.tries, measured, outcome.tries);
-    this.#recordAcquire(endNs, indexOf(outcome));
     row.acquireNs = endNs - this.#startNs;
+    if (outcome.kind === 'unknown' && outcome.failure.cause !== undefined) return this.threw(outcome.failure.cause);
+    this.#recordAcquire(endNs, indexOf(outcome));
     if (outcome.kind === 'granted') {
       const { roundMs, queued } = outcome;
       if (measured && roundMs !== null && queued !== true) recordNs(columns.histograms.acquire, roundMs * 1e6);
@@ -117,19 +124,41 @@ export class ContenderLog {
       this.#recordEntry(outcome.grant, endNs);
     } else {
       this.#recordFailure(outcome, endNs);
+      this.targets.keyUsers?.ended(row.key, this.id);
       this.#stage = 'outside';
       this.freeNs = endNs;
     }
     return endNs;
   }
 
-  threw(error: unknown): void {
+  /** Records a request that ended with an error of the lock. Returns the current time, in ns. */
+  threw(error: unknown): number {
+    const { tally, keyUsers } = this.targets;
     const endNs = nowNs();
-    this.#recordError(error);
+    const isBusy = this.#meansBusy(error);
+    if (isBusy) {
+      tally.count(at.busy, this.measured);
+      tally.errorLog.thrown('acquire', error);
+    } else this.#recordError(error);
     // Record the duration although the request failed, because the client has waited for the lock.
-    this.#recordAcquire(endNs, outcomeIndex.failed);
+    this.#recordAcquire(endNs, isBusy ? outcomeIndex.gaveUp : outcomeIndex.failed);
+    keyUsers?.ended(this.row.key, this.id);
     this.#stage = 'outside';
     this.freeNs = endNs;
+    return endNs;
+  }
+
+  /** Counts the error of an attempt that lockbench retries. The table of errors has it already. */
+  retried({ cause }: Failure): void {
+    if (cause !== undefined && !this.#meansBusy(cause)) this.targets.tally.threw(cause);
+    this.#attemptNs = nowNs();
+  }
+
+  /** Returns whether an error of the current attempt is the lock's way to say that its key is busy. */
+  #meansBusy(error: unknown): boolean {
+    const { keyUsers, hasLostServersSince } = this.targets;
+    if (!keyUsers || !canMeanBusy(error) || hasLostServersSince?.(this.#attemptNs) === true) return false;
+    return keyUsers.wasBusy(this.row.key, this.id, this.#attemptNs);
   }
 
   /**
@@ -176,6 +205,7 @@ export class ContenderLog {
     const { row } = this;
     if (kind !== 'released') row.flags |= kind === 'lost' ? rowFlags.releaseLost : rowFlags.releaseUnknown;
     this.freeNs = nowNs();
+    this.targets.keyUsers?.released(row.key, this.id, kind === 'released' || kind === 'lost');
     columns.live[liveIndex.releasing] -= 1;
     row.releaseNs = this.freeNs - this.#leftNs;
     if (this.freeNs >= this.#leaseEndNs) row.flags |= rowFlags.releasedLate;
@@ -257,9 +287,7 @@ export class ContenderLog {
   #recordFailure(outcome: Exclude<AcquireOutcome, { kind: 'granted' }>, endNs: number): void {
     const { tally } = this.targets;
     if (outcome.kind === 'unknown') {
-      const { code, cause } = outcome.failure;
-      if (cause !== undefined) return this.#recordError(cause);
-      tally.failed(code);
+      tally.failed(outcome.failure.code);
       tally.errorLog.failed('acquire', outcome.failure);
       this.#recordUnknown(endNs);
     } else if (outcome.kind === 'cancelled') tally.count(at.cancelled, this.measured);

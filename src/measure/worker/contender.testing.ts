@@ -14,6 +14,7 @@ import {
   type Grant,
   type LockSession,
   type Plan,
+  type StrategyPlan,
   type Workload,
 } from '../../contract/index.js';
 import { readConflicts } from '../record/cell.js';
@@ -88,13 +89,20 @@ function withoutZeros<T>(items: Readonly<Record<string, T>>, valueOf: (item: T) 
 }
 
 /** Opens the records of a worker that measures from 100 to 10,100 ms. Their readers leave out values that are 0. */
-export async function openRecords(settings: Partial<Plan> = {}) {
+export async function openRecords(settings: Partial<Plan> = {}, lock: Partial<StrategyPlan> = {}) {
   const plan = { ...defaultPlan, ...settings };
   const shared = allocateShared(plan);
   const { window } = controlOf(shared);
   window[windowIndex.openNs] = 100e6;
   window[windowIndex.closeNs] = 10_100e6;
-  const task = { plan, shared, index: 0, strategy: { options: {} }, historyFile: null, resource: null } as never;
+  const task = {
+    plan,
+    shared,
+    index: 0,
+    strategy: { options: {}, ...lock },
+    historyFile: null,
+    resource: null,
+  } as never;
   const parts = { resource: await openResource(task, () => {}), recorder: null, cancel: noCancel };
   const opened = await openWorkerContext(task, parts as never, () => Infinity);
   const rows: ReturnType<typeof readableRow>[] = [];
@@ -132,6 +140,7 @@ interface RunningClient extends Records {
 /** By default, the client asks at 200, gets the lock at 210 with a lease until 300, leaves at 250 and is free at 255. */
 export interface Scenario extends Partial<Pick<LockSession, 'acquire' | 'release' | 'extend'>> {
   readonly plan?: Partial<Plan>;
+  readonly strategy?: Partial<StrategyPlan>;
   /** Whether the load has a fixed schedule. Default: true */
   readonly open?: boolean;
   readonly plannedMs?: readonly number[];
@@ -185,7 +194,7 @@ export async function withFakeTimers(action: () => Promise<void>): Promise<void>
 
 /** Runs a client until it has no planned request left. `calls` lists what it has called, such as "200 acquire". */
 export async function runClient(scenario: Scenario = {}) {
-  const records = await openRecords(scenario.plan);
+  const records = await openRecords(scenario.plan, scenario.strategy);
   const [ending, cancel] = [new CancelSource(), new CancelSource()];
   const calls: string[] = [];
   const trace: string[] = [];

@@ -7,6 +7,7 @@ import {
   rowFlags,
   type AcquireOutcome,
   type AcquireRequest,
+  type Failure,
   type Grant,
   type Resource,
   type SectionContext,
@@ -63,7 +64,9 @@ export class Contender {
     this.#resource = context.resource.use(id);
     const { holdMs, warmupMs, faults } = context.plan;
     const onRetry = (): void => (context.triggers.active ? this.#sent(true) : undefined);
-    this.#request = faults.length === 0 ? context.request : { ...context.request, onRetry };
+    const request = faults.length === 0 ? context.request : { ...context.request, onRetry };
+    const onRetriedFailure = (failure: Failure): void => (this.#isAbandoned ? undefined : this.#log.retried(failure));
+    this.#request = context.keyUsers === null ? request : { ...request, onRetriedFailure };
     this.#visit = { holdMs, nowMs, startMs: context.control.window[windowIndex.openNs] / 1e6 - warmupMs };
   }
 

@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import type { ErrorTable, Failure, NodeFailure } from '../../contract/index.js';
 import { placeIn, placeText } from '../../user-code/user-code.js';
 import { ErrorKinds, kindOfCommands, mergeErrorTables, redactor } from '../record/error-kinds.js';
+import { programmingErrors } from './error-causes.js';
 
 /** Describes any thrown value, even one that cannot be converted to a string. */
 function textOf(error: unknown): string {
@@ -11,8 +12,6 @@ function textOf(error: unknown): string {
   if (error instanceof Error) return error.message === '' ? error.name : `${error.name}: ${error.message}`;
   return typeof error === 'string' ? error : inspect(error, { breakLength: Infinity, depth: 1 });
 }
-
-const programmingErrors = ['TypeError', 'ReferenceError'] as const;
 
 export class ErrorLog {
   readonly #kinds = new ErrorKinds();

@@ -3,6 +3,7 @@ import { connect, createServer, Socket, type AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { nowNs } from '../../base/clock.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
+import { atMs } from './contender.testing.js';
 import { LockTraffic } from './lock-traffic.js';
 
 /** Starts a server that sends every request back, unless the request is empty. */
@@ -19,15 +20,8 @@ async function exchange(socket: Socket, reply: string): Promise<void> {
   await once(socket, 'data');
 }
 
-it.each([
-  [['$-1'], false, true],
-  [['-NOSCRIPT unknown'], false, true],
-  [['-READONLY replica'], false, false],
-  [[''], false, false],
-  [['$-1', '$-1', ''], false, false],
-  [['$-1', '$-1', ''], true, true],
-  [['$-1', '-OOM full', ''], true, false],
-])('after the replies %j (quorum: %s), enough servers have replied: %s', async (replies, isQuorum, wasAnswered) => {
+/** Returns the traffic after one exchange with each server, and the time before it. */
+async function trafficOf(replies: readonly string[]) {
   const endpoints = await Promise.all(replies.map(echoServer));
   // LockTraffic wraps this method for the rest of the process, which other tests share.
   const original: unknown = Reflect.get(Socket.prototype, 'connect');
@@ -38,5 +32,45 @@ it.each([
   for (const socket of sockets) await exchange(socket, '+OK');
   const startNs = nowNs();
   for (const [at, socket] of sockets.entries()) await exchange(socket, replies[at]);
+  return { traffic, startNs, sockets };
+}
+
+it.each([
+  [['$-1'], false, true],
+  [['-NOSCRIPT unknown'], false, true],
+  [['-READONLY replica'], false, false],
+  [[''], false, false],
+  [['$-1', '$-1', ''], false, false],
+  [['$-1', '$-1', ''], true, true],
+  [['$-1', '-OOM full', ''], true, false],
+])('after the replies %j (quorum: %s), enough servers have replied: %s', async (replies, isQuorum, wasAnswered) => {
+  const { traffic, startNs } = await trafficOf(replies);
   expect(traffic.wasAnsweredSince(startNs, isQuorum)).toBe(wasAnswered);
+});
+
+it.each([
+  [['$-1'], false, false],
+  [['-ERR locked'], false, false],
+  [['-READONLY replica'], false, true],
+  [[''], false, true],
+  [['$-1', '$-1', ''], true, false],
+  [['$-1', '-OOM full', ''], true, true],
+  [['$-1', '-OOM full'], true, true],
+])('a second after the replies %j (quorum: %s), the servers are lost: %s', async (replies, isQuorum, areLost) => {
+  const { traffic, startNs } = await trafficOf(replies);
+  expect(atMs(nowNs() / 1e6 + 1000, () => traffic.hasLostServersSince(startNs, isQuorum))).toBe(areLost);
+});
+
+it('a command that was just sent does not make its server lost', async () => {
+  const { traffic, startNs } = await trafficOf(['']);
+  expect(atMs(startNs / 1e6 + 49, () => traffic.hasLostServersSince(startNs, false))).toBe(false);
+});
+
+it('a server is lost after a failed connection, until it replies again', async () => {
+  const { traffic, startNs, sockets } = await trafficOf(['$-1']);
+  const [socket] = sockets;
+  socket.on('error', () => {}).emit('error', new Error('reset'));
+  expect(traffic.hasLostServersSince(startNs, false)).toBe(true);
+  await exchange(socket, '$-1');
+  expect(traffic.hasLostServersSince(startNs, false)).toBe(false);
 });

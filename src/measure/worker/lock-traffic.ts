@@ -13,6 +13,7 @@ import { serverFailure } from '../../backends/shared/failures.js';
 import { addressOf, socketsOfLockbench, watchConnections } from '../../user-code/connections.js';
 import { nowNs } from '../../base/clock.js';
 import { hideSecrets } from '../../base/passwords.js';
+import { redisRejections } from './error-causes.js';
 
 /** An error reply is a line such as `-ERR syntax error`. */
 const errorReply = /(?:^|\r\n)-([A-Z]{3,} [^\r]*)/g;
@@ -29,11 +30,18 @@ const busyCodes = /^(23505|23P01|55P03|57014|40...)$/;
 /** The beginning of a command in the Redis protocol. */
 const commandStart = /(?:^|\r\n)\*\d+\r\n\$\d+\r\n/g;
 
+/** A server that leaves a command without a reply for this long is unresponsive, if the lock then throws. */
+const unresponsiveNs = 50e6;
+
 /** The latest events on the connections to one server, as times in ns. */
 interface ServerTimes {
   sentNs: number;
   repliedNs: number;
   failedNs: number;
+  /** The first command since the latest reply. Infinity if there is none. */
+  unansweredNs: number;
+  /** True if the latest event was a failed connection, or a reply that the server cannot serve the command. */
+  isFailing: boolean;
 }
 
 export class LockTraffic implements Meter {
@@ -57,7 +65,13 @@ export class LockTraffic implements Meter {
   ) {
     const addresses = endpoints.map(addressOf);
     this.#failures = endpoints.map(() => new FailureCounts());
-    this.#times = endpoints.map(() => ({ sentNs: 0, repliedNs: 0, failedNs: 0 }));
+    this.#times = endpoints.map(() => ({
+      sentNs: 0,
+      repliedNs: 0,
+      failedNs: 0,
+      unansweredNs: Infinity,
+      isFailing: false,
+    }));
     watchConnections((address, socket) => {
       if (addresses.includes(address)) this.#watch(socket, addresses.indexOf(address));
       return true;
@@ -85,8 +99,18 @@ export class LockTraffic implements Meter {
     return replying > 0 && used.every(hasReplied);
   }
 
-  #onBroken(node: number): void {
+  /** Returns whether an acquire that began at `ns` lacked the servers that it needs, whatever error the lock threw. */
+  hasLostServersSince(ns: number, isQuorum: boolean): boolean {
+    const isLost = ({ isFailing, repliedNs, sentNs, unansweredNs }: ServerTimes): boolean =>
+      isFailing || (repliedNs < ns && sentNs > ns && nowNs() - unansweredNs > unresponsiveNs);
+    const lost = this.#times.filter(isLost).length;
+    return isQuorum ? lost >= this.#times.length / 2 : lost > 0 && !this.wasAnsweredSince(ns, false);
+  }
+
+  /** @param isFailure False if the server has closed an idle connection, as it does after QUIT. */
+  #onBroken(node: number, isFailure = true): void {
     this.#times[node].failedNs = nowNs();
+    this.#times[node].isFailing ||= isFailure;
     this.onBreak();
   }
 
@@ -98,19 +122,23 @@ export class LockTraffic implements Meter {
     const [push, write] = [socket.push.bind(socket), socket._write.bind(socket)];
     const writeParts = socket._writev?.bind(socket);
     const isCounted = (): boolean => !this.#isStopped && !socketsOfLockbench.has(socket);
+    let isReplyDue = false;
     socket.push = (chunk: unknown, encoding) => {
       this.#last = null;
-      if (chunk === null && !socket.writableEnded) this.#onBroken(node);
+      if (chunk === null && !socket.writableEnded) this.#onBroken(node, isReplyDue);
+      isReplyDue = false;
       if (Buffer.isBuffer(chunk) && !this.#isStopped) this.#read(chunk, node);
       return push(chunk, encoding);
     };
     (socket as EventEmitter).once(errorMonitor, () => this.#onBroken(node));
     socket._write = (chunk: Buffer | string, encoding, done) => {
       if (isCounted()) this.#wrote(chunk.toString('latin1'), node);
+      isReplyDue = true;
       write(chunk, encoding, done);
     };
     socket._writev = (parts, done) => {
       if (isCounted()) this.#wrote(parts.map(({ chunk }) => (chunk as Buffer).toString('latin1')).join(''), node);
+      isReplyDue = true;
       writeParts?.(parts, done);
     };
   }
@@ -121,9 +149,12 @@ export class LockTraffic implements Meter {
   #read(chunk: Buffer, node: number): void {
     const times = this.#times[node];
     times.repliedNs = nowNs();
+    times.unansweredNs = Infinity;
+    times.isFailing = false;
     const add = (message: string): void => {
       const failure = serverFailure(hideSecrets(message), false);
       if (failure.code !== 'NOSCRIPT') times.failedNs = times.repliedNs;
+      times.isFailing ||= redisRejections.test(message);
       this.#failures[node].add(failure);
     };
     if (this.backend === 'redis' && (chunk[0] === minus || chunk.includes(lineWithMinus)))
@@ -136,7 +167,9 @@ export class LockTraffic implements Meter {
   #wrote(text: string, node: number): void {
     const count = this.backend === 'postgres' ? statementsIn(text) : (text.match(commandStart)?.length ?? 0);
     this.commands += count;
-    this.#times[node].sentNs = nowNs();
+    const times = this.#times[node];
+    times.sentNs = nowNs();
+    times.unansweredNs = Math.min(times.unansweredNs, times.sentNs);
     if (count > 0 && (this.#last?.text !== text || this.#last.node === node)) this.roundTrips += 1;
     this.#last = { text, node };
   }

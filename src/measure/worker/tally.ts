@@ -189,8 +189,13 @@ export class Tally {
   /** @param during The operation that threw, such as `acquire`. */
   error(during: string, error: unknown, counter: number | null, measured: boolean): void {
     if (counter !== null) this.count(counter, measured);
-    this.failed(error instanceof Error ? error.name : 'Error');
+    this.threw(error);
     this.errorLog.thrown(during, error);
+  }
+
+  /** Counts a thrown error in the metric `errors`. */
+  threw(error: unknown): void {
+    this.failed(error instanceof Error ? error.name : 'Error');
   }
 
   /** Returns the name of a request's operation in the table of errors. */

@@ -132,6 +132,7 @@ export class WorkerRound {
         ending: this.#ending,
         cancel: this.#cancel,
         wasAnsweredSince: connection.wasAnsweredSince,
+        hasLostServersSince: connection.hasLostServersSince,
       },
       () => this.#contenders.reduce((ns, contender) => Math.min(ns, contender.openNs), nowNs()),
       connection.mix,

@@ -18,6 +18,7 @@ import { retryPolicy } from '../../base/retry.js';
 import { ConflictDetector } from '../record/cell.js';
 import { HistoryWriter, type WriterEnd } from '../record/history-writer.js';
 import { controlOf, windowIndex, workerColumns, type Control, type WorkerColumns } from '../record/shared.js';
+import { KeyUsers } from '../record/key-users.js';
 import { WaitLog } from '../record/waits.js';
 import type { TraceRecorder } from './trace-recorder.js';
 import { keyNames } from '../../rules/keys.js';
@@ -40,6 +41,8 @@ export interface WorkerContext {
   readonly workload: Workload;
   readonly resource: WorkerResource;
   readonly cells: ConflictDetector;
+  /** Null if an error of the lock never means that its key is busy. */
+  readonly keyUsers: KeyUsers | null;
   readonly columns: WorkerColumns;
   readonly control: Control;
   readonly tally: Tally;
@@ -58,11 +61,13 @@ export interface WorkerContext {
   readonly cancel: Cancel;
   /** See `Connection.wasAnsweredSince`. */
   readonly wasAnsweredSince?: ((ns: number) => boolean) | undefined;
+  /** See `Connection.hasLostServersSince`. */
+  readonly hasLostServersSince?: ((ns: number) => boolean) | undefined;
 }
 
 type Parts = Pick<
   WorkerContext,
-  'session' | 'resource' | 'triggers' | 'recorder' | 'ending' | 'cancel' | 'wasAnsweredSince'
+  'session' | 'resource' | 'triggers' | 'recorder' | 'ending' | 'cancel' | 'wasAnsweredSince' | 'hasLostServersSince'
 >;
 
 export async function openWorkerContext(
@@ -88,6 +93,8 @@ export async function openWorkerContext(
     ending,
     cancel,
     wasAnsweredSince: parts.wasAnsweredSince,
+    hasLostServersSince: parts.hasLostServersSince,
+    keyUsers: keyUsersOf(task),
     nameOf: keyNames(plan.keyPrefix),
     nextJobMs: plan.holdSpread === undefined ? null : () => jobMsAt(plan, random()),
     request: { ttlMs, waitMs, cancel },
@@ -101,6 +108,19 @@ export async function openWorkerContext(
     maxExtensions: typeof task.strategy.options['maxExtensions'] === 'number' ? Infinity : plan.maxExtensions,
     expectedUpdates: Array.from({ length: plan.keys }, () => 0),
   };
+}
+
+/** Built-in locks report a busy key as such. In the late-release phase, a lock may throw because it rejects the TTL. */
+function keyUsersOf({ plan, strategy, shared, measurement }: WorkerTask): KeyUsers | null {
+  if (!strategy.file || strategy.calls !== undefined || measurement === 'late') return null;
+  // A worker process sees neither the clients of other workers, nor the keys that a crashed worker left behind.
+  const sharesNoKeys = (plan.workers === 1 || plan.keyChoice === 'own') && plan.faults.length === 0;
+  return new KeyUsers(shared, {
+    seesAllClients: plan.isolate === 'thread' || sharesNoKeys,
+    latencyMs: Math.max(0, ...plan.latencyMs, ...(plan.zonesMs ?? [])),
+    leaseMs: Math.max(plan.ttlMs, strategy.handOverMs ?? 0),
+    isKeptAfterJob: strategy.isKeptAfterJob === true,
+  });
 }
 
 const nothingWritten: WriterEnd = { kept: [], problem: null, droppedRows: 0 };
@@ -128,14 +148,14 @@ export function loadSpec(task: WorkerTask, startMs: number, purpose: string): Lo
 }
 
 export function realEnv(task: WorkerTask): AdapterEnv {
-  const { leaseKey, claims } = task.strategy;
+  const { leaseKey, claims, retry, hasOnlyOwnRetries } = task.strategy;
   return {
     nowMs,
     after,
     sleep,
     random: randomOf(task, 'strategy'),
     token: tokenSource(),
-    retry: retryPolicy(task.strategy.retry),
+    retry: retryPolicy(hasOnlyOwnRetries === true ? { ...retry, limit: 0 } : retry),
     onFailure: (during, failure) => currentErrors.log.failed(during, failure),
     clients: task.plan.contenders + (task.strategy.failover === undefined ? 0 : 1),
     keyPrefix: task.plan.keyPrefix,

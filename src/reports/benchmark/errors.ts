@@ -26,11 +26,11 @@ interface ErrorRow {
 const totalOf = (kinds: readonly ErrorKind[]): number => sum(kinds, ({ count }) => count);
 
 /** Returns the end of the line of a threshold on `errors`: the thrown errors that this metric leaves out. */
-export function retriedErrorsText(run: RunResult): string {
+export function busyErrorsText(run: RunResult): string {
   const kinds = thrownByLock(run);
-  const retried = totalOf(kinds) - Object.values(run.errors).reduce((total, count) => total + count, 0);
-  if (retried <= 0) return '';
-  return `, not counting ${countOf(retried, 'retried error')} (${kinds.length > 1 ? 'mostly ' : ''}${kinds[0].message})`;
+  const ignored = totalOf(kinds) - Object.values(run.errors).reduce((total, count) => total + count, 0);
+  if (ignored <= 0) return '';
+  return `, not counting ${countOf(ignored, 'error')} taken to mean a busy key (${kinds.length > 1 ? 'mostly ' : ''}${kinds[0].message})`;
 }
 
 const replyCodes = /^(ERR|NOPERM|READONLY|LOADING|BUSY|OOM|MISCONF|NOREPLICAS)$/;

@@ -25,7 +25,7 @@ import { headingText, shortLoadHeading } from './loads.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { openShareFor } from '../../measure/metrics/thresholds.js';
 import { isMetricLowerBound } from '../../measure/metrics/exported.js';
-import { retriedErrorsText } from './errors.js';
+import { busyErrorsText } from './errors.js';
 
 export const versionLine = ({ environment, seed, startedAt }: Result): string =>
   `lockbench ${environment.lockbench}, seed ${seed}, ${startedAt}`;
@@ -242,7 +242,7 @@ export function thresholdText(threshold: ThresholdResult, run?: RunResult): stri
 
 /** Says what the metric of a threshold leaves out. */
 function omittedText(threshold: ThresholdResult, run: RunResult | undefined): string {
-  if (run !== undefined && threshold.metric === 'errors') return retriedErrorsText(run);
+  if (run !== undefined && threshold.metric === 'errors') return busyErrorsText(run);
   if (threshold.metric !== 'failed' || run === undefined) return '';
   const open = openShareFor(threshold, run);
   return open === 0 ? ' (0 % unfinished)' : ` (${sharesText(open, threshold.observed ?? 0)})`;
@@ -263,6 +263,7 @@ function sharedFacts(runs: readonly RunResult[], textOf: (run: RunResult) => str
 /** Returns the name of the load that a threshold has evaluated, in brackets. Calls have only one load. */
 export function loadOfThreshold({ metric }: ThresholdResult, run: RunResult): string {
   if (run.calls !== undefined) return '';
+  if (metric === 'errors' && run.lockTest !== undefined && run.freeKey !== null) return ' (both loads)';
   if (/^(cost|growth)\./.test(metric)) return ' (on the simulated clock)';
   return metric.startsWith('uncontended.') ? ' (uncontended)' : ` (${headingText(shortLoadHeading(run))})`;
 }

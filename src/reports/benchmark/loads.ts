@@ -4,7 +4,7 @@ import type { RunResult } from '../../contract/index.js';
 import { holdOption } from '../../rules/hold.js';
 import { contendersInZones, zonesThinkMs } from '../../rules/zones.js';
 import { groupBy, plural } from '../shared/text.js';
-import { formatRetry } from '../../rules/retry-name.js';
+import { formatRetry, hasOnlyOwnRetries } from '../../rules/retry-name.js';
 import { optionTextOf } from '../../measure/record/fault-texts.js';
 
 const counted = (count: number, noun: string): string => `${formatCount(count)} ${plural(count, noun)}`;
@@ -88,15 +88,26 @@ export function usesRetryPolicy(run: RunResult): boolean {
   return topology.kind !== 'cluster' && options['waiting'] !== 'queue' && !('profile' in options);
 }
 
+/** Says whose retries a run has measured. Null if nobody retried. */
+function retriesText(run: RunResult): string | null {
+  const policy = `retry ${formatRetry(run.retry)}`;
+  if (hasOnlyOwnRetries(run)) return "the lock's own retries";
+  if (run.lockTest?.waitsByItself === true)
+    return usesRetryPolicy(run) ? `lockbench's ${policy} around the lock's own retries` : "the lock's own retries";
+  if (!usesRetryPolicy(run)) return null;
+  return run.lockTest === undefined ? policy : `lockbench's ${policy}`;
+}
+
 /** Returns the end of a heading that names the retry policies of its rows, and their locks unless all share one. */
 export function retryHeading(runs: readonly RunResult[]): string {
   const locks = runs.filter(({ topology }) => topology.kind !== 'none');
-  const policies = groupBy(locks.filter(usesRetryPolicy), ({ retry }) => formatRetry(retry));
-  return policies
-    .map(([policy, of]) => {
-      if (of.length === locks.length) return `, retry ${policy}`;
-      const names = [...new Set(of.map(({ strategy }) => strategy))].filter((name) => !name.includes(policy));
-      return names.length === 0 ? '' : `, retry ${policy} (${names.join(', ')})`;
+  const retrying = locks.filter((run) => retriesText(run) !== null);
+  return groupBy(retrying, (run) => retriesText(run) ?? '')
+    .map(([text, of]) => {
+      if (of.length === locks.length) return `, ${text}`;
+      const unnamed = of.filter(({ strategy, retry }) => !strategy.includes(formatRetry(retry)));
+      const names = [...new Set(unnamed.map(({ strategy }) => strategy))];
+      return names.length === 0 ? '' : `, ${text} (${names.join(', ')})`;
     })
     .join('');
 }

@@ -21,6 +21,7 @@ import { longTtlMs } from './base-cases.js';
 import { codeOf } from './recorder.js';
 import type { ClientPlan, TestCase } from './test-case.js';
 import { refuseOldServer } from './old-server.js';
+import { waitingClients, waitsByItself } from './own-waiting.js';
 
 /** Result of a trial run that only observes how the lock works. */
 export interface Probe {
@@ -48,6 +49,8 @@ export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingS
   readonly notes: readonly LockFinding[];
   /** True if the renewal was not tested, because the lease is too long to wait for in real time. */
   readonly isRenewalUnseen: boolean;
+  /** True if the lock waits or retries while its key is held. */
+  readonly waitsByItself: boolean;
 }
 
 /** Delays in ms for listing the keys. `held` counts from the start of the first job, and `left` from its end. */
@@ -184,7 +187,18 @@ export async function learn(given: Prober, shape: LockShape): Promise<Learned> {
   const handOverMs = waiter === undefined ? 0 : Math.round(Math.max(0, waiter.enteredMs - holder!.leftMs));
   facts = { ...facts, renewal, extensionLimit: await extensionLimitOf(prober, facts) };
   if (prober.isVirtual) notes.push(...(await deadMinorityNotes((testCase) => run(testCase, facts), facts)));
-  return { facts, notes, keyParts, standingSuffixes, handOverMs, isRenewalUnseen: isSkipped };
+  const waits = await observeWaiting(prober, facts);
+  return { facts, notes, keyParts, standingSuffixes, handOverMs, isRenewalUnseen: isSkipped, waitsByItself: waits };
+}
+
+/** Repeats the trial run if its clients miss each other, because a process can start late on the wall clock. */
+async function observeWaiting(prober: Prober, facts: LockProfile): Promise<boolean> {
+  for (let left = prober.isVirtual ? 1 : 3; left > 0; left -= 1) {
+    const { history } = await prober.probe(probeTestCase(facts.ttlMs, ...waitingClients(facts)), facts);
+    const waits = waitsByItself(history);
+    if (waits !== null) return waits;
+  }
+  return false;
 }
 
 /** Looks for a low limit on extensions. The wall clock skips this, because a failed call is only a warning there. */

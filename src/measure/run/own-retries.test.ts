@@ -1,0 +1,55 @@
+/** Whose retries a run measures: from the options to the workers, the heading and a stored plan. */
+import { fileURLToPath } from 'node:url';
+import { describe, expect, it } from 'vitest';
+import type { RawOptions } from '../../plan/options.js';
+import { storedOptions } from '../../plan/stored-plan.js';
+import { defaultRetry, type LockTest, type RetryPlan, type StrategyPlan } from '../../contract/index.js';
+import { retryHeading } from '../../reports/benchmark/loads.js';
+import { run } from '../../reports/benchmark/testing.js';
+import { optionChanges } from '../compare/option-changes.js';
+import { realEnv } from '../worker/worker-context.js';
+import { withTest } from './own-locks.js';
+import { planOf } from './testing.js';
+
+const usual: RetryPlan = { ...defaultRetry, onlyIfSingleAttempt: true };
+const testOf = (waits: boolean) => ({ findings: [], ...(waits && { waitsByItself: true }) }) as unknown as LockTest;
+const runOf = (retry: RetryPlan, waits: boolean, tries = 20) =>
+  run('ours', { file: './ours.mjs', retry, lockTest: testOf(waits), attempts: 10, tries });
+
+it.each<[RetryPlan, boolean, boolean, string]>([
+  [usual, true, false, ", the lock's own retries"],
+  [usual, false, true, ", lockbench's retry full-jitter:5ms-500ms"],
+  [defaultRetry, true, true, ", lockbench's retry full-jitter:5ms-500ms around the lock's own retries"],
+  [{ ...defaultRetry, limit: 0 }, true, false, ", the lock's own retries"],
+])('with %j and a lock that waits by itself (%s), lockbench retries: %s', (retry, waits, retries, heading) => {
+  const strategy = withTest({ label: 'ours', retry, claims: {} } as StrategyPlan, new Map([['ours', testOf(waits)]]));
+  const env = realEnv({ strategy, plan: { seed: 1 } } as never);
+  expect(env.retry.delayMs(1, Math.random) !== null).toBe(retries);
+  expect(retryHeading([runOf(retry, waits)])).toBe(heading);
+});
+
+it("names only the lock's own retries if lockbench never had to add one", () => {
+  expect(retryHeading([runOf(defaultRetry, true, 10)])).toBe(", the lock's own retries");
+});
+
+it('a comparison says that only one version has the retries of lockbench', () => {
+  expect(optionChanges(runOf(usual, false), runOf(usual, true))).toEqual([
+    { option: '--retry', baseline: 'full-jitter:5ms-500ms', candidate: 'none' },
+  ]);
+});
+
+describe('the plan of an adapter', () => {
+  const strategy = fileURLToPath(new URL('../../../../docs/our-lock.mjs', import.meta.url));
+
+  it.each<[RawOptions, true | undefined]>([
+    [{ strategy }, true],
+    [{ strategy, retry: 'full-jitter:5ms-500ms' }, undefined],
+    [{ strategy, retries: 3 }, undefined],
+    [{ strategy: `${strategy}@retries=3` }, undefined],
+    [{ strategy: 'single' }, undefined],
+  ])('%# leaves the retries to the lock only without --retry and --retries, also when it is repeated', async (options, leaves) => {
+    const plan = await planOf(options);
+    const repeated = await planOf(storedOptions(plan));
+    expect([plan, repeated].map(({ strategies }) => strategies[0].retry.onlyIfSingleAttempt)).toEqual([leaves, leaves]);
+  });
+});
