@@ -37,6 +37,11 @@ export const rowFlags = {
   releasedLate: 1024,
   /** An adapter did not report the end of this lease, so lockbench assumed it. The job was shorter than the TTL. */
   assumedLease: 2048,
+  /**
+   * The job was longer than its lease, and no stall or fault caused that. Also set if the end of the run cut the job off
+   * before its lease ended.
+   */
+  tooLong: 4096,
 } as const;
 
 export interface GrantRows {

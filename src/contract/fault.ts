@@ -294,6 +294,8 @@ export interface InjectedFault {
   readonly atMs: number;
   /** The holder that the fault stalled. If it loses the lock, another client must acquire it during the stall. */
   readonly pausedHolder?: AffectedContender;
+  /** The client whose worker the fault stalled, while it held or acquired a lock. */
+  readonly stalledClient?: AffectedContender;
   /** Becomes `FaultRecord.outlastedStallMs`. Not needed with `pausedHolder`, whose lease lockbench checks itself. */
   readonly outlastedStallMs?: number;
   /** Resolves when the fault ends by itself. Default: the fault lasts for the planned duration. */

@@ -12,7 +12,13 @@ import type { FailoverRun } from './failover.js';
 export const planSchemaVersion = 2;
 
 export type ServersKind = 'auto' | 'process' | 'container' | 'external';
-export type Holder = 'guarded' | 'naive';
+/**
+ * Whether a job stops when its lease ends.
+ * - auto: a job that is too long for its lease keeps working. A job that only a stall or a fault made late stops
+ * - guarded: every job stops
+ * - naive: no job stops
+ */
+export type Holder = 'auto' | 'guarded' | 'naive';
 export type Isolate = 'thread' | 'process';
 /**
  * Where the data that the lock protects is stored.
@@ -284,4 +290,8 @@ export interface ThresholdResult extends Omit<ThresholdPlan, 'strategy'> {
   readonly isUnconfirmed?: true;
   /** True if `observed` is the maximum, because the percentile has too few samples. */
   readonly isUpperBound?: true;
+  /** Set if the percentile has too few samples, and `observed` is this lower one, which already exceeds the limit. */
+  readonly lowerPercentile?: string;
+  /** Set if the measured value meets the limit, but none of the long jobs that could exceed it has run. */
+  readonly missingJobs?: { readonly leastMs: number; readonly neededDurationMs: number };
 }

@@ -62,6 +62,11 @@ export interface MeasuredOutage {
   readonly untilMs: number;
   /** False if the lock had not recovered at the end of the round. */
   readonly hasEnded: boolean;
+  /**
+   * The number of keys that a crashed or stalled holder blocked. The times are those of the key that was blocked for
+   * longest. Missing if nobody acquired any key.
+   */
+  readonly blockedKeys?: number;
 }
 
 /** The clients whose commands failed or got no reply, while other clients kept acquiring locks. */

@@ -265,6 +265,10 @@ export interface RunResult extends Hold {
   readonly cutShortJobs?: number;
   /** Number of jobs that stopped at the end of a lease that lockbench had only assumed. Missing if there were none. */
   readonly assumedLeaseStops?: number;
+  /** Number of jobs that were longer than their lease, and did not stop at its end. Missing if there were none. */
+  readonly overrunJobs?: number;
+  /** The longest job that began and ended within the measured time. Missing if all jobs have the same length. */
+  readonly longestMeasuredJobMs?: number;
   /** The outages of all rounds. Null if they were not measured. */
   readonly outages: readonly MeasuredOutage[] | null;
   /** If `outages` is null: the long periods without an acquire, even if no client requested the lock. Else missing. */

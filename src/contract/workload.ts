@@ -4,11 +4,10 @@
 
 export interface Guard {
   /**
-   * Returns false if the lease has expired, so that the holder must stop working. With `--holder naive`, always returns
-   * true.
+   * Returns false if the lease has expired, and the holder must stop working. `--holder` decides which jobs must.
    */
   mayProceed(): boolean;
-  /** Waits for `ms` while the client holds the lock. Returns earlier if the lease ends. */
+  /** Waits for `ms` while the client holds the lock. Returns earlier if the holder must stop. */
   pause(ms: number): Promise<void>;
 }
 

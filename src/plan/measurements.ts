@@ -55,7 +55,7 @@ const lateHoldMs = 50;
 const shortWarmupMs = 300;
 const longestWarmupMs = 10_000;
 
-/** Adds the measurements and their warm-up. Extends the default duration if a threshold needs more samples. */
+/** Adds the measurements and their warm-up. Extends the default duration for long jobs, or if a threshold needs more samples. */
 export function withMeasurements(plan: Settings, given: GivenOptions): Plan {
   const whole = withPhases(plan, given);
   return given.duration === undefined ? withUncontendedSamples(whole) : whole;
@@ -66,7 +66,9 @@ function withPhases(plan: Settings, given: GivenOptions): Plan {
   const isSteady = plan.faults.length === 0 && plan.rateHz === null && plan.operations === null;
   const isDefault = isSteady && !plan.trials && given.keys === undefined && given['key-choice'] === undefined;
   const isDurationFixed = given.duration !== undefined || plan.operations !== null;
-  const durationMs = isDurationFixed ? plan.durationMs : Math.max(plan.durationMs, thresholdTimeMs(plan));
+  // The first jobs begin in the warm-up, so a closed loop sends its first measured request only after them.
+  const jobsMs = isSteady && !isDefault ? 2 * plan.holdMs : 0;
+  const durationMs = isDurationFixed ? plan.durationMs : Math.max(plan.durationMs, thresholdTimeMs(plan), jobsMs);
   const measured = isDefault
     ? defaultMeasurements(plan, plan.thresholds.length > 0 ? durationMs : null, isDurationFixed)
     : chosenMeasurement({ ...plan, durationMs }, isSteady);

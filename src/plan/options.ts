@@ -492,9 +492,9 @@ const table = {
     },
     holder: {
       kind: 'choice',
-      default: 'guarded',
-      choices: ['guarded', 'naive'],
-      help: 'whether a client checks before each operation that its lease is still valid (guarded) or not (naive)',
+      default: 'auto',
+      choices: ['auto', 'guarded', 'naive'],
+      help: 'whether a job stops when its lease ends: always (guarded), never (naive), or only after a stall or a fault (auto). With auto, a job that is longer than its lease runs for its whole --hold',
       severalValues: 'commas',
     },
   }),

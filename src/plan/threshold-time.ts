@@ -1,6 +1,7 @@
 /** Estimates how long a benchmark must run to collect enough samples for its thresholds, such as 1,000 for a p99. */
 import type { Plan, ThresholdPlan } from '../contract/index.js';
 import { neededSamples } from '../measure/metrics/metrics.js';
+import { rareJobsFor } from '../rules/rare-jobs.js';
 import { longestSamplingMs } from '../rules/limits.js';
 
 /** Estimated time in ms to pass a lock from one holder to the next. The value is high, to allow for slow machines. */
@@ -11,6 +12,9 @@ type Load = Pick<
   | 'repeat'
   | 'rateHz'
   | 'holdMs'
+  | 'holdSpread'
+  | 'thinkMs'
+  | 'keyChoice'
   | 'latencyMs'
   | 'zonesMs'
   | 'keys'
@@ -20,8 +24,19 @@ type Load = Pick<
 >;
 
 export function thresholdTimeMs(plan: Load): number {
-  const neededMs = plan.thresholds.map((threshold) => neededSamples(threshold.metric) * sampleMs(threshold, plan));
+  const neededMs = plan.thresholds.map((threshold) =>
+    Math.max(neededSamples(threshold.metric) * sampleMs(threshold, plan), rareJobsTimeMs(threshold, plan)),
+  );
   return Math.min(longestSamplingMs, Math.ceil(Math.max(0, ...neededMs) / plan.repeat / 1000) * 1000);
+}
+
+/** Returns the time in ms after which the rare long jobs that could break a threshold have run. */
+function rareJobsTimeMs(threshold: ThresholdPlan, plan: Load): number {
+  const clients = plan.workers * plan.contenders;
+  const rare = rareJobsFor(threshold, { ...plan, clients });
+  if (rare === null) return 0;
+  const thinkingMs = plan.rateHz === null ? (plan.holdMs + plan.thinkMs) / clients : 0;
+  return rare.neededJobs * Math.max(sampleMs(threshold, plan), thinkingMs) + rare.leastMs;
 }
 
 /** Returns the estimated time in ms between two samples of a threshold's metric. */

@@ -87,3 +87,6 @@ export function holdOption({ holdMs, holdSpread }: Hold): string {
     .map(([share, ms]) => `${isRange ? '' : `${nameOf(share)}=`}${formatSettingMs(ms)}`)
     .join(isRange ? '..' : ',');
 }
+
+/** Returns the longest job in ms that the user has named. lockbench has extrapolated any longer one. */
+export const longestGivenJobMs = ({ holdMs, holdSpread }: Hold): number => holdSpread?.at(-1)?.[1] ?? holdMs;

@@ -72,3 +72,13 @@ function firstAbove(cumulative: Float64Array, value: number): number {
   }
   return low;
 }
+
+/** Returns the probability that two clients choose the same key. */
+export function sameKeyShare(choice: KeyChoice, keys: number): number {
+  if (choice === 'own') return 0;
+  const hottest = hottestShare(choice, keys);
+  if (choice !== 'zipf') return keys === 1 ? 1 : hottest ** 2 + (1 - hottest) ** 2 / (keys - 1);
+  let sum = 0;
+  for (let k = 0; k < keys; k += 1) sum += (hottest / (k + 1) ** zipfExponent) ** 2;
+  return sum;
+}

@@ -4,7 +4,7 @@
  */
 import { formatSettingMs } from '../base/units.js';
 import type { OptionValue, Plan, RunResult } from '../contract/index.js';
-import { holdOption } from './hold.js';
+import { holdOption, longestGivenJobMs } from './hold.js';
 
 /** Undefined if the option was not set. */
 type Value = OptionValue | readonly OptionValue[] | undefined;
@@ -82,7 +82,11 @@ export const loadOptions: Readonly<Record<string, LoadOption>> = {
   },
   workload: nameIn('workload'),
   resource: onlyInPlan(({ resource }) => (resource === 'none' ? undefined : resource)),
-  holder: nameIn('holder'),
+  holder: {
+    ...nameIn('holder'),
+    // If the jobs fit their lease, `guarded` is the same load as the default.
+    shown: (run) => (run.holder === 'guarded' && longestGivenJobMs(run) < run.ttlMs ? 'auto' : run.holder),
+  },
   fencing: { ofPlan: ({ fencing }) => fencing, ofResult: null, shown: ({ fencing }) => fencing },
   duration: {
     ofPlan: ({ durationMs }) => durationMs,

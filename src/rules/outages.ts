@@ -1,6 +1,7 @@
 /**
  * Defines an outage, for all reports and the live line: requests wait or fail, none succeeds, and no live holder
- * explains it. All times are in ms since the start of the measurement.
+ * explains it. A key that a crashed or stalled holder blocks is an outage too: see `measure/run/outages/blocked-keys.ts`.
+ * All times are in ms since the start of the measurement.
  */
 import type { MeasuredOutage, Outage } from '../contract/index.js';
 

@@ -102,7 +102,7 @@ describe('bench shows', { timeout: 90_000 }, () => {
   );
 
   it('that a lease is shorter than the work of its holder', { tags: ['long'] }, async () => {
-    const load = ['--ttl', '200ms', '--hold', '5s', '--keys', '1', '--format', 'json'];
+    const load = ['--ttl', '200ms', '--hold', '5s', '--holder', 'guarded', '--keys', '1', '--format', 'json'];
     const { code, out, err } = await run('--strategy', 'single', ...load, ...short);
     expect(code, err).toBe(0);
     expect(err).toContain('hold 5s or until the lease expires');

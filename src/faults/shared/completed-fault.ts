@@ -24,6 +24,11 @@ export interface CompletedFault {
   readonly preparationStartMs: number;
   /** The holder that the fault paused. Missing if the fault did not pause a holder. */
   readonly sleep?: AffectedHolder;
+  /**
+   * The client whose worker the fault stalled, even if it kept its lock. `isAcquiring` is true if the servers granted
+   * that lock during the stall.
+   */
+  readonly stall?: AffectedHolder & { readonly isAcquiring: boolean };
   /** Becomes `FaultRecord.whyNoEffect` if no other client has acquired the lock of the holder `sleep`. */
   readonly whyNoTakeover?: string;
   /** The holder that lockbench forced to keep its lock. Missing if there was none. */

@@ -5,7 +5,7 @@ import { patienceMs } from '../../rules/fault-times.js';
 import { openLabs, type PreparedFault, type FaultRun, type World, reason } from './fault-lab.js';
 import { whyTooLateToAsk } from './lost-lock.js';
 import { whyMissed } from './missed-event.js';
-import { stallResultOf, whyNoTakeover } from './pause.js';
+import { stallOf, stallResultOf, whyNoTakeover } from './pause.js';
 import type { Observer } from '../../base/observer.js';
 import type { CompletedFault, FaultRecordBase } from './completed-fault.js';
 
@@ -130,10 +130,12 @@ export class FaultSchedule {
       const retryMaxMs = this.world.strategy.retry.maxMs;
       const { outlastedStallMs, sleep: stall } = record.effective ? await stallResultOf(strike, plan, openMs) : {};
       const leaseEndMs = (strike.pausedHolder?.validUntilMs ?? Infinity) - openMs;
+      const stalled = record.effective && strike.stalledClient && (await stallOf(strike.stalledClient, openMs));
       return {
         record: outlastedStallMs === undefined ? record : { ...record, outlastedStallMs },
         preparationStartMs,
         whyUntested: whyTooLateToAsk(strike, { claims: lab.claims, ttlMs: lab.ttlMs, retryMaxMs, closeMs }),
+        ...(stalled && { stall: { ...stalled, isAcquiring: strike.pausedHolder === undefined } }),
         ...(stall && { sleep: stall, whyNoTakeover: whyNoTakeover({ ...stall, leaseEndMs }, plan, this.world) }),
       };
     } catch (error) {

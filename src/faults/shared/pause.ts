@@ -54,6 +54,7 @@ export function describePause(caught: AffectedContender, ms: number, moment: str
   return {
     what: `lockbench stalled worker ${caught.worker} for ${Math.round(ms)} ms ${moment}`,
     atMs: caught.atMs,
+    stalledClient: caught,
     lasts,
     async probe() {
       const { stoodStillMs, outcome } = await caught.over;
@@ -63,6 +64,15 @@ export function describePause(caught: AffectedContender, ms: number, moment: str
       return `the run ended before the stall of ${formatSettingMs(Math.round(ms))} did. Make --duration at least ${missingS}s longer`;
     },
   };
+}
+
+/** Returns when a client stalled, in ms since `openMs`. */
+export async function stallOf(
+  { key, contender, atMs, over }: AffectedContender,
+  openMs: number,
+): Promise<AffectedHolder> {
+  const fromMs = atMs - openMs;
+  return { key: Number(key), contender, fromMs, untilMs: fromMs + (await over).stoodStillMs };
 }
 
 interface StallResult {
@@ -82,13 +92,13 @@ export async function stallResultOf(
   openMs: number,
 ): Promise<StallResult> {
   if (pausedHolder === undefined) return outlastedStallMs === undefined ? {} : { outlastedStallMs };
-  const { key, contender, atMs, validUntilMs } = pausedHolder;
+  const { atMs, validUntilMs } = pausedHolder;
   const isRemoved = lost.length > 0;
   if (validUntilMs === Infinity && !isRemoved) return {};
   const endMs = atMs + (await pausedHolder.over).stoodStillMs;
   const hasLeaseLeft = !isRemoved && validUntilMs !== null && endMs < validUntilMs;
   if (hasLeaseLeft && durationMs !== null) return { outlastedStallMs: durationMs };
-  return { sleep: { key: Number(key), contender, fromMs: atMs - openMs, untilMs: endMs - openMs } };
+  return { sleep: await stallOf(pausedHolder, openMs) };
 }
 
 interface StalledRun {

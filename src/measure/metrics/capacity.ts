@@ -4,6 +4,7 @@
  * - the backlog of requests does not keep growing, and
  * - at least 99 of 100 requests succeed.
  */
+import { longestGivenJobMs } from '../../rules/hold.js';
 import { hottestShare } from '../../rules/keys.js';
 import type { KeyChoice, PlannedRequests, Requests, RunResult, SeriesPoint } from '../../contract/index.js';
 import { subjectOf } from '../../rules/subject.js';
@@ -52,12 +53,11 @@ export function keyLimitHz({
 }
 
 export function keyLimitOf(run: RunResult): number {
-  const { calls, claims, workload, holdMs, ttlMs, holdSpread, latencyUs } = run;
+  const { calls, claims, workload, ttlMs, latencyUs } = run;
   if (calls !== undefined)
     return Math.min(...calls.hottestKeys.map(({ mostHz, askedRatio }) => (mostHz ?? Infinity) / askedRatio));
-  // Other workloads skip some jobs, and a job ends early if its lease does.
-  const isCutShort =
-    (holdSpread?.at(-1)?.[1] ?? holdMs) > ttlMs && claims.lease === undefined && latencyUs.extend.count === 0;
+  // Other workloads skip some jobs, and a job blocks its key only until its lease ends.
+  const isCutShort = longestGivenJobMs(run) > ttlMs && claims.lease === undefined && latencyUs.extend.count === 0;
   return claims.exclusion && /^(hold|counter)$/.test(workload) && !isCutShort ? keyLimitHz(run) : Infinity;
 }
 

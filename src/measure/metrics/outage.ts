@@ -8,6 +8,8 @@ export interface OutageOfRun {
   readonly ms: number;
   /** Null if the lock had not recovered at the end of the measurement. */
   readonly untilMs: number | null;
+  /** See `MeasuredOutage.blockedKeys`. */
+  readonly blockedKeys?: number;
 }
 
 /** An outage follows a fault unless it began after the end of this fault, and a later one had begun. */
@@ -29,5 +31,18 @@ export function longestOutage(run: RunResult, faults?: readonly FaultRecord[]): 
   const unended = chosen.filter(({ hasEnded }) => !hasEnded);
   const longest = longestFirst(unended.length > 0 ? unended : chosen).at(0);
   if (longest === undefined) return null;
-  return { fromMs: longest.fromMs, ms: lengthOf(longest), untilMs: longest.hasEnded ? longest.untilMs : null };
+  const { fromMs, untilMs, hasEnded, blockedKeys } = longest;
+  return {
+    fromMs,
+    ms: lengthOf(longest),
+    untilMs: hasEnded ? untilMs : null,
+    ...(blockedKeys !== undefined && { blockedKeys }),
+  };
+}
+
+/** Returns the run with only the outages of all keys, or with only those of the keys that a holder blocked. */
+export function withOutagesOf(kind: 'all keys' | 'blocked keys', run: RunResult): RunResult {
+  const isOfKind = ({ blockedKeys }: MeasuredOutage): boolean => (blockedKeys === undefined) === (kind === 'all keys');
+  if (run.outages === null) return kind === 'all keys' ? run : { ...run, outages: [] };
+  return { ...run, outages: run.outages.filter(isOfKind) };
 }

@@ -4,6 +4,7 @@ import { standstillEvidence } from '../../verify/checks/assumptions.js';
 import { isInvalid, missedFaults } from '../../verify/checks/shared/run-checks.js';
 import { because } from '../../verify/checks/shared/verdict.js';
 import { backlogGrows, keyLimitOf, lostShare, overloadOf, standingQueueOf, type Overload } from './capacity.js';
+import { durationAdvice } from '../../rules/fault-times.js';
 import { subjectOf } from '../../rules/subject.js';
 import { isUnanswered } from '../record/counters.js';
 
@@ -156,6 +157,20 @@ function undecidedFailover({ failover, faults }: RunResult): Evidence[] {
   return [{ kind: 'text', text: 'it ended too early to tell whether the lock recovers from the failover' }];
 }
 
+/** A threshold that has failed is a result, whatever jobs another threshold lacks. */
+function missingLongJobs({ thresholds }: RunResult): Evidence[] {
+  const unmet = thresholds.filter(({ ok }) => !ok);
+  const missing = unmet.flatMap(({ missingJobs }) => missingJobs ?? []);
+  if (missing.length === 0 || missing.length < unmet.length) return [];
+  const advice = durationAdvice(Math.max(...missing.map(({ neededDurationMs }) => neededDurationMs)));
+  return [
+    {
+      kind: 'text',
+      text: `the rare long jobs that decide ${unmet.map(({ text }) => text).join(' and ')} did not run. ${advice}`,
+    },
+  ];
+}
+
 export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] {
   const { verdicts, faults, unreachable, grants, grantsInWindow, operations, repeats, freeKey } = run;
   const count = (what: CountName, seen: number, expected: number): Evidence => {
@@ -189,6 +204,7 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
     ...(hasLostTooManyServers(run) ? [because('servers-gone', unreachable)] : []),
     ...refusedWrites(run),
     ...missedFaults(faults),
+    ...missingLongJobs(run),
   ];
   // Requests of the warm-up can take all acquires of a short measurement.
   const servedOnlyWarmup = grants === 0 && grantsInWindow > 0 && faults.length === 0;

@@ -17,8 +17,9 @@ import { measurementWarnings } from './warnings/of-measurement.js';
 import { groupedByCode, sentenceOf } from './warnings/sentences.js';
 import { runsWithoutLock, troublesOf } from './warnings/troubles.js';
 
-/** Returns whether a threshold on violations says nothing, because the run could not have shown one. */
-export function isUndecided({ ok, metric }: ThresholdResult, run: RunResult): boolean {
+/** Returns whether a threshold says nothing, because the run could not have shown a violation, or lacked its long jobs. */
+export function isUndecided({ ok, metric, missingJobs }: ThresholdResult, run: RunResult): boolean {
+  if (missingJobs !== undefined) return true;
   if (metric !== 'violations' && metric !== 'trialsViolated') return false;
   return isSafetyInconclusive(run) && (ok || assess(run).outcome === 'invalid');
 }

@@ -3,6 +3,8 @@
  * metric could not be measured.
  */
 import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
+import { percentileNames } from '../../contract/latency.js';
+import { rareJobsFor } from '../../rules/rare-jobs.js';
 import { omit } from '../../base/omit.js';
 import { formatMs } from '../../base/units.js';
 import { longestOutage } from './outage.js';
@@ -81,7 +83,12 @@ function samplesOf(threshold: Pick<ThresholdPlan, 'metric' | 'call'>, run: RunRe
 /** Returns whether a threshold on a percentile has no value because the run has samples, but too few. */
 export function lacksSamples(threshold: ThresholdResult, run: RunResult): boolean {
   const samples = samplesOf(threshold, run);
-  return threshold.observed === null && samples > 0 && samples < neededSamples(threshold.metric);
+  return (
+    threshold.observed === null &&
+    threshold.missingJobs === undefined &&
+    samples > 0 &&
+    samples < neededSamples(threshold.metric)
+  );
 }
 
 /**
@@ -93,6 +100,30 @@ function passedByMaximum(threshold: ThresholdPlan, run: RunResult): ThresholdRes
   if (!operator.startsWith('<') || samplesOf(threshold, run) < neededSamples(metric, 3)) return null;
   const ofMaximum = evaluateValue({ ...threshold, metric: withStatistic(metric, 'max') }, run);
   return ofMaximum.ok ? { ...ofMaximum, metric, isUpperBound: true } : null;
+}
+
+/** Fails an upper limit on a percentile if a lower percentile exceeds it. Returns null if none does. */
+function failedByLowerPercentile(threshold: ThresholdPlan, run: RunResult): ThresholdResult | null {
+  if (!threshold.operator.startsWith('<')) return null;
+  const lower = percentileNames.filter((name) => neededSamples(`.${name}`) < neededSamples(threshold.metric));
+  for (const name of lower.toReversed()) {
+    const value = valueFor({ ...threshold, metric: withStatistic(threshold.metric, name) }, run);
+    if (typeof value === 'number' && !holds(threshold, value))
+      return { ...evaluateFigure(threshold, value), lowerPercentile: name };
+  }
+  return null;
+}
+
+/** Returns the long jobs that could break a threshold, if none of them has run. Otherwise null. */
+function missingJobsOf(threshold: ThresholdPlan, run: RunResult): ThresholdResult['missingJobs'] | null {
+  const { longestMeasuredJobMs, load, contenders, ttlMs, cutShortJobs, durationMs, grants } = run;
+  if (longestMeasuredJobMs === undefined) return null;
+  const rare = rareJobsFor(threshold, { ...run, rateHz: load.targetHz, clients: contenders });
+  if (rare === null || longestMeasuredJobMs >= rare.leastMs) return null;
+  // A job that was stopped at the end of its lease has blocked its key for as long as any job can.
+  if (cutShortJobs !== undefined && longestMeasuredJobMs > ttlMs / 2) return null;
+  const neededMs = Math.max(2 * durationMs, (durationMs * rare.neededJobs) / Math.max(1, grants) + rare.leastMs);
+  return { leastMs: Math.floor(rare.leastMs), neededDurationMs: 1000 * Math.ceil(neededMs / 1000) };
 }
 
 /** Returns why a figure meets no upper limit: the lock has not recovered, so the figure would have grown. Else null. */
@@ -112,16 +143,24 @@ export function evaluateThreshold(
   run: RunResult,
   all: readonly Limit[] = [],
 ): ThresholdResult {
-  const evaluated = evaluateValue(threshold, run);
+  const evaluated = evaluateMeasured(threshold, run);
+  if (!evaluated.ok) return evaluated;
   const scope = threshold.call === undefined ? run : runOfCall(run, threshold.call);
-  const why = evaluated.ok && scope !== null ? whyGivingUpHelps(threshold, scope, all) : null;
-  return why === null ? evaluated : evaluateFigure(threshold, why);
+  const givingUp = scope === null ? null : whyGivingUpHelps(threshold, scope, all);
+  if (givingUp !== null) return evaluateFigure(threshold, givingUp);
+  const missingJobs = missingJobsOf(threshold, run);
+  if (!missingJobs) return evaluated;
+  const why = `no job of ${formatMs(missingJobs.leastMs)} or more ran, and such jobs alone could exceed the limit`;
+  return { ...evaluateFigure(threshold, why), missingJobs };
 }
 
-function evaluateValue(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
+/** Checks a threshold against the requests that the run had. */
+function evaluateMeasured(threshold: ThresholdPlan, run: RunResult): ThresholdResult {
   const evaluated = evaluateFigure(threshold, valueFor(threshold, run));
   if (!evaluated.ok && evaluated.observed !== null) return evaluated;
-  const bounded = lacksSamples(evaluated, run) ? passedByMaximum(threshold, run) : null;
+  const bounded = lacksSamples(evaluated, run)
+    ? (passedByMaximum(threshold, run) ?? failedByLowerPercentile(threshold, run))
+    : null;
   if (bounded !== null) return bounded;
   const why = whyUnbounded(threshold, run);
   if (why !== null) return evaluateFigure(threshold, why);

@@ -53,6 +53,8 @@ export interface Round {
   /** Number of jobs that had to stop because their lease ended. Missing if there were none. */
   readonly cutShortJobs?: number;
   readonly assumedLeaseStops?: number;
+  readonly overrunJobs?: number;
+  readonly longestMeasuredJobMs?: number;
   readonly outages: readonly MeasuredOutage[];
   readonly grantsInWindow: number;
   /** Number of operations that started during the measurement. Includes delayed operations that were due earlier. */

@@ -6,7 +6,7 @@ import type { LoggedTally } from '../calls/figures.js';
 import { readConflicts } from '../record/cell.js';
 import type { ChunkSource } from '../record/chunk-places.js';
 import { isUnanswered, sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
-import { Handoffs, ViolationSeries, OrphanedLocks, CutShortJobs } from './grant-counts.js';
+import { Handoffs, ViolationSeries, OrphanedLocks, OutlastingJobs, LongestJob } from './grant-counts.js';
 import { mergeHistograms, type Histograms, type Round, type RoundData } from '../record/round.js';
 import { controlOf, liveIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import { readHistory } from '../record/read-history.js';
@@ -21,6 +21,7 @@ import { WorstKeyGaps } from '../../verify/checks/shared/gaps.js';
 import { busiestServerShare, resourcesUsed } from './usage.js';
 import { requestsIn } from '../record/request-series.js';
 import { withOutages } from './outages/account.js';
+import { BlockedKeys, withBlockedKeys } from './outages/blocked-keys.js';
 import { GrantGaps } from './outages/grant-gaps.js';
 import { exactMaxNs, sampleCount } from '../record/histogram.js';
 import { trafficBetween } from '../record/traffic.js';
@@ -76,8 +77,13 @@ export function collect(finished: MeasuredRound, afterRun: ServersAfterRun): Col
     outages: [],
     interrupted: spec.signal.aborted,
   };
+  const withGaps = withOutages(round, { spec, measured }, scanned.gaps, histograms, scanned.workerGaps.all);
   return {
-    round: withOutages(round, { spec, measured }, scanned.gaps, histograms, scanned.workerGaps.all),
+    round: withBlockedKeys(
+      withGaps,
+      subjectOf(spec.strategy).recordsHolders ? scanned.blockedKeys.result() : [],
+      spec.plan.keys,
+    ),
     folder: basename(historyFolder),
     history: { ...read, faults },
     kept: reports.flatMap((report) => report.kept),
@@ -135,7 +141,9 @@ function scanRows({ spec: { plan, strategy }, shared, measured, series }: Measur
   const analyses = {
     gaps: new GrantGaps(windowNs, stalls, clients),
     workerGaps: new WorkerGaps(windowNs, plan),
-    cutShort: new CutShortJobs(),
+    outlasting: new OutlastingJobs(plan.holder),
+    longestJob: new LongestJob(windowNs),
+    blockedKeys: new BlockedKeys(windowNs, { plan, strategy }, measured.faults, history.waits),
     handoffs: new Handoffs(rows.keys, windowNs),
     orphans: new OrphanedLocks(closeNs),
     unheld: new WorstKeyGaps(history, { ttlMs: plan.ttlMs, retryMaxMs: strategy.retry.maxMs }),
@@ -178,18 +186,20 @@ function requestFiguresOf(columns: Columns, reports: readonly WorkerReport[]) {
 /** Returns the figures that come from the start and end times of the jobs. */
 function jobFiguresOf(
   { plan, strategy }: RoundSpec,
-  { handoffs, cutShort, orphans, unheld, splitter }: Scanned,
+  { handoffs, outlasting, longestJob, orphans, unheld, splitter }: Scanned,
   { lost }: History,
 ) {
   const { recordsHolders } = subjectOf(strategy);
-  const stopsJobs = recordsHolders && plan.holder === 'guarded';
+  const { stopped, assumed, overrun } = outlasting;
   // On several machines, each job also asks a central clock for the time. That delay would distort the wait breakdown.
   const hasJobTimes = recordsHolders && plan.machines === undefined && lost.length === 0;
   const waitBreakdown = hasJobTimes ? splitter.result() : null;
   return {
     handoffs: handoffs.count,
-    ...(stopsJobs && cutShort.count > 0 && { cutShortJobs: cutShort.count }),
-    ...(stopsJobs && cutShort.assumed > 0 && { assumedLeaseStops: cutShort.assumed }),
+    ...(recordsHolders && stopped > 0 && { cutShortJobs: stopped }),
+    ...(recordsHolders && assumed > 0 && { assumedLeaseStops: assumed }),
+    ...(recordsHolders && overrun > 0 && { overrunJobs: overrun }),
+    ...(recordsHolders && plan.holdSpread !== undefined && { longestMeasuredJobMs: longestJob.ms }),
     orphans: orphans.result(),
     unheld: recordsHolders ? unheld.result() : null,
     ...(waitBreakdown && { waitBreakdown }),

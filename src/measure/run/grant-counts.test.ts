@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { rowFlags, type GrantRows } from '../../contract/index.js';
 import { historyOf, type Step } from '../../verify/checks/testing.js';
 import { series } from '../../reports/benchmark/testing.js';
-import { CutShortJobs, Handoffs, OrphanedLocks, ViolationSeries } from './grant-counts.js';
+import { Handoffs, LongestJob, OutlastingJobs, OrphanedLocks, ViolationSeries } from './grant-counts.js';
 
 const [openNs] = historyOf([]).windowNs;
 const closeNs = openNs + 1000e6;
@@ -62,12 +62,14 @@ it.each<[string, Partial<Step>, number]>([
   ['was killed', { flags: measured | open }, 0],
   ['has lost its lock', { flags: measured | rowFlags.releaseLost }, 1],
 ])('counts a job that %s as cut short or not', (_, more, count) => {
-  expect(read(new CutShortJobs(), [grant(0, 0, { leave: 100, flags: measured, ...more })]).count).toBe(count);
+  expect(read(new OutlastingJobs('guarded'), [grant(0, 0, { leave: 100, flags: measured, ...more })]).stopped).toBe(
+    count,
+  );
 });
 
 it('a job that stopped at an assumed lease is counted apart', () => {
   const jobs = [grant(0, 0, { leave: 100, flags: measured | rowFlags.assumedLease })];
-  expect(read(new CutShortJobs(), jobs)).toMatchObject({ count: 0, assumed: 1 });
+  expect(read(new OutlastingJobs('guarded'), jobs)).toMatchObject({ stopped: 0, assumed: 1 });
 });
 
 describe('the lock of a holder that was killed at 110 ms', () => {
@@ -89,4 +91,27 @@ describe('the lock of a holder that was killed at 110 ms', () => {
     const { dead } = read(new OrphanedLocks(closeNs), [grant(0, 0), killed]);
     expect(dead).toEqual([{ key: 0, contender: 3, leftNs: openNs + 110e6 }]);
   });
+});
+
+const { tooLong, assumedLease } = rowFlags;
+
+it.each([
+  ['auto', tooLong, 300, { stopped: 0, overrun: 1 }],
+  ['auto', tooLong, 50, { stopped: 0, overrun: 1 }],
+  ['auto', 0, 100, { stopped: 1, overrun: 0 }],
+  ['auto', tooLong | assumedLease, 300, { stopped: 0, overrun: 0 }],
+  ['guarded', tooLong, 50, { stopped: 1, overrun: 0 }],
+  ['naive', tooLong, 300, { stopped: 0, overrun: 1 }],
+  ['naive', 0, 300, { stopped: 0, overrun: 0 }],
+] as const)(
+  'with --holder %s, a job with the flags %i that ends at %i ms counts as %j',
+  (holder, flags, leave, counts) => {
+    const jobs = [grant(0, 0, { leave, flags: measured | flags })];
+    expect(read(new OutlastingJobs(holder), jobs)).toMatchObject({ ...counts, assumed: 0 });
+  },
+);
+
+it('the longest job lies completely within the measured time', () => {
+  const jobs = [grant(0, -1, { leave: 500 }), grant(1, 0, { leave: 70 }), grant(2, 90), grant(3, 800, { leave: 1001 })];
+  expect(read(new LongestJob([openNs, closeNs]), jobs).ms).toBe(70);
 });

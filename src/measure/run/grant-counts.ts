@@ -2,7 +2,7 @@
  * Calculates statistics from the recorded lock operations, such as how often the lock changed its holder. The records
  * must be sorted by the time at which the lock was granted.
  */
-import { type GrantRows, type SeriesPoint, rowFlags, type RunResult } from '../../contract/index.js';
+import { type GrantRows, type Holder, type SeriesPoint, rowFlags, type RunResult } from '../../contract/index.js';
 import { OverlapSweep } from '../../verify/checks/shared/overlaps.js';
 
 /**
@@ -61,19 +61,41 @@ export class Handoffs {
   }
 }
 
-/** Counts the measured jobs that stopped at the end of their lease. */
-export class CutShortJobs {
-  count = 0;
-  /** The jobs that stopped at an end that lockbench had only assumed. `count` leaves them out. */
+/** Counts the measured jobs that outlasted their lease. */
+export class OutlastingJobs {
+  /** The jobs that had to stop at the end of their lease. */
+  stopped = 0;
+  /** The jobs that stopped at an end that lockbench had only assumed. `stopped` leaves them out. */
   assumed = 0;
+  /** The jobs that were too long for their lease, and did not have to stop. */
+  overrun = 0;
+
+  constructor(private readonly holder: Holder) {}
 
   rows({ count, flags, leaveNs, validUntilNs }: GrantRows): void {
     const kinds = rowFlags.measured | rowFlags.unknown | rowFlags.open;
     for (let row = 0; row < count; row += 1) {
-      if ((flags[row] & kinds) !== rowFlags.measured || leaveNs[row] < validUntilNs[row]) continue;
-      if ((flags[row] & rowFlags.assumedLease) === 0) this.count += 1;
-      else this.assumed += 1;
+      const isTooLong = (flags[row] & rowFlags.tooLong) !== 0;
+      if ((flags[row] & kinds) !== rowFlags.measured || (!isTooLong && leaveNs[row] < validUntilNs[row])) continue;
+      const isAssumed = (flags[row] & rowFlags.assumedLease) !== 0;
+      const hasStopped = this.holder === 'guarded' || (this.holder === 'auto' && !isTooLong);
+      if (hasStopped) this[isAssumed ? 'assumed' : 'stopped'] += 1;
+      else if (isTooLong && !isAssumed) this.overrun += 1;
     }
+  }
+}
+
+/** Finds the longest job that ran from its start to its end within the measured time. */
+export class LongestJob {
+  ms = 0;
+
+  constructor(private readonly windowNs: readonly [openNs: number, closeNs: number]) {}
+
+  rows({ count, enterNs, leaveNs }: GrantRows): void {
+    const [openNs, closeNs] = this.windowNs;
+    for (let row = 0; row < count; row += 1)
+      if (enterNs[row] >= openNs && leaveNs[row] <= closeNs)
+        this.ms = Math.max(this.ms, (leaveNs[row] - enterNs[row]) / 1e6);
   }
 }
 

@@ -54,7 +54,7 @@ function checkWaits(plan: Settings, rounds: readonly Round[], waits: Float64Arra
  * request that has waited until then can succeed only through this help.
  */
 function cutShortIn({ outages, series, requests }: Round): number {
-  const hasRecovered = outages.every(({ hasEnded }) => hasEnded);
+  const hasRecovered = outages.every(({ hasEnded, blockedKeys }) => hasEnded || blockedKeys !== undefined);
   return (hasRecovered ? requests.open : series.at(-1)?.planned?.backlog) ?? 0;
 }
 

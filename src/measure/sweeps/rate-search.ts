@@ -63,7 +63,8 @@ export function rateRangeOf(runs: readonly SweepRun[], strategy: string): RateRa
     .sort((a, b) => a.rateHz - b.rateHz);
   const isMissed = ({ run, result }: RatedRun): boolean =>
     result.partial ||
-    assess(run).whyInvalid.length > 0 ||
+    // A threshold that lacks its long jobs is inconclusive, and a higher rate has more of them.
+    assess({ ...run, thresholds: [] }).whyInvalid.length > 0 ||
     overloadOfRun(run) !== null ||
     run.thresholds.some(({ ok, observed }) => !ok && observed !== null);
   const isUndecided = (one: RatedRun): boolean => !isMissed(one) && one.run.thresholds.some(({ ok }) => !ok);

@@ -1,5 +1,6 @@
 /** Tests how a client treats its lease, and what it reports to faults and to the trace. */
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import * as watch from './watch.js';
 import { delay, nowMs } from '../../base/clock.js';
 import type { ExtendOutcome, Grant, Workload } from '../../contract/index.js';
 import {
@@ -25,12 +26,29 @@ async function extend(grant: Grant, ttlMs: number): Promise<ExtendOutcome> {
 
 describe('a lease that ends during the work', () => {
   it.each([
+    ['auto', 360],
     ['guarded', 300],
     ['naive', 360],
-  ] as const)('lets a %s holder work until %i ms', async (holder, leave) => {
+  ] as const)('lets a job that is too long work with --holder %s until %i ms', async (holder, leave) => {
     const { calls, rows } = await runClient({ plan: { holder, holdMs: 150 } });
     expect(calls.at(-1)).toBe(`${leave} release`);
-    expect(rows).toMatchObject([{ leave, validUntil: 300, flags: ['measured', 'releasedLate'] }]);
+    expect(rows).toMatchObject([{ leave, validUntil: 300, flags: ['measured', 'releasedLate', 'tooLong'] }]);
+  });
+
+  it('stops a job that only a stall has made late', async () => {
+    const { rows } = await runClient({ plan: { holder: 'auto' }, section: answerAfter(150, 0) });
+    expect(rows).toMatchObject([{ leave: 300, flags: ['measured', 'releasedLate'] }]);
+  });
+
+  it.each([
+    [false, 305, ['measured', 'releasedLate', 'tooLong']],
+    [true, 300, ['measured', 'releasedLate']],
+  ])('and is shorter than the TTL stops a job only after a stall: %s', async (hasStalled, leave, flags) => {
+    const spy = vi.spyOn(watch, 'mayHaveStalledSince').mockReturnValue(hasStalled);
+    onTestFinished(() => spy.mockRestore());
+    const { rows } = await runClient({ plan: { holder: 'auto', holdMs: 95 } });
+    expect(spy).toHaveBeenCalledWith(200);
+    expect(rows).toMatchObject([{ leave, flags }]);
   });
 
   it.each([

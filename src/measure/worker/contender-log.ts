@@ -76,7 +76,8 @@ export class ContenderLog {
     private readonly targets: LogTargets,
     private readonly id: number,
     private readonly open: boolean,
-    private readonly guarded: boolean,
+    /** Whether the current job stops when its lease ends. */
+    public guarded: boolean,
     /**
      * True in runs on several machines, where one central process timestamps the start and end of each critical
      * section.

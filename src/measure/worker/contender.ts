@@ -20,6 +20,8 @@ import { at } from '../record/counters.js';
 import { recordNs } from '../record/histogram.js';
 import { liveIndex, windowIndex } from '../record/shared.js';
 import { LeaseGuard } from './guard.js';
+import { fitOf, type JobFit } from './job-fit.js';
+import { mayHaveStalledSince } from './watch.js';
 import { ContenderLog } from './contender-log.js';
 import type { ContenderResource, WorkerContext } from './worker-context.js';
 import type { ReleaseKind } from './tally.js';
@@ -34,6 +36,7 @@ interface Schedule {
 
 interface Section extends Holding {
   readonly guard: LeaseGuard;
+  readonly fit: JobFit;
   /**
    * Stops extending the lease, and returns whether the lease was extended at least once. Null in runs without
    * extensions.
@@ -41,13 +44,17 @@ interface Section extends Holding {
   readonly stopExtending: (() => Promise<boolean>) | null;
 }
 
+const always = (): boolean => true;
+const never = (): boolean => false;
+
 export class Contender {
   readonly #log: ContenderLog;
   readonly #resource: ContenderResource;
   readonly #visit: Omit<SectionContext, 'holdMs'> & { holdMs: number };
-  readonly #guarded: boolean;
   readonly #request: AcquireRequest;
   #grants = 0;
+  /** The earliest time at which the current lease can have begun. */
+  #leaseSinceMs = 0;
   /** True if the previous request did not acquire the lock. */
   #wasRefused = false;
   /** True once the benchmark has stopped recording this client. A pending acquire or release can still return later. */
@@ -59,8 +66,8 @@ export class Contender {
     private readonly schedule: Schedule,
     private readonly nextKey: () => number,
   ) {
-    this.#guarded = context.plan.holder === 'guarded';
-    this.#log = new ContenderLog(context, id, schedule.open, this.#guarded, context.resource.visit !== null);
+    const isGuarded = context.plan.holder !== 'naive';
+    this.#log = new ContenderLog(context, id, schedule.open, isGuarded, context.resource.visit !== null);
     this.#resource = context.resource.use(id);
     const { holdMs, warmupMs, faults } = context.plan;
     const onRetry = (): void => (context.triggers.active ? this.#sent(true) : undefined);
@@ -132,7 +139,6 @@ export class Contender {
     const endMs = Math.min(section.grant.validUntilMs, nowMs() + ttlMs);
     const releasesLate = lateEvery !== null && (this.#grants + this.id) % lateEvery === 0;
     if (releasesLate) section.guard.keepUntil(endMs);
-    if (context.nextJobMs !== null) this.#visit.holdMs = context.nextJobMs();
     try {
       const updates = await workload.section(this.#resourceFor(section), section.guard, this.#visit);
       // Do not write `expectedUpdates[key] += await ...`. That would read the count before the `await`, and lose the
@@ -213,14 +219,34 @@ export class Contender {
   }
 
   #enter(grant: Grant, enterNs: number): Section {
-    const { plan, recorder, cancel } = this.context;
+    const { plan, recorder, cancel, nextJobMs, renewedMs } = this.context;
     const { row, measured } = this.#log;
     const { key } = row;
     if (recorder !== null) recorder.step(enterNs, String(key), grant.token, 'granted');
     const holding: Holding = { contender: this.id, key, grant, measured, row };
     const stopExtending = plan.extendEveryMs === null ? null : keepExtending(this.context, holding, plan.extendEveryMs);
-    const guard = new LeaseGuard(grant, this.#guarded, stopExtending !== null, cancel);
-    return { contender: this.id, key, grant, measured, row, guard, stopExtending };
+    if (nextJobMs !== null) this.#visit.holdMs = nextJobMs();
+    // A stall that ended more than one TTL before the grant cannot have shortened the lease.
+    this.#leaseSinceMs = enterNs / 1e6 - Math.min(row.acquireNs / 1e6, plan.ttlMs);
+    const fit = fitOf(this.#visit.holdMs, grant.validUntilMs - enterNs / 1e6, renewedMs, plan);
+    const guard = new LeaseGuard(grant, this.#stopRuleOf(fit), stopExtending !== null, cancel);
+    this.#log.guarded = guard.isGuarded();
+    return { contender: this.id, key, grant, measured, row, guard, fit, stopExtending };
+  }
+
+  /** Returns a function that says whether the current job must stop when its lease ends. */
+  #stopRuleOf(fit: JobFit): () => boolean {
+    const { holder } = this.context.plan;
+    if (holder !== 'auto') return holder === 'guarded' ? always : never;
+    if (fit === 'depends on the lock') return () => mayHaveStalledSince(this.#leaseSinceMs);
+    return fit === 'fits' ? always : never;
+  }
+
+  #wasTooLong({ fit, guard }: Section): boolean {
+    if (fit === 'fits') return false;
+    const hasOutlasted = nowMs() >= guard.untilMs;
+    if (fit === 'too long') return hasOutlasted || this.context.cancel.cancelled;
+    return hasOutlasted && !mayHaveStalledSince(this.#leaseSinceMs);
   }
 
   #resourceFor(section: Section): Resource {
@@ -230,9 +256,12 @@ export class Contender {
     return triggers.active ? triggers.watch(resource, section) : resource;
   }
 
-  #leave({ guard, grant, key, row }: Section): void {
+  #leave(section: Section): void {
+    const { guard, grant, key, row } = section;
     const { recorder } = this.context;
     guard.close();
+    this.#log.guarded = guard.isGuarded();
+    if (this.#wasTooLong(section)) row.flags |= rowFlags.tooLong;
     if (guard.lostMs !== Infinity) row.flags |= rowFlags.lossTold;
     if (grant.isAssumed === true && this.#visit.holdMs < this.context.plan.ttlMs) row.flags |= rowFlags.assumedLease;
     const leaveNs = this.#log.leaves(grant, guard.untilMs);

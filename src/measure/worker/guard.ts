@@ -9,8 +9,8 @@ import { nextTurn } from '../../base/event-loop-turn.js';
 const maxTimerMs = 60_000;
 
 /**
- * Tells the holder of a lock whether it may continue to work. If `guarded` is true, the holder must stop when its lease
- * ends. Otherwise, it may always continue.
+ * Tells the holder of a lock whether it may continue to work. While `isGuarded` returns true, the holder must stop when
+ * its lease ends. Otherwise, it may continue.
  */
 export class LeaseGuard implements Guard {
   /** Time at which the holder learned that its lease is lost. Infinity if the lease is not lost. */
@@ -21,12 +21,12 @@ export class LeaseGuard implements Guard {
 
   constructor(
     private readonly grant: Grant,
-    private readonly guarded: boolean,
-    /** Whether to record when the lease is lost, even if `guarded` is false. */
+    readonly isGuarded: () => boolean,
+    /** Whether to record when the lease is lost, even if the holder need not stop. */
     listening: boolean,
     private readonly cancel: Cancel,
   ) {
-    this.#stopListening = guarded || listening ? grant.onLost(() => this.#lose()) : null;
+    this.#stopListening = isGuarded() || listening ? grant.onLost(() => this.#lose()) : null;
   }
 
   get untilMs(): number {
@@ -34,7 +34,7 @@ export class LeaseGuard implements Guard {
   }
 
   mayProceed(): boolean {
-    return !this.guarded || nowMs() < this.untilMs;
+    return !this.isGuarded() || nowMs() < this.untilMs;
   }
 
   pause(ms: number): Promise<void> {
@@ -57,7 +57,7 @@ export class LeaseGuard implements Guard {
 
   #lose(): void {
     this.lostMs = nowMs();
-    if (this.guarded) this.#wakeUp();
+    if (this.isGuarded()) this.#wakeUp();
   }
 
   async #pauseFor(ms: number): Promise<void> {
@@ -67,7 +67,7 @@ export class LeaseGuard implements Guard {
     for (;;) {
       const now = nowMs();
       const endMs = Math.max(untilMs, this.#keptUntilMs);
-      const wakeMs = this.guarded ? Math.min(endMs, this.untilMs) : endMs;
+      const wakeMs = this.isGuarded() ? Math.min(endMs, this.untilMs) : endMs;
       if (now >= wakeMs || this.cancel.cancelled) break;
       await this.#waitForTimer(Math.min(maxTimerMs, wakeMs - now));
     }

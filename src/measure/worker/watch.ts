@@ -42,6 +42,17 @@ interface Sample {
 /** Time at which the timer of `watchThread` last ran. Infinity while this thread is not watched. */
 let lastTimerMs = Infinity;
 
+/** A timer that runs this many ms too late shows a stall of its thread. */
+const leastStallMs = 50;
+let lastStallEndMs = -Infinity;
+
+const isTimerOverdue = (atMs: number): boolean => atMs - lastTimerMs > checkEveryMs + leastStallMs;
+
+/** Returns true if this thread has stalled since `ms`. Also true after the measured time, when nothing would notice it. */
+export function mayHaveStalledSince(ms: number): boolean {
+  return lastStallEndMs > ms || isTimerOverdue(nowMs());
+}
+
 /** Returns true if the timer of `watchThread` has not run since `ms`, as in a thread that got no CPU core. */
 export function isBlockedSince(ms: number): boolean {
   return lastTimerMs <= ms;
@@ -78,6 +89,7 @@ export function watchThread(
     starvation.look(now);
     const last = lastCheck;
     lastCheck = { atMs: now / 1e6, cpuMs: cpuMs() };
+    if (isTimerOverdue(lastCheck.atMs)) lastStallEndMs = lastCheck.atMs;
     lastTimerMs = lastCheck.atMs;
     const passedMs = lastCheck.atMs - last.atMs;
     if (lastCheck.cpuMs - last.cpuMs < busyShare * passedMs)

@@ -24,6 +24,7 @@ import type { TraceRecorder } from './trace-recorder.js';
 import { keyNames } from '../../rules/keys.js';
 import type { WorkerTask } from './protocol.js';
 import { currentErrors, ErrorLog } from './error-log.js';
+import { renewedMsOf } from './job-fit.js';
 import { Tally } from './tally.js';
 import type { Triggers } from './triggers.js';
 import { MemoryResource } from '../workloads/resource/memory.js';
@@ -55,6 +56,8 @@ export interface WorkerContext {
   readonly expectedUpdates: number[];
   /** Maximum number of times that a client extends the same lease. Infinity if the lock enforces its own limit. */
   readonly maxExtensions: number;
+  /** The time in ms that renewals can add to a lease. */
+  readonly renewedMs: number;
   /** Signals that the run ends. Clients then start no new operations. */
   readonly ending: Cancel;
   /** Signals that clients must stop waiting for the lock, and end their work inside the lock early. */
@@ -82,6 +85,12 @@ export async function openWorkerContext(
   const control = controlOf(shared);
   const random = randomOf(task, 'jobs');
   const { session, resource, triggers, recorder, ending, cancel } = parts;
+  const ownLimit = task.strategy.options['maxExtensions'];
+  const extensions = typeof ownLimit === 'number' ? ownLimit : plan.maxExtensions;
+  const renewedMs = renewedMsOf(plan, task.strategy.claims, session.extend === undefined ? 0 : extensions);
+  // The live check cannot tell which jobs stop. It counts an overlap after the end of a lease only if no job stops.
+  const isEveryJobTooLong = jobMsAt(plan, 0) >= ttlMs + renewedMs;
+  const mayStop = plan.holder === 'guarded' || (plan.holder === 'auto' && !isEveryJobTooLong);
   currentErrors.log = new ErrorLog(plan.keyPrefix);
   // List the fields explicitly, because objects that are created with the spread syntax (`...`) can be slower in V8.
   return {
@@ -99,13 +108,14 @@ export async function openWorkerContext(
     nextJobMs: plan.holdSpread === undefined ? null : () => jobMsAt(plan, random()),
     request: { ttlMs, waitMs, cancel },
     workload: await loadPlugin<Workload>('workload', plan.workload),
-    cells: new ConflictDetector(shared, plan.holder === 'guarded'),
+    cells: new ConflictDetector(shared, mayStop),
     columns,
     control,
     tally: new Tally(plan, columns, control, mix, task.isLate !== true, currentErrors.log),
     waits: new WaitLog(),
     writer: task.historyFile === null ? noHistory : await HistoryWriter.open(task.historyFile, index, lowestOpenNs),
-    maxExtensions: typeof task.strategy.options['maxExtensions'] === 'number' ? Infinity : plan.maxExtensions,
+    maxExtensions: typeof ownLimit === 'number' ? Infinity : plan.maxExtensions,
+    renewedMs,
     expectedUpdates: Array.from({ length: plan.keys }, () => 0),
   };
 }

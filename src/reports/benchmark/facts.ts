@@ -223,6 +223,8 @@ export function measuredText(threshold: ThresholdResult, run?: RunResult): strin
   const { observed, unit, metric } = threshold;
   if (threshold.isUpperBound)
     return `at most ${formatFigure(observed, unit)} (the maximum, because there are too few samples for the percentile)`;
+  if (threshold.lowerPercentile !== undefined)
+    return `at least ${formatFigure(observed, unit)} (the ${threshold.lowerPercentile}, because there are too few samples for the percentile)`;
   const bound = run !== undefined && isMetricLowerBound(metric, run) ? 'at least ' : '';
   const scope = /^acquire\.(?!count)/.test(metric) ? ' without waiting' : '';
   return bound + formatFigure(observed, unit) + scope;
@@ -231,6 +233,7 @@ export function measuredText(threshold: ThresholdResult, run?: RunResult): strin
 /** Returns the result of a threshold, such as `631us` or `631us, failed`. */
 export function thresholdText(threshold: ThresholdResult, run?: RunResult): string {
   const { observed, ok, why } = threshold;
+  if (threshold.missingJobs !== undefined) return `inconclusive, because ${why}`;
   if (run !== undefined && isUndecided(threshold, run))
     return `inconclusive, because this run ${ok ? 'could not have shown a violation' : 'cannot be trusted'}`;
   if (threshold.isUnconfirmed) return `cannot be confirmed, because ${why}`;

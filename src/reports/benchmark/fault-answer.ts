@@ -55,19 +55,48 @@ interface Trouble {
   of(run: RunResult): number | null | undefined;
   format(value: number | null): string;
   /** Returns the words after the names of the locks. */
-  text(size: string): string;
+  text(size: string, runs: readonly RunResult[]): string;
   /** Returns sentences that explain the trouble. Default: none */
   reasons?(runs: readonly RunResult[]): readonly string[];
+}
+
+/** Returns the length of the longest outage, if it was of this kind. */
+function outageMs(run: RunResult, kind: { readonly hasEnded: boolean; readonly isOfSomeKeys: boolean }): number | null {
+  const outage = longestOutage(run);
+  if (outage === null || (outage.untilMs !== null) !== kind.hasEnded) return null;
+  return (outage.blockedKeys !== undefined && run.keys > 1) === kind.isOfSomeKeys ? outage.ms : null;
+}
+
+/** Returns text such as "2 of 8 keys". */
+function blockedKeysText(runs: readonly RunResult[]): string {
+  const counts = runs.map((run) => longestOutage(run)?.blockedKeys);
+  return `${rangeText(counts, formatCount)} of ${formatCount(runs[0].keys)} keys`;
 }
 
 /** The troubles of a lock, the worst one first. */
 const troubles: readonly Trouble[] = [
   {
-    of: (run) => (longestOutage(run)?.untilMs === null ? longestOutage(run)?.ms : null),
+    of: (run) => outageMs(run, { hasEnded: false, isOfSomeKeys: false }),
     format: formatMs,
     text: (size) => `did not recover: no client acquired the lock in the last ${size} of the run`,
   },
-  { of: (run) => longestOutage(run)?.ms, format: formatMs, text: (size) => `had an outage of ${size}` },
+  {
+    of: (run) => outageMs(run, { hasEnded: false, isOfSomeKeys: true }),
+    format: formatMs,
+    text: (size, runs) =>
+      `did not recover on ${blockedKeysText(runs)}, which a crashed or stalled holder blocked for the last ${size} of the run`,
+  },
+  {
+    of: (run) => outageMs(run, { hasEnded: true, isOfSomeKeys: false }),
+    format: formatMs,
+    text: (size) => `had an outage of ${size}`,
+  },
+  {
+    of: (run) => outageMs(run, { hasEnded: true, isOfSomeKeys: true }),
+    format: formatMs,
+    text: (size, runs) =>
+      `had an outage of ${size} on ${blockedKeysText(runs)}, which a crashed or stalled holder blocked`,
+  },
   {
     of: ({ cutOff, contenders }) => cutOff && cutOff.clients / contenders,
     format: (share) => formatPercent(share, 2),
@@ -115,7 +144,7 @@ export function troubleAnswer(runs: readonly RunResult[]): readonly string[] {
         (trouble.of(run) != null && Boolean(trouble.reasons?.([run]).length)),
     );
     if (affected.length === 0) return [];
-    const text = `${subjectText(affected, locks)} ${trouble.text(rangeText(affected.map(trouble.of), trouble.format))}.`;
+    const text = `${subjectText(affected, locks)} ${trouble.text(rangeText(affected.map(trouble.of), trouble.format), affected)}.`;
     return [text, ...(trouble.reasons?.(affected) ?? [])].join(' ');
   });
   // The first sentence is the headline, so a lock that did not recover must come before good news.

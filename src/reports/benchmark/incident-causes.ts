@@ -1,4 +1,5 @@
 /** Explains an incident: its cause if the records prove one, what the lock's design says about it, and what helps. */
+import { holdOption } from '../../rules/hold.js';
 import { formatCount } from '../../base/units.js';
 import type { RunResult } from '../../contract/index.js';
 import { isExclusion } from '../../verify/checks/shared/run-checks.js';
@@ -43,6 +44,12 @@ function lateClient(incident: Incident): Explanation {
       ...common,
       cause: 'The event loop was blocked for longer than the TTL, so the lease could not be renewed.',
       docs: jobRanTwiceDocs,
+    };
+  if (run.overrunJobs !== undefined && run.holder === 'auto')
+    return {
+      ...common,
+      cause: `The job (--hold ${holdOption(run)}) was longer than its lease${run.latencyUs.extend.count > 0 ? ' and its renewals' : ''}.`,
+      docs: 'results.md#jobs-that-are-too-long',
     };
   const cause = run.holder === 'naive' ? 'The job does not check its lease (--holder naive).' : undefined;
   return { ...common, cause, docs: fencingDocs };

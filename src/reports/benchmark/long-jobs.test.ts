@@ -67,3 +67,26 @@ describe('a load that no lock can serve', () => {
     expect(reportOf(run('redlock', { ...load, ...changes })).answer).not.toContain('No lock can');
   });
 });
+
+it('jobs that ran beyond their lease without an overlap are a warning', () => {
+  const { answer, exitLine } = reportOf(run('single', { ...requestsOf(20), holder: 'auto', overrunJobs: 20 }));
+  expect(answer).toMatch(/^single: 100(\.0)? % of jobs outlasted their lease\. No jobs overlapped in this run/);
+  expect(exitLine).toMatch(/^WARN \(exit 0\)/);
+});
+
+it.each([
+  [[{ hasEnded: true, blockedKeys: 2 }], 'had an outage of 6.00s on 2 of 8 keys'],
+  [[{ hasEnded: false, blockedKeys: 2 }], 'did not recover on 2 of 8 keys'],
+  [
+    [
+      { hasEnded: true, blockedKeys: 2 },
+      { hasEnded: true, untilMs: 8000 },
+    ],
+    'had an outage of 7.00s.',
+  ],
+])('the outages %j are reported as "%s"', (changes, text) => {
+  const outages = changes.map((more) => ({ round: 1, fromMs: 1000, untilMs: 7000, ...more }));
+  const one = run('single', { keys: 8, faults: [fault({ name: 'crash-holder' })], outages });
+  expect(reportOf(one).answer).toContain(text);
+  expect(JSON.stringify(runPage(result([one])))).toContain('2 of 8 keys');
+});

@@ -1,24 +1,29 @@
 /** The sentences about jobs that are too long for their lease, or for the time that other clients will wait. */
 import { formatPercent, formatSettingMs } from '../../base/units.js';
 import type { RunResult } from '../../contract/index.js';
-import { sharesOf } from '../../measure/metrics/failed.js';
-import { countOf, rangeText } from '../shared/text.js';
+import { assess } from '../../measure/metrics/assessment.js';
+import { countOf, groupBy, rangeText } from '../shared/text.js';
 import { runsWithoutLock, shortNamesOf } from './run-facts.js';
-import { areNotableJobs, notableShare, outlastsLease } from '../../measure/metrics/warnings/troubles.js';
+import { areNotableJobs, notableShare, outlastedShare, outlastsLease } from '../../measure/metrics/warnings/troubles.js';
 import { sentenceOf } from '../../measure/metrics/warnings/sentences.js';
 
 /** The lock counts as busy if jobs ran for at least this share of the time. */
 const busyShare = 0.5;
 
+/** Says what became of the jobs that outlasted their lease. */
+function outlastedEnding(run: RunResult): string {
+  if (run.overrunJobs !== undefined)
+    return assess(run).violations === 0 ? '. No jobs overlapped in this run, but nothing prevents that.' : '.';
+  return ', and lockbench stopped them. A job that does not check its lease could overlap the next holder. To test that, add --holder naive.';
+}
+
 export function outlastedAnswer(all: readonly RunResult[]): readonly string[] {
-  const runs = all.filter(outlastsLease);
-  if (runs.length === 0) return [];
-  const text = sentenceOf(
-    runs.map((run) => ({ code: 'lease-outlasted', lock: run.strategy, values: { share: sharesOf(run).cutShort } })),
-  );
-  return [
-    `${shortNamesOf(runs)}: ${text}, and lockbench stopped them. A job that does not check its lease could overlap the next holder. To test that, add --holder naive.`,
-  ];
+  return groupBy(all.filter(outlastsLease), outlastedEnding).map(([ending, runs]) => {
+    const text = sentenceOf(
+      runs.map((run) => ({ code: 'lease-outlasted', lock: run.strategy, values: { share: outlastedShare(run) } })),
+    );
+    return `${shortNamesOf(runs)}: ${text}${ending}`;
+  });
 }
 
 export function assumedLeaseAnswer(all: readonly RunResult[]): readonly string[] {
@@ -38,7 +43,7 @@ function impossibleLoadText(run: RunResult): string | null {
   const { load, contenders, keys, keyChoice, holdMs, thinkMs, waitMs, throughputHz, retry, claims } = run;
   const gaveUpAfterWait = run.requests.gaveUp > 0 && retry.limit === null && claims.honoursWaitTime !== false;
   if (load.targetHz !== null || keyChoice === 'own' || !gaveUpAfterWait || runsWithoutLock(run)) return null;
-  const isCut = (sharesOf(run).cutShort ?? 0) >= notableShare || areNotableJobs(run, run.assumedLeaseStops);
+  const isCut = outlastedShare(run) >= notableShare || areNotableJobs(run, run.assumedLeaseStops);
   const others = Math.floor(contenders / keys) - 1;
   const isBusy = ((throughputHz ?? 0) * holdMs) / 1000 >= busyShare * keys;
   if (isCut || !isBusy || others * holdMs - thinkMs <= waitMs) return null;

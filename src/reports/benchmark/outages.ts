@@ -1,10 +1,10 @@
 /** Says how long no client acquired the lock after a fault, and which timeout or setting that time depends on. */
 import { sentinelCount, type RunResult } from '../../contract/index.js';
 import { failureTimerOf, type FailureTimer } from '../../backends/registry.js';
-import { formatMs, formatSettingMs, noFigure } from '../../base/units.js';
+import { formatCount, formatMs, formatSettingMs, noFigure } from '../../base/units.js';
 import { takesDown } from '../../verify/checks/shared/servers-down.js';
 import { tooFarServers } from '../../rules/zones.js';
-import { longestOutage } from '../../measure/metrics/outage.js';
+import { longestOutage, withOutagesOf } from '../../measure/metrics/outage.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
 import { plural } from '../shared/text.js';
 import { noted } from '../shared/first-screen.js';
@@ -23,7 +23,8 @@ function outageCell(run: RunResult): Cell {
 /** Returns a column with each lock's longest outage. Empty if there was neither a fault nor an outage. */
 export function outageColumns(runs: readonly RunResult[]): readonly Column[] {
   const hasOutage = runs.some((run) => !runsWithoutLock(run) && longestOutage(run) !== null);
-  const meaning = 'outage: longest time in which clients requested the lock and none acquired it.';
+  const hasBlockedKey = runs.some((run) => longestOutage(run)?.blockedKeys !== undefined);
+  const meaning = `outage: longest time in which clients requested the lock and none acquired it${hasBlockedKey ? ', or in which a crashed or stalled holder blocked a key' : ''}.`;
   const columns: Column[] =
     hasOutage || hasFaults(runs) ? [{ title: 'outage', meaning, cells: runs.map(outageCell) }] : [];
   const cells = runs.map(({ cutOff, contenders }): Cell =>
@@ -77,6 +78,8 @@ function outageReasons(run: RunResult): readonly string[] {
     );
   if (run.orphans.count > 0 && claims.expires && claims.lease === undefined)
     reasons.push(`a crashed holder keeps the lock until its TTL of ${formatSettingMs(run.ttlMs)} expires`);
+  if (run.orphans.count > 0 && !claims.expires && claims.lease === undefined && run.keys > 1)
+    reasons.push('the key of a crashed holder stays locked, because this lock never expires');
   return reasons;
 }
 
@@ -116,12 +119,12 @@ function timerNotes(runs: readonly RunResult[]): readonly Note[] {
   ];
 }
 
-/** The key of a crashed holder can stay locked without an outage, because other keys still work. */
-function blockedKeyTexts({ orphans, claims, keys }: RunResult): readonly string[] {
-  if (orphans.count === 0 || keys === 1) return [];
-  if (!claims.expires) return ['the key of a crashed holder stays locked, because this lock never expires'];
+/** Says how many keys a holder blocked, if the headline is about a longer outage of all keys. */
+function blockedKeyTexts(run: RunResult): readonly string[] {
+  const blocked = longestOutage(withOutagesOf('blocked keys', run));
+  if (blocked === null || run.keys === 1 || longestOutage(run)?.blockedKeys !== undefined) return [];
   return [
-    'the key of a crashed holder stays locked until its lease or session expires. That does not count as an outage while other keys work',
+    `a crashed or stalled holder blocked ${formatCount(blocked.blockedKeys ?? 0)} of ${formatCount(run.keys)} keys for ${formatMs(blocked.ms)}`,
   ];
 }
 
@@ -129,7 +132,6 @@ export function outageNotes(runs: readonly RunResult[]): readonly Note[] {
   const down = runs.filter(
     (run) => wasHit(run) && !runsWithoutLock(run) && longestOutage(run, shownFaults(run)) !== null,
   );
-  const working = runs.filter((run) => !down.includes(run) && !runsWithoutLock(run));
-  const texts = [...sentencesOf(down, outageReasons), ...sentencesOf(working, blockedKeyTexts)];
+  const texts = [...sentencesOf(down, outageReasons), ...sentencesOf(down, blockedKeyTexts)];
   return [...noted('always', texts), ...timerNotes(down)];
 }

@@ -1,7 +1,7 @@
 /** Evaluates a benchmark with a fault. */
 import { type FaultRecord, type RunResult } from '../../contract/index.js';
 import { shortestOutageMs } from '../../rules/outages.js';
-import { longestOutage } from '../../measure/metrics/outage.js';
+import { longestOutage, withOutagesOf } from '../../measure/metrics/outage.js';
 import type { Test } from '../tests.js';
 import { symptomOf, whyRecoveryIsOpen } from '../../measure/metrics/failover-symptom.js';
 import { hasSpareServer } from '../../rules/failover-runs.js';
@@ -108,7 +108,8 @@ function isStuck(
 export function outageOf(run: RunResult): number | null {
   const { faults, orphans, topology } = run;
   if (faults.every(({ startedMs }) => startedMs === null)) return null;
-  const outage = longestOutage(run, faults);
+  // A cell shows how long the whole lock was down.
+  const outage = longestOutage(withOutagesOf('all keys', run), faults);
   if (outage !== null) return outage.ms;
   // After a slow start, a whole lease can look like a usual wait.
   if (orphans.longestMs > shortestOutageMs) return orphans.longestMs;

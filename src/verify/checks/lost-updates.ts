@@ -14,6 +14,7 @@ import {
 } from '../../contract/index.js';
 import { whyLatenessIsIgnored, because, evaluatedIfComplete, undecided, wasStarvedAt } from './shared/verdict.js';
 import { SectionFinder, diagramOfGrants, resourceEvidence, writesSeen } from './shared/resource-operations.js';
+import { sectionOf, type HoldingPeriod } from './shared/overlaps.js';
 import { sum } from '../../base/sum.js';
 
 const name = 'lost-updates';
@@ -58,24 +59,25 @@ type Counts = Extract<ResourceHistory, { kind: 'memory' }>;
 function memoryChecker(history: History, context: CheckContext, counts: Counts): RunChecker {
   let overruns = 0;
   let starved = 0;
+  let tooLong: HoldingPeriod | undefined;
   return {
-    rows: ({ count, flags, leaveNs, validUntilNs }) => {
+    rows: (rows) => {
+      const { count, flags, leaveNs, validUntilNs } = rows;
       for (let row = 0; row < count; row += 1) {
         if (leaveNs[row] < validUntilNs[row] || (flags[row] & rowFlags.unknown) !== 0) continue;
         overruns += 1;
+        if ((flags[row] & rowFlags.tooLong) !== 0) tooLong ??= sectionOf(rows, row);
         if (wasStarvedAt(history, context, validUntilNs[row])) starved += 1;
       }
     },
-    close: () => inMemory(history, context, counts, overruns > 0 && starved === overruns),
+    close: () => ({
+      ...inMemory(history, context, counts),
+      excuse: whyLatenessIsIgnored(history, context, tooLong, overruns > 0 && starved === overruns),
+    }),
   };
 }
 
-function inMemory(
-  history: History,
-  context: CheckContext,
-  { believed, found }: Counts,
-  wereAllStarved: boolean,
-): CheckResult {
+function inMemory(history: History, context: CheckContext, { believed, found }: Counts): CheckResult {
   const evidence: CountEvidence[] = believed.flatMap((expected, key) => {
     const seen = found[key];
     // A crashed worker cannot report its last updates. The shared memory may then contain more updates than expected.
@@ -86,8 +88,5 @@ function inMemory(
   const made = sum(believed);
   if (made === 0 && lost === 0 && history.lost.length === 0)
     return undecided(name, context.claims.exclusion, because('nothing-written'));
-  return {
-    ...evaluatedIfComplete(history, name, context.claims.exclusion, lost, made, evidence),
-    excuse: whyLatenessIsIgnored(history, context, undefined, wereAllStarved),
-  };
+  return evaluatedIfComplete(history, name, context.claims.exclusion, lost, made, evidence);
 }

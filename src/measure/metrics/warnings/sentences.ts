@@ -99,7 +99,7 @@ export const wordings: { readonly [Code in WarningCode]: Wording<WarningValues[C
     text: () => 'did not recover',
   },
   'lease-outlasted': {
-    meaning: 'at least 1 % of the jobs outlasted their lease, without a fault',
+    meaning: 'at least 1 % of the jobs outlasted their lease, and no fault caused that',
     brief: 'jobs outlasted their lease',
     text: (all) => `${range(all, 'share', formatPercent)} of jobs outlasted their lease`,
   },

@@ -4,7 +4,7 @@ import type { ErrorKind, RunResult, Warning, WarningCode } from '../../../contra
 import { longestJobMs } from '../../../rules/hold.js';
 import { subjectOf } from '../../../rules/subject.js';
 import { exportedAssessment } from '../exported.js';
-import { failedShare, sharesOf } from '../failed.js';
+import { failedShare } from '../failed.js';
 import { hasUnderstatedWaits } from '../open-requests.js';
 
 /** From this share, failed requests or late jobs are worth a warning. */
@@ -31,12 +31,18 @@ export const hasThreshold = ({ thresholds }: RunResult, metric: string | undefin
 export const areNotableJobs = (run: RunResult, jobs = 0): boolean =>
   jobs >= leastJobs && jobs >= notableShare * run.requests.succeeded;
 
+const outlastingJobs = ({ cutShortJobs = 0, overrunJobs = 0 }: RunResult): number => cutShortJobs + overrunJobs;
+
+/** Returns the share of the jobs that outlasted their lease, whether or not they stopped at its end. */
+export const outlastedShare = (run: RunResult): number => outlastingJobs(run) / Math.max(1, run.requests.succeeded);
+
 /** Returns whether many jobs outlasted their lease, and no fault explains that. */
 export function outlastsLease(run: RunResult): boolean {
   const isOwnDoing =
     run.faults.length === 0 ||
+    run.overrunJobs !== undefined ||
     (longestJobMs(run) >= run.ttlMs && run.latencyUs.extend.count === 0 && run.claims.lease === undefined);
-  return subjectOf(run).recordsHolders && isOwnDoing && areNotableJobs(run, run.cutShortJobs);
+  return subjectOf(run).recordsHolders && isOwnDoing && areNotableJobs(run, outlastingJobs(run));
 }
 
 /** At a given rate, a client can be without a lock only because there were too few requests for all. */
@@ -80,8 +86,8 @@ export function troublesOf(run: RunResult): readonly Warning[] {
   const uncontendedFailed = run.freeKey?.failedShare ?? 0;
   const found: Warning[] = [];
   if (exportedAssessment(run).neverRecovered) found.push({ code: 'not-recovered', lock, values: {} });
-  if (run.faults.length === 0 && outlastsLease(run))
-    found.push({ code: 'lease-outlasted', lock, values: { share: sharesOf(run).cutShort } });
+  if ((run.faults.length === 0 || run.overrunJobs !== undefined) && outlastsLease(run))
+    found.push({ code: 'lease-outlasted', lock, values: { share: outlastedShare(run) } });
   if ((failed ?? 0) >= notableShare) found.push({ code: 'requests-failed', lock, values: { share: failed } });
   if (uncontendedFailed >= notableShare)
     found.push({ code: 'uncontended-failed', lock, values: { share: uncontendedFailed } });

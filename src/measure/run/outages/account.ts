@@ -89,7 +89,10 @@ function totalUnsent(parts: readonly Pick<Round, 'unsent'>[]): UnsentRequests {
 /** Combines the outages of all rounds, and their effects. */
 export function accountOf(
   rounds: readonly Round[],
-): Pick<RunResult, 'outages' | 'unsent' | 'cutOff' | 'cutShortJobs' | 'assumedLeaseStops'> {
+): Pick<
+  RunResult,
+  'outages' | 'unsent' | 'cutOff' | 'cutShortJobs' | 'assumedLeaseStops' | 'overrunJobs' | 'longestMeasuredJobMs'
+> {
   const unsent = totalUnsent(rounds);
   const cutOff = rounds
     .flatMap((round) => round.cutOff ?? [])
@@ -97,11 +100,15 @@ export function accountOf(
     .at(0);
   const cutShortJobs = rounds.reduce((sum, round) => sum + (round.cutShortJobs ?? 0), 0);
   const assumedLeaseStops = rounds.reduce((sum, round) => sum + (round.assumedLeaseStops ?? 0), 0);
+  const overrunJobs = rounds.reduce((sum, round) => sum + (round.overrunJobs ?? 0), 0);
+  const longestJobs = rounds.flatMap((round) => round.longestMeasuredJobMs ?? []);
   return {
     outages: rounds.flatMap(({ outages }) => outages),
     ...(unsent.count + unsent.surplus > 0 && { unsent }),
     ...(cutOff && { cutOff }),
     ...(cutShortJobs > 0 && { cutShortJobs }),
     ...(assumedLeaseStops > 0 && { assumedLeaseStops }),
+    ...(overrunJobs > 0 && { overrunJobs }),
+    ...(longestJobs.length > 0 && { longestMeasuredJobMs: Math.max(...longestJobs) }),
   };
 }

@@ -55,3 +55,17 @@ it.each([
   for (const check of [lostUpdates, overstay])
     expect(verdictOf(check, history, { holdMs: 1 })).toMatchObject({ verdict });
 });
+
+it.each([
+  ['auto', rowFlags.tooLong, false],
+  ['naive', rowFlags.tooLong, false],
+  ['guarded', rowFlags.tooLong, true],
+  ['auto', 0, true],
+] as const)(
+  'with --holder %s and the flags %i, a starved machine explains a late holder: %s',
+  (holder, flags, isIgnored) => {
+    const section = { ...lease, flags: rowFlags.extended | flags };
+    const history = { faults: [faultOf('cut', [], 0, 1)] };
+    expect(whyLatenessIsIgnored(history, { ...context, holder, holdMs: 9000 }, section, true) !== null).toBe(isIgnored);
+  },
+);

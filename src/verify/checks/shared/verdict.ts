@@ -92,10 +92,11 @@ export function whyLatenessIsIgnored(
   wereAllStarved: boolean,
 ): ReasonEvidence | null {
   if (holdMs === null) return null;
+  if (holder !== 'guarded' && section !== undefined && (section.flags & rowFlags.tooLong) !== 0) return null;
   if (history.faults.length > 0 && !wereAllStarved) return null;
   const wasExtended = section !== undefined && (section.flags & rowFlags.extended) !== 0;
   const leaseMs = section === undefined ? ttlMs : (section.validUntilNs - section.enterNs) / 1e6;
-  const wasDelayed = holder === 'guarded' || wasExtended || holdMs < riskyShare * leaseMs;
+  const wasDelayed = holder !== 'naive' || wasExtended || holdMs < riskyShare * leaseMs;
   return wasDelayed ? because('late-holder') : null;
 }
 

@@ -1,0 +1,30 @@
+import { afterAll, expect, it } from 'vitest';
+import type { Result, RunResult } from '../../contract/index.js';
+import { bench, removeTempFolders } from '../testing.js';
+
+afterAll(removeTempFolders);
+
+async function runOf(options: string): Promise<{ readonly code: number | null; readonly run: RunResult }> {
+  const { code, out } = await bench(`--strategy single --warmup 100ms --format json ${options}`.split(' ')).ended;
+  return { code, run: (JSON.parse(out) as Result).runs[0] };
+}
+
+it('fails if a job outlasts its lease and its renewals, and the next one starts', async () => {
+  const lease = '--ttl 200ms --auto-extend --max-extensions 1 --retry fixed:10ms';
+  const { code, run } = await runOf(`--keys 1 -c 2 --hold 700ms ${lease} -d 1500ms`);
+  expect([code, run.assessment?.reason]).toEqual([5, 'overstay']);
+  expect(run.overrunJobs).toBe(run.requests.succeeded);
+});
+
+it('is inconclusive if the rare long jobs of a percentile did not run', async () => {
+  const hold = 'p50=1ms,p99.98=2ms,p99.99=60s,max=60s';
+  const { code, run } = await runOf(`--keys 1 --rate 50 --hold ${hold} --threshold wait.p90<5s -d 2500ms --seed 1`);
+  expect(run.thresholds).toMatchObject([{ ok: false, missingJobs: { leastMs: 54_000 } }]);
+  expect(code).toBe(6);
+});
+
+it('counts the key of a crashed holder as an outage while other keys work', async () => {
+  const { code, run } = await runOf('--keys 5000 -c 2 --ttl 1s --fault crash-holder@200ms -d 3s --threshold outage<500ms');
+  expect(run.outages).toContainEqual(expect.objectContaining({ blockedKeys: 1 }));
+  expect(code).toBe(4);
+});
