@@ -181,7 +181,7 @@ async function atRevision(
 async function applicable(strategy: string, resolving: Resolving): Promise<RawOptions> {
   const { raw, other } = resolving;
   const [ownDesign, otherDesign] = [await designOf(strategy, resolving), await designOf(other, resolving)];
-  const supports: Readonly<Record<string, (design: StrategyDescription) => boolean>> = {
+  const supports: Record<string, (design: StrategyDescription) => boolean> = {
     nodes: ({ topology }) => topologiesByOption.nodes.includes(topology),
     replicas: ({ topology }) => topologiesByOption.replicas.includes(topology),
     client: (design) => clientsOf(design).length > 0,
@@ -194,6 +194,7 @@ async function applicable(strategy: string, resolving: Resolving): Promise<RawOp
   };
   const applies = (isSupported: (design: StrategyDescription) => boolean): boolean =>
     (ownDesign !== null && isSupported(ownDesign)) || otherDesign === null || !isSupported(otherDesign);
+  if (ownDesign?.usesAllServers === true) delete supports['nodes'];
   return Object.fromEntries(
     Object.entries(raw).filter(([key]) => supports[key] === undefined || applies(supports[key])),
   );

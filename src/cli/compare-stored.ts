@@ -98,6 +98,13 @@ function serversOf({ file, topology: { kind, nodes, replicas } }: RunResult): Ra
   };
 }
 
+/** Keeps an adapter that would get several servers by default on the single server of the stored run. */
+async function oneServerOf(candidate: string, { topology }: RunResult, args: Args): Promise<RawOptions> {
+  if (topology.kind !== 'single' || args['topology'] !== undefined) return {};
+  const design = await designOf(candidate, { raw: givenOptions(args), catalogue: undefined });
+  return design?.usesAllServers === true ? { nodes: 1 } : {};
+}
+
 function retryOf({ retry }: RunResult): RawOptions {
   if (retry.onlyIfSingleAttempt) return {};
   return { retry: retryOption(retry), ...(retry.limit != null && { retries: retry.limit }) };
@@ -132,7 +139,7 @@ export async function prepareStored(args: Args): Promise<PreparedCommand> {
   const options = {
     ...load,
     ...retryOf(run),
-    ...(isSameLock && serversOf(run)),
+    ...(isSameLock && { ...serversOf(run), ...(await oneServerOf(candidate, run, args)) }),
     ...client,
     ...givenOptions(args),
   };

@@ -10,6 +10,7 @@ import { sweepPage } from '../reports/sweep/page.js';
 import { firstHz, neededDurationMs, rateSearch } from '../measure/sweeps/rate-search.js';
 import { allRuns, runSweep, type PlannedSweep, type Sweep } from '../measure/sweeps/sweep.js';
 import { findUnfinished, withFaultTextsOfRuns } from '../stored/sweep.js';
+import { codeHash } from '../user-code/code-hash.js';
 import { textOption, type Args } from './args.js';
 import { estimateLines } from './progress.js';
 import { expectedTime } from '../measure/run/expected-time.js';
@@ -80,7 +81,7 @@ function identify(
   // The seed is part of the ID only if the user chose it. Otherwise, a restarted command would get a new ID.
   const identity = args['seed'] === undefined ? plans.map((plan) => ({ ...plan, seed: null })) : plans;
   const id = createHash('sha256')
-    .update(kind + JSON.stringify(identity))
+    .update(kind + JSON.stringify(identity) + codeHash(plans.flatMap(({ strategies }) => strategies)))
     .digest('hex')
     .slice(0, 16);
   const unfinished = findUnfinished(textOption(args, 'out'), id);

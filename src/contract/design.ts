@@ -42,6 +42,9 @@ export interface Topology {
  */
 export const sentinelCount = 3;
 
+/** Number of servers for an adapter that locks on all its servers. It is the smallest quorum that can lose one. */
+export const defaultQuorumSize = 3;
+
 /** The lease duration that the servers really grant for a requested TTL. */
 export interface ServerLease {
   readonly grantedMs: number;

@@ -3,6 +3,7 @@ import type { CallsCoverage } from './calls.js';
 import type { Costs, Leak } from './costs.js';
 import type { LockFindingName, LockRule } from './finding-names.js';
 import type { TestCaseTrace } from './simulation.js';
+import type { BackendName, Topology } from './design.js';
 import type { Growth } from './growth.js';
 
 export type { LockFindingName, LockRule };
@@ -175,6 +176,8 @@ export interface Simulation {
   readonly schemaVersion: 1;
   /** Name of the lock. */
   readonly strategy: string;
+  /** The servers of the lock. Missing for an application test. */
+  readonly testedOn?: { readonly backend: BackendName; readonly topology: Topology };
   /** Number of test cases that were run. */
   readonly stories: number;
   /**

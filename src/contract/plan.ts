@@ -98,6 +98,8 @@ export interface StrategyPlan {
    * the file does not export a `LockModule`.
    */
   readonly env?: readonly string[];
+  /** True if the options give one server to an adapter that would get several by default. Otherwise missing. */
+  readonly isLimitedToOneServer?: true;
   /** Path of the SQL file that creates the tables of a user's lock. Missing if there is none. */
   readonly sql?: string;
   /** Names of the known problems that the user allows with `--accept`. Missing if there are none. */

@@ -82,7 +82,7 @@ async function loadCatalogue(
   const texts = paths.filter(({ name }) => !callsFiles.has(name));
   for (const key of new Set(texts.map(fileKey))) {
     const same = texts.filter((text) => fileKey(text) === key);
-    files.set(key, await withProtocol(await describe(same, options), options));
+    files.set(key, await withServerUse(await withProtocol(await describe(same, options), options), options));
   }
   const [strategies, workloads, shapes, faults] = await Promise.all([
     plugins<AdapterStrategy>('strategy'),
@@ -119,6 +119,18 @@ async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile>
     if (speaks !== null) return { ...own, speaks };
   }
   return own;
+}
+
+async function withServerUse(own: OwnFile, given: GivenOptions): Promise<OwnFile> {
+  const { env = [], nodes = 1, topology = 'single' } = given;
+  const { file, strategy, speaks } = own;
+  const hasSeveralServers = nodes > 1 || topology !== 'single';
+  if (strategy.isModule !== true || hasSeveralServers || backendOfModule(given, speaks) !== 'redis') return own;
+  const { usesAllServers } = await import('../verify/own-lock/first-look.js');
+  return {
+    ...own,
+    strategy: { ...strategy, usesAllServers: await usesAllServers({ label: strategy.name, file, env }) },
+  };
 }
 
 /**

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { bugRules, noteNames } from '../contract/finding-names.js';
 import {
   costKinds,
+  defaultQuorumSize,
   type CostKind,
   sentinelCount,
   type Addresses,
@@ -64,7 +65,9 @@ export function resolveStrategies(
   if (texts.length === 0) problems.add('--strategy', '', 'at least one strategy');
   const plans = texts.flatMap((text) => {
     const options = keepsQuorum(text, texts, given, catalogue) ? { ...given, topology: 'quorum' as const } : given;
-    return resolveStrategy(text, options, catalogue, problems, farthestMs) ?? [];
+    return (
+      resolveStrategy(text, withQuorumSize(text, options, catalogue, external), catalogue, problems, farthestMs) ?? []
+    );
   });
   // Checks for unused options only if all locks are valid. Otherwise, an option of an invalid lock would look unused.
   if (plans.length === texts.length) checkUse(given, plans, problems);
@@ -84,6 +87,20 @@ export function resolveStrategies(
       'the same strategy is listed twice. To measure every strategy several times, use --repeat',
     );
   return plans.map((plan) => withFittingTimer(plan, farthestMs));
+}
+
+/** Gives several servers to an adapter that locks on all of them, because one server would hide its quorum bugs. */
+function withQuorumSize(
+  text: StrategyText,
+  given: GivenOptions,
+  { files }: Catalogue,
+  external: Addresses,
+): GivenOptions {
+  if (files.get(fileKey(text))?.strategy.usesAllServers !== true) return given;
+  const isChosen = (option: 'nodes' | 'topology'): boolean =>
+    given[option] !== undefined || text.settings.some(([key]) => key === option);
+  if (isChosen('nodes') || isChosen('topology')) return given;
+  return { ...given, nodes: external.redis?.length ?? given.redis?.split(',').length ?? defaultQuorumSize };
 }
 
 /** Returns true for a Redlock library if `--nodes` is meant for it, and `--topology` for another lock of the run. */
@@ -234,6 +251,7 @@ function resolveStrategy(
     library: strategy.library ?? null,
     client,
     topology,
+    ...(found?.strategy.usesAllServers === true && topology.kind === 'single' && { isLimitedToOneServer: true }),
     retry,
     fencing,
     claims: guarantees.claims,

@@ -145,6 +145,7 @@ function withoutClaims({ strategies, measurements, ...plan }: Plan): Record<stri
         'redisKeys',
         'library',
         'leastTtlMs',
+        'isLimitedToOneServer',
         ...(one.revision ? (['file', 'revision'] as const) : []),
       ),
     ),

@@ -18,7 +18,10 @@ import type { GivenOptions } from './read-options.js';
 import type { StrategyText } from './strategy-text.js';
 import { compiledFolder } from '../user-code/compiled-folder.js';
 
-export type StrategyDescription = Omit<AdapterStrategy, 'open' | 'scripts'>;
+export type StrategyDescription = Omit<AdapterStrategy, 'open' | 'scripts'> & {
+  /** True if an adapter takes its lock on all the Redis servers that it is offered. Missing if it was not checked. */
+  readonly usesAllServers?: boolean;
+};
 
 export interface DescribeRequest {
   readonly kind: 'describe';

@@ -3,10 +3,12 @@ import { dirname } from 'node:path';
 import { writeWholeFile } from '../base/whole-file.js';
 import { makeFolder } from '../measure/record/run-folder.js';
 import { commandLine } from '../base/command-line.js';
+import { codeHash, type LockCode } from '../user-code/code-hash.js';
 
 /** Keeps the results of finished tests in a file. */
 export class FinishedTests {
   readonly #results: Record<string, unknown>;
+  readonly #codeHashes = new Map<string, string>();
 
   /** @param results The tests that the file already has. */
   constructor(
@@ -14,6 +16,21 @@ export class FinishedTests {
     results: Readonly<Record<string, unknown>> = {},
   ) {
     this.#results = { ...results };
+  }
+
+  /** Returns the key of a test result. It depends on the user's code, but not on how lockbench was started. */
+  keyOf({
+    command,
+    plan,
+  }: {
+    readonly command: string;
+    readonly plan: { readonly strategies: readonly LockCode[] };
+  }): string {
+    const key = command.replace(commandLine(''), 'bench');
+    const [lock] = plan.strategies;
+    if (this.file === null || lock.file === null) return key;
+    if (!this.#codeHashes.has(lock.file)) this.#codeHashes.set(lock.file, codeHash([lock]));
+    return `${key} (code ${this.#codeHashes.get(lock.file)})`;
   }
 
   find<T>(key: string): T | undefined {
@@ -28,9 +45,4 @@ export class FinishedTests {
     writeWholeFile(`${this.file}.new`, JSON.stringify(this.#results, null, 2));
     renameSync(`${this.file}.new`, this.file);
   }
-}
-
-/** Returns the key under which a test result is stored. The key does not depend on how lockbench was started. */
-export function keyOf({ command }: { readonly command: string }): string {
-  return command.replace(commandLine(''), 'bench');
 }

@@ -76,6 +76,8 @@ export async function measureFreeLocks(
     }
   };
   for (const strategy of strategies) {
+    // A user's lock is simulated again, because its code may have changed.
+    if (resolve({ strategy }).strategies[0].file !== null) continue;
     const stored = finished.find<FreeLock>(keyOf(strategy));
     if (stored !== undefined) measured.set(strategy, stored);
   }

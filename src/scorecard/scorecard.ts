@@ -7,7 +7,7 @@ import { confirmChoice } from './last-step.js';
 import { tryLoad, type LoadOptions, type LoadResult, type Tuning } from './load.js';
 import { bugsOf, type ScorecardRow } from './row.js';
 import { withHeartbeat } from '../base/heartbeat.js';
-import { keyOf, type FinishedTests } from './finished-tests.js';
+import type { FinishedTests } from './finished-tests.js';
 import { measureFreeLocks } from './free-locks.js';
 import { brokenAnyway, emptyCell, interrupted, type ScorecardCell } from './cell.js';
 import { titleOf } from './events.js';
@@ -90,7 +90,8 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
     const why = missing.get(test.strategy);
     const cell =
       why === undefined
-        ? (cellWithoutRun(test, measured.get(test.strategy)?.lockTest) ?? finished.find<ScorecardCell>(keyOf(test)))
+        ? (cellWithoutRun(test, measured.get(test.strategy)?.lockTest) ??
+          finished.find<ScorecardCell>(finished.keyOf(test)))
         : emptyCell(test, why);
     // Use the current prediction, because a stored result may come from another version of lockbench.
     if (cell !== undefined) cells.set(test, { ...cell, prediction: test.prediction });
@@ -151,7 +152,7 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
     if (cell === cells.get(test)) return cell;
     cells.set(test, cell);
     // Do not store a test that could not run, so that a resumed run tries it again.
-    if (cell.outcome !== 'not tested') finished.keep(keyOf(test), cell);
+    if (cell.outcome !== 'not tested') finished.keep(finished.keyOf(test), cell);
     return cell;
   };
   const results = tests.map(async (test) => cells.get(test) ?? keep(test, await run(test)));

@@ -2,7 +2,7 @@
 import type { Observer } from '../base/observer.js';
 import type { ScorecardCell } from './cell.js';
 import { hasHelped, tryMitigations, type MitigationTools } from './mitigations.js';
-import { keyOf, type FinishedTests } from './finished-tests.js';
+import type { FinishedTests } from './finished-tests.js';
 import { measureFreeLocks } from './free-locks.js';
 import { measureCell, repeatTest, type CellOptions } from './measure-cell.js';
 import type { Mitigation, ScorecardRow } from './row.js';
@@ -19,7 +19,7 @@ interface Options extends Planner, CellOptions, Pick<MitigationTools, 'resultOf'
 export function testMitigations(row: ScorecardRow, options: Options): Promise<readonly Mitigation[]> {
   const { schedule, finished } = options;
   const measure = async (name: Mitigation['name'], test: Test, isTimed: boolean): Promise<ScorecardCell> => {
-    const key = `cure: ${keyOf(test)}`;
+    const key = `cure: ${finished.keyOf(test)}`;
     const title = `${row.strategy}, mitigation: ${name}`;
     const run = (): Promise<ScorecardCell> => (isTimed ? repeatTest : measureCell)(test, options);
     const cell =

@@ -2,13 +2,15 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Result } from '../contract/index.js';
-import { sweepFile, type Sweep } from '../measure/sweeps/sweep.js';
+import { sweepExitCode, sweepFile, type Sweep } from '../measure/sweeps/sweep.js';
 import { readStored } from './file.js';
 import { currentResult, withStoredFaultTexts } from './run.js';
 
 export function readSweep(folder: string): Sweep {
   const stored = readStored(join(folder, sweepFile), JSON.parse) as Sweep;
-  return mapResults({ ...stored, folder }, (result) => currentResult(result, folder));
+  // Earlier versions stored the exit code 0 between two runs.
+  const exitCode = sweepExitCode(stored.exitCode, stored.partial);
+  return mapResults({ ...stored, folder, exitCode }, (result) => currentResult(result, folder));
 }
 
 /** Returns the newest interrupted sweep with this ID in the folder `out`, or null if there is none. */

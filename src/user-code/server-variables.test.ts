@@ -12,6 +12,7 @@ it.each([
     { REDIS_URL: 'redis://10.0.0.1:7001', REDIS_HOST: '10.0.0.1', redisPort: '7001' },
   ],
   ['all servers in one variable', 'quorum', 3, { REDIS_URLS: urls.join(','), REDIS_HOST: '10.0.0.1,::1,c' }],
+  ['a list next to one address', 'quorum', 2, { REDIS_URL: urls[0], REDIS_URLS: urls.slice(0, 2).join() }],
   ['one variable for each server', 'quorum', 3, { A: urls[0], B: urls[1], C: urls[2], PORT: '7001,7002,7003' }],
   ['the settings of Redis', 'quorum', 2, { A: urls[0], B: urls[1], REDIS_DB: '0', REDIS_PASSWORD: '', REDIS_USER: '' }],
   ['the address in its only variable', 'single', 1, { LOCK_DB: urls[0] }],

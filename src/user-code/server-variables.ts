@@ -54,6 +54,11 @@ export function isSentinelVariable(name: string): boolean {
   return sentinelParts.some(([ending]) => ending.test(name));
 }
 
+/** Returns whether the name of a variable, such as `REDIS_URLS`, asks for a list of servers. */
+export function isListVariable(name: string): boolean {
+  return /(URLS|HOSTS|NODES)$/i.test(name) && !isSentinelVariable(name);
+}
+
 /** Returns the values of the environment variables that pass the servers to a user's lock. */
 export function serverVariables(
   given: readonly string[],
@@ -71,7 +76,8 @@ export function serverVariables(
 
 /**
  * Returns the variables for the servers that store the locks. If there are as many variables as servers,
- * each variable gets one address. Otherwise, each gets all addresses, separated by commas.
+ * each variable gets one address. Otherwise, each gets all addresses, separated by commas. Next to a list such as
+ * `REDIS_URLS`, a name such as `REDIS_URL` gets the first address.
  * Replicas are left out, because an application connects to the primary.
  */
 function addressVariables(
@@ -97,6 +103,8 @@ function addressVariables(
         (other) => !isSetting(other) && !isSentinelVariable(other) && partFor(other) === part,
       );
       const values = used.map(part);
+      if (isListVariable(name)) return [name, values.join(',')];
+      if (/URL$/i.test(name) && names.some(isListVariable)) return [name, values[0]!];
       return [name, similar.length === used.length ? values[similar.indexOf(name)]! : values.join(',')];
     }),
   );

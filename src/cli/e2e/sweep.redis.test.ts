@@ -1,6 +1,7 @@
 // @module-tag long
-import { existsSync, readFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Sweep } from '../../measure/sweeps/sweep.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders } from '../testing.js';
@@ -41,5 +42,46 @@ describe('several values for an option', () => {
     const rowsOfOnePhase = ['1, 1s', '1, 2s', '2, 1s', '2, 2s'];
     expect(report).toContain('--contenders, --ttl');
     expect(report.match(/(?<=^ {2})\d, \ds(?= +[\d,.]+\/s)/gm), report).toEqual([...rowsOfOnePhase, ...rowsOfOnePhase]);
+  });
+});
+
+describe("a sweep of a user's lock", () => {
+  const testLock = (name: string): string =>
+    fileURLToPath(new URL(`../../../../test-data/${name}.mjs`, import.meta.url));
+  const quorumLock = testLock('adapters/quorum-from-env');
+  const short = '--workers 1 --warmup 0 --duration 300ms'.split(' ');
+
+  it('simulates each number of servers, and names the one with the bug', async () => {
+    const args = ['--strategy', quorumLock, '--env', 'REDIS_URLS', '--nodes', '1,3', '--seed', '2', ...short];
+    const { code, out, err } = await bench(args).ended;
+    expect(code, err).toBe(5);
+    expect(out).toContain('bug [no-majority] in quorum-from-env on 3 independent Redis servers');
+    expect(out).toContain('Simulation of quorum-from-env on one Redis server: no bugs found');
+  });
+
+  it('does not pass after it was killed, and starts over if an import has changed', async () => {
+    const room = makeTempFolder();
+    const [lock, imported] = [join(room, 'lock.mjs'), join(room, 'imported.mjs')];
+    writeFileSync(lock, "export { default } from './imported.mjs';");
+    copyFileSync(testLock('locks/correct/plain'), imported);
+    const args = ['--strategy', lock, '--ttl', '1s,2s', ...short];
+    const first = bench(args, { room });
+    await first.says('2 of 2');
+    first.kill('SIGKILL');
+    await first.ended;
+    const report = await bench(['report', runFolders(room)[0]], { room }).ended;
+    expect(report.out).toContain('INCONCLUSIVE (exit 6)');
+
+    copyFileSync(testLock('locks/broken/zero-is-true'), imported);
+    const { code, out, err } = await bench(args, { room }).ended;
+    expect(err).not.toContain('resuming');
+    expect(out).toContain('bug [');
+    expect(code, err).toBe(5);
+  });
+
+  it('is not needed to find a quorum bug, because the lock gets three servers by default', async () => {
+    const { code, out } = await bench(['simulate', quorumLock, '--env', 'REDIS_URLS', '--stories', '60']).ended;
+    expect(code).toBe(5);
+    expect(out).toContain('Tested on 3 independent Redis servers');
   });
 });

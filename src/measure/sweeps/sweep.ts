@@ -9,6 +9,7 @@ import {
   mostSeriousExitCode,
   type Plan,
   type Result,
+  type RunResult,
   type Settings,
   type VariedOption,
 } from '../../contract/index.js';
@@ -36,7 +37,7 @@ export interface Sweep {
   readonly schemaVersion: 1;
   readonly startedAt: string;
   readonly seed: number;
-  /** Identifies the options of the sweep. An interrupted sweep is continued only with the same options. */
+  /** Identifies the options and the user's code. An interrupted sweep is continued only if both are the same. */
   readonly id: string;
   /** True if some runs are not finished. */
   readonly partial: boolean;
@@ -71,6 +72,17 @@ export interface PlannedSweep extends Pick<Sweep, 'id' | 'seed' | 'thresholds'> 
 }
 
 export const sweepFile = 'study.json';
+
+/** Returns the exit code of a sweep from that of its finished runs. A sweep that was killed must not look like a pass. */
+export function sweepExitCode(ofRuns: number, isPartial: boolean): number {
+  return isPartial && ofRuns === exitCodes.ok ? exitCodes.invalid : ofRuns;
+}
+
+/** Returns a text that is equal for two runs if one simulation of the user's code is valid for both. */
+export function simulationKey({ strategies }: Pick<Plan, 'strategies'>): string {
+  const own = strategies.filter(({ file }) => file !== null);
+  return JSON.stringify(own.map(({ label, topology, client, options }) => [label, topology, client, options]));
+}
 
 export function usesOwnServers({ external }: Plan): boolean {
   return Object.keys(external).length > 0;
@@ -113,7 +125,7 @@ export function allRuns(
 
 /**
  * Runs a series of benchmarks, and saves the results after each one.
- * @param unfinished An interrupted series with the same options, or null. Its finished runs are not repeated.
+ * @param unfinished An interrupted series with the same ID, or null. Its finished runs are not repeated.
  */
 export async function runSweep(
   planned: PlannedSweep,
@@ -128,6 +140,7 @@ export async function runSweep(
     interruptedExitCode,
     startedAt,
   }: Required<Omit<RunOptions, 'lockTests' | 'appTests'>> & { readonly startedAt: Date },
+  benchmark = runBenchmark,
 ): Promise<Sweep> {
   const { id, seed, thresholds } = planned;
   const store =
@@ -138,14 +151,15 @@ export async function runSweep(
   for (const run of unfinished?.runs ?? []) if (run.result !== null) finished.set(settingsText(run.settings), run);
   const sweep = (exitCode?: number): Sweep => {
     const { options, runs } = planned.content(finished);
+    const partial = planned.next(finished) !== null;
     const codes = [planned.exitCode(runs), ...(store.isAsRequested ? [] : [exitCodes.environment])];
     return {
       schemaVersion: 1,
       startedAt: unfinished?.startedAt ?? startedAt.toISOString(),
       seed,
       id,
-      partial: planned.next(finished) !== null,
-      exitCode: exitCode ?? mostSeriousExitCode(codes),
+      partial,
+      exitCode: exitCode ?? sweepExitCode(mostSeriousExitCode(codes), partial),
       folder: store.where,
       options,
       runs,
@@ -153,10 +167,12 @@ export async function runSweep(
     };
   };
   let failure: LockbenchError | null = null;
+  // A resumed sweep simulates again, because the code can depend on more than the ID covers.
+  const simulated = new Map<string, readonly RunResult[]>();
   const measure = async ({ settings, plan }: SweepStep, runObserver: Observer): Promise<SweepRun> => {
-    const earlier = [...finished.values()].flatMap((run) => run.result?.runs ?? []);
+    const earlier = simulated.get(simulationKey(plan)) ?? [];
     try {
-      const result = await runBenchmark(plan, {
+      const result = await benchmark(plan, {
         out: store.where,
         observer: runObserver,
         warnings,
@@ -167,6 +183,7 @@ export async function runSweep(
         lockTests: lockTestsOf(earlier),
         appTests: appTestsOf(earlier),
       });
+      simulated.set(simulationKey(plan), [...earlier, ...result.runs]);
       return { settings, result, exitCode: result.exitCode, why: '' };
     } catch (error) {
       if (signal.aborted || !(error instanceof LockbenchError)) throw error;

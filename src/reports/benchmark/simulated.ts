@@ -1,4 +1,5 @@
 /** Reports what the simulation found in a user's lock before the benchmark measured it. */
+import { describeServers } from '../../backends/describe-servers.js';
 import { withFullStop } from '../../base/command-line.js';
 import type { LockFinding, RunResult } from '../../contract/index.js';
 import { isViolation } from '../../verify/checks/shared/run-checks.js';
@@ -13,16 +14,28 @@ import { countOf, groupBy } from '../shared/text.js';
 export const simulationCheck = 'real-jobs';
 
 /**
- * Returns one run per lock, named after that lock, because a lock is simulated only once.
+ * Returns one run per lock, named after that lock, because a lock is simulated only once for each set of servers.
  * @param isSweep True if the runs repeat the same locks with other settings
  */
 export function simulatedLocks(runs: readonly RunResult[], isSweep = false): readonly RunResult[] {
-  const nameOf = (run: RunResult): string => (isSweep ? run.design : (run.failover?.lock ?? run.strategy));
-  return groupBy(runs, nameOf).map(([strategy, [run]]) => ({ ...run, strategy }));
+  if (!isSweep)
+    return groupBy(runs, (run) => run.failover?.lock ?? run.strategy).map(([strategy, [run]]) => ({
+      ...run,
+      strategy,
+    }));
+  return groupBy(runs, ({ design }) => design).flatMap(([design, ofLock]) => {
+    const groups = groupBy(ofLock, describeServers);
+    return groups.map(([servers, alike]) => {
+      // A resumed sweep has simulated more than once.
+      const run = alike.find((one) => bugsOf(one).length > 0) ?? alike[0];
+      return { ...run, strategy: groups.length > 1 ? `${design} on ${servers}` : design };
+    });
+  });
 }
 
 /** A benchmark's run, or a lock of the conformance tests, which has no verdicts. */
-export type SimulatedLock = Pick<RunResult, 'strategy' | 'lockTest'> & Partial<Pick<RunResult, 'verdicts'>>;
+export type SimulatedLock = Pick<RunResult, 'strategy' | 'lockTest'> &
+  Partial<Pick<RunResult, 'verdicts' | 'backend' | 'topology'>>;
 
 const evidenceOf = ({ verdicts = [] }: SimulatedLock) =>
   verdicts.flatMap(({ check, verdict, evidence }) => (check === simulationCheck && verdict === 'fail' ? evidence : []));
@@ -75,7 +88,7 @@ const affectsResults = (warning: LockFinding): boolean =>
   explainsTtl(warning) || warning.name === 'unused-servers' || warning.name === 'other-servers';
 
 function trailingBlocks(run: SimulatedLock): readonly Block[] {
-  const { strategy, lockTest } = run;
+  const { strategy, lockTest, backend, topology } = run;
   if (lockTest === undefined) return [];
   const { findings, coverage } = lockTest;
   const common = { subject: strategy, time: coverage?.time, trace: 'detail' } as const;
@@ -89,7 +102,8 @@ function trailingBlocks(run: SimulatedLock): readonly Block[] {
   ];
   if (!coverage || hasBugs) return blocks;
   const title = `Simulation of ${strategy}: no ${accepted.length > 0 ? 'unaccepted ' : ''}bugs found`;
-  return [...blocks, { kind: 'lines', title, lines: coverageLines(coverage) }];
+  const servers = backend && topology ? [{ label: 'Servers', text: describeServers({ backend, topology }) }] : [];
+  return [...blocks, { kind: 'lines', title, lines: [...servers, ...coverageLines(coverage)] }];
 }
 
 /** Puts the bugs and serious warnings of `locks` above `tables`, and their other findings and coverage below. */

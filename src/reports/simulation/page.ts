@@ -8,6 +8,7 @@ import { diagnosticOf, traceTitle } from '../shared/diagnostic.js';
 import { explainsTtl, graveNotes, lockFindingText, warningsOf } from '../shared/lock-findings.js';
 import { type Block, type Page } from '../shared/page.js';
 import { statusOf, type Status } from '../shared/status.js';
+import { testedOnText } from '../shared/tested-on.js';
 import { countOf } from '../shared/text.js';
 import { traceBlock } from '../shared/trace.js';
 import { commonFields, messageOf, simulationExitCode, versionsText } from './common.js';
@@ -57,7 +58,9 @@ function lockStatus(simulation: Simulation, exitCode: number): Status {
 function answerOf(simulation: Simulation, exitCode: number): readonly string[] {
   const reason = whyInconclusive(simulation, exitCode);
   if (reason !== undefined) return [withFullStop(`Reason: ${reason}`)];
-  return exitCode === exitCodes.ok ? ['This does not prove that the lock is safe.'] : [];
+  const sentences = simulation.testedOn === undefined ? [] : [testedOnText(simulation.testedOn)];
+  if (exitCode === exitCodes.ok) sentences.push('This does not prove that the lock is safe.');
+  return sentences.length === 0 ? [] : [sentences.join(' ')];
 }
 
 /** Returns the warnings that the short report only names. Next to a bug, most are a distraction or its consequence. */

@@ -15,6 +15,7 @@ import type { Page } from '../shared/page.js';
 import { inWords, plural } from '../shared/text.js';
 import { trendsOf } from './curves.js';
 import { measuredLocks, resultsOf, withSettings } from './measured.js';
+import { missingRunSuites } from './missing-runs.js';
 import { goalText } from './rate-answer.js';
 import { reportOfRows } from './rows.js';
 import { loadTestVerdict } from '../benchmark/load-test-verdict.js';
@@ -85,7 +86,7 @@ export function sweepPage(sweep: Sweep): Page {
       : null,
     folder,
     document: sweep,
-    suites: pages.flatMap(({ suites }) => suites),
+    suites: [...pages.flatMap(({ suites }) => suites), ...missingRunSuites(sweep)],
     csvTable: {
       columns: [...options.map(({ name }) => `option ${name}`), ...(csvTables[0]?.columns ?? [])],
       rows: csvTables.flatMap(({ rows }, at) =>

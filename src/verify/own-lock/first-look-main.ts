@@ -14,6 +14,7 @@ import { isUserCode, replaceExit } from '../../user-code/user-code.js';
 import { sentinelCount, type BackendName, type ModuleLock, type StrategyPlan } from '../../contract/index.js';
 import { moduleOfDesign } from '../virtual-time/design-module.js';
 import type { FirstLook, LookRequest } from './first-look.js';
+import { LockSpread, offeredVariables } from './lock-spread.js';
 import { lockServersAt } from '../../backends/registry.js';
 import { guardLockNetwork } from '../../user-code/guard/lock-network.js';
 
@@ -22,11 +23,25 @@ const patienceMs = 500;
 /** Time in ms to wait at the end, because clients that the lock file has created may connect a moment later. */
 const settleMs = 20;
 const ttlMs = 1000;
+const key = 'first-look';
+/** Limit of the acquires that show which servers a lock uses, and the pause in ms between them. */
+const mostAcquires = 5;
+const acquirePauseMs = 100;
 
 async function useOnce(lock: ModuleLock): Promise<unknown> {
-  if ('withLock' in lock) return lock.withLock('first-look', ttlMs, () => Promise.resolve());
-  const held = await lock.acquire('first-look', ttlMs, 0);
+  if ('withLock' in lock) return lock.withLock(key, ttlMs, () => Promise.resolve());
+  const held = await lock.acquire(key, ttlMs, 0);
   return held ? lock.release(held) : null;
+}
+
+/** Repeats the acquire, because a client without an offline queue skips the servers that it is still connecting to. */
+async function useUntilSettled(lock: ModuleLock, spread: LockSpread): Promise<void> {
+  spread.start();
+  for (let acquires = 0; acquires < mostAcquires && !spread.isSettled; acquires += 1) {
+    if (acquires > 0) await delay(acquirePauseMs);
+    await Promise.race([useOnce(lock).catch(() => {}), delay(patienceMs)]);
+    await delay(settleMs);
+  }
 }
 
 /** Records which environment variables are read from now on. Returns a function that lists their names. */
@@ -56,7 +71,7 @@ function learnProtocol(socket: Socket, onProtocol: (protocol: BackendName | null
   });
 }
 
-async function look({ strategy, listsVariables }: LookRequest): Promise<FirstLook> {
+async function look({ strategy, listsVariables, offer }: LookRequest): Promise<FirstLook> {
   const { file, env = [], topology, backend } = strategy;
   let speaks: BackendName | null = null;
   let endSoon = (): void => {};
@@ -66,8 +81,15 @@ async function look({ strategy, listsVariables }: LookRequest): Promise<FirstLoo
     if (protocol !== 'redis') endSoon();
   };
   let masterName: string | null = null;
-  const start = (length: number) =>
-    Promise.all(Array.from({ length }, () => startStandInServer(onClient, (name) => (masterName = name))));
+  const spread = new LockSpread(topology.nodes, key);
+  const startOne = (at: number) =>
+    startStandInServer({
+      grantsLocks: offer !== undefined,
+      onClient,
+      onMasterName: (name) => (masterName = name),
+      onCommands: (names, text) => spread.record(at, names, text),
+    });
+  const start = (length: number) => Promise.all(Array.from({ length }, (_, at) => startOne(at)));
   const nodes = await start(topology.nodes + topology.replicas);
   const sentinels = await start(topology.kind === 'sentinel' ? sentinelCount : 0);
   const named = [...nodes, ...sentinels];
@@ -76,7 +98,10 @@ async function look({ strategy, listsVariables }: LookRequest): Promise<FirstLoo
     nodes.map((node) => ({ ...node, ...role })),
     backend,
   );
-  Object.assign(process.env, serverVariables(env, topology, servers));
+  Object.assign(
+    process.env,
+    offer === 'lists' ? offeredVariables(env, servers) : serverVariables(env, topology, servers),
+  );
   Error.stackTraceLimit = 40;
   failOnEndlessLoop(file!);
   const protocols = new Map<string, BackendName | null>();
@@ -103,12 +128,14 @@ async function look({ strategy, listsVariables }: LookRequest): Promise<FirstLoo
     });
     const use = async (): Promise<void> => {
       const module = await loadLockModule(file!);
-      after(patienceMs, done);
+      after(offer === undefined ? patienceMs : (mostAcquires + 1) * (patienceMs + acquirePauseMs), done);
       // Skip the call if some connections cannot be intercepted, for example those from worker threads.
       if (unseen !== null) return;
       isLoaded = true;
       const opens = module ?? (backend === 'redis' ? await moduleOfDesign(strategy as StrategyPlan) : null);
-      if (opens !== null) await useOnce(await opens(servers));
+      if (opens === null) return;
+      const lock = await opens(servers);
+      await (offer === undefined ? useOnce(lock) : useUntilSettled(lock, spread));
     };
     // Ignore errors of the lock here. The real tests report them later.
     void use()
@@ -124,6 +151,7 @@ async function look({ strategy, listsVariables }: LookRequest): Promise<FirstLoo
     standIns: standInPackages(),
     variables: variablesRead(),
     isFailing,
+    isOnAllServers: spread.isOnAll,
   };
 }
 

@@ -3,7 +3,8 @@ import { RequestChild } from '../../user-code/child-process.js';
 import { isEndlessLoop } from '../../user-code/endless-loops.js';
 import { loadLimitMs, whileLoading } from '../../user-code/load-limit.js';
 import type { OtherServer } from '../../backends/other-servers.js';
-import type { BackendName } from '../../contract/index.js';
+import { defaultQuorumSize, type BackendName } from '../../contract/index.js';
+import { isListVariable } from '../../user-code/server-variables.js';
 import type { LockSource } from '../real-time/protocol.js';
 
 export interface FirstLook {
@@ -21,12 +22,16 @@ export interface FirstLook {
   readonly variables: readonly string[];
   /** True if the lock threw an error. After a connection, the fake server can be the cause. */
   readonly isFailing: boolean;
+  /** True if the lock was taken on each server. Only a request with `offer` checks that. */
+  readonly isOnAllServers: boolean;
 }
 
 export interface LookRequest {
   readonly kind: 'look';
   readonly strategy: LockSource;
   readonly listsVariables: boolean;
+  /** Who gets all addresses: only `urls` and lists such as `REDIS_URLS`, or the variables as in a run. */
+  readonly offer?: 'lists' | 'as-in-run';
 }
 
 /** Time limit in ms for the first use of the lock. It is added to the time limit for loading the file. */
@@ -40,6 +45,7 @@ const nothingSeen: FirstLook = {
   standIns: [],
   variables: [],
   isFailing: false,
+  isOnAllServers: false,
 };
 
 /** Cache of results by lock file and server settings, because one command may ask several times. */
@@ -47,21 +53,35 @@ const looks = new Map<string, Promise<FirstLook>>();
 
 /** @param listsVariables If false, `variables` stays empty. Watching them slows the lock down. */
 export function lookAtLock(strategy: LockSource, listsVariables = false): Promise<FirstLook> {
-  const key = JSON.stringify([strategy.file, strategy.env, strategy.topology, strategy.backend, listsVariables]);
-  if (!looks.has(key)) looks.set(key, look(strategy, listsVariables));
+  return lookOnce({ kind: 'look', strategy, listsVariables });
+}
+
+/** Returns whether a Redis lock takes its lock on all the servers that it is offered, as a Redlock does. */
+export async function usesAllServers(lock: Pick<LockSource, 'label' | 'file' | 'env'>): Promise<boolean> {
+  const topology = { kind: 'quorum', nodes: defaultQuorumSize, replicas: 0 } as const;
+  const strategy = { ...lock, backend: 'redis', topology } as const;
+  const lookWith = (offer: 'lists' | 'as-in-run') => lookOnce({ kind: 'look', strategy, listsVariables: false, offer });
+  if (!(await lookWith('lists')).isOnAllServers) return false;
+  if ((lock.env ?? []).every(isListVariable)) return true;
+  // In a run on several servers, a variable such as REDIS_HOST gets a list too, which may break the lock.
+  return (await lookWith('as-in-run')).isOnAllServers;
+}
+
+function lookOnce(request: LookRequest): Promise<FirstLook> {
+  const { strategy, listsVariables, offer } = request;
+  const key = JSON.stringify([strategy.file, strategy.env, strategy.topology, strategy.backend, listsVariables, offer]);
+  if (!looks.has(key)) looks.set(key, look(request));
   return looks.get(key)!;
 }
 
-async function look(strategy: LockSource, listsVariables: boolean): Promise<FirstLook> {
+async function look(request: LookRequest): Promise<FirstLook> {
+  const { strategy } = request;
   if (strategy.file!.startsWith('exec:')) return { ...nothingSeen, unseen: 'is another program' };
   const main = new URL('./first-look-main.js', import.meta.url);
   const options = { env: process.env, quiet: true };
   const child = new RequestChild<LookRequest, FirstLook & { readonly kind: 'looked' }>(strategy.label, main, options);
   try {
-    return await whileLoading(
-      strategy.label,
-      child.ask({ kind: 'look', strategy, listsVariables }, loadLimitMs() + useLimitMs, 'looked'),
-    );
+    return await whileLoading(strategy.label, child.ask(request, loadLimitMs() + useLimitMs, 'looked'));
   } catch (error) {
     if (!child.isLost || isEndlessLoop(error)) throw error;
     // The lock crashed or hung. Return an empty result, because the main tests report this problem later.

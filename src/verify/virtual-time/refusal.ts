@@ -45,7 +45,9 @@ export function lockWords(strategy: StrategyPlan): readonly string[] {
     `${own.startsWith('exec:') || path.startsWith('..') ? own : `./${path}`}${revision ? `@git=${revision.name}` : ''}`,
     ...setupWords(strategy),
     ...(topology.kind === 'single' || topology.kind === 'cluster' ? [] : ['--topology', topology.kind]),
-    ...(topology.nodes === 1 && topology.kind !== 'cluster' ? [] : ['--nodes', String(topology.nodes)]),
+    ...(topology.nodes === 1 && topology.kind !== 'cluster' && !strategy.isLimitedToOneServer
+      ? []
+      : ['--nodes', String(topology.nodes)]),
     ...(topology.replicas === 0 ? [] : ['--replicas', String(topology.replicas / topology.nodes)]),
   ];
 }

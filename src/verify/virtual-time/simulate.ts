@@ -225,6 +225,7 @@ export function simulationOf(
   return {
     schemaVersion: 1,
     strategy: request.strategy.label,
+    testedOn: { backend: request.strategy.backend, topology: request.strategy.topology },
     stories,
     found: (found ?? null) as Simulation['found'],
     findings,

@@ -1,0 +1,61 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { silent } from '../../base/observer.js';
+import type { Plan, Result } from '../../contract/index.js';
+import { openCatalogue } from '../../plan/catalogue.js';
+import { resolvePlan } from '../../plan/resolve.js';
+import type { runBenchmark } from '../run/benchmark.js';
+import { allRuns, runSweep, sweepFile, type Sweep } from './sweep.js';
+
+const catalogue = await openCatalogue();
+
+function planOf(nodes: string, ttl: string): Plan {
+  const plan = resolvePlan({ strategy: 'redlock', nodes, ttl }, catalogue, 1);
+  return { ...plan, strategies: [{ ...plan.strategies[0], file: '/lock.mjs' }] };
+}
+
+/** Runs a sweep without servers. Returns the node count of each simulation, and study.json as it was during each run. */
+async function sweepOver(nodeCounts: readonly string[], unfinished: Sweep | null = null) {
+  const out = mkdtempSync(join(tmpdir(), 'sweep-'));
+  onTestFinished(() => rmSync(out, { recursive: true }));
+  const simulated: number[] = [];
+  const stored: Sweep[] = [];
+  const benchmark: typeof runBenchmark = async ({ strategies: [lock] }, options) => {
+    if (simulated.length > 0) stored.push(JSON.parse(readFileSync(join(options.out, sweepFile), 'utf8')) as Sweep);
+    if (options.lockTests?.has(lock.label) !== true) simulated.push(lock.topology.nodes);
+    return { exitCode: 0, runs: [{ strategy: lock.label, lockTest: {} }] } as unknown as Result;
+  };
+  const runs = nodeCounts.flatMap((nodes) =>
+    ['1s', '2s'].map((ttl) => ({ settings: { nodes, ttl }, plan: planOf(nodes, ttl) })),
+  );
+  const ended = await runSweep(allRuns({ id: 'a', seed: 1, options: [] }, runs), unfinished, {
+    out,
+    observer: silent,
+    signal: new AbortController().signal,
+    external: {},
+    warnings: [],
+    machines: null,
+    interruptedExitCode: () => 130,
+    startedAt: new Date(),
+  }, benchmark);
+  return { simulated, stored, ended };
+}
+
+it('simulates once for each number of servers', async () => {
+  expect((await sweepOver(['1', '3'])).simulated.toSorted((a, b) => a - b)).toEqual([1, 3]);
+});
+
+it('does not store a pass before its last run has finished', async () => {
+  const { stored, ended } = await sweepOver(['3']);
+  expect([...stored, ended].map(({ partial, exitCode }) => [partial, exitCode])).toEqual([
+    [true, 6],
+    [false, 0],
+  ]);
+});
+
+it('simulates again when it resumes', async () => {
+  const { stored } = await sweepOver(['3']);
+  expect((await sweepOver(['3'], stored[0])).simulated).toEqual([3]);
+});
