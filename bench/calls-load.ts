@@ -39,7 +39,7 @@ async function measureCpu(
     (await CallsSession.open({ app, run, keyPrefix: '', callers, random: () => 0, isMeasured: () => true }));
   const plain = await loadCalls(file, run.folder);
   // The table exists from the second measurement on.
-  await Promise.resolve(plain.setup!({ ids: callers.map((at) => at + 1) })).catch(() => {});
+  await Promise.resolve(plain.setup!({ ids: callers.map((at) => at + 1), isLoadTest: true })).catch(() => {});
   const round = (): Promise<unknown> =>
     Promise.all(
       Array.from({ length: clients }, async (_, at) => {

@@ -3,16 +3,22 @@ import pg from 'pg';
 
 export const db = new pg.Pool({ connectionString: process.env['DATABASE_URL'], max: 20 }).on('error', () => {});
 
-const initialStock = 100_000_000;
-
-export async function setup({ ids }: { ids: readonly number[] }) {
+export async function setup({ ids, isLoadTest }: { ids: readonly number[]; isLoadTest: boolean }) {
+  // In the search for race conditions, two buyers compete for the last unit. The load test must never sell out.
+  const stock = isLoadTest ? 100_000_000 : 1;
   await db.query('create table items (id integer primary key, stock integer not null, version integer default 0)');
-  await db.query('insert into items (id, stock) select unnest($1::integer[]), $2', [ids, initialStock]);
+  await db.query('insert into items (id, stock) select unnest($1::integer[]), $2', [ids, stock]);
+  return { stock };
 }
 
-// Each sale must lower the stock. A call that has thrown may have lowered it too.
-export async function check({ answers }: { answers: readonly unknown[] }) {
+// Each sale must lower the stock, but never below 0. A call that has thrown may have lowered it too.
+export async function check({ answers, given }: { answers: readonly unknown[]; given: { stock: number } }) {
   const sold = answers.filter((answer) => answer === 'sold').length;
-  const { rows } = await db.query<{ taken: string }>('select sum($1 - stock) as taken from items', [initialStock]);
-  if (Number(rows[0].taken) < sold) throw new Error(`${sold} units were sold, but the stock fell by ${rows[0].taken}`);
+  const { rows } = await db.query<{ taken: string; lowest: number }>(
+    'select sum($1 - stock) as taken, min(stock) as lowest from items',
+    [given.stock],
+  );
+  const { taken, lowest } = rows[0];
+  if (lowest < 0) throw new Error(`an item was oversold: its stock is ${lowest}`);
+  if (Number(taken) < sold) throw new Error(`${sold} units were sold, but the stock fell by ${taken}`);
 }

@@ -8,7 +8,7 @@ import { LockbenchError, type Result, type RunResult } from '../contract/index.j
 import { commandLine } from '../base/command-line.js';
 import { loadOfPlan, loadOfResult, reusedLoad } from '../rules/load-options.js';
 import { readSmallFile, whyUnreadable } from '../base/small-file.js';
-import { withBaseline, type Baseline } from '../measure/compare/count-changes.js';
+import { hasContendedCosts, withBaseline, type Baseline } from '../measure/compare/count-changes.js';
 import { currentResult } from '../stored/run.js';
 import type { RawOptions } from '../plan/options.js';
 import { parseJson } from '../plan/parse-json.js';
@@ -149,5 +149,11 @@ export async function prepareStored(args: Args): Promise<PreparedCommand> {
     run,
     ...limitsOf(args),
   };
-  return prepareBenchmark({ ...args, ...options, strategy: candidate }, (now) => withBaseline(now, baseline));
+  return prepareBenchmark(
+    { ...args, ...options, strategy: candidate },
+    {
+      amend: (now) => withBaseline(now, baseline),
+      countsCosts: hasContendedCosts(run),
+    },
+  );
 }

@@ -9,6 +9,8 @@ import { isStoredRun, limitsOf, readStoredRun } from './compare-stored.js';
 import { givenOptions } from './make-plan.js';
 import type { PreparedCommand } from './step.js';
 import { chooseReports, publish } from './write-reports.js';
+import { exitCodeOf, hasFailed } from '../measure/metrics/assessment.js';
+import { lacksRecords } from '../measure/metrics/status.js';
 import { evaluateThreshold, thresholdsFor } from '../measure/metrics/thresholds.js';
 import { Problems } from '../plan/problems.js';
 import { readOptions } from '../plan/read-options.js';
@@ -38,8 +40,11 @@ function pairsOf(before: Result, now: Result): readonly (readonly [RunResult, Ru
 }
 
 /** Returns the exit code of a stored run, without the comparison that it may have been part of. */
-function ownExitCode({ exitCode, runs }: Result): Result['exitCode'] {
+function ownExitCode(result: Result): Result['exitCode'] {
+  const { exitCode, runs, baseline } = result;
+  if (runs.some(hasFailed)) return exitCodes.violation;
   if (exitCode >= exitCodes.interrupted) return exitCodes.invalid;
+  if (exitCode === exitCodes.invalid && baseline !== undefined) return exitCodeOf(runs, lacksRecords(result));
   const meetsThresholds = runs.every(({ thresholds }) => thresholds.every(({ ok }) => ok));
   if (exitCode !== exitCodes.ok && exitCode !== exitCodes.threshold) return exitCode;
   return meetsThresholds ? exitCodes.ok : exitCodes.threshold;

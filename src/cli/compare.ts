@@ -10,6 +10,7 @@ import type { CompareDocument } from '../measure/compare/document.js';
 import { runExperiment } from '../measure/compare/experiment.js';
 import { confirmingDesign, designMs, type ComparePlan } from '../measure/compare/plan.js';
 import { designOf } from '../measure/compare/comparison-run.js';
+import { hasBugCheck } from '../measure/compare/new-bugs.js';
 import { Revisions } from '../measure/compare/revision.js';
 import { comparisonPage } from '../reports/comparison/page.js';
 import { countOf } from '../reports/shared/text.js';
@@ -82,6 +83,7 @@ function experiment(
     out,
     calibrations: [out, String(runOptions['out'].default)],
     inconclusiveFails,
+    checksBugs: kind === 'compare',
     observer,
     signal: interruption.signal,
     external,
@@ -117,5 +119,6 @@ function headerOf(kind: CompareDocument['kind'], plan: ComparePlan): string[] {
           `if the candidate looks slower, a confirmation run adds about ${wholeSeconds(designMs(confirmingDesign(design)))}`,
         ]
       : []),
+    ...(kind === 'compare' && hasBugCheck(plan) ? ['after that, the candidate is searched for bugs'] : []),
   ];
 }

@@ -16,7 +16,10 @@ export const prepareRun: PrepareCommand = async (args) => {
   return prepareBenchmark(args);
 };
 
-export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['amend']): Promise<PreparedCommand> {
+export async function prepareBenchmark(
+  args: Args,
+  comparison: Pick<BenchmarkOptions, 'amend' | 'countsCosts'> = {},
+): Promise<PreparedCommand> {
   const planned = await createPlan(args);
   const { plan, external } = planned;
   const warnings = [...planned.warnings, ...planned.unused];
@@ -38,7 +41,7 @@ export async function prepareBenchmark(args: Args, amend?: BenchmarkOptions['ame
           signal: interruption.signal,
           external,
           machines,
-          amend,
+          ...comparison,
           onLogLines: (lines) => void (logLines = lines),
           warnings: planned.unused,
           interruptedExitCode: () => interruption.exitCode(),

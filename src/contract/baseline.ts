@@ -12,6 +12,17 @@ export interface CountChange {
   readonly verdict: 'worse' | 'accepted' | 'better' | 'same' | 'unknown';
 }
 
+export interface CostChange {
+  readonly name: CostName;
+  /** Cost of the old version, averaged over all random seeds. Null if the cost was not counted. */
+  readonly baseline: number | null;
+  readonly candidate: number | null;
+  readonly verdict: 'worse' | 'better' | 'same' | 'unknown';
+  readonly isAccepted: boolean;
+}
+
+export type StoredTime = 'freeLockUs' | 'meanWaitUs' | 'throughputHz';
+
 export interface OptionChange {
   /** An option of the command, such as `--retry`, or of the lock, such as `fanout`. */
   readonly option: string;
@@ -35,8 +46,12 @@ export interface StoredBaseline {
   readonly strategy: string;
   readonly startedAt: string;
   readonly projectCommit: string | null;
-  /** The costs of an uncontended acquire and release. Only these affect the verdict. */
+  /** The costs of an uncontended acquire and release. */
   readonly counts: readonly CountChange[];
+  /** The simulated costs that both runs have, except those in `counts`. Missing if there are none. */
+  readonly costs?: readonly CostChange[];
+  /** The times that are at least ten times worse, and not accepted. Missing if there are none. */
+  readonly tenfold?: readonly StoredTime[];
   /** The machine-dependent metrics of the stored run. */
-  readonly times: Readonly<Record<'freeLockUs' | 'meanWaitUs' | 'throughputHz', number | null>>;
+  readonly times: Readonly<Record<StoredTime, number | null>>;
 }

@@ -28,10 +28,16 @@ export interface CallsOutcome<Given = unknown> {
   readonly given: Given;
 }
 
+interface SetupContext {
+  readonly ids: readonly number[];
+  /** True before a load test, whose data must last for many calls. False before a search, which makes only a few. */
+  readonly isLoadTest: boolean;
+}
+
 /** The default export of an application test. */
 export interface Calls<Given = unknown> {
   /** Creates the rows and keys that the calls need. It runs once, after `--sql`. */
-  setup?(context: { readonly ids: readonly number[] }): Given | Promise<Given>;
+  setup?(context: SetupContext): Given | Promise<Given>;
   readonly calls: Readonly<Record<string, (context: CallContext<Given>) => unknown>>;
   /**
    * Handlers that the simulation does not find by itself. Each does one round of its work, after a call and in each

@@ -8,7 +8,7 @@ import type { AppTest, CallsLoad } from './calls-load.js';
 import type { Verdict } from './check.js';
 import type { ErrorTable } from './error-table.js';
 import type { LatencySummary } from './latency.js';
-import type { LockTest } from './lock-test.js';
+import type { LockFinding, LockTest } from './lock-test.js';
 import type { Options } from './options.js';
 import type { Claims, ClientName, BackendName, Persistence, Topology } from './design.js';
 import type { FaultRecord } from './fault.js';
@@ -489,6 +489,8 @@ export interface Result {
   readonly tailComparisons: readonly Comparison[];
   /** Missing unless the run was compared with a stored one. */
   readonly baseline?: StoredBaseline;
+  /** The bugs that the simulation found in locks or files that were not measured. Missing if there are none. */
+  readonly unmeasuredBugs?: readonly { readonly strategy: string; readonly findings: readonly LockFinding[] }[];
 }
 
 export interface StoredHistograms {

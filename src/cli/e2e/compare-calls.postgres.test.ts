@@ -121,6 +121,16 @@ describe.skipIf(!runsPostgres)('a pull request', () => {
     },
   );
 
+  it('that adds the application test fails for a race', async () => {
+    const shop = new Repository(makeTempFolder());
+    shop.write({ 'README.md': 'the shop' });
+    shop.git('init', '--initial-branch=main');
+    shop.commit('no test yet');
+    cpSync(shopWith([], [readBefore]), shop.folder, { recursive: true, filter: (path) => !path.endsWith('.git') });
+    const { code, out, err } = await bench(words, { room: shop.folder }).ended;
+    expect([code, out + err]).toEqual([5, expect.stringMatching(/FAIL .*: 1 bug[^]*main does not have/)]);
+  });
+
   it('with a query for each item, under a lock for all, fails ci, with its line in the summary and in the stored result', async () => {
     const room = shopWith([], [oneByOne, ['`account:${id}`', "'accounts'"], ...newColumn]);
     const env = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: join(makeTempFolder(), 'summary.md') };

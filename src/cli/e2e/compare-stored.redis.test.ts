@@ -59,3 +59,39 @@ it('repeats the load of a stored run, but neither its addresses nor its code', a
     expect.stringMatching(`^redlock: at ${second}.* round trips per acquire instead of 1.* was at ${first}`),
   ]);
 });
+
+/** Writes an adapter that runs `before` ahead of each acquire. Without `NX`, it excludes nobody. */
+function writeLock(room: string, name: string, { before = '', flags = ", 'NX'" } = {}): void {
+  const source = `import { randomUUID } from 'node:crypto';
+import Redis from '${import.meta.resolve('ioredis')}';
+const redis = new Redis(process.env.REDIS_URL, { commandTimeout: 1000 });
+const release = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1]) or 0";
+export async function withLock(name, ttlMs, job) {
+  ${before}
+  const token = randomUUID();
+  if ((await redis.set(name, token, 'PX', ttlMs${flags})) === null) throw new Error('busy');
+  return job().finally(() => redis.eval(release, 1, name, token));
+}`;
+  writeFileSync(join(room, `${name}.mjs`), source);
+}
+
+it('fails for a sleep that the stored run did not have', { tags: ['long'] }, async () => {
+  const room = makeTempFolder();
+  writeLock(room, 'good');
+  writeLock(room, 'slow', { before: 'await new Promise((resolve) => setTimeout(resolve, 50));' });
+  const run = (words: string) =>
+    bench(`${words} --env REDIS_URL`.split(' '), { room, env: { BENCH_SKIPS_GROWTH: '0' } }).ended;
+  const stored = await run('--strategy ./good.mjs --keys 100 --duration 1s --warmup 100ms --json');
+  writeFileSync(join(room, 'night.json'), stored.out);
+  const { code, out, err } = await run('compare --baseline night.json --candidate ./slow.mjs');
+  expect([code, out + err]).toEqual([4, expect.stringContaining('--accept cost.acquire=')]);
+});
+
+it('fails for a bug that only the second of two locks has', { tags: ['long'] }, async () => {
+  const room = makeTempFolder();
+  writeLock(room, 'good');
+  writeLock(room, 'open', { flags: '' });
+  const words = 'compare --baseline ./good.mjs --candidate ./open.mjs --env REDIS_URL --budget 10s'.split(' ');
+  const { code, out, err } = await bench(words, { room }).ended;
+  expect([code, out + err]).toEqual([5, expect.stringContaining('new bug [overwrites-lock]')]);
+});

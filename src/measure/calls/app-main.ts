@@ -57,7 +57,9 @@ answerRequests(
         try {
           const isSetup = request.kind === 'setup';
           const value = await runAs(isSetup ? 'setup' : 'call', () =>
-            isSetup ? file.setup?.({ ids: request.ids }) : file.check?.(outcomeOf(request.outcomes, request.given)),
+            isSetup
+              ? file.setup?.({ ids: request.ids, isLoadTest: true })
+              : file.check?.(outcomeOf(request.outcomes, request.given)),
           );
           resolve({
             kind: 'ran',

@@ -61,7 +61,7 @@ export function learnLocks(
     const appRunner = new AppRunner(plan, servers, signal);
     try {
       await servers.start(plan);
-      await appRunner.open(ids);
+      await appRunner.open(ids, { isLoadTest: true });
       // Otherwise, a job that outlasts its TTL would leave no key for the release to delete.
       if (servers.redis !== null) servers.redis.keepsKeys = true;
       const kinds: RedisLockKind[] = [];

@@ -18,6 +18,7 @@ import type { GrowthChange } from './growth-changes.js';
 import type { CostChange } from './cost-changes.js';
 import type { OverallVerdict } from './document.js';
 import { decidingMetrics, type Metric } from './evaluate.js';
+import { looksTenfoldSlower } from './tenfold.js';
 import type { EarlyEnd } from './stopping.js';
 import type { GateAnswer } from '../../contract/gate-answer.js';
 
@@ -181,6 +182,12 @@ export function undecidedInRealTime({ realTime }: Evaluated): readonly RealTimeP
   });
 }
 
+/** Returns the inconclusive benchmarks in which the new version looked at least ten times as slow. */
+export function tenfoldInRealTime(evaluated: Evaluated): readonly RealTimePart[] {
+  if (evaluated.accepted.includes(realTimeName)) return [];
+  return undecidedInRealTime(evaluated).filter(({ metrics }) => looksTenfoldSlower(metrics));
+}
+
 /** Returns true if the search for bugs was needed, but has no result. */
 export function isSearchUndecided({ exact, isIdentical }: Evaluated): boolean {
   return !exact.candidate.isDecided && !isIdentical;
@@ -194,5 +201,6 @@ export function exitCodeAgainst(evaluated: Evaluated): number {
     regressionsOf(exact).length + growthRegressionsOf(exact).length + slowerInRealTime(evaluated).length > 0;
   if (isWorse || [...probes, cpu].some(isFailure) || exact.thresholds.some(({ ok }) => !ok)) return exitCodes.threshold;
   if (lostCostsOf(exact).length + lostGrowthsOf(evaluated).length > 0) return exitCodes.invalid;
-  return inconclusiveFails && undecidedInRealTime(evaluated).length > 0 ? exitCodes.threshold : exitCodes.ok;
+  if (inconclusiveFails && undecidedInRealTime(evaluated).length > 0) return exitCodes.threshold;
+  return tenfoldInRealTime(evaluated).length > 0 ? exitCodes.invalid : exitCodes.ok;
 }

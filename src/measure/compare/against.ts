@@ -20,7 +20,7 @@ import { countAtRealServer } from '../../verify/own-lock/real-costs/real-costs.j
 import { faultKinds } from '../../verify/test-cases/faults.js';
 import { parseTestCase } from '../../verify/test-cases/test-case.js';
 import { RunStore } from '../record/run-folder.js';
-import { oldBugsOf, withoutVariants } from '../../verify/virtual-time/old-bugs.js';
+import { withoutVariants } from '../../verify/virtual-time/old-bugs.js';
 import {
   againstFile,
   exitCodeAgainst,
@@ -32,6 +32,7 @@ import {
   type Version,
 } from './against-document.js';
 import { costChanges } from './cost-changes.js';
+import { bugsIn, isSearchDecided, sharedBugs } from './new-bugs.js';
 import { newGrowths } from './growth-changes.js';
 import { runExperiment, type ExperimentOptions } from './experiment.js';
 import { identicalPart } from './identical.js';
@@ -165,12 +166,11 @@ async function exactPart(
   // A note that needed a fault does not cover the same note without one, or with a much shorter one.
   const isKnown = (note: LockFinding): boolean =>
     before?.findings.some((one) => one.name === note.name && faultMsOf(one) <= 2 * faultMsOf(note)) === true;
-  const bugs = now.findings.filter(({ isMistake }) => isMistake);
-  // Test cases in real time cannot be repeated exactly, so there the kind of command decides alone.
+  const bugs = bugsIn(now);
   const oldBugs =
-    before !== null && isVirtual
-      ? await oldBugsOf({ ...before, strategy: baseline! }, { ...now, strategy: candidate }, signal)
-      : bugs.filter(({ kind }) => before?.findings.some((one) => one.kind === kind));
+    before === null
+      ? []
+      : await sharedBugs({ ...before, strategy: baseline! }, { ...now, strategy: candidate }, signal);
   return {
     whyNoBaseline: failure?.message ?? plan.whyNoBaseline,
     exact: {
@@ -195,12 +195,10 @@ function faultMsOf({ story }: LockFinding): number {
   return sum(faults, ({ forMs }) => Math.max(1, forMs));
 }
 
-function versionOf(
-  { costs, growth, findings, coverage, untested, usedServers }: LockTest,
-  more: readonly LockFinding[],
-): Version {
+function versionOf(tested: LockTest, more: readonly LockFinding[]): Version {
+  const { costs, growth, findings, coverage } = tested;
   const mistakes = [...new Set([...findings, ...more].filter(({ isMistake }) => isMistake).map(({ name }) => name))];
-  const isDecided = mistakes.length > 0 || (untested.length === 0 && usedServers?.length !== 0);
+  const isDecided = mistakes.length > 0 || isSearchDecided(tested);
   return { costs: costs ?? null, ...(growth && { growth }), mistakes, coverage, isDecided };
 }
 

@@ -5,7 +5,7 @@ import { violationSentence } from '../../reports/comparison/words.js';
 import { conclude, type Conclusion } from './conclude.js';
 import { exitCodeOf } from './document.js';
 import type { WorkerSetResults } from './worker-set.js';
-import { documentOf, evidence, generationsOf, plan, still, windowWith } from './testing.js';
+import { documentOf, evidence, generationsOf, plan, still, windowWith, throughputChange } from './testing.js';
 
 const slower = { ...still, effect: Math.log(1.2) };
 const metric = ({ metrics }: Conclusion, name: string) => metrics.find((one) => one.name === name)!;
@@ -204,6 +204,8 @@ describe('conclude', () => {
 });
 
 describe('the exit code', () => {
+  const noBugs = { newMistakes: [], oldMistakes: [], whyUndecided: null };
+  const bug = { name: 'late-release', isMistake: true } as const;
   const base = { verdict: 'equivalent', candidateViolations: 0, interrupted: null, inconclusiveFails: false } as const;
 
   it.each([
@@ -211,6 +213,12 @@ describe('the exit code', () => {
     [{ verdict: 'improvement' }, 0],
     [{ verdict: 'inconclusive' }, 0],
     [{ verdict: 'inconclusive', inconclusiveFails: true }, 4],
+    [{ verdict: 'inconclusive', metrics: [throughputChange(-0.95)] }, 6],
+    [{ verdict: 'inconclusive', metrics: [throughputChange(-0.8)] }, 0],
+    [{ bugs: { ...noBugs, newMistakes: [bug] }, verdict: 'invalid' }, 5],
+    [{ bugs: { ...noBugs, oldMistakes: [bug] }, inconclusiveFails: true }, 0],
+    [{ bugs: { ...noBugs, whyUndecided: 'it hangs' } }, 0],
+    [{ bugs: { ...noBugs, whyUndecided: 'it hangs' }, inconclusiveFails: true }, 4],
     [{ verdict: 'regression' }, 4],
     [{ verdict: 'invalid' }, 6],
     [{ verdict: 'invalid', candidateViolations: 1 }, 5],

@@ -2,18 +2,12 @@
  * Decides which costs of a lock, such as round trips or bytes sent, differ between two versions. Small differences are
  * ignored, because they can be random.
  */
+import type { CostChange } from '../../contract/baseline.js';
 import { costKinds, costNames, isRise, isStallCost, type CostName, type Costs } from '../../contract/index.js';
 import { costOrReason } from '../metrics/metrics.js';
 import { accepts } from '../../rules/limits.js';
 
-export interface CostChange {
-  readonly name: CostName;
-  /** Cost of the old version, averaged over all random seeds. Null if the cost was not counted. */
-  readonly baseline: number | null;
-  readonly candidate: number | null;
-  readonly verdict: 'worse' | 'better' | 'same' | 'unknown';
-  readonly isAccepted: boolean;
-}
+export type { CostChange };
 
 export function verdictOf(name: CostName, before: number | null, now: number | null): CostChange['verdict'] {
   if (before === null || now === null) return 'unknown';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { FreeKey, RunResult } from '../../contract/index.js';
+import type { Costs, FreeKey, RunResult } from '../../contract/index.js';
 import { fault, freeKey, latency, result, run, type RunChanges } from '../../reports/benchmark/testing.js';
 import { flawless } from '../run/lock-files.testing.js';
-import { countChanges, freeCountOf, withBaseline, type Baseline } from './count-changes.js';
+import { countChanges, freeCountOf, hasContendedCosts, withBaseline, type Baseline } from './count-changes.js';
 
 function waiting(acquireWaits: number, releaseWaits: number, more: RunChanges = {}): RunResult {
   return run('lock', { freeKey: freeKey({ acquireWaits, releaseWaits }), ...more });
@@ -140,10 +140,65 @@ describe('a result with a stored baseline', () => {
   });
 
   it.each<[string, RunResult, boolean, number]>([
-    ['no count', run('old'), false, 0],
+    ['no count', run('old'), false, 6],
     ['no count', run('old'), true, 4],
     ['some counts', older({}), true, 0],
   ])('that has %s gets the exit code of --inconclusive (%#)', (_, stored, inconclusiveFails, exitCode) => {
     expect(withBaseline(result([waiting(1, 1)]), baselineOf(stored, { inconclusiveFails })).exitCode).toBe(exitCode);
+  });
+
+  const simulated = (values: Costs['values'], more: RunChanges = {}): RunResult =>
+    waiting(1, 1, { lockTest: { ...flawless, costs: { values } as Costs }, ...more });
+  const quick = { 'cost.acquire': [1000], 'cost.commands': [2] };
+  const sleeps = { ...quick, 'cost.acquire': [51_000] };
+  const slow = { freeKey: freeKey({ acquireUs: latency(51_000, 1, 1) }) };
+  const sharedKeys = { freeKey: null };
+
+  it.each<[string, number, string, RunResult, RunResult, string[]]>([
+    ['the same costs', 0, 'no worse', simulated(quick), simulated(quick), []],
+    ['a sleep', 4, 'worse', simulated(quick), simulated(sleeps, slow), []],
+    ['an accepted sleep', 0, 'worse', simulated(quick), simulated(sleeps, slow), ['cost.acquire=51ms']],
+    [
+      'an accepted sleep that is not there',
+      6,
+      'not compared',
+      simulated(quick),
+      simulated(quick, slow),
+      ['cost.acquire'],
+    ],
+    ['a sleep without stored costs', 6, 'not compared', waiting(1, 1), simulated(sleeps, slow), []],
+    ['accepted times', 0, 'no worse', waiting(1, 1), simulated(sleeps, slow), ['real-time']],
+    ['only simulated costs', 0, 'no worse', simulated(quick, sharedKeys), simulated(quick, sharedKeys), []],
+    ['costs on one side only', 6, 'not compared', simulated(quick, sharedKeys), run('lock'), []],
+    [
+      'an accepted count beside a slowdown',
+      6,
+      'worse',
+      simulated({ 'cost.bytes': [100] }),
+      simulated({ 'cost.bytes': [9000] }, slow),
+      ['cost.bytes'],
+    ],
+  ])('with %s exits with %i', (_, exitCode, verdict, stored, now, accepted) => {
+    const compared = withBaseline(result([now]), baselineOf(stored, { accepted }));
+    expect([compared.exitCode, compared.baseline?.answer?.verdict]).toEqual([exitCode, verdict]);
+  });
+
+  it('lists a simulated cost only if no count has compared it', () => {
+    const namesOf = (one: RunResult) =>
+      withBaseline(result([one]), baselineOf(one)).baseline?.costs?.map(({ name }) => name);
+    expect(namesOf(simulated(quick))).toEqual(['cost.acquire']);
+    expect(namesOf(simulated(quick, sharedKeys))).toEqual(['cost.acquire', 'cost.commands']);
+  });
+
+  it('doubts the safety only if the run itself is invalid', () => {
+    const openParts = (now: RunResult) =>
+      withBaseline(result([now], { exitCode: 6 }), baselineOf(waiting(1, 1))).baseline?.answer?.notDecided;
+    expect(openParts(waiting(1, 1))).toEqual([]);
+    expect(openParts(waiting(1, 1, { faults: [fault({ effective: false })] }))).toEqual(['safety']);
+  });
+
+  it('needs all costs of the candidate only if the stored run has them', () => {
+    const runs = [waiting(1, 1), simulated(quick), simulated({ 'cost.wait': [1] })];
+    expect(runs.map(hasContendedCosts)).toEqual([false, false, true]);
   });
 });

@@ -1,9 +1,11 @@
-/** Compares the counted costs of a free lock in two runs. Counts hold on any machine, and times do not. */
-import type { CountChange, StoredBaseline } from '../../contract/baseline.js';
+/** Compares the counted and the simulated costs of a lock in two runs. Counts hold on any machine, and times do not. */
+import type { CostChange, CountChange, StoredBaseline } from '../../contract/baseline.js';
 import { costKinds, exitCodes, type CostName, type Result, type RunResult } from '../../contract/index.js';
 import { accepts } from '../../rules/limits.js';
-import { verdictOf } from './cost-changes.js';
-import { storedRunAnswer } from './gate-answer.js';
+import { isFailure, realTimeName } from './against-document.js';
+import { costChanges, verdictOf } from './cost-changes.js';
+import { hasComparedNothing, storedRunAnswer } from './gate-answer.js';
+import { tenfoldTimes, timesOf } from './tenfold.js';
 import { optionChanges } from './option-changes.js';
 
 type RoundTrips = Readonly<Record<'acquire' | 'release' | 'total', number | null>>;
@@ -72,6 +74,31 @@ export function countChanges(
   ];
 }
 
+/** Returns whether a run has all simulated costs, and not only the uncontended ones that every benchmark counts. */
+export const hasContendedCosts = ({ lockTest }: RunResult): boolean =>
+  lockTest?.costs?.values['cost.wait'] !== undefined;
+
+/** Returns the changes of the simulated costs that both runs have. A cost that `counts` has compared is left out. */
+function simulatedChanges(
+  before: RunResult,
+  now: RunResult,
+  counts: readonly CountChange[],
+  accepted: readonly string[],
+): readonly CostChange[] {
+  const counted = counts.filter(({ name, verdict }) => name !== 'roundTripsPerGrant' && verdict !== 'unknown');
+  return costChanges(before.lockTest?.costs ?? null, now.lockTest?.costs ?? null, accepted).filter(
+    ({ name, verdict }) => verdict !== 'unknown' && counted.every(({ cost }) => cost !== name),
+  );
+}
+
+/** Returns whether the user has accepted longer times, by name or through a simulated time that has risen. */
+function acceptsTimes(accepted: readonly string[], costs: readonly CostChange[]): boolean {
+  return (
+    accepted.includes(realTimeName) ||
+    costs.some(({ name, verdict, isAccepted }) => costKinds[name].unit === 'us' && verdict === 'worse' && isAccepted)
+  );
+}
+
 export interface Baseline extends Pick<StoredBaseline, 'unmatched' | 'otherLoad'> {
   readonly path: string;
   readonly result: Result;
@@ -87,6 +114,9 @@ function storedBaseline(
   run: RunResult,
   now: RunResult,
 ): StoredBaseline {
+  const counts = countChanges(run, now, accepted);
+  const costs = simulatedChanges(run, now, counts, accepted);
+  const tenfold = acceptsTimes(accepted, costs) ? [] : tenfoldTimes(run, now);
   return {
     path,
     strategy: run.strategy,
@@ -94,14 +124,20 @@ function storedBaseline(
     projectCommit: result.environment.projectCommit ?? null,
     ...(run.file !== undefined && { file: run.file }),
     optionChanges: optionChanges(run, now),
-    counts: countChanges(run, now, accepted),
-    times: {
-      freeLockUs: run.freeKey?.acquireUs.p50 ?? null,
-      meanWaitUs: run.waitUs.mean,
-      throughputHz: run.throughputHz,
-    },
+    counts,
+    ...(costs.length > 0 && { costs }),
+    ...(tenfold.length > 0 && { tenfold }),
+    times: timesOf(run),
     ...(otherLoad !== undefined && { otherLoad }),
   };
+}
+
+function exitCodeOf(baselines: readonly StoredBaseline[], inconclusiveFails: boolean): number {
+  const isWorse = ({ counts, costs = [] }: StoredBaseline): boolean =>
+    counts.some(({ verdict }) => verdict === 'worse') || costs.some(isFailure);
+  if (baselines.some(isWorse)) return exitCodes.threshold;
+  if (!baselines.some((one) => hasComparedNothing(one) || one.tenfold !== undefined)) return exitCodes.ok;
+  return inconclusiveFails ? exitCodes.threshold : exitCodes.invalid;
 }
 
 /** Adds the comparison with a stored run to a result. A violation or a run that is not valid keeps its exit code. */
@@ -110,13 +146,10 @@ export function withBaseline(result: Result, given: Baseline): Result {
   const { unmatched = [], inconclusiveFails } = given;
   const first = { ...storedBaseline(given, given.run, result.runs[0]), ...(unmatched.length > 0 && { unmatched }) };
   const further = (given.further ?? []).map((run, at) => storedBaseline(given, run, result.runs[at + 1]));
-  const fails = ({ counts }: StoredBaseline): boolean =>
-    counts.some(({ verdict }) => verdict === 'worse') ||
-    (inconclusiveFails && counts.every(({ verdict }) => verdict === 'unknown'));
   const all = [first, ...further];
   return {
     ...result,
-    exitCode: result.exitCode === exitCodes.ok && all.some(fails) ? exitCodes.threshold : result.exitCode,
+    exitCode: result.exitCode === exitCodes.ok ? exitCodeOf(all, inconclusiveFails) : result.exitCode,
     baseline: { answer: storedRunAnswer(result, all), ...first, ...(further.length > 0 && { further }) },
   };
 }

@@ -2,13 +2,14 @@
  * Format of the result file `compare.json`. Other programs read this file, so increase `compareSchemaVersion` if the
  * meaning of a field changes.
  */
-import { exitCodes, type Environment } from '../../contract/index.js';
+import { exitCodes, type Environment, type LockFinding } from '../../contract/index.js';
 import type { ChangeVerdict, Floor, Metric, MetricName } from './evaluate.js';
 import type { OperationCounts } from './exact.js';
 import type { WorkerSetResults } from './worker-set.js';
 import type { Noise } from './noise.js';
 import type { ComparePlan, MeasurementSchedule, Side } from './plan.js';
 import type { EarlyEnd } from './stopping.js';
+import { looksTenfoldSlower } from './tenfold.js';
 
 export const compareSchemaVersion = 2;
 
@@ -21,6 +22,15 @@ export interface Confirmation {
   /** Number of worker sets that the confirmation run used. Each set consists of newly started workers. */
   readonly generations: number;
   readonly metrics: readonly Metric[];
+}
+
+/** The result of searching the candidate for bugs. */
+export interface BugCheck {
+  readonly newMistakes: readonly LockFinding[];
+  /** Bugs that the baseline has too. */
+  readonly oldMistakes: readonly LockFinding[];
+  /** The reason why the search has no result. Null if it has one. */
+  readonly whyUndecided: string | null;
 }
 
 export interface CompareDocument {
@@ -44,6 +54,8 @@ export interface CompareDocument {
   readonly floor: Floor;
   readonly metrics: readonly Metric[];
   readonly exact: OperationCounts;
+  /** Missing if the candidate was not searched for bugs. */
+  readonly bugs?: BugCheck;
   readonly noise: Noise;
   readonly confirmation: Confirmation | null;
   readonly warnings: readonly string[];
@@ -57,16 +69,21 @@ export interface CompareDocument {
 export interface Ending {
   readonly verdict: OverallVerdict;
   readonly candidateViolations: number;
+  readonly bugs?: BugCheck | null;
+  /** Default: none */
+  readonly metrics?: readonly Metric[];
   /** Exit code to return if the comparison was interrupted, for example with Ctrl+C. Null if it was not interrupted. */
   readonly interrupted: number | null;
   readonly inconclusiveFails: boolean;
 }
 
 /** Returns the exit code of a comparison. Bugs in the baseline are ignored, because the candidate may fix them. */
-export function exitCodeOf({ verdict, candidateViolations, interrupted, inconclusiveFails }: Ending): number {
+export function exitCodeOf(ending: Ending): number {
+  const { verdict, candidateViolations, bugs, metrics = [], interrupted, inconclusiveFails } = ending;
   if (interrupted !== null) return interrupted;
-  if (candidateViolations > 0) return exitCodes.violation;
+  if (candidateViolations > 0 || bugs?.newMistakes.length) return exitCodes.violation;
   if (verdict === 'invalid') return exitCodes.invalid;
-  if (verdict === 'regression' || (verdict === 'inconclusive' && inconclusiveFails)) return exitCodes.threshold;
-  return exitCodes.ok;
+  const isOpen = verdict === 'inconclusive' || bugs?.whyUndecided != null;
+  if (verdict === 'regression' || (isOpen && inconclusiveFails)) return exitCodes.threshold;
+  return verdict === 'inconclusive' && looksTenfoldSlower(metrics) ? exitCodes.invalid : exitCodes.ok;
 }

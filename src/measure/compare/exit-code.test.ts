@@ -4,6 +4,7 @@ import type { Costs } from '../../contract/index.js';
 import { exitCodeAgainst, type ExactPart, type RealTimePart } from './against-document.js';
 import { allowanceOf } from './allowance.js';
 import { costChanges } from './cost-changes.js';
+import { throughputChange } from './testing.js';
 
 interface Change {
   readonly costs?: Costs['values'];
@@ -17,6 +18,7 @@ const before = { 'cost.roundTrips': [2], 'cost.commands': [5] };
 const version = { costs: null, mistakes: [], coverage: null, isDecided: true };
 const bug = { name: 'late-release', isMistake: true } as const;
 const moreTrips = { ...before, 'cost.roundTrips': [3] };
+const tenth = { verdict: 'invalid', metrics: [throughputChange(-0.95)] } as const;
 const twice = { violations: { baseline: 0, candidate: 7 } };
 
 function exactOf({ costs = before, accepted = [], exact }: Change): ExactPart {
@@ -46,6 +48,9 @@ it.each<[string, number, Change]>([
   ['an old version that cannot run', 6, { exact: { baselineFailure: { hint: '' } } }],
   ['a slower real time', 4, { realTime: { verdict: 'regression' } }],
   ['an accepted real time', 0, { realTime: { verdict: 'regression' }, accepted: ['real-time'] }],
+  ['an unconfirmed tenth of the throughput', 6, { realTime: tenth }],
+  ['the same, but accepted', 0, { realTime: tenth, accepted: ['real-time'] }],
+  ['the same with --inconclusive fail', 4, { realTime: tenth, inconclusiveFails: true }],
   ['noise', 0, { realTime: { verdict: 'invalid' } }],
   ['noise with --inconclusive fail', 4, { realTime: { verdict: 'invalid' }, inconclusiveFails: true }],
 ])('%s gives exit code %i', (_, exitCode, change) => {

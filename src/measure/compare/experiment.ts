@@ -14,6 +14,8 @@ import { conclude } from './conclude.js';
 import { ComparisonRun, designOf } from './comparison-run.js';
 import { floorFor } from './contended-floor.js';
 import { compareSchemaVersion, exitCodeOf, type CompareDocument } from './document.js';
+import { checkBugs, searchOnOwnServers } from './new-bugs.js';
+import { withHeartbeat } from '../../base/heartbeat.js';
 import { sides, type ComparePlan } from './plan.js';
 import { describeServers } from '../../backends/describe-servers.js';
 
@@ -31,6 +33,8 @@ export interface ExperimentOptions extends RunOptions {
   /** The number of comparisons between which `--budget` was divided. Default: 1 */
   readonly budgetShares?: number;
   readonly inconclusiveFails: boolean;
+  /** True to search the candidate for bugs after the measurement. Default: false */
+  readonly checksBugs?: boolean;
 }
 
 /**
@@ -82,22 +86,29 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
   }
   const { failure, servers, disturbances } = ended;
   const { generations, confirming, design, earlyEnd, reachedLimitMs, clientOptions } = comparisonRun;
-  const interrupted = signal.aborted;
   const conclusion = conclude({
     plan,
     design,
     floors: floor,
     generations,
     confirming,
-    interrupted,
+    interrupted: signal.aborted,
     earlyEnd,
     reachedLimitMs,
     failure: failure?.message ?? null,
     disturbances,
   });
+  const candidateViolations = conclusion.exact.candidate.violations;
+  const searches = options.checksBugs === true && !signal.aborted && candidateViolations === 0;
+  const bugs = searches
+    ? await withHeartbeat(observer, (beating) => checkBugs(plan, searchOnOwnServers(plan, beating, signal), signal))
+    : null;
+  const interrupted = signal.aborted;
   const exitCode = exitCodeOf({
     verdict: conclusion.verdict,
-    candidateViolations: conclusion.exact.candidate.violations,
+    metrics: conclusion.metrics,
+    candidateViolations,
+    bugs,
     interrupted: interrupted ? (options.interruptedExitCode?.() ?? exitCodes.interrupted) : null,
     inconclusiveFails: options.inconclusiveFails,
   });
@@ -108,9 +119,10 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     startedAt: startedAt.toISOString(),
     folder: store.where,
     partial: interrupted || failure !== null,
-    exitCode: failure === null || conclusion.exact.candidate.violations > 0 ? exitCode : errorCodes[failure.code],
+    exitCode: failure === null || exitCode === exitCodes.violation ? exitCode : errorCodes[failure.code],
     inconclusiveFails: options.inconclusiveFails,
     ...conclusion,
+    ...(bugs && { bugs }),
     plan,
     design,
     ...(earlyEnd && { earlyEnd }),

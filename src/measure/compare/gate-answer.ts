@@ -2,6 +2,7 @@
 import type { StoredBaseline } from '../../contract/baseline.js';
 import type { GateAnswer } from '../../contract/gate-answer.js';
 import { exitCodes, isStallCost, type Result } from '../../contract/index.js';
+import { assess } from '../metrics/assessment.js';
 import {
   growthRegressionsOf,
   hasNewViolation,
@@ -115,18 +116,31 @@ export function callsAnswer(document: CallsAgainstDocument): GateAnswer {
   );
 }
 
-export function storedRunAnswer({ exitCode, partial }: Result, baselines: readonly StoredBaseline[]): GateAnswer {
+export function hasComparedNothing({ counts, costs }: StoredBaseline): boolean {
+  return costs === undefined && counts.every(({ verdict }) => verdict === 'unknown');
+}
+
+export function storedRunAnswer(result: Result, baselines: readonly StoredBaseline[]): GateAnswer {
+  const { exitCode, partial, runs } = result;
   const counts = baselines.flatMap((one) => one.counts);
+  const costs = baselines.flatMap((one) => one.costs ?? []);
+  const isSimulated = baselines.every((one) => one.costs !== undefined);
+  const counted = (name: string, isCounted: boolean): Part => decided(name, isCounted || isSimulated);
+  // The comparison itself can cause exit code 6 too, so that code alone says nothing about safety.
+  const isInvalid =
+    exitCode === exitCodes.invalid && (partial || runs.some((run) => assess(run).outcome === 'invalid'));
   const isKnown = (wanted: string): boolean =>
     baselines.every((one) => one.counts.some(({ name, verdict }) => name === wanted && verdict !== 'unknown'));
   const hasOnlySum = isKnown('roundTripsPerGrant') && !isKnown('acquireRoundTrips');
-  const hasRisen = counts.some(({ verdict }) => verdict === 'worse' || verdict === 'accepted');
+  const hasRisen = [...counts, ...costs].some(({ verdict }) => verdict === 'worse' || verdict === 'accepted');
   return gateAnswer(hasRisen || exitCode === exitCodes.violation, partial, [
-    decided('round trips', isKnown('roundTripsPerGrant')),
+    counted('round trips', isKnown('roundTripsPerGrant')),
     ...(hasOnlySum ? [['the round trips of the acquire alone', 'leftOut'] as const] : []),
-    decided('commands', isKnown('commandsPerGrant')),
-    ...(exitCode === exitCodes.invalid ? [open('safety')] : []),
-    ['times', 'leftOut'],
+    counted('commands', isKnown('commandsPerGrant')),
+    ...(costs.length > 0 ? [decided('costs in virtual time', true)] : []),
+    ...costs.filter(isUnconfirmedRise).map(({ name }) => open(name)),
+    ...(isInvalid ? [open('safety')] : []),
+    ['times', baselines.some(({ tenfold }) => tenfold !== undefined) ? 'notDecided' : 'leftOut'],
     ...baselines
       .flatMap(({ unmatched = [] }) => unmatched)
       .map((name): Part => [`${name} (only in one run)`, 'leftOut']),

@@ -96,16 +96,17 @@ function night(
   return { ...plain, environment, startedAt: `2026-03-0${day}T02:00:00.000Z` };
 }
 
-it('a stored baseline evaluates counts, and never times', () => {
+it('a stored baseline evaluates counts, and times only if they are ten times as long', () => {
   const evaluated = (now: Result, accepted: string[] = [], old: RunResult = night(1, 10).runs[0]): Result =>
     withBaseline(now, { path: 'old', result: night(1, 10), run: old, accepted, inconclusiveFails: false });
-  expect(evaluated(night(2, 10.4, 9000)).exitCode).toBe(0);
+  expect(evaluated(night(2, 10.4, 900)).exitCode).toBe(0);
+  expect(evaluated(night(2, 10.4, 9000)).exitCode).toBe(6);
   expect(evaluated(night(2, 10.5)).exitCode).toBe(4);
   expect(evaluated(night(2, 15), ['cost.commands']).exitCode).toBe(0);
   expect(evaluated({ ...night(2, 15), exitCode: 5 }).exitCode).toBe(5);
   expect(statusIn(runPage(evaluated(night(2, 15)))).text).toContain('(1111111, 2026-03-01): 1 regression');
   expect(statusIn(runPage(evaluated(night(2, 15), [], run('redlock', { freeKey: null })))).verdict).toBe(
-    'INCONCLUSIVE (exit 0)',
+    'INCONCLUSIVE',
   );
 });
 

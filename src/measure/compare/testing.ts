@@ -1,6 +1,7 @@
 import { seededRandom, type Random } from '../../base/random.js';
 import { conclude, type Evidence } from './conclude.js';
 import { compareSchemaVersion, type CompareDocument } from './document.js';
+import type { Metric } from './evaluate.js';
 import type { WorkerSetResults } from './worker-set.js';
 import type { ComparePlan, MeasurementSchedule, SidePlan } from './plan.js';
 import type { RoundCounts } from '../run/round-summary.js';
@@ -154,4 +155,9 @@ export function documentOf(
     generations: given.generations,
     confirming: given.confirming,
   };
+}
+
+/** @param estimate The relative change, such as -0.5 for half the throughput. */
+export function throughputChange(estimate: number): Metric {
+  return { name: 'throughput', gated: true, change: { estimate, low: -0.999, high: 1 } } as Metric;
 }

@@ -3,7 +3,7 @@ import type { CallResults, RunResult } from '../../contract/index.js';
 import { assess } from './assessment.js';
 import { sum } from '../../base/sum.js';
 
-export type WhyUnranked = 'fault' | 'bug' | 'invalid' | 'no-calls' | 'other-results';
+export type WhyUnranked = 'fault' | 'bug' | 'invalid' | 'no-calls' | 'no-results' | 'other-results';
 
 /** Two files differ if the share of one result differs by more than this, and by more than chance explains. */
 const leastDifference = 0.05;
@@ -36,7 +36,9 @@ function flawOf(run: RunResult): WhyUnranked | null {
   if (run.faults.length > 0) return 'fault';
   if (outcome === 'failed') return 'bug';
   if (outcome === 'invalid') return 'invalid';
-  return run.grants === 0 || !run.calls?.results?.sampled ? 'no-calls' : null;
+  if (run.grants + run.grantsInWindow === 0) return 'no-calls';
+  // The count of calls survives a worker that hangs, but their results do not.
+  return run.calls?.results?.sampled ? null : 'no-results';
 }
 
 /** Returns the reason for each run that cannot be ranked. The ranked ones are the largest group with similar results. */

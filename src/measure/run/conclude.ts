@@ -40,6 +40,7 @@ import { verdictOf, withTest, type LockTests } from './own-locks.js';
 import { comparisonsOf, tailComparisonsOf } from './ranking.js';
 import type { BenchmarkContext } from './round-spec.js';
 import { loadWithSuggestion } from './suggested-clients.js';
+import { unmeasuredBugsOf } from './unmeasured-bugs.js';
 import { summarise } from './summarise.js';
 import type { UncontendedResults } from './round-summary.js';
 import { type EvaluatedRound, allRoundsOf, noRounds, type LockRounds } from './lock-rounds.js';
@@ -174,6 +175,7 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
   const runs = plan.strategies.flatMap((strategy) => resultOf(parts, rounds, strategy, power));
   const compared = runs.filter(({ failover }) => failover === undefined);
   const interrupted = signal.aborted;
+  const unmeasuredBugs = unmeasuredBugsOf(plan, rounds, runs);
   const lost = [...rounds.evaluated.values()].flatMap(allRoundsOf).some(({ round }) => round.history.lost.length > 0);
   const recordedWarnings = [
     ...warnings,
@@ -192,6 +194,7 @@ export async function conclude(parts: BenchmarkContext, rounds: Rounds, ending: 
     warnings: recordedWarnings.map(labelledSentenceOf),
     recordedWarnings,
     runs,
+    ...(unmeasuredBugs.length > 0 && { unmeasuredBugs }),
     comparisons: comparisonsOf(compared, plan.measurements),
     tailComparisons: tailComparisonsOf(compared, plan.measurements, ({ strategy }) =>
       (rounds.evaluated.get(strategy) ?? noRounds).timed.map(({ histograms }) =>

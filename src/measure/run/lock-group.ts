@@ -106,7 +106,9 @@ export async function prepareLocks(
   const lockTests =
     options.searches === false
       ? earlier.lockTests
-      : await withHeartbeat(observer, (beating) => testOwnLocks(plan, group.locks, earlier.lockTests, beating, signal));
+      : await withHeartbeat(observer, (beating) =>
+          testOwnLocks(plan, group.locks, earlier.lockTests, beating, signal, options.countsCosts),
+        );
   const earlyEnd = plan.abortOnFail ? await import('./early-end.js') : null;
   const locks = group.locks.map((lock) => {
     const strategy = { ...withTest(lock.strategy, lockTests), ...prepared };

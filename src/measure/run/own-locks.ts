@@ -29,6 +29,7 @@ export async function testOwnLocks(
   known: LockTests,
   observer: Observer,
   signal: AbortSignal,
+  countsCosts = false,
 ): Promise<LockTests> {
   const own = locksUnderTest.filter(({ strategy }) => strategy.env !== undefined && !known.has(lockLabelOf(strategy)));
   if (own.length === 0) return known;
@@ -41,7 +42,7 @@ export async function testOwnLocks(
         keyPrefix: `${plan.keyPrefix}${keyPrefix}`,
         signal,
         isExternal: plan.external[strategy.backend] !== undefined,
-        hasCosts: plan.thresholds.some(({ metric }) => metric in costKinds || metric in growthKinds),
+        hasCosts: countsCosts || plan.thresholds.some(({ metric }) => metric in costKinds || metric in growthKinds),
         hasGrowth: countsGrowth(plan, strategy),
         onPhase: (text) => observer.phase(`${label}: ${text}`),
       });

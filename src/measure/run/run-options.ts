@@ -34,6 +34,8 @@ export interface BenchmarkOptions extends RunOptions {
   readonly control?: boolean;
   /** Whether to search a lock file for bugs before it is measured. Default: true */
   readonly searches?: boolean;
+  /** Whether to count all simulated costs of an adapter, even if no threshold needs them. Default: false */
+  readonly countsCosts?: boolean;
   /** Name of the run's folder in `out`. Default: its start time, lock and seed */
   readonly folderName?: string;
   /** Changes the result before it is stored. */

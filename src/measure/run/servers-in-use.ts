@@ -43,11 +43,10 @@ export function placeLocks(
   return Promise.all(
     strategies.map(async (strategy, at) => {
       const links = await openServerLinks(plan, strategy, byStrategy[at], needs, peerProxies[at]);
-      const delaysBoth = plan.comparesApps === true && second !== undefined;
       return {
         strategy,
         servers: byStrategy[at],
-        serverLinks: delaysBoth ? joined(links, await openServerLinks(plan, strategy, second.servers, [])) : links,
+        serverLinks: second ? joined(links, await openServerLinks(plan, strategy, second.servers, [])) : links,
         keyPrefix: `${plan.strategies.indexOf(strategy) + 1}:`,
       };
     }),

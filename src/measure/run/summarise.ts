@@ -201,9 +201,9 @@ export function summarise(
 }
 
 function appServersOf(plan: Plan, strategy: StrategyPlan): readonly AppServer[] {
-  return backendsOfApp(strategy).map((backend, at) => ({
+  return backendsOfApp(strategy).map((backend) => ({
     backend,
-    isDelayed: plan.latencyMs.some(Boolean) && (at === 0 || plan.comparesApps === true),
+    isDelayed: plan.latencyMs.some(Boolean),
     hasFsync: persistenceFor(backend, plan) === 'always',
   }));
 }

@@ -39,7 +39,7 @@ import {
   summaryOfApps,
 } from './apps-page.js';
 import { appsRanking, pacingTexts } from './apps-ranking.js';
-import { appHeading, appsTable, sameResultsText } from './apps-table.js';
+import { appHeading, appLatencyText, appsTable, sameResultsText } from './apps-table.js';
 import { bugAnswer, simulatedLocks } from './simulated.js';
 import { uncheckedDataTexts } from './exit-line.js';
 import { withFullStop } from '../../base/command-line.js';
@@ -144,10 +144,12 @@ function summaryOfApp(result: Result): Summary {
 function callsTexts(run: RunResult): readonly string[] {
   if (run.calls === undefined) return [];
   const missed = missedFaults(run.faults).map((reason) => `${run.strategy}: ${sentence(reason)}.`);
+  const latency = appLatencyText(run);
   return [
     ...callsAnswer(run, [...missed, ...thresholdAnswer([run])]),
     ...understatedAnswer([run]),
     ...waitNotes([run], []).map(({ text }) => text),
+    ...(latency ? [`Each round trip includes the added ${latency}.`] : []),
   ];
 }
 

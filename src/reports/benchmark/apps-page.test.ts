@@ -72,6 +72,13 @@ describe('a comparison of application tests', () => {
     expect(screenOf(compared(app('a', [320]), app('b', [300])))).toContain('too few rounds to rank');
   });
 
+  it('does not say that no call succeeded if a hung worker has only lost their results', () => {
+    const hung = app('hung', [85]);
+    const lost = { ...hung, calls: { ...hung.calls!, results: { sampled: 0, frequent: [] } } };
+    const screen = screenOf(compared(lost, app('ok', [300])));
+    expect(screen).toContain('hung is not ranked, because the results of the calls were not recorded.');
+  });
+
   it('fails on a bug, and does not let that file win', () => {
     const all = compared(
       app('none', [9000, 9000, 9000], { test: { findings: [race] } }),

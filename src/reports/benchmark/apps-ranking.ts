@@ -18,6 +18,7 @@ const unrankedReasons: Readonly<Record<Exclude<WhyUnranked, 'fault'>, string>> =
   bug: 'a bug was found',
   invalid: 'the run is inconclusive',
   'no-calls': 'no call succeeded',
+  'no-results': 'the results of the calls were not recorded',
   'other-results': 'the calls had other results, so they may not do the same work',
 };
 

@@ -32,6 +32,12 @@ function delayedServers({ calls, backend }: RunResult): readonly Pick<AppServer,
   return calls?.servers?.filter(({ isDelayed }) => isDelayed) ?? [{ backend: backend as AppServer['backend'] }];
 }
 
+/** Returns text such as "latency 20ms to Redis and PostgreSQL". False without `--latency`. */
+export function appLatencyText(run: RunResult): string | false {
+  const { latencyMs } = run;
+  return latencyMs.some(Boolean) && `latency ${formatSettingMs(latencyMs[0])} to ${serverNamesOf(delayedServers(run))}`;
+}
+
 function fsyncText({ calls, persistence }: RunResult): string {
   if (!calls?.servers) return persistence === 'always' ? 'fsync' : 'no fsync';
   const synced = calls.servers.filter(({ hasFsync }) => hasFsync);
@@ -40,7 +46,7 @@ function fsyncText({ calls, persistence }: RunResult): string {
 }
 
 export function appHeading(run: RunResult): Heading {
-  const { load, contenders, keys, keyChoice, thinkMs, latencyMs, backend } = run;
+  const { load, contenders, keys, keyChoice, thinkMs, backend } = run;
   const rates = [load.targetHz ?? [], load.rampToHz ?? []].flat().map((hz) => hz.toLocaleString('en-US'));
   const choice = keys > 1 && keyChoice !== 'uniform' ? ` (${keyChoice})` : '';
   const hit = serverNames[backend as AppServer['backend']];
@@ -49,7 +55,7 @@ export function appHeading(run: RunResult): Heading {
     countOf(contenders, 'client'),
     keyChoice === 'own' ? 'one id each' : countOf(keys, 'id') + choice,
     rates.length === 0 && (thinkMs === 0 ? 'no think time' : `think ${formatSettingMs(thinkMs)}`),
-    latencyMs.some(Boolean) && `latency ${formatSettingMs(latencyMs[0])} to ${serverNamesOf(delayedServers(run))}`,
+    appLatencyText(run),
     fsyncText(run),
     ...faultTextsOf(run).map((text) => `fault ${text} on ${hit}`),
   ];

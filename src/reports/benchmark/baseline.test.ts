@@ -1,7 +1,8 @@
 /** From the counts of a stored run and a new one to the report and the exit code. */
 import { expect, it } from 'vitest';
-import type { FreeKey, Result, RunResult } from '../../contract/index.js';
+import type { Costs, FreeKey, Result, RunResult } from '../../contract/index.js';
 import { withBaseline } from '../../measure/compare/count-changes.js';
+import { flawless } from '../../measure/run/lock-files.testing.js';
 import { caseLinesOf, linesOf, remarksOf } from '../shared/lines.testing.js';
 import { checkedPage, runPage } from './page.js';
 import { severalRunsPage } from './several.js';
@@ -30,7 +31,7 @@ const ownClient = { file: './lock.mjs', client: null };
 it('checks the counts of a stored run, and only shows its times', () => {
   const now = counted(
     { acquireWaits: 4, releaseWaits: 2, commandsPerGrant: 7, acquireUs: latency(950, 1, 1) },
-    { throughputHz: 80, waitUs: latency(5500, 1, 1) },
+    { throughputHz: 800, waitUs: latency(5500, 1, 1) },
   );
   const page = runPage(against(counted({ releaseWaits: 2, commandsPerGrant: 9 }), now));
   expect(statusIn(page).text).toMatch(/^lock against the stored run \(abcdef0, 2026-03-01\): 1 regression/);
@@ -41,7 +42,7 @@ it('checks the counts of a stored run, and only shows its times', () => {
     'commands per acquire + release | 9 | 7 | ✓ improved [good]',
     'uncontended acquire p50 | 600us | 950us',
     'mean wait | 8.12ms | 5.50ms',
-    'throughput | 3,120/s | 80.0/s',
+    'throughput | 3,120/s | 800/s',
   ]);
   expect(remarksOf(page.blocks[0])).toEqual([
     expect.stringContaining('--nodes'),
@@ -99,12 +100,12 @@ it('shows the sum of the round trips if its parts are unknown', () => {
   ]);
 });
 
-it('fails without counts only on request, and hides no violation', () => {
+it('is inconclusive without counts, and hides no violation', () => {
   const strict = { inconclusiveFails: true };
   const results = [{}, strict, { ...strict, exitCode: 5 }].map((more) => against(run('lock'), counted(), '', more));
   const pages = results.map((one) => runPage(one));
-  expect(results.map(({ exitCode }) => exitCode)).toEqual([0, 4, 5]);
-  expect(pages.map((page) => statusIn(page).verdict)).toEqual(['INCONCLUSIVE (exit 0)', 'FAIL', 'FAIL']);
+  expect(results.map(({ exitCode }) => exitCode)).toEqual([6, 4, 5]);
+  expect(pages.map((page) => statusIn(page).verdict)).toEqual(['INCONCLUSIVE', 'FAIL', 'FAIL']);
   expect(pages.map((page) => statusIn(page).text.includes('--inconclusive fail'))).toEqual([false, true, false]);
   expect(pages[0].answer).toContainEqual(expect.stringContaining('without --keys, --rate or --fault'));
   expect(caseLinesOf(pages[0]).filter((line) => line.startsWith('skipped'))).toHaveLength(4);
@@ -118,4 +119,27 @@ it('gives no verdict to reports that do not show the comparison', () => {
     status: { text: expect.not.stringContaining('against') },
   });
   expect(severalRunsPage([stored, stored]).verdict.kind).not.toBe('status');
+});
+
+it('shows a simulated cost that has risen, and how to accept it', () => {
+  const taking = (us: number): RunResult =>
+    counted({}, { lockTest: { ...flawless, costs: { values: { 'cost.acquire': [us] } } as unknown as Costs } });
+  const page = runPage(against(taking(1000), taking(51_000)));
+  expect(linesOf(page.blocks[0])).toContainEqual(expect.stringMatching(/1.00ms \| 51.0ms \| ✗ regressed/));
+  expect(page.suites[0].summary).toMatch(/: 1 regression[^]*--accept cost.acquire=5\dms/);
+  expect(page.suites[0].cases.filter(({ outcome }) => outcome !== 'passed')).toMatchObject([
+    { name: 'cost.acquire', outcome: 'failure' },
+  ]);
+});
+
+it('names a tenfold slowdown', () => {
+  const page = runPage(against(counted(), counted({ acquireUs: latency(50_000, 1, 1) })));
+  expect(statusIn(page)).toMatchObject({
+    verdict: 'INCONCLUSIVE',
+    text: expect.stringMatching(/Inconclusive: timing\.$/),
+  });
+  expect(linesOf(page.blocks[0])).toContain('uncontended acquire p50 | 600us | 50.0ms | inconclusive [warning]');
+  expect(page.suites[0].cases.filter(({ outcome }) => outcome !== 'passed')).toMatchObject([
+    { outcome: 'error', message: expect.stringContaining('10 times worse than in the stored run: uncontended') },
+  ]);
 });

@@ -1,10 +1,21 @@
 /** Adds the comparison with a stored run to the report of a benchmark: the verdict, and a table for each lock. */
-import { formatRate, formatUs } from '../../base/units.js';
-import type { CountChange, StoredBaseline } from '../../contract/baseline.js';
+import { formatFigure, formatRate, formatUs } from '../../base/units.js';
+import type { CostChange, CountChange, StoredBaseline, StoredTime } from '../../contract/baseline.js';
 import { costKinds, exitCodes, type Result, type RunResult } from '../../contract/index.js';
-import { storedRunAnswer } from '../../measure/compare/gate-answer.js';
+import { isFailure } from '../../measure/compare/against-document.js';
+import { isUnconfirmedRise } from '../../measure/compare/cost-changes.js';
+import { hasComparedNothing, storedRunAnswer } from '../../measure/compare/gate-answer.js';
+import { costLabels } from '../../rules/cost-labels.js';
 import { acceptValue } from '../../rules/limits.js';
-import { changeTable, excessText, notChecked, notCounted, risesFrom, type ChangeRow } from '../shared/changes.js';
+import {
+  changeTable,
+  excessText,
+  notChecked,
+  notCounted,
+  risesFrom,
+  shortNumber,
+  type ChangeRow,
+} from '../shared/changes.js';
 import { gateStatus, summaryText, withGateAnswer } from '../shared/gate-words.js';
 import { warningsOf } from '../shared/lock-findings.js';
 import type { Block, Page, Table, JunitCase } from '../shared/page.js';
@@ -29,48 +40,95 @@ const caseNames: Readonly<Record<CountChange['name'], string>> = {
 const baselinesOf = ({ baseline }: Result): readonly StoredBaseline[] =>
   baseline ? [baseline, ...(baseline.further ?? [])] : [];
 
-const countsWith = (result: Result, wanted: CountChange['verdict']): readonly CountChange[] =>
-  baselinesOf(result).flatMap(({ counts }) => shownCounts(counts).filter(({ verdict }) => verdict === wanted));
+const timeLabels: Readonly<Record<StoredTime, string>> = {
+  freeLockUs: 'uncontended acquire p50',
+  meanWaitUs: 'mean wait',
+  throughputHz: 'throughput',
+};
 
-const acceptOf = ({ cost, candidate }: CountChange): string => acceptValue(cost, costKinds[cost], candidate);
+type Change = Omit<CountChange, 'name'>;
 
-function countRow(change: CountChange): ChangeRow {
-  const { name, cost, baseline, candidate, verdict } = change;
-  const figure = (count: number | null): string => (count === null ? notCounted : countText(count));
+const asChange = ({ name, baseline, candidate, verdict, isAccepted }: CostChange): Change => ({
+  cost: name,
+  baseline,
+  candidate,
+  verdict: verdict === 'worse' && isAccepted ? 'accepted' : verdict,
+});
+
+const countsWith = (result: Result, wanted: CountChange['verdict']): readonly Change[] =>
+  baselinesOf(result)
+    .flatMap(({ counts, costs = [] }) => [...shownCounts(counts), ...costs.map(asChange)])
+    .filter(({ verdict }) => verdict === wanted);
+
+const acceptOf = ({ cost, candidate }: Change): string => acceptValue(cost, costKinds[cost], candidate);
+
+function changeRow(label: string, change: Change, format: (value: number) => string): ChangeRow {
+  const { cost, baseline, candidate, verdict } = change;
+  const figure = (value: number | null): string => (value === null ? notCounted : format(value));
   const mark = verdict === 'unknown' ? 'inconclusive' : verdict;
-  const row = { label: labels[name], before: figure(baseline), now: figure(candidate), mark } as const;
+  const row = { label, before: figure(baseline), now: figure(candidate), mark } as const;
   if (baseline === null || candidate === null) return row;
   // The result does not record --accept, whose size may have raised the limit.
-  const excess = excessText(baseline, candidate, risesFrom(costKinds[cost], baseline), 'number', 'default limit');
+  const excess = excessText(
+    baseline,
+    candidate,
+    risesFrom(costKinds[cost], baseline),
+    costKinds[cost].unit,
+    'default limit',
+  );
   return { ...row, excess, accept: acceptOf(change) };
 }
 
+const countRow = (change: CountChange): ChangeRow => changeRow(labels[change.name], change, countText);
+
+function costRow(change: CostChange): ChangeRow {
+  const { unit } = costKinds[change.name];
+  const format = (value: number): string => (unit === 'number' ? shortNumber(value) : formatFigure(value, unit));
+  const row = changeRow(costLabels[change.name], asChange(change), format);
+  return isUnconfirmedRise(change) ? { ...row, mark: 'inconclusive' } : row;
+}
+
 function tableOf(baseline: StoredBaseline, run: RunResult): Table {
-  const { counts, times } = baseline;
+  const { counts, costs, times, tenfold } = baseline;
+  const timedRow = (name: StoredTime, before: string, now: string): ChangeRow => ({
+    label: timeLabels[name],
+    before,
+    now,
+    mark: tenfold?.includes(name) ? 'inconclusive' : 'same',
+  });
   const timed = [
-    ['uncontended acquire p50', formatUs(times.freeLockUs), formatUs(run.freeKey?.acquireUs.p50 ?? null)],
-    ['mean wait', formatUs(times.meanWaitUs), metricCell('wait.mean', run).text],
-    ['throughput', formatRate(times.throughputHz), formatRate(throughputOf(run))],
+    timedRow('freeLockUs', formatUs(times.freeLockUs), formatUs(run.freeKey?.acquireUs.p50 ?? null)),
+    timedRow('meanWaitUs', formatUs(times.meanWaitUs), metricCell('wait.mean', run).text),
+    timedRow('throughputHz', formatRate(times.throughputHz), formatRate(throughputOf(run))),
   ];
+  const hasCounts = costs === undefined || counts.some(({ verdict }) => verdict !== 'unknown');
+  const timedResult = tenfold === undefined ? notChecked : ({ text: 'inconclusive', level: 'warning' } as const);
   const groups = [
-    { heading: 'Counted without contention', rows: shownCounts(counts).map(countRow) },
-    {
-      heading: 'Timed in separate runs',
-      rows: timed.map(([label, before, now]) => ({ label, before, now, mark: 'same' as const })),
-      result: notChecked,
-    },
+    ...(hasCounts ? [{ heading: 'Counted without contention', rows: shownCounts(counts).map(countRow) }] : []),
+    ...(costs ? [{ heading: 'Simulated, so identical on every machine', rows: costs.map(costRow) }] : []),
+    { heading: 'Timed in separate runs', rows: timed, result: timedResult },
   ];
   return changeTable(`stored ${baseline.strategy}`, 'candidate', groups, baselineLimits(baseline, run));
 }
 
-function whyUncounted({ counts }: StoredBaseline): readonly string[] {
+function tenfoldTexts({ tenfold }: StoredBaseline): readonly string[] {
+  if (tenfold === undefined) return [];
+  const names = inWords(tenfold.map((name) => timeLabels[name]));
+  return [
+    `At least 10 times worse than in the stored run: ${names}. Separate runs cannot show whether the lock or the machine is the cause.`,
+  ];
+}
+
+function whyUncounted({ counts, costs }: StoredBaseline): readonly string[] {
   const unknown = counts.filter(({ verdict }) => verdict === 'unknown');
-  if (unknown.length === 0) return [];
+  if (unknown.length === 0 || costs !== undefined) return [];
   if (unknown.length === counts.length)
     return ['Reason: only a run without --keys, --rate or --fault counts the uncontended costs.'];
   if (unknown.some(({ candidate }) => candidate === null)) return ['The candidate lacks some counts.'];
   return ['The stored run lacks some counts, so store a new one.'];
 }
+
+const hasComparedWait = ({ costs = [] }: StoredBaseline): boolean => costs.some(({ name }) => name === 'cost.wait');
 
 function warningCount({ runs }: Result, { blocks }: Page): number {
   const ofRun = blocks.flatMap((block) => (block.kind === 'findings' ? block.findings : []));
@@ -109,8 +167,9 @@ export function withBaselineAnswer(page: Page, result: Result): Page {
   if (result.baseline === undefined) return page;
   const baselines = baselinesOf(result);
   const status = statusFor(result, result.baseline, page);
-  const sentences = [...new Set(baselines.flatMap(whyUncounted))];
-  if (status.verdict === 'PASS') sentences.push('Only uncontended counts were checked, so a slower lock can pass.');
+  const sentences = [...new Set(baselines.flatMap((one) => [...tenfoldTexts(one), ...whyUncounted(one)]))];
+  if (status.verdict === 'PASS' && !baselines.every(hasComparedWait))
+    sentences.push('Only uncontended counts were checked, so a slower lock can pass.');
   const blocks: Block[] = baselines.map((one, at) => tableOf(one, result.runs[at]));
   const accept = [...new Set(countsWith(result, 'worse').map(acceptOf))];
   if (accept.length > 0) {
@@ -137,10 +196,20 @@ export function baselineCases(result: Result, run = result.runs[0]): readonly Ju
     better: 'passed',
     same: 'passed',
   } as const;
-  return (baselinesOf(result).at(result.runs.indexOf(run))?.counts ?? []).map((change) => ({
+  const baseline = baselinesOf(result).at(result.runs.indexOf(run));
+  if (baseline === undefined) return [];
+  const cases = baseline.counts.map((change): Omit<JunitCase, 'group'> => ({
     name: caseNames[change.name],
-    group: 'baseline',
     outcome: outcomes[change.verdict],
     message: changeText(change),
   }));
+  for (const change of baseline.costs ?? []) {
+    const { label, before, now } = costRow(change);
+    const message = `${label}: ${now}, and ${before} in the stored run`;
+    cases.push({ name: change.name, outcome: isFailure(change) ? 'failure' : 'passed', message });
+  }
+  const reasons = [...tenfoldTexts(baseline), ...(hasComparedNothing(baseline) ? whyUncounted(baseline) : [])];
+  if (reasons.length > 0 && result.exitCode !== exitCodes.ok)
+    cases.push({ name: 'comparison', outcome: 'error', message: reasons.join(' ') });
+  return cases.map((one) => ({ ...one, group: 'baseline' }));
 }

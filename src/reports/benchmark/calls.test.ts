@@ -170,7 +170,9 @@ it('puts a failed check first', () => {
 it('gives no speed without a call', () => {
   const load = { calls: [call('pay', {}, { timeUs: nothingMeasured })] };
   expect(textsOf(pageOf(load))).toEqual(['shop: no call was measured. Use a longer --duration.']);
-  expect(textsOf(pageOf(load, { incidents: ['it crashed'] }))[0]).toContain('warnings below');
+  const crashed = (grants: number): string => textsOf(pageOf(load, { incidents: ['it crashed'], grants }))[0];
+  expect(crashed(0)).toMatch(/no call was measured.* warnings below/);
+  expect(crashed(85)).toContain('85 of its calls succeeded, but no worker reported their details');
 });
 
 it('names only the calls that a fault has hit, and draws the slowest first', () => {

@@ -155,6 +155,10 @@ const prefixed = ({ strategy }: RunResult, texts: readonly string[]): string[] =
 /** Returns the sentences about failed checks, and about locks that were not used safely. */
 export function callsProblems(run: RunResult): readonly string[] {
   const load = run.calls!;
+  if (countOf(load) === 0 && run.grants > 0 && run.incidents.length > 0)
+    return prefixed(run, [
+      `${formatCount(run.grants)} of its calls succeeded, but no worker reported their details. The warnings below say why`,
+    ]);
   if (countOf(load) === 0) {
     const hasErrors = run.incidents.length + run.errorTable.kinds.length > 0;
     const advice = hasErrors ? 'The errors and warnings below say why' : 'Use a longer --duration';

@@ -13,6 +13,7 @@ import { type LogLines } from './errors.js';
 import { checkFacts } from './facts.js';
 import { lockReport } from './lock-page.js';
 import { harmFindings, invalidityFindings, undecidedFindings } from './verdicts.js';
+import { withUnmeasuredBugs } from './unmeasured-bugs.js';
 import { warningFindings } from './warnings.js';
 import { loadTestVerdict } from './load-test-verdict.js';
 
@@ -31,7 +32,7 @@ export function runPage(
   logLines?: LogLines,
 ): Page {
   const report = reportFor(result.runs);
-  const content = report.page(result, logLines);
+  const content = withUnmeasuredBugs(report.page(result, logLines), result);
   const assessment = assessResult(result);
   const parts = { ...result, assessment, conclusions: [], blocks: content.blocks };
   const verdict = loadTestVerdict(report.overview(content, result), parts);

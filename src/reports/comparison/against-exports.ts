@@ -21,7 +21,7 @@ import { timedCases, twoHoldersText } from './timed-words.js';
 
 export const unfinishedSearchText = 'the lock crashed early, or too many test cases had no result';
 
-function bugCase(finding: LockFinding, outcome: JunitCase['outcome'], prefix: string): JunitCase {
+export function bugCase(finding: LockFinding, outcome: JunitCase['outcome'], prefix: string): JunitCase {
   const place = sourceOf(finding);
   const message = prefix + lockFindingText(finding);
   return { name: finding.name, group: 'mistake', outcome, message, ...(place && { place }) };

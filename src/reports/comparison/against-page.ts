@@ -5,6 +5,7 @@ import type { LockFinding } from '../../contract/index.js';
 import {
   hasNewViolation,
   isSearchUndecided,
+  tenfoldInRealTime,
   undecidedInRealTime,
   type AgainstDocument,
 } from '../../measure/compare/against-document.js';
@@ -110,7 +111,13 @@ function statusFor(document: AgainstDocument, changes: readonly MetricChange[]):
   const { strategy, revision, exact, exitCode } = document;
   const serious = graveNotes(newWarnings(document)).length;
   const unfinished = failedProbes(document).map(({ name }) => name);
-  const remarks = [...worseRemarks(changes), ...unconfirmedRemarks(document)];
+  const remarks = [
+    ...worseRemarks(changes),
+    ...(tenfoldInRealTime(document).length > 0
+      ? ['This change looked at least 10 times slower, which is too much to pass']
+      : []),
+    ...unconfirmedRemarks(document),
+  ];
   if (unfinished.length > 0) remarks.push(`Only the new version could not finish ${inWords(unfinished)}`);
   if (failsAsInconclusive(document)) remarks.push('--inconclusive fail makes this a failure');
   return gateStatus(lockAnswer(document), {

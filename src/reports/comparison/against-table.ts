@@ -1,16 +1,14 @@
 /** Groups the rows of `compare --against` for a lock by how they were measured. */
-import { exitCodes, type LockFinding } from '../../contract/index.js';
+import { exitCodes } from '../../contract/index.js';
 import { isSearchUndecided, type AgainstDocument } from '../../measure/compare/against-document.js';
 import { emptyGroup, type ChangeGroup, type ChangeRow } from '../shared/changes.js';
 import type { Table } from '../shared/page.js';
-import { bugGroup } from './bug-group.js';
+import { bugGroup, bugLabel } from './bug-group.js';
 import { costRows } from './cost-words.js';
 import { growthRows } from './growth-words.js';
 import { cpuRows, probeRows } from './probe-words.js';
 import { revisionTables, thresholdGroup } from './revision-words.js';
 import { timedRows } from './timed-words.js';
-
-const bugLabel = ({ name, place }: LockFinding): string => (place === undefined ? name : `${name} (${place})`);
 
 function bugsOf(document: AgainstDocument): ChangeGroup {
   const { baseline, candidate, newMistakes, oldMistakes } = document.exact;

@@ -1,4 +1,5 @@
-/** The first group in the table of `compare --against`: which bugs each version has. */
+/** The first group in the table of a comparison: which bugs each version has. */
+import type { LockFinding } from '../../contract/index.js';
 import { countMarked, type ChangeGroup, type ChangeRow } from '../shared/changes.js';
 import type { Cell } from '../shared/page.js';
 import { countOf } from '../shared/text.js';
@@ -16,6 +17,8 @@ export interface Bugs {
   /** False if the new version could not be tested completely. */
   readonly isConclusive: boolean;
 }
+
+export const bugLabel = ({ name, place }: LockFinding): string => (place === undefined ? name : `${name} (${place})`);
 
 /** Returns the noun for a bug that fails the comparison. Without an old version, nothing is known to be new. */
 export const failingBugNoun = (hasBaseline: boolean): string => (hasBaseline ? 'new bug' : 'bug');

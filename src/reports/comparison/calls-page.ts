@@ -11,7 +11,7 @@ import { gateStatus, summaryText, withGateAnswer, type GatePage } from '../share
 import { type Block, type Page } from '../shared/page.js';
 import type { Status } from '../shared/status.js';
 import { countOf, inWords } from '../shared/text.js';
-import { bugGroup } from './bug-group.js';
+import { bugGroup, failingBugNoun } from './bug-group.js';
 import { callGroups, regressionChange } from './calls-changes.js';
 import { callsCases, callsValues, failsAsInconclusive } from './calls-exports.js';
 import { acceptLines, explained, regressionDiagnostics, type MetricChange } from './metric-change.js';
@@ -38,7 +38,7 @@ function statusFor(document: CallsAgainstDocument, changes: readonly MetricChang
     subject: `${strategy} against ${revision.name}`,
     result: document.isIdentical && document.whyUndecided === null ? identicalResult : undefined,
     counts: {
-      'new bug': document.newMistakes.length,
+      [failingBugNoun(document.baseline !== null)]: document.newMistakes.length,
       regression: countMarked(changes, 'worse'),
       'failed threshold': failedThresholds(document.thresholds).length,
       'accepted regression': countMarked(changes, 'accepted'),
@@ -117,7 +117,7 @@ function blocksOf(document: CallsAgainstDocument, changes: readonly MetricChange
   const folded = (finding: LockFinding, label?: string): Diagnostic =>
     diagnosticOf(finding, { command, label, trace: 'detail', isDetail: true });
   return [
-    ...newMistakes.map((one) => diagnosticOf(one, { command, label: 'new bug' })),
+    ...newMistakes.map((one) => diagnosticOf(one, { command, label: failingBugNoun(document.baseline !== null) })),
     ...regressionDiagnostics(changes),
     ...unclearMistakes.map((one) => diagnosticOf(one, { command, label: 'possibly new bug', trace: 'detail' })),
     ...tablesOf(document),

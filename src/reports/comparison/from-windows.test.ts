@@ -105,7 +105,7 @@ it('counts the failures of all 16 windows, and names the method', () => {
   expect(linesOf(comparisonPage(regression()).blocks[2])).toEqual([
     'Details',
     'both measurements together show throughput -20.0 %, acquire p50 +50.0 %',
-    expect.stringContaining('not checked'),
+    expect.stringContaining('did not check mutual exclusion'),
     'lockbench 0, started at 2026-03-01T12:00:00.000Z; baseline: mutex 2, ioredis 6, 1 server; candidate: 3 servers; --ttl 2s --hold 3ms --think 7ms',
     expect.stringContaining('6 rounds'),
     '4 clients, one key each; seed 1',

@@ -59,7 +59,8 @@ describe('--against', () => {
 
   it('shows a slowdown that the time limit left unconfirmed', () => {
     const page = pageOf([setOf(repeated(4, pairOf({ locks: 0, acquireP50Us: null })))], { reachedLimitMs: 45_000 });
-    expect(statusIn(page).verdict).toBe('WARN (exit 0)');
+    expect(statusIn(page).verdict).toBe('INCONCLUSIVE');
+    expect(statusIn(page).text).toContain('at least 10 times slower');
     expect(statusIn(page).text).toContain(
       'The uncontended benchmark looks slower (throughput -100 %), but that is not',
     );

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { exitCodeOf, type CompareDocument } from '../../measure/compare/document.js';
+import { exitCodeOf, type BugCheck, type CompareDocument } from '../../measure/compare/document.js';
 import type { WorkerSetResults } from '../../measure/compare/worker-set.js';
 import { documentOf, generationsOf, plan, side, still, type World } from '../../measure/compare/testing.js';
 import markdown from '../markdown.js';
@@ -195,5 +195,22 @@ describe('the text of a comparison', () => {
     const text = printed(markdown, comparisonPage({ ...equivalent, ...labelled }));
     expect(text).toMatch(/^## Comparison\n\n\*\*PASS  redlock@git=main\\~3,quorum=all against single/);
     expect(text).toContain('| `throughput` |');
+  });
+});
+
+describe('the bug check of two locks', () => {
+  const bug = { name: 'late-release', isMistake: true, text: 'it deletes the key of the next holder' } as const;
+  const noBugs = { newMistakes: [], oldMistakes: [], whyUndecided: null };
+
+  it.each<[Partial<BugCheck>, number, RegExp, string[]]>([
+    [{}, 0, /^PASS .*: no regression\. Inconclusive: acquire p99/, ['passed']],
+    [{ newMistakes: [bug] }, 5, /^FAIL .*: 1 new bug\.[^]*new bug \[late-release\]/, ['passed', 'failure']],
+    [{ oldMistakes: [bug] }, 0, /^PASS .*: no regression, 1 existing bug\./, ['passed', 'skipped']],
+    [{ whyUndecided: 'it hangs' }, 0, /^WARN .*Inconclusive: bug check[^]*inconclusive: it hangs/, ['skipped']],
+  ])('reports %j', (bugs, exitCode, summary, outcomes) => {
+    const [suite] = comparisonPage({ ...documentOf(world(0, 1)), exitCode, bugs: { ...noBugs, ...bugs } }).suites;
+    expect(suite.summary).toMatch(summary);
+    const cases = suite.cases.filter(({ name }) => name === 'search for mistakes' || name === bug.name);
+    expect(cases.map(({ outcome }) => outcome)).toEqual(outcomes);
   });
 });

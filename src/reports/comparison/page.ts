@@ -6,6 +6,8 @@ import type { Metric } from '../../measure/compare/evaluate.js';
 import { sides } from '../../measure/compare/plan.js';
 import { summaryText } from '../shared/gate-words.js';
 import { type Block, type ChartPoint, type Page, type JunitCase } from '../shared/page.js';
+import { diagnosticOf } from '../shared/diagnostic.js';
+import { bugCase } from './against-exports.js';
 import { csvTableOf } from './columns.js';
 import { countRows, isProven, timedMarkOf, titleOf, twoLocksStatus, twoLocksTable } from './two-locks.js';
 import {
@@ -37,9 +39,12 @@ function blocksOf(document: CompareDocument): readonly Block[] {
     ...methodSentences(document),
     noiseSentence(document),
   ];
+  const { newMistakes = [], oldMistakes = [] } = document.bugs ?? {};
   return [
+    ...newMistakes.map((one, at) => diagnosticOf(one, { label: 'new bug', trace: at === 0 ? 'shown' : 'detail' })),
     twoLocksTable(document),
     ...(warnings.length === 0 ? [] : [{ kind: 'lines', lines: warnings } as const]),
+    ...oldMistakes.map((one) => diagnosticOf(one, { label: 'existing bug', trace: 'detail', isDetail: true })),
     { kind: 'facts', isDetail: true, title: 'Details', facts: facts.map((text) => ({ labels: [], text })) },
   ];
 }
@@ -48,7 +53,9 @@ export function comparisonPage(document: CompareDocument): Page {
   const { kind, plan, verdict, exitCode, folder, environment } = document;
   const { cores, cpu, os, node } = environment;
   const status = twoLocksStatus(document);
-  const answer = [withFullStop(speedSentence(document))];
+  const why = document.bugs?.whyUndecided ?? null;
+  const untested = why === null ? [] : [`The bug check is inconclusive: ${why}`];
+  const answer = [...untested, speedSentence(document)].map(withFullStop);
   const blocks = blocksOf(document);
   const counts = countRows(document).map(({ label, before, now }) => `${label}: baseline ${before}, candidate ${now}`);
   return {
@@ -110,7 +117,23 @@ function casesOf(document: CompareDocument): readonly JunitCase[] {
       outcome: violations > 0 ? 'failure' : passedUnless(checked === 0),
       message: violationSentence(document),
     },
+    ...bugCases(document),
     ...metrics.map((metric) => metricCase(document, metric)),
+  ];
+}
+
+function bugCases({ bugs, inconclusiveFails }: CompareDocument): readonly JunitCase[] {
+  if (bugs === undefined) return [];
+  const ifUndecided = inconclusiveFails ? 'failure' : 'skipped';
+  return [
+    {
+      name: 'search for mistakes',
+      group: 'validity',
+      outcome: bugs.whyUndecided === null ? 'passed' : ifUndecided,
+      message: bugs.whyUndecided ?? '',
+    },
+    ...bugs.newMistakes.map((one) => bugCase(one, 'failure', 'new bug: ')),
+    ...bugs.oldMistakes.map((one) => bugCase(one, 'skipped', 'existing bug: ')),
   ];
 }
 

@@ -5,6 +5,7 @@ import { calibrationOf } from '../../measure/compare/calibration.js';
 import { verdictOf } from '../../measure/compare/cost-changes.js';
 import type { CompareDocument } from '../../measure/compare/document.js';
 import type { Metric } from '../../measure/compare/evaluate.js';
+import { looksTenfoldSlower } from '../../measure/compare/tenfold.js';
 import { contended, sides } from '../../measure/compare/plan.js';
 import {
   changeTable,
@@ -16,6 +17,7 @@ import {
 } from '../shared/changes.js';
 import type { Cell, Table } from '../shared/page.js';
 import { statusOf, type Status } from '../shared/status.js';
+import { bugGroup, bugLabel } from './bug-group.js';
 import { worseRemarks } from './metric-change.js';
 import { changeText, labelOf, metricTitles, timedExcessText, valueText, warningTexts } from './words.js';
 
@@ -93,6 +95,22 @@ function exclusionGroups(document: CompareDocument): readonly ChangeGroup[] {
   return [{ heading: 'Mutual exclusion violations', rows, result: exclusionResult(document) }];
 }
 
+function bugGroups({ bugs }: CompareDocument): readonly ChangeGroup[] {
+  if (bugs === undefined) return [];
+  return [
+    bugGroup({
+      added: bugs.newMistakes.map(bugLabel),
+      existing: bugs.oldMistakes.map(bugLabel),
+      unclear: [],
+      gone: [],
+      // The baseline is searched only if the candidate has a bug.
+      baselineCell: '-',
+      hasBaseline: true,
+      isConclusive: bugs.whyUndecided === null,
+    }),
+  ];
+}
+
 function timedResult({ kind, verdict }: CompareDocument): Pick<ChangeGroup, 'result'> {
   if (verdict === 'invalid') return { result: { text: 'inconclusive', level: 'warning' } };
   if (kind === 'calibrate') return { result: { text: 'noise only' } };
@@ -106,6 +124,7 @@ export function twoLocksTable(document: CompareDocument): Table {
   if (metrics.some(({ change }) => change === null)) remarks.push('-: too few samples. A larger --budget gives more.');
   if (!exact.comparable) remarks.push('Counts are not compared under contention, because retries make them random.');
   const groups = [
+    ...bugGroups(document),
     ...exclusionGroups(document),
     { heading: 'Timed on this machine', rows: gatedRows(document), ...timedResult(document) },
     { heading: 'For information', rows: [...others, ...countRows(document)], result: notChecked },
@@ -113,10 +132,12 @@ export function twoLocksTable(document: CompareDocument): Table {
   return changeTable('baseline', 'candidate', groups, remarks);
 }
 
-function resultOf(document: CompareDocument): string {
-  const { verdict, partial, kind, exact } = document;
+function resultOf(document: CompareDocument): string | undefined {
+  const { verdict, partial, kind, exact, bugs, metrics } = document;
   if (exact.candidate.violations > 0) return 'two clients held the lock at the same time';
   if (partial) return 'interrupted';
+  if (bugs?.newMistakes.length && verdict !== 'regression') return undefined;
+  if (verdict === 'inconclusive' && looksTenfoldSlower(metrics)) return 'at least 10 times slower, but not confirmed';
   if (kind === 'calibrate') return calibrationOf(document) === null ? 'not calibrated' : 'this machine is calibrated';
   const results = {
     regression: 'slower',
@@ -129,7 +150,7 @@ function resultOf(document: CompareDocument): string {
 }
 
 export function twoLocksStatus(document: CompareDocument): Status {
-  const { exitCode, verdict, kind, metrics, exact, plan, inconclusiveFails } = document;
+  const { exitCode, verdict, kind, metrics, exact, plan, inconclusiveFails, bugs } = document;
   const common = { exitCode, subject: titleOf(document), result: resultOf(document) };
   const warning = warningTexts(document).length;
   if (kind === 'calibrate')
@@ -137,14 +158,23 @@ export function twoLocksStatus(document: CompareDocument): Status {
   const inconclusive = gatedRows(document).flatMap(({ label, mark }) => (mark === 'inconclusive' ? label : []));
   if (contended(plan) && exact.candidate.checked + exact.candidate.violations === 0)
     inconclusive.push('mutual exclusion');
+  const isSearchOpen = bugs?.whyUndecided != null;
+  if (isSearchOpen) inconclusive.unshift('bug check');
   const remarks = [...worseRemarks(countRows(document))];
   if (exact.baseline.violations > 0) remarks.push('The baseline violated mutual exclusion');
-  if (verdict === 'inconclusive' && inconclusiveFails) remarks.push('--inconclusive fail makes this a failure');
+  if ((verdict === 'inconclusive' || isSearchOpen) && inconclusiveFails)
+    remarks.push('--inconclusive fail makes this a failure');
   return statusOf({
     ...common,
     isConclusive: verdict !== 'inconclusive',
-    counts: { regression: metrics.filter((one) => isProven(document, one)).length, warning },
-    skipped: contended(plan) ? [] : ['mutual exclusion (add --keys 1)'],
+    counts: {
+      'new bug': bugs?.newMistakes.length ?? 0,
+      regression: metrics.filter((one) => isProven(document, one)).length,
+      'existing bug': bugs?.oldMistakes.length ?? 0,
+      warning,
+    },
+    hasWarning: isSearchOpen,
+    skipped: contended(plan) || bugs !== undefined ? [] : ['mutual exclusion (add --keys 1)'],
     inconclusive,
     remarks,
   });

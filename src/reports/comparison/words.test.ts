@@ -132,7 +132,7 @@ describe('the sentence about safety', () => {
 
   it('says how to check a lock that nobody shared', () => {
     expect(violationSentence(documentWith({ plan }))).toBe(
-      'mutual exclusion was not checked, because each client had its own key. To check it, use --keys 1',
+      'the timed runs did not check mutual exclusion, because each client had its own key. To check it there, use --keys 1',
     );
   });
 });

@@ -231,7 +231,7 @@ export function warningTexts({ exact, warnings }: CompareDocument): readonly str
 
 export function violationSentence({ exact, plan }: CompareDocument): string {
   if (!contended(plan))
-    return 'mutual exclusion was not checked, because each client had its own key. To check it, use --keys 1';
+    return 'the timed runs did not check mutual exclusion, because each client had its own key. To check it there, use --keys 1';
   const { baseline, candidate } = exact;
   const found = sides
     .filter((side) => exact[side].violations > 0)

@@ -90,13 +90,13 @@ export class AppRunner {
     this.stage = new Stage(servers, signal);
   }
 
-  async open(ids: readonly number[] = usualIds): Promise<void> {
+  async open(ids: readonly number[] = usualIds, { isLoadTest = false } = {}): Promise<void> {
     await this.#startApps(async (first) => {
       const loadMs = this.stage.testCaseMs;
       this.stage.begin(null, loadMs);
       const { value, thrown } = await this.#finish(
         first,
-        await this.stage.start(first, { kind: 'setup', ids }),
+        await this.stage.start(first, { kind: 'setup', ids, isLoadTest }),
         'setup',
       );
       if (thrown !== undefined) {

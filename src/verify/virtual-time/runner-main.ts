@@ -22,7 +22,7 @@ import type { TracedRun } from '../findings/traced-run.js';
 import type { StrictRules } from '../test-cases/evaluate.js';
 import { needsLongWait, type Outcome } from '../test-cases/outcome.js';
 import type { TestCase } from '../test-cases/test-case.js';
-import { measureCosts } from './costs/costs.js';
+import { measureCosts, type CostScope } from './costs/costs.js';
 import { measureStalls, type Stalls } from './costs/stalls.js';
 import { findLeaks } from './costs/leaks.js';
 import { runLoad } from './costs/load.js';
@@ -47,7 +47,8 @@ export type RunnerRequest =
   | { readonly kind: 'open'; readonly setup: RunnerSetup }
   | { readonly kind: 'play'; readonly testCases: readonly TestCase[]; readonly options: TestCaseOptions }
   | { readonly kind: 'tell'; readonly testCase: TestCase; readonly options: TraceOptions }
-  | { readonly kind: 'costs' | 'stalls' | 'leaks' }
+  | { readonly kind: 'costs'; readonly scope: CostScope }
+  | { readonly kind: 'stalls' | 'leaks' }
   | { readonly kind: 'growth'; readonly only: readonly string[] | undefined }
   | { readonly kind: 'load'; readonly trial: LoadTrial }
   | { readonly kind: 'pay'; readonly choice: PaymentChoice };
@@ -154,7 +155,7 @@ async function answer(request: RunnerRequest): Promise<RunnerAnswer> {
       };
     case 'costs':
       await runner!.prepareQuickLoad();
-      return { kind: 'costs', costs: await measureCosts(runner!.costSetup) };
+      return { kind: 'costs', costs: await measureCosts(runner!.costSetup, request.scope) };
     case 'stalls':
       await runner!.prepareQuickLoad();
       return { kind: 'stalls', stalls: await measureStalls(runner!.costSetup) };

@@ -36,7 +36,7 @@ export interface SimulationRequest extends Pick<
   readonly asked?: readonly Trouble[] | null;
   /** Whether to also measure the lock's round trips, commands and waiting times. Default: false */
   readonly hasCosts?: boolean;
-  /** Whether to count how the costs grow. With a bug and without `hasCosts`, only waiters count. Default: false */
+  /** Whether to count the uncontended costs, and how costs grow. With a bug and without `hasCosts`, only waiters count. Default: false */
   readonly hasGrowth?: boolean;
   /** A single test case to run instead of a search. */
   readonly story?: TestCase;
@@ -131,7 +131,7 @@ async function simulateOn(request: SimulationRequest, hasPreloadedClock: boolean
   return simulatedOf(request, runner, search?.result() ?? emptySearchResult, extras);
 }
 
-/** Adds the leaks and the growth to `extras`. After a bug, most of that is left out, because jobs often never finish. */
+/** Adds the costs, the leaks and the growth to `extras`. After a bug, most of that is left out, because jobs often never finish. */
 async function countAfterSearch(
   request: SimulationRequest,
   runner: VirtualRunner,
@@ -144,6 +144,8 @@ async function countAfterSearch(
   if (isWhole && isSound) extras.leaks = extras.costs?.leaks ?? (await runner.leaks());
   if (request.hasGrowth !== true) return;
   request.onPhase?.('counting how the costs scale');
+  // A benchmark stores these costs, so that a later run can be compared with them.
+  if (isWhole && isSound) extras.costs ??= { ...(await runner.costs('uncontended')), leaks: extras.leaks };
   extras.growth = await runner.growth(isSound || request.hasCosts === true ? undefined : waiterConditions);
 }
 
@@ -240,13 +242,17 @@ export function simulationOf(
   };
 }
 
+export function canSimulate({ backend, topology }: StrategyPlan): boolean {
+  return backend === 'redis' && ['single', 'quorum', 'replicated'].includes(topology.kind);
+}
+
 /**
  * Throws if the lock cannot run on a simulated clock. Also throws if a failover is requested for a lock without replicas.
  */
 export function checkSimulation(strategy: StrategyPlan, asked: readonly Trouble[]): void {
-  const { label, backend } = strategy;
+  const { label } = strategy;
   const { kind } = strategy.topology;
-  const isPossible = backend === 'redis' && ['single', 'quorum', 'replicated'].includes(kind);
+  const isPossible = canSimulate(strategy);
   const promotion = asked.find((trouble) => trouble.startsWith('promote-'));
   if (isPossible && promotion !== undefined && kind !== 'replicated')
     throw new LockbenchError(

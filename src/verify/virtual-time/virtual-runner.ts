@@ -1,4 +1,5 @@
 /** Starts and manages the child processes and the Redis servers that run simulations. */
+import type { CostScope } from './costs/costs.js';
 import { RequestChild } from '../../user-code/child-process.js';
 import { loadLimitMs } from '../../user-code/load-limit.js';
 import { serverVariables } from '../../user-code/server-variables.js';
@@ -212,8 +213,10 @@ export class VirtualRunner implements Runner {
   }
 
   /** Measures the lock's round trips, commands and waiting times. */
-  costs(): Promise<Costs> {
-    return this.#first.inNewProcess(async (child) => (await child.ask({ kind: 'costs' }, limitMs(), 'costs')).costs);
+  costs(scope: CostScope = 'all'): Promise<Costs> {
+    return this.#first.inNewProcess(
+      async (child) => (await child.ask({ kind: 'costs', scope }, limitMs(), 'costs')).costs,
+    );
   }
 
   /** Measures only the two costs of stalls, which takes a fraction of the time of `costs`. */

@@ -42,3 +42,11 @@ export function ageOf(bug: LockFinding, old: Searched, now: Searched): 'new' | '
     added.length < own.length || before.some((one) => !after.includes(one) && (isAnswer || !now.changed.has(one)));
   return mayBeOld ? 'unclear' : 'new';
 }
+
+/** Returns the age of the bugs until the baseline has been searched. Without a baseline, every bug is new. */
+export function ageBeforeBaseline(
+  bugs: readonly LockFinding[],
+  hasBaseline: boolean,
+): Record<'newMistakes' | 'unclearMistakes', readonly LockFinding[]> {
+  return hasBaseline ? { newMistakes: [], unclearMistakes: bugs } : { newMistakes: bugs, unclearMistakes: [] };
+}

@@ -18,7 +18,7 @@ import { RunStore } from '../../record/run-folder.js';
 import type { AgainstOptions } from '../against.js';
 import { countCosts } from './costs.js';
 import { callCosts, callsAgainstFile, type CallCosts, type CallsAgainstDocument, type Regression } from './document.js';
-import { ageOf, harmsLike, hasTwoIds, type Searched } from './bug-age.js';
+import { ageBeforeBaseline, ageOf, harmsLike, hasTwoIds, type Searched } from './bug-age.js';
 import { acceptTarget, regressionsOf } from './regressions.js';
 import { accepts, splitSize } from '../../../rules/limits.js';
 import { callsAnswer } from '../gate-answer.js';
@@ -54,7 +54,7 @@ function thresholdOf(threshold: ThresholdPlan, costs: readonly CallCosts[]): Thr
 async function testWorkTree(
   appRunner: AppRunner,
   request: CallsRequest,
-  { facts, thresholds }: CallsAgainstPlan,
+  { facts, thresholds, baseline }: CallsAgainstPlan,
   found: Found,
 ): Promise<Searched> {
   const named = thresholds.flatMap(({ call }) =>
@@ -77,7 +77,7 @@ async function testWorkTree(
     ],
     whyUndecided: undecided[0] ?? null,
     notes: findings.all.filter(({ isMistake }) => !isMistake),
-    unclearMistakes: mistakes,
+    ...ageBeforeBaseline(mistakes, baseline !== null),
   });
   return { mistakes, changed, isComplete: undecided.length === 0 };
 }

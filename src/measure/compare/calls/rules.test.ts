@@ -3,7 +3,7 @@ import { loadSqlParser } from '../../../base/sql/parse-sql.js';
 import type { LockFinding } from '../../../contract/index.js';
 import type { Trip } from '../../../verify/calls/record.js';
 import type { CallCosts, Hold } from './document.js';
-import { ageOf, type Searched } from './bug-age.js';
+import { ageBeforeBaseline, ageOf, type Searched } from './bug-age.js';
 import { regressionsOf } from './regressions.js';
 import { spansIn } from './spans.js';
 
@@ -107,3 +107,9 @@ it.each([
 ])('knows the age of %s', (_, old, now, age) =>
   expect(ageOf(searched(now).mistakes[0]!, searched(old), searched(now))).toBe(age),
 );
+
+it('takes every bug for new if the old version lacks the application test', () => {
+  const bugs = [{ name: 'race', isMistake: true } as const];
+  expect(ageBeforeBaseline(bugs, false)).toEqual({ newMistakes: bugs, unclearMistakes: [] });
+  expect(ageBeforeBaseline(bugs, true)).toEqual({ newMistakes: [], unclearMistakes: bugs });
+});

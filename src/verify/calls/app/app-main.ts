@@ -193,7 +193,7 @@ async function resultOf(task: Task): Promise<unknown> {
       return pendingTimers(handlers.map(({ timer }) => timer));
     case 'setup':
       setTracing(true, mostSetupStacks);
-      return copyOfGiven(await runAs('setup', () => file.setup?.({ ids: task.ids })));
+      return copyOfGiven(await runAs('setup', () => file.setup?.({ ids: task.ids, isLoadTest: task.isLoadTest })));
     case 'check':
       if ((await runNamed(() => file.check!(task.context))) === false) throw new Error('check returned false');
       return null;

@@ -14,7 +14,7 @@ export const background: Owner = 0;
 /** Work that ends with an `end` event. */
 export type Task =
   | { readonly kind: 'load'; readonly file: string; readonly folder: string; readonly servers: readonly string[] }
-  | { readonly kind: 'setup'; readonly ids: readonly number[] }
+  | { readonly kind: 'setup'; readonly ids: readonly number[]; readonly isLoadTest: boolean }
   /** Without a seed, the call gets true random numbers. */
   | {
       readonly kind: 'call';

@@ -34,7 +34,10 @@ const freeJobs = 10;
 const longWaitMs = 2_000;
 const name = 'the-lock';
 
-export async function measureCosts(given: CostSetup): Promise<Costs> {
+/** The uncontended costs take a small fraction of the time that all costs take. */
+export type CostScope = 'all' | 'uncontended';
+
+export async function measureCosts(given: CostSetup, scope: CostScope = 'all'): Promise<Costs> {
   const setup = await withKeptConnections(given);
   const values: Partial<Record<CostName, number[]>> = {};
   let whyMissing: string | null = null;
@@ -61,6 +64,11 @@ export async function measureCosts(given: CostSetup): Promise<Costs> {
     return results[0]!;
   };
   const free = await measure(0, freeLock);
+  const commands = free?.commands ?? [];
+  if (scope === 'uncontended') {
+    whyMissing ??= 'only the uncontended costs were requested';
+    return { values, whyMissing, commands, retry: null, waiterCommands: null, leaks: [] };
+  }
   await measure(0.05, contended);
   const waiter = await measure(0, longWait);
   const leaks = await findLeaks(setup, true);
@@ -71,7 +79,7 @@ export async function measureCosts(given: CostSetup): Promise<Costs> {
     ...stalls,
     values: { ...values, ...stalls.values },
     whyMissing,
-    commands: free?.commands ?? [],
+    commands,
     retry: waiter?.retry ?? null,
     waiterCommands: waiter?.waiterCommands ?? [],
     leaks: typeof leaks === 'string' ? [] : leaks,

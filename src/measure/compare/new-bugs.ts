@@ -1,0 +1,103 @@
+/** Finds the bugs that the candidate of a comparison has, and the baseline has not. */
+import type { Observer } from '../../base/observer.js';
+import { LockbenchError, type LockFinding, type LockTest, type Plan, type StrategyPlan } from '../../contract/index.js';
+import { testCasesPerTest, testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
+import { oldBugsOf, withoutVariants } from '../../verify/virtual-time/old-bugs.js';
+import { canSimulate, simulate } from '../../verify/virtual-time/simulate.js';
+import type { BugCheck } from './document.js';
+import type { ComparePlan } from './plan.js';
+
+export interface TestedLock extends Pick<LockTest, 'findings' | 'coverage'> {
+  readonly strategy: StrategyPlan;
+}
+
+export const bugsIn = ({ findings }: Pick<LockTest, 'findings'>): readonly LockFinding[] =>
+  findings.filter(({ isMistake }) => isMistake);
+
+/** Returns whether a search has found a bug, or has tested enough to say that it found none. */
+export function isSearchDecided(test: Pick<LockTest, 'findings' | 'untested' | 'usedServers'>): boolean {
+  return bugsIn(test).length > 0 || (test.untested.length === 0 && test.usedServers?.length !== 0);
+}
+
+/** Returns the bugs of `now` that `before` has too. */
+export async function sharedBugs(
+  before: TestedLock,
+  now: TestedLock,
+  signal: AbortSignal,
+): Promise<readonly LockFinding[]> {
+  const [servers, otherServers] = [before, now].map(({ strategy }) => JSON.stringify(strategy.topology));
+  const isSimulated = [before, now].every(({ coverage }) => coverage?.time === 'virtual');
+  if (isSimulated && servers === otherServers) return oldBugsOf(before, now, signal);
+  // A test case cannot be repeated exactly on the wall clock or on other servers, so the kind of command decides alone.
+  return bugsIn(now).filter(({ kind }) => before.findings.some((one) => one.kind === kind));
+}
+
+/** Searches a lock for bugs. Returns the reason instead if the lock cannot be tested. */
+export type BugSearch = (strategy: StrategyPlan) => Promise<LockTest | string>;
+
+const isAdapter = ({ env }: StrategyPlan): boolean => env !== undefined;
+
+/** A built-in lock is only unsafe by its design or its options, which a short search shows. */
+const builtInTestCases = 90;
+
+/** Returns a search that starts servers of its own, so that no fault reaches those of the user. */
+export function searchOnOwnServers(
+  servers: Pick<Plan, 'servers' | 'image'>,
+  observer: Observer,
+  signal: AbortSignal,
+): BugSearch {
+  return async (strategy) => {
+    const onPhase = (text: string): void => observer.phase(`${strategy.label}: ${text}`);
+    const request = { strategy, signal, isCompared: true, onPhase };
+    try {
+      if (isAdapter(strategy))
+        return await withOwnServers(strategy, servers, (setup) => testLock({ ...setup, ...request }));
+      onPhase('injecting faults on a simulated clock');
+      const stories = testCasesPerTest() ?? (strategy.file === null ? builtInTestCases : null);
+      const { test } = await simulate({ ...request, ...(stories !== null && { stories }) });
+      signal.throwIfAborted();
+      return test!;
+    } catch (error) {
+      if (signal.aborted) return 'the comparison was interrupted';
+      if (!(error instanceof LockbenchError) || ['INTERNAL', 'OTHER_SERVER'].includes(error.code)) throw error;
+      return error.message.split('\n')[0];
+    }
+  };
+}
+
+/** Only an adapter can be tested on the wall clock. */
+const isSearchable = (strategy: StrategyPlan): boolean => isAdapter(strategy) || canSimulate(strategy);
+
+type Sides = Pick<ComparePlan, 'baseline' | 'candidate'>;
+
+/** Returns whether the candidate is searched for bugs. A lock that is compared with itself cannot have a new one. */
+export function hasBugCheck({ baseline, candidate }: Sides): boolean {
+  return JSON.stringify(baseline) !== JSON.stringify(candidate) && isSearchable(candidate);
+}
+
+/** Returns null if the bug check is skipped. The baseline is searched only if the candidate has a bug. */
+export async function checkBugs(
+  { baseline, candidate }: Sides,
+  search: BugSearch,
+  signal: AbortSignal,
+): Promise<BugCheck | null> {
+  if (!hasBugCheck({ baseline, candidate })) return null;
+  const undecided = (whyUndecided: string): BugCheck => ({ newMistakes: [], oldMistakes: [], whyUndecided });
+  const now = await search(candidate);
+  if (typeof now === 'string') return undecided(now);
+  if (!isSearchDecided(now)) return undecided('parts of the candidate could not be tested');
+  const bugs = bugsIn(now);
+  const before = bugs.length > 0 && isSearchable(baseline) ? await search(baseline) : null;
+  let old: readonly LockFinding[] = [];
+  try {
+    if (before !== null && typeof before !== 'string')
+      old = await sharedBugs({ ...before, strategy: baseline }, { ...now, strategy: candidate }, signal);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+  return {
+    newMistakes: withoutVariants(bugs.filter((one) => !old.includes(one))),
+    oldMistakes: withoutVariants(old),
+    whyUndecided: null,
+  };
+}

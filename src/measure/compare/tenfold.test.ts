@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest';
+import { freeKey, latency, run, type RunChanges } from '../../reports/benchmark/testing.js';
+import { looksTenfoldSlower, tenfoldTimes } from './tenfold.js';
+import { throughputChange } from './testing.js';
+
+const acquire = (us: number): RunChanges => ({ freeKey: freeKey({ acquireUs: latency(us, 1, 1) }) });
+const wait = (mean: number): RunChanges => ({ waitUs: { ...latency(1, 1, 1), mean } });
+const quick = { ...acquire(100), ...wait(2000), throughputHz: 1000 };
+const slow = { ...acquire(1000), ...wait(20_000), throughputHz: 100 };
+
+it.each<[string, RunChanges, RunChanges, string[]]>([
+  ['ten times', quick, slow, ['freeLockUs', 'meanWaitUs', 'throughputHz']],
+  ['just below ten times', quick, { ...acquire(999), ...wait(19_999), throughputHz: 101 }, []],
+  [
+    'too few acquires for a median',
+    acquire(100),
+    { freeKey: freeKey({ acquireUs: { ...latency(1, 1, 1), p50: null, mean: 1000 } }) },
+    ['freeLockUs'],
+  ],
+  ['a tenth', slow, quick, []],
+  ['small differences', { ...acquire(50), ...wait(1000) }, { ...acquire(549), ...wait(10_999) }, []],
+  ['times that are missing or zero', { throughputHz: 0 }, { ...acquire(9000), throughputHz: 0 }, []],
+  ['longer jobs', quick, { ...slow, holdMs: 777 }, ['freeLockUs']],
+  ['another duration', quick, { ...slow, durationMs: 777 }, ['freeLockUs', 'meanWaitUs', 'throughputHz']],
+  ['added latency', quick, { ...slow, latencyMs: [20] }, []],
+])('finds the tenfold times of two runs with %s', (_, before, now, names) => {
+  expect(tenfoldTimes(run('lock', before), run('lock', now))).toEqual(names);
+});
+
+it('takes only a tenth of the throughput for a tenfold slowdown', () => {
+  const metrics = [-0.901, -0.899, 20].map(throughputChange);
+  expect(metrics.map((one) => looksTenfoldSlower([one]))).toEqual([true, false, false]);
+  expect(looksTenfoldSlower([{ ...throughputChange(20), name: 'acquireP99' }])).toBe(false);
+});
