@@ -1,6 +1,7 @@
 /** Checks the words of a first screen against the figures of its result. */
 import { formatMs } from '../../src/base/units.js';
 import type { Result, RunResult } from '../../src/contract/index.js';
+import { runsWithoutLock } from '../../src/measure/metrics/warnings/troubles.js';
 import { isViolation } from '../../src/verify/checks/shared/run-checks.js';
 import { assess } from '../../src/measure/metrics/assessment.js';
 import { failedShare } from '../../src/measure/metrics/failed.js';
@@ -8,7 +9,6 @@ import { hasUnderstatedWaits } from '../../src/measure/metrics/open-requests.js'
 import { longestOutage } from '../../src/measure/metrics/outage.js';
 import { invalidity, missedRateBeforeFault } from '../../src/measure/metrics/run-validity.js';
 import { partsOfMeanWait } from '../../src/reports/benchmark/contention.js';
-import { runsWithoutLock } from '../../src/reports/benchmark/run-facts.js';
 import { runPage } from '../../src/reports/benchmark/page.js';
 import { simulationCheck } from '../../src/reports/benchmark/simulated.js';
 import table from '../../src/reports/table.js';

@@ -1,9 +1,9 @@
 /** The closing lines of `lockbench ci`: one verdict for all steps, and one for each. */
 import { printable } from '../base/terminal-text.js';
+import { countOf } from '../base/words.js';
 import { exitCodes, mostSeriousExitCode } from '../contract/index.js';
 import type { Page } from '../reports/shared/page.js';
 import { statusLine, statusOf, type Status } from '../reports/shared/status.js';
-import { countOf } from '../reports/shared/text.js';
 
 export interface StepResult {
   readonly exitCode: number;

@@ -2,6 +2,7 @@
  * `lockbench compare` measures whether one lock is faster than another. `lockbench calibrate` measures the smallest
  * difference in speed that this machine can detect.
  */
+import { countOf } from '../base/words.js';
 import { LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { holdText } from '../rules/lease-text.js';
@@ -13,7 +14,6 @@ import { designOf } from '../measure/compare/comparison-run.js';
 import { hasBugCheck } from '../measure/compare/new-bugs.js';
 import { Revisions } from '../measure/compare/revision.js';
 import { comparisonPage } from '../reports/comparison/page.js';
-import { countOf } from '../reports/shared/text.js';
 import type { Observer } from '../base/observer.js';
 import { runOptions } from '../plan/options.js';
 import { type Args, textOption } from './args.js';

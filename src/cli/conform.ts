@@ -2,6 +2,7 @@
  * `bench conform`: tests the behaviour of a lock on real servers. For example, a lock must be free again when its lease
  * ends.
  */
+import { countOf } from '../base/words.js';
 import { LockbenchError, type ClientName, type LockStrategy, type StrategyPlan } from '../contract/index.js';
 import { isCallsFile } from '../user-code/calls-file.js';
 import { commandLine } from '../base/command-line.js';
@@ -27,7 +28,6 @@ import { lockTestSentences } from '../reports/shared/lock-findings.js';
 import { conformancePage } from '../reports/conformance/page.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 import type { PrepareCommand } from './step.js';
-import { countOf } from '../reports/shared/text.js';
 
 /** Placeholder TTL, used only to validate the options. Each test case sets its own TTL. */
 const planTtl = '10s';

@@ -1,7 +1,7 @@
 /** The options that users of k6, oha, autocannon, hyperfine and memtier try first. */
 import { commandLine } from '../base/command-line.js';
+import { inWords } from '../base/words.js';
 import { percentileNames } from '../contract/latency.js';
-import { inWords } from '../reports/shared/text.js';
 import { unusedPath } from './report-files.js';
 
 const aliases = new Map(

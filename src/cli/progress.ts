@@ -5,8 +5,8 @@
 import type { Observer, Tick } from '../base/observer.js';
 import { sanitizeForTerminal, painter, printable, type TextStyle } from '../base/terminal-text.js';
 import { exactly, rangeText, type TimeRange } from '../base/time-range.js';
-import { countOf } from '../reports/shared/text.js';
 import { formatCount, formatMs, formatRate, formatUs } from '../base/units.js';
+import { countOf } from '../base/words.js';
 
 export interface Progress extends Required<Observer> {
   header(lines: readonly string[]): void;

@@ -1,4 +1,5 @@
 /** Writes the report as a web page. The page is a single file and loads nothing from the network. */
+import { plural } from '../base/words.js';
 import { warningCodeLines } from './shared/assessment.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
@@ -15,7 +16,6 @@ import { style } from './html/style.js';
 import { everyFigure, filterOf, isLong, matrixOf, mostColumns, tableOf } from './html/tables.js';
 import { notesAfterOverview } from './shared/first-screen.js';
 import type { Block, Finding, Note, Page, Reporter, Table } from './shared/page.js';
-import { plural } from './shared/text.js';
 
 export default {
   name: 'html',

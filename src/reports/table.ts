@@ -1,3 +1,4 @@
+import { plural } from '../base/words.js';
 import { warningCodeLines } from './shared/assessment.js';
 import { allPrintable, painter, type TextStyle, type Paint } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
@@ -18,7 +19,7 @@ import {
   type ReportStyle,
   type Table,
 } from './shared/page.js';
-import { groupBy, plural, wrap } from './shared/text.js';
+import { groupBy, wrap } from './shared/text.js';
 import { diagnosticLines, indented, labelledLines, traceLines } from './shared/diagnostic-text.js';
 import { drawTimeline } from './shared/timeline.js';
 import { firstScreenOf } from './shared/first-screen.js';

@@ -98,7 +98,7 @@ export function lacksSamples(threshold: ThresholdResult, run: RunResult): boolea
 function passedByMaximum(threshold: ThresholdPlan, run: RunResult): ThresholdResult | null {
   const { metric, operator } = threshold;
   if (!operator.startsWith('<') || samplesOf(threshold, run) < neededSamples(metric, 3)) return null;
-  const ofMaximum = evaluateValue({ ...threshold, metric: withStatistic(metric, 'max') }, run);
+  const ofMaximum = evaluateMeasured({ ...threshold, metric: withStatistic(metric, 'max') }, run);
   return ofMaximum.ok ? { ...ofMaximum, metric, isUpperBound: true } : null;
 }
 

@@ -1,7 +1,9 @@
 /** The sentences of a run: what went wrong stands above the tables, and the notes below them. */
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatCount, formatPercent, formatSettingMs, formatUs } from '../../base/units.js';
+import { inWords, plural, rangeText } from '../../base/words.js';
 import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { assess, hasFailed, isSafetyInconclusive, type WhyUntested } from '../../measure/metrics/assessment.js';
 import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
@@ -13,16 +15,8 @@ import { noted, type Summary } from '../shared/first-screen.js';
 import { growthText, shownGrowths } from '../shared/growth.js';
 import { codeHint } from '../shared/lock-findings.js';
 import type { Note } from '../shared/page.js';
-import { groupBy, inWords, plural, rangeText } from '../shared/text.js';
-import {
-  cleanGrants,
-  detectionPowerOf,
-  hasFaults,
-  namesOf,
-  runsWithoutLock,
-  sentencesOf,
-  shortNamesOf,
-} from './run-facts.js';
+import { groupBy } from '../shared/text.js';
+import { cleanGrants, detectionPowerOf, hasFaults, namesOf, sentencesOf, shortNamesOf } from './run-facts.js';
 import { loadAnswer, rampDetails } from './diagnosis.js';
 import { measuredText } from './facts.js';
 import { isUndecided } from '../../measure/metrics/status.js';

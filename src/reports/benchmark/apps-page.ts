@@ -1,4 +1,5 @@
 /** The report of several application tests: one table of all, and the details of each below it. */
+import { countOf, inWords } from '../../base/words.js';
 import type { Result, RunResult } from '../../contract/index.js';
 import { hasFailed } from '../../measure/metrics/assessment.js';
 import { missedFaults } from '../../verify/checks/shared/run-checks.js';
@@ -6,7 +7,6 @@ import { diagnosticOf } from '../shared/diagnostic.js';
 import { sentence } from '../shared/evidence.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import type { Block } from '../shared/page.js';
-import { countOf, inWords } from '../shared/text.js';
 import { partialAnswer, thresholdAnswer } from './answer.js';
 import { appRatioTables, appsRanking, nameOf, pacingTexts } from './apps-ranking.js';
 import { appsTable, raceCell, resultsTables, sameResultsText } from './apps-table.js';

@@ -1,12 +1,14 @@
 /** Says which of several application tests is the fastest, as far as the run can confirm that. */
 import { formatNumber, formatUs } from '../../base/units.js';
+import { inWords, plural } from '../../base/words.js';
 import type { Comparison, Result, RunResult } from '../../contract/index.js';
 import { comparableRuns, unrankedApps, type WhyUnranked } from '../../measure/metrics/ranked-apps.js';
+import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
 import type { Table } from '../shared/page.js';
-import { groupBy, inWords, plural } from '../shared/text.js';
+import { groupBy } from '../shared/text.js';
 import { raceCell } from './apps-table.js';
 import { isApart, ratioCell, unconfirmedRemark } from './ratios.js';
-import { hasFaults, isRamp, namesOf, throughputOf } from './run-facts.js';
+import { hasFaults, namesOf, throughputOf } from './run-facts.js';
 import { unrankedTexts } from './speed.js';
 
 /** From this share of the rate that the think time allows, the load limits a design, and not the design itself. */

@@ -1,9 +1,10 @@
 /** The table that shows application tests side by side, and the table of what their calls returned. */
 import { formatCount, formatNumber, formatPercent, formatSettingMs, noFigure } from '../../base/units.js';
+import { countOf, inWords } from '../../base/words.js';
 import type { AppServer, LockFinding, RunResult, Trouble } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { countOf, groupBy, inWords } from '../shared/text.js';
+import { groupBy } from '../shared/text.js';
 import { faultTextsOf, groupsByHeading, type Heading } from './loads.js';
 import { metricCell } from './main-table.js';
 import { outageColumns } from './outages.js';

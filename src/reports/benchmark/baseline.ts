@@ -1,5 +1,6 @@
 /** Adds the comparison with a stored run to the report of a benchmark: the verdict, and a table for each lock. */
 import { formatFigure, formatRate, formatUs } from '../../base/units.js';
+import { inWords } from '../../base/words.js';
 import type { CostChange, CountChange, StoredBaseline, StoredTime } from '../../contract/baseline.js';
 import { costKinds, exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { isFailure } from '../../measure/compare/against-document.js';
@@ -20,7 +21,6 @@ import { gateStatus, summaryText, withGateAnswer } from '../shared/gate-words.js
 import { warningsOf } from '../shared/lock-findings.js';
 import type { Block, Page, Table, JunitCase } from '../shared/page.js';
 import type { Status } from '../shared/status.js';
-import { inWords } from '../shared/text.js';
 import { baselineLimits } from './baseline-limits.js';
 import { throughputOf } from './run-facts.js';
 import { metricCell } from './main-table.js';

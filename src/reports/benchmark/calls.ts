@@ -1,5 +1,6 @@
 /** The report about a load test of an app's calls: the gravest problem first, and then where the time went. */
 import { formatCount, formatNumber, formatPercent, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
+import { inWords, plural } from '../../base/words.js';
 import type {
   CallFigures,
   CallParts,
@@ -13,7 +14,6 @@ import { isInvalid, isViolation } from '../../verify/checks/shared/run-checks.js
 import { rateReached } from '../../measure/metrics/run-validity.js';
 import { sentence } from '../shared/evidence.js';
 import { numberCell, type Column, type Table } from '../shared/page.js';
-import { inWords, plural } from '../shared/text.js';
 import { diagnosisOf } from './diagnosis.js';
 import { faultTexts, lostRequestsText } from './requests.js';
 import { callCapacities } from '../../measure/metrics/ramp-capacity.js';

@@ -1,9 +1,10 @@
 /** Selects the stored ratios that a report on several locks may use, and puts them into a table. */
 import { noFigure } from '../../base/units.js';
 import type { Comparison, Result } from '../../contract/index.js';
+import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
 import type { Cell, Table } from '../shared/page.js';
 import { isApart, ratioCell, unconfirmedRemark } from './ratios.js';
-import { hasFaults, isRamp } from './run-facts.js';
+import { hasFaults } from './run-facts.js';
 
 /** For each measure, the ratios between the best lock and each other one. Empty if the measure is not compared. */
 export interface Compared {

@@ -1,8 +1,8 @@
 /** Shows where the wait went under the contended or custom load, and what that load cost the servers. */
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { RunResult, WaitBreakdown } from '../../contract/index.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { runsWithoutLock } from './run-facts.js';
 import { countText } from './further-tables.js';
 
 type Part = Exclude<keyof WaitBreakdown, 'requests'> | 'otherUs';

@@ -1,5 +1,7 @@
 /** Says whether a run kept up with its rate. It names ceilings that arithmetic proves, and guesses no cause. */
 import { timeOfDay } from '../../base/clock.js';
+import { countOf, inWords, plural } from '../../base/words.js';
+import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
 import { longestFirst } from '../../rules/outages.js';
 import { median } from '../../base/statistics.js';
 import { formatCount, formatMs, formatNumber, formatUs, noFigure } from '../../base/units.js';
@@ -13,9 +15,8 @@ import {
   rateReached,
 } from '../../measure/metrics/run-validity.js';
 import type { Outage, RunResult, SeriesPoint } from '../../contract/index.js';
-import { isRamp, nounOf, sentencesOf, wasHit } from './run-facts.js';
+import { nounOf, sentencesOf, wasHit } from './run-facts.js';
 import { isCutOff, rateHzAt, startMs } from '../shared/timeline.js';
-import { countOf, inWords, plural } from '../shared/text.js';
 import type { Cell, Column } from '../shared/page.js';
 import { faultTitle } from './fault-answer.js';
 import { subjectOf } from '../../rules/subject.js';

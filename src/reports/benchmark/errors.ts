@@ -1,9 +1,9 @@
 /** The table of errors, with one row for each kind. */
+import { countOf, inWords, plural } from '../../base/words.js';
 import { thrownByLock } from '../../measure/metrics/warnings/troubles.js';
 import { formatCount, noFigure } from '../../base/units.js';
 import type { ErrorKind, ErrorTable, RunResult } from '../../contract/index.js';
 import type { Table } from '../shared/page.js';
-import { countOf, inWords, plural } from '../shared/text.js';
 import { sum } from '../../base/sum.js';
 
 /** What the user's code wrote to stderr, by the label of its lock. */

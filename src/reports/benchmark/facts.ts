@@ -1,3 +1,4 @@
+import { plural } from '../../base/words.js';
 import { isUndecided } from '../../measure/metrics/status.js';
 import {
   sentinelCount,
@@ -19,7 +20,7 @@ import {
 import { isInvalid, isViolation, isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { failedShare, sharesText } from '../../measure/metrics/failed.js';
 import type { Fact } from '../shared/page.js';
-import { groupBy, plural } from '../shared/text.js';
+import { groupBy } from '../shared/text.js';
 import { libraryOf, roundsWord, timesText } from './run-facts.js';
 import { headingText, shortLoadHeading } from './loads.js';
 import { assess } from '../../measure/metrics/assessment.js';

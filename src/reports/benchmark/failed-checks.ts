@@ -1,10 +1,10 @@
 /** Says in plain words what a failed check saw, and what it counts. */
 import { formatCount, formatMs } from '../../base/units.js';
+import { countOf, plural } from '../../base/words.js';
 import type { RunResult, Verdict } from '../../contract/index.js';
 import { isExclusion, isInvalid } from '../../verify/checks/shared/run-checks.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { reasonOf, sentence } from '../shared/evidence.js';
-import { countOf, plural } from '../shared/text.js';
 import { damageOf, timesText } from './run-facts.js';
 import { hasBlockedRenewal, hasKeptExclusion, kindOf, type Incident } from './incidents.js';
 import { simulationCheck } from './simulated.js';

@@ -1,6 +1,8 @@
 /** The conclusion and the notes of a run with the fault `failover`. */
 import { failureTimerOf } from '../../backends/registry.js';
 import { documentPath } from '../../base/documents.js';
+import { inWords } from '../../base/words.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import {
   recoveryLimitMs,
   failoverTimerMs,
@@ -13,9 +15,9 @@ import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { Result } from '../../contract/index.js';
 import { isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { noted, type Summary } from '../shared/first-screen.js';
-import { groupBy, inWords } from '../shared/text.js';
+import { groupBy } from '../shared/text.js';
 import { failureAnswer, partialAnswer, tableNotes, thresholdAnswer } from './answer.js';
-import { runsWithoutLock, wasHit } from './run-facts.js';
+import { wasHit } from './run-facts.js';
 import { failoverTitles, isOneLock, type RunInFailover } from './failover-table.js';
 import { simulatedLocks, simulationCaveats, simulationCheck } from './simulated.js';
 import { timerText } from './outages.js';

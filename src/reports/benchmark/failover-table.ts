@@ -2,8 +2,8 @@
 import { formatMs, noFigure } from '../../base/units.js';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { RunResult } from '../../contract/index.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { numberCell, type Cell, type FailoverBars, type Column } from '../shared/page.js';
-import { runsWithoutLock } from './run-facts.js';
 
 export type RunInFailover = RunResult & { readonly failover: FailoverResult };
 

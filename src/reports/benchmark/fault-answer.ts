@@ -1,14 +1,14 @@
 /** Says what a fault did to each lock: an outage, many lost requests, or a stall that its lease outlasted. */
 import { formatCount, formatMs, formatPercent, formatSettingMs, formatUs } from '../../base/units.js';
+import { inWords, plural, rangeText } from '../../base/words.js';
 import type { RunResult, FaultRecord } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { failedShare } from '../../measure/metrics/failed.js';
-import { inWords, plural, rangeText } from '../shared/text.js';
-import { namesOf, runsWithoutLock, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
+import { namesOf, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
 import { hasManyFailures, medianCell } from './waits.js';
 import { impossibleLoadTexts } from './long-jobs.js';
-import { outlastsLease } from '../../measure/metrics/warnings/troubles.js';
+import { outlastsLease, runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 
 /** Returns the zone that all faults have hit, counted from 0. Null if there is no such zone. */
 export function lostZone(runs: readonly RunResult[]): number | null {

@@ -1,9 +1,10 @@
+import { inWords, rangeText } from '../../base/words.js';
 import type { Evidence, FaultEvent, FaultRecord, Result, RunResult } from '../../contract/index.js';
 import { formatMs } from '../../base/units.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
+import { windowMs } from '../../measure/metrics/warnings/of-measurement.js';
 import type { Fact, Finding } from '../shared/page.js';
-import { inWords, rangeText } from '../shared/text.js';
-import { faultName, createFinding, roundsWord, windowMs } from './run-facts.js';
+import { faultName, createFinding, roundsWord } from './run-facts.js';
 
 const events: Readonly<Record<FaultEvent, string>> = {
   'acquire-sent': 'when a client has requested the lock',

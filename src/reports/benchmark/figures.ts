@@ -1,8 +1,9 @@
 import { sentinelCount, type RunResult } from '../../contract/index.js';
 import { formatCount, formatNumber, noFigure } from '../../base/units.js';
 import { metrics } from '../../measure/metrics/metrics.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import type { Cell, Column, Table } from '../shared/page.js';
-import { runsWithoutLock, trialsText } from './run-facts.js';
+import { trialsText } from './run-facts.js';
 import { metricCell } from './main-table.js';
 
 type Measure = Omit<Column, 'cells'> & { cell(run: RunResult): Cell };

@@ -1,10 +1,11 @@
 /** The tables below the main one, with the figures that only some runs have. */
 import { formatCount, formatRate, formatUs, noFigure } from '../../base/units.js';
+import { inWords } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { tripsToLock } from '../../measure/metrics/free-lock.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { inWords } from '../shared/text.js';
-import { damageOf, runsWithoutLock } from './run-facts.js';
+import { damageOf } from './run-facts.js';
 import { capacityColumns } from './diagnosis.js';
 import { failoverColumns } from './failover-table.js';
 import { outageColumns } from './outages.js';

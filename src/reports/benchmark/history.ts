@@ -1,9 +1,10 @@
 /** Shows how the counts and times of a lock have changed over many stored runs. */
+import { inWords } from '../../base/words.js';
 import type { CountChange } from '../../contract/baseline.js';
 import type { Result, RunResult } from '../../contract/index.js';
 import { countChanges, freeCountOf } from '../../measure/compare/count-changes.js';
 import type { Trend } from '../shared/page.js';
-import { groupBy, inWords } from '../shared/text.js';
+import { groupBy } from '../shared/text.js';
 import { throughputOf } from './run-facts.js';
 import { runTags, shortCommit } from './run-names.js';
 import { countText } from './further-tables.js';

@@ -1,11 +1,12 @@
 /** Explains an incident: its cause if the records prove one, what the lock's design says about it, and what helps. */
+import { plural } from '../../base/words.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { holdOption } from '../../rules/hold.js';
 import { formatCount } from '../../base/units.js';
 import type { RunResult } from '../../contract/index.js';
 import { isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { fencingAdvice } from '../shared/advice.js';
-import { plural } from '../shared/text.js';
-import { lateViolationsOf, runsWithoutLock } from './run-facts.js';
+import { lateViolationsOf } from './run-facts.js';
 import { isDataCheck } from './failed-checks.js';
 import { faultsBefore } from './faults.js';
 import { checksOf, hasBlockedRenewal, hasKeptExclusion, type Incident } from './incidents.js';

@@ -3,9 +3,10 @@
  * has two holders, vanishes during its lease, and lets an update get lost.
  */
 import type { RunResult, Verdict } from '../../contract/index.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { isExclusion, isInvalid, isViolation } from '../../verify/checks/shared/run-checks.js';
 import { assess } from '../../measure/metrics/assessment.js';
-import { damageOf, runsWithoutLock } from './run-facts.js';
+import { damageOf } from './run-facts.js';
 import { faultsBefore, timeOfFailure } from './faults.js';
 import { simulationCheck } from './simulated.js';
 

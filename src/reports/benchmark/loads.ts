@@ -1,9 +1,10 @@
 /** Names the loads of a run by their settings. The main table and the thresholds use the same words. */
 import { formatCount, formatSettingMs } from '../../base/units.js';
+import { plural } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { holdOption } from '../../rules/hold.js';
 import { contendersInZones, zonesThinkMs } from '../../rules/zones.js';
-import { groupBy, plural } from '../shared/text.js';
+import { groupBy } from '../shared/text.js';
 import { formatRetry, hasOnlyOwnRetries } from '../../rules/retry-name.js';
 import { optionTextOf } from '../../measure/record/fault-texts.js';
 

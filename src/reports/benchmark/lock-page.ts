@@ -1,10 +1,10 @@
 /** The report of a lock's benchmark. */
 import { formatCount } from '../../base/units.js';
+import { plural } from '../../base/words.js';
 import type { Result, RunResult } from '../../contract/index.js';
 import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { lockSubject } from '../../rules/subject.js';
 import { levels, type Block, type Table } from '../shared/page.js';
-import { plural } from '../shared/text.js';
 import { summaryOfRun } from './answer.js';
 import {
   commonPage,

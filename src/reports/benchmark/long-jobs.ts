@@ -1,10 +1,17 @@
 /** The sentences about jobs that are too long for their lease, or for the time that other clients will wait. */
 import { formatPercent, formatSettingMs } from '../../base/units.js';
+import { countOf, rangeText } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
-import { countOf, groupBy, rangeText } from '../shared/text.js';
-import { runsWithoutLock, shortNamesOf } from './run-facts.js';
-import { areNotableJobs, notableShare, outlastedShare, outlastsLease } from '../../measure/metrics/warnings/troubles.js';
+import { groupBy } from '../shared/text.js';
+import { shortNamesOf } from './run-facts.js';
+import {
+  areNotableJobs,
+  notableShare,
+  outlastedShare,
+  outlastsLease,
+  runsWithoutLock,
+} from '../../measure/metrics/warnings/troubles.js';
 import { sentenceOf } from '../../measure/metrics/warnings/sentences.js';
 
 /** The lock counts as busy if jobs ran for at least this share of the time. */

@@ -3,11 +3,12 @@
  * can differ from its metric, because it counts the most serious incident.
  */
 import { formatCount, formatFigure, noFigure } from '../../base/units.js';
+import { countOf, inWords, rangeText } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { endedBeforeMetrics, metricNamed, neededSamples, valueOf } from '../../measure/metrics/metrics.js';
+import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { countOf, inWords, rangeText } from '../shared/text.js';
-import { isRamp, lateViolationsOf } from './run-facts.js';
+import { lateViolationsOf } from './run-facts.js';
 import { countOfIncident, namedCount } from './failed-checks.js';
 import { violationsOf, type Incident } from './incidents.js';
 import {

@@ -1,14 +1,15 @@
 /** Says how long no client acquired the lock after a fault, and which timeout or setting that time depends on. */
+import { plural } from '../../base/words.js';
 import { sentinelCount, type RunResult } from '../../contract/index.js';
 import { failureTimerOf, type FailureTimer } from '../../backends/registry.js';
 import { formatCount, formatMs, formatSettingMs, noFigure } from '../../base/units.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { takesDown } from '../../verify/checks/shared/servers-down.js';
 import { tooFarServers } from '../../rules/zones.js';
 import { longestOutage, withOutagesOf } from '../../measure/metrics/outage.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
-import { plural } from '../shared/text.js';
 import { noted } from '../shared/first-screen.js';
-import { hasFaults, runsWithoutLock, sentencesOf, shownFaults, wasHit } from './run-facts.js';
+import { hasFaults, sentencesOf, shownFaults, wasHit } from './run-facts.js';
 
 function outageCell(run: RunResult): Cell {
   if (runsWithoutLock(run)) return { text: noFigure };

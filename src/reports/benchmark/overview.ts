@@ -1,16 +1,19 @@
 /** The first screen of a load test's HTML and Markdown reports: a title, the verdict and up to three conclusions. */
 import { withFullStop } from '../../base/command-line.js';
 import { formatRate } from '../../base/units.js';
+import { countOf, inWords, plural } from '../../base/words.js';
 import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
+import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import type { PageContent } from '../shared/page.js';
-import { capitalised, countOf, inWords, plural } from '../shared/text.js';
+import { capitalised } from '../shared/text.js';
 import { controlNotes, failureAnswer, partialAnswer, replicaAnswer, thresholdAnswer } from './answer.js';
 import { rampDetails } from './diagnosis.js';
 import { untestedTexts } from './exit-line.js';
 import { faultTextsOf, loadHeading, retryHeading, sharedHeading, shortLoadHeading } from './loads.js';
 import { metricCell } from './main-table.js';
-import { hasFaults, isRamp, runsWithoutLock } from './run-facts.js';
+import { hasFaults } from './run-facts.js';
 import { speedFindings } from './speed.js';
 import { subjectOf } from '../../rules/subject.js';
 import { mostConclusions, type OverviewParts } from './load-test-verdict.js';

@@ -1,10 +1,10 @@
 /** Reports reads and writes that the storage refused, because of an outdated fencing token or a unique constraint. */
+import { plural } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { formatCount } from '../../base/units.js';
 import { hasHarmlessOverlaps } from '../../verify/checks/shared/run-checks.js';
 import { evidenceItemsOf, isRefusal, type Refusal } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
-import { plural } from '../shared/text.js';
 import { createFinding } from './run-facts.js';
 import { hasFailed } from '../../measure/metrics/assessment.js';
 

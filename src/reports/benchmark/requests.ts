@@ -1,9 +1,10 @@
 /** The sentences about requests that did not succeed, and about what each fault did to them. For locks and for calls. */
 import { formatCount, formatMs, formatPercent, formatUs } from '../../base/units.js';
+import { inWords, plural } from '../../base/words.js';
 import type { FaultRecord, PlannedRequests, Requests, RunResult, SeriesPoint } from '../../contract/index.js';
-import { inWords, plural } from '../shared/text.js';
+import { windowMs } from '../../measure/metrics/warnings/of-measurement.js';
 import { startMs } from '../shared/timeline.js';
-import { faultName, windowMs } from './run-facts.js';
+import { faultName } from './run-facts.js';
 import { failuresIn, inProse, medianCell, phases } from './waits.js';
 import { subjectOf } from '../../rules/subject.js';
 

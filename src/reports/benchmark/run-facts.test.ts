@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { RunResult, ThresholdResult } from '../../contract/index.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import {
   cleanGrants,
   createFinding,
@@ -9,7 +10,6 @@ import {
   libraryOf,
   nounOf,
   roundsWord,
-  runsWithoutLock,
   sentencesOf,
   shortNamesOf,
   shownFaults,

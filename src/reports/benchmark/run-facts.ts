@@ -1,15 +1,13 @@
+import { inWords, plural } from '../../base/words.js';
 import { exitCodes, type FaultRecord, type RunResult } from '../../contract/index.js';
 import { isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { metricNamed, valueOf } from '../../measure/metrics/metrics.js';
 import { formatCount } from '../../base/units.js';
 import type { EvidenceItem, Finding, Level } from '../shared/page.js';
-import { groupBy, inWords, plural } from '../shared/text.js';
+import { groupBy } from '../shared/text.js';
 import { assess, exitCodeOf } from '../../measure/metrics/assessment.js';
 import { subjectOf } from '../../rules/subject.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
-
-export { runsWithoutLock };
-export { isRamp, windowMs } from '../../measure/metrics/warnings/of-measurement.js';
 
 /** Returns whether a run is valid, has no violations and meets all thresholds. */
 export function hasPassed(run: RunResult): boolean {

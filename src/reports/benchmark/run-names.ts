@@ -1,7 +1,7 @@
 /** Names a lock that is in several stored runs by what differs between them, as in "single (Valkey 8.1.1)". */
+import { countOf } from '../../base/words.js';
 import type { Result, RunResult } from '../../contract/index.js';
 import { formatRetry } from '../../rules/retry-name.js';
-import { countOf } from '../shared/text.js';
 import { faultNamesOf, loadHeadingWith } from './loads.js';
 import { libraryOf } from './run-facts.js';
 

@@ -1,6 +1,7 @@
 /** Reports what the simulation found in a user's lock before the benchmark measured it. */
 import { describeServers } from '../../backends/describe-servers.js';
 import { withFullStop } from '../../base/command-line.js';
+import { countOf } from '../../base/words.js';
 import type { LockFinding, RunResult } from '../../contract/index.js';
 import { isViolation } from '../../verify/checks/shared/run-checks.js';
 import { coverageLines } from '../shared/coverage.js';
@@ -8,7 +9,7 @@ import { diagnosticOf } from '../shared/diagnostic.js';
 import { sentence } from '../shared/evidence.js';
 import { explainsTtl, graveNotes, untestedParts, warningsOf } from '../shared/lock-findings.js';
 import type { Block } from '../shared/page.js';
-import { countOf, groupBy } from '../shared/text.js';
+import { groupBy } from '../shared/text.js';
 
 /** The check that holds the result of the simulation. */
 export const simulationCheck = 'real-jobs';

@@ -1,14 +1,16 @@
 /** The conclusions of a comparison of locks. Each is one sentence, and calls a lock faster only if its interval does. */
 import { formatRate, formatUs } from '../../base/units.js';
+import { plural, rangeText } from '../../base/words.js';
 import type { Comparison, Result, RunResult } from '../../contract/index.js';
 import { ceilingOf } from '../../measure/metrics/capacity.js';
 import { rankedTails, whyTailUnranked } from '../../measure/metrics/tail.js';
-import { groupBy, plural, rangeText } from '../shared/text.js';
+import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
+import { groupBy } from '../shared/text.js';
 import { comparedIn, type Compared } from './compared.js';
 import { ceilingWords } from './diagnosis.js';
 import { nameWithFlaw } from './flaws.js';
 import { isApart } from './ratios.js';
-import { hasFaults, isRamp, namesOf, throughputOf } from './run-facts.js';
+import { hasFaults, namesOf, throughputOf } from './run-facts.js';
 import { tieOf, type Tie } from './ties.js';
 import { comparableRuns } from '../../measure/metrics/ranked-apps.js';
 import { mostConclusions } from './load-test-verdict.js';

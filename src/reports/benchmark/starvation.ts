@@ -1,8 +1,8 @@
 /** The sentences about requests that waited so long that the measured waits do not show them. */
 import { formatSettingMs, formatUs } from '../../base/units.js';
+import { inWords, rangeText } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { hasUnderstatedWaits, stillWaitingText } from '../../measure/metrics/open-requests.js';
-import { inWords, rangeText } from '../shared/text.js';
 import { shortNamesOf } from './run-facts.js';
 
 /**

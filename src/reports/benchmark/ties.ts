@@ -1,8 +1,8 @@
 /** Finds the locks that a load cannot tell apart, and says which setting dominates their wait. */
 import { formatPercent } from '../../base/units.js';
+import { inWords } from '../../base/words.js';
 import type { Comparison, RunResult } from '../../contract/index.js';
 import { formatRetry } from '../../rules/retry-name.js';
-import { inWords } from '../shared/text.js';
 import type { Compared } from './compared.js';
 import { usesRetryPolicy } from './loads.js';
 import { leastRatio } from './ratios.js';

@@ -1,8 +1,8 @@
 /** Reports the bugs that the simulation found in a lock or file whose measurement never started, as after Ctrl-C. */
+import { countOf } from '../../base/words.js';
 import type { Result } from '../../contract/index.js';
 import { diagnosticOf } from '../shared/diagnostic.js';
 import type { PageContent, TestSuite } from '../shared/page.js';
-import { countOf } from '../shared/text.js';
 import { simulationCheck } from './simulated.js';
 
 export function withUnmeasuredBugs(page: PageContent, { unmeasuredBugs = [], exitCode }: Result): PageContent {

@@ -1,10 +1,12 @@
+import { inWords, plural } from '../../base/words.js';
 import type { Result, RunResult } from '../../contract/index.js';
 import { formatCount, formatMs, formatNumber, formatPercent } from '../../base/units.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { isExclusion, isInvalid } from '../../verify/checks/shared/run-checks.js';
 import { evidenceItemsOf, highestRate, reasonOf, sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
-import { groupBy, inWords, plural } from '../shared/text.js';
-import { cleanGrants, createFinding, runsWithoutLock, detectionPowerOf } from './run-facts.js';
+import { groupBy } from '../shared/text.js';
+import { cleanGrants, createFinding, detectionPowerOf } from './run-facts.js';
 import { assess, hasFailed, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 
 /** Returns a finding for each reason why the results of a run are not valid. */

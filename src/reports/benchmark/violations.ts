@@ -4,13 +4,15 @@
  */
 import { documentPath } from '../../base/documents.js';
 import { formatCount, formatMs } from '../../base/units.js';
+import { countOf, inWords, rangeText } from '../../base/words.js';
 import type { RunResult, Verdict } from '../../contract/index.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { isExclusion, isViolation } from '../../verify/checks/shared/run-checks.js';
 import type { Diagnostic, EvidencePart, LabelledLine } from '../shared/diagnostic-blocks.js';
 import { evidenceItemsOf } from '../shared/evidence.js';
 import type { Block } from '../shared/page.js';
-import { countOf, groupBy, inWords, rangeText } from '../shared/text.js';
-import { lateViolationsOf, namesOf, runsWithoutLock, shownFaults, trialsText } from './run-facts.js';
+import { groupBy } from '../shared/text.js';
+import { lateViolationsOf, namesOf, shownFaults, trialsText } from './run-facts.js';
 import { checkText, countOfIncident, extentText, failureText, summaryOfIncident } from './failed-checks.js';
 import { faultsBefore } from './faults.js';
 import { explanationOf } from './incident-causes.js';

@@ -1,4 +1,5 @@
 /** The columns and notes about waits. A failure is no quick success, and an unfinished wait is only a lower bound. */
+import { plural } from '../../base/words.js';
 import { notableShare } from '../../measure/metrics/warnings/troubles.js';
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { FaultRecord, RunResult } from '../../contract/index.js';
@@ -6,7 +7,6 @@ import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
 import { failedShare, sharesOf, sharesText } from '../../measure/metrics/failed.js';
 import { noted } from '../shared/first-screen.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
-import { plural } from '../shared/text.js';
 import { distortingShare } from '../shared/timeline.js';
 import { namesOf, sentencesOf, shownFaults, shortNamesOf } from './run-facts.js';
 import { subjectOf } from '../../rules/subject.js';

@@ -1,10 +1,12 @@
 /** The figures and the map of a run with `--zones`. */
 import type { RunResult } from '../../contract/index.js';
 import { formatMs, formatSettingMs, formatUs } from '../../base/units.js';
+import { windowMs } from '../../measure/metrics/warnings/of-measurement.js';
+import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { betweenZonesMs } from '../../rules/zones.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { numberCell, type Cell, type ZoneMap } from '../shared/page.js';
-import { runsWithoutLock, shownFaults, windowMs } from './run-facts.js';
+import { shownFaults } from './run-facts.js';
 import { faultTitle, lostZone } from './fault-answer.js';
 import { sum } from '../../base/sum.js';
 

@@ -1,6 +1,7 @@
 /** Builds the report of `lockbench compare --against` for a lock: the verdict, diagnostics, and both versions. */
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
+import { inWords } from '../../base/words.js';
 import type { LockFinding } from '../../contract/index.js';
 import {
   hasNewViolation,
@@ -19,7 +20,6 @@ import { graveNotes, warningsOf } from '../shared/lock-findings.js';
 import { type Block, type Page } from '../shared/page.js';
 import type { Status } from '../shared/status.js';
 import { testedOnText } from '../shared/tested-on.js';
-import { inWords } from '../shared/text.js';
 import { againstCases, againstCsv, againstPoints, unfinishedSearchText } from './against-exports.js';
 import { againstTables } from './against-table.js';
 import { failingBugNoun } from './bug-group.js';

@@ -1,8 +1,8 @@
 /** The first group in the table of a comparison: which bugs each version has. */
+import { countOf } from '../../base/words.js';
 import type { LockFinding } from '../../contract/index.js';
 import { countMarked, type ChangeGroup, type ChangeRow } from '../shared/changes.js';
 import type { Cell } from '../shared/page.js';
-import { countOf } from '../shared/text.js';
 
 /** The names of the bugs, by the versions that have them. */
 export interface Bugs {

@@ -1,5 +1,6 @@
 /** Describes how long the calls of an application test hold their locks, and what they do meanwhile. */
 import { formatCount, formatSettingMs } from '../../base/units.js';
+import { countOf, inWords } from '../../base/words.js';
 import {
   callCosts,
   heldMs,
@@ -12,7 +13,6 @@ import {
 import { acceptTarget, counterpartOf, regressionsOf } from '../../measure/compare/calls/regressions.js';
 import { acceptValue } from '../../rules/limits.js';
 import { excessText, limitOf, notChecked, type ChangeGroup, type ChangeRow } from '../shared/changes.js';
-import { countOf, inWords } from '../shared/text.js';
 import { explained, type MetricChange } from './metric-change.js';
 import { sum } from '../../base/sum.js';
 

@@ -1,6 +1,7 @@
 /** Builds the report of `lockbench compare --against` for an application test. */
 import { withFullStop } from '../../base/command-line.js';
 import { formatCount } from '../../base/units.js';
+import { countOf, inWords } from '../../base/words.js';
 import type { LockFinding } from '../../contract/index.js';
 import type { CallCosts, CallsAgainstDocument } from '../../measure/compare/calls/document.js';
 import { callsAnswer, holdsOfNewCall } from '../../measure/compare/gate-answer.js';
@@ -10,7 +11,6 @@ import { diagnosticOf } from '../shared/diagnostic.js';
 import { gateStatus, summaryText, withGateAnswer, type GatePage } from '../shared/gate-words.js';
 import { type Block, type Page } from '../shared/page.js';
 import type { Status } from '../shared/status.js';
-import { countOf, inWords } from '../shared/text.js';
 import { bugGroup, failingBugNoun } from './bug-group.js';
 import { callGroups, regressionChange } from './calls-changes.js';
 import { callsCases, callsValues, failsAsInconclusive } from './calls-exports.js';

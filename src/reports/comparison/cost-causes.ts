@@ -1,9 +1,9 @@
 /** Finds why a cost of a lock has risen, such as an added command or a longer retry delay. */
 import { formatSettingMs } from '../../base/units.js';
+import { inWords } from '../../base/words.js';
 import type { CostName, Costs, JobCommand, Origin } from '../../contract/index.js';
 import type { AgainstDocument } from '../../measure/compare/against-document.js';
 import { originText } from '../shared/lock-findings.js';
-import { inWords } from '../shared/text.js';
 
 export interface Cause {
   /** The cause as part of a sentence, such as "lock.mjs:14 sends EXISTS". */

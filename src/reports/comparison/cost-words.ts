@@ -1,5 +1,6 @@
 /** Describes how the counted costs, such as round trips, changed between two versions of a lock. */
 import { formatFigure } from '../../base/units.js';
+import { inWords, plural } from '../../base/words.js';
 import { costKinds, isStallCost, type CostName } from '../../contract/index.js';
 import type { AgainstDocument, Version } from '../../measure/compare/against-document.js';
 import { isUnconfirmedRise, type CostChange } from '../../measure/compare/cost-changes.js';
@@ -8,7 +9,6 @@ import { acceptValue } from '../../rules/limits.js';
 import { excessText, limitOf, notCounted, shortNumber, type ChangeMark } from '../shared/changes.js';
 import { commandsText } from '../shared/growth.js';
 import { leftText } from '../shared/lock-findings.js';
-import { inWords, plural } from '../shared/text.js';
 import { causeOf } from './cost-causes.js';
 import { markOf, type MetricChange } from './metric-change.js';
 

@@ -1,4 +1,5 @@
 /** Says what `compare --against` has not counted or measured for a lock, and why. */
+import { inWords } from '../../base/words.js';
 import { growthNames } from '../../contract/growth.js';
 import { exitCodes } from '../../contract/index.js';
 import {
@@ -11,7 +12,7 @@ import {
 import { allowanceOf } from '../../measure/compare/allowance.js';
 import type { LabelledLine } from '../shared/diagnostic-blocks.js';
 import { largeText } from '../shared/growth.js';
-import { groupBy, inWords } from '../shared/text.js';
+import { groupBy } from '../shared/text.js';
 import { cpuRows, probeRows } from './probe-words.js';
 import { timedGaps } from './timed-words.js';
 

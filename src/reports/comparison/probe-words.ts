@@ -1,5 +1,6 @@
 /** The parts of the report of `compare --against` about the probes on a real server, and the client's CPU time. */
 import { formatCount, formatFigure } from '../../base/units.js';
+import { inWords } from '../../base/words.js';
 import {
   probeKinds,
   probeSizes,
@@ -14,7 +15,6 @@ import { cpuFailure } from '../../measure/compare/probes/verdicts.js';
 import { acceptValue } from '../../rules/limits.js';
 import { excessText, limitOf, notCounted, risesFrom, shortNumber } from '../shared/changes.js';
 import type { JunitCase } from '../shared/page.js';
-import { inWords } from '../shared/text.js';
 import { explained, markOf, type MetricChange } from './metric-change.js';
 
 /** A value differs between runs, so its size for `--accept` gets this margin. */

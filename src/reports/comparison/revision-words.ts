@@ -1,11 +1,11 @@
 /** The parts of the report of `compare --against` that locks and application tests share. */
 import { formatFigure } from '../../base/units.js';
+import { countOf, inWords } from '../../base/words.js';
 import type { ThresholdResult } from '../../contract/index.js';
 import type { AgainstDocument } from '../../measure/compare/against-document.js';
 import { changeTable, shortNumber, type ChangeGroup } from '../shared/changes.js';
 import type { LabelledLine } from '../shared/diagnostic-blocks.js';
 import type { Table, JunitCase } from '../shared/page.js';
-import { countOf, inWords } from '../shared/text.js';
 
 type Revisions = Pick<AgainstDocument, 'revision' | 'workTree' | 'packages'>;
 

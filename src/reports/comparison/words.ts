@@ -1,5 +1,6 @@
 /** The sentences and values of a timed comparison. */
 import { formatCount, formatNumber, formatPercent, formatRate, formatSettingMs, formatUs } from '../../base/units.js';
+import { countOf, inWords, plural } from '../../base/words.js';
 import { calibrationOf, floorsOf } from '../../measure/compare/calibration.js';
 import type { CompareDocument } from '../../measure/compare/document.js';
 import type { SideCounts } from '../../measure/compare/exact.js';
@@ -7,7 +8,6 @@ import { decidingMetrics, ratioOf, slowdownOf, type Metric, type MetricName } fr
 import { contended, sides, type Side } from '../../measure/compare/plan.js';
 import { shortNumber } from '../shared/changes.js';
 import { highestRate } from '../shared/evidence.js';
-import { countOf, inWords, plural } from '../shared/text.js';
 
 /** These are also the names of the test cases in JUnit. */
 export const metricTitles: Readonly<Record<MetricName, string>> = {

@@ -1,4 +1,5 @@
 import { withFullStop } from '../../base/command-line.js';
+import { countOf, inWords, plural } from '../../base/words.js';
 import { sentinelCount, type Topology } from '../../contract/index.js';
 import {
   realJobsName,
@@ -19,7 +20,6 @@ import {
   type JunitCase,
 } from '../shared/page.js';
 import { bugsOf, simulationCaveats, withDiagnostics, type SimulatedLock } from '../benchmark/simulated.js';
-import { countOf, inWords, plural } from '../shared/text.js';
 import { outcomeOf } from '../shared/verdict.js';
 import { sum } from '../../base/sum.js';
 

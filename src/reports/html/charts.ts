@@ -1,9 +1,10 @@
 /** Chooses the charts of the HTML report, and their order. */
 import { timeOfDay } from '../../base/clock.js';
+import { plural } from '../../base/words.js';
 import { lockSubject } from '../../rules/subject.js';
 import type { Diagnostic, DiagramItem } from '../shared/diagnostic-blocks.js';
 import type { Block, Page, Timeline, Trend, ZoneMap } from '../shared/page.js';
-import { groupBy, plural } from '../shared/text.js';
+import { groupBy } from '../shared/text.js';
 import { sharesChart } from './clients.js';
 import { percentileChart, trendChart } from './curves.js';
 import type { ChartSize } from './drawing.js';

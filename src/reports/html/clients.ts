@@ -1,7 +1,7 @@
 /** Draws SVG bar charts of each client's number of acquires and waiting time. */
 import { formatCount, formatUs } from '../../base/units.js';
+import { plural } from '../../base/words.js';
 import type { ClientShares } from '../shared/page.js';
-import { plural } from '../shared/text.js';
 import { forBothLayouts, shortened } from './drawing.js';
 import { html, nothing, type Markup } from './markup.js';
 import { colourOf } from './style.js';

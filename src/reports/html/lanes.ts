@@ -4,10 +4,11 @@
  * - A red area shows that several clients hold it at once.
  * On phones, server replies appear as text instead of columns.
  */
+import { inWords, plural } from '../../base/words.js';
 import type { Diagram, Moment } from '../../contract/index.js';
 import { commonPrefix, momentText } from '../shared/diagram.js';
 import type { DiagramItem } from '../shared/page.js';
-import { groupBy, inWords, plural, wrap } from '../shared/text.js';
+import { groupBy, wrap } from '../shared/text.js';
 import { forBothLayouts, type Layout } from './drawing.js';
 import { html, nothing, type Markup } from './markup.js';
 

@@ -2,11 +2,11 @@
 import { backends } from '../../backends/registry.js';
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { documentPath } from '../../base/documents.js';
+import { inWords } from '../../base/words.js';
 import { choose, isBrokenByReplica, mostNamed, untestedOf, withCode } from '../../scorecard/choice.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { fencingAdvice, postgresCondition, postgresConditionDocs } from '../shared/advice.js';
 import type { LabelledLine, LabelledLines } from '../shared/diagnostic-blocks.js';
-import { inWords } from '../shared/text.js';
 import { unsafeCount } from './first-sentence.js';
 import { reasonText } from './stored-texts.js';
 

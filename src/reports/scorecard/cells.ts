@@ -1,5 +1,6 @@
 /** Chooses the term for each cell of the scorecard, and builds the explanation that a click on the cell shows. */
 import { withFullStop } from '../../base/command-line.js';
+import { countOf } from '../../base/words.js';
 import { ruleTexts } from '../../contract/finding-names.js';
 import type { FaultOutcome } from '../../contract/index.js';
 import { isGood, isOpen, type ScorecardCell } from '../../scorecard/cell.js';
@@ -8,7 +9,6 @@ import { eventOf, fullTitleOf, type ScorecardEvent } from '../../scorecard/event
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { fencingAdvice } from '../shared/advice.js';
 import type { Cell } from '../shared/page.js';
-import { countOf } from '../shared/text.js';
 import { reasonText, resultOfWords } from './stored-texts.js';
 import { cellOf, definitionOf, outcomeLabels, type Result, type Term } from './vocabulary.js';
 

@@ -1,11 +1,12 @@
 /** Builds the scorecard's tables, with a row for each fault and a column for each lock. */
 import { painter } from '../../base/terminal-text.js';
 import { formatSettingMs, formatUs } from '../../base/units.js';
+import { countOf, inWords } from '../../base/words.js';
 import { deathCellOf, events, isQuorum, type ScorecardEvent } from '../../scorecard/events.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { layOut } from '../shared/grid.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { capitalised, countOf, groupBy, inWords } from '../shared/text.js';
+import { capitalised, groupBy } from '../shared/text.js';
 import { cellFor, resultIn } from './cells.js';
 import { legendOf } from './vocabulary.js';
 

@@ -1,10 +1,11 @@
 /** Summarises a comparison of locks: how many were unsafe, and under which faults they differ. */
+import { countOf, inWords, plural } from '../../base/words.js';
 import { isOpen } from '../../scorecard/cell.js';
 import { untestedOf } from '../../scorecard/choice.js';
 import type { RowName } from '../../scorecard/event-names.js';
 import { events, fullTitleOf, type ScorecardEvent } from '../../scorecard/events.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
-import { capitalised, countOf, inWords, plural } from '../shared/text.js';
+import { capitalised } from '../shared/text.js';
 import { resultOf } from './cells.js';
 import { isUnsafe } from './vocabulary.js';
 

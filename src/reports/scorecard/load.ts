@@ -1,5 +1,6 @@
 /** Builds the part of the scorecard that says whether each lock can handle the user's load (`--rate`, `--hold`). */
 import { formatCount, formatNumber, formatPercent, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
+import { countOf, inWords } from '../../base/words.js';
 import type { Load } from '../../contract/index.js';
 import { holdOption } from '../../rules/hold.js';
 import { hottestShare } from '../../rules/keys.js';
@@ -8,7 +9,6 @@ import { usualWaitMs, type LoadResult, type Tuning } from '../../scorecard/load.
 import type { ScorecardRow } from '../../scorecard/row.js';
 import type { LabelledLine } from '../shared/diagnostic-blocks.js';
 import { numberCell, type Block, type Cell, type Table } from '../shared/page.js';
-import { countOf, inWords } from '../shared/text.js';
 import { reasonText } from './stored-texts.js';
 
 /** With a longer TTL than this in ms, a crash blocks a key for so long that renewal is better. */

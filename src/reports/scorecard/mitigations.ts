@@ -1,9 +1,10 @@
 /** Lists each tested mitigation once, with the locks that it helped, what it prevents, and what it costs. */
+import { inWords } from '../../base/words.js';
 import { appliesTo, hasHelped } from '../../scorecard/mitigations.js';
 import type { Mitigation, ScorecardRow } from '../../scorecard/row.js';
 import { postgresCondition, postgresConditionDocs } from '../shared/advice.js';
 import type { LabelledLine, LabelledLines } from '../shared/diagnostic-blocks.js';
-import { groupBy, inWords } from '../shared/text.js';
+import { groupBy } from '../shared/text.js';
 
 interface Tried {
   readonly row: ScorecardRow;

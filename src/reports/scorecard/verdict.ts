@@ -3,6 +3,7 @@
  * of built-in locks always exits with 0, and gets a summary instead, because PASS would read as "these locks are safe".
  */
 import { withFullStop } from '../../base/command-line.js';
+import { countOf, inWords } from '../../base/words.js';
 import { exitCodes } from '../../contract/index.js';
 import { isOpen } from '../../scorecard/cell.js';
 import { cellsWorseThanSingle, choose } from '../../scorecard/choice.js';
@@ -12,7 +13,6 @@ import type { Scorecard } from '../../scorecard/scorecard.js';
 import { graveNotes, untestedText, warningsOf } from '../shared/lock-findings.js';
 import type { Page } from '../shared/page.js';
 import { statusOf, type StatusParts } from '../shared/status.js';
-import { countOf, inWords } from '../shared/text.js';
 import { resultOf } from './cells.js';
 import { designAnswer, unsafeCount } from './first-sentence.js';
 import { carryText, impossibleTexts } from './load.js';

@@ -1,9 +1,9 @@
 /** The table that every form of `compare` prints: both versions side by side, grouped by how they were measured. */
 import { formatFigure, formatNumber } from '../../base/units.js';
+import { countOf } from '../../base/words.js';
 import type { CostKind, MetricUnit } from '../../contract/index.js';
 import { acceptedLimit } from '../../rules/limits.js';
 import type { Cell, Column, Table } from './page.js';
-import { countOf } from './text.js';
 
 export const notCounted = 'not counted';
 

@@ -1,9 +1,9 @@
 /** Says which faults the simulation of a lock has injected, and which it has not. */
 import { formatCount } from '../../base/units.js';
+import { countOf, inWords } from '../../base/words.js';
 import type { Coverage } from '../../contract/index.js';
 import { faultKinds } from '../../verify/test-cases/faults.js';
 import type { LabelledLine } from './diagnostic-blocks.js';
-import { countOf, inWords } from './text.js';
 
 const topologies: Readonly<Record<string, string>> = {
   sentinel: 'failovers (benchmark with --topology replicated --fault failover)',

@@ -1,11 +1,11 @@
 /** Builds the diagnostic for a finding of a lock or an application test. */
 import { documentPath } from '../../base/documents.js';
 import { shellQuoted } from '../../base/shell-text.js';
+import { inWords } from '../../base/words.js';
 import { isBugName, noteNames } from '../../contract/finding-names.js';
 import type { Coverage, LockFinding, TestCaseTrace } from '../../contract/index.js';
 import type { Diagnostic, LabelledLine } from './diagnostic-blocks.js';
 import { findingSentence, fixText, replayOf } from './lock-findings.js';
-import { inWords } from './text.js';
 import { lanesOf, traceBlock } from './trace.js';
 
 export interface DiagnosticOptions {

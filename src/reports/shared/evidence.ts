@@ -1,3 +1,4 @@
+import { inWords, plural } from '../../base/words.js';
 import type {
   CountName,
   Evidence,
@@ -13,7 +14,6 @@ import type {
 import { formatCount } from '../../base/units.js';
 import { bugText, untestedText } from './lock-findings.js';
 import type { EvidenceItem } from './page.js';
-import { inWords, plural } from './text.js';
 
 /** Returns text such as `+1.234567 s`: the time since the start of the measurement. */
 export function formatMoment(ms: number): string {

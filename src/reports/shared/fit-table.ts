@@ -1,6 +1,7 @@
 /** Adapts a table with long texts or many rows to a terminal. */
+import { countOf } from '../../base/words.js';
 import type { Table } from './page.js';
-import { countOf, wrap } from './text.js';
+import { wrap } from './text.js';
 import { stringWidth } from './width.js';
 
 const gap = 2;

@@ -1,4 +1,5 @@
 /** Describes how a cost of a lock scales with keys, waiters or latency, and why. */
+import { inWords } from '../../base/words.js';
 import {
   growthKinds,
   largeSizes,
@@ -10,7 +11,6 @@ import {
 import { formatCount, formatUs } from '../../base/units.js';
 import type { RepeatedCommand } from '../../contract/costs.js';
 import { originText } from './lock-findings.js';
-import { inWords } from './text.js';
 
 export function growthValue(name: GrowthName, value: number): string {
   if (growthKinds[name].unit === 'us') return formatUs(value);

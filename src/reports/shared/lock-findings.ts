@@ -1,4 +1,5 @@
 /** Formats the findings about a lock as sentences. Shows a fix only if a replay has proven it. */
+import { inWords } from '../../base/words.js';
 import { isReportedWarning } from '../../rules/lock-warnings.js';
 import { basename } from 'node:path';
 import type { Leak, Origin, LockFinding, LockFindingName, LockTest, LockTestPart } from '../../contract/index.js';
@@ -6,7 +7,6 @@ import { commandLine } from '../../base/command-line.js';
 import { formatCount, formatLease } from '../../base/units.js';
 import { serverUseText } from '../../user-code/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
-import { inWords } from './text.js';
 import type { BackendName, TopologyKind } from '../../contract/index.js';
 import { postgresCondition, postgresConditionDocs } from './advice.js';
 import { coverageText } from './coverage.js';

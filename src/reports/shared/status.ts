@@ -1,8 +1,8 @@
 /** The first line of a report that passes or fails. Its verdict comes from the exit code, so the two always agree. */
+import { plural } from '../../base/words.js';
 import { exitCodes, type RunStatus } from '../../contract/index.js';
 import { statusOfExitCode } from '../../measure/metrics/status.js';
 import { formatCount } from '../../base/units.js';
-import { plural } from './text.js';
 
 export interface Status {
   readonly verdict: 'PASS' | 'WARN (exit 0)' | 'FAIL' | 'INCONCLUSIVE' | 'INCONCLUSIVE (exit 0)';

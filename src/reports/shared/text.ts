@@ -2,8 +2,6 @@ import { printable } from '../../base/terminal-text.js';
 import { splitAtCommand } from '../../base/command-line.js';
 import { stringWidth } from './width.js';
 
-export { countOf, inWords, plural, rangeText } from '../../base/words.js';
-
 /**
  * Wraps text to `width` characters. A shell command at the end of the text gets its own line and is never wrapped.
  * @param first Prefix of the first line

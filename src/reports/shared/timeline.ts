@@ -1,8 +1,8 @@
+import { plural } from '../../base/words.js';
 import type { FaultRecord, SeriesPoint } from '../../contract/index.js';
 import { formatCount, formatRate, formatSettingMs } from '../../base/units.js';
 import type { TextStyle } from '../../base/terminal-text.js';
 import type { Timeline } from './page.js';
-import { plural } from './text.js';
 import { sum } from '../../base/sum.js';
 
 export interface DrawnLine {

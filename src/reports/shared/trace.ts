@@ -1,7 +1,7 @@
 /** Turns the recorded events of a test case into a trace block. */
+import { countOf } from '../../base/words.js';
 import type { Scene, SceneTone, TestCaseTrace, TraceEvent } from '../../contract/index.js';
 import type { Lanes, Trace } from './diagnostic-blocks.js';
-import { countOf } from './text.js';
 
 const timeOf = ({ atMs }: TraceEvent): string => `${(atMs / 1000).toFixed(3)}s`;
 

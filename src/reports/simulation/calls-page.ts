@@ -1,6 +1,7 @@
 /** Builds the report of an application test: the verdict, a diagnostic per finding, and the coverage. */
 import { documentPath } from '../../base/documents.js';
 import { formatCount } from '../../base/units.js';
+import { countOf, inWords } from '../../base/words.js';
 import {
   exitCodes,
   type CallsCoverage,
@@ -14,7 +15,6 @@ import { diagnosticOf, sourceOf } from '../shared/diagnostic.js';
 import { laneLines } from '../shared/lanes.js';
 import { type Block, type Page, type JunitCase } from '../shared/page.js';
 import { statusOf, type Status } from '../shared/status.js';
-import { countOf, inWords } from '../shared/text.js';
 import { lanesOf } from '../shared/trace.js';
 import { commonFields, messageOf, simulationExitCode, versionsText } from './common.js';
 import { skippedParts, unfinishedLabels } from '../../verify/calls/skipped-parts.js';

@@ -1,8 +1,8 @@
 /** The parts of a simulation's report that locks and application tests share. */
 import { backends } from '../../backends/registry.js';
+import { countOf } from '../../base/words.js';
 import { exitCodes, type Simulation } from '../../contract/index.js';
 import type { Page, JunitCase } from '../shared/page.js';
-import { countOf } from '../shared/text.js';
 import table from '../table.js';
 
 /** Returns the exit code of a simulation that was not interrupted. */

@@ -1,4 +1,5 @@
 /** Builds the report of `lockbench simulate` for a lock: the verdict, a diagnostic per finding, and the coverage. */
+import { countOf } from '../../base/words.js';
 import { isBugName } from '../../contract/finding-names.js';
 import { exitCodes, type LockFinding, type Simulation } from '../../contract/index.js';
 import { formatCount } from '../../base/units.js';
@@ -9,7 +10,6 @@ import { explainsTtl, graveNotes, lockFindingText, warningsOf } from '../shared/
 import { type Block, type Page } from '../shared/page.js';
 import { statusOf, type Status } from '../shared/status.js';
 import { testedOnText } from '../shared/tested-on.js';
-import { countOf } from '../shared/text.js';
 import { traceBlock } from '../shared/trace.js';
 import { commonFields, messageOf, simulationExitCode, versionsText } from './common.js';
 import { withFullStop } from '../../base/command-line.js';

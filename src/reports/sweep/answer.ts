@@ -1,5 +1,6 @@
 /** The answer of a sweep: the values that passed, or those with the lowest p99 and the highest throughput. */
 import { formatRate, formatUs } from '../../base/units.js';
+import { countOf, inWords } from '../../base/words.js';
 import { type RunResult, type RunStatus } from '../../contract/index.js';
 import { rankedTails } from '../../measure/metrics/tail.js';
 import { settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
@@ -8,7 +9,7 @@ import { briefTroubleOf, troubleText } from '../benchmark/exit-line.js';
 import { metricCell } from '../benchmark/main-table.js';
 import { hasPassed, throughputOf } from '../benchmark/run-facts.js';
 import { unrankedTexts } from '../benchmark/speed.js';
-import { capitalised, countOf, groupBy, inWords } from '../shared/text.js';
+import { capitalised, groupBy } from '../shared/text.js';
 import { measuredLocks, resultsOf, type Measured } from './measured.js';
 import { appsRanking } from '../benchmark/apps-ranking.js';
 import { hasGoal, assessValue } from './results.js';

@@ -1,6 +1,7 @@
 /**
  * Builds the report for a sweep. Its table has a row for each combination of option values.
  */
+import { inWords, plural } from '../../base/words.js';
 import { assessResult } from '../../measure/metrics/status.js';
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
@@ -12,7 +13,6 @@ import { loadTexts, safetyCaveats, titleOf } from '../benchmark/overview.js';
 import { runPage } from '../benchmark/page.js';
 import { noted } from '../shared/first-screen.js';
 import type { Page } from '../shared/page.js';
-import { inWords, plural } from '../shared/text.js';
 import { trendsOf } from './curves.js';
 import { measuredLocks, resultsOf, withSettings } from './measured.js';
 import { missingRunSuites } from './missing-runs.js';

@@ -1,4 +1,5 @@
 /** Writes the sentences of a report that say how many requests per second a lock can handle. */
+import { inWords } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { formatCount, formatNumber } from '../../base/units.js';
 import { overloadOfRun, startedOnTime } from '../../measure/metrics/run-validity.js';
@@ -7,7 +8,6 @@ import type { Sweep } from '../../measure/sweeps/sweep.js';
 import { keyLimitOf } from '../../measure/metrics/capacity.js';
 import { overloadTexts, clientLimitText } from '../benchmark/diagnosis.js';
 import { thresholdText } from '../benchmark/facts.js';
-import { inWords } from '../shared/text.js';
 import { measuredLocks } from './measured.js';
 
 function rateText({ load }: RunResult): string {

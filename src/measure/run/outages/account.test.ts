@@ -39,6 +39,7 @@ const defaults = {
   round: {} as Partial<Round>,
   failover: undefined as FailoverRecords | undefined,
   service: emptyHistogram(),
+  acquire: emptyHistogram(),
   isOpen: false,
 };
 
@@ -57,7 +58,7 @@ function account(changes: Partial<typeof defaults> = {}) {
   ];
   const measured = { reports, faults: given.faults, failover: given.failover };
   const before = { round: 2, history, grantsInWindow: 100, series: series([30, 70]), ...given.round } as Round;
-  const histograms = { service: given.service, wait: histogramOf([100, 1]) } as Histograms;
+  const histograms = { service: given.service, acquire: given.acquire, wait: histogramOf([100, 1]) } as Histograms;
   const round = withOutages(before, { spec, measured } as unknown as MeasuredRound, gaps, histograms);
   return { ...round, totalWaitMs: Math.round(exactSumNs(histograms.wait) / 1e6) };
 }
@@ -69,6 +70,12 @@ describe('the outages of a round', () => {
     expect(round.outages).toEqual([outage(1000, 3000), outage(5000, 8000)]);
     expect(round).toMatchObject({ round: 2, grantsInWindow: 100, history: { counters: { grants: 2 } } });
     expect(round).not.toHaveProperty('course');
+  });
+
+  it('do not depend on how long every request waited behind long jobs', () => {
+    const service = histogramOf([5, 3000]);
+    expect(account({ service }).outages).toEqual([]);
+    expect(account({ service, acquire: histogramOf([5, 1]) }).outages).toEqual([outage(1000, 3000)]);
   });
 
   it('are stored up to a limit, but all of them get their unsent requests', () => {

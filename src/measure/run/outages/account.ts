@@ -13,6 +13,12 @@ import { correctionOf, type Correction } from './unsent.js';
 import { evaluateFailover } from '../failover/recovery-verdict.js';
 import { subjectOf } from '../../../rules/subject.js';
 
+/** Returns how long a normal reply takes. With long jobs, every request may have waited, but its last attempt has not. */
+function quickReplyMs({ service, acquire }: Pick<Histograms, 'service' | 'acquire'>, quantile: number): number {
+  const times = [service, acquire].flatMap((histogram) => quantileNs(histogram, quantile) ?? []);
+  return times.length === 0 ? 0 : Math.min(...times) / 1e6;
+}
+
 /** @param histograms Receives the added waits. */
 export function withOutages(
   round: Round,
@@ -24,8 +30,7 @@ export function withOutages(
   const { plan, strategy, shape } = spec;
   const { course, history } = round;
   const silences = course?.outages.filter(({ silentServers }) => silentServers.length > 0) ?? [];
-  const quickNs = quantileNs(histograms.service, subjectOf(strategy).quickQuantile);
-  const quickMs = round.grantsInWindow === 0 ? 0 : (quickNs ?? 0) / 1e6;
+  const quickMs = round.grantsInWindow === 0 ? 0 : quickReplyMs(histograms, subjectOf(strategy).quickQuantile);
   const failures = measured.reports.flatMap((report) => report.failures);
   const isPlannedSwitch = plan.faults.every(
     ({ options }) => options['how'] === 'command' || options['how'] === 'planned',
