@@ -25,7 +25,7 @@ export function optionChanges(baseline: RunResult, candidate: RunResult): readon
   const [before, now] = [optionsOf(baseline), optionsOf(candidate)];
   const textOf = (value: Settings[string]): string => String(value ?? '') || 'none';
   return Object.keys(now)
-    .filter((option) => option in before)
+    .filter((option) => option in before && (option !== '--holder' || baseline.holder !== candidate.holder))
     .map((option) => ({ option, baseline: textOf(before[option]), candidate: textOf(now[option]) }))
     .filter((one) => one.baseline !== one.candidate);
 }

@@ -77,7 +77,7 @@ describe('a threshold', () => {
     ['jain', { fairness: { jain: null, starved: 0 } }, 'no client acquired the lock'],
   ])('on %s counts as failed if there is no value', (metric, changes, words) => {
     for (const operator of ['<', '>=', '!='] as const) {
-      const { observed, ok, why } = evaluated(threshold(metric, operator, 1), run('a', changes));
+      const { observed, ok, why } = evaluated(threshold(metric, operator, 600), run('a', changes));
       expect([observed, ok]).toEqual([null, false]);
       expect(why).toContain(words);
     }

@@ -159,7 +159,9 @@ async function record(context: BenchmarkContext, written: WrittenRound, round: n
     index,
     historyFile: chunkFile(historyFolder, index),
   }));
-  const workers = await Promise.all(tasks.map((task) => openWorkerContext(task as never, {} as never, () => Infinity)));
+  const workers = await Promise.all(
+    tasks.map((task) => openWorkerContext(task as never, { session: {} } as never, () => Infinity)),
+  );
   const steps = written.requests.flatMap((request) => stepsOf(request, workers[request.worker]));
   for (const [ms, action] of steps.sort(([one], [other]) => one - other)) atMs(ms, action);
   const reports = await Promise.all(workers.map((worker, at) => reportOf(worker, written.reports?.[at])));

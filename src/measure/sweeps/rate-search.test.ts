@@ -70,7 +70,8 @@ describe('the search for the highest rate', () => {
     const slow = await search({ single: 0 }, 'response.max<10ms');
     expect(slow.answer).toMatch(/^single: no measured rate meets response\.max<10ms\. At 1\/s, response\.max was/);
     expect(slow.sweep.exitCode).toBe(exitCodes.threshold);
-    expect((await search({ single: 90 }, 'response.p99<1ms')).answer).toContain('Use a longer --duration');
+    expect((await search({ single: 90 }, 'response.p99<1ms')).answer).toContain('was at least 1.00ms (the p50');
+    expect((await search({ single: 90 }, 'response.p999<10ms')).answer).toContain('Use a longer --duration');
   });
 
   it('accepts a rate with too few samples for a p99, if the maximum meets the limit', async () => {

@@ -1,6 +1,5 @@
 /** Tests how a client treats its lease, and what it reports to faults and to the trace. */
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import * as watch from './watch.js';
+import { describe, expect, it, vi } from 'vitest';
 import { delay, nowMs } from '../../base/clock.js';
 import type { ExtendOutcome, Grant, Workload } from '../../contract/index.js';
 import {
@@ -44,9 +43,8 @@ describe('a lease that ends during the work', () => {
     [false, 305, ['measured', 'releasedLate', 'tooLong']],
     [true, 300, ['measured', 'releasedLate']],
   ])('and is shorter than the TTL stops a job only after a stall: %s', async (hasStalled, leave, flags) => {
-    const spy = vi.spyOn(watch, 'mayHaveStalledSince').mockReturnValue(hasStalled);
-    onTestFinished(() => spy.mockRestore());
-    const { rows } = await runClient({ plan: { holder: 'auto', holdMs: 95 } });
+    const spy = vi.fn<(ms: number) => boolean>(() => hasStalled);
+    const { rows } = await runClient({ plan: { holder: 'auto', holdMs: 95 }, mayHaveStalledSince: spy });
     expect(spy).toHaveBeenCalledWith(200);
     expect(rows).toMatchObject([{ leave, flags }]);
   });
@@ -148,7 +146,7 @@ describe('extensions', () => {
 
   it.each([true, false])('mark a lease that expires as lost (with a trace: %s)', async (isTraced) => {
     const { rows, trace } = await runClient({ plan: { ...plan, holder: 'naive' }, isTraced });
-    expect(rows).toMatchObject([{ flags: ['measured', 'lost', 'releasedLate'] }]);
+    expect(rows).toMatchObject([{ flags: ['measured', 'lost', 'releasedLate', 'tooLong'] }]);
     expect(trace.includes('303 2 token lease over')).toBe(isTraced);
   });
 });

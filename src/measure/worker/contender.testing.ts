@@ -99,11 +99,11 @@ export async function openRecords(settings: Partial<Plan> = {}, lock: Partial<St
     plan,
     shared,
     index: 0,
-    strategy: { options: {}, ...lock },
+    strategy: { options: {}, claims: {}, ...lock },
     historyFile: null,
     resource: null,
   } as never;
-  const parts = { resource: await openResource(task, () => {}), recorder: null, cancel: noCancel };
+  const parts = { resource: await openResource(task, () => {}), recorder: null, cancel: noCancel, session: {} };
   const opened = await openWorkerContext(task, parts as never, () => Infinity);
   const rows: ReturnType<typeof readableRow>[] = [];
   const writer = { ...opened.writer, add: (row: Row) => void rows.push(readableRow(row)) };
@@ -150,6 +150,7 @@ export interface Scenario extends Partial<Pick<LockSession, 'acquire' | 'release
   readonly resource?: Partial<WorkerResource>;
   readonly triggers?: Pick<Triggers, 'active' | 'sent' | 'granted' | 'watch' | 'ended'>;
   readonly isTraced?: boolean;
+  readonly mayHaveStalledSince?: (ms: number) => boolean;
   /** Actions of the test, by their time. */
   readonly at?: Readonly<Record<number, (running: RunningClient) => unknown>>;
 }
@@ -216,6 +217,7 @@ export async function runClient(scenario: Scenario = {}) {
     },
     workload: { section: listed('work', scenario.section ?? holdAndUpdate) },
     nextJobMs: scenario.nextJobMs ?? null,
+    mayHaveStalledSince: scenario.mayHaveStalledSince ?? (() => false),
     resource: { ...records.context.resource, ...scenario.resource },
     triggers: scenario.triggers ?? { active: false },
     recorder: scenario.isTraced === true ? recorder : null,

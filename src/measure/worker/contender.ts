@@ -21,7 +21,6 @@ import { recordNs } from '../record/histogram.js';
 import { liveIndex, windowIndex } from '../record/shared.js';
 import { LeaseGuard } from './guard.js';
 import { fitOf, type JobFit } from './job-fit.js';
-import { mayHaveStalledSince } from './watch.js';
 import { ContenderLog } from './contender-log.js';
 import type { ContenderResource, WorkerContext } from './worker-context.js';
 import type { ReleaseKind } from './tally.js';
@@ -238,7 +237,7 @@ export class Contender {
   #stopRuleOf(fit: JobFit): () => boolean {
     const { holder } = this.context.plan;
     if (holder !== 'auto') return holder === 'guarded' ? always : never;
-    if (fit === 'depends on the lock') return () => mayHaveStalledSince(this.#leaseSinceMs);
+    if (fit === 'depends on the lock') return () => this.context.mayHaveStalledSince(this.#leaseSinceMs);
     return fit === 'fits' ? always : never;
   }
 
@@ -246,7 +245,7 @@ export class Contender {
     if (fit === 'fits') return false;
     const hasOutlasted = nowMs() >= guard.untilMs;
     if (fit === 'too long') return hasOutlasted || this.context.cancel.cancelled;
-    return hasOutlasted && !mayHaveStalledSince(this.#leaseSinceMs);
+    return hasOutlasted && !this.context.mayHaveStalledSince(this.#leaseSinceMs);
   }
 
   #resourceFor(section: Section): Resource {

@@ -31,6 +31,7 @@ import { MemoryResource } from '../workloads/resource/memory.js';
 import { connectResource } from '../workloads/resource/client.js';
 import type { CallMix } from '../calls/mix.js';
 import type { WorkerPlan } from '../../rules/round-plan.js';
+import { mayHaveStalledSince } from './watch.js';
 
 export interface WorkerContext {
   readonly plan: WorkerPlan;
@@ -58,6 +59,7 @@ export interface WorkerContext {
   readonly maxExtensions: number;
   /** The time in ms that renewals can add to a lease. */
   readonly renewedMs: number;
+  readonly mayHaveStalledSince: (ms: number) => boolean;
   /** Signals that the run ends. Clients then start no new operations. */
   readonly ending: Cancel;
   /** Signals that clients must stop waiting for the lock, and end their work inside the lock early. */
@@ -103,6 +105,7 @@ export async function openWorkerContext(
     cancel,
     wasAnsweredSince: parts.wasAnsweredSince,
     hasLostServersSince: parts.hasLostServersSince,
+    mayHaveStalledSince,
     keyUsers: keyUsersOf(task),
     nameOf: keyNames(plan.keyPrefix),
     nextJobMs: plan.holdSpread === undefined ? null : () => jobMsAt(plan, random()),

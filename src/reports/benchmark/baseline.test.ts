@@ -45,7 +45,7 @@ it('checks the counts of a stored run, and only shows its times', () => {
     'throughput | 3,120/s | 800/s',
   ]);
   expect(remarksOf(page.blocks[0])).toEqual([
-    expect.stringContaining('--nodes'),
+    'Tested on one Redis server.',
     'The timings above were not compared, because separate runs differ by chance.',
   ]);
   expect(page.suites[0].cases.filter(({ outcome }) => outcome !== 'passed')).toMatchObject([

@@ -79,12 +79,9 @@ describe('the reason for an outage', () => {
     [down(replicated, { effective: false })],
     [{ ...control(1), ...crashed, keys: 2, faults: [kill()], ...stuck }],
     [run('a', { keys: 2 })],
+    [run('a', { ...crashed, keys: 2 })],
     [
-      run('a', { ...crashed, keys: 2 }),
-      'a: the key of a crashed holder stays locked until its lease or session expires. That does not count as an outage while other keys work.',
-    ],
-    [
-      run('a', { ...crashed, keys: 2, claims: { ...claims, expires: false } }),
+      down({ ...crashed, keys: 2, claims: { ...claims, expires: false } }),
       'a: the key of a crashed holder stays locked, because this lock never expires.',
     ],
   ])('is given only if the run proves it (case %#)', (given, ...texts) => {

@@ -66,8 +66,8 @@ it.each<[RunResult, ...string[]]>([
   ],
   [hit('a', 4000, { ...crashed, keys: 2 }), 'until its TTL of 2s expires'],
   [hit('a', null, crashed)],
-  [hit('a', null, { ...crashed, keys: 2 }), 'not count as an outage while other keys work'],
-  [hit('a', null, { ...crashed, keys: 2, claims: { ...fine.claims, expires: false } }), 'never expires'],
+  [hit('a', null, { ...crashed, keys: 2 })],
+  [hit('a', 4000, { ...crashed, keys: 2, claims: { ...fine.claims, expires: false } }), 'never expires'],
   [
     hit('a', 2250, { ...etcd, timerMs: 250 }),
     'The outage includes the failure detection timeout: a 250ms (default 1s).',
