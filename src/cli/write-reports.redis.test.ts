@@ -71,7 +71,7 @@ describe('bench conform', () => {
     expect(ended.out).toMatch(/^::notice title=lockbench%3A single on ioredis%2C one server::1 pass/);
     // With --format github, the annotations are on standard output, so they must not appear again on standard error.
     expect(ended.err).not.toContain('::notice');
-    expect((JSON.parse(read('out/c.json')) as ConformDocument).exitCode).toBe(0);
+    expect((JSON.parse(read('out/c.json')) as ConformDocument).exitCode).toBe(3);
     const [suite] = parseXml(read('out/junit.xml')).children;
     expect(suite.attributes).toMatchObject({ name: 'single on ioredis, one server', tests: '1', failures: '0' });
     expect(read('gh/summary.md')).toBe(`before\n${read('out/c.md')}\n`);

@@ -57,7 +57,7 @@ it('a new row in the table of metrics is enough for the summary, thresholds and 
 
   const page = runPage(stored);
   const [names, values] = printed(csv, page).split('\r\n');
-  expect([names.split(',').at(-1), values.split(',').at(-1)]).toEqual(['releases', String(count)]);
+  expect(values.split(',')[names.split(',').indexOf('releases')]).toBe(String(count));
   const shown = formatCount(count);
   const [head, row] = /^strategy .* releases\b.*\n.*$/m.exec(printed(table, page, 200))![0].split('\n');
   expect(row.slice(0, head.indexOf('releases') + 'releases'.length)).toMatch(new RegExp(` ${shown}$`));

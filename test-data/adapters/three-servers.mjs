@@ -1,4 +1,4 @@
-// Expects three servers. Without --nodes 3, all its clients reach the same one, and it never gets a majority.
+// Expects three servers. With --nodes 1, all its clients reach the same one, and it never gets a majority.
 import { randomUUID } from 'node:crypto';
 import Redis from 'ioredis';
 

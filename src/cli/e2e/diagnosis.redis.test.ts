@@ -46,7 +46,7 @@ it('names the write that makes a release throw, and no fix that leaves the throw
 });
 
 it('suggests --nodes if the lock takes one server for three', async () => {
-  const { code, err } = await bench(['simulate', adapter('three-servers')]).ended;
+  const { code, err } = await bench(['simulate', adapter('three-servers'), '--nodes', '1']).ended;
   expect(code).toBe(2);
   expect(err).toMatch(/SET the-lock .* → OK.*\n.*SET the-lock .* → nil[^]*add --nodes 3/);
 });
