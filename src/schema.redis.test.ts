@@ -194,7 +194,7 @@ describe('the output of a comparison', () => {
       const [written] = runFolders(room)
         .map((run) => join(run, 'compare.json'))
         .filter(existsSync);
-      expect(JSON.parse(readFileSync(written, 'utf8'))).toEqual(document);
+      expect(JSON.parse(readFileSync(written, 'utf8'))).toEqual({ ...document, assessment: undefined });
       const earlier = releasedDocument('1661b1c/results/calibration/compare.json');
       expect(lostCurrentFields(earlier, document)).toEqual([]);
       const [{ pairs, totals }] = document.generations.filter((one) => one.pairs.length > 0);
@@ -212,7 +212,7 @@ describe('the output of a comparison', () => {
   it('matches its schema if the comparison is not valid', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     writeFileSync(join(room, 'tired.mjs'), tired);
-    const args = 'compare --baseline ./tired.mjs --candidate setnx --budget 10s --format json --quiet'.split(' ');
+    const args = 'compare --baseline ./tired.mjs --candidate single --budget 10s --format json --quiet'.split(' ');
     const { code, out, err } = await bench(args, { room }).ended;
     expect(code, err).toBe(6);
     const document = JSON.parse(out) as CompareDocument;

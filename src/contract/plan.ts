@@ -150,6 +150,10 @@ export interface Measurement {
   readonly windows: number;
   /** Further rounds are added until each lock has this many samples for a threshold. Default: 0 */
   readonly leastSamples?: number;
+  /** Only for the one long round of a load that mostly waits: the time in ms in which its queue forms. */
+  readonly queueWarmupMs?: number;
+  /** True if all locks have this round at the same time, each on its own servers. Default: they take turns */
+  readonly isConcurrent?: true;
   /** Number of sets of workers that measure this phase. */
   readonly generations: number;
   readonly settings: Partial<

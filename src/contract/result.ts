@@ -104,6 +104,16 @@ export interface Resources {
   readonly pacerCpuRatio: number | null;
 }
 
+/** A part of a long round. A request belongs to the block in which it was due. */
+export interface TimeBlock {
+  readonly throughputHz: number;
+  readonly requests: number;
+  /** Number of the requests that gave up or failed. */
+  readonly failed: number;
+  /** These only show the variation, so they need no least number of samples. Null without requests. */
+  readonly waitUs: Readonly<Record<'mean' | 'p50' | 'p90' | 'p99' | 'max', number>> | null;
+}
+
 export interface RepeatResult {
   readonly round: number;
   readonly throughputHz: number;
@@ -111,6 +121,8 @@ export interface RepeatResult {
   readonly waitUs: LatencySummary;
   readonly acquireUs: LatencySummary;
   readonly violations: number;
+  /** Only for the long round of a load that mostly waits. */
+  readonly blocks?: readonly TimeBlock[];
 }
 
 export interface FreeKey {
@@ -392,6 +404,8 @@ export interface RunResult extends Hold {
   readonly joinedSeries?: readonly SeriesPoint[];
   readonly seriesRound: number;
   readonly repeats: readonly RepeatResult[];
+  /** True if the other locks of this run were measured at the same time, on servers of their own. Default: false */
+  readonly isConcurrent?: true;
   /** Throughput and latency without contention. Null if they were not measured. */
   readonly freeKey: FreeKey | null;
   /**

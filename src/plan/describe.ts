@@ -25,6 +25,7 @@ export function describePlan(plan: Plan): string[] {
     ...(plan.extendEveryMs === null
       ? []
       : [`holders renew their lease every ${formatSettingMs(plan.extendEveryMs)}, at most ${extensionLimits(plan)}`]),
+    ...longRoundLines(plan),
     ...(plan.faults.length > 0 ? [`faults: ${plan.faults.map(({ text }) => text).join(', ')}`] : []),
     ...(plan.thresholds.length > 0
       ? [
@@ -36,6 +37,14 @@ export function describePlan(plan: Plan): string[] {
       ? [`added latency per server: ${plan.latencyMs.map((ms) => formatSettingMs(ms)).join(', ')}`]
       : []),
   ];
+}
+
+function longRoundLines({ measurements }: Plan): string[] {
+  return measurements.flatMap(({ queueWarmupMs, windowMs, isConcurrent }) => {
+    if (queueWarmupMs === undefined) return [];
+    const round = `this load mostly waits, so it is measured in one round of ${formatSettingMs(windowMs)}`;
+    return isConcurrent ? `${round}, for all locks at the same time, each on its own servers` : round;
+  });
 }
 
 function lockLines(plan: Plan): string[] {

@@ -7,6 +7,7 @@
  */
 import { freeKeySettings } from '../rules/keys.js';
 import type { Measurement, Plan } from '../contract/index.js';
+import { longRoundMs, longRoundOf, mostlyWaits } from '../rules/waiting-load.js';
 import { thresholdTimeMs, withUncontendedSamples } from './threshold-time.js';
 import type { GivenOptions } from './read-options.js';
 import { zonesThinkMs } from '../rules/zones.js';
@@ -72,13 +73,27 @@ function withPhases(plan: Settings, given: GivenOptions): Plan {
   const measured = isDefault
     ? defaultMeasurements(plan, plan.thresholds.length > 0 ? durationMs : null, isDurationFixed)
     : chosenMeasurement({ ...plan, durationMs }, isSteady);
-  const whole = { ...plan, ...measured, durationMs };
+  const inTurns = { ...plan, ...measured, durationMs };
+  const whole = mostlyWaits(plan) ? withLongRound(inTurns, given) : inTurns;
   if (plan.zonesMs !== undefined) {
     const zoned = inZones(whole, Math.max(...plan.zonesMs));
     // The light load with zones would leave the clients cold, and also the JVM of ZooKeeper.
     return given.warmup === undefined ? { ...zoned, steadyLimitMs: steadyLimitOf(durationMs) } : zoned;
   }
   return given.warmup === undefined ? withUsualWarmup(whole, isDefault) : whole;
+}
+
+/** Replaces the turns under contention with one long round. The other phases keep their length. */
+function withLongRound(plan: Plan, given: GivenOptions): Plan {
+  const measurements = plan.measurements.map((one): Measurement => {
+    const { name, settings, windowMs, windows, generations } = one;
+    if (name !== 'hot' && name !== 'chosen') return one;
+    const totalMs = Math.round(windowMs * windows * generations);
+    const round = longRoundOf(plan, given.duration === undefined ? Math.max(totalMs, longRoundMs(plan)) : totalMs);
+    return { name, ...round, ...(given.warmup !== undefined && { queueWarmupMs: given.warmup }), settings };
+  });
+  const [first] = measurements;
+  return { ...plan, measurements, ...(first.name === 'chosen' && { generations: 1, durationMs: first.windowMs }) };
 }
 
 /** The shortest measurement of a free lock with zones, in ms and in round trips. A median needs 20 locks. */

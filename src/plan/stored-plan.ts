@@ -1,5 +1,6 @@
 /** Validates the plan.json of an earlier run like command-line options. Missing fields get their defaults. */
-import { LockbenchError, type Plan, type StrategyPlan } from '../contract/index.js';
+import { LockbenchError, type Plan, type StrategyPlan, type Measurement } from '../contract/index.js';
+import { longestSamplingMs } from '../rules/limits.js';
 import { loadOfPlan } from '../rules/load-options.js';
 import { failureTimerOf } from '../backends/registry.js';
 import { omit } from '../base/omit.js';
@@ -67,7 +68,10 @@ function measurementsOf(
   { measurements, generations, durationMs }: Plan,
   resolved: Plan,
 ): Pick<Plan, 'measurements' | 'generations'> {
-  const share = sum(measurements, (one) => one.windowMs * one.windows * one.generations) / durationMs;
+  // Only the long round of a load that mostly waits can outlast the duration, from which the other phases get their time.
+  const lengthOf = ({ windowMs, queueWarmupMs }: Measurement): number =>
+    queueWarmupMs !== undefined && windowMs <= longestSamplingMs ? Math.min(windowMs, durationMs) : windowMs;
+  const share = sum(measurements, (one) => lengthOf(one) * one.windows * one.generations) / durationMs;
   return share >= leastShare && share <= mostShare
     ? { measurements, generations }
     : { measurements: resolved.measurements, generations: resolved.generations };

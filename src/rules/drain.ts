@@ -7,7 +7,7 @@ export const shortDrainMs = 2000;
 const timeoutMarginMs = 1000;
 const longestDrainMs = 30_000;
 
-type DrainSettings = Pick<Plan, 'waitMs' | 'ttlMs' | 'faults' | 'thresholds'>;
+type DrainSettings = Pick<Plan, 'waitMs' | 'ttlMs' | 'faults' | 'thresholds'> & { readonly isLongRound?: boolean };
 
 export interface Drain {
   readonly limitMs: number;
@@ -16,16 +16,17 @@ export interface Drain {
 }
 
 /**
- * Chooses the drain. For a custom load or a threshold it outlasts `--wait`, because a short run could otherwise never
+ * Chooses the drain. For a custom load, long jobs or a threshold it outlasts `--wait`, because a short run could otherwise never
  * see a timeout. A fault ends with the measurement, so a longer drain would measure healthy servers.
  */
 export function drainOf(
-  { waitMs, ttlMs, faults, thresholds }: DrainSettings,
+  { waitMs, ttlMs, faults, thresholds, isLongRound = false }: DrainSettings,
   measurement: Measurement['name'],
   isComparison = false,
 ): Drain {
   const usualMs = Math.min(shortDrainMs, waitMs + ttlMs);
-  const needsAllRequests = measurement === 'chosen' || (measurement === 'hot' && thresholds.length > 0);
+  const needsAllRequests =
+    measurement === 'chosen' || (measurement === 'hot' && (thresholds.length > 0 || isLongRound));
   if (!needsAllRequests || faults.length > 0 || isComparison) return { limitMs: usualMs, includesWarmup: false };
   return { limitMs: Math.max(usualMs, Math.min(longestDrainMs, waitMs + timeoutMarginMs)), includesWarmup: true };
 }

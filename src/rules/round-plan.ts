@@ -19,12 +19,14 @@ const ofRun = [
 
 /** The settings of one round of one lock. `durationMs` and `warmupMs` are those of that round. */
 export interface RoundPlan extends Omit<Plan, (typeof ofRun)[number]> {
+  /** True for the one long round of a load that mostly waits. Default: false */
+  readonly isLongRound?: boolean;
   /** Keeps a `Plan` from being passed in its place. */
   readonly measurements?: never;
 }
 
 /** Only the main process needs these fields of a round. */
-const ofMainProcess = ['thresholds', 'abortOnFail', 'endsWhenDecided'] as const;
+const ofMainProcess = ['thresholds', 'abortOnFail', 'endsWhenDecided', 'isLongRound'] as const;
 
 /** The settings of a round that a worker gets. */
 export interface WorkerPlan extends Omit<RoundPlan, (typeof ofMainProcess)[number]> {
@@ -46,7 +48,8 @@ export function roundPlanOf(plan: Plan, name: Measurement['name'], { leastTtlMs,
   const phase = plan.measurements.find((one) => one.name === name);
   if (phase === undefined) return whole;
   const base = phase.settings.holdMs === undefined ? whole : omit(whole, 'holdSpread');
-  const own = { ...base, ...phase.settings, fencing, durationMs: phase.windowMs };
+  const length = { durationMs: phase.windowMs, ...(phase.queueWarmupMs !== undefined && { isLongRound: true }) };
+  const own = { ...base, ...phase.settings, fencing, ...length };
   const ttlMs = Math.max(own.ttlMs, leastTtlMs);
   return name === 'free' ? { ...omit(own, 'rampToHz'), ...closedLoop, ttlMs, faults: [] } : { ...own, ttlMs };
 }

@@ -107,7 +107,7 @@ const allMetrics: readonly Metric[] = [
     help: 'successful acquires per second',
     unit: 'hz',
     field: 'throughputHz',
-    ofRounds: medianRate(({ grantsInWindow }) => grantsInWindow),
+    ofRounds: medianRate(jobsIn),
     ofRound: (round) => round.throughputHz,
     of: (run) => rate(run, run.throughputHz),
   },
@@ -117,7 +117,7 @@ const allMetrics: readonly Metric[] = [
     unit: 'hz',
     field: 'handoffHz',
     column: { title: 'handoffs', rank: 6 },
-    ofRounds: medianRate(({ handoffs }) => handoffs),
+    ofRounds: medianRate((round) => (round.handoffs * jobsIn(round)) / Math.max(1, round.grantsInWindow)),
     ofRound: (round) => round.handoffHz,
     of: (run) => rate(run, run.handoffHz),
   },
@@ -263,6 +263,10 @@ export function isLatency(metric: string): boolean {
 
 function rate(run: RunResult, hz: number | null): number | string {
   return hz === null || hasNoRate(run) ? 'no acquire finished within the measured time. Use a longer --duration' : hz;
+}
+
+function jobsIn({ jobsInWindow, grantsInWindow }: Round): number {
+  return jobsInWindow ?? grantsInWindow;
 }
 
 function medianRate(countOf: (round: Round) => number): (rounds: readonly Round[]) => number | null {

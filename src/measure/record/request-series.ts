@@ -34,7 +34,7 @@ export function slotsByPoint(
   return all;
 }
 
-function quantileUs(slots: readonly Slot[], ratio: number): number {
+export function quantileUs(slots: readonly Slot[], ratio: number): number {
   if (ratio === 1) return maxUsOf(slots);
   let left = ratio * requestsIn(slots).asked;
   const buckets = slots.flatMap((slot) => [...slot.buckets]).sort(([a], [b]) => a - b);

@@ -21,6 +21,7 @@ import {
   type Resources,
   type SeriesPoint,
   type ServerLoad,
+  type TimeBlock,
   type WaitBreakdown,
 } from '../../contract/index.js';
 import { mergedHistogram } from './histogram.js';
@@ -57,6 +58,9 @@ export interface Round {
   readonly longestMeasuredJobMs?: number;
   readonly outages: readonly MeasuredOutage[];
   readonly grantsInWindow: number;
+  /** Like `grantsInWindow`, but a job across an edge counts in part. Missing for calls, and if records were lost. */
+  readonly jobsInWindow?: number;
+  readonly blocks?: readonly TimeBlock[];
   /** Number of operations that started during the measurement. Includes delayed operations that were due earlier. */
   readonly startedInWindow: number;
   readonly handoffs: number;

@@ -17,6 +17,11 @@ import { warmupMs } from './steady-state.js';
 import { roundBasisOf, type WorkerSet } from './worker-set.js';
 import { roundPlanOf } from '../../rules/round-plan.js';
 
+export interface RoundOfLock {
+  readonly lock: LockUnderTest;
+  readonly round: MeasuredRound;
+}
+
 /** Shows the throughput of a finished round. A short round ends before the progress line would show it. */
 export function showRate(observer: Observer, round: MeasuredRound): void {
   const { locks, windowMs } = summariseRound(round).result;
@@ -29,7 +34,7 @@ export function showRate(observer: Observer, round: MeasuredRound): void {
  * @param at The index of the lock in `set.locks`.
  * @param turn How many rounds of this phase the lock has had with this set of workers.
  */
-function roundSpecOf(set: WorkerSet, phase: Phase, at: number, turn: number): RoundSpec {
+export function roundSpecOf(set: WorkerSet, phase: Phase, at: number, turn: number): RoundSpec {
   const { plan, repeat, index, store, clock, observer } = set;
   const { strategy, keyPrefix } = set.locks[at];
   const earlierSets = phase.generations * (repeat - 1) + index - (plan.generations - phase.generations);
@@ -60,7 +65,7 @@ export async function* measureInTurns(
   set: WorkerSet,
   phase: Phase,
   isEnough = (): boolean => false,
-): AsyncGenerator<{ readonly lock: LockUnderTest; readonly round: MeasuredRound }> {
+): AsyncGenerator<RoundOfLock> {
   const { plan, locks, signal, clock, random } = set;
   const samples = locks.map(() => 0);
   for (let turn = 0; needsRound(phase, plan.repeat, turn, samples) && !isEnough(); turn += 1)

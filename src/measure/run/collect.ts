@@ -6,11 +6,13 @@ import type { LoggedTally } from '../calls/figures.js';
 import { readConflicts } from '../record/cell.js';
 import type { ChunkSource } from '../record/chunk-places.js';
 import { isUnanswered, sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
+import { slotMsOf } from '../record/request-log.js';
 import { Handoffs, ViolationSeries, OrphanedLocks, OutlastingJobs, LongestJob } from './grant-counts.js';
 import { mergeHistograms, type Histograms, type Round, type RoundData } from '../record/round.js';
 import { controlOf, liveIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import { readHistory } from '../record/read-history.js';
 import type { WorkerReport } from '../worker/protocol.js';
+import { JobCounts } from './job-rate.js';
 import type { MeasuredRound } from './measure.js';
 import { WorkerGaps } from './outages/cut-off.js';
 import { mergeErrors } from './round-summary.js';
@@ -18,6 +20,7 @@ import { Recovery } from '../metrics/recovery.js';
 import type { RoundSpec } from './round-spec.js';
 import { machineRounds } from './machine-results.js';
 import { WorstKeyGaps } from '../../verify/checks/shared/gaps.js';
+import { blockEdgesMs, timeBlocksOf } from './time-blocks.js';
 import { busiestServerShare, resourcesUsed } from './usage.js';
 import { requestsIn } from '../record/request-series.js';
 import { withOutages } from './outages/account.js';
@@ -68,6 +71,7 @@ export function collect(finished: MeasuredRound, afterRun: ServersAfterRun): Col
     ...requestFiguresOf(columns, reports),
     ...starvedRequestsIn(recorded),
     ...jobFiguresOf(spec, scanned, read),
+    ...rateFiguresOf(finished, scanned, read),
     ...clientFiguresOf(finished, columns, scanned),
     ...serverFiguresOf(finished, columns, stored.history.counters.grants),
     errors: mergeErrors(reports),
@@ -131,7 +135,9 @@ function historyFactsOf(
 }
 
 /** Passes every recorded acquire to all analyses. A long run has millions of them, so they are read only once. */
-function scanRows({ spec: { plan, strategy }, shared, measured, series }: MeasuredRound, history: History) {
+function scanRows(finished: MeasuredRound, history: History) {
+  const { spec, shared, measured, series } = finished;
+  const { plan, strategy } = spec;
   const { rows } = history;
   const [openNs, closeNs] = controlOf(shared).window;
   const windowNs = [openNs, closeNs] as const;
@@ -142,6 +148,10 @@ function scanRows({ spec: { plan, strategy }, shared, measured, series }: Measur
     gaps: new GrantGaps(windowNs, stalls, clients),
     workerGaps: new WorkerGaps(windowNs, plan),
     outlasting: new OutlastingJobs(plan.holder),
+    jobs: new JobCounts(
+      edgesMsOf(finished).map((ms) => openNs + ms * 1e6),
+      plan.holdMs,
+    ),
     longestJob: new LongestJob(windowNs),
     blockedKeys: new BlockedKeys(windowNs, { plan, strategy }, measured.faults, history.waits),
     handoffs: new Handoffs(rows.keys, windowNs),
@@ -180,6 +190,23 @@ function requestFiguresOf(columns: Columns, reports: readonly WorkerReport[]) {
       peak: Math.max(0, ...backlogs.map(({ peak }) => peak)),
       dropped: sum(backlogs, ({ dropped }) => dropped),
     },
+  } satisfies Partial<Round>;
+}
+
+function edgesMsOf({ spec: { plan }, shared }: MeasuredRound): readonly number[] {
+  const [openNs, closeNs] = controlOf(shared).window;
+  const windowMs = (closeNs - openNs) / 1e6;
+  return plan.isLongRound === true ? blockEdgesMs(windowMs, slotMsOf(plan)) : [0, windowMs];
+}
+
+function rateFiguresOf(finished: MeasuredRound, { jobs: { jobs } }: Scanned, { lost }: History) {
+  const { spec, measured } = finished;
+  // The jobs of other machines have the times of a central clock, and not those of the measurement.
+  if (!subjectOf(spec.strategy).recordsHolders || lost.length > 0 || spec.plan.machines !== undefined) return {};
+  const logs = measured.reports.flatMap(({ requests }) => requests);
+  return {
+    jobsInWindow: sum(jobs),
+    ...(jobs.length > 1 && { blocks: timeBlocksOf(edgesMsOf(finished), jobs, logs, slotMsOf(spec.plan)) }),
   } satisfies Partial<Round>;
 }
 

@@ -32,7 +32,8 @@ function windowTime(plan: Plan, measurement: Measurement): TimeRange {
   const warmup = exactly((firstMs + (windows - 1) * laterMs) / windows);
   const leastMs = plan.endsWhenDecided === true ? Math.min(windowMs, recoveryLimitMs(plan.ttlMs)) : windowMs;
   const samplingMs = leastSamples === undefined ? 0 : longestSamplingMs / (windows * generations * plan.repeat);
-  const drainMs = name === 'free' ? 0 : drainOf({ ...plan, ...settings }, name).limitMs;
+  const isLongRound = measurement.queueWarmupMs !== undefined;
+  const drainMs = name === 'free' ? 0 : drainOf({ ...plan, ...settings, isLongRound }, name).limitMs;
   // After a fault, the servers must come back, and the last releases can time out.
   const recoveryMs = plan.faults.length > 0 && name !== 'free' ? 2000 : 0;
   return sumOfRanges([switchTime, warmup, [leastMs, Math.max(windowMs, samplingMs)], [0, drainMs + recoveryMs]]);
@@ -54,7 +55,7 @@ export function partsOf(plan: Plan): readonly RunPart[] {
     { name: 'light', count: groups * (free?.generations ?? 0), each: lightLoadTime(plan, runs / groups) },
     ...measurements.map((one) => ({
       name: one.name,
-      count: runs * one.generations * one.windows,
+      count: (one.isConcurrent ? repeat : runs) * one.generations * one.windows,
       each: windowTime(plan, one),
     })),
     // This includes the control run without a lock.

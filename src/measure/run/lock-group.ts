@@ -3,6 +3,7 @@ import { withHeartbeat } from '../../base/heartbeat.js';
 import { seededRandom, shuffled } from '../../base/random.js';
 import type { Plan, StrategyPlan } from '../../contract/index.js';
 import { backendsOfApp } from '../../rules/subject.js';
+import { isConcurrent } from '../../rules/waiting-load.js';
 import { killWorkers, startWorkers, type StartedWorker } from '../worker/start-workers.js';
 import { testApps, type AppTests } from './app-tests.js';
 import type { Rounds } from './conclude.js';
@@ -12,7 +13,7 @@ import { testOwnLocks, withTest, type LockTests } from './own-locks.js';
 import { placeLocks, provisionAll, type LockUnderTest, type ServersInUse } from './servers-in-use.js';
 import { roundPlanOf } from '../../rules/round-plan.js';
 
-/** Locks that take turns on the same servers. */
+/** Locks whose servers run at the same time. */
 export interface LockGroup {
   readonly strategies: readonly StrategyPlan[];
   /** The number of the repetition (`--repeat`) that this group belongs to, starting at 1. */
@@ -83,7 +84,7 @@ export async function startServers(run: Run, group: LockGroup): Promise<StartedG
     signal.throwIfAborted();
     const needed = run.subject.serversText(strategies, run.hosts);
     if (needed !== '') observer.phase(`${labelsOf(group)}: ${needed}`);
-    servers = await provisionAll(run.hosts, strategies, faults, plan.zonesMs);
+    servers = await provisionAll(run.hosts, strategies, faults, plan.zonesMs, isConcurrent(plan));
     locks = await placeLocks(plan, strategies, servers, faults);
     return { ...group, servers, locks, firstWorkers, stop };
   } catch (error) {

@@ -3,6 +3,7 @@ import { seededRandom, shuffled } from '../../base/random.js';
 import { measureInTurns } from './by-turns.js';
 import { lightTurns, measureLightLoad } from './light-load.js';
 import type { MeasuredRound } from './measure.js';
+import { measureTogether } from './together.js';
 import type { WorkerSet } from './worker-set.js';
 
 interface FinishedRound {
@@ -42,7 +43,8 @@ async function measureLightLoads(
 export async function* measurePhases(set: WorkerSet): AsyncGenerator<PhaseResult> {
   for (const phase of set.phases) {
     const lastRounds = new Map<string, MeasuredRound>();
-    for await (const { lock, round } of measureInTurns(set, phase)) {
+    const measure = phase.isConcurrent ? measureTogether : measureInTurns;
+    for await (const { lock, round } of measure(set, phase)) {
       lastRounds.set(lock.strategy.label, round);
       yield { kind: 'round', round };
     }

@@ -2,7 +2,7 @@
  * Finds the fastest lock, and calculates how much faster it is than each of the others.
  * The speed of the machine can change during a run. Therefore, only measurements from about the same time are compared.
  */
-import type { Comparison, Measurement, RunResult } from '../../contract/index.js';
+import type { Comparison, Measurement, RunResult, TimeBlock } from '../../contract/index.js';
 import { meanInterval, median, pooledInterval } from '../../base/statistics.js';
 import { rankedTails } from '../metrics/tail.js';
 import { comparableRuns } from '../metrics/ranked-apps.js';
@@ -26,18 +26,25 @@ const workerDeviation = { free: 0.08, chosen: 0.04, hot: 0.02, late: 0 };
 const inGroups = (values: readonly number[], size: number): number[][] =>
   Array.from({ length: Math.ceil(values.length / size) }, (_, at) => values.slice(at * size, (at + 1) * size));
 
+/** Returns a value for each block of each long round. Null if the rounds have no blocks. */
+function ofBlocks({ repeats }: RunResult, valueOf: (block: TimeBlock) => number): number[][] | null {
+  const values = repeats.map(({ blocks = [] }) => blocks.map(valueOf));
+  return values.some(({ length }) => length > 0) ? values : null;
+}
+
+const inverseOf = (value: number): number => (value > 0 ? 1 / value : 0);
+
 export function comparisonsOf(runs: readonly RunResult[], measurements: readonly Measurement[]): Comparison[] {
   const locks = comparableRuns(runs);
   return measurements.flatMap(({ name, windows }) => {
     if (name === 'late') return [];
     const locksUnderTest = locks.flatMap((run) => {
-      const ratesHz =
-        name === 'free'
-          ? freeRates(run)
-          : inGroups(
-              run.repeats.map(({ throughputHz }) => throughputHz),
-              windows,
-            );
+      const ofRounds = (): number[][] =>
+        inGroups(
+          run.repeats.map(({ throughputHz }) => throughputHz),
+          windows,
+        );
+      const ratesHz = name === 'free' ? freeRates(run) : (ofBlocks(run, (block) => block.throughputHz) ?? ofRounds());
       return ratesHz.length === 0 ? [] : [{ strategy: run.strategy, ratesHz }];
     });
     return compareToFastest(locksUnderTest, name);
@@ -56,8 +63,8 @@ export function tailComparisonsOf(
   const main = measurements.find(({ name }) => name === 'hot' || name === 'chosen');
   if (main === undefined) return [];
   const [lowest, ...others] = rankedTails(comparableRuns(runs)).map(({ run, p99Us }) => {
-    const inverses = p99sOf(run).map((p99) => (p99 > 0 ? 1 / p99 : 0));
-    return { strategy: run.strategy, p99Us, ratesHz: inGroups(inverses, main.windows) };
+    const blocks = ofBlocks(run, ({ waitUs }) => inverseOf(waitUs?.p99 ?? 0));
+    return { strategy: run.strategy, p99Us, ratesHz: blocks ?? inGroups(p99sOf(run).map(inverseOf), main.windows) };
   });
   return others.map((other) => ({
     measurement: main.name,

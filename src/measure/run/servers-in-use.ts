@@ -79,18 +79,20 @@ export function topologyWithoutFaults(strategy: Pick<StrategyPlan, 'backend' | '
   return { ...topology, timerMs: topology.timerMs ?? timer.productMs };
 }
 
+/** @param areSeparate True to give each lock its own servers. */
 export async function provisionAll(
   hosts: ServerHosts,
   strategies: readonly StrategyPlan[],
   faults: readonly Fault[] = [],
   zonesMs?: readonly number[],
+  areSeparate = false,
 ): Promise<ServersInUse> {
   const groups: Group[] = [];
   const groupOf = strategies.map((strategy) => {
     const { backend, sql } = strategy;
     const topology = faults.length === 0 ? topologyWithoutFaults(strategy) : strategy.topology;
     if (topology.kind === 'none') return null;
-    for (const group of groups) {
+    for (const group of areSeparate ? [] : groups) {
       const hasOtherTables = sql !== undefined && group.sql !== undefined && sql !== group.sql;
       const common = group.backend === backend && !hasOtherTables ? commonTopology(group.topology, topology) : null;
       if (common === null) continue;

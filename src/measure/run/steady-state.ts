@@ -35,6 +35,7 @@ const shortWarmupMs = 100;
 
 /** Returns how long the clients run before the measured time of a round begins. `turn` counts a phase's rounds from 0. */
 export function warmupMs(plan: Plan, phases: readonly Phase[], phase: Phase, turn: number): number {
+  if (phase.queueWarmupMs !== undefined) return Math.max(plan.warmupMs, phase.queueWarmupMs);
   // Across zones, the clients need many round trips to fill a queue.
   if (plan.zonesMs !== undefined) return plan.warmupMs;
   if (turn > 0) return phase.name === 'free' ? 0 : Math.min(plan.warmupMs, shortWarmupMs);

@@ -12,6 +12,7 @@ import {
   type RunResult,
   type StrategyPlan,
 } from '../../contract/index.js';
+import { isConcurrent } from '../../rules/waiting-load.js';
 import { standstillEvidence } from '../../verify/checks/assumptions.js';
 import { combineVerdicts, violationsOf } from '../../verify/checks/shared/run-checks.js';
 import { callsLoadOf } from '../calls/figures.js';
@@ -178,6 +179,7 @@ export function summarise(
     ...(faults.length === 0 ? joinedSeries(rounds.map(({ round }) => round.series)) : {}),
     seriesRound: shown?.round.round ?? 1,
     repeats,
+    ...(isConcurrent(plan) && { isConcurrent: true }),
     freeKey,
     freeLockUs,
     lateHolders: late.length === 0 ? null : lateHoldersOf(late, roundPlanOf(plan, 'late', strategy).ttlMs),
@@ -390,6 +392,7 @@ function repeatResult(one: EvaluatedRound): RepeatResult {
     waitUs: summariseLatency(one.histograms.wait, one.round.unsent?.count),
     acquireUs: summariseLatency(one.histograms.acquire),
     violations: violationsOf(one),
+    ...(one.round.blocks && { blocks: one.round.blocks }),
   };
 }
 

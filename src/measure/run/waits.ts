@@ -3,6 +3,7 @@
  * so: those that were unfinished at the end, and those that starved from the warm-up on, and were never measured.
  */
 import type { LatencySummary, Plan, RunResult, WaitCheck } from '../../contract/index.js';
+import { waitsPerRound } from '../../rules/waiting-load.js';
 import { withLowerBounds } from '../metrics/failed.js';
 import { summariseLatency } from '../record/hdr.js';
 import { exactSumNs } from '../record/histogram.js';
@@ -14,15 +15,13 @@ type Waits = Pick<RunResult, 'waitUs' | 'latencyUs' | 'waitCheck' | 'starvedRequ
 
 /** The waits are understated if the reported requests explain less than this share of all waiting. */
 const leastExplainedShare = 0.5;
-/** A round sees the timeouts of starved clients at their true rate if it lasts this many times `--wait`. */
-const timeoutsPerRound = 3;
 
 const totalOf = (rounds: readonly Round[], name: keyof RoundWaiting): number =>
   sum(rounds, ({ waiting }) => waiting[name]);
 
 /** Returns a `--duration` for one lock on its own. Null if the rounds were that long, or `--operations` ends them. */
 function neededDurationMs({ waitMs, durationMs, operations }: Settings, rounds: readonly Round[]): number | null {
-  const neededMs = timeoutsPerRound * waitMs;
+  const neededMs = waitsPerRound * waitMs;
   if (operations !== null || rounds.every((round) => windowMs(round) >= neededMs)) return null;
   // Without a threshold, a default run gives its contended phase only a part of the duration.
   const measuredShare = rounds[0].measurement === 'hot' ? Math.min(1, sum(rounds, windowMs) / durationMs) : 1;

@@ -88,6 +88,8 @@ export class Contender {
     while (!ending.cancelled) {
       const freeMs = log.freeNs / 1e6;
       const intendedMs = triggers.active && this.#skipsThinkTime() ? freeMs : schedule.arrivals.nextMs(freeMs);
+      const key = this.nextKey();
+      if (context.nextJobMs !== null) this.#visit.holdMs = context.nextJobMs();
       if (intendedMs > freeMs && (await schedule.until(intendedMs)) === 'recalled') continue;
       context.columns.live[liveIndex.lastIntendedNs] = intendedMs * 1e6;
       if (ending.cancelled) {
@@ -96,7 +98,7 @@ export class Contender {
       }
       let outcome: AcquireOutcome;
       try {
-        outcome = await this.#acquire(intendedMs * 1e6);
+        outcome = await this.#acquire(intendedMs * 1e6, key);
       } catch (error) {
         if (this.#isAbandoned) return;
         if (error instanceof InvalidStrategy) throw error;
@@ -192,9 +194,8 @@ export class Contender {
     }
   }
 
-  #acquire(intendedNs: number): Promise<AcquireOutcome> {
+  #acquire(intendedNs: number, key: number): Promise<AcquireOutcome> {
     const { session, nameOf, triggers } = this.context;
-    const key = this.nextKey();
     this.#log.begins(key, intendedNs);
     const outcome = session.acquire(nameOf(key), this.#request);
     if (triggers.active) this.#sent(false);
@@ -218,13 +219,12 @@ export class Contender {
   }
 
   #enter(grant: Grant, enterNs: number): Section {
-    const { plan, recorder, cancel, nextJobMs, renewedMs } = this.context;
+    const { plan, recorder, cancel, renewedMs } = this.context;
     const { row, measured } = this.#log;
     const { key } = row;
     if (recorder !== null) recorder.step(enterNs, String(key), grant.token, 'granted');
     const holding: Holding = { contender: this.id, key, grant, measured, row };
     const stopExtending = plan.extendEveryMs === null ? null : keepExtending(this.context, holding, plan.extendEveryMs);
-    if (nextJobMs !== null) this.#visit.holdMs = nextJobMs();
     // A stall that ended more than one TTL before the grant cannot have shortened the lease.
     this.#leaseSinceMs = enterNs / 1e6 - Math.min(row.acquireNs / 1e6, plan.ttlMs);
     const fit = fitOf(this.#visit.holdMs, grant.validUntilMs - enterNs / 1e6, renewedMs, plan);

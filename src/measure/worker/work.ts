@@ -191,10 +191,17 @@ export class WorkerRound {
     this.#schedule = oneSchedule;
     const contenders = Math.min(plan.contenders, task.mostContenders ?? Infinity);
     const until = this.#pacer === null ? byTimers(context.ending) : (ms: number) => this.#pacer!.until(ms);
+    // In an open loop, the key belongs to the request, whichever client is free to send it.
+    const keysOfRequests = randomOf(task, 'keys');
     for (let i = 0; i < contenders; i += 1) {
       const arrivals = oneSchedule ?? shape.arrivals(loadSpec(task, startMs, `arrivals ${i}`));
       const id = index * plan.contenders + i;
-      const nextKey = keyChooser(plan.keyChoice, plan.keys, id, randomOf(task, `keys ${i}`));
+      const nextKey = keyChooser(
+        plan.keyChoice,
+        plan.keys,
+        id,
+        shape.open ? keysOfRequests : randomOf(task, `keys ${i}`),
+      );
       this.#contenders.push(new Contender(context, id, { arrivals, open: shape.open, until }, nextKey));
     }
     const onBusy = (busyMs: number): void => {

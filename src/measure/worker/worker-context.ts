@@ -147,8 +147,9 @@ const noHistory: WorkerContext['writer'] = {
  * Returns a seeded random number generator for one purpose, such as choosing keys. Each purpose has its own generator,
  * so the sequences do not affect each other.
  */
-export function randomOf({ plan, strategy, measurement, round, index }: WorkerTask, purpose: string): Random {
-  return seededRandom(plan.seed, `${strategy.label}, ${measurement} ${round}, worker ${index}, ${purpose}`);
+/** Returns the same numbers for every lock, so that all locks get the same arrivals, keys and jobs. */
+export function randomOf({ plan, measurement, round, index }: WorkerTask, purpose: string): Random {
+  return seededRandom(plan.seed, `${measurement} ${round}, worker ${index}, ${purpose}`);
 }
 
 export function loadSpec(task: WorkerTask, startMs: number, purpose: string): LoadSpec {
@@ -166,7 +167,7 @@ export function realEnv(task: WorkerTask): AdapterEnv {
     nowMs,
     after,
     sleep,
-    random: randomOf(task, 'strategy'),
+    random: randomOf(task, `strategy ${task.strategy.label}`),
     token: tokenSource(),
     retry: retryPolicy(hasOnlyOwnRetries === true ? { ...retry, limit: 0 } : retry),
     onFailure: (during, failure) => currentErrors.log.failed(during, failure),
