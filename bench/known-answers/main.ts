@@ -9,9 +9,10 @@ import { loadParts } from './load.js';
 import { ownLockParts } from './own-lock.js';
 import { pageText, rowText, sectionText } from './page.js';
 import { versions, type Part } from './part.js';
+import { realJobParts } from './real-jobs.js';
 import { zoneParts } from './zones.js';
 
-const parts = { ...firstScreenParts, ...ownLockParts, ...zoneParts, ...loadParts };
+const parts = { ...firstScreenParts, ...ownLockParts, ...zoneParts, ...loadParts, ...realJobParts };
 
 async function sectionOf(name: string, part: Part): Promise<string> {
   versions.clear();

@@ -5,7 +5,10 @@ import { formatRetry } from '../rules/retry-name.js';
 import { runsOfPlan } from '../rules/failover-runs.js';
 
 function durationText(plan: Plan): string {
-  const length = `${plan.endsWhenDecided ? 'at most ' : ''}${formatSettingMs(plan.durationMs)}`;
+  const long = plan.measurements.find(({ queueWarmupMs }) => queueWarmupMs !== undefined);
+  const longText = long && `${formatSettingMs(long.windowMs)}${long.name === 'hot' ? ' under contention' : ''}`;
+  if (long?.isConcurrent) return `${longText}, for all locks at the same time, each on its own servers`;
+  const length = `${plan.endsWhenDecided ? 'at most ' : ''}${longText ?? formatSettingMs(plan.durationMs)}`;
   const runs = runsOfPlan(plan).length;
   if (runs > plan.strategies.length) return `${length} for each of ${runs} failovers`;
   return runs > 1 ? `${length} for each ${plan.comparesApps ? 'file' : 'lock'}` : length;
@@ -19,13 +22,12 @@ export function describePlan(plan: Plan): string[] {
   return [
     `seed ${plan.seed}: ${plan.strategies.map((strategy) => strategy.label).join(', ')}`,
     ...(hasCalls ? [`${clientsText(plan, 'id')}, ${paceText(plan, 'calls')}`] : lockLines(plan)),
-    `${plan.steadyLimitMs === undefined ? `${formatSettingMs(plan.warmupMs)} warm-up` : 'warm-up until performance is steady'}, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
+    `${plan.steadyLimitMs === undefined ? `${formatSettingMs(Math.max(plan.warmupMs, plan.measurements[0]?.queueWarmupMs ?? 0))} warm-up` : 'warm-up until performance is steady'}, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
     ...lateLines(plan),
     ...(plan.postgresPersistence ? ['PostgreSQL runs with fsync, and Redis without persistence'] : []),
     ...(plan.extendEveryMs === null
       ? []
       : [`holders renew their lease every ${formatSettingMs(plan.extendEveryMs)}, at most ${extensionLimits(plan)}`]),
-    ...longRoundLines(plan),
     ...(plan.faults.length > 0 ? [`faults: ${plan.faults.map(({ text }) => text).join(', ')}`] : []),
     ...(plan.thresholds.length > 0
       ? [
@@ -37,14 +39,6 @@ export function describePlan(plan: Plan): string[] {
       ? [`added latency per server: ${plan.latencyMs.map((ms) => formatSettingMs(ms)).join(', ')}`]
       : []),
   ];
-}
-
-function longRoundLines({ measurements }: Plan): string[] {
-  return measurements.flatMap(({ queueWarmupMs, windowMs, isConcurrent }) => {
-    if (queueWarmupMs === undefined) return [];
-    const round = `this load mostly waits, so it is measured in one round of ${formatSettingMs(windowMs)}`;
-    return isConcurrent ? `${round}, for all locks at the same time, each on its own servers` : round;
-  });
 }
 
 function lockLines(plan: Plan): string[] {

@@ -9,7 +9,6 @@ it.each([
   ['seven rare long jobs', rare, 19_000],
   ['no jobs that cannot break the limit', { ...rare, threshold: 'wait.p99<900ms' }, 10_000],
   ['only the duration that the user has set', { ...rare, duration: '4s' }, 4000],
-  ['two long jobs of a closed loop', { keys: 50, hold: '12s' }, 24_000],
 ])('a run has time for %s', (_, options, durationMs) => {
   expect(resolvePlan({ strategy: 'single', ...options }, catalogue, 1).durationMs).toBe(durationMs);
 });

@@ -369,7 +369,8 @@ const table = {
       default: 10_000,
       minMs: 10,
       help: 'how long to measure. Also -d',
-      defaultText: '10s, or 60s for a ramp. Up to 60s for --rate max with rare long jobs',
+      defaultText:
+        '10s, at least 30s for jobs of 20ms or more, and 60s for a ramp. Up to 60s for --rate max with rare long jobs',
     },
     warmup: {
       ...duration,

@@ -32,6 +32,7 @@ it.each<[string, string, Record<string, string>?]>([
   ['lock.ts', ''],
   ['a.mjs', "import './a.mjs'"],
   ['a.ts', "export { a } from './a.js'"],
+  ['a.mts', "import './a.mjs'"],
   ['a/index.js', 'require("./a")'],
   ['late.js', "const later = () => import('./late.js')"],
   ['b.js', "import './src/a.js'", { 'src/a.js': "import '../lock.ts'; import '../b.js'" }],

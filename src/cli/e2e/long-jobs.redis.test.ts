@@ -24,7 +24,24 @@ it('is inconclusive if the rare long jobs of a percentile did not run', async ()
 });
 
 it('counts the key of a crashed holder as an outage while other keys work', async () => {
-  const { code, run } = await runOf('--keys 5000 -c 2 --ttl 1s --fault crash-holder@200ms -d 3s --threshold outage<500ms');
+  const { code, run } = await runOf(
+    '--keys 5000 -c 2 --ttl 1s --fault crash-holder@200ms -d 3s --threshold outage<500ms',
+  );
   expect(run.outages).toContainEqual(expect.objectContaining({ blockedKeys: 1 }));
   expect(code).toBe(4);
+});
+
+it('measures long jobs at the same time, with the same requests, and sees them give up', async () => {
+  const load = '--keys 2 -c 16 --rate 30 --load random --hold 100ms --wait 300ms -d 3s --seed 1';
+  const { out } = await bench(`--strategy single,single-fair ${load} --format json`.split(' ')).ended;
+  const { runs, comparisons } = JSON.parse(out) as Result;
+  expect(runs.map(({ isConcurrent, repeats }) => [isConcurrent, repeats[0].blocks?.length])).toEqual([
+    [true, 6],
+    [true, 6],
+  ]);
+  // Two keys serve at most 20 of the 30 requests per second.
+  for (const { throughputHz, requests } of runs)
+    expect([throughputHz! <= 20, requests.gaveUp > 0]).toEqual([true, true]);
+  expect(runs[0].requests.asked).toBe(runs[1].requests.asked);
+  expect(comparisons[0].ratio).not.toBeNull();
 });

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { freeKey, latency, run, type RunChanges } from '../../reports/benchmark/testing.js';
+import { freeKey, latency, result, run, type RunChanges } from '../../reports/benchmark/testing.js';
+import { withBaseline } from './count-changes.js';
 import { looksTenfoldSlower, tenfoldTimes } from './tenfold.js';
 import { throughputChange } from './testing.js';
 
@@ -31,4 +32,14 @@ it('takes only a tenth of the throughput for a tenfold slowdown', () => {
   const metrics = [-0.901, -0.899, 20].map(throughputChange);
   expect(metrics.map((one) => looksTenfoldSlower([one]))).toEqual([true, false, false]);
   expect(looksTenfoldSlower([{ ...throughputChange(20), name: 'acquireP99' }])).toBe(false);
+});
+
+it.each([
+  [quick, 0],
+  [slow, 6],
+])('checks each lock of a stored run for a tenfold slowdown (case %#)', (second, exitCode) => {
+  const stored = result([run('a', quick), run('b', quick)]);
+  const given = { path: 'old', result: stored, run: stored.runs[0], further: [stored.runs[1]] };
+  const now = result([run('a', quick), run('b', second)]);
+  expect(withBaseline(now, { ...given, accepted: [], inconclusiveFails: false }).exitCode).toBe(exitCode);
 });
