@@ -73,7 +73,7 @@ export function statusOfExitCode(exitCode: number): RunStatus {
 export const causesWarn = ({ code, affectsStatus }: AssessedWarning): boolean =>
   affectsStatus && code !== 'exclusion-untested' && code !== 'data-unchecked';
 
-function statusOf(exitCode: number, warnings: readonly AssessedWarning[]): RunStatus {
+export function statusOf(exitCode: number, warnings: readonly AssessedWarning[]): RunStatus {
   if (exitCode !== exitCodes.ok) return statusOfExitCode(exitCode);
   if (warnings.some(causesWarn)) return 'WARN';
   return warnings.some(({ affectsStatus }) => affectsStatus) ? 'INCONCLUSIVE' : 'PASS';

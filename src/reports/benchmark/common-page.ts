@@ -31,6 +31,7 @@ import { faultFacts } from './faults.js';
 import { pointsOf, suiteOf, type SuiteTexts } from './for-ci.js';
 import { simulatedLocks, withDiagnostics } from './simulated.js';
 import { withViolations } from './violations.js';
+import { exactWaitsUpTo } from './waits.js';
 import { shareZones, zoneMapOf } from './zones.js';
 import type { OverviewParts } from './load-test-verdict.js';
 
@@ -78,6 +79,7 @@ export function commonPage(
     suites: runs.map((run) => suiteOf(run, result, texts)),
     csvTable: csvTableOf(result),
     points: runs.filter((run) => !runsWithoutLock(run)).flatMap((run) => pointsOf(run, result)),
+    exactWaitsUpTo: exactWaitsUpTo(runs),
     overTime: runs.filter((run) => !isEventful(run) && run.series.length > 0).map(timelineOf),
     ...(shareZones(runs) && { zones: zoneMapOf(runs) }),
   };

@@ -1,6 +1,7 @@
 /** Shows where the wait went under the contended or custom load, and what that load cost the servers. */
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { RunResult, WaitBreakdown } from '../../contract/index.js';
+import { isMetricLowerBound } from '../../measure/metrics/exported.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { countText } from './further-tables.js';
@@ -30,10 +31,16 @@ export function partsOfMeanWait({ waitBreakdown, waitUs, unsent }: RunResult): R
   return { queuedUs, overtakenUs, noJobUs, notSentUs, otherUs };
 }
 
+function partCell(run: RunResult, part: Part): Cell {
+  const cell = numberCell(partsOfMeanWait(run)?.[part] ?? null, formatUs);
+  // The main table already shows the sign ≥ for the mean, and five parts have no room for it.
+  return isMetricLowerBound('wait.mean', run) && cell.value !== undefined ? { ...cell, isLowerBound: true } : cell;
+}
+
 export function contentionTables(all: readonly RunResult[]): readonly Table[] {
   const runs = all.filter((run) => run.serverLoad !== undefined && !runsWithoutLock(run));
   if (runs.length === 0) return [];
-  const cellsOf = (of: (run: RunResult) => number | null | undefined, format = formatUs): Cell[] =>
+  const cellsOf = (of: (run: RunResult) => number | null | undefined, format: typeof formatUs): Cell[] =>
     runs.map((run) => numberCell(of(run) ?? null, format));
   const hasRate = runs.some(({ load }) => load.targetHz !== null);
   const hasBreakdown = runs.some(({ waitBreakdown }) => waitBreakdown !== undefined);
@@ -46,7 +53,7 @@ export function contentionTables(all: readonly RunResult[]): readonly Table[] {
       ...(part === 'noJobUs' && hasRate && hasOthers && { head: ['', 'no job'] }),
       group: 'where the mean wait went',
       isStacked: true,
-      cells: cellsOf((run) => partsOfMeanWait(run)?.[part]),
+      cells: runs.map((run) => partCell(run, part)),
     }));
   const group = 'busiest server';
   const columns: Column[] = [

@@ -7,6 +7,7 @@ import { longestOutage } from '../../measure/metrics/outage.js';
 import { failedShare } from '../../measure/metrics/failed.js';
 import { namesOf, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
 import { hasManyFailures, medianCell } from './waits.js';
+import { failedFromLoad } from './load-warnings.js';
 import { impossibleLoadTexts } from './long-jobs.js';
 import { outlastsLease, runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 
@@ -73,7 +74,16 @@ function blockedKeysText(runs: readonly RunResult[]): string {
   return `${rangeText(counts, formatCount)} of ${formatCount(runs[0].keys)} keys`;
 }
 
-/** The troubles of a lock, the worst one first. */
+function failures({ isFromLoad }: { readonly isFromLoad: boolean }): Trouble {
+  return {
+    of: (run) => (hasManyFailures(run) && failedFromLoad(run) === isFromLoad ? failedShare(run) : null),
+    format: formatPercent,
+    text: (size) => `failed ${size} of requests`,
+    reasons: impossibleLoadTexts,
+  };
+}
+
+/** The troubles of a lock, the worst one first. Failures that a fault did not cause come after all that it did. */
 const troubles: readonly Trouble[] = [
   {
     of: (run) => outageMs(run, { hasEnded: false, isOfSomeKeys: false }),
@@ -102,18 +112,14 @@ const troubles: readonly Trouble[] = [
     format: (share) => formatPercent(share, 2),
     text: (size) => `had a partial outage: ${size} of clients could not acquire the lock`,
   },
-  {
-    of: (run) => (hasManyFailures(run) ? failedShare(run) : null),
-    format: formatPercent,
-    text: (size) => `failed ${size} of requests`,
-    reasons: impossibleLoadTexts,
-  },
+  failures({ isFromLoad: false }),
   { of: slowedWaitUs, format: formatUs, text: (size) => `slowed down during the fault: the p50 wait rose to ${size}` },
   {
     of: (run) => (outlastsLease(run) ? null : run.cutShortJobs || null),
     format: formatCount,
     text: (size) => `had to stop ${size} of its jobs early, because their lease expired`,
   },
+  failures({ isFromLoad: true }),
 ];
 
 /** Describes the stalls that the lease outlasted in every round. Empty unless the checks found no violation. */
@@ -134,6 +140,17 @@ function subjectText(affected: readonly RunResult[], locks: readonly RunResult[]
   return `All ${names}`.replace(/^All 2 /, 'Both ');
 }
 
+function troubleSentence(trouble: Trouble, affected: readonly RunResult[], locks: readonly RunResult[]): string {
+  const size = rangeText(affected.map(trouble.of), trouble.format);
+  return `${subjectText(affected, locks)} ${trouble.text(size, affected)}.`;
+}
+
+/** Returns the statement of `troubleAnswer` that gives only the share of failed requests, without a reason. */
+export function bareFailureText(runs: readonly RunResult[]): string {
+  const locks = runs.filter((run) => !runsWithoutLock(run));
+  return troubleSentence(failures({ isFromLoad: false }), locks.filter(hasManyFailures), locks);
+}
+
 export function troubleAnswer(runs: readonly RunResult[]): readonly string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));
   const troubleTexts = troubles.flatMap((trouble) => {
@@ -144,8 +161,7 @@ export function troubleAnswer(runs: readonly RunResult[]): readonly string[] {
         (trouble.of(run) != null && Boolean(trouble.reasons?.([run]).length)),
     );
     if (affected.length === 0) return [];
-    const text = `${subjectText(affected, locks)} ${trouble.text(rangeText(affected.map(trouble.of), trouble.format), affected)}.`;
-    return [text, ...(trouble.reasons?.(affected) ?? [])].join(' ');
+    return [troubleSentence(trouble, affected, locks), ...(trouble.reasons?.(affected) ?? [])].join(' ');
   });
   // The first sentence is the headline, so a lock that did not recover must come before good news.
   const outlasted = sentencesOf(locks, outlastedTexts);

@@ -2,6 +2,7 @@
 import type { Result, RunResult, ThresholdResult, Verdict } from '../../contract/index.js';
 import { isInvalid, isViolation } from '../../verify/checks/shared/run-checks.js';
 import { assess } from '../../measure/metrics/assessment.js';
+import { isMetricLowerBound } from '../../measure/metrics/exported.js';
 import { metricNamed, valueOf } from '../../measure/metrics/metrics.js';
 import { evidenceItemsOf, reasonOf, sentence } from '../shared/evidence.js';
 import { type ChartPoint, type JunitCase, type TestSuite } from '../shared/page.js';
@@ -87,14 +88,14 @@ const charts: readonly (readonly [metric: string, better: ChartPoint['better'], 
   ['jain', 'bigger', 'fairness', "Jain's index"],
 ];
 
-/** Returns the values for charts. Missing values are left out, because a chart would draw them as 0. */
+/** Returns the values for charts. Leaves out missing values and lower bounds, which would look like improvements. */
 export function pointsOf(run: RunResult, { seed }: Result): readonly ChartPoint[] {
   const extra = `grants: ${run.grants}, servers: ${run.nodes}, client: ${libraryOf(run)}, seed: ${seed}`;
   return charts.flatMap(([metricName, better, name, unit]) => {
     const metric = metricNamed(metricName);
     if (!metric) return [];
     const value = valueOf(metric, run);
-    if (value === null) return [];
+    if (value === null || isMetricLowerBound(metricName, run)) return [];
     const rounds = run.repeats.flatMap((round) => metric.ofRound?.(round) ?? []);
     const range = rounds.length < 2 ? {} : { range: [Math.min(...rounds), Math.max(...rounds)] as const };
     return [{ better, name: `${run.strategy}: ${name}`, unit, value, ...range, extra }];

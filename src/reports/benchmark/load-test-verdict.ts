@@ -4,6 +4,7 @@ import type { Result, ResultAssessment } from '../../contract/index.js';
 import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { verdictText } from '../shared/status.js';
 import { exitLineOf, troubleText } from './exit-line.js';
+import { isLoadWarning } from './load-warnings.js';
 import { outcomeOf, type LoadTestVerdict, type Overview } from '../shared/verdict.js';
 
 export const mostConclusions = 3;
@@ -15,6 +16,8 @@ export interface OverviewParts extends Pick<Overview, 'title' | 'caveats'> {
   readonly statements: readonly string[];
   /** True if the first statement already says what the warning is about. Default: false */
   readonly coversWarning?: boolean;
+  /** The statement about what a fault did. It takes the place of a warning about the load in the verdict's line. */
+  readonly faultResult?: string | undefined;
 }
 
 export interface VerdictParts extends Pick<Result, 'exitCode' | 'runs'>, Pick<Page, 'blocks'> {
@@ -40,17 +43,25 @@ function warningTexts(blocks: Page['blocks'], verdict: string): readonly string[
 }
 
 export function loadTestVerdict(
-  { title, caveats, statements, coversWarning = false }: OverviewParts,
+  { title, caveats, statements, coversWarning = false, faultResult }: OverviewParts,
   { assessment, exitCode, runs, conclusions, blocks }: VerdictParts,
 ): LoadTestVerdict {
   const warning = assessment.status === 'WARN' ? troubleText(assessment, runs) : null;
   const isDecided = assessment.status !== 'INCONCLUSIVE' && !runs.some(isSafetyInconclusive);
   const ending = conclusions && { conclusions, exitLine: exitLineOf(assessment, exitCode, runs) };
-  const [first = '', ...rest] = new Set(statements);
-  const startsWithWarning = warning !== null && !coversWarning;
-  const isJoined = !startsWithWarning || first.length <= longestJoined;
-  const text = [startsWithWarning && `${warning}.`, isJoined && first].filter(Boolean).join(' ');
+  const warningText = (isAboutLoad: boolean): string | null => {
+    const warnings = assessment.warnings.filter((one) => isLoadWarning(one, runs) === isAboutLoad);
+    return warning === null ? null : troubleText({ warnings }, runs);
+  };
+  const [ownWarning, loadWarning] = [warningText(false), warningText(true)];
+  let opening = loadWarning === null ? undefined : faultResult;
+  if (ownWarning !== null && !coversWarning) opening = `${ownWarning}.`;
+  const [first = '', ...rest] = new Set(statements.filter((statement) => statement !== opening));
+  const isJoined = opening === undefined || first.length <= longestJoined;
+  const text = [opening, isJoined && first].filter(Boolean).join(' ');
   const others = isJoined ? rest : [first, ...rest];
+  // The warning explains the status, so it must be among the conclusions of the first screen.
+  if (loadWarning !== null) others.splice(mostConclusions - 1, 0, `Warning about the load: ${loadWarning}.`);
   const overview = {
     title,
     status: { verdict: verdictText(assessment.status, exitCode), text },

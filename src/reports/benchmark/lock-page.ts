@@ -3,8 +3,9 @@ import { formatCount } from '../../base/units.js';
 import { plural } from '../../base/words.js';
 import type { Result, RunResult } from '../../contract/index.js';
 import { assess, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
+import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
 import { lockSubject } from '../../rules/subject.js';
-import { levels, type Block, type Table } from '../shared/page.js';
+import { levels, type Block, type ClientShares, type Table } from '../shared/page.js';
 import { summaryOfRun } from './answer.js';
 import {
   commonPage,
@@ -30,6 +31,7 @@ import { cleanFindings, harmFindings, invalidityFindings, undecidedFindings } fr
 import { warningsOf } from './warnings.js';
 import { ratioTables } from './compared.js';
 import { flawsOf } from './flaws.js';
+import { waitBarsOf } from './wait-comparison.js';
 
 export const lockReport: SubjectReport = {
   page: (result, logLines) => ({
@@ -37,10 +39,9 @@ export const lockReport: SubjectReport = {
     intro: planLines(result),
     blocks: blocksOf(result, logLines),
     flaws: flawsOf(result.runs),
+    ...waitBarsOf(result.runs),
     ...rampTrends(result.runs, lockSubject),
-    shares: result.runs.flatMap(({ strategy, fairness: { grantsOf, waitUsOf } }) =>
-      grantsOf === null || grantsOf.length < 2 ? [] : [{ label: strategy, grantsOf, waitUsOf: waitUsOf ?? [] }],
-    ),
+    shares: result.runs.flatMap(clientSharesOf),
   }),
   overview: lockOverview,
   verdict: verdictTexts,
@@ -48,6 +49,12 @@ export const lockReport: SubjectReport = {
   sweepTables,
   findings: findingsOf,
 };
+
+function clientSharesOf(run: RunResult): readonly ClientShares[] {
+  const { grantsOf, waitUsOf } = run.fairness;
+  if (grantsOf === null || grantsOf.length < 2) return [];
+  return [{ label: run.strategy, grantsOf, waitUsOf: hasUnderstatedWaits(run) ? [] : (waitUsOf ?? []) }];
+}
 
 export function mainTables(result: Result): readonly Table[] {
   const { runs, baseline } = result;

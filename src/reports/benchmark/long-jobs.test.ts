@@ -57,6 +57,16 @@ describe('a load that no lock can serve', () => {
     );
   });
 
+  it('counts the clients of the hottest key', () => {
+    const hot = { ...load, contenders: 20, keys: 20, holdMs: 300, waitMs: 2000, throughputHz: 4 };
+    expect(reportOf(run('single', { ...hot, keyChoice: 'hot' })).answer).toContain(
+      'No lock can serve this load: the hottest key gets 90.5 % of the requests, so 17 other clients × 300ms of work exceed --wait 2s. Use a longer --wait, fewer clients (-c) or a shorter --hold.',
+    );
+    expect(reportOf(run('single', { ...load, contenders: 392, keys: 49, throughputHz: 49 })).answer).toContain(
+      'load: 7 other clients per key × 1s',
+    );
+  });
+
   it.each<[string, RunChanges]>([
     ['the think time leaves room', { thinkMs: 2000 }],
     ['the wait is long enough', { waitMs: 7000 }],

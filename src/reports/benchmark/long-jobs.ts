@@ -3,6 +3,8 @@ import { formatPercent, formatSettingMs } from '../../base/units.js';
 import { countOf, rangeText } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
+import { keyLimitHz } from '../../measure/metrics/capacity.js';
+import { hottestShare } from '../../rules/keys.js';
 import { groupBy } from '../shared/text.js';
 import { shortNamesOf } from './run-facts.js';
 import {
@@ -42,21 +44,32 @@ export function assumedLeaseAnswer(all: readonly RunResult[]): readonly string[]
   ];
 }
 
+const gaveUpAfterWait = ({ requests, retry, claims }: RunResult): boolean =>
+  requests.gaveUp > 0 && retry.limit === null && claims.honoursWaitTime !== false;
+
+/** Returns whether requests have failed, and each of them because the lock stayed busy for all of `--wait`. */
+export const onlyTimedOut = (run: RunResult): boolean => gaveUpAfterWait(run) && run.requests.failed === 0;
+
+export const isHottestKeyBusy = (run: RunResult): boolean => (run.throughputHz ?? 0) >= busyShare * keyLimitHz(run);
+
 /**
  * Says if no lock could serve a closed loop. By Little's law, a request waits on average for one job of each other
- * client of its key, minus the think time.
+ * client of the hottest key, minus the think time.
  */
 function impossibleLoadText(run: RunResult): string | null {
-  const { load, contenders, keys, keyChoice, holdMs, thinkMs, waitMs, throughputHz, retry, claims } = run;
-  const gaveUpAfterWait = run.requests.gaveUp > 0 && retry.limit === null && claims.honoursWaitTime !== false;
-  if (load.targetHz !== null || keyChoice === 'own' || !gaveUpAfterWait || runsWithoutLock(run)) return null;
+  const { load, contenders, keys, keyChoice, holdMs, thinkMs, waitMs } = run;
+  if (load.targetHz !== null || keyChoice === 'own' || !gaveUpAfterWait(run) || runsWithoutLock(run)) return null;
   const isCut = outlastedShare(run) >= notableShare || areNotableJobs(run, run.assumedLeaseStops);
-  const others = Math.floor(contenders / keys) - 1;
-  const isBusy = ((throughputHz ?? 0) * holdMs) / 1000 >= busyShare * keys;
-  if (isCut || !isBusy || others * holdMs - thinkMs <= waitMs) return null;
-  const work = `${countOf(others, 'other client')}${keys > 1 ? ' per key' : ''} × ${formatSettingMs(holdMs)} of work`;
+  const share = hottestShare(keyChoice, keys);
+  // Rounding first keeps 49 * (1 / 49) from becoming 0.
+  const others = Math.floor(Number((contenders * share).toFixed(6))) - 1;
+  if (isCut || !isHottestKeyBusy(run) || others * holdMs - thinkMs <= waitMs) return null;
+  const isSkewed = keys > 1 && keyChoice !== 'uniform';
+  const skew = isSkewed ? `the hottest key gets ${formatPercent(share)} of the requests, so ` : '';
+  const work = `${countOf(others, 'other client')}${keys > 1 && !isSkewed ? ' per key' : ''} × ${formatSettingMs(holdMs)} of work`;
   const think = thinkMs >= 0.05 * others * holdMs ? `, minus ${formatSettingMs(thinkMs)} of think time,` : '';
-  return `No lock can serve this load: ${work}${think} exceed --wait ${formatSettingMs(waitMs)}. Use a longer --wait, fewer clients (-c) or more --keys.`;
+  const relief = isSkewed ? 'a shorter --hold' : 'more --keys';
+  return `No lock can serve this load: ${skew}${work}${think} exceed --wait ${formatSettingMs(waitMs)}. Use a longer --wait, fewer clients (-c) or ${relief}.`;
 }
 
 export function impossibleLoadTexts(runs: readonly RunResult[]): readonly string[] {

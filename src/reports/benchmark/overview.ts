@@ -11,10 +11,12 @@ import { capitalised } from '../shared/text.js';
 import { controlNotes, failureAnswer, partialAnswer, replicaAnswer, thresholdAnswer } from './answer.js';
 import { rampDetails } from './diagnosis.js';
 import { untestedTexts } from './exit-line.js';
+import { bareFailureText, troubleAnswer } from './fault-answer.js';
 import { faultTextsOf, loadHeading, retryHeading, sharedHeading, shortLoadHeading } from './loads.js';
 import { metricCell } from './main-table.js';
-import { hasFaults } from './run-facts.js';
+import { hasFaults, wasHit } from './run-facts.js';
 import { speedFindings } from './speed.js';
+import { waitConclusions, waitsForJobs } from './wait-comparison.js';
 import { subjectOf } from '../../rules/subject.js';
 import { mostConclusions, type OverviewParts } from './load-test-verdict.js';
 import { sum } from '../../base/sum.js';
@@ -69,7 +71,8 @@ function causeTexts({ blocks }: PageContent): readonly string[] {
 /** Returns text such as "throughput 217/s, wait p50 1.31ms, wait p99 424ms". Empty if nothing was measured. */
 function figuresText(run: RunResult, prefix = ''): string {
   const tail = metricCell(`${prefix}wait.p99`, run).value === undefined ? 'wait.max' : 'wait.p99';
-  return ['throughput', 'wait.p50', tail, 'failed']
+  const waits = prefix === '' && waitsForJobs(run) ? ['wait.mean', 'wait.max'] : ['wait.p50', tail];
+  return ['throughput', ...waits, 'failed']
     .map((name) => ({ name, cell: metricCell(prefix + name, run) }))
     .filter(({ cell }) => (cell.value ?? 0) > 0)
     .map(({ name, cell }) => `${name.replace('.', ' ')} ${cell.text}`)
@@ -119,7 +122,12 @@ export function lockOverview(page: PageContent, result: Result): OverviewParts {
   const comparison = recoveries === undefined ? speed.conclusions : [];
   const figures = recoveries ?? (comparison.length > 0 || hasViolation ? [] : figureTexts(runs));
   const whyUntested = controlNotes(runs).flatMap(({ text, isMethod }) => (isMethod ? [] : text));
-  const answer = [...new Set([...verdictTexts(result), ...page.answer])];
+  const verdict = verdictTexts(result);
+  // In a run that passes, the comparison of the waits answers the question, so it precedes what went wrong.
+  const waits = result.exitCode === exitCodes.ok ? waitConclusions(result) : [];
+  const problems = page.answer.filter((text) => waits.length === 0 || text !== bareFailureText(runs));
+  const answer = [...new Set([...verdict, ...waits, ...problems])];
+  const [faultResult] = troubleAnswer(runs.filter(wasHit));
   // The diagnostics, tables and notes have these too, so they only fill the places that the answer leaves.
   // The diagram of a violation needs the room of one conclusion.
   const places = mostConclusions + (hasViolation ? 0 : 1) - answer.length;
@@ -131,5 +139,6 @@ export function lockOverview(page: PageContent, result: Result): OverviewParts {
       ...comparison,
     ],
     caveats: [...safetyCaveats(runs), ...loadTexts(runs), ...speed.caveats],
+    faultResult,
   };
 }

@@ -105,6 +105,14 @@ describe('locks that the load cannot tell apart', () => {
     ]);
   });
 
+  it('get a reason only if it holds for each of them', () => {
+    const queued = (queuedUs: number): RunChanges => ({
+      waitBreakdown: { requests: 9, queuedUs, overtakenUs: 1000 - queuedUs, noJobUs: 0, notSentUs: 0 },
+    });
+    expect([tieText(4, queued(1000)), tieText(30, queued(10))]).toEqual([`${tied}.`, `${tied}.`]);
+    expect(tieText(80, queued(900))).toContain(': 80 % to 90 % of their wait');
+  });
+
   it.each<[string, RunChanges]>([
     ['did not retry', { tries: 31_210 }],
     ['has another retry policy', { retry: { kind: 'full-jitter', minMs: 1, maxMs: 2, limit: null } }],

@@ -12,6 +12,7 @@ import { nameWithFlaw } from './flaws.js';
 import { isApart } from './ratios.js';
 import { hasFaults, namesOf, throughputOf } from './run-facts.js';
 import { tieOf, type Tie } from './ties.js';
+import { waitConclusions } from './wait-comparison.js';
 import { comparableRuns } from '../../measure/metrics/ranked-apps.js';
 import { mostConclusions } from './load-test-verdict.js';
 
@@ -136,6 +137,7 @@ export function speedFindings(result: Result): SpeedFindings {
   const tie = tieOf(runs, compared);
   const scope = free === null ? 'At this load' : 'Under contention';
   const statements = [
+    ...waitConclusions(result),
     ...(free === null ? [] : [uncontendedText(free)]),
     ...loadClauses(runs, compared, tie).map((clause) => `${scope}, ${clause}.`),
     ...(tie === null ? [] : [tie.text]),

@@ -1,12 +1,12 @@
 /** Finds the locks that a load cannot tell apart, and says which setting dominates their wait. */
 import { formatPercent } from '../../base/units.js';
-import { inWords } from '../../base/words.js';
+import { inWords, rangeText } from '../../base/words.js';
 import type { Comparison, RunResult } from '../../contract/index.js';
+import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
 import { formatRetry } from '../../rules/retry-name.js';
 import type { Compared } from './compared.js';
 import { usesRetryPolicy } from './loads.js';
 import { leastRatio } from './ratios.js';
-import { sum } from '../../base/sum.js';
 
 /** With this many retries per request, the request at the 99th percentile is one that retried. */
 const leastRetries = 0.05;
@@ -42,21 +42,23 @@ function largestTie(intervals: readonly Interval[], widest: number): readonly st
   return largest.map(({ strategy }) => strategy);
 }
 
-/** Returns the share of the locks' wait that was spent behind earlier requests. Null if it was not recorded. */
-function queuedShareOf(runs: readonly RunResult[]): number | null {
-  const parts = runs.flatMap(({ waitBreakdown }) => waitBreakdown ?? []);
-  const totalUs = sum(parts, (one) => one.queuedUs + one.overtakenUs + one.noJobUs + one.notSentUs);
-  return parts.length < runs.length || totalUs === 0 ? null : sum(parts, ({ queuedUs }) => queuedUs) / totalUs;
+/** Returns the share of a lock's wait that was spent behind earlier requests. Null if it is unknown. */
+function queuedShareOf(run: RunResult): number | null {
+  if (run.waitBreakdown === undefined || hasUnderstatedWaits(run)) return null;
+  const { queuedUs, overtakenUs, noJobUs, notSentUs } = run.waitBreakdown;
+  const totalUs = queuedUs + overtakenUs + noJobUs + notSentUs;
+  return totalUs === 0 ? null : queuedUs / totalUs;
 }
 
+/** Gives a reason for a tie only if it holds for each of the locks. */
 function reasonOf(runs: readonly RunResult[]): string {
-  const share = queuedShareOf(runs);
-  if (share === null) return '';
-  const queued = `${formatPercent(share, 2)} of their wait was spent behind earlier requests`;
-  if (share >= largeShare) return `: ${queued}, so try a shorter --hold or more --keys`;
+  const shares = runs.flatMap((run) => queuedShareOf(run) ?? []);
+  if (shares.length < runs.length) return '';
+  const queued = `${rangeText(shares, (share) => formatPercent(share, 2))} of their wait was spent behind earlier requests`;
+  if (Math.min(...shares) >= largeShare) return `: ${queued}, so try a shorter --hold or more --keys`;
   const haveOnePolicy = new Set(runs.map(({ retry }) => formatRetry(retry))).size === 1;
   const doRetry = runs.every((run) => usesRetryPolicy(run) && run.tries >= (1 + leastRetries) * run.attempts);
-  if (share < smallShare && haveOnePolicy && doRetry)
+  if (Math.max(...shares) < smallShare && haveOnePolicy && doRetry)
     return `: only ${queued}, and the retry policy decided the rest, so try another --retry`;
   return '';
 }

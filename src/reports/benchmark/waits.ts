@@ -3,6 +3,7 @@ import { plural } from '../../base/words.js';
 import { notableShare } from '../../measure/metrics/warnings/troubles.js';
 import { formatCount, formatPercent, formatUs } from '../../base/units.js';
 import type { FaultRecord, RunResult } from '../../contract/index.js';
+import { percentileNames, percentiles } from '../../contract/latency.js';
 import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
 import { failedShare, sharesOf, sharesText } from '../../measure/metrics/failed.js';
 import { noted } from '../shared/first-screen.js';
@@ -20,6 +21,18 @@ export const atLeast = (cell: Cell): Cell =>
   cell.value === undefined ? cell : { ...cell, text: `≥${cell.text}`, isLowerBound: true };
 export const inProse = ({ value, isLowerBound }: Cell): string =>
   `${isLowerBound ? 'at least ' : ''}${formatUs(value ?? null)}`;
+
+/** Returns the highest percentile that is no lower bound, for each lock that has lower bounds. */
+export function exactWaitsUpTo(runs: readonly RunResult[]): ReadonlyMap<string, number> {
+  const limits = new Map<string, number>();
+  for (const run of runs) {
+    const bounded = run.waitUs.atLeast;
+    const highest = percentileNames.findLast((name) => !bounded?.includes(name));
+    if (hasUnderstatedWaits(run) || highest === undefined) limits.set(run.strategy, 0);
+    else if (bounded !== undefined) limits.set(run.strategy, percentiles[highest]);
+  }
+  return limits;
+}
 
 /** Returns the share of failed requests in a phase, if it is so high that the median shows no speed. Otherwise null. */
 export function failuresIn(fault: FaultRecord, phase: Phase): number | null {

@@ -1,6 +1,6 @@
 /** Chooses the charts of the HTML report, and their order. */
 import { timeOfDay } from '../../base/clock.js';
-import { plural } from '../../base/words.js';
+import { inWords, plural } from '../../base/words.js';
 import { lockSubject } from '../../rules/subject.js';
 import type { Diagnostic, DiagramItem } from '../shared/diagnostic-blocks.js';
 import type { Block, Page, Timeline, Trend, ZoneMap } from '../shared/page.js';
@@ -15,11 +15,12 @@ import { folded, section } from './sections.js';
 import { stackedBars } from './stacked-bars.js';
 import { colourOf } from './style.js';
 import { isLong } from './tables.js';
+import { waitBarsChart } from './wait-bars.js';
 import { aroundFaultChart, zonesChart } from './zones.js';
 import { drawOperations } from './lanes.js';
 import { sum } from '../../base/sum.js';
 
-/** Returns all charts. The first one shows the finding: a violation, a fault or an outage, or else the latency. */
+/** Returns all charts. The first one shows the finding: a violation, a fault or an outage, or else the waits. */
 export function orderedCharts(page: Page, labels: readonly string[]): readonly Markup[] {
   const { trends = [], zones, failovers } = page;
   const incident = incidentChart(page);
@@ -29,11 +30,15 @@ export function orderedCharts(page: Page, labels: readonly string[]): readonly M
   const eventful = page.blocks.flatMap((block) => (block.kind === 'timeline' ? block.locks : []));
   const showsTrouble =
     zones === undefined && eventful.some(({ faults, outages = [] }) => faults.length + outages.length > 0);
+  const waits = waitCharts(page, labels);
   const isMainLeading = isLeading && !showsTrouble;
   const [main = nothing, ...others] =
     trends.length > 0
       ? trendSections(trends, labels, isMainLeading || hasResults)
-      : latencySections(page, labels, isMainLeading);
+      : [
+          ...(isMainLeading ? withLeadingPair(waits) : waits.map(sectionOf)),
+          ...latencySections(page, labels, isMainLeading && waits.length === 0),
+        ];
   const timelines = timelineSections(eventful, labels, isLeading && showsTrouble);
   return [
     incident,
@@ -179,6 +184,7 @@ function hintOf({ hint, curves }: Trend): string {
   const marks = [
     curves.some(({ failed }) => failed?.length) && 'A red cross marks a run that failed.',
     curves.some(({ warned }) => warned?.length) && 'A triangle marks a run that ended in WARN.',
+    curves.some(({ bounded }) => bounded?.length) && '≥ marks a lower bound: requests were still waiting at the end.',
   ];
   return [hint, ...marks].filter(Boolean).join(' ');
 }
@@ -205,11 +211,22 @@ function trendSections(trends: readonly Trend[], labels: readonly string[], isLe
   ];
 }
 
+function waitCharts({ waitBars }: Page, labels: readonly string[]): readonly Chart[] {
+  if (waitBars === undefined) return [];
+  const { rows } = waitBars;
+  const hints = [`Shorter is better. The waits include the requests that ${waitBars.failedTitle}.`];
+  if (rows.some(({ cells }) => cells.some(({ isLowerBound }) => isLowerBound))) hints.push('≥ marks a lower bound.');
+  for (const [why, of] of groupBy(rows, ({ whyNotDrawn }) => whyNotDrawn ?? ''))
+    if (why !== '') hints.push(`No bars for ${inWords(of.map(({ label }) => label))}: ${why}.`);
+  const title = 'How long requests waited for the lock';
+  return [{ title, hint: hints.join(' '), draw: () => waitBarsChart(waitBars, labels) }];
+}
+
 function latencySections(page: Page, labels: readonly string[], isLeading: boolean): readonly Markup[] {
   const { histograms, subject = lockSubject } = page;
   const stored = histograms?.() ?? [];
   const chartOf = (title: string, latency: 'freeKey' | 'wait' | 'acquire'): readonly Chart[] => {
-    const chart = percentileChart(stored, latency, labels, page.flaws);
+    const chart = percentileChart(stored, latency, labels, page);
     return chart === null ? [] : [{ title, ...chart }];
   };
   const uncontended = chartOf('Uncontended: time to acquire, by percentile', 'freeKey');

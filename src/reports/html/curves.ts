@@ -35,6 +35,8 @@ interface Curve {
   readonly failed?: readonly Point[];
   /** Points that get a warning triangle. */
   readonly warned?: readonly Point[];
+  /** Points that get the sign ≥. */
+  readonly bounded?: readonly Point[];
   /** A point that gets a ring around it. */
   readonly marked?: Point;
   /** The position and the label of a vertical line. */
@@ -57,16 +59,19 @@ export function percentileChart(
   stored: readonly StoredHistograms[],
   latency: LatencyName | 'freeKey',
   labels: readonly string[],
-  flaws: Page['flaws'],
+  { flaws, exactWaitsUpTo }: Pick<Page, 'flaws' | 'exactWaitsUpTo'>,
 ): { readonly draw: (size: ChartSize) => Markup; readonly hint: string } | null {
-  const found = groupBy(stored, ({ strategy }) => strategy)
-    .map(([label, of]) => ({
-      label,
-      points: percentileCurve(
-        of.flatMap(({ histograms, freeKey }) => (latency === 'freeKey' ? (freeKey ?? []) : histograms[latency])),
-      ),
-    }))
-    .filter(({ points }) => points.length > 1);
+  const all = groupBy(stored, ({ strategy }) => strategy).map(([label, of]) => {
+    const recorded = percentileCurve(
+      of.flatMap(({ histograms, freeKey }) => (latency === 'freeKey' ? (freeKey ?? []) : histograms[latency])),
+    );
+    const exactUpTo = (latency === 'wait' ? exactWaitsUpTo?.get(label) : undefined) ?? 100;
+    const points = recorded.filter(({ nines }) => nines <= ninesOf(exactUpTo / 100) + 0.01);
+    return { label, points, isCut: points.length < recorded.length };
+  });
+  const found = all.filter(({ points }) => points.length > 1);
+  const cut = all.filter(({ isCut }) => isCut).map(({ label }) => label);
+  const omission = cut.length === 0 ? '' : ` Waits that are only lower bounds are not drawn (${cut.join(', ')}).`;
   if (found.length === 0) return null;
   const mostNines = Math.max(...found.flatMap(({ points }) => points.map(({ nines }) => nines)));
   const curves = found.map(({ label, points }) => ({
@@ -102,7 +107,7 @@ export function percentileChart(
   };
   return {
     draw: (size) => forBothLayouts('Latency by percentile', drawIn, size),
-    hint: `Lower is better.${meaning} Both axes are logarithmic.`,
+    hint: `Lower is better.${meaning} Both axes are logarithmic.${omission}`,
   };
 }
 
@@ -114,16 +119,20 @@ export function trendChart({ title, unit, xAxis, curves }: Trend, size: ChartSiz
     : { ticks: xAxis.map((_, at) => at), shareOf: (at: number) => (at + 0.5) / xAxis.length };
   // A lock keeps its colour even if another one has no curve.
   const areLocks = curves.every(({ label }) => labels.includes(label));
-  const drawn = curves.map(({ label, detail, points, bend, capacityHz, failed = [], warned = [] }, index): Curve => {
+  const drawn = curves.map((curve, index): Curve => {
+    const { label, detail, points, bend, capacityHz, failed = [], warned = [], bounded = [] } = curve;
     const values = points.map(({ x, value }): Point => [shareOf(x), value]);
+    const valuesAt = (xs: readonly number[]): Point[] =>
+      values.filter(([, value], at) => value > 0 && xs.includes(points[at].x));
     return {
       label,
       detail,
       colour: colourOf(areLocks ? labels.indexOf(label) : index),
       // Drops zero values, because a logarithmic axis cannot show them.
       points: values.filter(([, value]) => value > 0),
-      failed: values.filter(([, value], at) => value > 0 && failed.includes(points[at].x)),
-      warned: values.filter(([, value], at) => value > 0 && warned.includes(points[at].x)),
+      failed: valuesAt(failed),
+      warned: valuesAt(warned),
+      bounded: valuesAt(bounded),
       thin: points.flatMap(({ x, median = 0 }): Point[] => (median > 0 ? [[shareOf(x), median]] : [])),
       ...(bend === undefined ? {} : { marked: values[bend] }),
       ...(capacityHz !== undefined && { limit: [Math.max(0, shareOf(capacityHz)), capacityText(capacityHz)] }),
@@ -271,6 +280,9 @@ function drawCurves(
       ),
       ...curves.flatMap(({ warned = [] }) =>
         warned.map(([share, value]) => html`<path class="warned" d="M${x(share)},${y(value) - 11}l10,18h-20z" />`),
+      ),
+      ...curves.flatMap(({ bounded = [] }) =>
+        bounded.map(([share, value]) => html`<text class="name" x="${x(share) - 22}" y="${y(value)}">≥</text>`),
       ),
       ...curves.map(
         ({ detail = '', colour }, at) =>

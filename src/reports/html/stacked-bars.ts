@@ -35,12 +35,18 @@ export function stackedBars(title: string, rows: Table['rows'], parts: readonly 
 
 function drawRows(rows: Table['rows'], parts: readonly Column[], top: number, { width }: Layout): readonly Markup[] {
   const totals = rows.map((_, row) => parts.reduce((sum, { cells }) => sum + (cells[row].value ?? 0), 0));
-  const scale = (width - totalWidth) / Math.max(1, ...totals);
+  const isLowerBound = (row: number): boolean => parts.some(({ cells }) => cells[row].isLowerBound);
+  const scale = (width - totalWidth) / Math.max(1, ...totals.filter((_, row) => !isLowerBound(row)));
   return rows.flatMap(({ label }, row) => {
     const y = top + row * rowHeight;
     const drawn = [
       html`<text class="name" x="0" y="${y + 18}">${shortened(label, Math.floor(width / letterWidth))}</text>`,
     ];
+    if (isLowerBound(row))
+      return [
+        ...drawn,
+        html`<text class="soft" x="0" y="${y + 40}">≥${formatUs(totals[row])}: only a lower bound</text>`,
+      ];
     let x = 0;
     for (const [at, { title, cells }] of parts.entries()) {
       const { value = 0, text } = cells[row];

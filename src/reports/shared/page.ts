@@ -61,6 +61,10 @@ export interface Page {
   readonly subject?: Subject;
   /** The known flaws of the compared locks by name, such as "never expires". A chart's legend shows them. */
   readonly flaws?: ReadonlyMap<string, string>;
+  /** Missing unless the clients mostly waited for jobs. Only the HTML report draws them. */
+  readonly waitBars?: WaitBars;
+  /** For each lock with unfinished requests, the percentile up to which its waits are exact. 0 if none is. */
+  readonly exactWaitsUpTo?: ReadonlyMap<string, number>;
   /** Number of locks that each client got. Missing if the command does not count this. */
   readonly shares?: readonly ClientShares[];
   /** Timelines of runs without faults or outages. Only the HTML report shows them. */
@@ -87,6 +91,17 @@ export interface FailoverBars {
   readonly label: string;
   readonly servers: FailoverBar;
   readonly lock: FailoverBar;
+}
+
+export interface WaitBars {
+  /** "gave up", or "failed" if some requests ended with an error. */
+  readonly failedTitle: string;
+  readonly rows: readonly {
+    readonly label: string;
+    readonly cells: readonly [mean: Cell, worst: Cell, failed: Cell];
+    /** The reason why bars would mislead. Null if they would not. */
+    readonly whyNotDrawn: string | null;
+  }[];
 }
 
 export interface Note {
@@ -144,6 +159,8 @@ export interface TrendCurve {
   readonly failed?: readonly number[];
   /** The `x` of each point whose run ended in WARN. */
   readonly warned?: readonly number[];
+  /** The `x` of each point whose value is only a lower bound. */
+  readonly bounded?: readonly number[];
   /** Index of the point at which waiting times begin to rise sharply. Missing if they never do. */
   readonly bend?: number;
   /** The highest rate that a ramp has sustained. Missing if it has not found the limit. */

@@ -1,11 +1,13 @@
 /** The answer of a sweep: the values that passed, or those with the lowest p99 and the highest throughput. */
 import { formatRate, formatUs } from '../../base/units.js';
 import { countOf, inWords } from '../../base/words.js';
-import { type RunResult, type RunStatus } from '../../contract/index.js';
+import { exitCodes, type ResultAssessment, type RunResult, type RunStatus } from '../../contract/index.js';
+import { statusOf } from '../../measure/metrics/status.js';
 import { rankedTails } from '../../measure/metrics/tail.js';
 import { settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
 import { subjectOf } from '../../rules/subject.js';
 import { briefTroubleOf, troubleText } from '../benchmark/exit-line.js';
+import { isLoadWarning } from '../benchmark/load-warnings.js';
 import { metricCell } from '../benchmark/main-table.js';
 import { hasPassed, throughputOf } from '../benchmark/run-facts.js';
 import { unrankedTexts } from '../benchmark/speed.js';
@@ -34,29 +36,38 @@ function drawbacksOf(measured: Measured): string {
   const { run } = measured;
   const outage = metricCell('outage', run);
   const drawbacks = [
-    troubleText(assessValue(measured), [run]),
+    troubleText(assessFaultResult(measured), [run]),
     outage.value && `outage ${outage.text}`,
     subjectOf(run).recordsHolders && run.cutShortJobs && `${countOf(run.cutShortJobs, 'job')} cut short`,
   ].filter(Boolean);
   return drawbacks.length === 0 ? '' : ` (${drawbacks.join('; ')})`;
 }
 
-/** Returns the words before "with --ttl 1s". A warning is named by its reason, such as "Did not recover". */
-function resultWords(one: Measured): string {
-  const assessment = assessValue(one);
-  const words = { FAIL: 'failed', INCONCLUSIVE: 'inconclusive', WARN: briefTroubleOf(assessment), PASS: 'passed' };
-  return capitalised(words[assessment.status] ?? 'warning');
+/** Assesses a value without the warnings about its load, which say nothing about how it coped with a fault. */
+function assessFaultResult(one: Measured): ResultAssessment {
+  const { status, warnings: all } = assessValue(one);
+  const warnings = all.filter((warning) => !isLoadWarning(warning, [one.run]));
+  return { status: status === 'WARN' ? statusOf(exitCodes.ok, warnings) : status, warnings };
 }
 
-/** Says which values had which result, the worst result first. */
+/** Says which values had which result, the worst result first. A warning is named by its reason, as in "Did not recover". */
 function outcomeText(measured: readonly Measured[]): string {
+  const statusIn = (one: Measured): RunStatus => assessFaultResult(one).status;
+  // A value that ends in WARN has not passed, but chance can decide which values get a warning about the load.
+  const hasLoadWarning = measured.some((one) => statusIn(one) === 'PASS' && assessValue(one).status === 'WARN');
+  const words = {
+    FAIL: 'failed',
+    INCONCLUSIVE: 'inconclusive',
+    PASS: hasLoadWarning ? 'survived the fault' : 'passed',
+  };
+  const resultWords = (one: Measured): string => {
+    const result = assessFaultResult(one);
+    return capitalised(result.status === 'WARN' ? (briefTroubleOf(result) ?? 'warning') : words[result.status]);
+  };
   const order: readonly RunStatus[] = ['FAIL', 'INCONCLUSIVE', 'WARN', 'PASS'];
-  const sorted = order.flatMap((result) => measured.filter((one) => assessValue(one).status === result));
+  const sorted = order.flatMap((status) => measured.filter((one) => statusIn(one) === status));
   return groupBy(sorted, resultWords)
-    .map(
-      ([words, of]) =>
-        `${words} with ${assessValue(of[0]).status === 'PASS' ? valuesText(of, drawbacksOf) : valuesText(of)}.`,
-    )
+    .map(([text, of]) => `${text} with ${statusIn(of[0]) === 'PASS' ? valuesText(of, drawbacksOf) : valuesText(of)}.`)
     .join(' ');
 }
 

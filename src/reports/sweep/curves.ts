@@ -1,7 +1,7 @@
 /** Builds the charts for a series of benchmarks. Each chart has one of the varied options on the x-axis. */
 import { assessAlone } from '../../measure/metrics/status.js';
 import type { RunResult } from '../../contract/index.js';
-import { hasUnderstatedWaits } from '../../measure/metrics/open-requests.js';
+import { hasUnderstatedWaits, lacksOpenRequests } from '../../measure/metrics/open-requests.js';
 import { settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
 import { hasPassed, throughputOf } from '../benchmark/run-facts.js';
 import type { Trend, TrendCurve } from '../shared/page.js';
@@ -61,6 +61,9 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
               label,
               detail,
               ...marksOf(found),
+              bounded: found.flatMap((run, x) =>
+                run !== null && lacksOpenRequests(`wait.${percentile}`, run) ? x : [],
+              ),
               points: validOnly(found).flatMap((run, x) => {
                 const [value, median] = [run?.waitUs[percentile] ?? null, run?.waitUs.p50 ?? null];
                 if (run === null || value === null || median === null || hasUnderstatedWaits(run)) return [];
@@ -142,6 +145,7 @@ function loadTrend(
       points: runs.map((run) => ({ x: loadHz(run)!, value: run.waitUs[percentile]!, median: run.waitUs.p50! })),
       failed: runs.filter(hasMissed).flatMap((run) => loadHz(run) ?? []),
       warned: runs.filter(hasWarned).flatMap((run) => loadHz(run) ?? []),
+      bounded: runs.filter((run) => lacksOpenRequests(`wait.${percentile}`, run)).flatMap((run) => loadHz(run) ?? []),
       ...(bend === null ? {} : { bend: runs.indexOf(bend) }),
     };
   });
