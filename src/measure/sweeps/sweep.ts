@@ -15,6 +15,7 @@ import {
 } from '../../contract/index.js';
 import type { Observer } from '../../base/observer.js';
 import { seededRandom, shuffled } from '../../base/random.js';
+import { variableOf } from '../../rules/env-values.js';
 import { RunStore } from '../record/run-folder.js';
 import { runBenchmark, type RunOptions } from '../run/benchmark.js';
 import { lockTestsOf } from '../run/own-locks.js';
@@ -81,7 +82,9 @@ export function sweepExitCode(ofRuns: number, isPartial: boolean): number {
 /** Returns a text that is equal for two runs if one simulation of the user's code is valid for both. */
 export function simulationKey({ strategies }: Pick<Plan, 'strategies'>): string {
   const own = strategies.filter(({ file }) => file !== null);
-  return JSON.stringify(own.map(({ label, topology, client, options }) => [label, topology, client, options]));
+  return JSON.stringify(
+    own.map(({ label, topology, client, options, envValues }) => [label, topology, client, options, envValues]),
+  );
 }
 
 export function usesOwnServers({ external }: Plan): boolean {
@@ -222,6 +225,6 @@ export async function runSweep(
 /** Returns the options as on the command line, such as `--contenders 16 --ttl 2s`. */
 export function settingsText(settings: Settings): string {
   return Object.entries(settings)
-    .map(([name, value]) => `--${name} ${value}`)
+    .map(([name, value]) => `--${name}${variableOf(name) === null ? ' ' : '='}${value}`)
     .join(' ');
 }
