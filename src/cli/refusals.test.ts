@@ -60,8 +60,9 @@ it.each([
 });
 
 it.each([
-  ['--hold 10ms..50ms', 10_000],
-  ['--hold 10ms..1s', 25_000],
+  ['--hold 1ms..5ms', 10_000],
+  ['--hold 10ms..50ms', 30_000],
+  ['--hold 10ms..2s', 50_000],
   ['--hold 10ms..1s --duration 3s', 3000],
 ])('chooses the length of the runs of --rate max %s', async (words, durationMs) => {
   expect(await planOf(`--strategy single --rate max ${words}`.split(' '))).toMatchObject({ firstRun: { durationMs } });

@@ -4,6 +4,7 @@ import { partsOf } from '../measure/run/expected-time.js';
 import { warmupMs } from '../measure/run/steady-state.js';
 import { drainOf } from '../rules/drain.js';
 import { roundPlanOf } from '../rules/round-plan.js';
+import { withRoundReplanned } from '../rules/waiting-load.js';
 import { openCatalogue } from './catalogue.js';
 import { describePlan } from './describe.js';
 import { resolvePlan } from './resolve.js';
@@ -36,6 +37,14 @@ describe('a load that mostly waits', () => {
   ])('gets one round for all locks, with time for %s', (_, options, windowMs, queueWarmupMs) => {
     const main = mainOf(planOf(options));
     expect(main).toMatchObject({ windows: 1, generations: 1, windowMs, queueWarmupMs, isConcurrent: true });
+  });
+
+  it.each([
+    [{}, 400],
+    [{ warmup: '1s' }, 1000],
+  ])('gets the warm-up of each rate in a search, with %j', (options, queueWarmupMs) => {
+    const first = planOf({ rate: 200, hold: '50ms', keys: 1, ...options });
+    expect(mainOf(withRoundReplanned({ ...first, rateHz: 10 }))).toEqual({ ...mainOf(first), queueWarmupMs });
   });
 
   it('leaves the other phases as they are', () => {

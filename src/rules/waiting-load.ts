@@ -104,3 +104,15 @@ export function longRoundOf(load: Load, windowMs: number): Omit<Measurement, 'na
 /** Returns true if the locks of a run are measured at the same time, and therefore each need their own servers. */
 export const isConcurrent = ({ measurements }: Pick<Plan, 'measurements'>): boolean =>
   measurements.some((one) => one.isConcurrent === true);
+
+/** Plans the long round again after the rate or the locks of a plan have changed. The round keeps its length. */
+export function withRoundReplanned(plan: Plan): Plan {
+  // Only a plan with an explicit `--warmup` has no limit for the automatic one.
+  const hasOwnWarmup = plan.steadyLimitMs === undefined;
+  const measurements = plan.measurements.map((one): Measurement => {
+    const { name, settings, windowMs, queueWarmupMs } = one;
+    if (queueWarmupMs === undefined) return one;
+    return { name, ...longRoundOf(plan, windowMs), ...(hasOwnWarmup && { queueWarmupMs }), settings };
+  });
+  return { ...plan, measurements };
+}

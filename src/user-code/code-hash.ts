@@ -74,7 +74,10 @@ function importsOf(file: string): string[] {
   }
   if (!script.test(file)) return [];
   const folder = dirname(file);
-  const aliasesOf = tried(() => createPathsMatcher(getTsconfig(folder)!), null);
+  const aliasesOf = tried(() => {
+    const tsconfig = getTsconfig(folder);
+    return tsconfig && createPathsMatcher(tsconfig);
+  }, null);
   const modules = matchesIn(text, /\b(?:from|import|require)\s*\(?\s*['"`]([^'"`\n]+)/g);
   const quoted = matchesIn(text, /['"`]([\w@.~/ -]+)(?=['"`])/g);
   // A path that is computed, such as `./stores/${name}.js`, can mean each file of its folder.

@@ -81,6 +81,23 @@ export class FaultSchedule {
     });
   }
 
+  /** Adds what became of the client that an effective fault has stalled. */
+  async #stallsOf(
+    record: FaultRecordBase,
+    strike: Strike,
+    plan: FaultPlan,
+    openMs: number,
+  ): Promise<Omit<CompletedFault, 'preparationStartMs'>> {
+    const { outlastedStallMs, sleep: stall } = await stallResultOf(strike, plan, openMs);
+    const leaseEndMs = (strike.pausedHolder?.validUntilMs ?? Infinity) - openMs;
+    const stalled = strike.stalledClient && (await stallOf(strike.stalledClient, openMs));
+    return {
+      record: outlastedStallMs === undefined ? record : { ...record, outlastedStallMs },
+      ...(stalled && { stall: { ...stalled, isAcquiring: strike.pausedHolder === undefined } }),
+      ...(stall && { sleep: stall, whyNoTakeover: whyNoTakeover({ ...stall, leaseEndMs }, plan, this.world) }),
+    };
+  }
+
   async #run(
     { fault, plan, createRun }: PreparedFault,
     openMs: number,
@@ -127,17 +144,9 @@ export class FaultSchedule {
         what: strike.what,
         unhealthy: await this.#unhealthyServers(fault),
       };
-      const retryMaxMs = this.world.strategy.retry.maxMs;
-      const { outlastedStallMs, sleep: stall } = record.effective ? await stallResultOf(strike, plan, openMs) : {};
-      const leaseEndMs = (strike.pausedHolder?.validUntilMs ?? Infinity) - openMs;
-      const stalled = record.effective && strike.stalledClient && (await stallOf(strike.stalledClient, openMs));
-      return {
-        record: outlastedStallMs === undefined ? record : { ...record, outlastedStallMs },
-        preparationStartMs,
-        whyUntested: whyTooLateToAsk(strike, { claims: lab.claims, ttlMs: lab.ttlMs, retryMaxMs, closeMs }),
-        ...(stalled && { stall: { ...stalled, isAcquiring: strike.pausedHolder === undefined } }),
-        ...(stall && { sleep: stall, whyNoTakeover: whyNoTakeover({ ...stall, leaseEndMs }, plan, this.world) }),
-      };
+      const limits = { claims: lab.claims, ttlMs: lab.ttlMs, retryMaxMs: this.world.strategy.retry.maxMs, closeMs };
+      const stalls = record.effective ? await this.#stallsOf(record, strike, plan, openMs) : { record };
+      return { ...stalls, preparationStartMs, whyUntested: whyTooLateToAsk(strike, limits) };
     } catch (error) {
       const whyNoEffect = failedBecause(whyMissed(error, { ...this.world.plan, neededMs }) ?? reason(error));
       const whyNotHealed = await undo.run();

@@ -53,19 +53,8 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     warnings.push(text);
     observer.note(text);
   };
-  const names = calibrating ? plan.baseline.name : `${plan.baseline.name}-${plan.candidate.name}`;
-  const store = RunStore.named(options.out, `${options.kind}-${names}-${plan.seed}`, startedAt, warn);
-  const { leastChange } = options;
-  const limits =
-    leastChange === undefined
-      ? floorOf(readCalibration(options.calibrations), environment([], {}), startedAt)
-      : {
-          throughput: leastChange,
-          p50: leastChange,
-          isStrict: true as const,
-          source: `${formatPercent(leastChange)}, the limit of --against`,
-        };
-  const floor = floorFor(plan, limits);
+  const store = RunStore.named(options.out, folderNameOf(plan, options), startedAt, warn);
+  const floor = floorFor(plan, limitsOf(options, startedAt));
   const keys = keysOfRun([plan.baseline, plan.candidate], plan.keyPrefix);
   const comparisonRun = new ComparisonRun(plan, {
     benchmark: { ...options.benchmark, keyPrefix: keys.keyPrefix },
@@ -229,4 +218,15 @@ function clientVersions(options: CompareDocument['clientOptions']): Environment[
       return typeof library === 'string' && typeof version === 'string' ? [[library, version]] : [];
     }),
   );
+}
+
+function folderNameOf({ baseline, candidate, seed }: ComparePlan, { kind }: ExperimentOptions): string {
+  return `${kind}-${kind === 'calibrate' ? baseline.name : `${baseline.name}-${candidate.name}`}-${seed}`;
+}
+
+/** Returns the smallest changes that count: those of `--against`, or else those of this machine's calibration. */
+function limitsOf({ leastChange, calibrations }: ExperimentOptions, startedAt: Date) {
+  if (leastChange === undefined) return floorOf(readCalibration(calibrations), environment([], {}), startedAt);
+  const source = `${formatPercent(leastChange)}, the limit of --against`;
+  return { throughput: leastChange, p50: leastChange, isStrict: true as const, source };
 }

@@ -56,7 +56,7 @@ export function searchOnOwnServers(
       const stories = testCasesPerTest() ?? (strategy.file === null ? builtInTestCases : null);
       const { test } = await simulate({ ...request, ...(stories !== null && { stories }) });
       signal.throwIfAborted();
-      return test!;
+      return test ?? 'the simulation was interrupted';
     } catch (error) {
       if (signal.aborted) return 'the comparison was interrupted';
       if (!(error instanceof LockbenchError) || ['INTERNAL', 'OTHER_SERVER'].includes(error.code)) throw error;

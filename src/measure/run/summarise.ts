@@ -72,10 +72,7 @@ export function summarise(
   return {
     strategy: strategy.label,
     design: strategy.name,
-    ...(strategy.file !== null && {
-      file: typedPath(strategy.revision?.file ?? strategy.file),
-      env: strategy.env ?? [],
-    }),
+    ...sourceOf(strategy),
     options: strategy.options,
     backend: strategy.backend,
     client: strategy.client,
@@ -117,11 +114,7 @@ export function summarise(
     grantsInWindow: sum(rounds, ({ round }) => round.grantsInWindow),
     refused: { busy: known(counters.busy), tooLate: known(counters.tooLate), unreachable: known(counters.unreachable) },
     cancelled: counters.cancelled,
-    errors: sumErrors([
-      ...rounds.map(({ round }) => round),
-      // An adapter's errors on uncontended keys are the clearest ones, because none of them can mean a busy key.
-      ...(strategy.env === undefined ? [] : (free?.windows ?? []).map(({ result }) => result)),
-    ]),
+    errors: errorsOf(strategy, rounds, free),
     nodeFailures: mergeNodeFailures([
       ...rounds.map(({ round }) => round.nodeFailures),
       // Also include the servers' error replies from the uncontended and the late-release phase.
@@ -200,6 +193,20 @@ export function summarise(
     }),
     thresholds: [],
   };
+}
+
+function sourceOf({ file, revision, env = [] }: StrategyPlan): Pick<RunResult, 'file' | 'env'> {
+  return file === null ? {} : { file: typedPath(revision?.file ?? file), env };
+}
+
+function errorsOf(
+  { env }: StrategyPlan,
+  rounds: readonly EvaluatedRound[],
+  free: UncontendedResults | null,
+): RunResult['errors'] {
+  // An adapter's errors on uncontended keys are the clearest ones, because none of them can mean a busy key.
+  const uncontended = env === undefined ? [] : (free?.windows ?? []).map(({ result }) => result);
+  return sumErrors([...rounds.map(({ round }) => round), ...uncontended]);
 }
 
 function appServersOf(plan: Plan, strategy: StrategyPlan): readonly AppServer[] {

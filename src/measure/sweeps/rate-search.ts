@@ -13,6 +13,7 @@ import {
   type RunResult,
 } from '../../contract/index.js';
 import { longestJobMs } from '../../rules/hold.js';
+import { withRoundReplanned } from '../../rules/waiting-load.js';
 import { overloadOfRun } from '../metrics/run-validity.js';
 import { usesOwnServers, type FinishedRuns, type PlannedSweep, type Sweep, type SweepRun } from './sweep.js';
 import { runsOfPlan } from '../../rules/failover-runs.js';
@@ -134,12 +135,12 @@ export function rateSearch(id: string, plan: Plan, contendersAt?: (rateHz: numbe
       const left = open.map(({ range }) => runsLeft(range));
       return {
         settings: { rate: String(rateHz) },
-        plan: {
+        plan: withRoundReplanned({
           ...plan,
           rateHz,
           contenders,
           strategies: plan.strategies.filter(({ label }) => wanted.includes(label)),
-        },
+        }),
         later: left.includes(null) ? null : left.reduce((sum: number, count) => sum + count!, 0) - 1,
       };
     },
