@@ -84,7 +84,7 @@ export class FaultSchedule {
   /** Adds what became of the client that an effective fault has stalled. */
   async #stallsOf(
     record: FaultRecordBase,
-    strike: Strike,
+    strike: InjectedFault,
     plan: FaultPlan,
     openMs: number,
   ): Promise<Omit<CompletedFault, 'preparationStartMs'>> {
