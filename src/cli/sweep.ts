@@ -8,12 +8,11 @@ import { wallClock } from '../base/clock.js';
 import { combinationsOf } from '../plan/sweep.js';
 import { sweepPage } from '../reports/sweep/page.js';
 import { firstHz, neededDurationMs, rateSearch } from '../measure/sweeps/rate-search.js';
-import { allRuns, runSweep, type PlannedSweep, type Sweep } from '../measure/sweeps/sweep.js';
+import { allRuns, runSweep, type PlannedSweep, type Sweep, timeLeftOf } from '../measure/sweeps/sweep.js';
 import { findUnfinished, withFaultTextsOfRuns } from '../stored/sweep.js';
 import { codeHash } from '../user-code/code-hash.js';
 import { textOption, type Args } from './args.js';
 import { estimateLines } from './progress.js';
-import { expectedTime } from '../measure/run/expected-time.js';
 import { withMachines } from './machines.js';
 import { createPlan, type PlannedRun } from './make-plan.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
@@ -106,7 +105,7 @@ async function prepare(
     dispose: () => {},
     async run(progress, interruption) {
       const note = (text: string): void => progress.note(text);
-      const expected = unfinished === null ? expectedTime(sweep.next(new Map())?.openPlans ?? []) : null;
+      const expected = unfinished === null ? timeLeftOf(sweep.next(new Map())) : null;
       progress.header([
         `seed ${sweep.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`,
         description,

@@ -147,6 +147,8 @@ export interface LockTest {
    * Overhead of the lock, such as round trips. Missing if it was not requested, or if the test ran on the wall clock.
    */
   readonly costs?: Costs;
+  /** True if the lock was only observed, and no fault was injected. A sweep searches only the settings that it recommends. */
+  readonly isUnsearched?: true;
   /** How the costs grow. Missing if it was not counted. */
   readonly growth?: Growth;
   /**

@@ -88,16 +88,18 @@ export function queueFormsMs(load: Load, roundMs: number): number {
   return Math.min(formsMs, walksMs, longestWarmupMs, Math.max(waitMs, 2 * roundMs));
 }
 
+/** Returns true if all locks of these loads can run together, and the CPU still stays mostly idle. */
+export const leavesCpuIdle = (loads: readonly Load[]): boolean =>
+  sum(loads, (load) => sum(load.strategies, (one) => attemptsHz(load, one))) <= idleAttemptsHz.together;
+
 /** Returns the schedule of the one long round. */
 export function longRoundOf(load: Load, windowMs: number): Omit<Measurement, 'name' | 'settings'> {
-  const { strategies } = load;
-  const allHz = sum(strategies, (one) => attemptsHz(load, one));
   return {
     windows: 1,
     generations: 1,
     windowMs,
     queueWarmupMs: Math.round(queueFormsMs(load, windowMs)),
-    ...(strategies.length > 1 && allHz <= idleAttemptsHz.together && { isConcurrent: true }),
+    ...(load.strategies.length > 1 && leavesCpuIdle([load]) && { isConcurrent: true }),
   };
 }
 

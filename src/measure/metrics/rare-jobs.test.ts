@@ -4,7 +4,7 @@ import { thresholdText } from '../../reports/benchmark/facts.js';
 import { result, run } from '../../reports/benchmark/testing.js';
 import { parseHold } from '../../rules/hold.js';
 import { rateRangeOf } from '../sweeps/rate-search.js';
-import type { SweepRun } from '../sweeps/sweep.js';
+import type { SweepRun } from '../sweeps/runs.js';
 import { exitCodeOf } from './assessment.js';
 import { evaluateThreshold } from './thresholds.js';
 

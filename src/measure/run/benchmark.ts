@@ -32,9 +32,10 @@ export async function runBenchmark(plan: Plan, options: BenchmarkOptions): Promi
       let { locks } = started;
       try {
         ({ locks, lockTests: records.lockTests } = await prepareLocks(run, started, records));
+        options.onLockTests?.(records.lockTests);
         for await (const workerSet of workerSetsOf(run, started, locks)) {
           records.addWarmups(await warmUp(workerSet));
-          for await (const measured of measurePhases(workerSet)) records.addMeasured(measured);
+          for await (const measured of measurePhases(workerSet, options.inLongRound)) records.addMeasured(measured);
         }
       } finally {
         // The finished rounds are checked even if a later round has failed.

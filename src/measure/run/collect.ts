@@ -193,10 +193,13 @@ function requestFiguresOf(columns: Columns, reports: readonly WorkerReport[]) {
   } satisfies Partial<Round>;
 }
 
-function edgesMsOf({ spec: { plan }, shared }: MeasuredRound): readonly number[] {
+function edgesMsOf({ spec: { plan, strategy }, shared }: MeasuredRound): readonly number[] {
   const [openNs, closeNs] = controlOf(shared).window;
   const windowMs = (closeNs - openNs) / 1e6;
-  return plan.isLongRound === true ? blockEdgesMs(windowMs, slotMsOf(plan)) : [0, windowMs];
+  // The settings of a user's lock are compared with their thresholds by an interval, whatever the load is.
+  return plan.isLongRound === true || strategy.envValues !== undefined
+    ? blockEdgesMs(windowMs, slotMsOf(plan))
+    : [0, windowMs];
 }
 
 function rateFiguresOf(finished: MeasuredRound, { jobs: { jobs } }: Scanned, { lost }: History) {

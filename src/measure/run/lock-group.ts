@@ -108,7 +108,7 @@ export async function prepareLocks(
     options.searches === false
       ? earlier.lockTests
       : await withHeartbeat(observer, (beating) =>
-          testOwnLocks(plan, group.locks, earlier.lockTests, beating, signal, options.countsCosts),
+          testOwnLocks(plan, group.locks, earlier.lockTests, beating, signal, options),
         );
   const earlyEnd = plan.abortOnFail ? await import('./early-end.js') : null;
   const locks = group.locks.map((lock) => {

@@ -29,7 +29,10 @@ export async function testOwnLocks(
   known: LockTests,
   observer: Observer,
   signal: AbortSignal,
-  countsCosts = false,
+  {
+    countsCosts = false,
+    searches = true,
+  }: { readonly countsCosts?: boolean; readonly searches?: boolean | 'later' } = {},
 ): Promise<LockTests> {
   const own = locksUnderTest.filter(({ strategy }) => strategy.env !== undefined && !known.has(lockLabelOf(strategy)));
   if (own.length === 0) return known;
@@ -43,7 +46,8 @@ export async function testOwnLocks(
         signal,
         isExternal: plan.external[strategy.backend] !== undefined,
         hasCosts: countsCosts || plan.thresholds.some(({ metric }) => metric in costKinds || metric in growthKinds),
-        hasGrowth: countsGrowth(plan, strategy),
+        hasGrowth: searches !== 'later' && countsGrowth(plan, strategy),
+        isUnsearched: searches === 'later',
         onPhase: (text) => observer.phase(`${label}: ${text}`),
       });
       for (const text of test.findings.map(serverUseText)) if (text !== null) observer.note(`${label}: ${text}`);
@@ -112,4 +116,9 @@ export function verdictOf({ findings, untested }: LockTest): Verdict {
   if (untested.length > 0) evidence.push({ kind: 'untested', parts: untested });
   const verdict = bugs.length > 0 ? 'fail' : untested.length > 0 ? 'undecided' : 'pass';
   return { check: 'real-jobs', verdict, claimed: true, violations: bugs.length, samples: 1, evidence };
+}
+
+/** A lock that was only observed has passed no check, although it can have shown a bug. */
+export function verdictsOf(test: LockTest): readonly Verdict[] {
+  return [verdictOf(test)].filter(({ verdict }) => test.isUnsearched !== true || verdict === 'fail');
 }

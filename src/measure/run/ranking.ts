@@ -27,7 +27,12 @@ const inGroups = (values: readonly number[], size: number): number[][] =>
   Array.from({ length: Math.ceil(values.length / size) }, (_, at) => values.slice(at * size, (at + 1) * size));
 
 /** Returns a value for each block of each long round. Null if the rounds have no blocks. */
-function ofBlocks({ repeats }: RunResult, valueOf: (block: TimeBlock) => number): number[][] | null {
+function ofBlocks(
+  { repeats }: RunResult,
+  isLongRound: boolean,
+  valueOf: (block: TimeBlock) => number,
+): number[][] | null {
+  if (!isLongRound) return null;
   const values = repeats.map(({ blocks = [] }) => blocks.map(valueOf));
   return values.some(({ length }) => length > 0) ? values : null;
 }
@@ -36,7 +41,7 @@ const inverseOf = (value: number): number => (value > 0 ? 1 / value : 0);
 
 export function comparisonsOf(runs: readonly RunResult[], measurements: readonly Measurement[]): Comparison[] {
   const locks = comparableRuns(runs);
-  return measurements.flatMap(({ name, windows }) => {
+  return measurements.flatMap(({ name, windows, queueWarmupMs }) => {
     if (name === 'late') return [];
     const locksUnderTest = locks.flatMap((run) => {
       const ofRounds = (): number[][] =>
@@ -44,7 +49,10 @@ export function comparisonsOf(runs: readonly RunResult[], measurements: readonly
           run.repeats.map(({ throughputHz }) => throughputHz),
           windows,
         );
-      const ratesHz = name === 'free' ? freeRates(run) : (ofBlocks(run, (block) => block.throughputHz) ?? ofRounds());
+      const ratesHz =
+        name === 'free'
+          ? freeRates(run)
+          : (ofBlocks(run, queueWarmupMs !== undefined, (block) => block.throughputHz) ?? ofRounds());
       return ratesHz.length === 0 ? [] : [{ strategy: run.strategy, ratesHz }];
     });
     return compareToFastest(locksUnderTest, name);
@@ -57,13 +65,13 @@ export function comparisonsOf(runs: readonly RunResult[], measurements: readonly
  */
 export function tailComparisonsOf(
   runs: readonly RunResult[],
-  measurements: readonly Pick<Measurement, 'name' | 'windows'>[],
+  measurements: readonly Pick<Measurement, 'name' | 'windows' | 'queueWarmupMs'>[],
   p99sOf: (run: RunResult) => readonly number[],
 ): Comparison[] {
   const main = measurements.find(({ name }) => name === 'hot' || name === 'chosen');
   if (main === undefined) return [];
   const [lowest, ...others] = rankedTails(comparableRuns(runs)).map(({ run, p99Us }) => {
-    const blocks = ofBlocks(run, ({ waitUs }) => inverseOf(waitUs?.p99 ?? 0));
+    const blocks = ofBlocks(run, main.queueWarmupMs !== undefined, ({ waitUs }) => inverseOf(waitUs?.p99 ?? 0));
     return { strategy: run.strategy, p99Us, ratesHz: blocks ?? inGroups(p99sOf(run).map(inverseOf), main.windows) };
   });
   return others.map((other) => ({

@@ -26,14 +26,21 @@ export interface RunOptions {
   readonly interruptedExitCode?: () => number;
 }
 
+/** Calls `measure` when the long rounds of other benchmarks start too, and resolves when those have ended. */
+export type InLongRound = <T>(measure: () => Promise<T>) => Promise<T>;
+
 export interface BenchmarkOptions extends RunOptions {
   /**
    * Whether to repeat the benchmark for a short time without any lock. This shows whether the checks would detect a
    * broken lock. Default: true
    */
   readonly control?: boolean;
-  /** Whether to search a lock file for bugs before it is measured. Default: true */
-  readonly searches?: boolean;
+  /** Whether to search an adapter for bugs before it is measured. 'later' only observes how it behaves. Default: true */
+  readonly searches?: boolean | 'later';
+  /** Receives the tests of the user's locks as soon as they are known. */
+  readonly onLockTests?: (tests: LockTests) => void;
+  /** Default: the long round starts when this benchmark is ready */
+  readonly inLongRound?: InLongRound;
   /** Whether to count all simulated costs of an adapter, even if no threshold needs them. Default: false */
   readonly countsCosts?: boolean;
   /** Name of the run's folder in `out`. Default: its start time, lock and seed */

@@ -57,7 +57,7 @@ it('takes the interval of one long round from its blocks', () => {
     const blocks = ratesHz.map((throughputHz) => ({ throughputHz, requests: 1, failed: 0, waitUs: null }));
     return run(name, { repeats: [{ ...round(1, ratesHz[0]), blocks }] });
   };
-  const hot: Measurement = { name: 'hot', windows: 1, generations: 1, windowMs: 1, settings: {} };
+  const hot: Measurement = { name: 'hot', windows: 1, generations: 1, windowMs: 1, queueWarmupMs: 1, settings: {} };
   const [{ fastest, ratio }] = comparisonsOf([lock('a', [5, 5, 5, 5]), lock('b', [10, 11, 9, 10])], [hot]);
   expect([fastest, ratio!.low > 1.5, ratio!.high < 2.5]).toEqual(['b', true, true]);
 });

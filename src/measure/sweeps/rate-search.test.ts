@@ -4,7 +4,8 @@ import { evaluateThreshold } from '../metrics/thresholds.js';
 import { latency, result, run } from '../../reports/benchmark/testing.js';
 import { sweepPage } from '../../reports/sweep/page.js';
 import { neededDurationMs, rateRangeOf, rateSearch } from './rate-search.js';
-import { settingsText, type Sweep, type SweepRun } from './sweep.js';
+import { settingsText, type SweepRun } from './runs.js';
+import { type Sweep } from './sweep.js';
 import { planOf } from '../run/testing.js';
 
 /** Searches with locks that become slow above a known rate, instead of real locks. A run lasts ten seconds. */

@@ -15,7 +15,8 @@ import {
 import { longestJobMs } from '../../rules/hold.js';
 import { withRoundReplanned } from '../../rules/waiting-load.js';
 import { overloadOfRun } from '../metrics/run-validity.js';
-import { usesOwnServers, type FinishedRuns, type PlannedSweep, type Sweep, type SweepRun } from './sweep.js';
+import { type SweepRun } from './runs.js';
+import { usesOwnServers, type FinishedRuns, type PlannedSweep, type Sweep } from './sweep.js';
 import { runsOfPlan } from '../../rules/failover-runs.js';
 import { assess } from '../metrics/assessment.js';
 

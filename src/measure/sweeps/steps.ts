@@ -8,6 +8,8 @@ import { rangeText, type TimeRange } from '../../base/time-range.js';
 
 export interface Step<T> {
   readonly title: string;
+  /** Number of benchmarks in this step. Default: 1 */
+  readonly size?: number;
   /** Total number of steps, including those finished before an interruption. Null if it is not known yet. */
   readonly total: number | null;
   /** Expected time for this step and all later ones. Null if it is unknown. */
@@ -28,16 +30,17 @@ export async function runSteps<T>(
   const startMs = nowMs();
   const notes = new Set<string>();
   let begun = finished;
-  const begin = ({ title, total, timeLeft }: Step<T>): Observer => {
-    begun += 1;
-    const position = total === null ? `run ${begun}` : `${begun} of ${total}`;
+  const begin = ({ title, total, timeLeft, size = 1 }: Step<T>): Observer => {
+    const before = begun;
+    begun += size;
+    const position = total === null ? `run ${begun}` : `${size > 1 ? `${before + 1} to ` : ''}${begun} of ${total}`;
     observer.phase(`${position}: ${title}${timeLeft === null ? '' : `, ${rangeText(timeLeft)} left`}`);
     return {
       ...silent,
       tick({ doneShare = 0, ...tick }) {
-        const progress = total === null ? {} : { doneShare: (begun - 1 + doneShare) / total };
+        const progress = total === null ? {} : { doneShare: (before + size * doneShare) / total };
         const times = { elapsedMs: nowMs() - startMs, totalMs: null, isRough: true };
-        observer.tick({ ...tick, label: `${position}: ${tick.label}`, ...times, ...progress });
+        observer.tick({ ...tick, label: size > 1 ? tick.label : `${position}: ${tick.label}`, ...times, ...progress });
       },
       // Many steps have the same warnings. Show each one only once.
       note(text) {

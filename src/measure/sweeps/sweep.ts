@@ -2,36 +2,19 @@
  * Runs a sweep: several benchmarks with different options. A `PlannedSweep` decides which one is next. The results are
  * saved after each benchmark, so that an interrupted sweep can be continued.
  */
-import {
-  errorCodes,
-  exitCodes,
-  LockbenchError,
-  mostSeriousExitCode,
-  type Plan,
-  type Result,
-  type RunResult,
-  type Settings,
-  type VariedOption,
-} from '../../contract/index.js';
-import type { Observer } from '../../base/observer.js';
+import { type TimeRange } from '../../base/time-range.js';
+import { exitCodes, mostSeriousExitCode, type Plan, type VariedOption } from '../../contract/index.js';
 import { seededRandom, shuffled } from '../../base/random.js';
 import { variableOf } from '../../rules/env-values.js';
 import { RunStore } from '../record/run-folder.js';
 import { runBenchmark, type RunOptions } from '../run/benchmark.js';
-import { lockTestsOf } from '../run/own-locks.js';
 import { expectedTime } from '../run/expected-time.js';
+import { Batches } from './batch.js';
+import { settingsText, type PlannedRun, type SweepRun } from './runs.js';
+import { batchSize, withoutSharedRounds } from './side-by-side.js';
+import { mayPostponeSearch, searchBest, searchLock } from './simulate-best.js';
 import { runSteps, type Step } from './steps.js';
-import { appTestsOf } from '../run/app-tests.js';
-
-export interface SweepRun {
-  readonly settings: Settings;
-  /** Result of the benchmark with these settings. Null if it was not measured. */
-  readonly result: Result | null;
-  /** Exit code of this run. Null if the run was not finished. */
-  readonly exitCode: number | null;
-  /** Explains why there is no result. Otherwise empty. */
-  readonly why: string;
-}
+import { isTuning, tuningExitCode } from './tuning.js';
 
 /** The content of study.json. */
 export interface Sweep {
@@ -53,13 +36,11 @@ export interface Sweep {
 /** The finished benchmark runs, keyed by their command-line options, such as `--contenders 16 --ttl 2s`. */
 export type FinishedRuns = ReadonlyMap<string, SweepRun>;
 
-export interface SweepStep {
-  readonly settings: Settings;
-  readonly plan: Plan;
+export interface SweepStep extends PlannedRun {
   /** Number of runs that follow. Null if this is not known yet. */
   readonly later: number | null;
-  /** The plans of this run and of all that follow. Missing if they depend on the results. */
-  readonly openPlans?: readonly Plan[];
+  /** This run and all that follow. Missing if they depend on the results. */
+  readonly open?: readonly PlannedRun[];
 }
 
 export interface PlannedSweep extends Pick<Sweep, 'id' | 'seed' | 'thresholds'> {
@@ -70,6 +51,8 @@ export interface PlannedSweep extends Pick<Sweep, 'id' | 'seed' | 'thresholds'> 
   /** Returns the varied options and all known runs, including runs that are not finished. */
   content(finished: FinishedRuns): Pick<Sweep, 'options' | 'runs'>;
   exitCode(runs: readonly SweepRun[]): number;
+  /** Only if the sweep searches its best setting for bugs, instead of each one: all its runs. */
+  readonly tuned?: readonly PlannedRun[];
 }
 
 export const sweepFile = 'study.json';
@@ -77,14 +60,6 @@ export const sweepFile = 'study.json';
 /** Returns the exit code of a sweep from that of its finished runs. A sweep that was killed must not look like a pass. */
 export function sweepExitCode(ofRuns: number, isPartial: boolean): number {
   return isPartial && ofRuns === exitCodes.ok ? exitCodes.invalid : ofRuns;
-}
-
-/** Returns a text that is equal for two runs if one simulation of the user's code is valid for both. */
-export function simulationKey({ strategies }: Pick<Plan, 'strategies'>): string {
-  const own = strategies.filter(({ file }) => file !== null);
-  return JSON.stringify(
-    own.map(({ label, topology, client, options, envValues }) => [label, topology, client, options, envValues]),
-  );
 }
 
 export function usesOwnServers({ external }: Plan): boolean {
@@ -97,7 +72,7 @@ export function usesOwnServers({ external }: Plan): boolean {
  */
 export function allRuns(
   { id, seed, options }: Pick<Sweep, 'id' | 'seed' | 'options'>,
-  runs: readonly Omit<SweepStep, 'later'>[],
+  runs: readonly PlannedRun[],
 ): PlannedSweep {
   const random = shuffled(runs, seededRandom(seed, 'order of the study'));
   const loadOf = ({ rateHz, workers, contenders, thinkMs, holdMs }: Plan): number =>
@@ -105,15 +80,15 @@ export function allRuns(
   const order = runs.some(({ plan }) => usesOwnServers(plan))
     ? random.toSorted((a, b) => loadOf(a.plan) - loadOf(b.plan))
     : random;
+  const tunes = runs.every(({ plan }) => isTuning(options, plan.strategies, plan.faults));
   return {
     id,
     seed,
-    name: options.map(({ name }) => name).join('-'),
+    ...(tunes && runs.every(({ plan }) => mayPostponeSearch(plan)) && { tuned: runs }),
+    name: options.map(({ name }) => variableOf(name) ?? name).join('-'),
     next: (finished) => {
       const [next, ...later] = order.filter(({ settings }) => !finished.has(settingsText(settings)));
-      return next === undefined
-        ? null
-        : { ...next, later: later.length, openPlans: [next, ...later].map(({ plan }) => plan) };
+      return next === undefined ? null : { ...next, later: later.length, open: [next, ...later] };
     },
     content: (finished) => ({
       options,
@@ -122,8 +97,16 @@ export function allRuns(
         return finished.get(settingsText(settings)) ?? notMeasured;
       }),
     }),
-    exitCode: (all) => mostSeriousExitCode(all.flatMap((run) => run.exitCode ?? [])),
+    exitCode: (all) => (tunes ? tuningExitCode(all) : mostSeriousExitCode(all.flatMap((run) => run.exitCode ?? []))),
   };
+}
+
+/**
+ * Returns the time for a step and all later ones. Null if it is unknown.
+ * @param isSearched True if the bug search of the user's locks has already run.
+ */
+export function timeLeftOf(step: SweepStep | null, isSearched = false): TimeRange | null {
+  return expectedTime(withoutSharedRounds(step?.open?.map(({ plan }) => plan) ?? []), isSearched);
 }
 
 /**
@@ -144,6 +127,7 @@ export async function runSweep(
     startedAt,
   }: Required<Omit<RunOptions, 'lockTests' | 'appTests'>> & { readonly startedAt: Date },
   benchmark = runBenchmark,
+  search = searchLock,
 ): Promise<Sweep> {
   const { id, seed, thresholds } = planned;
   const store =
@@ -169,62 +153,42 @@ export async function runSweep(
       ...(thresholds === undefined ? {} : { thresholds }),
     };
   };
-  let failure: LockbenchError | null = null;
-  // A resumed sweep simulates again, because the code can depend on more than the ID covers.
-  const simulated = new Map<string, readonly RunResult[]>();
-  const measure = async ({ settings, plan }: SweepStep, runObserver: Observer): Promise<SweepRun> => {
-    const earlier = simulated.get(simulationKey(plan)) ?? [];
-    try {
-      const result = await benchmark(plan, {
-        out: store.where,
-        observer: runObserver,
-        warnings,
-        signal,
-        external,
-        machines,
-        interruptedExitCode,
-        lockTests: lockTestsOf(earlier),
-        appTests: appTestsOf(earlier),
-      });
-      simulated.set(simulationKey(plan), [...earlier, ...result.runs]);
-      return { settings, result, exitCode: result.exitCode, why: '' };
-    } catch (error) {
-      if (signal.aborted || !(error instanceof LockbenchError)) throw error;
-      // An error of one run, such as a lock that needs more servers, must not stop the others.
-      failure ??= error;
-      return { settings, result: null, exitCode: errorCodes[error.code], why: error.message };
-    }
+  const searches = planned.tuned === undefined ? true : 'later';
+  const batches = new Batches(benchmark, {
+    out: store.where,
+    warnings,
+    signal,
+    external,
+    machines,
+    interruptedExitCode,
+    searches,
+  });
+  const keep = (runs: readonly SweepRun[]): void => {
+    for (const run of runs) finished.set(settingsText(run.settings), run);
+    store.writeJson(sweepFile, sweep());
   };
-  function* steps(): Generator<Step<SweepRun>> {
-    for (;;) {
-      const step = planned.next(finished);
-      if (step === null) return;
-      const title = settingsText(step.settings);
+  function* steps(): Generator<Step<readonly SweepRun[]>> {
+    for (let step = planned.next(finished); step !== null; step = planned.next(finished)) {
+      const { open = [step], later } = step;
+      const batch = open.slice(0, batchSize(open.map(({ plan }) => plan)));
       yield {
-        title,
-        total: step.later === null ? null : finished.size + 1 + step.later,
-        timeLeft: expectedTime(step.openPlans ?? [], finished.size > 0),
-        run: (runObserver) => measure(step, runObserver),
-        keep(run) {
-          finished.set(title, run);
-          store.writeJson(sweepFile, sweep());
-        },
+        title: batch.length > 1 ? 'at the same time, each on its own servers' : settingsText(step.settings),
+        size: batch.length,
+        total: later === null ? null : finished.size + 1 + later,
+        timeLeft: timeLeftOf(step, finished.size > 0),
+        run: (runObserver) => batches.measure(batch, runObserver),
+        keep,
       };
     }
   }
   await runSteps(steps(), { finished: finished.size, observer, signal });
-  if (failure !== null && [...finished.values()].every(({ result }) => result === null)) {
+  if (batches.failure !== null && [...finished.values()].every(({ result }) => result === null)) {
     store.discard();
-    throw failure;
+    throw batches.failure;
   }
+  const searched = searchBest(planned.tuned ?? [], () => planned.content(finished).runs, { observer, signal }, search);
+  for await (const run of searched) keep([run]);
   const ended = sweep(signal.aborted ? interruptedExitCode() : undefined);
   store.writeJson(sweepFile, ended);
   return ended;
-}
-
-/** Returns the options as on the command line, such as `--contenders 16 --ttl 2s`. */
-export function settingsText(settings: Settings): string {
-  return Object.entries(settings)
-    .map(([name, value]) => `--${name}${variableOf(name) === null ? ' ' : '='}${value}`)
-    .join(' ');
 }

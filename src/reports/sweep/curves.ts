@@ -2,7 +2,8 @@
 import { assessAlone } from '../../measure/metrics/status.js';
 import type { RunResult } from '../../contract/index.js';
 import { hasUnderstatedWaits, lacksOpenRequests } from '../../measure/metrics/open-requests.js';
-import { settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
+import { settingsText } from '../../measure/sweeps/runs.js';
+import { type Sweep } from '../../measure/sweeps/sweep.js';
 import { hasPassed, throughputOf } from '../benchmark/run-facts.js';
 import type { Trend, TrendCurve } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';

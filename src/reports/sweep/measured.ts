@@ -1,6 +1,7 @@
 import { lacksRecords } from '../../measure/metrics/status.js';
 import type { Result, RunResult, Settings } from '../../contract/index.js';
-import { type Sweep, settingsText } from '../../measure/sweeps/sweep.js';
+import { settingsText } from '../../measure/sweeps/runs.js';
+import { type Sweep } from '../../measure/sweeps/sweep.js';
 import { assess } from '../../measure/metrics/assessment.js';
 
 /** The result of one lock with one combination of option values. */

@@ -1,5 +1,6 @@
 /** Shows the runs of a sweep that have no result in JUnit and GitHub reports, which list only tests. */
-import { settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
+import { settingsText } from '../../measure/sweeps/runs.js';
+import { type Sweep } from '../../measure/sweeps/sweep.js';
 import type { JunitCase, Page } from '../shared/page.js';
 
 export function missingRunSuites({ runs, partial, exitCode }: Sweep): Page['suites'] {

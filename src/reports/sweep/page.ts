@@ -6,7 +6,9 @@ import { assessResult } from '../../measure/metrics/status.js';
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { rateRangeOf } from '../../measure/sweeps/rate-search.js';
-import { settingsText, type Sweep } from '../../measure/sweeps/sweep.js';
+import { settingsText } from '../../measure/sweeps/runs.js';
+import { type Sweep } from '../../measure/sweeps/sweep.js';
+import { isTuning } from '../../measure/sweeps/tuning.js';
 import { csvTableOf } from '../benchmark/columns.js';
 import { sharedRetryHeading } from '../benchmark/loads.js';
 import { loadTexts, safetyCaveats, titleOf } from '../benchmark/overview.js';
@@ -19,6 +21,7 @@ import { missingRunSuites } from './missing-runs.js';
 import { goalText } from './rate-answer.js';
 import { reportOfRows } from './rows.js';
 import { loadTestVerdict } from '../benchmark/load-test-verdict.js';
+import { tuningRows } from './tuning.js';
 
 const noiseRemark = 'Each value was measured in a separate run, so small differences may be noise.';
 
@@ -29,13 +32,24 @@ export function sweepPage(sweep: Sweep): Page {
   const pages = results.map(({ settings, result }) => runPage(withSettings(result, settings)));
   const csvTables = results.map(({ result }) => csvTableOf(result));
   const missing = runs.filter(({ exitCode: code, result }) => code !== null && result === null);
-  const { statements, conclusions, coversWarning, ...report } = reportOfRows(sweep);
+  const usual = reportOfRows(sweep);
+  const locks = results.at(0)?.result.runs ?? [];
+  const tunes = isTuning(
+    options,
+    locks,
+    locks.flatMap(({ faults }) => faults),
+  );
+  const { statements, conclusions, coversWarning, ...report } = tunes ? tuningRows(sweep, usual) : usual;
   const isSearch = sweep.thresholds !== undefined;
   const renamed = results.map(({ settings, result }) => withSettings(result, settings));
   const named = renamed.flatMap((result) => result.runs);
   const recordedWarnings = renamed.flatMap((result) => result.recordedWarnings);
   const assessment = assessResult({ exitCode, runs: named, recordedWarnings }, isSearch);
-  const caveats = [noiseRemark, ...safetyCaveats(named), ...loadTexts(named, sharedRetryHeading)];
+  const caveats = [
+    ...(named.some(({ isConcurrent }) => isConcurrent) ? [] : [noiseRemark]),
+    ...safetyCaveats(named),
+    ...loadTexts(named, sharedRetryHeading),
+  ];
   const kind = isSearch ? 'Highest rate of' : `Sweep of ${inWords(options.map(({ name }) => `--${name}`))} for`;
   const title = titleOf(
     kind,
@@ -54,7 +68,7 @@ export function sweepPage(sweep: Sweep): Page {
     intro: [
       sweep.thresholds !== undefined
         ? `lockbench tried ${runs.length} ${plural(runs.length, 'rate')} to find the highest one that ${goalText(sweep.thresholds)}.`
-        : `${runs.length} runs, one for each combination of ${inWords(options.map(({ name, values }) => `--${name} ${values.join(', ')}`))}. They ran in random order (seed ${seed}).`,
+        : `${runs.length} runs, one for each combination of ${inWords(options.map(({ name, values }) => `--${name} ${values.join(', ')}`))}. They ran ${named.every(({ isConcurrent }) => isConcurrent) ? 'side by side' : 'in random order'} (seed ${seed}).`,
     ],
     blocks: [
       ...report.blocks,

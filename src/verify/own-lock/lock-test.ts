@@ -51,12 +51,20 @@ export interface LockTestRequest extends RealSetup {
   readonly isCompared?: boolean;
   /** True if `endpoints` are servers of the user. Default: false */
   readonly isExternal?: boolean;
+  /** True to only observe how the lock behaves, and to inject no faults. Default: false */
+  readonly isUnsearched?: boolean;
   onPhase?(text: string): void;
 }
 
 export async function testLock(request: LockTestRequest): Promise<LockTest> {
+  if (request.isUnsearched !== true) return searchLock(request, testCasesPerTest());
+  const test = await searchLock({ ...request, onPhase: () => {} }, 0);
+  return { ...test, untested: [], coverage: null, isUnsearched: true };
+}
+
+/** @param stories The number of test cases. Null for the usual search. */
+async function searchLock(request: LockTestRequest, stories: number | null): Promise<LockTest> {
   const { strategy, signal, hasCosts = false, hasGrowth = false, isCompared = false, onPhase } = request;
-  const stories = testCasesPerTest();
   const [other] = (await lookAtLock(strategy)).servers;
   let reason = whyRealTime(strategy);
   // Do not simulate a lock that also connects to outside servers. Those connections could reach a simulated server.

@@ -1,0 +1,111 @@
+/**
+ * Runs several benchmarks of a sweep so that their long rounds happen at the same time, on the same machine. Their
+ * other steps need the CPU, so those wait for their turn, and never overlap a long round.
+ */
+import { availableParallelism } from 'node:os';
+import { sum } from '../../base/sum.js';
+import type { Plan } from '../../contract/index.js';
+import { leavesCpuIdle } from '../../rules/waiting-load.js';
+import type { InLongRound } from '../run/run-options.js';
+
+/** Each lock has its own workers and servers, which need memory. */
+const mostLocks = 12;
+
+function mayShareMachine({ measurements, strategies, repeat, abortOnFail }: Plan): boolean {
+  const round = measurements.find(({ queueWarmupMs }) => queueWarmupMs !== undefined);
+  const isOneRound = round !== undefined && repeat === 1 && (strategies.length === 1 || round.isConcurrent === true);
+  return isOneRound && !abortOnFail;
+}
+
+/** Returns how many of the first plans can run side by side. That is at least 1. */
+export function batchSize(plans: readonly Plan[]): number {
+  const fits = (some: readonly Plan[]): boolean =>
+    some.every(mayShareMachine) && sum(some, ({ strategies }) => strategies.length) <= mostLocks && leavesCpuIdle(some);
+  let size = 1;
+  while (size < plans.length && fits(plans.slice(0, size + 1))) size += 1;
+  return size;
+}
+
+/** Leaves out the long rounds that take no time of their own, for an estimate. */
+export function withoutSharedRounds(plans: readonly Plan[]): readonly Plan[] {
+  if (plans.length === 0) return [];
+  const size = batchSize(plans);
+  const followers = plans.slice(1, size).map((plan) => ({
+    ...plan,
+    measurements: plan.measurements.map((one) => (one.queueWarmupMs === undefined ? one : { ...one, generations: 0 })),
+  }));
+  return [plans[0], ...followers, ...withoutSharedRounds(plans.slice(size))];
+}
+
+/** Returns how many benchmarks may prepare or conclude at once. Only one may if they measure something meanwhile. */
+export const turnsFor = (plans: readonly Plan[]): number =>
+  plans.some(({ measurements }) => measurements.length > 1) ? 1 : availableParallelism();
+
+/** Opens when every member has arrived. */
+class Barrier {
+  readonly #missing: Set<number>;
+  #open = (): void => {};
+  readonly #opened = new Promise<void>((resolve) => (this.#open = resolve));
+
+  constructor(members: Iterable<number>) {
+    this.#missing = new Set(members);
+  }
+
+  arrive(member: number): Promise<void> {
+    this.#missing.delete(member);
+    if (this.#missing.size === 0) this.#open();
+    return this.#opened;
+  }
+}
+
+/** A semaphore that serves its callers in order. */
+class Turns {
+  readonly #waiting: (() => void)[] = [];
+
+  constructor(private free: number) {}
+
+  async take(): Promise<void> {
+    if (this.free > 0) this.free -= 1;
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+  }
+
+  giveBack(): void {
+    const next = this.#waiting.shift();
+    if (next === undefined) this.free += 1;
+    else next();
+  }
+}
+
+/**
+ * Runs all benchmarks to their end, even if one of them throws.
+ * @param benchmarks Each calls its argument at most once. One that ends without that keeps nobody waiting.
+ */
+export async function runSideBySide<T>(
+  benchmarks: readonly ((inLongRound: InLongRound) => Promise<T>)[],
+  atOnce: number,
+): Promise<readonly T[]> {
+  const turns = new Turns(atOnce);
+  const [ready, measured] = [new Barrier(benchmarks.keys()), new Barrier(benchmarks.keys())];
+  const runs = benchmarks.map(async (benchmark, at) => {
+    const inLongRound: InLongRound = async (measure) => {
+      turns.giveBack();
+      await ready.arrive(at);
+      try {
+        return await measure();
+      } finally {
+        await measured.arrive(at);
+        await turns.take();
+      }
+    };
+    await turns.take();
+    try {
+      return await benchmark(inLongRound);
+    } finally {
+      turns.giveBack();
+      void ready.arrive(at);
+      void measured.arrive(at);
+    }
+  });
+  await Promise.allSettled(runs);
+  return Promise.all(runs);
+}

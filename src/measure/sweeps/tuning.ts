@@ -1,0 +1,101 @@
+/** Assesses a sweep over the settings of a user's lock: which of them meet the thresholds, and which one to recommend. */
+import {
+  exitCodes,
+  mostSeriousExitCode,
+  type RunResult,
+  type Settings,
+  type VariedOption,
+} from '../../contract/index.js';
+import { variableOf } from '../../rules/env-values.js';
+import { closeCallsOf, type CloseCall } from '../metrics/close-calls.js';
+import { hasFailed } from '../metrics/assessment.js';
+import { isLatency, metricNamed, valueOrReason } from '../metrics/metrics.js';
+import { assessAlone, lacksRecords } from '../metrics/status.js';
+import type { SweepRun } from './runs.js';
+
+export type SettingOutcome = 'meets' | 'too close' | 'warns' | 'inconclusive' | 'fails' | 'unsafe';
+
+export interface AssessedSetting {
+  readonly settings: Settings;
+  readonly run: RunResult;
+  readonly outcome: SettingOutcome;
+  readonly closeCalls: readonly CloseCall[];
+}
+
+/** The plan or the result of a lock. */
+interface Lock {
+  readonly env?: readonly string[];
+  readonly calls?: unknown;
+}
+
+/** Returns true if a sweep varies an environment variable of one adapter, without faults. */
+export function isTuning(
+  options: readonly VariedOption[],
+  locks: readonly Lock[],
+  faults: readonly unknown[],
+): boolean {
+  const isOneAdapter = locks.length === 1 && locks[0].env !== undefined && locks[0].calls === undefined;
+  return isOneAdapter && faults.length === 0 && options.some(({ name }) => variableOf(name) !== null);
+}
+
+function outcomeOf(run: RunResult, isIncomplete: boolean, closeCalls: readonly CloseCall[]): SettingOutcome {
+  if (hasFailed(run)) return 'unsafe';
+  const { status } = assessAlone(run, isIncomplete);
+  if (status === 'INCONCLUSIVE') return 'inconclusive';
+  if (run.thresholds.some((one) => !one.ok && closeCalls.every(({ threshold }) => threshold !== one))) return 'fails';
+  if (closeCalls.length > 0) return 'too close';
+  return status === 'WARN' ? 'warns' : 'meets';
+}
+
+export function assessSettings(runs: readonly SweepRun[]): readonly AssessedSetting[] {
+  return runs.flatMap(({ settings, result }) => {
+    const run = result?.runs.at(0);
+    if (result === null || run === undefined) return [];
+    const closeCalls = closeCallsOf(run);
+    return { settings, run, closeCalls, outcome: outcomeOf(run, lacksRecords(result), closeCalls) };
+  });
+}
+
+export function valueOfMetric(name: string, run: RunResult): number {
+  const metric = metricNamed(name);
+  const value = metric && valueOrReason(metric, run);
+  return typeof value === 'number' ? value : Infinity;
+}
+
+/** Returns the settings that meet the thresholds, the best first, and the metric that ranks them. */
+export function rankedSettings(all: readonly AssessedSetting[]): {
+  metric: string;
+  ranked: readonly AssessedSetting[];
+} {
+  const meeting = all.filter(({ outcome }) => outcome === 'meets');
+  const limited = meeting
+    .at(0)
+    ?.run.thresholds.find(({ metric, operator }) => isLatency(metric) && operator.startsWith('<'));
+  const isKnown = (name: string): boolean => meeting.every(({ run }) => valueOfMetric(name, run) < Infinity);
+  const metric = [limited?.metric ?? 'wait.p99'].find(isKnown) ?? 'wait.mean';
+  return { metric, ranked: meeting.toSorted((a, b) => valueOfMetric(metric, a.run) - valueOfMetric(metric, b.run)) };
+}
+
+export const isSimulated = ({ lockTest }: RunResult): boolean =>
+  lockTest !== undefined && lockTest.isUnsearched !== true;
+
+/** Like any sweep, it passes only if all its settings do. A limit within an interval neither passes nor fails. */
+export function tuningExitCode(runs: readonly SweepRun[]): number {
+  const all = assessSettings(runs);
+  const close = all.filter(({ outcome }) => outcome === 'too close').map(({ settings }) => settings);
+  const decided = runs.flatMap(({ settings, exitCode }) => (close.includes(settings) ? [] : (exitCode ?? [])));
+  const worst = mostSeriousExitCode(decided);
+  const isOpen = close.length > 0 || !all.some(({ run }) => isSimulated(run));
+  return worst === exitCodes.ok && isOpen ? exitCodes.invalid : worst;
+}
+
+/**
+ * Returns the setting to simulate next: the best one that has shown no bug. If no setting meets the thresholds, one is
+ * still simulated, because the lock may have a bug with all of them. Null if nothing is left to do.
+ */
+export function nextToSimulate(runs: readonly SweepRun[]): AssessedSetting | null {
+  const all = assessSettings(runs);
+  const best = rankedSettings(all).ranked.at(0);
+  if (best !== undefined) return isSimulated(best.run) ? null : best;
+  return all.some(({ run }) => isSimulated(run)) ? null : (all.at(0) ?? null);
+}

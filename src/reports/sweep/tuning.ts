@@ -1,0 +1,169 @@
+/** The report of a sweep over the settings of a user's lock: one table, and a sentence that says which to ship. */
+import { formatFigure, formatSettingMs } from '../../base/units.js';
+import { countOf, inWords } from '../../base/words.js';
+import type { RunResult, Settings } from '../../contract/index.js';
+import { hasFailed } from '../../measure/metrics/assessment.js';
+import { assessAlone } from '../../measure/metrics/status.js';
+import type { Sweep } from '../../measure/sweeps/sweep.js';
+import { assessSettings, isSimulated, rankedSettings } from '../../measure/sweeps/tuning.js';
+import type { AssessedSetting, SettingOutcome } from '../../measure/sweeps/tuning.js';
+import { variableOf } from '../../rules/env-values.js';
+import { briefTroubleOf } from '../benchmark/exit-line.js';
+import { measuredText } from '../benchmark/facts.js';
+import { metricCell, violationsCell } from '../benchmark/main-table.js';
+import { bugsOf, withDiagnostics } from '../benchmark/simulated.js';
+import type { Block, Cell, Column, Table } from '../shared/page.js';
+import type { SweepRows } from './rows.js';
+
+/** A sentence counts the settings if there are more than this many. */
+const mostNamed = 3;
+const longestAdvisedMs = 3_600_000;
+
+const outcomeCells: Readonly<Record<SettingOutcome, Cell>> = {
+  meets: { text: 'PASS', isGood: true },
+  'too close': { text: 'too close', level: 'warning' },
+  warns: { text: 'WARN', level: 'warning' },
+  inconclusive: { text: 'INCONCLUSIVE', level: 'warning' },
+  fails: { text: 'FAIL', level: 'violation' },
+  unsafe: { text: 'FAIL', level: 'violation' },
+};
+
+const titleOf = (option: string): string => variableOf(option) ?? `--${option}`;
+
+/** Returns text such as "DELAY_MS=20 with RETRIES=150". */
+function settingText(settings: Settings): string {
+  const parts = Object.entries(settings).map(
+    ([name, value]) => titleOf(name) + (variableOf(name) === null ? ' ' : '=') + value,
+  );
+  return parts.length === 1 ? parts[0] : `${parts[0]} with ${inWords(parts.slice(1))}`;
+}
+
+const namesOf = (some: readonly AssessedSetting[]): string =>
+  some.length > mostNamed
+    ? countOf(some.length, 'setting')
+    : some.map(({ settings }) => settingText(settings)).join('; ');
+
+/** Shows a threshold's metric, in the colour of its result. A threshold without a value shows the plain metric. */
+function cellOf(metric: string, { run, closeCalls }: AssessedSetting): Cell {
+  const threshold = run.thresholds.find((one) => one.metric === metric);
+  if (threshold === undefined) return metricCell(metric, run);
+  const { observed, ok } = threshold;
+  const { text, value } =
+    observed === null ? metricCell(metric, run) : { text: measuredText(threshold, run), value: observed };
+  const cell = { text, ...(value !== undefined && { value }) };
+  if (closeCalls.some((one) => one.threshold === threshold)) return { ...cell, text: `${text}?`, level: 'warning' };
+  return ok ? cell : { ...cell, level: 'violation' };
+}
+
+function remarkOf({ run, outcome }: AssessedSetting): string {
+  if (outcome === 'unsafe') return bugsOf(run).length > 0 ? 'has a bug' : 'unsafe';
+  return outcome === 'warns' ? (briefTroubleOf(assessAlone(run, false)) ?? '') : '';
+}
+
+function tableOf({ options }: Sweep, all: readonly AssessedSetting[], heading: string | undefined): Table {
+  const [first, ...others] = options.map(({ name }) => name);
+  const limited = all.flatMap(({ run }) => run.thresholds.map(({ metric }) => metric));
+  const metrics = [...new Set(['failed', 'wait.mean', 'wait.p99', ...limited])];
+  const columnOf = (title: string, cell: (one: AssessedSetting) => Cell): Column => ({ title, cells: all.map(cell) });
+  const columns: Column[] = [
+    ...others.map((name) => columnOf(titleOf(name), ({ settings }) => ({ text: settings[name] }))),
+    { ...columnOf('result', ({ outcome }) => outcomeCells[outcome]), isLeftAligned: true },
+    ...metrics.map((metric) => columnOf(metric, (one) => cellOf(metric, one))),
+    { ...columnOf('commands', ({ run }) => metricCell('commandsPerGrant', run)), rank: 1 },
+  ];
+  if (!limited.includes('violations') && all.some(({ run }) => hasFailed(run) && bugsOf(run).length === 0))
+    columns.push(columnOf('violations', ({ run }) => violationsCell(run)));
+  if (all.some(remarkOf)) columns.push({ ...columnOf('why', (one) => ({ text: remarkOf(one) })), isLeftAligned: true });
+  return {
+    kind: 'table',
+    ...(heading !== undefined && { title: heading }),
+    label: titleOf(first),
+    hasValueLabels: true,
+    isFinding: true,
+    rows: all.map(({ settings }) => ({ label: settings[first] })),
+    columns,
+    remarks: [],
+  };
+}
+
+/** Says which settings meet the thresholds, and recommends the best one only if it was simulated. */
+function answerOf(all: readonly AssessedSetting[]): string {
+  const { metric, ranked } = rankedSettings(all);
+  const goal = inWords([...new Set(all.flatMap(({ run }) => run.thresholds.map(({ text }) => text)))]);
+  const best = ranked.at(0);
+  const buggy = all.filter(({ run }) => bugsOf(run).length > 0);
+  const bugs = buggy.length === 0 ? '' : ` The simulation found a bug with ${namesOf(buggy)}.`;
+  if (best === undefined) {
+    const isOpen = all.some(({ outcome }) => outcome === 'too close' || outcome === 'inconclusive');
+    const isAboutGoal = goal !== '' && all.every(({ outcome }) => outcome !== 'unsafe' && outcome !== 'warns');
+    return `No setting ${isAboutGoal ? `${isOpen ? 'clearly ' : ''}meets ${goal}` : 'can be recommended'}.${bugs}`;
+  }
+  const [meets, meet] = goal === '' ? ['passes', 'pass'] : [`meets ${goal}`, `meet ${goal}`];
+  const count = `${ranked.length} of ${all.length} settings ${meet}`;
+  if (!isSimulated(best.run))
+    return `${ranked.length === 1 ? `One setting ${meets}` : count}, but none is recommended, because the search for bugs did not finish.${bugs}`;
+  const name = settingText(best.settings);
+  const isSure = all.every(({ outcome }) => outcome !== 'too close');
+  const choice =
+    ranked.length === 1
+      ? `Only ${name} ${isSure ? '' : 'clearly '}${meets}`
+      : `${count}. Of those, ${name} has the lowest ${metric} (${cellOf(metric, best).text})`;
+  return `${choice}, and its simulation found no bug.${bugs}`;
+}
+
+/** Says how long to measure the settings whose limit lies within their interval. */
+function closeTexts(all: readonly AssessedSetting[]): readonly string[] {
+  const close = all.filter(({ outcome }) => outcome === 'too close');
+  const named = close.slice(0, mostNamed).map(({ settings, closeCalls }) => {
+    const [{ threshold, low, high, neededMs }] = closeCalls.toSorted((a, b) => b.neededMs - a.neededMs);
+    const range = [low, high].map((value) => formatFigure(value, threshold.unit)).join(' to ');
+    const advice =
+      neededMs > longestAdvisedMs
+        ? 'Deciding that would take more than an hour'
+        : `Measure it with --duration ${formatSettingMs(10_000 * Math.ceil(neededMs / 10_000))}`;
+    return `Too close to tell with ${settingText(settings)}: ${threshold.metric} is ${range} (95 % interval). ${advice}.`;
+  });
+  const more = close.length - named.length;
+  return more === 0 ? named : [...named, `${countOf(more, 'more setting')} too close to tell.`];
+}
+
+/** Keeps a finding about safety on the first screen, and makes every other block of a sweep a detail. */
+function asDetails(block: Block): readonly Block[] {
+  if (block.kind === 'diagnostic' || block.kind === 'lines') return [];
+  const isUnsafe = block.kind === 'findings' && block.findings.some(({ level }) => level === 'violation');
+  return [{ ...block, isDetail: !isUnsafe, ...(block.kind === 'table' && { isFinding: false, isLeading: false }) }];
+}
+
+/** @param usual The report that any other sweep would get. It becomes the details. */
+export function tuningRows(sweep: Sweep, usual: SweepRows): SweepRows {
+  const all = assessSettings(sweep.runs);
+  const heading = usual.blocks.find((block) => block.kind === 'table')?.rows[0].heading;
+  const simulated = all.flatMap(({ run, settings }): RunResult[] =>
+    isSimulated(run) || bugsOf(run).length > 0
+      ? [{ ...run, strategy: `${run.strategy} (${settingText(settings)})` }]
+      : [],
+  );
+  // Several settings usually have the same bug, so only the first one shows it.
+  const firstBuggy = simulated.find((run) => bugsOf(run).length > 0);
+  const shown = simulated.filter((run) => run === firstBuggy || bugsOf(run).length === 0);
+  const diagnostics = withDiagnostics(shown, []).map((block) =>
+    block.kind === 'lines' ? { ...block, isDetail: true } : block,
+  );
+  const missing = sweep.runs.filter(({ result }) => result === null).length;
+  const conclusions = [
+    answerOf(all),
+    ...closeTexts(all),
+    ...(missing === 0 ? [] : [`Not measured: ${countOf(missing, 'setting')}.`]),
+  ];
+  return {
+    answer: [],
+    notes: [...usual.answer.map((text) => ({ text })), ...(usual.notes ?? [])].map((note) => ({
+      ...note,
+      shown: 'in full report',
+    })),
+    blocks: [tableOf(sweep, all, heading), ...diagnostics, ...usual.blocks.flatMap(asDetails)],
+    conclusions,
+    statements: conclusions,
+    coversWarning: true,
+  };
+}
