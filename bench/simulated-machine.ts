@@ -37,6 +37,7 @@ const rowsPerTurn = 10_000;
 const report: WorkerReport = {
   requests: [],
   missedRequests: [],
+  unserved: [],
   errors: {},
   backlog: { pending: 0, peak: 0, dropped: 0 },
   commands: 0,

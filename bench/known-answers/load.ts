@@ -5,7 +5,7 @@ import { rateRangeOf } from '../../src/measure/sweeps/rate-search.js';
 import type { Sweep } from '../../src/measure/sweeps/sweep.js';
 import { overloadTexts } from '../../src/reports/benchmark/diagnosis.js';
 import type { ScorecardRow } from '../../src/scorecard/row.js';
-import { factorOf, freeKeys, lockbench, medians, run, turns, type Part, type Row, versions } from './part.js';
+import { factorOf, freeKeys, lockbench, medians, run, turns, type Part, type Row, type Tolerance } from './part.js';
 import { queuePart } from './queue.js';
 import { plainRateHz } from './redis-benchmark.js';
 
@@ -70,12 +70,24 @@ function capacityRows(): readonly Row[] {
   });
 }
 
-function latencyCapacityRow(keys: number, holdMs: number, latencyMs: number): Row {
-  const load = `--keys ${keys} --hold ${holdMs}ms --latency ${latencyMs}ms`;
-  const { runs } = lockbench<Sweep>(`--strategy single-fair ${load} --rate max`);
-  for (const { version } of runs[0].result?.environment.servers ?? []) versions.add(version);
-  return [`\`${load}\``, (1000 * keys) / (holdMs + latencyMs), rateRangeOf(runs, 'single-fair').met?.rateHz ?? 0];
+/** Runs a fair lock with a queue that never empties, once with a worker for each client and once with one for all. */
+function handoffRows(holdMs: number, latencyMs: number): readonly Row[] {
+  const load = `--hold ${holdMs}ms --latency ${latencyMs}ms`;
+  const runWith = (clients: string) => run(`--strategy single-fair --keys 1 --think 0 ${load} ${clients} -d 10s`);
+  const apart = runWith('--workers 4 --contenders 1');
+  const together = runWith('--workers 1 --contenders 4');
+  const mostHz = (remoteShare: number): number => 1000 / (holdMs + remoteShare * latencyMs);
+  const remoteShare = 1 - (together.localHandoffShare ?? 0);
+  return [
+    [`\`${load}\`, one client per worker`, mostHz(1), apart.throughputHz!, justBelow],
+    [`\`${load}\`, all clients in one worker`, mostHz(remoteShare), together.throughputHz!, justBelow],
+  ];
 }
+
+const justBelow: Tolerance = {
+  text: 'up to 15 % below',
+  holds: (expected, measured) => measured <= expected && measured >= 0.85 * expected,
+};
 
 export const loadParts: Readonly<Record<string, Part>> = {
   client: {
@@ -101,9 +113,10 @@ export const loadParts: Readonly<Record<string, Part>> = {
   latency: {
     title: 'Capacity with network latency',
     subject:
-      'A fair lock passes a busy key on in one round trip: the release travels to the server, and the grant to the next client. So each key allows one job per hold time plus round trip. The rows give the highest sustained rate that `--rate max` reports for `single-fair`, with the number of clients that lockbench chooses.',
-    method: 'Each rate runs for 10 s, and the search ends within 10 % of the limit.',
-    rows: () => [latencyCapacityRow(10, 10, 5), latencyCapacityRow(4, 20, 10)],
+      'Between workers, a fair lock passes a busy key on in one round trip: the release travels to the server, and the grant to the next client. So a key allows at most one job per hold time plus round trip. A handoff [within a worker](../../docs/method.md#handoffs-within-a-worker) saves the round trip. The rows give the acquires per second of `single-fair` on one key, which must not exceed that limit.',
+    method:
+      'Four clients without think time run for 10 s. With all clients in one worker, the limit counts a round trip only for the handoffs that the run did not report as local.',
+    rows: () => [...handoffRows(20, 10), ...handoffRows(40, 30)],
   },
   freeze: {
     title: 'A freeze of known length',

@@ -89,7 +89,7 @@ it('a client that starves from the warm-up on fails wait.max, and changes no oth
     round({ at: -100, wait: 10_200, refusal: 'cancelled' }),
   );
   expect(exitCode).toBe(4);
-  expect(run.metrics).toMatchObject({ 'wait.max': 10_200_000, 'wait.mean': 1000, 'wait.count': 100, starved: 1 });
+  expect(run.metrics).toMatchObject({ 'wait.max': 10_200_000, 'wait.mean': 1000, 'wait.count': 100, starved: null });
 });
 
 it.each([

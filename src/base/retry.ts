@@ -41,6 +41,8 @@ export type Try =
        * time.
        */
       readonly queued?: boolean;
+      /** True if the previous holder passed the lock on within this process, without waiting for a server. */
+      readonly isLocalHandoff?: boolean;
     }
   | { readonly kind: 'refused'; readonly why: RefusedWhy }
   | { readonly kind: 'unknown'; readonly failure: Failure };

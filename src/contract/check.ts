@@ -42,6 +42,8 @@ export const rowFlags = {
    * before its lease ended.
    */
   tooLong: 4096,
+  /** The previous holder passed the lock on within its worker, without waiting for a server. */
+  localHandoff: 8192,
 } as const;
 
 export interface GrantRows {

@@ -311,6 +311,8 @@ export interface RunResult extends Hold {
   readonly throughputHz: number | null;
   /** Handoffs per second from one client to another. Null if `throughputHz` is null. */
   readonly handoffHz: number | null;
+  /** Share of the handoffs that stayed within one worker and did not wait for a server. Missing if there were none. */
+  readonly localHandoffShare?: number;
   /**
    * Commands per acquire and release during the measurement, including retries. Null if they were not counted, for
    * example because the lock has its own connections.
@@ -319,8 +321,13 @@ export interface RunResult extends Hold {
   readonly roundTripsPerGrant: number | null;
   readonly fairness: {
     readonly jain: number | null;
-    /** Number of overtaken clients that never acquired the lock. Null if no client acquired it. */
+    /**
+     * Number of clients that others kept from the lock for longer than luck explains. Null if no client acquired the
+     * lock, or if an overtaken client never did in a run that is too short to rule out luck.
+     */
     readonly starved: number | null;
+    /** The longest time in ms in which a client kept asking without acquiring the lock. Missing if it was not measured. */
+    readonly longestStreakMs?: number;
     /**
      * Number of clients that waited while another client acquired the same key twice, or that gave up. Like `starved`,
      * it is the highest count of any set of workers. Null if it was not counted.

@@ -174,6 +174,8 @@ export type AcquireOutcome =
       readonly decidedMs: number;
       /** True if the server has a queue for waiting clients. `roundMs` then includes the time in this queue. */
       readonly queued?: boolean;
+      /** True if the previous holder passed the lock on within this process, without waiting for a server. */
+      readonly isLocalHandoff?: boolean;
     }
   | { readonly kind: 'refused'; readonly why: RefusedWhy; readonly tries: number }
   | { readonly kind: 'cancelled'; readonly tries: number }

@@ -22,6 +22,7 @@ export interface WarningValues {
   'key-idle': { readonly share: number; readonly key: number; readonly waiting: number };
   'uneven-shares': { readonly jain: number | null };
   'same-holder': { readonly share: number };
+  'local-handoffs': { readonly share: number };
   'retry-ignored': NoValues;
   'latency-not-between-servers': NoValues;
   'cpu-contention': { readonly busyShare: number | null; readonly coreWaitShare: number | null };

@@ -64,7 +64,7 @@ describe('seven clients that starve from the warm-up on', () => {
 
   it('get a warning, and a threshold that allows them does not hide the understated waits', async () => {
     expect(exitLineIn(runPage(await resultOf(starving, { threshold: 'violations==0' })))).toBe(
-      "WARN (exit 0): 7 of 8 clients never acquired the lock. To fail on that, add --threshold 'starved==0'.",
+      "WARN (exit 0): 7 of 8 clients starved while others kept acquiring the lock. To fail on that, add --threshold 'starved==0'.",
     );
     expect(exitLineIn(runPage(await resultOf(starving, { threshold: 'starved<8' })))).toBe(
       'WARN (exit 0): the waits are only lower bounds.',
@@ -179,7 +179,7 @@ describe('failed requests', () => {
 
   it('turn a pass into a warning, unless a threshold on failed allows them', async () => {
     const lineWith = async (threshold: string): Promise<string | undefined> =>
-      exitLineIn(runPage(await resultOf(timeouts, { threshold: [threshold, 'starved<8'] })));
+      exitLineIn(runPage(await resultOf(timeouts, { threshold })));
     expect(await lineWith('wait.p50<1s')).toBe(
       "WARN (exit 0): 4.76 % of requests failed. To fail on that, add --threshold 'failed<1%'.",
     );

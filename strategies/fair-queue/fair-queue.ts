@@ -93,7 +93,7 @@ export class FairQueue {
     }
     const successor = lease.successor(this.#lines.get(lease.key), this.env.nowMs());
     // The order is safe: `#grant` only resolves a promise, so the next holder does not run before `giveBack` returns.
-    if (successor !== null) this.#grant(successor);
+    if (successor !== null) this.#grant(successor, { isLocalHandoff: true });
     cohort.giveBack(lease, successor, onAnswer);
   }
 
@@ -170,9 +170,9 @@ export class FairQueue {
 
   readonly #send = (release: Release, onAnswer: OnAnswer): void => this.releases.sendAll(this.nodes, release, onAnswer);
 
-  #grant(lease: FairLease): void {
+  #grant(lease: FairLease, origin: { readonly isLocalHandoff?: true } = {}): void {
     const { waiter, grantedMs } = lease;
-    this.#finish(waiter, { kind: 'granted', grant: lease, decidedMs: grantedMs, queued: waiter.queued });
+    this.#finish(waiter, { kind: 'granted', grant: lease, decidedMs: grantedMs, queued: waiter.queued, ...origin });
   }
 
   #wait(waiter: Waiter, held: number): void {

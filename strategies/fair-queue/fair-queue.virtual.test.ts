@@ -72,6 +72,18 @@ inVirtualTime('a fair queue', (open) => {
       expect(clients.scripts - before).toBeLessThanOrEqual(workers.length * clients.servers.length);
     });
 
+    it('says that a handoff was local only if the previous holder was in its process', async () => {
+      const clients = await opened(design);
+      const grant = await holding(clients);
+      const [near, far] = [await asks(clients, 0), await asks(clients, 1)];
+      release(clients, 0, grant);
+      const second = await clients.settled(near.asked);
+      expect(second).toMatchObject({ kind: 'granted', isLocalHandoff: true });
+      release(clients, 0, granted(second));
+      const third = await clients.settled(far.asked);
+      expect([third.kind, 'isLocalHandoff' in third]).toEqual(['granted', false]);
+    });
+
     it('joins every queue at once, even if it asks while its session is still subscribing', async () => {
       for (let ageMs = 0; ageMs < 3; ageMs += 0.1) {
         const clients = await opened(design, { workers: '1' }, ageMs);

@@ -89,6 +89,8 @@ const shownLatencies: Readonly<Record<string, Pick<MetricColumn, 'rank'>>> = {
 };
 
 const nobodyGotIt = 'no client acquired the lock';
+const tooShortForStarvation =
+  'a client never acquired the lock, but the run is too short to tell starvation from bad luck. Increase --duration';
 const unknownCause = 'the lock threw errors, and an error does not say why an attempt failed. Use the metric errors';
 
 /** These metrics describe requests for a lock that lockbench makes itself. */
@@ -140,9 +142,9 @@ const allMetrics: readonly Metric[] = [
   },
   {
     name: 'starved',
-    help: 'clients that never acquired the lock while others overtook them',
+    help: 'clients that others kept from the lock for longer than luck explains',
     unit: 'count',
-    of: ({ fairness: { jain, starved } }) => (jain === null ? null : starved) ?? nobodyGotIt,
+    of: ({ fairness: { jain, starved } }) => (jain === null ? nobodyGotIt : (starved ?? tooShortForStarvation)),
   },
   counter('attempts', 'number of lock requests, not counting retries'),
   counter('grants', 'number of successful acquires'),

@@ -57,7 +57,7 @@ it('a warning has its lock, its values and a sentence', () => {
       lock: 'b',
       values: { starved: 2, clients: 16, isPerRound: false },
       affectsStatus: true,
-      message: '2 of 16 clients never acquired the lock',
+      message: '2 of 16 clients starved while others kept acquiring the lock',
     },
   ]);
 });

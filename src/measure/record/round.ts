@@ -25,6 +25,7 @@ import {
   type WaitBreakdown,
 } from '../../contract/index.js';
 import { mergedHistogram } from './histogram.js';
+import type { LosingStreak } from '../../rules/starvation.js';
 import type { FailoverResult } from '../../contract/failover.js';
 
 export interface Round {
@@ -64,10 +65,14 @@ export interface Round {
   /** Number of operations that started during the measurement. Includes delayed operations that were due earlier. */
   readonly startedInWindow: number;
   readonly handoffs: number;
+  /** The part of `handoffs` that did not wait for a server. Missing if 0. */
+  readonly localHandoffs?: number;
   /** Number of times that each client got the lock during the measurement. */
   readonly grantsOf: readonly number[];
   /** The clients that were overtaken, as indices of `grantsOf`. See `Overtaking`. */
   readonly overtakenClients: readonly number[];
+  /** The losing streaks of each client, in the order of `grantsOf`. Missing if they were not recorded. */
+  readonly streaksOf?: readonly (readonly LosingStreak[])[];
   /**
    * Average time in us that each client waited for the lock, including requests without success. Null for a client
    * without requests.

@@ -31,6 +31,7 @@ import { trafficBetween } from '../record/traffic.js';
 import { WaitSplitter } from './wait-breakdown.js';
 import { subjectOf } from '../../rules/subject.js';
 import { Overtaking } from './fairness.js';
+import { LosingStreaks } from './losing-streaks.js';
 import { sum } from '../../base/sum.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
@@ -160,6 +161,12 @@ function scanRows(finished: MeasuredRound, history: History) {
     series: new ViolationSeries(rows.keys, series, openNs),
     splitter: new WaitSplitter(rows, clients),
     overtaking: new Overtaking(rows.keys, shared.workers.length * plan.contenders, windowNs),
+    // A fault may stall or cut off some clients on purpose, so only the time before it shows starvation.
+    streaks: new LosingStreaks(
+      measured.reports.flatMap(({ unserved }) => unserved),
+      openNs,
+      Math.min(closeNs, ...measured.faults.map(({ record }) => openNs + 1e6 * (record.startedMs ?? Infinity))),
+    ),
   };
   const readers: readonly { rows(block: GrantRows): void }[] = [...recoveries, ...Object.values(analyses)];
   for (const block of rows.blocks()) for (const reader of readers) reader.rows(block);
@@ -226,6 +233,7 @@ function jobFiguresOf(
   const waitBreakdown = hasJobTimes ? splitter.result() : null;
   return {
     handoffs: handoffs.count,
+    ...(handoffs.local > 0 && { localHandoffs: handoffs.local }),
     ...(recordsHolders && stopped > 0 && { cutShortJobs: stopped }),
     ...(recordsHolders && assumed > 0 && { assumedLeaseStops: assumed }),
     ...(recordsHolders && overrun > 0 && { overrunJobs: overrun }),
@@ -240,7 +248,7 @@ function jobFiguresOf(
 function clientFiguresOf(
   { spec: { plan }, measured }: MeasuredRound,
   columns: Columns,
-  { orphans, overtaking }: Scanned,
+  { orphans, overtaking, streaks }: Scanned,
 ) {
   const dead = new Set(orphans.dead.map(({ contender }) => Math.floor(contender / plan.contenders)));
   const alive = columns.filter((_, worker) => worker < plan.workers && !dead.has(worker));
@@ -251,6 +259,7 @@ function clientFiguresOf(
   return {
     grantsOf: alive.flatMap(({ grantsOf }) => [...grantsOf]),
     overtakenClients: aliveClients.flatMap((client, at) => (overtaken.has(client) ? at : [])),
+    streaksOf: aliveClients.map((client) => streaks.of(client)),
     waitUsOf: alive.flatMap(({ requestsOf, waitNsOf }) =>
       [...waitNsOf].map((ns, client) => (requestsOf[client] === 0 ? null : Math.round(ns / requestsOf[client] / 1000))),
     ),

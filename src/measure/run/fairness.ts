@@ -1,11 +1,13 @@
 /**
  * Decides whether a lock treated its clients unfairly. Unequal counts alone do not show that, because a client's turn
  * may not have come yet. The evidence is overtaking: while one client waited, another acquired the same key twice.
+ * `rules/starvation.ts` says how much of that is starvation.
  */
 import { jainIndex, median } from '../../base/statistics.js';
 import { rowFlags, type GrantRows, type Plan, type RunResult } from '../../contract/index.js';
 import { windowMs, type Round } from '../record/round.js';
 import type { MissedRequest } from '../worker/protocol.js';
+import { countStarved, longestMs, shortRoundMs, type LosingStreak } from '../../rules/starvation.js';
 import { sum } from '../../base/sum.js';
 
 /** Finds the clients that were overtaken in one round. It must read the acquires in time order. */
@@ -75,11 +77,27 @@ const overtakenIn = (rounds: readonly Round[]): readonly number[] => [
   ...new Set(rounds.flatMap(({ overtakenClients }) => overtakenClients)),
 ];
 
-const starvedIn = (rounds: readonly Round[]): readonly number[] =>
+const neverServedIn = (rounds: readonly Round[]): readonly number[] =>
   overtakenIn(rounds).filter((client) => rounds.every(({ grantsOf }) => !grantsOf[client]));
 
-/** In a round below this length in ms, one retry delay can leave a client without any acquire. */
-const shortRoundMs = 2000;
+/** Returns a client's losing streaks. The rounds without an acquire make one streak, so that short rounds hide nothing. */
+function streaksIn(rounds: readonly Round[], client: number): readonly LosingStreak[] {
+  const own = ({ streaksOf }: Round): readonly LosingStreak[] => streaksOf?.[client] ?? [];
+  const lost = rounds.filter(({ grantsOf }) => !grantsOf[client]).flatMap(own);
+  const total = (field: keyof LosingStreak): number => sum(lost, (streak) => streak[field]);
+  const joined = { ms: total('ms'), acquires: total('acquires'), handoffs: total('handoffs') };
+  return [joined, ...rounds.filter(({ grantsOf }) => grantsOf[client] > 0).flatMap(own)];
+}
+
+function starvedIn(rounds: readonly Round[]): number {
+  const streaksOf = rounds[0].grantsOf.map((_, client) => streaksIn(rounds, client));
+  return countStarved(streaksOf, sum(rounds, windowMs));
+}
+
+function longestStreakOf(rounds: readonly Round[]): Pick<RunResult['fairness'], 'longestStreakMs'> {
+  const streaks = rounds.flatMap(({ streaksOf = [] }) => streaksOf.flat());
+  return streaks.length === 0 ? {} : { longestStreakMs: longestMs(streaks) };
+}
 
 /** Returns each client's acquires. If an open loop has few requests, it leaves out the clients that got no request. */
 function withoutIdleClients({ grantsOf, waitUsOf, measured }: Round): readonly number[] {
@@ -104,11 +122,20 @@ export function fairnessOf(plan: Pick<Plan, 'rateHz'>, rounds: readonly Round[])
   const sets = bySetOfWorkers(rounds);
   const mostIn = (clientsOf: (set: readonly Round[]) => readonly number[]): number =>
     Math.max(0, ...sets.map((set) => clientsOf(set).length));
+  const starved = Math.max(0, ...sets.map(starvedIn));
+  // A client without any acquire may have starved or been unlucky. Only a longer run can tell.
+  const isUnknown = jain === null || (starved === 0 && mostIn(neverServedIn) > 0);
   return {
     jain,
-    starved: jain === null ? null : mostIn(starvedIn),
+    starved: isUnknown ? null : starved,
+    ...longestStreakOf(rounds),
     overtaken: mostIn(overtakenIn),
     grantsOf: rounds.flatMap(({ grantsOf }) => grantsOf),
     waitUsOf: rounds.flatMap(({ waitUsOf }) => waitUsOf),
   };
+}
+
+export function localHandoffsOf(rounds: readonly Round[]): Pick<RunResult, 'localHandoffShare'> {
+  const local = sum(rounds, ({ localHandoffs = 0 }) => localHandoffs);
+  return local === 0 ? {} : { localHandoffShare: local / sum(rounds, ({ handoffs }) => handoffs) };
 }

@@ -40,6 +40,8 @@ export class ViolationSeries {
 /** Counts hand-offs. A hand-off means that the lock goes to another client than before. */
 export class Handoffs {
   count = 0;
+  /** The part of `count` that did not wait for a server. */
+  local = 0;
   readonly #last: Int32Array;
 
   constructor(
@@ -56,7 +58,9 @@ export class Handoffs {
       const before = this.#last[key[row]];
       this.#last[key[row]] = contender[row];
       const inWindow = enterNs[row] >= openNs && enterNs[row] < closeNs;
-      if (inWindow && before >= 0 && before !== contender[row]) this.count += 1;
+      if (!inWindow || before < 0 || before === contender[row]) continue;
+      this.count += 1;
+      if ((flags[row] & rowFlags.localHandoff) !== 0) this.local += 1;
     }
   }
 }

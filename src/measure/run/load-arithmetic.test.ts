@@ -199,7 +199,7 @@ it.each([
 ])('with %s, the requests of the second client end as %s, and stay in the sample', async (script, end) => {
   const { run, grants } = await runScripted({ rate: 250, contenders: 1, keys: undefined, 'key-choice': 'own' }, script);
   expect(run.requests).toEqual(ended({ asked: 100, succeeded: 50, [end]: 50 }));
-  expect([run.waitUs.count, run.fairness.starved]).toEqual([100, 1]);
+  expect([run.waitUs.count, run.fairness.starved]).toEqual([100, null]);
   expect(grants.map(({ client }) => client)).toEqual(upTo(50).map(() => 0));
 });
 

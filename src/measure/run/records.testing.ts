@@ -43,6 +43,8 @@ export interface WrittenRequest {
   readonly wasAnswered?: boolean;
   /** The lease has expired when the acquire returns. Default: false */
   readonly isLateGrant?: boolean;
+  /** The previous holder passed the lock on without a server. Default: false */
+  readonly isLocalHandoff?: boolean;
   /** The client's number among all clients. Default: `worker` */
   readonly contender?: number;
   /** The worker is killed at the end of `hold`, before it releases the lock. Default: false */
@@ -65,7 +67,7 @@ const openMs = 1000;
 type Step = readonly [ms: number, action: () => unknown];
 
 function stepsOf(request: WrittenRequest, context: WorkerContext): Step[] {
-  const { worker, wait, hold = 0, release = 0, key = 0, refusal, contender = worker } = request;
+  const { worker, wait, hold = 0, release = 0, key = 0, refusal, contender = worker, isLocalHandoff = false } = request;
   const log = new ContenderLog(
     { ...context, wasAnsweredSince: () => request.wasAnswered === true },
     contender,
@@ -82,7 +84,7 @@ function stepsOf(request: WrittenRequest, context: WorkerContext): Step[] {
   if (refusal !== undefined) return [begin, answer({ kind: 'refused', why: refusal, tries: 4 })];
   const leaseMs = request.isLateGrant === true ? 0 : context.plan.ttlMs;
   const grant = new Lease(String(key), 'token', enterMs + leaseMs, startMs);
-  const enter = answer({ kind: 'granted', grant, tries: 1, roundMs: wait, decidedMs: enterMs });
+  const enter = answer({ kind: 'granted', grant, tries: 1, roundMs: wait, decidedMs: enterMs, isLocalHandoff });
   if (request.isKilled === true) return [begin, enter, [enterMs + hold, () => log.abandon()]];
   return [
     begin,
@@ -101,6 +103,7 @@ async function reportOf(
     ...(await writer.close()),
     requests: tally.requests.list(),
     missedRequests: [...tally.missedRequests.values()],
+    unserved: tally.unserved.list(),
     failures: tally.failures.list(),
     waits: waits.list(),
     errors: tally.errors,

@@ -35,7 +35,7 @@ import { worstFailover } from './failover/recovery-verdict.js';
 import { errorTableOf } from './error-table.js';
 import { waitsOf } from './waits.js';
 import { combineBreakdowns } from './wait-breakdown.js';
-import { fairnessOf } from './fairness.js';
+import { fairnessOf, localHandoffsOf } from './fairness.js';
 import { allRoundsOf, type EvaluatedRound, type LockRounds } from './lock-rounds.js';
 import { backendsOfApp } from '../../rules/subject.js';
 import { persistenceFor } from '../../backends/open-servers.js';
@@ -129,6 +129,7 @@ export function summarise(
       plan,
       rounds.map(({ round }) => round),
     ),
+    ...localHandoffsOf(rounds.map(({ round }) => round)),
     ...accountOf(rounds.map(({ round }) => round)),
     ...waitsOf(
       plan,

@@ -122,6 +122,7 @@ export class ContenderLog {
       const { roundMs, queued } = outcome;
       if (measured && roundMs !== null && queued !== true) recordNs(columns.histograms.acquire, roundMs * 1e6);
       if (isLate(outcome, endNs / 1e6)) row.flags |= rowFlags.lateGrant;
+      if (outcome.isLocalHandoff === true) row.flags |= rowFlags.localHandoff;
       this.#recordEntry(outcome.grant, endNs);
     } else {
       this.#recordFailure(outcome, endNs);
@@ -269,6 +270,7 @@ export class ContenderLog {
     tally.requests.add(call, this.#intendedNs, endNs, counted, this.measured);
     tally.waited(this.#intendedNs, endNs, counted);
     tally.acquireEnded(this.id, this.#intendedNs, this.#startNs, endNs, this.measured, this.open);
+    tally.unserved.requestEnded(this.id, this.row.key, this.#startNs, endNs, outcome === outcomeIndex.succeeded);
     if (outcome !== outcomeIndex.succeeded) tally.notGranted(this.id, this.row.key, this.#startNs, endNs, outcome);
     waits.attempt(this.id, this.row.key, this.#startNs, endNs, outcome === outcomeIndex.succeeded);
   }

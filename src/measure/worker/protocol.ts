@@ -1,3 +1,4 @@
+import type { UnservedSpan } from '../record/unserved-spans.js';
 import type {
   Backlog,
   ContenderAction,
@@ -151,6 +152,7 @@ export interface MissedRequest {
 export interface WorkerReport {
   readonly requests: readonly LoggedRequests[];
   readonly missedRequests: readonly MissedRequest[];
+  readonly unserved: readonly UnservedSpan[];
   readonly errors: Readonly<Record<string, number>>;
   readonly backlog: Backlog;
   /** Number of commands that the lock sent to the servers. Null if lockbench cannot observe the lock's connections. */

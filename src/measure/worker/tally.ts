@@ -5,6 +5,7 @@ import { FailureLog } from '../record/failure-log.js';
 import { recordNs } from '../record/histogram.js';
 import { controlIndex, liveIndex, windowIndex, type Control, type WorkerColumns } from '../record/shared.js';
 import { outcomeIndex, RequestLog, slotMsOf, type OutcomeIndex } from '../record/request-log.js';
+import { UnservedSpans } from '../record/unserved-spans.js';
 import { ErrorLog } from './error-log.js';
 import type { CallMix, CallRequest } from '../calls/mix.js';
 import type { MissedRequest } from './protocol.js';
@@ -35,6 +36,7 @@ export class Tally {
   readonly requests: RequestLog;
   readonly failures = new FailureLog();
   readonly missedRequests = new Map<number, MissedRequest>();
+  readonly unserved: UnservedSpans;
   readonly errors: Record<string, number> = {};
   /** Sentences about problems that no row of the table of errors explains, by their kind. */
   readonly remarks = new Map<string, string>();
@@ -51,6 +53,7 @@ export class Tally {
     readonly errorLog = new ErrorLog(''),
   ) {
     this.requests = new RequestLog(slotMsOf(plan), control.window, mix?.names);
+    this.unserved = new UnservedSpans(control.window);
   }
 
   nextRequest(measured: boolean): CallRequest {

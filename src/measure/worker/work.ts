@@ -261,6 +261,7 @@ export class WorkerRound {
       stillWaiting: this.#stillWaiting,
       requests: context.tally.requests.list(),
       missedRequests: [...context.tally.missedRequests.values()],
+      unserved: context.tally.unserved.list(),
       errors: context.tally.errors,
       expectedUpdates: context.expectedUpdates,
       failures: context.tally.failures.list(),

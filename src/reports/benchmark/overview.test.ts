@@ -29,7 +29,7 @@ describe('the overview of a benchmark', () => {
     ['PASS Mutual exclusion was not checked.', 0, { verdicts: [] }],
     ['WARN (exit 0) 20.0 % of requests failed. No violations in 31,204 acquires.', 0, failing(20)],
     [
-      'WARN (exit 0) 1 of 16 clients never acquired the lock during at least one round. No violations in 31,204 acquires.',
+      'WARN (exit 0) 1 of 16 clients starved while others kept acquiring the lock during at least one round. No violations in 31,204 acquires.',
       0,
       { fairness: { jain: 0.9, starved: 1 }, repeats: [round(1, 9), round(2, 9)] },
     ],

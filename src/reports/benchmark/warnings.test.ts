@@ -30,16 +30,17 @@ const kinds: [words: string, applies: RunChanges, nearly: RunChanges][] = [
   ['dropped 1 release', { backlog: { peak: 9, dropped: 1 } }, { backlog: { peak: 9, dropped: 0 } }],
   ['no job was running', { unheld }, { unheld, faults: [fault()] }],
   [
-    '1 of 16 clients never acquired the lock',
+    '1 of 16 clients starved while others kept acquiring the lock',
     { fairness: { jain: 0.9, starved: 1 } },
     { fairness: { jain: 0.9, starved: 1 }, load, grants: 20 },
   ],
   [
-    '75 % of acquires went to the previous holder',
+    '80 % of acquires went to the previous holder',
+    { handoffHz: 20, throughputHz: 100 },
     { handoffHz: 25, throughputHz: 100 },
-    { handoffHz: 50, throughputHz: 100 },
   ],
   ['fairness index is 0.79', { fairness: { jain: 0.79, starved: 0 } }, { fairness: { jain: 0.8, starved: 0 } }],
+  ['1.0 % of handoffs stayed within one worker', { localHandoffShare: 0.01 }, { localHandoffShare: 0.009 }],
   ['--retry had no effect', { retry, attempts: 900, tries: 900 }, { retry, attempts: 900, tries: 901 }],
   ['Use --zones', { ...etcd, latencyMs: [5] }, { ...quorum, latencyMs: [5] }],
 ];
@@ -51,7 +52,9 @@ it.each(kinds)('one warning with "%s" names the locks that it applies to', (word
 
 it('does not say that --retry had no effect if its delay has starved a client', () => {
   const starving = run('a', { retry, attempts: 900, tries: 900, fairness: { jain: 0.9, starved: 1 } });
-  expect(warningsOf(result([starving]))).toMatchObject([{ text: '1 of 16 clients never acquired the lock' }]);
+  expect(warningsOf(result([starving]))).toMatchObject([
+    { text: '1 of 16 clients starved while others kept acquiring the lock' },
+  ]);
 });
 
 it('the short report drops no warning, and has each kind once', () => {
@@ -71,4 +74,9 @@ it('a warning about several locks has the range of their numbers, and the number
       evidence: [expect.stringMatching(/^l3: 3 of 16/), expect.stringMatching(/^l5: 5 of 16/)],
     },
   ]);
+});
+
+it('does not say that a lock favours its holder if nobody was overtaken', () => {
+  const fairness = { jain: 1, starved: 0, overtaken: 0 };
+  expect(warningsOf(result([run('a', { handoffHz: 10, throughputHz: 100, fairness })]))).toEqual([]);
 });

@@ -1,9 +1,10 @@
 /** The warnings that say how to read the numbers of a run. They do not change its status. */
 import { defaultRetry, type RunResult, type Warning } from '../../../contract/index.js';
+import { areSharesLuck, favoursHolder, shortRoundMs } from '../../../rules/starvation.js';
 import { subjectOf } from '../../../rules/subject.js';
 import { serversWaitForEachOther } from '../free-lock.js';
 import { hasLostTooManyServers, rateReached } from '../run-validity.js';
-import { runsWithoutLock, showsFairness, starvationWarnings, starvedClients } from './troubles.js';
+import { notableShare, runsWithoutLock, showsFairness, starvationWarnings, starvedClients } from './troubles.js';
 
 const limits = {
   runQueueWait: 0.1,
@@ -14,8 +15,6 @@ const limits = {
   /** Share of the median response time that late starts may cause. */
   sendDelay: 0.25,
   jain: 0.8,
-  /** Share of the acquires that must go to another client than the last holder. */
-  handoffs: 0.5,
   /** Share of the time in which no job may be running while clients wait. */
   unheld: 0.1,
   /** A lock that never retries in this many estimated conflicts ignores `--retry`. */
@@ -51,25 +50,34 @@ function ignoresRetry(run: RunResult): boolean {
   if (isDefault || runsWithoutLock(run)) return false;
   if (options['profile'] === 'default') return true;
   // The retries of a client that never acquires the lock are not counted, so few retries prove nothing then.
-  if (starvedClients(run) > 0) return false;
+  if (starvedClients(run) > 0 || run.fairness.starved === null) return false;
   const cycleMs = holdMs + ((latencyUs.acquire.p50 ?? 0) + (latencyUs.release.p50 ?? 0)) / 1000;
   const conflicts = contenders > keys ? (attempts * (throughputHz ?? 0) * cycleMs) / 1000 / keys : 0;
   return retry.limit !== 0 && tries <= attempts && conflicts >= limits.conflicts;
 }
 
+function hasUnevenShares(run: RunResult): boolean {
+  const { jain, overtaken, longestStreakMs = 0 } = run.fairness;
+  if (jain === null || jain >= limits.jain || overtaken === 0) return false;
+  // The index describes one round, or all rounds together if they are short.
+  const measuredMs = windowMs(run) < shortRoundMs ? run.durationMs : windowMs(run);
+  const handoffsPerClient = ((run.handoffHz ?? 0) * measuredMs) / 1000 / run.contenders;
+  return !areSharesLuck({ jain, handoffsPerClient, longestStreakShare: longestStreakMs / measuredMs });
+}
+
 function fairnessWarnings(run: RunResult): Warning[] {
   if (!showsFairness(run)) return [];
   const { strategy: lock, fairness, handoffHz, throughputHz } = run;
-  const { jain, overtaken } = fairness;
-  if (jain !== null && jain < limits.jain)
-    return overtaken === 0 ? [] : [{ code: 'uneven-shares', lock, values: { jain } }];
-  const handoffShare = (handoffHz ?? NaN) / (throughputHz ?? NaN);
-  const isKept = run.keys < run.contenders && handoffShare < limits.handoffs;
-  return isKept ? [{ code: 'same-holder', lock, values: { share: 1 - handoffShare } }] : [];
+  const found: Warning[] = [];
+  if (hasUnevenShares(run)) found.push({ code: 'uneven-shares', lock, values: { jain: fairness.jain } });
+  const share = 1 - (handoffHz ?? NaN) / (throughputHz ?? NaN);
+  if (run.keys < run.contenders && fairness.overtaken !== 0 && favoursHolder(share, run.grants))
+    found.push({ code: 'same-holder', lock, values: { share } });
+  return found;
 }
 
 function lockWarnings(run: RunResult): Warning[] {
-  const { strategy: lock, resources, backlog, unheld } = run;
+  const { strategy: lock, resources, backlog, unheld, localHandoffShare = 0 } = run;
   const found: Warning[] = [];
   if (resources.limitedBy === 'generator') found.push({ code: 'generator-saturated', lock, values: {} });
   if (backlog.dropped > 0)
@@ -81,6 +89,8 @@ function lockWarnings(run: RunResult): Warning[] {
       values: { share: unheldShare(run), key: unheld.key, waiting: unheld.waiting },
     });
   found.push(...starvationWarnings(run), ...fairnessWarnings(run));
+  if (localHandoffShare >= notableShare)
+    found.push({ code: 'local-handoffs', lock, values: { share: localHandoffShare } });
   if (ignoresRetry(run)) found.push({ code: 'retry-ignored', lock, values: {} });
   if (run.latencyMs.some(Boolean) && serversWaitForEachOther(run))
     found.push({ code: 'latency-not-between-servers', lock, values: {} });

@@ -114,10 +114,10 @@ export const wordings: { readonly [Code in WarningCode]: Wording<WarningValues[C
     text: (all) => `${range(all, 'share', formatPercent)} of uncontended requests failed`,
   },
   starved: {
-    meaning: 'some clients never acquired the lock',
+    meaning: 'other clients kept a client from the lock for longer than luck explains',
     brief: 'clients starved',
     text: (all) =>
-      `${range(all, 'starved')} of ${range(all, 'clients')} clients never acquired the lock${all.some(({ isPerRound }) => isPerRound) ? ' during at least one round' : ''}`,
+      `${range(all, 'starved')} of ${range(all, 'clients')} clients starved while others kept acquiring the lock${all.some(({ isPerRound }) => isPerRound) ? ' during at least one round' : ''}`,
   },
   'waits-understated': {
     meaning: 'so many requests were unfinished that the waits are only lower bounds',
@@ -130,13 +130,18 @@ export const wordings: { readonly [Code in WarningCode]: Wording<WarningValues[C
     text: thrownText,
   },
   'uneven-shares': {
-    meaning: "Jain's fairness index is below 0.8",
+    meaning: "Jain's fairness index is below 0.8, and luck does not explain that",
     text: (all) =>
       `the lock was shared unevenly: Jain's fairness index is ${range(all, 'jain', (jain) => formatNumber(jain, 2))}, where 1 means equal shares`,
   },
   'same-holder': {
-    meaning: 'most acquires went to the previous holder again',
+    meaning: 'clearly more than 75 % of the acquires went to the previous holder again',
     text: (all) => `${range(all, 'share', percent)} of acquires went to the previous holder again`,
+  },
+  'local-handoffs': {
+    meaning: 'a fair lock was passed on within one worker, which saves the round trip to the server',
+    text: (all) =>
+      `${range(all, 'share', percent)} of handoffs stayed within one worker, and saved the round trip to the server. If each of your clients is its own process, measure with --contenders 1 and more --workers`,
   },
   'retry-ignored': fixed('--retry had no effect, because the lock has its own way of waiting'),
   'latency-not-between-servers': fixed('--latency does not delay the traffic between servers. Use --zones for that'),
