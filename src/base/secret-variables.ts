@@ -41,8 +41,13 @@ function falseHostOf(value: string, { protocol, hostname, port }: URL): string[]
     : [];
 }
 
+const isLikelyName = (name: string): boolean => likelyName.test(name) && !ordinaryName.test(name);
+
+/** Returns whether a name alone suggests a secret, such as `REDIS_PASSWORD` or `STRIPE_KEY`. */
+export const isSecretName = (name: string): boolean => secretName.test(name) || isLikelyName(name);
+
 function secretsOf(name: string, value: string): string[] {
-  const isLikely = likelyName.test(name) && !ordinaryName.test(name);
+  const isLikely = isLikelyName(name);
   const url = value.includes('://') ? URL.parse(value) : null;
   const ofUrl = url === null ? [] : [...secretsOfUrl(url, isLikely), ...falseHostOf(value, url)];
   const [, password] = /\/\/[^\s/:@]*:(\S+)@/.exec(value) ?? [];

@@ -9,6 +9,7 @@ import type { RawOptions } from '../plan/options.js';
 import { labelOfCalls, ownServersError, variablesOf } from '../plan/resolve-calls.js';
 import { parsedOption } from './args.js';
 import { acceptedIn, checked, wordsOf } from '../plan/accepted-calls.js';
+import { addressTexts, envValuesOf } from '../plan/env-option.js';
 
 export type CallsSettings = Omit<CallsRequest, 'signal' | 'onNote' | 'onProgress'>;
 
@@ -39,7 +40,8 @@ export function planCalls(path: string, options: RawOptions, costs: readonly str
   const missing = [path, ...(sql === null ? [] : [sql])].find((one) => !existsSync(one));
   if (missing !== undefined)
     throw new LockbenchError('BAD_ARGUMENT', `there is no file ${missing}`, `Paths are relative to ${process.cwd()}.`);
-  const variables = variablesOf(wordsOf(options['env']), parsedOption(options, 'backend'), sql !== null);
+  const variables = variablesOf(wordsOf(addressTexts(options['env'])), parsedOption(options, 'backend'), sql !== null);
+  const { envValues } = envValuesOf(options['env']);
   const story = options['story'] === undefined ? undefined : parseAppTestCase(String(options['story']));
   const [stories, forMs] = [parsedOption(options, 'stories'), parsedOption(options, 'for')] as (number | null)[];
   const faults = wordsOf(options['fault']).map((name): CallFault => checked('--fault', name, callFaults));
@@ -47,6 +49,7 @@ export function planCalls(path: string, options: RawOptions, costs: readonly str
     file: resolve(path),
     label: labelOfCalls(path),
     variables,
+    ...(envValues !== undefined && { env: envValues }),
     sql: sql === null ? null : resolve(sql),
     faults,
     accepted: [options['accept'] ?? []]

@@ -54,7 +54,8 @@ export async function prepareCallsAgainst(
       isIdentical: file !== null && firstDifference(checkout, resolve(out)) === null,
       replay: simulateCommand(path, args),
     },
-    baseline: file === null ? null : { ...candidate, file, sql, env: movedVariables(checkout) },
+    baseline:
+      file === null ? null : { ...candidate, file, sql, env: { ...movedVariables(checkout), ...candidate.env } },
     candidate,
     thresholds,
     inconclusiveFails: parsedOption(args, 'inconclusive') === 'fail',

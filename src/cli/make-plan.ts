@@ -91,7 +91,8 @@ function refuseUnusedServers({ strategies, external }: Plan): void {
 }
 
 function refuseUnusedVariables({ strategies }: Plan, given: RawOptions[string]): void {
-  if (given === undefined || strategies.some(({ env, calls }) => (env ?? calls) !== undefined)) return;
+  if (given === undefined || strategies.some(({ env, envValues, calls }) => (env ?? envValues ?? calls) !== undefined))
+    return;
   throw new LockbenchError(
     'BAD_ARGUMENT',
     `--env ${String(given)} has no effect, because --strategy does not include an adapter`,

@@ -17,12 +17,13 @@ import { withMachines } from './machines.js';
 import { createPlan, type PlannedRun } from './make-plan.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 import type { PreparedCommand } from './step.js';
+import { optionsOfRun } from '../plan/env-option.js';
 
 export async function prepareSweep(args: Args, options: readonly VariedOption[]): Promise<PreparedCommand> {
   if (args['rate'] === 'max') return prepareRateSearch(args, options);
   const combinations = combinationsOf(options);
   const planned: PlannedRun[] = [];
-  for (const settings of combinations) planned.push(await createPlan({ ...args, ...settings }));
+  for (const settings of combinations) planned.push(await createPlan(optionsOfRun(args, settings)));
   const plans = planned.map(({ plan }) => plan);
   const { id, seed, unfinished } = identify(args, plans);
   const runs = combinations.map((settings, at) => ({ settings, plan: { ...plans[at], seed } }));

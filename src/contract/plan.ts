@@ -132,7 +132,7 @@ export interface StrategyPlan {
   /** True if a user's lock waits or retries by itself, and lockbench adds no retries. Only set during a run. */
   readonly hasOnlyOwnRetries?: boolean;
   /** The variables that `--env NAME=value` sets for the user's code. Default: none */
-  readonly envValues?: Readonly<Record<string, string>>;
+  readonly envValues?: Readonly<Record<string, string>> | undefined;
   /** Only set during a run with the fault `failover`. */
   readonly failover?: FailoverRun;
 }

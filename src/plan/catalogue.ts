@@ -108,28 +108,35 @@ export function refuseCalls(paths: readonly string[]): void {
 }
 
 async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile> {
-  const { env = [], backend } = given;
+  const { env = [], envValues, backend } = given;
   if (own.strategy.isModule !== true || backend !== undefined || backendOfVariables(env) === 'redis') return own;
   const { lookAtLock } = await import('../verify/own-lock/first-look.js');
   // Detects the lock's protocol by trying each likely server type. Each try passes the lock a URL of that type, because
   // a Redis client would not connect to a PostgreSQL URL.
   for (const guess of new Set([backendOfModule(given), 'redis'] as const)) {
     const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
-    const { speaks } = await lookAtLock({ label: own.strategy.name, file: own.file, env, backend: guess, topology });
+    const { speaks } = await lookAtLock({
+      label: own.strategy.name,
+      file: own.file,
+      env,
+      envValues,
+      backend: guess,
+      topology,
+    });
     if (speaks !== null) return { ...own, speaks };
   }
   return own;
 }
 
 async function withServerUse(own: OwnFile, given: GivenOptions): Promise<OwnFile> {
-  const { env = [], nodes = 1, topology = 'single' } = given;
+  const { env = [], envValues, nodes = 1, topology = 'single' } = given;
   const { file, strategy, speaks } = own;
   const hasSeveralServers = nodes > 1 || topology !== 'single';
   if (strategy.isModule !== true || hasSeveralServers || backendOfModule(given, speaks) !== 'redis') return own;
   const { usesAllServers } = await import('../verify/own-lock/first-look.js');
   return {
     ...own,
-    strategy: { ...strategy, usesAllServers: await usesAllServers({ label: strategy.name, file, env }) },
+    strategy: { ...strategy, usesAllServers: await usesAllServers({ label: strategy.name, file, env, envValues }) },
   };
 }
 

@@ -1,10 +1,11 @@
-import type { OptionValue, OptionField } from '../contract/index.js';
+import type { OptionValue, OptionField, StrategyPlan } from '../contract/index.js';
 import type { Problems } from './problems.js';
 import { runOptions, type RawOptions, type Option, type RunValues, type TextsField } from './options.js';
 import { formatSettingMs, parseDurationMs } from '../base/units.js';
+import { addressTexts, envValuesOf } from './env-option.js';
 
 /** The options that the user set, without default values. */
-export type GivenOptions = Partial<RunValues>;
+export type GivenOptions = Partial<RunValues> & Pick<StrategyPlan, 'envValues'>;
 
 export const defaultValues = Object.fromEntries(
   Object.entries(runOptions).map(([name, field]) => [
@@ -26,6 +27,11 @@ export function readOptions(
   return Object.fromEntries(
     Object.entries(raw).flatMap(([option, value]) => {
       if (value === undefined) return [];
+      if (option === 'env')
+        return Object.entries({
+          env: read(runOptions[option], addressTexts(value), nameOf(option), problems),
+          ...envValuesOf(value),
+        });
       if (known.includes(option)) return [[option, read(runOptions[option], value, nameOf(option), problems)]];
       problems.unknown(nameOf(option), option, 'there is no option', known);
       return [];

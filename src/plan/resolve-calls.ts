@@ -56,8 +56,8 @@ export function variablesOf(
     if (!/^[A-Za-z_]\w*$/.test(name))
       throw new LockbenchError(
         'BAD_ARGUMENT',
-        `--env takes variable names, but got ${JSON.stringify(name.replace(/=.*/, '=…'))}`,
-        'lockbench sets their values. Example: --env DATABASE_URL,REDIS_URL',
+        `--env takes variable names, but got ${JSON.stringify(name)}`,
+        'Example: --env DATABASE_URL,REDIS_URL',
       );
     if (last !== 'redis' && last !== 'postgres')
       throw new LockbenchError(
@@ -116,7 +116,7 @@ function uniqueLabel(file: string, files: readonly string[]): string {
 }
 
 export function callsStrategy(path: string, given: GivenOptions, { callsFiles }: Catalogue): StrategyPlan {
-  const { env = [], backend, sql, accept } = given;
+  const { env = [], envValues, backend, sql, accept } = given;
   const file = resolve(path);
   const files = [...callsFiles].map((one) => resolve(one));
   if (!existsSync(file))
@@ -128,6 +128,7 @@ export function callsStrategy(path: string, given: GivenOptions, { callsFiles }:
     name: labelOfCalls(file),
     file,
     calls,
+    ...(envValues !== undefined && { envValues }),
     ...(sql !== undefined && { sql: resolve(sql) }),
     ...(accept !== undefined && files.length > 1 && { accepted: acceptedIn(accept.join(' '), callFindingNames) }),
     options: {},
@@ -168,7 +169,7 @@ export function checkCalls(
       app.label,
       `an application test can be compared only with other application tests, but ${lock.label} is a lock`,
     );
-  const isSet = (name: keyof GivenOptions): boolean => ![undefined, defaultValues[name]].includes(given[name]);
+  const isSet = (name: keyof typeof defaultValues): boolean => ![undefined, defaultValues[name]].includes(given[name]);
   for (const name of [...onlyForLocks.filter(isSet), ...((given.hold ?? 0) > 0 ? ['hold' as const] : [])])
     problems.refuse(
       `--${name}`,

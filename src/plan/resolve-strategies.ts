@@ -243,6 +243,7 @@ function resolveStrategy(
     file: found?.file ?? null,
     ...(found?.revision === undefined ? {} : { revision: found.revision }),
     ...(strategy.isModule === true ? { env: given.env ?? defaultValues.env } : {}),
+    ...(found !== undefined && given.envValues !== undefined && { envValues: given.envValues }),
     ...(strategy.isModule === true && strategy.backend === 'postgres' && given.sql ? { sql: resolve(given.sql) } : {}),
     ...(given.accept === undefined ? {} : { accepted: given.accept }),
     options,

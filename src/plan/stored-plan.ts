@@ -11,6 +11,7 @@ import { resolveThresholds } from './resolve-thresholds.js';
 import type { Catalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 import { sum } from '../base/sum.js';
+import { assignmentsOf } from '../rules/env-values.js';
 
 export const planFileHint = 'Use an unmodified plan.json written by lockbench.';
 
@@ -79,12 +80,14 @@ function measurementsOf(
 
 export function storedOptions(plan: Plan): RawOptions {
   const { calls, backend } = plan.strategies[0]!;
+  const names =
+    calls === undefined
+      ? plan.strategies.find(({ env }) => env !== undefined)?.env
+      : [...calls.redis, ...calls.postgres];
+  const values = assignmentsOf(plan.strategies.find(({ envValues }) => envValues !== undefined)?.envValues);
   return {
     strategy: plan.strategies.map(strategyText),
-    env:
-      calls === undefined
-        ? plan.strategies.find(({ env }) => env !== undefined)?.env
-        : [...calls.redis, ...calls.postgres],
+    env: values.length === 0 ? names : [...(names ?? []), ...values],
     backend: calls && backend,
     sql: plan.strategies.find(({ sql }) => sql !== undefined)?.sql,
     accept: calls === undefined ? plan.strategies[0]?.accepted : undefined,

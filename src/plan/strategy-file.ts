@@ -59,6 +59,7 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
   const child = new RequestChild<DescribeRequest, DescribeAnswer>(path, main, {
     lostError,
     env: process.env,
+    extraEnv: order.given.envValues,
     quiet: true,
   });
   try {
@@ -93,6 +94,7 @@ export async function describeStrategyFile(order: Omit<DescribeRequest, 'kind'>)
       label: path,
       file,
       env: given.env ?? [],
+      envValues: given.envValues,
       backend: given.backend ?? backendOfVariables(given.env ?? []) ?? 'redis',
       topology,
     });

@@ -8,11 +8,29 @@ import { hasMixedUnits, mixedUnits } from './missing-units.js';
 import { runOptions, type RawOptions } from './options.js';
 import { Problems } from './problems.js';
 import { parseField } from './read-options.js';
+import { optionOfVariable } from '../rules/env-values.js';
+import { assignedValues } from './env-option.js';
 
 /** Maximum number of option combinations. Benchmarking more would take days. */
 const maxRuns = 1000;
 
 export function variedOptions(given: RawOptions): readonly VariedOption[] {
+  return [...variedFlags(given), ...variedVariables(given)];
+}
+
+function variedVariables(given: RawOptions): readonly VariedOption[] {
+  return [...assignedValues(given['env'])]
+    .filter(([, values]) => values.length > 1)
+    .map(([variable, values]) => {
+      const isNumeric = values.every((value) => Number.isFinite(Number(value)));
+      return {
+        name: optionOfVariable(variable),
+        values: isNumeric ? values.toSorted((a, b) => Number(a) - Number(b)) : values,
+      };
+    });
+}
+
+function variedFlags(given: RawOptions): readonly VariedOption[] {
   return Object.entries(runOptions).flatMap(([name, { kind, severalValues }]) => {
     const value = given[name];
     if (value === undefined || severalValues === undefined || hasPercentiles(String(value))) return [];

@@ -1,4 +1,10 @@
-/** Names the values of `--env NAME=a,b` in a sweep, whose other options are named like their flags. */
+/**
+ * Rules for the variables that `--env NAME=value` sets. In a sweep, whose other options are named like their flags,
+ * such a variable is the option `env NAME`.
+ */
+import type { StrategyPlan } from '../contract/index.js';
+
+export type EnvValues = NonNullable<StrategyPlan['envValues']>;
 
 const prefix = 'env ';
 
@@ -8,3 +14,20 @@ export const optionOfVariable = (variable: string): string => prefix + variable;
 /** Returns the environment variable that an option of a sweep sets. Null for any other option. */
 export const variableOf = (option: string): string | null =>
   option.startsWith(prefix) ? option.slice(prefix.length) : null;
+
+/** Returns the values of `--env` that set these variables, such as `RETRY_MS=20`. */
+export const assignmentsOf = (values: EnvValues = {}): readonly string[] =>
+  Object.entries(values).map(([name, value]) => `${name}=${value}`);
+
+/** Returns the command-line arguments that set these variables. They are not quoted for a shell. */
+export const envValueWords = (values: EnvValues | undefined): readonly string[] =>
+  assignmentsOf(values).flatMap((text) => ['--env', text]);
+
+export const isAddressName = (name: string): boolean =>
+  /(UR[LI]|DSN|HOST(NAME)?|ADDR(ESS(E)?)?|ENDPOINT|SERVER|NODE|CONNECTION(_?STRING)?)S?(_?\d+)?$/i.test(name);
+
+/** Returns whether a variable configures lockbench, or tells the system or a runtime which code to load. */
+export const isReservedVariable = (name: string): boolean =>
+  /^(LOCKBENCH_|LD_|DYLD_|UV_|TSX_|NODE_(?!ENV$)|PYTHON|PERL|RUBY|_?JAVA_|JDK_)|^(PATH|CLASSPATH|HOME|TMPDIR|TZ|BASH_ENV)$/.test(
+    name,
+  );

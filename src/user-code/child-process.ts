@@ -75,7 +75,7 @@ export interface ChildOptions {
   /** Environment variables of the child process. Default: only those that Node and TLS need. */
   readonly env?: NodeJS.ProcessEnv;
   /** Environment variables that the child process gets in addition to `env`. */
-  readonly extraEnv?: NodeJS.ProcessEnv;
+  readonly extraEnv?: NodeJS.ProcessEnv | undefined;
   /**
    * If true, hides the output of the child process. Otherwise, the output goes to stderr, because stdout is reserved
    * for the report. Default: false

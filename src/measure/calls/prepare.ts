@@ -18,9 +18,10 @@ import { learnLocks } from './quiet-run.js';
 import { mostOutcomes, type CallsTally } from './session.js';
 import { thresholdsFor } from '../metrics/thresholds.js';
 
-async function ask(label: string, request: AppRequest, signal: AbortSignal): Promise<AppAnswer> {
+async function ask({ label, envValues }: StrategyPlan, request: AppRequest, signal: AbortSignal): Promise<AppAnswer> {
   const child = new RequestChild<AppRequest, AppAnswer>(label, new URL('./app-main.js', import.meta.url), {
     env: process.env,
+    extraEnv: envValues,
     quiet: true,
     isApp: true,
     lostError: (reason) =>
@@ -93,7 +94,7 @@ export async function prepareCalls(
     if (sql !== null)
       for (const text of skippedText(sql, await runSqlFile(endpoints.postgres!, sql))) observer.note(text);
     const { given } = await ask(
-      label,
+      strategy,
       { kind: 'setup', app: sourceOf(strategy, urls, folder), ids, thresholds },
       signal,
     );
@@ -150,7 +151,7 @@ export async function checkCalls(
     );
   try {
     const { error } = await ask(
-      strategy.label,
+      strategy,
       { kind: 'check', app: sourceOf(strategy, urls, folder), outcomes, given },
       signal,
     );

@@ -12,6 +12,7 @@ import {
   type Verdict,
 } from '../../contract/index.js';
 import { skippedParts } from '../../verify/calls/skipped-parts.js';
+import { envValueWords } from '../../rules/env-values.js';
 
 /** By the label of the application test. */
 export type AppTests = ReadonlyMap<string, AppTest>;
@@ -21,7 +22,7 @@ type AppPlan = StrategyPlan & { readonly file: string; readonly calls: NonNullab
 const isApp = (strategy: StrategyPlan): strategy is AppPlan => strategy.file !== null && strategy.calls !== undefined;
 
 /** Returns the arguments of `lockbench simulate` for an application test. */
-function simulateWords({ file, calls: { redis, postgres }, sql }: AppPlan): readonly string[] {
+function simulateWords({ file, calls: { redis, postgres }, envValues, sql }: AppPlan): readonly string[] {
   const path = relative('', file);
   const variables = [...postgres, ...redis].join();
   const only = redis.length === 0 ? 'postgres' : 'redis';
@@ -29,6 +30,7 @@ function simulateWords({ file, calls: { redis, postgres }, sql }: AppPlan): read
   return [
     path.startsWith('..') ? file : `./${path}`,
     ...(variables === 'DATABASE_URL,REDIS_URL' ? [] : ['--env', variables]),
+    ...envValueWords(envValues),
     ...(needsBackend ? ['--backend', only] : []),
     ...(sql === undefined ? [] : ['--sql', relative('', sql)]),
   ];
@@ -47,10 +49,10 @@ function appTestOf({ findings, calls }: Simulation, strategy: AppPlan): AppTest 
 
 async function testApp(strategy: AppPlan, observer: Observer, signal: AbortSignal): Promise<AppTest> {
   const { simulateCalls } = await import('../../verify/calls/simulate-calls.js');
-  const { label, file, calls, sql = null, accepted = [] } = strategy;
+  const { label, file, calls, envValues, sql = null, accepted = [] } = strategy;
   observer.phase(`${label}: searching for race conditions`);
   try {
-    const request = { file, label, variables: calls, sql, faults: [], accepted, seed: 0, signal };
+    const request = { file, label, variables: calls, env: envValues, sql, faults: [], accepted, seed: 0, signal };
     const onNote = (text: string): void => observer.note(`${label}: ${text}`);
     return appTestOf(await simulateCalls({ ...request, onNote, sharesAccepted: true }), strategy);
   } catch (error) {

@@ -27,7 +27,7 @@ import type { WorkerPlan } from '../../rules/round-plan.js';
 export interface WorkerPlugins {
   readonly strategy: Pick<
     StrategyPlan,
-    'name' | 'file' | 'env' | 'calls' | 'topology' | 'backend' | 'library' | 'client'
+    'name' | 'file' | 'env' | 'envValues' | 'calls' | 'topology' | 'backend' | 'library' | 'client'
   >;
   readonly load: string;
   readonly workload: string;

@@ -82,6 +82,8 @@ export class RoundRunner {
 }
 
 export async function preloadPlugins({ strategy, load, workload }: WorkerPlugins): Promise<void> {
+  // A thread has its own copy of the environment, so the values reach neither the main thread nor other workers.
+  Object.assign(process.env, strategy.envValues);
   if (strategy.file !== null) interceptWallClock();
   await Promise.allSettled([
     ...(strategy.calls === undefined ? [loadBackend(strategy)] : []),

@@ -23,7 +23,7 @@ export interface CallsPlan {
   readonly variables: Readonly<Record<'redis' | 'postgres', readonly string[]>>;
   readonly sql: string | null;
   /** Further environment variables of the app. Default: none */
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<Record<string, string>> | undefined;
   /** The path of the `GuardFolder` of the test. */
   readonly folder: string;
 }

@@ -164,7 +164,11 @@ async function runInProcess(
   onResult: (result: CaseResult) => void,
 ): Promise<readonly ConformCase[]> {
   const main = new URL('./suite-main.js', import.meta.url);
-  const child = new RequestChild<SuiteRequest, SuiteAnswer>('the tested lock', main, { env: process.env, quiet: true });
+  const child = new RequestChild<SuiteRequest, SuiteAnswer>('the tested lock', main, {
+    env: process.env,
+    extraEnv: setup.lockUnderTest.envValues,
+    quiet: true,
+  });
   const abort = (): void => void child.kill();
   signal.addEventListener('abort', abort);
   try {

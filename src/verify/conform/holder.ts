@@ -30,7 +30,7 @@ export async function startHolder(spec: HolderSpec): Promise<OtherProcess> {
   const child = new RequestChild<HolderRequest, HolderAnswer>(
     'the second client',
     new URL('./holder-main.js', import.meta.url),
-    { env: process.env, quiet: true },
+    { env: process.env, extraEnv: spec.lockUnderTest.envValues, quiet: true },
   );
   /** Reports any failure of the other process as a failure of the tested lock. */
   const blame = (error: Error): never => {

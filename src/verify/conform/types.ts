@@ -164,7 +164,18 @@ export interface OtherProcess {
  */
 export type LockUnderTest = Pick<
   StrategyPlan,
-  'label' | 'name' | 'file' | 'env' | 'options' | 'backend' | 'library' | 'client' | 'topology' | 'claims' | 'retry'
+  | 'label'
+  | 'name'
+  | 'file'
+  | 'env'
+  | 'envValues'
+  | 'options'
+  | 'backend'
+  | 'library'
+  | 'client'
+  | 'topology'
+  | 'claims'
+  | 'retry'
 >;
 
 /** Name of the test case that runs first. It acquires a free lock. If it fails, the other test cases are skipped. */

@@ -6,8 +6,8 @@ import { LockbenchError } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
 import { lookAtLock } from './first-look.js';
 import { sentinelHint } from './sentinel-hint.js';
+import { isAddressName } from '../../rules/env-values.js';
 
-const addressName = /(UR[LI]|DSN|HOST(NAME)?|ADDR(ESS(E)?)?|ENDPOINT|SERVER|NODE|CONNECTION(_?STRING)?)S?(_?\d+)?$/i;
 const loginName = /(USER|PASS(WORD)?|DATABASE|DB|NAME)$/i;
 const mostTries = 4;
 
@@ -44,7 +44,7 @@ export async function withEnvHint(error: unknown, lock: LockSource, isVirtual = 
  */
 async function provenFix(lock: LockSource): Promise<string | null> {
   const { variables } = await lookAtLock(lock, true);
-  const candidates = variables.filter((name) => addressName.test(name) && !lock.env!.includes(name));
+  const candidates = variables.filter((name) => isAddressName(name) && !lock.env!.includes(name));
   for (const name of candidates.slice(0, mostTries)) {
     const [, start, isHost] = /^(.*?)(HOST(?:NAME)?)?$/i.exec(name)!;
     const env = isHost === undefined || name === 'PGHOST' ? [name] : [name, `${start}PORT`];

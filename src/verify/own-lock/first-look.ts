@@ -57,7 +57,7 @@ export function lookAtLock(strategy: LockSource, listsVariables = false): Promis
 }
 
 /** Returns whether a Redis lock takes its lock on all the servers that it is offered, as a Redlock does. */
-export async function usesAllServers(lock: Pick<LockSource, 'label' | 'file' | 'env'>): Promise<boolean> {
+export async function usesAllServers(lock: Pick<LockSource, 'label' | 'file' | 'env' | 'envValues'>): Promise<boolean> {
   const topology = { kind: 'quorum', nodes: defaultQuorumSize, replicas: 0 } as const;
   const strategy = { ...lock, backend: 'redis', topology } as const;
   const lookWith = (offer: 'lists' | 'as-in-run') => lookOnce({ kind: 'look', strategy, listsVariables: false, offer });
@@ -69,7 +69,8 @@ export async function usesAllServers(lock: Pick<LockSource, 'label' | 'file' | '
 
 function lookOnce(request: LookRequest): Promise<FirstLook> {
   const { strategy, listsVariables, offer } = request;
-  const key = JSON.stringify([strategy.file, strategy.env, strategy.topology, strategy.backend, listsVariables, offer]);
+  const { file, env, envValues, topology, backend } = strategy;
+  const key = JSON.stringify([file, env, envValues, topology, backend, listsVariables, offer]);
   if (!looks.has(key)) looks.set(key, look(request));
   return looks.get(key)!;
 }
@@ -78,7 +79,7 @@ async function look(request: LookRequest): Promise<FirstLook> {
   const { strategy } = request;
   if (strategy.file!.startsWith('exec:')) return { ...nothingSeen, unseen: 'is another program' };
   const main = new URL('./first-look-main.js', import.meta.url);
-  const options = { env: process.env, quiet: true };
+  const options = { env: process.env, extraEnv: strategy.envValues, quiet: true };
   const child = new RequestChild<LookRequest, FirstLook & { readonly kind: 'looked' }>(strategy.label, main, options);
   try {
     return await whileLoading(strategy.label, child.ask(request, loadLimitMs() + useLimitMs, 'looked'));

@@ -50,6 +50,7 @@ export async function createTables(
   if (file!.startsWith('exec:')) return;
   const child = new RequestChild<SetupRequest, SetupAnswer>(label, new URL('./tables-main.js', import.meta.url), {
     env: process.env,
+    extraEnv: strategy.envValues,
     quiet: true,
     lostError: (reason) =>
       new LockbenchError(

@@ -57,6 +57,7 @@ export class ClientProcess {
     const main = new URL('./client-main.js', import.meta.url);
     this.#child = new Child<ToClient, FromClient>(main, (message) => this.#receive(message), {
       env: process.env,
+      extraEnv: setup.strategy.envValues,
       quiet: true,
     });
     void this.#child.ended.then((text) => this.#crashed({ text, place: null }));

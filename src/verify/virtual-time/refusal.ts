@@ -4,6 +4,7 @@ import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
 import { backendOfVariables } from '../../backends/registry.js';
+import { envValueWords } from '../../rules/env-values.js';
 
 /**
  * Returns the error for a lock that cannot be simulated.
@@ -26,10 +27,11 @@ export function otherServer(address: string): LockbenchError {
  * Returns the command-line options (`--env`, `--backend`, `--sql`) that connect a user's lock to its servers and
  * tables.
  */
-export function setupWords({ env, backend, sql }: StrategyPlan): readonly string[] {
-  if (env === undefined) return [];
+export function setupWords({ env, envValues, backend, sql }: StrategyPlan): readonly string[] {
+  if (env === undefined) return envValueWords(envValues);
   return [
     ...(env.length === 0 ? [] : ['--env', env.join(',')]),
+    ...envValueWords(envValues),
     ...(backend === (backendOfVariables(env) ?? 'redis') ? [] : ['--backend', backend]),
     ...(sql === undefined ? [] : ['--sql', relative('', sql)]),
   ];

@@ -70,7 +70,7 @@ class Seat {
     const { nodes, replicas } = strategy.topology;
     const variables = serverVariables(strategy.env ?? [], strategy.topology, { urls: virtualUrls(nodes + replicas) });
     // Clears NODE_EXTRA_CA_CERTS, because loading certificates slows down the start and simulations do not use TLS.
-    const env = { ...process.env, ...variables, TZ: 'UTC', NODE_EXTRA_CA_CERTS: '' };
+    const env = { ...process.env, ...strategy.envValues, ...variables, TZ: 'UTC', NODE_EXTRA_CA_CERTS: '' };
     const main = new URL('./runner-main.js', import.meta.url);
     this.#spare = new RequestChild('the simulation', main, { env, quiet: true, flags: ['--experimental-vm-modules'] });
     this.#children.add(this.#spare);

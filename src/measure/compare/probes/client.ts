@@ -37,7 +37,11 @@ export async function withClients<T>(
   const main = new URL('./client-main.js', import.meta.url);
   const options = { env: process.env, quiet: true, isApp: true, flags, lostError: cannotFinish };
   const children = setups.map(
-    ({ strategy }) => new RequestChild<StepRequest, { kind: 'done'; result: never }>(strategy.label, main, options),
+    ({ strategy }) =>
+      new RequestChild<StepRequest, { kind: 'done'; result: never }>(strategy.label, main, {
+        ...options,
+        extraEnv: strategy.envValues,
+      }),
   );
   const clients = children.map((child): Client => async (kind, ...values): Promise<never> => {
     const limitMs = stepLimitMs + (kind === 'open' ? loadLimitMs() : 0);

@@ -95,6 +95,7 @@ class CostCounter {
     const main = new URL('./jobs-main.js', import.meta.url);
     const child = new RequestChild<JobsRequest, JobsAnswer>(strategy.label, main, {
       env: process.env,
+      extraEnv: strategy.envValues,
       quiet: true,
       isApp: true,
       lostError: (reason) => new LockbenchError('BAD_PLUGIN', `the lock failed at the real server: ${reason}`),
