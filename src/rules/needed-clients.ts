@@ -4,6 +4,7 @@
  */
 import type { FaultPlan, Plan } from '../contract/index.js';
 import { hottestShare } from './keys.js';
+import { leastWaitingJobMs } from './waiting-load.js';
 
 /** The highest value of `--clients`. */
 export const mostClients = 2000;
@@ -18,6 +19,8 @@ const reserveFactor = 1.25;
 const reserveDeviations = 4;
 
 const usualRetryMs = 20;
+/** Behind long jobs, a backoff reaches its longest delay. */
+const longJobsRetryMs = 250;
 /** The queue of a key has no limit near full use, so the estimate ends at this share of free time. */
 const leastFreeShare = 0.1;
 
@@ -57,7 +60,8 @@ export function neededContenders(plan: Load, measuredLockMs = 0): number {
   const holders = servedPerMs * requestMs;
   const hottestUse = holders / mostHolders;
   // This share of the requests finds its key taken, and waits for the rest of a job and for a retry delay.
-  const waiters = (servedPerMs * (requestMs + usualRetryMs) * hottestUse) / Math.max(leastFreeShare, 1 - hottestUse);
+  const retryMs = holdMs >= leastWaitingJobMs && plan.faults.length === 0 ? longJobsRetryMs : usualRetryMs;
+  const waiters = (servedPerMs * (requestMs + retryMs) * hottestUse) / Math.max(leastFreeShare, 1 - hottestUse);
   const burst = plan.load === 'bursts' ? requestsPerMs * plan.thinkMs : 0;
   const killedWorkers = plan.faults.filter(killsWorker).length;
   const busy = (holders + waiters + burst + requestsPerMs * outageWaitMs(plan)) / Math.max(1, workers - killedWorkers);

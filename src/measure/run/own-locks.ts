@@ -1,6 +1,7 @@
 /** Runs a correctness test on each lock from a user's file before the lock is benchmarked. */
 import { withoutPassword } from '../../backends/addresses.js';
 import { serverUrl } from '../../backends/registry.js';
+import { withHeartbeat } from '../../base/heartbeat.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import {
   costKinds,
@@ -14,7 +15,7 @@ import {
 } from '../../contract/index.js';
 import type { Observer } from '../../base/observer.js';
 import { serverUseText } from '../../user-code/server-use.js';
-import { testLock } from '../../verify/own-lock/lock-test.js';
+import { testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
 import { growthKinds } from '../../contract/growth.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 import { hasOnlyOwnRetries } from '../../rules/retry-name.js';
@@ -121,4 +122,14 @@ export function verdictOf({ findings, untested }: LockTest): Verdict {
 /** A lock that was only observed has passed no check, although it can have shown a bug. */
 export function verdictsOf(test: LockTest): readonly Verdict[] {
   return [verdictOf(test)].filter(({ verdict }) => test.isUnsearched !== true || verdict === 'fail');
+}
+
+/** Searches the one lock of a plan for bugs, on servers that it starts for that. */
+export function searchLock(plan: Plan, observer: Observer, signal: AbortSignal): Promise<LockTest> {
+  const [strategy] = plan.strategies;
+  return withHeartbeat(observer, ({ phase }) =>
+    withOwnServers(strategy, plan, (setup) =>
+      testLock({ ...setup, signal, onPhase: (text) => phase(`${strategy.label}: ${text}`) }),
+    ),
+  );
 }

@@ -1,15 +1,13 @@
 /** Searches the best setting of a sweep for bugs after all have been measured, because a search takes most of a minute. */
 import { yieldTurn } from '../../base/clock.js';
-import { withHeartbeat } from '../../base/heartbeat.js';
 import type { Observer } from '../../base/observer.js';
 import { costKinds, type LockTest, type Plan, type Result, LockbenchError } from '../../contract/index.js';
 import { growthKinds } from '../../contract/growth.js';
-import { testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
 import { exitCodeOf } from '../metrics/assessment.js';
 import { exportedResult, lacksRecords } from '../metrics/status.js';
 import { evaluateThreshold, thresholdsFor } from '../metrics/thresholds.js';
 import { RunStore } from '../record/run-folder.js';
-import { verdictOf } from '../run/own-locks.js';
+import { verdictOf, type searchLock } from '../run/own-locks.js';
 import { settingsText, type PlannedRun, type SweepRun } from './runs.js';
 import { nextToSimulate } from './tuning.js';
 
@@ -17,15 +15,6 @@ import { nextToSimulate } from './tuning.js';
 export function mayPostponeSearch({ external, thresholds }: Plan): boolean {
   const needsCosts = thresholds.some(({ metric }) => metric in costKinds || metric in growthKinds);
   return !needsCosts && Object.keys(external).length === 0;
-}
-
-export function searchLock(plan: Plan, observer: Observer, signal: AbortSignal): Promise<LockTest> {
-  const [strategy] = plan.strategies;
-  return withHeartbeat(observer, ({ phase }) =>
-    withOwnServers(strategy, plan, (setup) =>
-      testLock({ ...setup, signal, onPhase: (text) => phase(`${strategy.label}: ${text}`) }),
-    ),
-  );
 }
 
 /** Returns the result of one lock as if its search had run before the measurement. */

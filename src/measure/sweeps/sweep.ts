@@ -9,10 +9,11 @@ import { variableOf } from '../../rules/env-values.js';
 import { RunStore } from '../record/run-folder.js';
 import { runBenchmark, type RunOptions } from '../run/benchmark.js';
 import { expectedTime } from '../run/expected-time.js';
+import { searchLock } from '../run/own-locks.js';
 import { Batches } from './batch.js';
 import { settingsText, type PlannedRun, type SweepRun } from './runs.js';
 import { batchSize, withoutSharedRounds } from './side-by-side.js';
-import { mayPostponeSearch, searchBest, searchLock } from './simulate-best.js';
+import { mayPostponeSearch, searchBest } from './simulate-best.js';
 import { runSteps, type Step } from './steps.js';
 import { isTuning, tuningExitCode } from './tuning.js';
 

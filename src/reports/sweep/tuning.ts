@@ -4,6 +4,8 @@ import { countOf, inWords } from '../../base/words.js';
 import type { RunResult, Settings } from '../../contract/index.js';
 import { hasFailed } from '../../measure/metrics/assessment.js';
 import { assessAlone } from '../../measure/metrics/status.js';
+import { measurementWarnings } from '../../measure/metrics/warnings/of-measurement.js';
+import { sentenceOf } from '../../measure/metrics/warnings/sentences.js';
 import type { Sweep } from '../../measure/sweeps/sweep.js';
 import { assessSettings, isSimulated, rankedSettings } from '../../measure/sweeps/tuning.js';
 import type { AssessedSetting, SettingOutcome } from '../../measure/sweeps/tuning.js';
@@ -127,6 +129,12 @@ function closeTexts(all: readonly AssessedSetting[]): readonly string[] {
   return more === 0 ? named : [...named, `${countOf(more, 'more setting')} too close to tell.`];
 }
 
+/** On a busy machine, the table can show the machine instead of the settings, so this warning is no detail. */
+function busyTexts(all: readonly AssessedSetting[]): readonly string[] {
+  const warnings = all.flatMap(({ run }) => measurementWarnings(run)).filter(({ code }) => code === 'cpu-not-idle');
+  return warnings.length === 0 ? [] : [`Warning: ${sentenceOf(warnings)}.`];
+}
+
 /** Keeps a finding about safety on the first screen, and makes every other block of a sweep a detail. */
 function asDetails(block: Block): readonly Block[] {
   if (block.kind === 'diagnostic' || block.kind === 'lines') return [];
@@ -153,6 +161,7 @@ export function tuningRows(sweep: Sweep, usual: SweepRows): SweepRows {
   const conclusions = [
     answerOf(all),
     ...closeTexts(all),
+    ...busyTexts(all),
     ...(missing === 0 ? [] : [`Not measured: ${countOf(missing, 'setting')}.`]),
   ];
   return {

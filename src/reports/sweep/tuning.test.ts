@@ -1,0 +1,117 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { silent } from '../../base/observer.js';
+import { LockbenchError, type LockTest, type Plan } from '../../contract/index.js';
+import { exitCodeOf } from '../../measure/metrics/assessment.js';
+import { evaluateThreshold } from '../../measure/metrics/thresholds.js';
+import type { runBenchmark } from '../../measure/run/benchmark.js';
+import { allRuns, runSweep } from '../../measure/sweeps/sweep.js';
+import { openCatalogue } from '../../plan/catalogue.js';
+import { resolvePlan } from '../../plan/resolve.js';
+import { latency, result, round, run } from '../benchmark/testing.js';
+import table from '../table.js';
+import { sweepPage } from './page.js';
+
+const options = { strategy: 'single', keys: 1, hold: '50ms', threshold: 'wait.p99<1s' };
+const usual = resolvePlan(options, await openCatalogue(), 1);
+const flawless: LockTest = {
+  ttlMs: 1000,
+  findings: [],
+  untested: [],
+  coverage: null,
+  handOverMs: null,
+  renews: false,
+  keyParts: null,
+  usedServers: null,
+};
+const buggy: LockTest = { ...flawless, findings: [{ name: 'late-release', isMistake: true }] };
+
+const p99Of = ({ strategies }: Plan): string => strategies[0].envValues?.['P99'] ?? '';
+
+/** Each value is the p99 of its run in ms, which varies by 10 % between blocks. */
+const benchmark: typeof runBenchmark = async (plan, { searches, amend = (same) => same }) => {
+  const p99 = 1000 * Number(p99Of(plan));
+  const blocks = [0.9, 1.1, 0.9, 1.1, 0.9, 1.1].map((factor) => ({
+    throughputHz: 1,
+    requests: 500,
+    failed: 0,
+    waitUs: { mean: 1, p50: 1, p90: 1, p99: p99 * factor, max: p99 },
+  }));
+  const lockTest: LockTest = searches === 'later' ? { ...flawless, isUnsearched: true } : flawless;
+  const waitUs = { ...latency(1, p99, 2 * p99), p99, max: 2 * p99 };
+  const measured = run('lock', {
+    env: [],
+    durationMs: 30_000,
+    waitUs,
+    lockTest,
+    repeats: [{ ...round(1, 1), blocks }],
+  });
+  const runs = [{ ...measured, thresholds: plan.thresholds.map((one) => evaluateThreshold(one, measured)) }];
+  return amend({ ...result(runs), folder: null, exitCode: exitCodeOf(runs, false) });
+};
+
+async function tune(values: readonly string[], tests: Readonly<Record<string, LockTest | null>> = {}) {
+  const out = mkdtempSync(join(tmpdir(), 'tuning-'));
+  onTestFinished(() => rmSync(out, { recursive: true }));
+  const runs = values.map((P99) => ({
+    settings: { 'env P99': P99 },
+    plan: { ...usual, strategies: [{ ...usual.strategies[0], file: '/lock.mjs', env: [], envValues: { P99 } }] },
+  }));
+  const searched: string[] = [];
+  const search = async (plan: Plan): Promise<LockTest> => {
+    searched.push(p99Of(plan));
+    if (tests[p99Of(plan)] === null) throw new LockbenchError('BAD_PLUGIN', 'broken', '');
+    return tests[p99Of(plan)] ?? flawless;
+  };
+  const planned = allRuns({ id: 'a', seed: 1, options: [{ name: 'env P99', values }] }, runs);
+  const { signal } = new AbortController();
+  const common = { out, observer: silent, signal, external: {}, warnings: [], machines: null, startedAt: new Date() };
+  const sweep = await runSweep(planned, null, { ...common, interruptedExitCode: () => 130 }, benchmark, search);
+  const text = table.render(sweepPage(sweep), { brief: true, colour: false, columns: 100 });
+  return { searched, sweep, text, words: text.replace(/\s+/g, ' ') };
+}
+
+it('simulates and recommends only the best setting', async () => {
+  const { searched, sweep, text, words } = await tune(['500', '300', '2000']);
+  expect([searched, sweep.exitCode]).toEqual([['300'], 4]);
+  expect(sweep.runs.map((one) => one.result?.runs[0].isConcurrent)).toEqual([true, true, true]);
+  expect(text).toMatch(/^P99 +result +failed +wait.mean +wait.p99 +commands\n500 +PASS .*\n300 +PASS .*\n2000 +FAIL /m);
+  expect(text.match(/^(P99|--env)/gm)).toHaveLength(1);
+  expect(words).toContain(
+    '2 of 3 settings meet wait.p99<1s. Of those, P99=300 has the lowest wait.p99 (300ms), and its simulation found no bug.',
+  );
+});
+
+it('passes if all settings do', async () => {
+  expect((await tune(['500', '300'])).sweep.exitCode).toBe(0);
+});
+
+it('simulates the next setting if the best one has a bug', async () => {
+  const { searched, sweep, words } = await tune(['500', '300', '2000'], { 300: buggy });
+  expect([searched, sweep.exitCode]).toEqual([['300', '500'], 5]);
+  expect(words).toContain(
+    'Only P99=500 meets wait.p99<1s, and its simulation found no bug. The simulation found a bug with P99=300.',
+  );
+  expect(words).toContain('bug [late-release] in lock (P99=300)');
+});
+
+it('recommends nothing that it could not simulate', async () => {
+  const { sweep, words } = await tune(['500', '300'], { 300: null });
+  expect([sweep.exitCode, words]).toEqual([6, expect.stringContaining('but none is recommended')]);
+});
+
+it('still simulates one setting if none meets the thresholds', async () => {
+  const { searched, words } = await tune(['2000', '3000']);
+  expect([searched, words]).toEqual([['2000'], expect.stringContaining('No setting meets wait.p99<1s.')]);
+});
+
+it.each(['950', '1050'])('neither passes nor fails a p99 of %s ms, and says how long to measure', async (value) => {
+  const { sweep, words } = await tune(['300', value]);
+  expect(sweep.exitCode).toBe(6);
+  expect(words).toContain('Only P99=300 clearly meets wait.p99<1s');
+  expect(words).toMatch(
+    new RegExp(`Too close to tell with P99=${value}: wait.p99 is .* Measure it with --duration 1[5-9]0s`),
+  );
+});
