@@ -67,6 +67,9 @@ describe('the conclusion about long jobs', () => {
     expect(conclusionOf(lock('a', 1200, 2000), lock('b', 1300, 5000, 3))).toBe(
       'a and b have about the same mean wait (1.2s to 1.3s). Their worst wait is 2s to 5s and 0 % to 3.0 % of requests gave up.',
     );
+    expect(conclusionOf(fair, lock('lucky', 1200, 2000), lock('b', 1300, 5000, 3))).not.toContain(
+      'fair and lucky have about the same mean wait as',
+    );
     const retry = { kind: 'full-jitter', minMs: 1, maxMs: 2, limit: null } as const;
     expect(conclusionOf(lock('a', 1200, 2000, 0, { retry }), lock('b', 1300, 5000))).toMatch(/^a has about/);
     expect(conclusionOf(lock('a', 800, 2900, 39), fair)).toBe(
