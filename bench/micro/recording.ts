@@ -24,7 +24,7 @@ export async function recording(): Promise<void> {
   control.window[windowIndex.closeNs] = Infinity;
   const columns = workerColumns(shared.workers[0]);
   const tally = new Tally(
-    { contenders: 1, operations: null, durationMs: 60_000, faults: [], waitMs: 5000 },
+    { contenders: 1, operations: null, durationMs: 60_000, faults: [], waitMs: 5000, keys, keyChoice: 'uniform' },
     columns,
     control,
   );

@@ -104,6 +104,8 @@ export interface StrategyPlan {
   readonly sql?: string;
   /** Names of the known problems that the user allows with `--accept`. Missing if there are none. */
   readonly accepted?: readonly string[];
+  /** The `--ttl` in ms that the user gave for an adapter. Missing if the run uses the default. */
+  readonly explicitTtlMs?: number;
   /** The environment variables for each server, if the file is an application test. Missing for a lock. */
   readonly calls?: Readonly<Record<'redis' | 'postgres', readonly string[]>>;
   /** What the workers need to make these calls. Only set during a run, and never stored. */

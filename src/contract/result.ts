@@ -186,6 +186,18 @@ export interface Zones {
   };
 }
 
+/** The measured requests for one key. Like `failed` and `waitUs` of a run, they include a share of `unsent`. */
+export interface KeyResult {
+  /** The key's rank, where 0 is the hottest. Null for all other keys together. */
+  readonly key: number | null;
+  readonly requests: number;
+  /** Number of the requests that gave up or failed. */
+  readonly failed: number;
+  /** Number of the requests that were still waiting at the end. Missing if 0. */
+  readonly unfinished?: number;
+  readonly waitUs: LatencySummary;
+}
+
 /** Benchmark results of the clients on one machine. */
 export interface MachineResult {
   readonly name: string;
@@ -240,6 +252,8 @@ export interface RunResult extends Hold {
     readonly suggestedClients?: number;
     /** True if requests waited for an idle client, and more clients could have reached a higher rate. Else missing. */
     readonly mayLackClients?: true;
+    /** The recorded names of the five hottest keys, by key number. Missing unless the run replayed a file. */
+    readonly keyNames?: readonly string[];
   };
   readonly workload: string;
   readonly resource: ResourcePath;
@@ -352,6 +366,8 @@ export interface RunResult extends Hold {
    * Where the mean wait went. Missing for application tests, on several machines, and without complete records.
    */
   readonly waitBreakdown?: WaitBreakdown;
+  /** The keys with clearly more requests than the rest, hottest first, and then the rest. Missing for an even load. */
+  readonly hottestKeys?: readonly KeyResult[];
   /** Missing if no round has measured it. */
   readonly serverLoad?: ServerLoad;
   readonly backlog: { readonly peak: number; readonly dropped: number };

@@ -14,6 +14,7 @@ const catalogue = {
   strategies: [
     ...known.strategies,
     design('clustered', { backend: 'etcd', topology: 'cluster' }),
+    { ...design('adapter', {}), isModule: true as const },
     design('picky', { clients: ['node-redis'] }),
   ],
 };
@@ -40,6 +41,18 @@ it('gives a cluster three nodes by default', () => {
   expect(nodesIn({ strategy: 'redlock,clustered', nodes: '5' })).toEqual([5, 5]);
   expect(nodesIn({ strategy: 'redlock,clustered@nodes=1' })).toEqual([5, 1]);
   expect(() => plan({ strategy: 'clustered', nodes: '4' })).toThrow('1, 3 or 5');
+});
+
+it.each<[RawOptions, number | undefined]>([
+  [{ ttl: '5s' }, 5000],
+  [{ ttl: '2s' }, 2000],
+  [{}, undefined],
+  [{ fault: 'pause-holder' }, undefined],
+  [{ ttl: '5s', strategy: 'single' }, undefined],
+])('gives an adapter only a TTL that the user has typed, also in a repeated plan: %o', (raw, expected) => {
+  const one = plan({ strategy: 'adapter', ...raw });
+  const repeated = restorePlan(parseStoredPlan(JSON.stringify(one)), catalogue);
+  expect([one, repeated].map(({ strategies }) => strategies[0].explicitTtlMs)).toEqual([expected, expected]);
 });
 
 it('stores addresses without passwords', () => {

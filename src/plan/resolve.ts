@@ -56,7 +56,9 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const workload = problems.find('--workload', options.workload, 'workload', catalogue.workloads);
   const isolate = resolveIsolate(given, faults, catalogue, problems);
   const servers = resolveServers(given, external, problems);
-  const strategies = resolveStrategies(given, catalogue, problems, external, farthestZoneMs(zones));
+  const strategies = resolveStrategies(given, catalogue, problems, external, farthestZoneMs(zones)).map((one) =>
+    one.env === undefined || typed.ttl === undefined ? one : { ...one, explicitTtlMs: typed.ttl },
+  );
   checkZones(given, strategies, external, problems);
   checkCalls(strategies, { ...typed, ...(hold !== null && { hold: 1 }) }, raw, faults, external, problems);
   if (given.machines !== undefined) checkMachines(given, { strategies, external, faults }, problems);

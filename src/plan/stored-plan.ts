@@ -39,7 +39,10 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
     ...(raisedMs && { raisedMs }),
     ...(calls && accepted && { accepted }),
   });
-  const strategies = resolved.strategies.map((one, i) => ({ ...one, ...pick(stored.strategies[i]) }));
+  const strategies = resolved.strategies.map((one, i) => {
+    const hasExplicitTtl = stored.strategies[i].explicitTtlMs !== undefined;
+    return { ...(hasExplicitTtl ? one : omit(one, 'explicitTtlMs')), ...pick(stored.strategies[i]) };
+  });
   const plan: Plan = {
     ...resolved,
     ...measurementsOf(stored, resolved),

@@ -29,6 +29,14 @@ export function keyChooser(choice: KeyChoice, keys: number, contender: number, r
   }
 }
 
+/** A report shows at most this many keys on their own. */
+export const mostNamedKeys = 5;
+
+/** Returns whether the plan can favour some keys. Their numbers are then ranks, and key 0 is the hottest. */
+export function isSkewed({ keys, keyChoice }: Pick<Plan, 'keys' | 'keyChoice'>): boolean {
+  return keys > 1 && keyChoice !== 'uniform' && keyChoice !== 'own';
+}
+
 /** Returns the settings with which each client takes a lock of its own, as fast as it can. */
 export function freeKeySettings({
   workers,

@@ -15,6 +15,8 @@ export interface Subject {
     /** What the throughput counts. */
     readonly operation: string;
     readonly request: string;
+    /** What `--keys` counts. */
+    readonly key: string;
     /** What each chart over time shows. */
     readonly part: string;
     readonly latency: string;
@@ -33,6 +35,7 @@ export const lockSubject: Subject = {
   words: {
     operation: 'acquire',
     request: 'request',
+    key: 'key',
     part: 'lock',
     latency: 'wait',
     latencyChart: 'How long clients wait for the lock',
@@ -50,6 +53,7 @@ export const appSubject: Subject = {
   words: {
     operation: 'call',
     request: 'call',
+    key: 'id',
     part: 'call',
     latency: 'call duration',
     latencyChart: 'How long calls take',

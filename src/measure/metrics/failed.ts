@@ -1,4 +1,4 @@
-import type { LatencySummary, RunResult } from '../../contract/index.js';
+import type { KeyResult, LatencySummary, RunResult } from '../../contract/index.js';
 import { formatPercent } from '../../base/units.js';
 import { subjectOf } from '../../rules/subject.js';
 import { percentiles, timeStatistics } from '../../contract/latency.js';
@@ -14,6 +14,11 @@ export function failedShare(run: RunResult): number | null {
   const lost = gaveUp + failed - unsent.surplus;
   const finished = succeeded + lost + unsent.count - unsent.open;
   return finished === 0 ? null : (lost + unsent.failed) / finished;
+}
+
+/** Returns `failedShare` for one key. */
+export function failedShareOfKey({ requests, failed, unfinished = 0 }: KeyResult): number | null {
+  return requests > unfinished ? failed / (requests - unfinished) : null;
 }
 
 /**

@@ -6,6 +6,7 @@ import type { LoggedTally } from '../calls/figures.js';
 import { readConflicts } from '../record/cell.js';
 import type { ChunkSource } from '../record/chunk-places.js';
 import { isUnanswered, sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
+import type { KeyRequests } from '../record/key-log.js';
 import { slotMsOf } from '../record/request-log.js';
 import { Handoffs, ViolationSeries, OrphanedLocks, OutlastingJobs, LongestJob } from './grant-counts.js';
 import { mergeHistograms, type Histograms, type Round, type RoundData } from '../record/round.js';
@@ -39,6 +40,8 @@ export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreach
 export interface CollectedRound extends RoundData {
   /** The call counts of each worker in an application test. Empty in a benchmark of a lock. */
   readonly calls: readonly LoggedTally[];
+  /** The requests of each worker by key. Empty for an even load. */
+  readonly keyLogs: readonly (readonly KeyRequests[])[];
 }
 
 /** Turns a finished round into the data that the checks read and the result files store. */
@@ -93,6 +96,7 @@ export function collect(finished: MeasuredRound, afterRun: ServersAfterRun): Col
     history: { ...read, faults },
     kept: reports.flatMap((report) => report.kept),
     calls: reports.flatMap(({ calls, requests }) => (calls === undefined ? [] : { ...calls, requests })),
+    keyLogs: reports.flatMap(({ keys }) => (keys === undefined ? [] : [keys])),
     histograms,
     machines: machineRounds(spec.plan, columns),
   };

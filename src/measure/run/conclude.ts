@@ -82,7 +82,7 @@ export function contextOfRound(
 export async function evaluateRound(
   { plan, workload, signal }: BenchmarkContext,
   strategy: StrategyPlan,
-  { round, histograms, history, machines, calls }: CollectedRound,
+  { round, histograms, history, machines, calls, keyLogs }: CollectedRound,
 ): Promise<EvaluatedRound> {
   const { callsRun } = strategy;
   const verdicts =
@@ -94,6 +94,7 @@ export async function evaluateRound(
     round,
     histograms,
     machines,
+    keyLogs,
     verdicts,
     ...(callsRun && { calls: { tallies: calls, whyUnlearned: callsRun.whyUnlearned } }),
     harm: countHarm(resource),

@@ -91,7 +91,16 @@ export function evaluatedRound({
     ...changes,
   };
   const verdicts = [passed('mutual-exclusion')];
-  return { round, histograms: noLatencies, machines: [], verdicts, harm: 0, refusedOperations: 0, ...evaluated };
+  return {
+    round,
+    histograms: noLatencies,
+    machines: [],
+    keyLogs: [],
+    verdicts,
+    harm: 0,
+    refusedOperations: 0,
+    ...evaluated,
+  };
 }
 
 type WindowChanges = Partial<RoundCounts> & { readonly more?: Partial<RoundSummary> };

@@ -1,12 +1,15 @@
 /** The rounds of one lock after their records have been checked. */
 import type { Verdict } from '../../contract/index.js';
 import type { LoggedTally } from '../calls/figures.js';
+import type { KeyRequests } from '../record/key-log.js';
 import type { Histograms, MachineRound, Round } from '../record/round.js';
 
 export interface EvaluatedRound {
   readonly round: Round;
   readonly histograms: Histograms;
   readonly machines: readonly MachineRound[];
+  /** The requests of each worker by key. Empty for an even load. */
+  readonly keyLogs: readonly (readonly KeyRequests[])[];
   readonly verdicts: readonly Verdict[];
   /** Missing for a lock. */
   readonly calls?: { readonly tallies: readonly LoggedTally[]; readonly whyUnlearned: string | null };

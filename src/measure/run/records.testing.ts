@@ -102,6 +102,7 @@ async function reportOf(
   return {
     ...(await writer.close()),
     requests: tally.requests.list(),
+    ...(tally.keys && { keys: tally.keys.groups }),
     missedRequests: [...tally.missedRequests.values()],
     unserved: tally.unserved.list(),
     failures: tally.failures.list(),

@@ -33,7 +33,8 @@ import { zonesOf } from '../../rules/zones.js';
 import { rolesOf, sentinelRolesOf } from '../../servers/roles.js';
 import { worstFailover } from './failover/recovery-verdict.js';
 import { errorTableOf } from './error-table.js';
-import { waitsOf } from './waits.js';
+import { hottestKeysOf } from './hottest-keys.js';
+import { incompleteWaits, waitsOf } from './waits.js';
 import { combineBreakdowns } from './wait-breakdown.js';
 import { fairnessOf, localHandoffsOf } from './fairness.js';
 import { allRoundsOf, type EvaluatedRound, type LockRounds } from './lock-rounds.js';
@@ -66,6 +67,11 @@ export function summarise(
     rounds.find(({ round }) => round.course?.outages.some(({ silentServers }) => silentServers.length > 0)) ??
     rounds[0];
   const combined = combineRounds(rounds.map(({ round }) => round));
+  const timed = rounds.map(({ round }) => round);
+  const requests = totalRequests(rounds);
+  const account = accountOf(timed);
+  const waits = waitsOf(plan, timed, histograms);
+  const allKeys = { ...account, requests, histograms, incompleteWaits: incompleteWaits(timed, waits.waitCheck) };
   const faults = rounds.flatMap(({ round }) => round.history.faults);
   // If the lock threw errors, a count of 0 is unreliable, because errors hide why attempts failed. Report null instead.
   const known = (count: number): number | null => (count === 0 && counters.errors > 0 ? null : count);
@@ -107,7 +113,7 @@ export function summarise(
     operations: plan.operations,
     durationMs,
     ...combined,
-    requests: totalRequests(rounds),
+    requests,
     ...(hasNoRate({ grants: combined.grants, repeats, faults }) ? { throughputHz: null, handoffHz: null } : {}),
     unknown: known(counters.unknown),
     tries: counters.tries,
@@ -130,11 +136,12 @@ export function summarise(
       rounds.map(({ round }) => round),
     ),
     ...localHandoffsOf(rounds.map(({ round }) => round)),
-    ...accountOf(rounds.map(({ round }) => round)),
-    ...waitsOf(
+    ...account,
+    ...waits,
+    ...hottestKeysOf(
       plan,
-      rounds.map(({ round }) => round),
-      histograms,
+      rounds.flatMap(({ keyLogs }) => keyLogs),
+      allKeys,
     ),
     ...contentionOf(rounds.map(({ round }) => round)),
     backlog: {

@@ -11,10 +11,14 @@ import { windowMs, type Histograms, type Round, type RoundWaiting } from '../rec
 import { sum } from '../../base/sum.js';
 
 type Settings = Pick<Plan, 'waitMs' | 'durationMs' | 'operations'>;
-type Waits = Pick<RunResult, 'waitUs' | 'latencyUs' | 'waitCheck' | 'starvedRequests' | 'unservedRequests'>;
+type Waits = Pick<RunResult, 'waitUs' | 'latencyUs' | 'starvedRequests' | 'unservedRequests'> & {
+  readonly waitCheck: WaitCheck;
+};
 
 /** The waits are understated if the reported requests explain less than this share of all waiting. */
 const leastExplainedShare = 0.5;
+
+const unmeasuredIn = ({ isUnderstated, carriedOver }: WaitCheck): number => (isUnderstated ? carriedOver : 0);
 
 const totalOf = (rounds: readonly Round[], name: keyof RoundWaiting): number =>
   sum(rounds, ({ waiting }) => waiting[name]);
@@ -64,10 +68,15 @@ function withWarmupMaximum(waits: LatencySummary, rounds: readonly Round[]): Lat
   return totalOf(rounds, 'unfinishedFromWarmup') > 0 ? { atLeast: ['max'], ...raised } : raised;
 }
 
+/** Returns the number of waits that the end of a round has cut short, or that the statistics lack. */
+export function incompleteWaits(rounds: readonly Round[], waitCheck: WaitCheck): number {
+  return sum(rounds, cutShortIn) + sum(rounds, ({ unsent }) => unsent?.open ?? 0) + unmeasuredIn(waitCheck);
+}
+
 /** @param histograms The merged histograms of `rounds`. */
 export function waitsOf(plan: Settings, rounds: readonly Round[], histograms: Histograms): Waits {
   const waitCheck = checkWaits(plan, rounds, histograms.wait);
-  const unmeasured = waitCheck.isUnderstated ? waitCheck.carriedOver : 0;
+  const unmeasured = unmeasuredIn(waitCheck);
   const cutShort = sum(rounds, cutShortIn);
   const bounded = (histogram: Float64Array, added = { count: 0, open: 0 }): LatencySummary => {
     const summary = summariseLatency(histogram, added.count);

@@ -268,6 +268,7 @@ export class ContenderLog {
     const counted = hasGivenUp ? outcomeIndex.gaveUp : outcome;
     if (this.#pendingAt !== null) columns.live[this.#pendingAt] -= 1;
     tally.requests.add(call, this.#intendedNs, endNs, counted, this.measured);
+    if (this.measured) tally.keys?.add(this.row.key, endNs - this.#intendedNs, counted);
     tally.waited(this.#intendedNs, endNs, counted);
     tally.acquireEnded(this.id, this.#intendedNs, this.#startNs, endNs, this.measured, this.open);
     tally.unserved.requestEnded(this.id, this.row.key, this.#startNs, endNs, outcome === outcomeIndex.succeeded);

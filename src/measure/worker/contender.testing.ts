@@ -37,6 +37,7 @@ const defaultPlan = {
   workers: 1,
   contenders: 4,
   keys: 3,
+  keyChoice: 'uniform',
   keyPrefix: 'test:',
   workload: 'hold',
   holder: 'guarded',

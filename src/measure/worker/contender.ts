@@ -93,7 +93,7 @@ export class Contender {
       if (intendedMs > freeMs && (await schedule.until(intendedMs)) === 'recalled') continue;
       context.columns.live[liveIndex.lastIntendedNs] = intendedMs * 1e6;
       if (ending.cancelled) {
-        if (schedule.open) this.#recordMissed(intendedMs * 1e6);
+        if (schedule.open) this.#recordMissed(intendedMs * 1e6, key);
         return;
       }
       let outcome: AcquireOutcome;
@@ -274,9 +274,9 @@ export class Contender {
     this.#log.releaseEnded(kind);
   }
 
-  #recordMissed(intendedNs: number): void {
+  #recordMissed(intendedNs: number, key: number): void {
     const { tally } = this.context;
-    if (nowNs() > intendedNs && tally.inWindow(intendedNs)) tally.missed(intendedNs);
+    if (nowNs() > intendedNs && tally.inWindow(intendedNs)) tally.missed(intendedNs, key);
   }
 }
 

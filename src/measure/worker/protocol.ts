@@ -18,6 +18,7 @@ import type { Frame } from '../record/frame.js';
 import type { SharedBuffers } from '../record/shared.js';
 import type { ResourceAddress } from '../workloads/resource/frames.js';
 import type { FailedSpan } from '../record/failure-log.js';
+import type { KeyRequests } from '../record/key-log.js';
 import type { LoggedRequests } from '../record/request-log.js';
 import type { UnsentRequests } from './open-schedule.js';
 import type { Period } from '../../base/starvation.js';
@@ -151,6 +152,8 @@ export interface MissedRequest {
 
 export interface WorkerReport {
   readonly requests: readonly LoggedRequests[];
+  /** Missing for an even load. See `KeyLog`. */
+  readonly keys?: readonly KeyRequests[];
   readonly missedRequests: readonly MissedRequest[];
   readonly unserved: readonly UnservedSpan[];
   readonly errors: Readonly<Record<string, number>>;

@@ -57,7 +57,7 @@ it('adds up requests, waits and grants for each client, by its position in the w
 
 it('keeps a request that never started in the sample', async () => {
   const { tally, counts, countsWithWarmup, latencySums, outcomes } = await openRecords();
-  atMs(900, () => tally.missed(200e6));
+  atMs(900, () => tally.missed(200e6, 0));
   expect(counts()).toEqual({ attempts: 1, cancelled: 1 });
   expect(countsWithWarmup()).toEqual(counts());
   expect(latencySums()).toEqual({ wait: 700, response: 700, sendDelay: 700 });

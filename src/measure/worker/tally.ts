@@ -2,6 +2,7 @@ import type { Plan, ReleaseOutcome } from '../../contract/index.js';
 import { nowNs } from '../../base/clock.js';
 import { at } from '../record/counters.js';
 import { FailureLog } from '../record/failure-log.js';
+import { keyLogOf, type KeyLog } from '../record/key-log.js';
 import { recordNs } from '../record/histogram.js';
 import { controlIndex, liveIndex, windowIndex, type Control, type WorkerColumns } from '../record/shared.js';
 import { outcomeIndex, RequestLog, slotMsOf, type OutcomeIndex } from '../record/request-log.js';
@@ -34,6 +35,7 @@ interface EndedRequest {
 
 export class Tally {
   readonly requests: RequestLog;
+  readonly keys: KeyLog | null;
   readonly failures = new FailureLog();
   readonly missedRequests = new Map<number, MissedRequest>();
   readonly unserved: UnservedSpans;
@@ -45,7 +47,10 @@ export class Tally {
   readonly #fromWarmup: EndedRequest[] = [];
 
   constructor(
-    private readonly plan: Pick<Plan, 'contenders' | 'operations' | 'machines' | 'durationMs' | 'faults' | 'waitMs'>,
+    private readonly plan: Pick<
+      Plan,
+      'contenders' | 'operations' | 'machines' | 'durationMs' | 'faults' | 'waitMs' | 'keys' | 'keyChoice'
+    >,
     private readonly columns: WorkerColumns,
     private readonly control: Control,
     private readonly mix: CallMix | null = null,
@@ -54,6 +59,7 @@ export class Tally {
   ) {
     this.requests = new RequestLog(slotMsOf(plan), control.window, mix?.names);
     this.unserved = new UnservedSpans(control.window);
+    this.keys = keyLogOf(plan);
   }
 
   nextRequest(measured: boolean): CallRequest {
@@ -178,12 +184,13 @@ export class Tally {
   }
 
   /** Records a scheduled operation that never started, because all clients were busy until the end of the run. */
-  missed(intendedNs: number): void {
+  missed(intendedNs: number, key: number): void {
     for (const counters of [this.columns.all, this.columns.measured]) {
       counters[at.attempts] += 1;
       counters[at.cancelled] += 1;
     }
     this.requests.add(this.nextRequest(true).call, intendedNs, nowNs(), outcomeIndex.open, true);
+    this.keys?.add(key, nowNs() - intendedNs, outcomeIndex.open);
     this.waited(intendedNs, nowNs(), outcomeIndex.open);
     const { wait, response, sendDelay } = this.columns.histograms;
     for (const histogram of [wait, response, sendDelay]) recordNs(histogram, nowNs() - intendedNs);

@@ -145,7 +145,7 @@ export class WorkerRound {
     const missed = await this.#contend(context, shape);
     const threadUsage = this.#takeThreadUsage!();
     const [openNs, closeNs] = [context.control.window[windowIndex.openNs], context.control.window[windowIndex.closeNs]];
-    for (const missedMs of missed(closeNs / 1e6)) if (missedMs * 1e6 >= openNs) context.tally.missed(missedMs * 1e6);
+    for (const { ms, key } of missed(closeNs / 1e6)) if (ms * 1e6 >= openNs) context.tally.missed(ms * 1e6, key);
     const { backlog } = this.#takeUsage();
     const unsettled = task.endsDuringFault ? 0 : await connection.settle(() => this.waiting.size);
     const calls = connection.tallyCalls?.();
@@ -175,10 +175,12 @@ export class WorkerRound {
   }
 
   /**
-   * Runs all clients until the run ends. Returns a function that lists the start times (in ms) of scheduled operations
-   * that never started.
+   * Runs all clients until the run ends. Returns a function that lists the scheduled operations that never started.
    */
-  async #contend(context: WorkerContext, shape: LoadShape): Promise<(untilMs: number) => readonly number[]> {
+  async #contend(
+    context: WorkerContext,
+    shape: LoadShape,
+  ): Promise<(untilMs: number) => readonly { ms: number; key: number }[]> {
     const { task } = this;
     const { plan, index } = task;
     if (plan.warmupMs === 0 && !shape.open && task.measurement !== 'free') await untilOpen(context);
@@ -213,7 +215,11 @@ export class WorkerRound {
     this.#takeThreadUsage = watchThread(context.control.window, this.#pacer?.threadId ?? null, onBusy, onEdge);
     if (task.probesOwnKeys) void probeOwnKeys(context, index, this.port);
     await this.#waitForContenders(context.tally);
-    return (untilMs) => oneSchedule?.missed(untilMs) ?? [];
+    return (untilMs) => {
+      if (oneSchedule === null) return [];
+      const nextKey = keyChooser(plan.keyChoice, plan.keys, index * plan.contenders, keysOfRequests);
+      return oneSchedule.missed(untilMs).map((ms) => ({ ms, key: nextKey() }));
+    };
   }
 
   #sampleTraffic(): void {
@@ -254,12 +260,13 @@ export class WorkerRound {
   #report(context: WorkerContext): Pick<WorkerReport, Exclude<keyof WorkerReport, FinalFields>> {
     context.tally.finish();
     const usage = this.#takeUsage!();
-    const { errorLog, remarks, lostToOthers } = context.tally;
+    const { errorLog, remarks, lostToOthers, keys } = context.tally;
     return {
       ...usage,
       traffic: this.#traffic,
       stillWaiting: this.#stillWaiting,
       requests: context.tally.requests.list(),
+      ...(keys && { keys: keys.groups }),
       missedRequests: [...context.tally.missedRequests.values()],
       unserved: context.tally.unserved.list(),
       errors: context.tally.errors,

@@ -23,6 +23,7 @@ import {
 import { errorTables, type LogLines } from './errors.js';
 import { clientsText, keysAndTimeText, versionLine } from './facts.js';
 import type { SuiteTexts } from './for-ci.js';
+import { hottestKeyTables } from './hottest-keys.js';
 import { titleOf } from './overview.js';
 import { hasPassed, throughputOf } from './run-facts.js';
 import { understatedAnswer } from './starvation.js';
@@ -62,7 +63,7 @@ function pageOfSeveral(result: Result, logLines?: LogLines): PageContent {
     shares: [],
     intro: [versionLine(result), loadLine(runs[0])],
     blocks: [
-      ...explained(runs, [...appsTables(result), ...errorTables(runs, logLines)]),
+      ...explained(runs, [...appsTables(result), ...hottestKeyTables(runs), ...errorTables(runs, logLines)]),
       ...simulationWarnings(runs),
       ...runs.flatMap(detailsOfApp),
       ...laterBlocks(result, appReport.findings(result)),
@@ -81,7 +82,7 @@ function pageOfOne(result: Result, logLines?: LogLines): PageContent {
     shares: [],
     intro: [versionLine(result), loadLine(runs[0])],
     blocks: [
-      ...explained(runs, [...tables, ...errorTables(runs, logLines)]),
+      ...explained(runs, [...tables, ...hottestKeyTables(runs), ...errorTables(runs, logLines)]),
       ...laterBlocks(result, appReport.findings(result)),
     ],
     overTime: [...(common.overTime ?? []), ...runs.flatMap(timelinesOfCalls)],

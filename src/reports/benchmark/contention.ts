@@ -12,7 +12,7 @@ const partHeads: readonly (readonly [part: Part, title: string])[] = [
   ['queuedUs', 'queued'],
   ['overtakenUs', 'overtaken'],
   ['noJobUs', 'no job running'],
-  ['notSentUs', 'not sent'],
+  ['notSentUs', 'late'],
   ['otherUs', 'other'],
 ];
 
@@ -81,7 +81,7 @@ export function contentionTables(all: readonly RunResult[]): readonly Table[] {
   const remarks = [
     'queued, overtaken: waiting behind an earlier request, or behind a later one.',
     'no job running: retry delays, round trips, or a key that was not released.',
-    ...(hasRate ? ['not sent: the request was due, but no client had sent it yet.'] : []),
+    ...(hasRate ? ['late: sent after its scheduled start, because of busy clients or a late timer.'] : []),
     ...(hasOthers ? ['other: requests that failed, were unfinished, or were added for an outage.'] : []),
   ];
   const rows = runs.map(({ strategy }) => ({ label: strategy }));

@@ -57,7 +57,7 @@ function remarksOf(runs: readonly RunResult[]): readonly string[] {
   const hasLostReplies = (run: RunResult): boolean =>
     run.errorTable.kinds.some(({ during, code }) => during === 'acquire' && (code === 'TIMEOUT' || code === 'RESET'));
   return [
-    'The counts include retries, the warm-up and the drain.',
+    'The counts include retries, and errors before and after the measured time.',
     ...(runs.some(hasLostReplies) ? ['An acquire that got no reply may have set the key anyway.'] : []),
   ];
 }

@@ -23,6 +23,7 @@ import { failureText } from './failed-checks.js';
 import { faultFindings } from './faults.js';
 import { figuresOf } from './figures.js';
 import { costTables, troubleTables } from './further-tables.js';
+import { hottestKeyTables } from './hottest-keys.js';
 import { machinesOf } from './machines.js';
 import { mainTable, metricCell } from './main-table.js';
 import { lockOverview, verdictTexts } from './overview.js';
@@ -61,6 +62,7 @@ export function mainTables(result: Result): readonly Table[] {
   return [
     mainTable(runs),
     ...troubleTables(runs),
+    ...hottestKeyTables(runs),
     ...contentionTables(runs),
     ...(baseline ? [] : costTables(runs)),
     ...ratioTables(result),

@@ -33,7 +33,7 @@ interface Load {
 
 const waitRemark = 'wait: time to acquire, including retries.';
 const rateRemark = "With --rate, the wait counts from a request's scheduled start.";
-const checkedRemark = 'of N: successful acquires that were checked, including warm-up and drain.';
+const checkedRemark = 'of N: successful acquires that were checked, also before and after measuring.';
 const shownPercentiles = ['p50', 'p90', 'p99'];
 const notDecided: Cell = { text: 'inconclusive', level: 'warning' };
 

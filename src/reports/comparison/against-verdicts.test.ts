@@ -210,7 +210,7 @@ describe('the page', () => {
       undecided: 0,
     };
     expect(againstPage(changed({}, { candidate: { ...version(), mistakes, coverage } })).intro[1]).toBe(
-      `lock: ${found}. Tested on a simulated clock: 3 fault types at each of 7 injection points and all 90 fault pairs.`,
+      `lock: ${found}. Tested on a simulated clock: 3 fault types at each of 7 injection points and all 90 combinations of two faults.`,
     );
   });
 

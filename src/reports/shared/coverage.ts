@@ -25,7 +25,11 @@ function testedText({ steps, faults, singles, pairs, randomStories, played, time
       : `${formatCount(singles[0])} of ${countOf(singles[1], 'single-fault test case')} (${types}, ${points})`,
   ];
   if (pairs[0] > 0)
-    parts.push(`${pairs[0] >= pairs[1] ? 'all' : `${formatCount(pairs[0])} of`} ${countOf(pairs[1], 'fault pair')}`);
+    parts.push(
+      pairs[0] >= pairs[1]
+        ? `all ${countOf(pairs[1], 'combination')} of two faults`
+        : `${countOf(pairs[0], 'random combination')} of two faults`,
+    );
   if (randomStories > 0) parts.push(countOf(randomStories, 'random test case'));
   return `${clockText(time)}: ${inWords(parts)}`;
 }
@@ -45,7 +49,7 @@ function untestedTexts({ leftOut, pairs, isRenewalUnseen }: Coverage): readonly 
       'base case',
     ),
   ];
-  if (pairs[0] === 0) names.unshift('fault pairs');
+  if (pairs[0] === 0) names.unshift('two faults at once');
   return [
     ...(isRenewalUnseen ? ['renewal, because the lease is too long to wait for on the wall clock'] : []),
     ...(names.length === 0 ? [] : [inWords(names)]),

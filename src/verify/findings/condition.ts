@@ -41,6 +41,12 @@ function candidates(
   return found;
 }
 
+/** Returns whether a replay has a result, and shows neither the violation nor any other bug. */
+export function passesWithout(violation: Violation, replay: TestCaseHistory, strict: StrictRules): boolean {
+  const { violations } = evaluate(replay, strict);
+  return !hasNoResult(replay) && !violations.some(({ rule, name }) => rule === violation.rule || isBugName(name));
+}
+
 /** @param runTestCase Runs a test case in virtual time. A test case that passes in real time may only have been lucky. */
 export async function provenCondition(
   testCase: TestCase,
@@ -51,12 +57,7 @@ export async function provenCondition(
 ): Promise<Condition | undefined> {
   if (history.faults.some(({ atMs }) => atMs <= violation.atMs)) return undefined;
   const allPass = async (testCases: readonly TestCase[]): Promise<boolean> => {
-    for (const one of testCases) {
-      const replay = await runTestCase(one);
-      const { violations } = evaluate(replay, strict);
-      if (hasNoResult(replay) || violations.some(({ rule, name }) => rule === violation.rule || isBugName(name)))
-        return false;
-    }
+    for (const one of testCases) if (!passesWithout(violation, await runTestCase(one), strict)) return false;
     return true;
   };
   const meetings = isBugName(violation.name) ? meetingTestCases(testCase) : [];

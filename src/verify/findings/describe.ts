@@ -13,6 +13,7 @@ import type { Condition } from './condition.js';
 import { bothReadText, ranTwiceText } from './request-order.js';
 import { describeFailedCall, describeThrowAfterExpiry } from './failed-call-text.js';
 import { crashAdvice, crashFacts } from './crash-text.js';
+import { longWaitNote, longWaitTrigger, type LongWait } from './long-wait.js';
 import { explained, type Explained, type Sentence } from './explanation.js';
 
 /** The results of replays with similar test cases. */
@@ -20,6 +21,7 @@ export interface Replayed {
   /** A sentence that compares the test case with a similar one that passes. See `contrast.ts`. */
   readonly contrast?: string | undefined;
   readonly condition?: Condition | undefined;
+  readonly longWait?: LongWait | undefined;
 }
 
 const conditionTexts: Readonly<Record<Condition, string>> = {
@@ -32,10 +34,12 @@ export function describe(
   plan: TestCase,
   history: TestCaseHistory,
   violation: Violation,
-  { contrast, condition }: Replayed,
+  { contrast, condition, longWait }: Replayed,
 ): Explained {
   const { rule, job, ms } = violation;
-  if (isFailedCall(violation)) return describeFailedCall(history, violation, condition && conditionTexts[condition]);
+  const conditionText = longWait ? longWaitTrigger(longWait, plan.ttlMs) : condition && conditionTexts[condition];
+  const ttlNote = longWait && longWaitNote(longWait);
+  if (isFailedCall(violation)) return describeFailedCall(history, violation, conditionText, ttlNote);
   if (rule === 'throws-after-expiry') return describeThrowAfterExpiry(violation);
   const [summary, ...facts] =
     rule === 'kept-after-job'
@@ -43,14 +47,14 @@ export function describe(
       : ([ruleTexts[rule], ...factsOf(history, violation)] as const);
   const causes = provesCause(violation) ? 1 : 0;
   const faults = faultsBefore(plan, history, violation);
-  const withoutFault =
-    rule === 'kept-after-job' ? [] : [condition && conditionTexts[condition], 'No fault was injected'];
+  const withoutFault = rule === 'kept-after-job' ? [] : [conditionText, 'No fault was injected'];
   return explained(summary, {
     cause: facts.slice(0, causes),
     observed: [...facts.slice(causes), bothReadText(history, violation), ranTwiceText(history, violation), contrast],
-    trigger: faults.length > 0 ? faults : withoutFault,
+    trigger: faults.length > 0 ? [...faults, conditionText] : withoutFault,
     note: [
-      faults.length === 0 && scopeNote(history, violation, condition),
+      ttlNote,
+      faults.length === 0 && longWait === undefined && scopeNote(history, violation, condition),
       rule === 'crashes' && crashAdvice(violation.error),
     ],
   });

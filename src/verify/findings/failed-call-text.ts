@@ -12,7 +12,12 @@ export function failureText({ operation, result }: FailedCall): string {
 }
 
 /** @param trigger The condition without which the call succeeds. */
-export function describeFailedCall(history: TestCaseHistory, violation: Violation, trigger: Sentence): Explained {
+export function describeFailedCall(
+  history: TestCaseHistory,
+  violation: Violation,
+  trigger: Sentence,
+  ttlNote: Sentence,
+): Explained {
   const { name, job, cause, lastChange, ms = 0 } = violation;
   if (job?.failure == null) throw new Error(`${name} needs a failed call`);
   const { failure, extensions, call } = job;
@@ -39,6 +44,7 @@ export function describeFailedCall(history: TestCaseHistory, violation: Violatio
     observed,
     trigger: [trigger],
     note: [
+      ttlNote,
       !history.isVirtual && 'On the wall clock this is only a warning, because a busy machine can cause a timeout',
     ],
   });

@@ -76,6 +76,9 @@ const rankOf = ({ rule }: Suspect): number => rules.indexOf(rule);
 const isSameKind = (one: Suspect, other: Suspect): boolean =>
   one.rule === other.rule && one.kind === other.kind && (one.signature === other.signature || !isBugName(one.name));
 
+/** Returns whether a bug is only a warning, because the lock never waits long enough with the user's TTL. */
+const isOutOfReach = ({ name, finding }: TracedFinding): boolean => isBugName(name) && !finding.isMistake;
+
 function isSameCommand(one: TracedFinding, other: TracedFinding): boolean {
   const [a, b] = [one.finding, other.finding];
   const isSameLine = a.place === undefined || b.place === undefined || (a.place === b.place && a.file === b.file);
@@ -145,7 +148,10 @@ export class Findings {
 
   /** All findings, the most serious one first. */
   get all(): readonly LockFinding[] {
-    return this.#entries.toSorted((a, b) => rankOf(a.traced) - rankOf(b.traced)).map(({ traced }) => traced.finding);
+    const all = this.#entries.map(({ traced }) => traced).toSorted((a, b) => rankOf(a) - rankOf(b));
+    const isAlsoBug = ({ name }: TracedFinding): boolean =>
+      all.some((one) => one.name === name && one.finding.isMistake);
+    return all.filter((one) => !(isOutOfReach(one) && isAlsoBug(one))).map(({ finding }) => finding);
   }
 
   get hasBug(): boolean {
@@ -160,8 +166,12 @@ export class Findings {
     return this.#entries.some(({ traced }) => needsLongWait(traced));
   }
 
-  #isBug({ name }: Suspect): boolean {
-    return isBugName(name) && this.options.accepted?.includes(name) !== true;
+  #isBug(one: Suspect | TracedFinding): boolean {
+    const { name } = one;
+    if (!isBugName(name) || this.options.accepted?.includes(name) === true) return false;
+    if ('finding' in one) return !isOutOfReach(one);
+    const isExplained = this.#entries.some(({ traced }) => traced.name === name && isOutOfReach(traced));
+    return !(isExplained && one.isAfterLongWait === true);
   }
 
   /** Runs one test case without shortening it, and adds its findings to the list. */
@@ -275,6 +285,9 @@ export class Findings {
   async #shorten(testCase: TestCase, suspect: Suspect): Promise<TestCase> {
     let shortest = testCase;
     let work = 0;
+    // A bug that needs no long wait must not be replaced by one that does, which may be only a warning.
+    const isSame = (one: Suspect): boolean =>
+      isSameKind(one, suspect) && (suspect.isAfterLongWait === true || one.isAfterLongWait !== true);
     // In real time, only faults are removed, because each run takes seconds. Removing faults is worth that time,
     // because an irrelevant fault makes the report misleading.
     const shorterThan = (one: TestCase): TestCase[] =>
@@ -283,7 +296,7 @@ export class Findings {
       const tried = withEarlierSteps(rest.shift()!, shortest);
       const outcomes = await this.tracer.runTestCases(tried, {});
       for (const outcome of outcomes) work += outcome.work;
-      const shorter = tried.find((_, at) => outcomes[at]!.suspects.some((one) => isSameKind(one, suspect)));
+      const shorter = tried.find((_, at) => outcomes[at]!.suspects.some(isSame));
       if (shorter === undefined) continue;
       shortest = shorter;
       rest = shorterThan(shorter);

@@ -5,7 +5,7 @@ import type { LockFinding, LockFindingName, TestCaseTrace, Trouble } from '../..
 import type { Place } from '../../user-code/user-code.js';
 import { faultKinds } from '../test-cases/faults.js';
 import type { TestCaseHistory } from '../test-cases/history.js';
-import { evaluate, type StrictRules } from '../test-cases/evaluate.js';
+import { evaluate } from '../test-cases/evaluate.js';
 import { hasNoResult, suspectOf, type Suspect } from '../test-cases/outcome.js';
 import { testCaseText, type TestCase } from '../test-cases/test-case.js';
 import { isFailedCall, type Violation } from '../test-cases/violation.js';
@@ -14,6 +14,7 @@ import { contrastOf, nearTestCases } from './contrast.js';
 import { fixFor, type FixPlan } from './fix.js';
 import { describe, needsContrast, type Replayed } from './describe.js';
 import { drawingOf } from './drawing.js';
+import { provenLongWait, type Replayer } from './long-wait.js';
 import { eventsOf } from './trace-lines.js';
 import { placeText, requestText } from './words.js';
 import { timesOf, type TestCaseTimes } from '../test-cases/test-case-times.js';
@@ -40,12 +41,11 @@ export interface TracedRun {
   readonly times: TestCaseTimes;
 }
 
-export interface TraceSetup {
-  readonly strict: StrictRules;
+export interface TraceSetup extends Omit<Replayer, 'runTestCase'> {
   /** The user's lock file. Source locations in this file are shown without the file name. */
   readonly lockFile: string | null;
   /** Runs a similar test case, to explain a finding by the difference. Default: no such comparison */
-  readonly runTestCase?: (testCase: TestCase) => Promise<TestCaseHistory>;
+  readonly runTestCase?: Replayer['runTestCase'];
 }
 
 export function troubleOf({ faults, clients }: TestCase, leaseMs: number): Trouble {
@@ -82,19 +82,21 @@ export async function tracedRunOf(plan: TestCase, history: TestCaseHistory, setu
     if (findings.some((one) => one.rule === rule)) continue;
     const place = placeOf(violation);
     const suspect = suspectOf(history, violation);
+    const replayed = await replay(plan, history, violation, setup);
+    const isOutOfReach = replayed.longWait?.withUserTtl?.isReachable === false;
     const finding: LockFinding = {
       name,
-      isMistake: isBugName(name),
+      isMistake: isBugName(name) && !isOutOfReach,
       rule,
       kind: suspect.kind,
-      ...describe(plan, history, violation, await replay(plan, history, violation, setup)),
+      ...describe(plan, history, violation, replayed),
       ...(ms === undefined || ms === Infinity ? {} : { ms: Math.round(ms) }),
       ...(request === undefined ? {} : { command: requestText(request) }),
       ...(place === null ? {} : { place: placeText(place), file: relative('', place.file) }),
       ...(error == null ? {} : { error: error.text }),
       ...(history.facts.serverName === undefined ? {} : { server: history.facts.serverName }),
       ...circumstancesOf(violation, history),
-      story: traceOf(violation),
+      story: { ...traceOf(violation), ...(isOutOfReach && { mistake: null }) },
     };
     const isOneProcess = new Set([...plan.clients.map(({ process }) => process), ...plan.rivals]).size === 1;
     findings.push({
@@ -128,11 +130,13 @@ async function replay(
   violation: Violation,
   setup: TraceSetup,
 ): Promise<Replayed> {
-  if (setup.runTestCase === undefined) return {};
-  return {
-    contrast: await contrastFor(plan, history, violation, setup),
-    condition: await provenCondition(plan, history, violation, setup.runTestCase, setup.strict),
-  };
+  const { runTestCase, strict } = setup;
+  if (runTestCase === undefined) return {};
+  const contrast = await contrastFor(plan, history, violation, setup);
+  // The long wait comes first, because a long job of another client may only have caused that wait.
+  const longWait = await provenLongWait(plan, history, violation, { ...setup, runTestCase });
+  if (longWait !== undefined) return { contrast, longWait };
+  return { contrast, condition: await provenCondition(plan, history, violation, runTestCase, strict) };
 }
 
 async function contrastFor(

@@ -4,6 +4,7 @@ import type { LockFindingName, LockRule } from '../../contract/index.js';
 import type { KeyLife } from './faults.js';
 import { freeMsOf, majorityOf, roleOf, statesOn, type TestCaseHistory, type Job } from './history.js';
 import { evaluate, type StrictRules } from './evaluate.js';
+import { jobAfterLongWait } from './long-wait.js';
 import type { TestCase } from './test-case.js';
 import type { Violation } from './violation.js';
 
@@ -27,6 +28,8 @@ export interface Suspect {
   readonly kind: string;
   /** The signature of the request. Empty if there is none. */
   readonly signature: string;
+  /** True if an acquire had waited for a whole TTL before a bug. Missing otherwise. */
+  readonly isAfterLongWait?: true;
 }
 
 export interface Outcome {
@@ -58,7 +61,12 @@ export function needsLongWait({ rule }: { readonly rule?: LockRule }): boolean {
   return /^(locked-out|never-returns|never-expires|renewal-goes-on)$/.test(rule ?? '');
 }
 
-export function suspectOf(history: TestCaseHistory, { rule, name, cause, request, job }: Violation): Suspect {
+export function suspectOf(history: TestCaseHistory, violation: Violation): Suspect {
+  const isAfterLongWait = isBugName(violation.name) && jobAfterLongWait(history, violation) !== undefined;
+  return { ...kindOfViolation(history, violation), ...(isAfterLongWait && { isAfterLongWait }) };
+}
+
+function kindOfViolation(history: TestCaseHistory, { rule, name, cause, request, job }: Violation): Suspect {
   // The last request of a failed call is no suspect. Only a command that took the lock away is.
   if (rule === 'call-fails')
     return { rule, name, kind: `${job!.failure!.operation}-fails`, signature: cause ? request!.signature : '' };

@@ -245,11 +245,12 @@ export class TestCaseRunner {
 
   async trace(testCase: TestCase, { hasContrast }: TraceOptions): Promise<TracedRun> {
     const { strict, strategy } = this.options;
-    const runTestCase = async (one: TestCase): Promise<TestCaseHistory> =>
-      (await this.#run(one, this.#facts, { isTraced: true })).history;
+    const runTestCase = async (one: TestCase, facts = this.#facts): Promise<TestCaseHistory> =>
+      (await this.#run(one, facts, { isTraced: true })).history;
     const tracedRun = await tracedRunOf(testCase, await runTestCase(testCase), {
       strict,
       lockFile: strategy.file,
+      userTtlMs: strategy.explicitTtlMs,
       ...(hasContrast && { runTestCase }),
     });
     this.#modules.clear();
