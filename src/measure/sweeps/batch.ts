@@ -12,9 +12,8 @@ import type { PlannedRun, SweepRun } from './runs.js';
 /** Returns a text that is equal for two runs if one simulation of the user's code is valid for both. */
 function simulationKey({ strategies }: Pick<Plan, 'strategies'>): string {
   const own = strategies.filter(({ file }) => file !== null);
-  return JSON.stringify(
-    own.map(({ label, topology, client, options, envValues }) => [label, topology, client, options, envValues]),
-  );
+  const parts = ['label', 'topology', 'client', 'options', 'envValues', 'explicitTtlMs'] as const;
+  return JSON.stringify(own.map((lock) => parts.map((name) => lock[name])));
 }
 
 const asConcurrent = (result: Result): Result => ({

@@ -11,13 +11,16 @@ import { allRuns, runSweep, sweepFile, type Sweep } from './sweep.js';
 
 const catalogue = await openCatalogue();
 
-function planOf(nodes: string, ttl: string): Plan {
+function planOf(nodes: string, ttl: string, isAdapter: boolean): Plan {
   const plan = resolvePlan({ strategy: 'redlock', nodes, ttl }, catalogue, 1);
-  return { ...plan, strategies: [{ ...plan.strategies[0], file: '/lock.mjs' }] };
+  return {
+    ...plan,
+    strategies: [{ ...plan.strategies[0], file: '/lock.mjs', ...(isAdapter && { explicitTtlMs: plan.ttlMs }) }],
+  };
 }
 
 /** Runs a sweep without servers. Returns the node count of each simulation, and study.json as it was during each run. */
-async function sweepOver(nodeCounts: readonly string[], unfinished: Sweep | null = null) {
+async function sweepOver(nodeCounts: readonly string[], unfinished: Sweep | null = null, isAdapter = false) {
   const out = mkdtempSync(join(tmpdir(), 'sweep-'));
   onTestFinished(() => rmSync(out, { recursive: true }));
   const simulated: number[] = [];
@@ -28,23 +31,32 @@ async function sweepOver(nodeCounts: readonly string[], unfinished: Sweep | null
     return { exitCode: 0, runs: [{ strategy: lock.label, lockTest: {} }] } as unknown as Result;
   };
   const runs = nodeCounts.flatMap((nodes) =>
-    ['1s', '2s'].map((ttl) => ({ settings: { nodes, ttl }, plan: planOf(nodes, ttl) })),
+    ['1s', '2s'].map((ttl) => ({ settings: { nodes, ttl }, plan: planOf(nodes, ttl, isAdapter) })),
   );
-  const ended = await runSweep(allRuns({ id: 'a', seed: 1, options: [] }, runs), unfinished, {
-    out,
-    observer: silent,
-    signal: new AbortController().signal,
-    external: {},
-    warnings: [],
-    machines: null,
-    interruptedExitCode: () => 130,
-    startedAt: new Date(),
-  }, benchmark);
+  const ended = await runSweep(
+    allRuns({ id: 'a', seed: 1, options: [] }, runs),
+    unfinished,
+    {
+      out,
+      observer: silent,
+      signal: new AbortController().signal,
+      external: {},
+      warnings: [],
+      machines: null,
+      interruptedExitCode: () => 130,
+      startedAt: new Date(),
+    },
+    benchmark,
+  );
   return { simulated, stored, ended };
 }
 
 it('simulates once for each number of servers', async () => {
   expect((await sweepOver(['1', '3'])).simulated.toSorted((a, b) => a - b)).toEqual([1, 3]);
+});
+
+it('simulates once for each TTL of the user, because that decides whether a long wait is a bug', async () => {
+  expect((await sweepOver(['3'], null, true)).simulated).toEqual([3, 3]);
 });
 
 it('does not store a pass before its last run has finished', async () => {

@@ -1,8 +1,9 @@
 /** The report of a sweep over the settings of a user's lock: one table, and a sentence that says which to ship. */
-import { formatFigure, formatSettingMs } from '../../base/units.js';
+import { formatFigure, formatSettingMs, formatPercent } from '../../base/units.js';
 import { countOf, inWords } from '../../base/words.js';
 import type { RunResult, Settings } from '../../contract/index.js';
 import { hasFailed } from '../../measure/metrics/assessment.js';
+import { failedShareOfKey } from '../../measure/metrics/failed.js';
 import { assessAlone } from '../../measure/metrics/status.js';
 import { measurementWarnings } from '../../measure/metrics/warnings/of-measurement.js';
 import { sentenceOf } from '../../measure/metrics/warnings/sentences.js';
@@ -14,7 +15,7 @@ import { briefTroubleOf } from '../benchmark/exit-line.js';
 import { measuredText } from '../benchmark/facts.js';
 import { metricCell, violationsCell } from '../benchmark/main-table.js';
 import { bugsOf, withDiagnostics } from '../benchmark/simulated.js';
-import type { Block, Cell, Column, Table } from '../shared/page.js';
+import { numberCell, type Block, type Cell, type Column, type Table } from '../shared/page.js';
 import type { SweepRows } from './rows.js';
 
 /** A sentence counts the settings if there are more than this many. */
@@ -57,6 +58,11 @@ function cellOf(metric: string, { run, closeCalls }: AssessedSetting): Cell {
   return ok ? cell : { ...cell, level: 'violation' };
 }
 
+function hottestCell({ run }: AssessedSetting): Cell {
+  const hottest = run.hottestKeys?.at(0);
+  return numberCell(hottest ? failedShareOfKey(hottest) : null, formatPercent);
+}
+
 function remarkOf({ run, outcome }: AssessedSetting): string {
   if (outcome === 'unsafe') return bugsOf(run).length > 0 ? 'has a bug' : 'unsafe';
   return outcome === 'warns' ? (briefTroubleOf(assessAlone(run, false)) ?? '') : '';
@@ -71,6 +77,9 @@ function tableOf({ options }: Sweep, all: readonly AssessedSetting[], heading: s
     ...others.map((name) => columnOf(titleOf(name), ({ settings }) => ({ text: settings[name] }))),
     { ...columnOf('result', ({ outcome }) => outcomeCells[outcome]), isLeftAligned: true },
     ...metrics.map((metric) => columnOf(metric, (one) => cellOf(metric, one))),
+    ...(all.some(({ run }) => run.hottestKeys)
+      ? [{ ...columnOf('hottest key failed', hottestCell), head: ['hottest key', 'failed'] as const, rank: 2 }]
+      : []),
     { ...columnOf('commands', ({ run }) => metricCell('commandsPerGrant', run)), rank: 1 },
   ];
   if (!limited.includes('violations') && all.some(({ run }) => hasFailed(run) && bugsOf(run).length === 0))
