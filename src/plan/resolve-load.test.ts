@@ -11,7 +11,7 @@ const plan = (raw: RawOptions, external = {}) => resolvePlan({ ...load, ...raw }
 
 it.each<[RawOptions, number]>([
   [{}, 20],
-  [{ keys: 25 }, 100],
+  [{ keys: 25 }, 200],
   [{ hold: 0, keys: 20, fault: 'freeze@1s+2s' }, 200],
   [{ rate: '10..1000' }, 200],
   [{ hold: 0, latency: '200ms' }, 60],

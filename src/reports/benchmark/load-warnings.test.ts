@@ -25,7 +25,7 @@ it.each<[string, boolean, RunChanges]>([
 
 it.each([
   [timeouts, '2.00 % of requests failed'],
-  [starved, '1 of 16 clients never acquired the lock'],
+  [starved, '1 of 16 clients starved while others kept acquiring the lock'],
 ])("a fault's result keeps the headline from a warning about the load", (changes, warning) => {
   const { status, conclusions } = overviewIn(runPage(result([run('a', changes)])));
   expect(status.verdict).toBe('WARN (exit 0)');
