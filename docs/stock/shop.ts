@@ -1,7 +1,16 @@
 // The data and the check that all four designs share. Each design sells one unit of the item with the given id.
+import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 
 export const db = new pg.Pool({ connectionString: process.env['DATABASE_URL'], max: 20 }).on('error', () => {});
+
+const workMs = Number(process.env['WORK_MS'] ?? 0);
+if (!(workMs >= 0)) throw new Error('WORK_MS must be a number of milliseconds, such as 20');
+
+// The application's own work in each sale, such as a call to a pricing service. Set it with --env WORK_MS=20.
+export async function work() {
+  if (workMs > 0) await sleep(workMs);
+}
 
 export async function setup({ ids, isLoadTest }: { ids: readonly number[]; isLoadTest: boolean }) {
   // In the search for race conditions, two buyers compete for the last unit. The load test must never sell out.

@@ -1,6 +1,6 @@
 // Optimistic locking: the write succeeds only if nobody has changed the row since the read.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { check, db, setup } from './shop.js';
+import { check, db, setup, work } from './shop.js';
 
 type Item = { stock: number; version: number };
 
@@ -9,6 +9,7 @@ async function sell({ id }: { id: number }) {
     const { rows } = await db.query<Item>('select stock, version from items where id = $1', [id]);
     const { stock, version } = rows[0];
     if (stock < 1) return 'sold out';
+    await work();
     const { rowCount } = await db.query(
       'update items set stock = $2, version = version + 1 where id = $1 and version = $3',
       [id, stock - 1, version],

@@ -8,7 +8,8 @@ import { forgetBlocked } from '../user-code/warnings.js';
 
 export interface SimulateOptions {
   /**
-   * Names of the environment variables from which the lock reads the server address, such as `REDIS_URL`. Default: none
+   * Names of the environment variables from which the lock reads the server address, such as `REDIS_URL`.
+   * An entry such as `RETRY_MS=20` sets one variable for the lock. Default: none
    */
   readonly env?: string | readonly string[];
   /** Server type: `redis`, `postgres`, `etcd` or `zookeeper`. Default: detected from the lock or the names in `env` */

@@ -18,6 +18,9 @@ import { createPlan, type PlannedRun } from './make-plan.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 import type { PreparedCommand } from './step.js';
 import { optionsOfRun } from '../plan/env-option.js';
+import { settingsText } from '../measure/sweeps/runs.js';
+import { variableOf } from '../rules/env-values.js';
+import { checkVariablesAreRead } from '../verify/own-lock/unread-variables.js';
 
 export async function prepareSweep(args: Args, options: readonly VariedOption[]): Promise<PreparedCommand> {
   if (args['rate'] === 'max') return prepareRateSearch(args, options);
@@ -25,11 +28,14 @@ export async function prepareSweep(args: Args, options: readonly VariedOption[])
   const planned: PlannedRun[] = [];
   for (const settings of combinations) planned.push(await createPlan(optionsOfRun(args, settings)));
   const plans = planned.map(({ plan }) => plan);
+  const variables = options.flatMap(({ name }) => variableOf(name) ?? []);
+  const unread = await checkVariablesAreRead(variables, plans[0].strategies);
   const { id, seed, unfinished } = identify(args, plans);
   const runs = combinations.map((settings, at) => ({ settings, plan: { ...plans[at], seed } }));
-  return prepare(args, planned, unfinished, {
+  const warned = planned.map((one) => ({ ...one, unused: [...one.unused, ...unread] }));
+  return prepare(args, warned, unfinished, {
     sweep: allRuns({ id, seed, options }, runs),
-    description: `${runs.length} runs, one for each combination of ${options.map(({ name, values }) => `--${name} ${values.join(',')}`).join(' and ')}`,
+    description: `${runs.length} runs, one for each combination of ${options.map(({ name, values }) => settingsText({ [name]: values.join(',') })).join(' and ')}`,
     plan: { id, seed, options, runs },
   });
 }

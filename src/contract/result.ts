@@ -221,6 +221,8 @@ export interface RunResult extends Hold {
   /** The user's file as a value for `--strategy`, and the variables of `--env`. Missing for a built-in lock. */
   readonly file?: string;
   readonly env?: readonly string[];
+  /** The variables that `--env NAME=value` has set for the user's code. Missing if there are none. */
+  readonly envValues?: Readonly<Record<string, string>>;
   readonly options: Options;
   readonly backend: BackendName;
   /** The Redis client. Null if the lock design does not use Redis. */

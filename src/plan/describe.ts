@@ -3,6 +3,7 @@ import { holdText } from '../rules/lease-text.js';
 import { formatSettingMs } from '../base/units.js';
 import { formatRetry } from '../rules/retry-name.js';
 import { runsOfPlan } from '../rules/failover-runs.js';
+import { assignmentsOf } from '../rules/env-values.js';
 
 function durationText(plan: Plan): string {
   const long = plan.measurements.find(({ queueWarmupMs }) => queueWarmupMs !== undefined);
@@ -19,11 +20,13 @@ export function describePlan(plan: Plan): string[] {
   const duration = durationText(plan);
   const length = plan.operations === null ? duration : `${plan.operations} acquires`;
   const hasCalls = plan.strategies[0]!.calls !== undefined;
+  const variables = [...new Set(plan.strategies.flatMap(({ envValues }) => assignmentsOf(envValues)))];
   return [
     `seed ${plan.seed}: ${plan.strategies.map((strategy) => strategy.label).join(', ')}`,
     ...(hasCalls ? [`${clientsText(plan, 'id')}, ${paceText(plan, 'calls')}`] : lockLines(plan)),
     `${plan.steadyLimitMs === undefined ? `${formatSettingMs(Math.max(plan.warmupMs, plan.measurements[0]?.queueWarmupMs ?? 0))} warm-up` : 'warm-up until performance is steady'}, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
     ...lateLines(plan),
+    ...(variables.length > 0 ? [`variables: ${variables.join(', ')}`] : []),
     ...(plan.postgresPersistence ? ['PostgreSQL runs with fsync, and Redis without persistence'] : []),
     ...(plan.extendEveryMs === null
       ? []

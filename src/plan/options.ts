@@ -140,7 +140,7 @@ const table = {
       default: '',
       // Splits only at commas between two names. A stray comma stays in the name and causes an error later.
       separator: /(?<=\w\s*),(?=\s*\w)/,
-      help: 'environment variables that your code reads server addresses from, such as REDIS_URL. Other examples: REDIS_HOST,REDIS_PORT or DATABASE_URL. lockbench points them at the servers under test',
+      help: 'environment variables that your code reads server addresses from, such as REDIS_URL. Other examples: REDIS_HOST,REDIS_PORT or DATABASE_URL. lockbench points them at the servers under test. With a value, as in --env RETRY_MS=20, sets one variable for your code. In a benchmark, RETRY_MS=20,50 measures each value. Repeatable',
       commands: testing,
     },
     backend: {

@@ -14,6 +14,7 @@ import type { Problems } from './problems.js';
 import type { GivenOptions } from './read-options.js';
 import type { ChosenFault } from './resolve-faults.js';
 import { isPath, parseStrategies } from './strategy-text.js';
+import { envOptionsText } from '../rules/env-values.js';
 
 /** Time for several elections, or for Sentinel to demote the old primary after a planned switch. */
 const switchLimitMs = 15_000;
@@ -40,7 +41,7 @@ function workingCommand({ name, library, env, calls }: StrategyPlan, given: Give
   }
   const topology = env.some((variable) => /SENTINEL/i.test(variable)) ? 'sentinel' : 'replicated';
   const tables = given.sql ? ` --sql ${shellQuoted(given.sql)}` : '';
-  const variables = env.length === 0 ? '' : ` --env ${env.join()}`;
+  const variables = envOptionsText(given);
   return commandLine(
     `--strategy ${shellQuoted(file.name)}${variables}${tables} --topology ${topology} --fault ${fault}`,
   );

@@ -242,8 +242,7 @@ function resolveStrategy(
     name: strategy.name,
     file: found?.file ?? null,
     ...(found?.revision === undefined ? {} : { revision: found.revision }),
-    ...(strategy.isModule === true ? { env: given.env ?? defaultValues.env } : {}),
-    ...(found !== undefined && given.envValues !== undefined && { envValues: given.envValues }),
+    ...variablesFor(strategy, given, found !== undefined),
     ...(strategy.isModule === true && strategy.backend === 'postgres' && given.sql ? { sql: resolve(given.sql) } : {}),
     ...(given.accept === undefined ? {} : { accepted: given.accept }),
     options,
@@ -259,6 +258,15 @@ function resolveStrategy(
     leastTtlMs: minMs,
     redisKeys: strategy.redisKeys ?? {},
   };
+}
+
+/** Returns the variables of `--env`. Only an adapter gets addresses in them, and only a user's file gets values. */
+function variablesFor(
+  { isModule }: StrategyDescription,
+  { env = defaultValues.env, envValues }: GivenOptions,
+  isUsersFile: boolean,
+): Pick<StrategyPlan, 'env' | 'envValues'> {
+  return { ...(isModule === true && { env }), ...(isUsersFile && envValues && { envValues }) };
 }
 
 /** Returns the timeouts whose defaults are too short for the farthest zone, without those that the user has set. */

@@ -3,6 +3,7 @@
  * such a variable is the option `env NAME`.
  */
 import type { StrategyPlan } from '../contract/index.js';
+import { shellQuoted } from '../base/shell-text.js';
 
 export type EnvValues = NonNullable<StrategyPlan['envValues']>;
 
@@ -15,6 +16,9 @@ export const optionOfVariable = (variable: string): string => prefix + variable;
 export const variableOf = (option: string): string | null =>
   option.startsWith(prefix) ? option.slice(prefix.length) : null;
 
+/** Returns the heading of a varied option, such as `--ttl` or `RETRY_MS`. */
+export const optionHeading = (option: string): string => variableOf(option) ?? `--${option}`;
+
 /** Returns the values of `--env` that set these variables, such as `RETRY_MS=20`. */
 export const assignmentsOf = (values: EnvValues = {}): readonly string[] =>
   Object.entries(values).map(([name, value]) => `${name}=${value}`);
@@ -22,6 +26,18 @@ export const assignmentsOf = (values: EnvValues = {}): readonly string[] =>
 /** Returns the command-line arguments that set these variables. They are not quoted for a shell. */
 export const envValueWords = (values: EnvValues | undefined): readonly string[] =>
   assignmentsOf(values).flatMap((text) => ['--env', text]);
+
+/** Returns the options `--env` for a printed command, each after a space. Empty if there are no variables. */
+export function envOptionsText({
+  env = [],
+  envValues,
+}: {
+  readonly env?: readonly string[] | undefined;
+  readonly envValues?: EnvValues | undefined;
+}): string {
+  const words = [...(env.length === 0 ? [] : ['--env', env.join()]), ...envValueWords(envValues)];
+  return words.map((word) => ` ${shellQuoted(word)}`).join('');
+}
 
 export const isAddressName = (name: string): boolean =>
   /(UR[LI]|DSN|HOST(NAME)?|ADDR(ESS(E)?)?|ENDPOINT|SERVER|NODE|CONNECTION(_?STRING)?)S?(_?\d+)?$/i.test(name);

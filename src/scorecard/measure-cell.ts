@@ -9,6 +9,7 @@ import type { Test } from './tests.js';
 import { searchFault } from './simulated-cell.js';
 import { brokenAnyway, emptyCell, interrupted, isGood, reasonOf, type ScorecardCell } from './cell.js';
 import { verdictOf } from './verdicts/verdict.js';
+import { envOptionsText } from '../rules/env-values.js';
 
 export interface CellOptions {
   readonly trials: number;
@@ -49,8 +50,7 @@ export async function measureCell(test: Test, options: CellOptions): Promise<Sco
 async function simulateTest(test: Test, signal: AbortSignal): Promise<ScorecardCell | null> {
   const finished = await searchFault(test.plan.strategies[0], test.fault, signal, test.stories);
   if (finished === null) return null;
-  const { env = [] } = test.plan.strategies[0];
-  const words = env.length === 0 ? '' : ` --env ${env.join(',')}`;
+  const words = envOptionsText(test.plan.strategies[0]);
   const command = commandLine(`simulate ${shellQuoted(test.lock)}${words} --fault ${test.fault}`);
   return { ...emptyCell(test, ''), ...verdictOf({ search: finished }), command, simulated: true };
 }

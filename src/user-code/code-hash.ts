@@ -108,18 +108,28 @@ function settingsIn(text: string): string[] {
   return names.map((name) => `${name}=${process.env[name]}`);
 }
 
-/** Returns a hash of the user's locks or application tests, with their imports, package versions and settings. */
-export function codeHash(locks: readonly LockCode[]): string {
+function filesOf(locks: readonly LockCode[]): readonly string[] {
   const files = new Set<string>();
   for (const file of new Set(locks.flatMap((lock) => [lock.file ?? [], lock.sql ?? []].flat())))
     for (const path of file.startsWith('exec:') ? programFiles(file.slice('exec:'.length)) : [file])
       files.add(tried(() => realpathSync(path), path));
-  const hash = createHash('sha256');
   // The loop also visits the files that it adds.
-  for (const file of files) {
+  for (const file of files) for (const imported of importsOf(file)) files.add(realpathSync(imported));
+  return [...files];
+}
+
+/** Returns the texts of the user's locks or application tests, and of the source and configuration files they import. */
+export const sourceTexts = (locks: readonly LockCode[]): readonly string[] =>
+  filesOf(locks)
+    .filter((file) => !file.endsWith('/package.json'))
+    .map(textOf);
+
+/** Returns a hash of the user's locks or application tests, with their imports, package versions and settings. */
+export function codeHash(locks: readonly LockCode[]): string {
+  const hash = createHash('sha256');
+  for (const file of filesOf(locks)) {
     const text = textOf(file);
     hash.update(`${text}\0${script.test(file) ? settingsIn(text).join('\0') : ''}\0`);
-    for (const imported of importsOf(file)) files.add(realpathSync(imported));
   }
   return hash.digest('hex').slice(0, 16);
 }

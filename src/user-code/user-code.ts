@@ -27,7 +27,8 @@ export interface LockError {
   readonly place: Place | null;
 }
 
-const ownCode = `${join(import.meta.dirname, '..', '..')}${sep}`;
+/** The folder of lockbench's compiled code. */
+export const ownCode = `${join(import.meta.dirname, '..', '..')}${sep}`;
 
 /** Returns the file and line of each frame in the error's stack trace, the innermost frame first. */
 function* placesIn(error: unknown): Iterable<Place> {

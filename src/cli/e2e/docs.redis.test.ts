@@ -76,6 +76,10 @@ function roomWithLocks(): string {
     writeFileSync(join(room, name), code.replace("'redlock'", "'redlock-v5'"));
   writeFileSync(join(room, 'payments.calls.mjs'), textOf('docs/payments.calls.mjs'));
   writeFileSync(join(room, 'lock.mjs'), textOf('docs/lock.mjs'));
+  writeFileSync(
+    join(room, 'account-lock.mjs'),
+    textOf('docs/tutorials/account-lock.mjs').replace("'redlock'", "'redlock-v5'"),
+  );
   writeFileSync(join(room, 'schema.sql'), '');
   return room;
 }

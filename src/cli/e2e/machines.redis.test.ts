@@ -1,6 +1,7 @@
 /** Tests runs with several machines. Here, each machine is a process, and all of them use one coordinating server. */
 import { execFileSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Result } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
@@ -12,7 +13,7 @@ import { makeRunFolder, removeRunFolder } from '../../servers/guardian.js';
 import type { ServerProcess } from '../../servers/server-process.js';
 import { invitations, joinedList, type Invitation } from '../../measure/machines/machine-protocol.js';
 import { eachCase, long } from '../../base/cases.testing.js';
-import { bench, removeTempFolders, type Running } from '../testing.js';
+import { bench, makeTempFolder, removeTempFolders, type Running } from '../testing.js';
 
 const dir = makeRunFolder();
 let coordinating: ServerProcess;
@@ -160,14 +161,20 @@ describe('a run with several machines', () => {
     expect([ended.code, ended.err]).toEqual([2, expect.stringContaining('which is under test')]);
   });
 
-  it('runs files on a machine only if its own command line allows them', async () => {
-    const file = fileURLToPath(new URL('../../../../docs/our-lock.mjs', import.meta.url));
+  it('runs files on a machine, with their variables, only if its own command line allows them', async () => {
+    const file = join(makeTempFolder(), 'our-lock.mjs');
+    writeFileSync(
+      file,
+      `export { default } from '${new URL('../../../../docs/our-lock.mjs', import.meta.url).href}';
+      if (process.env.RETRY_MS !== '20') throw new Error('the value of --env is missing');`,
+    );
+    const args = `--strategy ${file} --env RETRY_MS=20 --machines 1 --duration 300ms`;
     startWorker();
-    const refused = await run(`--strategy ${file} --machines 1 --duration 300ms`).ended;
+    const refused = await run(args).ended;
     expect(refused.err).toContain('refuses to run our-lock.mjs');
     expect(refused.code).toBe(2);
     startWorker('--strategy', file);
-    const allowed = await run(`--strategy ${file} --machines 1 --duration 300ms`).ended;
+    const allowed = await run(args).ended;
     expect(allowed.err).not.toContain('refuses');
     expect(resultOf(allowed).runs[0].grants).toBeGreaterThan(0);
   });

@@ -59,6 +59,25 @@ describe("a sweep of a user's lock", () => {
     expect(out).toContain('Simulation of quorum-from-env on one Redis server: no bugs found');
   });
 
+  it('gives each value of a variable to the simulation, and to threads and processes', async () => {
+    const room = makeTempFolder();
+    const [lock, log] = [join(room, 'lock.mjs'), join(room, 'values.log')];
+    writeFileSync(
+      lock,
+      `import { appendFileSync } from 'node:fs';
+      import { basename } from 'node:path';
+      appendFileSync(${JSON.stringify(log)}, basename(process.argv[1]) + ' ' + process.env.RETRY_MS + '\\n');
+      export { default } from ${JSON.stringify(testLock('locks/correct/plain'))};`,
+    );
+    const args = ['--strategy', lock, '--env', 'RETRY_MS=20,50', '--isolate', 'thread,process', ...short];
+    const { code, err } = await bench(args, { room }).ended;
+    expect(code, err).toBe(0);
+    const loads = new Set(readFileSync(log, 'utf8').trim().split('\n'));
+    expect([...loads].filter((line) => line.endsWith('undefined'))).toEqual([]);
+    for (const place of ['runner-main.js', 'thread-entry.js', 'process-entry.js'])
+      expect([...loads]).toEqual(expect.arrayContaining([`${place} 20`, `${place} 50`]));
+  });
+
   it('does not pass after it was killed, and starts over if an import has changed', async () => {
     const room = makeTempFolder();
     const [lock, imported] = [join(room, 'lock.mjs'), join(room, 'imported.mjs')];

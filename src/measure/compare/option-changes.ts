@@ -6,7 +6,7 @@ import { formatRetry, hasOnlyOwnRetries } from '../../rules/retry-name.js';
 
 type Settings = Readonly<Record<string, string | number | boolean | null | undefined>>;
 
-function optionsOf(run: RunResult): Settings {
+function optionsOf(run: RunResult, variables: readonly string[]): Settings {
   const { topology, retry } = run;
   return {
     '--topology': topology.kind,
@@ -18,11 +18,13 @@ function optionsOf(run: RunResult): Settings {
     '--retries': retry.limit,
     ...shownLoad(run),
     ...run.options,
+    ...Object.fromEntries(variables.map((name) => [`--env ${name}`, run.envValues?.[name]])),
   };
 }
 
 export function optionChanges(baseline: RunResult, candidate: RunResult): readonly OptionChange[] {
-  const [before, now] = [optionsOf(baseline), optionsOf(candidate)];
+  const variables = Object.keys({ ...baseline.envValues, ...candidate.envValues });
+  const [before, now] = [optionsOf(baseline, variables), optionsOf(candidate, variables)];
   const textOf = (value: Settings[string]): string => String(value ?? '') || 'none';
   return Object.keys(now)
     .filter((option) => option in before && (option !== '--holder' || baseline.holder !== candidate.holder))

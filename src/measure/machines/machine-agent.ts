@@ -35,6 +35,7 @@ import {
 import type { FromWorker } from '../worker/protocol.js';
 import { addressOf, roundTripUs } from '../worker/round-trip.js';
 import { startLocalProcess, type ToProcess, type WorkerProcess } from '../worker/start-workers.js';
+import { isReservedVariable } from '../../rules/env-values.js';
 
 const retryMs = 1000;
 const aliveEveryMs = 1000;
@@ -209,8 +210,14 @@ class RunOnMachine {
     };
   }
 
-  #ownStrategy<S extends Pick<StrategyPlan, 'file'>>(strategy: S): S {
-    const { file } = strategy;
+  #ownStrategy<S extends Pick<StrategyPlan, 'file' | 'envValues'>>(strategy: S): S {
+    const { file, envValues = {} } = strategy;
+    const reserved = Object.keys(envValues).find(isReservedVariable);
+    if (reserved !== undefined)
+      throw new LockbenchError(
+        'BAD_PLUGIN',
+        `the machine ${this.joined.name} refuses to set ${reserved}, because that variable controls how programs start`,
+      );
     if (file === null) return strategy;
     const own = this.options.ownLocks.find((one) => basename(one) === basename(file));
     if (own !== undefined) return { ...strategy, file: own };

@@ -37,7 +37,7 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
   const guarantees = none.guarantees({}, topology);
   if ('refused' in guarantees) return null;
   const strategy: StrategyPlan = {
-    ...omit(first, 'env'),
+    ...omit(first, 'env', 'envValues'),
     label: 'none',
     name: 'none',
     file: null,

@@ -17,6 +17,11 @@ it('repeats the settings of the plan', () => {
   expect(summary).toMatchObject({ workers: 3, contenders: 15, holdSpread, nodes: 1 });
 });
 
+it("stores the values of the lock's variables", () => {
+  const envValues = { RETRY_MS: '20' };
+  expect(summaryOf([{}], { strategy: { file: resolve('ours.mjs'), envValues } }).envValues).toEqual(envValues);
+});
+
 it('counts no servers for a lock without any', () => {
   expect(summaryOf([{}], { strategy: { topology: { kind: 'none', nodes: 1, replicas: 0 } } }).nodes).toBe(0);
 });

@@ -203,8 +203,13 @@ export function summarise(
   };
 }
 
-function sourceOf({ file, revision, env = [] }: StrategyPlan): Pick<RunResult, 'file' | 'env'> {
-  return file === null ? {} : { file: typedPath(revision?.file ?? file), env };
+function sourceOf({
+  file,
+  revision,
+  env = [],
+  envValues,
+}: StrategyPlan): Pick<RunResult, 'file' | 'env' | 'envValues'> {
+  return file === null ? {} : { file: typedPath(revision?.file ?? file), env, ...(envValues && { envValues }) };
 }
 
 function errorsOf(

@@ -4,6 +4,7 @@ import { shellQuoted } from '../../base/shell-text.js';
 import type { StoredBaseline } from '../../contract/baseline.js';
 import type { RunResult } from '../../contract/index.js';
 import { testedOnText } from '../shared/tested-on.js';
+import { envOptionsText } from '../../rules/env-values.js';
 
 /** The options that a lock can also have after its `@`. */
 const ofOneLock = new Set(['--nodes', '--client', '--retry']);
@@ -20,7 +21,7 @@ function sideOf(lock: string, side: 'baseline' | 'candidate', { optionChanges }:
 /** Returns the command that measures both versions in turns. Null if both sides would be the same lock. */
 export function timedCommand(
   baseline: StoredBaseline,
-  { file, env = [], strategy, topology }: RunResult,
+  { file, env, envValues, strategy, topology }: RunResult,
 ): string | null {
   const commit = baseline.projectCommit?.replace(/-dirty$/, '') ?? 'main';
   const words =
@@ -31,9 +32,8 @@ export function timedCommand(
           sideOf(file ?? strategy, 'candidate', baseline),
         ];
   if (words[0].replace('--baseline', '--candidate') === words[1]) return null;
-  if (env.length > 0) words.push(`--env ${shellQuoted(env.join())}`);
-  if (topology.kind === 'quorum') words.push(`--nodes ${topology.nodes}`);
-  return commandLine(`compare ${words.join(' ')}`);
+  const nodes = topology.kind === 'quorum' ? ` --nodes ${topology.nodes}` : '';
+  return commandLine(`compare ${words.join(' ')}${envOptionsText({ env, envValues })}${nodes}`);
 }
 
 export function baselineLimits(baseline: StoredBaseline, run: RunResult): readonly string[] {

@@ -23,3 +23,8 @@ it.each<[string, RunResult]>([
 ])('selects the lock and its servers with --strategy %s', (name, lock) => {
   expect(scorecardWords([lock])).toBe(`--strategy ${name}`);
 });
+
+it("passes on the variables of the user's lock", () => {
+  const own = on('single', 'own', { ...file, env: ['REDIS_URL'], envValues: { RETRY_MS: '20' } });
+  expect(scorecardWords([on('single', 'a'), own])).toBe('--strategy a,./my@lock.mjs --env REDIS_URL --env RETRY_MS=20');
+});

@@ -1,6 +1,7 @@
 /** Makes the arguments with which a suggested command gets the same locks and servers as a run. */
 import type { RunResult, TopologyKind } from '../../contract/index.js';
 import { shellQuoted } from '../../base/shell-text.js';
+import { envOptionsText } from '../../rules/env-values.js';
 
 const failoverTopologies: readonly TopologyKind[] = ['replicated', 'sentinel', 'redis-cluster'];
 
@@ -26,6 +27,5 @@ function nameWithTopology(run: RunResult): string {
 /** The scorecard does not apply `--topology` to the locks in `--strategy`. */
 export function scorecardWords(locks: readonly RunResult[]): string {
   const words = `--strategy ${shellQuoted([...new Set(locks.map(nameWithTopology))].join())}`;
-  const variables = locks.find(({ env = [] }) => env.length > 0)?.env;
-  return variables === undefined ? words : `${words} --env ${variables.join()}`;
+  return words + (locks.map(envOptionsText).find((text) => text !== '') ?? '');
 }

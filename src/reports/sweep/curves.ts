@@ -9,6 +9,7 @@ import type { Trend, TrendCurve } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { bendFactor, bendOf, highPercentile, loadHz, runsWith } from './load.js';
 import { isValid, measuredLocks, without } from './measured.js';
+import { optionHeading } from '../../rules/env-values.js';
 
 /** Maximum number of curves in one chart. With more, some of them would have the same colour. */
 const curveLimit = 7;
@@ -54,7 +55,7 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
       ? []
       : chartsOf(sweep, name, (curves) => [
           {
-            title: `Wait by --${name}`,
+            title: `Wait by ${optionHeading(name)}`,
             hint: curves.length > medianLimit ? `The lines are the ${percentile}.` : lines,
             unit: 'us',
             xAxis: values,
@@ -73,7 +74,7 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
             })),
           },
           {
-            title: `Throughput by --${name}`,
+            title: `Throughput by ${optionHeading(name)}`,
             hint: 'Higher is better.',
             unit: 'hz',
             xAxis: values,

@@ -23,6 +23,14 @@ describe('the report of a sweep', () => {
     );
   });
 
+  it('names a varied variable as the command line does', () => {
+    const page = sweepPage(sweepOf({ 'env RETRY_MS': ['20', '50'] }, () => [run('single')]));
+    expect(printed(table, page)).toMatch(/^ {2}RETRY_MS +\w/m);
+    expect(page.intro?.[0]).toContain('one for each combination of --env RETRY_MS=20, 50.');
+    expect(page.csvTable?.columns[0]).toBe('option env RETRY_MS');
+    expect(page.trends?.map(({ title }) => title)).toContain('Throughput by RETRY_MS');
+  });
+
   it('begins with the value that cuts jobs short, and gives it a column', () => {
     const requests = { asked: 200, succeeded: 200, gaveUp: 0, failed: 0, open: 0 };
     const page = sweepPage(

@@ -22,6 +22,7 @@ import { goalText } from './rate-answer.js';
 import { reportOfRows } from './rows.js';
 import { loadTestVerdict } from '../benchmark/load-test-verdict.js';
 import { tuningRows } from './tuning.js';
+import { optionHeading } from '../../rules/env-values.js';
 
 const noiseRemark = 'Each value was measured in a separate run, so small differences may be noise.';
 
@@ -50,7 +51,7 @@ export function sweepPage(sweep: Sweep): Page {
     ...safetyCaveats(named),
     ...loadTexts(named, sharedRetryHeading),
   ];
-  const kind = isSearch ? 'Highest rate of' : `Sweep of ${inWords(options.map(({ name }) => `--${name}`))} for`;
+  const kind = isSearch ? 'Highest rate of' : `Sweep of ${inWords(options.map(({ name }) => optionHeading(name)))} for`;
   const title = titleOf(
     kind,
     results.flatMap(({ result }) => result.runs),
@@ -68,7 +69,7 @@ export function sweepPage(sweep: Sweep): Page {
     intro: [
       sweep.thresholds !== undefined
         ? `lockbench tried ${runs.length} ${plural(runs.length, 'rate')} to find the highest one that ${goalText(sweep.thresholds)}.`
-        : `${runs.length} runs, one for each combination of ${inWords(options.map(({ name, values }) => `--${name} ${values.join(', ')}`))}. They ran ${named.every(({ isConcurrent }) => isConcurrent) ? 'side by side' : 'in random order'} (seed ${seed}).`,
+        : `${runs.length} runs, one for each combination of ${inWords(options.map(({ name, values }) => settingsText({ [name]: values.join(', ') })))}. They ran ${named.every(({ isConcurrent }) => isConcurrent) ? 'side by side' : 'in random order'} (seed ${seed}).`,
     ],
     blocks: [
       ...report.blocks,

@@ -21,6 +21,7 @@ import { simulationWarnings } from '../benchmark/apps-page.js';
 import { simulatedLocks } from '../benchmark/simulated.js';
 import type { OverviewParts } from '../benchmark/load-test-verdict.js';
 import { hasGoal, valueResultsTable } from './results.js';
+import { optionHeading } from '../../rules/env-values.js';
 
 /** The short report of a large sweep counts its further problems. */
 const mostProblems = 8;
@@ -54,7 +55,7 @@ function withValueLabels(table: Table, sweep: Sweep, runs: readonly RunResult[])
       ...(isOneLock && row.heading !== undefined && { heading: `${strategy}, ${row.heading}` }),
     };
   });
-  const options = sweep.options.map(({ name }) => `--${name}`);
+  const options = sweep.options.map(({ name }) => optionHeading(name));
   return { ...table, rows, label: (isOneLock ? options : [...options, 'strategy']).join(', '), hasValueLabels: true };
 }
 

@@ -17,6 +17,7 @@ import type { FirstLook, LookRequest } from './first-look.js';
 import { LockSpread, offeredVariables } from './lock-spread.js';
 import { lockServersAt } from '../../backends/registry.js';
 import { guardLockNetwork } from '../../user-code/guard/lock-network.js';
+import { variablesInScripts } from './loaded-scripts.js';
 
 /** Timeout in ms for observing the lock. It starts when the lock file is loaded or a connection is blocked. */
 const patienceMs = 500;
@@ -51,6 +52,10 @@ function watchVariables(): () => readonly string[] {
     get(variables, name) {
       if (typeof name === 'string') (isUserCode(new Error()) ? ofUser : ofPackages).add(name);
       return Reflect.get(variables, name) as unknown;
+    },
+    has(variables, name) {
+      if (typeof name === 'string') ofPackages.add(name);
+      return Reflect.has(variables, name);
     },
     // Without this, the assignment would define a property, which `process.env` refuses.
     set: (variables, name, value) => Reflect.set(variables, name, value),
@@ -150,6 +155,7 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
     unseen,
     standIns: standInPackages(),
     variables: variablesRead(),
+    namedInScripts: listsVariables && isLoaded ? variablesInScripts(Object.keys(strategy.envValues ?? {})) : null,
     isFailing,
     isOnAllServers: spread.isOnAll,
   };

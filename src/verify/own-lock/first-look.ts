@@ -20,6 +20,8 @@ export interface FirstLook {
   readonly standIns: readonly string[];
   /** Names of the environment variables that the lock reads. Those that only its packages read come last. */
   readonly variables: readonly string[];
+  /** The variables of `envValues` that the loaded code mentions, and so may read later. Null if it was not searched. */
+  readonly namedInScripts: readonly string[] | null;
   /** True if the lock threw an error. After a connection, the fake server can be the cause. */
   readonly isFailing: boolean;
   /** True if the lock was taken on each server. Only a request with `offer` checks that. */
@@ -44,6 +46,7 @@ const nothingSeen: FirstLook = {
   unseen: null,
   standIns: [],
   variables: [],
+  namedInScripts: null,
   isFailing: false,
   isOnAllServers: false,
 };
@@ -51,7 +54,7 @@ const nothingSeen: FirstLook = {
 /** Cache of results by lock file and server settings, because one command may ask several times. */
 const looks = new Map<string, Promise<FirstLook>>();
 
-/** @param listsVariables If false, `variables` stays empty. Watching them slows the lock down. */
+/** @param listsVariables If false, `variables` stays empty and `namedInScripts` null. Watching them slows the lock down. */
 export function lookAtLock(strategy: LockSource, listsVariables = false): Promise<FirstLook> {
   return lookOnce({ kind: 'look', strategy, listsVariables });
 }

@@ -7,12 +7,13 @@ import { standInMasterName } from '../../user-code/stand-in-server.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
 import { lookAtLock } from './first-look.js';
+import { envOptionsText } from '../../rules/env-values.js';
 
 const topology = { kind: 'sentinel', nodes: 1, replicas: 2 } as const;
 
-function commandWith({ file }: LockSource, env: readonly string[]): string {
+function commandWith({ file, envValues }: LockSource, env: readonly string[]): string {
   const path = shellQuoted(`./${relative('', file ?? '')}`);
-  return commandLine(`--strategy ${path}${env.length === 0 ? '' : ` --env ${env.join()}`} --topology sentinel`);
+  return commandLine(`--strategy ${path}${envOptionsText({ env, envValues })} --topology sentinel`);
 }
 
 /** Throws if the lock reaches the test servers only through sentinels, and the topology has none. */
