@@ -43,7 +43,8 @@ it('counts the errors on a free key, although each retry succeeds', async () => 
     `if ((calls += 1) % 2 === 0) throw new Error('taken');
     return (await take(key, ttlMs)) && key;`,
   );
-  const [run] = (await measure({ strategy, contenders: 1, 'key-choice': 'own', threshold: 'errors==0' }, flawless)).runs;
+  const [run] = (await measure({ strategy, contenders: 1, 'key-choice': 'own', threshold: 'errors==0' }, flawless))
+    .runs;
   expect(run.requests).toMatchObject({ gaveUp: 0, failed: 0 });
   expect(run.thresholds).toMatchObject([{ ok: false, observed: run.errorTable.kinds[0].count }]);
 });

@@ -47,9 +47,15 @@ describe('the plan of an adapter', () => {
     [{ strategy, retries: 3 }, undefined],
     [{ strategy: `${strategy}@retries=3` }, undefined],
     [{ strategy: 'single' }, undefined],
-  ])('%# leaves the retries to the lock only without --retry and --retries, also when it is repeated', async (options, leaves) => {
-    const plan = await planOf(options);
-    const repeated = await planOf(storedOptions(plan));
-    expect([plan, repeated].map(({ strategies }) => strategies[0].retry.onlyIfSingleAttempt)).toEqual([leaves, leaves]);
-  });
+  ])(
+    '%# leaves the retries to the lock only without --retry and --retries, also when it is repeated',
+    async (options, leaves) => {
+      const plan = await planOf(options);
+      const repeated = await planOf(storedOptions(plan));
+      expect([plan, repeated].map(({ strategies }) => strategies[0].retry.onlyIfSingleAttempt)).toEqual([
+        leaves,
+        leaves,
+      ]);
+    },
+  );
 });
