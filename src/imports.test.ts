@@ -117,6 +117,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   pg: ['src/backends/postgres'],
   testcontainers: ['src/servers'],
   'libpg-query': ['src/base/sql'],
+  papaparse: ['src/user-code/traffic'],
   yargs: ['src/cli'],
   'hdr-histogram-js': ['src/measure/record'],
 };

@@ -4,7 +4,6 @@ import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type * as Encoding from '@exodus/bytes/encoding-lite.js';
 
-const limitBytes = 16 * 1024 * 1024;
 const chunkBytes = 64 * 1024;
 
 /** Returns the text of a file of at most 16 MB. */
@@ -13,10 +12,10 @@ export function readSmallFile(path: string): string {
 }
 
 /**
- * Returns the bytes of a file. Throws if the file is longer than 16 MB, because the path may name an endless device such
+ * Returns the bytes of a file. Throws if the file is longer than the limit, because the path may name an endless device such
  * as /dev/zero.
  */
-export function readSmallBytes(path: string): Buffer {
+export function readSmallBytes(path: string, limitMegabytes = 16): Buffer {
   const file = openSync(path, 'r');
   try {
     const chunks: Buffer[] = [];
@@ -25,7 +24,7 @@ export function readSmallBytes(path: string): Buffer {
       const length = readSync(file, chunk);
       if (length === 0) return Buffer.concat(chunks);
       total += length;
-      if (total > limitBytes) throw new Error(`${path} is larger than ${limitBytes / 1024 / 1024} MB`);
+      if (total > limitMegabytes * 1024 * 1024) throw new Error(`${path} is larger than ${limitMegabytes} MB`);
       chunks.push(chunk.subarray(0, length));
     }
   } finally {

@@ -22,6 +22,12 @@ const example = 'Example: scorecard --clients 50 --hold 20ms --rate 300 --keys 2
 export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load | null {
   const { rate, hold, keys = 1, latency, load, think, 'key-choice': choice } = givenOptions(args);
   const clients = parsedOption(args, 'clients') ?? runOptions['clients']!.default;
+  if (/[./\\]/.test(String(load ?? '')))
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      'the scorecard cannot replay a file',
+      'Use --load rate, random or bursts. A benchmark without the command scorecard replays --load FILE.',
+    );
   if (rate === undefined) {
     const given = ['clients', 'hold', 'keys', 'key-choice', 'load', 'think', 'latency'].find(
       (name) => args[name] !== undefined,

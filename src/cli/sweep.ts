@@ -21,6 +21,7 @@ import { optionsOfRun } from '../plan/env-option.js';
 import { settingsText } from '../measure/sweeps/runs.js';
 import { variableOf } from '../rules/env-values.js';
 import { checkVariablesAreRead } from '../verify/own-lock/unread-variables.js';
+import { replayLines } from '../rules/replay-text.js';
 
 export async function prepareSweep(args: Args, options: readonly VariedOption[]): Promise<PreparedCommand> {
   if (args['rate'] === 'max') return prepareRateSearch(args, options);
@@ -43,6 +44,7 @@ export async function prepareSweep(args: Args, options: readonly VariedOption[])
 async function planFirstRun(args: Args): Promise<PlannedRun> {
   const first = { ...args, rate: String(firstHz) };
   const planned = await createPlan(first);
+  if (planned.plan.replay !== undefined) return createPlan({ ...args, rate: undefined });
   const neededMs = neededDurationMs(planned.plan);
   return neededMs > planned.plan.durationMs ? createPlan(first, { duration: `${neededMs}ms` }) : planned;
 }
@@ -103,6 +105,7 @@ async function prepare(
 ): Promise<PreparedCommand> {
   const reports = await chooseReports(args, false);
   const [{ external, plan: first }] = planned;
+  const variesRate = planned.some((one) => one.plan.rateHz !== first.rateHz);
   const unused = planned[0].unused.filter((text) => planned.every((one) => one.unused.includes(text)));
   const warnings = [...new Set(planned.flatMap((one) => one.warnings)), ...unused];
   return {
@@ -116,6 +119,7 @@ async function prepare(
       progress.header([
         `seed ${sweep.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`,
         description,
+        ...replayLines(first.replay && { ...first.replay, ...(variesRate && { speed: 1 }) }),
         ...estimateLines(expected),
       ]);
       warnings.forEach(note);

@@ -40,8 +40,37 @@ export type Fencing = 'off' | 'writes' | 'reads+writes' | 'unique';
  * - uniform: every request is for a random lock
  * - zipf: a few locks are requested much more often than the others (Zipf distribution)
  * - own: each client has a lock of its own, so nobody has to wait
+ * - recorded: the file of `--load FILE` names the key of each request
  */
-export type KeyChoice = 'hot' | 'uniform' | 'zipf' | 'own';
+export type KeyChoice = 'hot' | 'uniform' | 'zipf' | 'own' | 'recorded';
+
+/** The file of `--load FILE`, and the part of it that a run replays. */
+export interface Replay {
+  /** The absolute path. */
+  readonly file: string;
+  readonly sha256: string;
+  /** The headers of the time, the key and the duration. Empty if the file has no header. */
+  readonly columns: readonly string[];
+  readonly fileRequests: number;
+  /** The index of the part's first request, among all requests in time order. */
+  readonly firstRequest: number;
+  readonly requests: number;
+  /** The time of the part's first request, as the file spells it. */
+  readonly startsAt: string;
+  /** The recorded length of the part in ms. */
+  readonly lengthMs: number;
+  /** The recorded mean rate of the part, per second. */
+  readonly recordedHz: number;
+  /** The rate of the run, as a multiple of `recordedHz`. */
+  readonly speed: number;
+  readonly hasDurations: boolean;
+  /** True if the file has only whole seconds, and the requests of each second were spread over it. */
+  readonly isSpread: boolean;
+  /** The largest share that one key has of the time of all jobs, from 0 to 1. */
+  readonly busiestKeyShare: number;
+  /** The recorded names of the five most frequent keys, by key number. */
+  readonly keyNames: readonly string[];
+}
 
 /**
  * How long clients wait before they request a busy lock again.
@@ -210,6 +239,8 @@ export interface Plan extends Hold {
   readonly holder: Holder;
 
   readonly load: string;
+  /** Only set for `--load FILE`. `load` is then "replay". */
+  readonly replay?: Replay;
   /**
    * Number of new operations per second, for all workers together. Null if each client starts its next operation when
    * its previous operation has finished.

@@ -29,6 +29,7 @@ import type {
   Isolate,
   KeyChoice,
   Measurement,
+  Replay,
   ResourcePath,
   RetryPlan,
   ThresholdResult,
@@ -257,6 +258,8 @@ export interface RunResult extends Hold {
     /** The recorded names of the five hottest keys, by key number. Missing unless the run replayed a file. */
     readonly keyNames?: readonly string[];
   };
+  /** Only set for `--load FILE`. */
+  readonly replay?: Replay;
   readonly workload: string;
   readonly resource: ResourcePath;
   readonly fencing: Fencing;

@@ -78,6 +78,8 @@ export interface LoadSpec {
   /** The end of the warm-up. Default: `startMs` */
   readonly openMs?: number;
   readonly random: () => number;
+  /** Only for `--load FILE`: the start times of all workers' requests and the end of the replay, in ms since `openMs`. */
+  readonly recorded?: { readonly atMs: Float64Array; readonly endMs: number };
 }
 
 export interface LoadShape {

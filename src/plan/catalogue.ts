@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import {
   LockbenchError,
@@ -20,6 +21,8 @@ import { isCallsFile } from '../user-code/calls-file.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { backendOfVariables } from '../backends/registry.js';
+import type { TrafficFile } from '../rules/replay.js';
+import { readTrafficFile } from '../user-code/traffic/traffic-file.js';
 
 interface OwnFile extends Pick<StrategyPlan, 'revision'> {
   readonly file: string;
@@ -37,6 +40,8 @@ export interface Catalogue {
   readonly workloads: readonly Workload[];
   readonly shapes: readonly LoadShape[];
   readonly faults: readonly Fault[];
+  /** Only set for `--load FILE`. */
+  readonly trafficFile?: TrafficFile;
 }
 
 /** @param takesCalls True if `--strategy` may name a file with the calls of an app */
@@ -90,7 +95,10 @@ async function loadCatalogue(
     plugins<LoadShape>('load shape'),
     plugins<Fault>('fault'),
   ]);
-  return { strategies, files, callsFiles, workloads, shapes, faults };
+  const { load = '' } = options;
+  const isFile = !shapes.some(({ name }) => name === load) && (/[./\\]/.test(load) || existsSync(load));
+  const traffic = isFile && { trafficFile: readTrafficFile(load) };
+  return { strategies, files, callsFiles, workloads, shapes, faults, ...traffic };
 }
 
 /** Throws if a command that needs locks has got application tests. */

@@ -4,6 +4,8 @@ import { formatSettingMs } from '../base/units.js';
 import { formatRetry } from '../rules/retry-name.js';
 import { runsOfPlan } from '../rules/failover-runs.js';
 import { assignmentsOf } from '../rules/env-values.js';
+import { replayLines } from '../rules/replay-text.js';
+import { countOf } from '../base/words.js';
 
 function durationText(plan: Plan): string {
   const long = plan.measurements.find(({ queueWarmupMs }) => queueWarmupMs !== undefined);
@@ -23,8 +25,9 @@ export function describePlan(plan: Plan): string[] {
   const variables = [...new Set(plan.strategies.flatMap(({ envValues }) => assignmentsOf(envValues)))];
   return [
     `seed ${plan.seed}: ${plan.strategies.map((strategy) => strategy.label).join(', ')}`,
+    ...replayLines(plan.replay),
     ...(hasCalls ? [`${clientsText(plan, 'id')}, ${paceText(plan, 'calls')}`] : lockLines(plan)),
-    `${plan.steadyLimitMs === undefined ? `${formatSettingMs(Math.max(plan.warmupMs, plan.measurements[0]?.queueWarmupMs ?? 0))} warm-up` : 'warm-up until performance is steady'}, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
+    `${plan.steadyLimitMs === undefined ? `${formatSettingMs(Math.max(plan.warmupMs, plan.measurements[0]?.queueWarmupMs ?? 0))} ${plan.replay ? 'without requests' : 'warm-up'}` : 'warm-up until performance is steady'}, then a measurement of ${length}${plan.repeat > 1 ? `, in each of ${plan.repeat} ${plan.trials ? 'trials' : 'rounds'}` : ''}`,
     ...lateLines(plan),
     ...(variables.length > 0 ? [`variables: ${variables.join(', ')}`] : []),
     ...(plan.postgresPersistence ? ['PostgreSQL runs with fsync, and Redis without persistence'] : []),
@@ -59,6 +62,7 @@ function lockLines(plan: Plan): string[] {
 /** Describes the think time of a closed loop, or the arrival rate of an open loop. */
 function paceText({ rateHz, rampToHz, thinkMs, load }: Plan, unit: 'requests' | 'calls'): string {
   if (rateHz === null) return `think ${formatSettingMs(thinkMs)}`;
+  if (load === 'replay') return `${rateHz} ${unit} per second on average`;
   const rate = rampToHz === undefined ? rateHz : `ramping from ${rateHz} to ${rampToHz}`;
   return `${rate} ${unit} per second in total${load === 'rate' ? '' : ` (--load ${load})`}`;
 }
@@ -93,6 +97,7 @@ function clientsText(plan: Plan, unit: 'key' | 'id'): string {
   const [one, many] = isolate === 'process' ? ['process', 'processes'] : ['thread', 'threads'];
   const text = `${clients} ${clients === 1 ? 'client' : 'clients'} in ${workers} ${workers === 1 ? one : many}${machines === 1 ? '' : ` on ${machines} machines`}${workers === 1 ? '' : ` (--contenders ${contenders} in each)`}`;
   if (measurements.some(({ name }) => name === 'hot')) return text;
+  if (keyChoice === 'recorded') return `${text}, ${countOf(keys, unit)}`;
   return keys === 1 ? `${text}, 1 ${unit}` : `${text}, ${keys} ${unit}s (--key-choice ${keyChoice})`;
 }
 

@@ -120,12 +120,12 @@ function inZones(plan: Plan, farthestMs: number): Plan {
 const steadyLimitOf = (durationMs: number): number => Math.min(longestWarmupMs, 2 * durationMs);
 
 function withUsualWarmup(plan: Plan, isDefault: boolean): Plan {
-  const { external, faults, strategies, measurements, durationMs } = plan;
+  const { external, faults, strategies, measurements, durationMs, replay } = plan;
   // The automatic warm-up runs at full speed. It must not surprise the user's servers, or change the data of an app.
   const mayRunFree = (isDefault || Object.keys(external).length === 0) && !subjectOf(strategies[0]).keepsData;
   return {
     ...plan,
-    ...((isDefault || measurements[0].windows > 1) && { warmupMs: shortWarmupMs }),
+    ...((isDefault || measurements[0].windows > 1 || replay !== undefined) && { warmupMs: shortWarmupMs }),
     ...(mayRunFree && faults.length === 0 && { steadyLimitMs: steadyLimitOf(durationMs) }),
   };
 }

@@ -340,7 +340,7 @@ const table = {
     load: {
       kind: 'text',
       default: 'closed',
-      help: 'load model. closed: each client waits for --think after a release, then acquires again; rate: --rate requests per second in total, evenly spaced; random: that rate with random arrivals; bursts: that rate in one burst per --think interval',
+      help: 'load model. closed: each client waits for --think after a release, then acquires again; rate: --rate requests per second in total, evenly spaced; random: that rate with random arrivals; bursts: that rate in one burst per --think interval; or a CSV file of recorded requests to replay, with a time, a key and optionally a duration in each row',
       defaultText: 'closed, or rate with --rate',
       commands: ['run', 'scorecard'],
       byCommand: {
@@ -355,7 +355,7 @@ const table = {
       default: 0,
       min: 0.001,
       max: 1_000_000,
-      help: 'lock requests per second (open loop). Requests start on schedule, even if earlier ones have not finished. 100..5000 ramps the rate up during the run. max finds the highest sustained rate that meets every --threshold',
+      help: 'lock requests per second (open loop). Requests start on schedule, even if earlier ones have not finished. 100..5000 ramps the rate up during the run. max finds the highest sustained rate that meets every --threshold. With --load FILE, it speeds up or slows down the arrivals',
       defaultText: 'none',
       severalValues: 'commas',
       commands: ['run', 'scorecard'],
@@ -368,9 +368,9 @@ const table = {
       ...duration,
       default: 10_000,
       minMs: 10,
-      help: 'how long to measure. Also -d',
+      help: 'how long to measure. With --load FILE, the length of the busiest part to replay. Also -d',
       defaultText:
-        '10s, at least 30s for jobs of 20ms or more, and 60s for a ramp. Up to 60s for --rate max with rare long jobs',
+        '10s, at least 30s for jobs of 20ms or more, and 60s for a ramp. Up to 60s for --rate max with rare long jobs, and for --load FILE',
     },
     warmup: {
       ...duration,

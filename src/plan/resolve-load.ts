@@ -10,6 +10,7 @@ import type { RawOptions } from './options.js';
 import type { Problems } from './problems.js';
 import { defaultValues, readOptions, type GivenOptions } from './read-options.js';
 import { isCommand } from './strategy-text.js';
+import { replayedRequests } from '../user-code/traffic/traffic-file.js';
 
 export interface TypedOptions {
   /** Has the first rate of a ramp, and no `hold`. */
@@ -70,9 +71,11 @@ export function resolveLoad(
   problems: Problems,
 ): Pick<Plan, 'load' | 'rateHz'> {
   const rateHz = given.rate ?? null;
+  if (catalogue.trafficFile !== undefined) return { load: 'replay', rateHz };
   const load = given.load ?? (rateHz === null ? defaultValues.load : 'rate');
   const shape = problems.find('--load', load, 'load shape', catalogue.shapes);
-  if (shape?.open === true && rateHz === null)
+  if (load === 'replay') problems.refuse('--load', load, 'a replay needs a file. Name it, such as --load requests.csv');
+  else if (shape?.open === true && rateHz === null)
     problems.refuse('--load', load, 'this load model needs a request rate. Add one, such as --rate 500');
   if (shape?.open === false && rateHz !== null)
     problems.refuse(
@@ -101,6 +104,7 @@ export function withEnoughClients(plan: Settings, given: GivenOptions): Settings
     ({ file, library }) => isCommand(file ?? '') || isPythonPackage(library ?? ''),
   );
   const processLimit = hasProcesses ? Math.floor(mostProcesses / plan.workers) : Infinity;
-  const enough = Math.min(neededContenders(plan), acceptedContenders(plan), processLimit);
+  const needed = neededContenders(plan, 0, replayedRequests(plan));
+  const enough = Math.min(needed, acceptedContenders(plan), processLimit);
   return { ...plan, contenders: Math.max(plan.contenders, enough) };
 }

@@ -30,6 +30,7 @@ import { checkFailover, failoverDurationMs, failoverEnding } from './resolve-fai
 import { isFailover } from '../rules/failover-runs.js';
 import { withTimeForLongJobs, type Pace } from '../rules/fault-times.js';
 import { applyDefaults } from './precedence.js';
+import { resolveReplay } from './resolve-replay.js';
 
 /** Maximum length in ms of a run with --operations but without --duration. */
 const operationsLimitMs = 600_000;
@@ -48,8 +49,10 @@ const maxContenders = 65_535;
 export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number, external: Addresses = {}): Plan {
   const problems = new Problems();
   const { typed, hold, ramp } = readLoadOptions(raw, problems);
-  const { given, options, faults, zones } = applyDefaults(typed, catalogue, problems);
-  const plain = plainSettings(given, options);
+  const replayed = resolveReplay({ typed, hold, ramp }, catalogue, problems);
+  const ofFile = replayed && { rate: replayed.rateHz, duration: replayed.durationMs };
+  const { given, options, faults, zones } = applyDefaults({ ...typed, ...ofFile }, catalogue, problems);
+  const plain = { ...plainSettings(given, options), ...replayed };
   const { workers, trials, persistence } = plain;
 
   const { load, rateHz } = resolveLoad(given, catalogue, problems);
@@ -77,6 +80,8 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     problems,
   );
   checkFailover(faults, strategies, given, problems);
+  if (replayed !== null && faults.some(({ plan }) => isFailover(plan)))
+    problems.refuse('--load', String(given.load), '--fault failover needs a constant load to time the recovery');
   const extendEveryMs = resolveExtensions(given, problems);
   const thresholds = resolveThresholds(options.threshold, { strategies, trials, rateHz, extendEveryMs }, problems);
   checkLimits({ ...options, workers }, strategies, problems);

@@ -12,11 +12,13 @@ import type { Catalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 import { sum } from '../base/sum.js';
 import { assignmentsOf } from '../rules/env-values.js';
+import { refuseChangedFile } from '../user-code/traffic/traffic-file.js';
 
 export const planFileHint = 'Use an unmodified plan.json written by lockbench.';
 
 /** Validates the benchmark settings from a plan.json. Throws if they are invalid or were edited by hand. */
 export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
+  if (stored.replay && catalogue.trafficFile) refuseChangedFile(stored.replay, catalogue.trafficFile);
   let resolved: Plan;
   let thresholds: Plan['thresholds'];
   try {

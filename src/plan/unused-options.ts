@@ -1,5 +1,6 @@
 /** Finds valid options that have no effect on a run, because of its other options. */
 import type { Plan } from '../contract/index.js';
+import { defaultPartMs, isWholeFile } from '../rules/replay.js';
 import { lockOptions } from './resolve-strategies.js';
 import { parseStrategies } from './strategy-text.js';
 
@@ -23,6 +24,16 @@ const rules: readonly Rule[] = [
     options: ['think'],
     reason: '--rate schedules the requests. Only --load bursts uses both options',
     applies: ({ load }) => load === 'rate' || load === 'random',
+  },
+  {
+    options: ['think'],
+    reason: 'the file in --load schedules the requests',
+    applies: ({ replay }) => replay !== undefined,
+  },
+  {
+    options: ['duration'],
+    reason: 'the file in --load ends earlier, and is replayed once. For more samples, export a longer period',
+    applies: ({ replay }) => replay !== undefined && isWholeFile(replay) && replay.lengthMs <= defaultPartMs,
   },
   {
     options: ['load'],

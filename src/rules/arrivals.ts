@@ -49,3 +49,18 @@ export function burstArrivals(spec: LoadSpec): Arrivals {
   const next = (): number => firstMs + thinkMs * Math.floor(even.nextMs(0) / thinkMs + 1e-9) + 1e-3;
   return arrivalsFrom(next(), next);
 }
+
+/** After its last request, a replay has an empty slot at this interval in ms, which shows that its worker is not behind. */
+const emptySlotMs = 100;
+
+/** Returns the recorded start times of one worker, followed by empty slots after the end of the replay. */
+export function replayedArrivals({ recorded, workers, workerIndex, startMs, openMs = startMs }: LoadSpec): Arrivals {
+  const { atMs, endMs } = recorded ?? { atMs: [], endMs: 0 };
+  let index = workerIndex - workers;
+  let slotMs = Math.max(endMs, atMs.at(-1) ?? 0) + 1 - emptySlotMs;
+  const next = (): number => {
+    index += workers;
+    return openMs + (index < atMs.length ? atMs[index] : (slotMs += emptySlotMs));
+  };
+  return arrivalsFrom(next(), next);
+}

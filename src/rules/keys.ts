@@ -8,7 +8,7 @@ const zipfExponent = 0.99;
  * Returns a function that chooses the key (lock) for each operation.
  * - hot: key 0 for 90 % of the operations, otherwise a random key
  * - own: each client has its own key
- * - uniform: all keys are equally likely
+ * - uniform: all keys are equally likely. This also serves `recorded`, for requests that are not from the file
  * - zipf: key k has the weight 1 / (k + 1) ^ 0.99
  */
 export function keyChooser(choice: KeyChoice, keys: number, contender: number, random: Random): () => number {
@@ -18,6 +18,7 @@ export function keyChooser(choice: KeyChoice, keys: number, contender: number, r
       return () => (random() < 0.9 ? 0 : Math.floor(random() * keys));
     case 'own':
       return () => contender;
+    case 'recorded':
     case 'uniform':
       return () => Math.floor(random() * keys);
     case 'zipf': {
@@ -59,6 +60,11 @@ export function hottestShare(choice: KeyChoice, keys: number): number {
   for (let k = 0; k < keys; k += 1) sum += 1 / (k + 1) ** zipfExponent;
   zipfShares.set(keys, 1 / sum);
   return 1 / sum;
+}
+
+/** Like `hottestShare`, but also for recorded traffic, where each request counts by the length of its job. */
+export function hottestShareOf({ keyChoice, keys, replay }: Pick<Plan, 'keyChoice' | 'keys' | 'replay'>): number {
+  return replay?.busiestKeyShare ?? hottestShare(keyChoice, keys);
 }
 
 /**

@@ -65,16 +65,20 @@ export const loadOptions: Readonly<Record<string, LoadOption>> = {
   },
   isolate: { ofPlan: ({ isolate }) => isolate, ofResult: null, shown: ({ isolate }) => isolate, isReused: false },
   keys: {
-    ofPlan: (plan) => (hasDefaultPhases(plan) ? undefined : plan.keys),
-    ofResult: (run) => (hadDefaultPhases(run) ? undefined : run.keys),
+    ofPlan: (plan) => (hasDefaultPhases(plan) || plan.replay ? undefined : plan.keys),
+    ofResult: (run) => (hadDefaultPhases(run) || run.replay ? undefined : run.keys),
     shown: ({ keys }) => keys,
   },
   'key-choice': {
-    ofPlan: (plan) => (hasDefaultPhases(plan) ? undefined : plan.keyChoice),
-    ofResult: (run) => (hadDefaultPhases(run) ? undefined : run.keyChoice),
+    ofPlan: (plan) => (hasDefaultPhases(plan) || plan.replay ? undefined : plan.keyChoice),
+    ofResult: (run) => (hadDefaultPhases(run) || run.replay ? undefined : run.keyChoice),
     shown: ({ keyChoice }) => keyChoice,
   },
-  load: { ofPlan: ({ load }) => load, ofResult: ({ load }) => load.shape, shown: ({ load }) => load.shape },
+  load: {
+    ofPlan: ({ load, replay }) => replay?.file ?? load,
+    ofResult: ({ load, replay }) => replay?.file ?? load.shape,
+    shown: ({ load, replay }) => (replay ? `a file with the SHA-256 ${replay.sha256.slice(0, 12)}` : load.shape),
+  },
   rate: {
     ofPlan: ({ rateHz, rampToHz }) => rateOption(rateHz, rampToHz),
     ofResult: ({ load }) => rateOption(load.targetHz, load.rampToHz),
@@ -89,10 +93,10 @@ export const loadOptions: Readonly<Record<string, LoadOption>> = {
   },
   fencing: { ofPlan: ({ fencing }) => fencing, ofResult: null, shown: ({ fencing }) => fencing },
   duration: {
-    ofPlan: ({ durationMs }) => durationMs,
+    ofPlan: ({ durationMs, replay }) => replay?.lengthMs ?? durationMs,
     ofResult: (run) =>
       run.operations === null
-        ? `${Math.round(run.durationMs / (hadDefaultPhases(run) ? contendedShare : 1))}ms`
+        ? `${run.replay?.lengthMs ?? Math.round(run.durationMs / (hadDefaultPhases(run) ? contendedShare : 1))}ms`
         : undefined,
     shown: null,
   },
@@ -106,8 +110,11 @@ export const loadOptions: Readonly<Record<string, LoadOption>> = {
   trials: onlyInPlan(({ trials, repeat }) => (trials ? repeat : undefined)),
   ttl: timeIn('ttlMs'),
   hold: {
-    ofPlan: (plan) => (plan.holdSpread === undefined ? plan.holdMs : holdOption(plan)),
-    ofResult: holdOption,
+    ofPlan: (plan) => {
+      if (plan.replay?.hasDurations) return undefined;
+      return plan.holdSpread === undefined ? plan.holdMs : holdOption(plan);
+    },
+    ofResult: (run) => (run.replay?.hasDurations ? undefined : holdOption(run)),
     shown: holdOption,
   },
   think: timeIn('thinkMs'),

@@ -3,8 +3,9 @@
  * the average number of busy clients is the rate times the length of a request.
  */
 import type { FaultPlan, Plan } from '../contract/index.js';
-import { hottestShare } from './keys.js';
 import { leastWaitingJobMs } from './waiting-load.js';
+import { hottestShareOf } from './keys.js';
+import type { ReplayedRequests } from './replay.js';
 
 /** The highest value of `--clients`. */
 export const mostClients = 2000;
@@ -34,27 +35,57 @@ function expectedLockMs({ strategies, latencyMs, zonesMs = [] }: Load): number {
 const killsWorker = ({ name }: FaultPlan): boolean => name === 'crash-holder';
 
 /** Returns the time in ms for which the faults can make an average request wait. */
-function outageWaitMs({ faults, durationMs, waitMs, keyChoice, keys }: Load): number {
+function outageWaitMs(load: Load): number {
+  const { faults, durationMs, waitMs } = load;
   let faultsMs = 0;
   for (const fault of faults) {
     // A killed holder blocks only its own key.
-    const share = killsWorker(fault) ? hottestShare(keyChoice, keys) : 1;
+    const share = killsWorker(fault) ? hottestShareOf(load) : 1;
     faultsMs += share * Math.min(waitMs, fault.durationMs ?? Infinity, durationMs - fault.startMs);
   }
   return Math.min(waitMs, faultsMs);
 }
 
 /**
+ * Returns the most recorded requests that one worker has in progress at a time. It computes the waits of a fair lock,
+ * and doubles them and adds a retry delay, because a polling lock leaves its key idle between two holders.
+ */
+function peakRequests(plan: Load, { atMs, keys, jobsMs }: ReplayedRequests, lockMs: number): number {
+  const { workers, waitMs, holdMs, strategies } = plan;
+  const retryMs = Math.max(0, ...strategies.map(({ retry }) => retry.maxMs));
+  const freeMs = new Float64Array(plan.keys);
+  const endsMs = atMs.map((ms, at) => {
+    const requestMs = (jobsMs?.[at] ?? holdMs) + lockMs;
+    const fairWaitMs = Math.max(0, freeMs[keys[at]] - ms);
+    if (fairWaitMs <= waitMs) freeMs[keys[at]] = ms + fairWaitMs + requestMs;
+    return ms + requestMs + (fairWaitMs === 0 ? 0 : Math.min(waitMs, 2 * fairWaitMs + retryMs));
+  });
+  let peak = 0;
+  for (let worker = 0; worker < workers; worker += 1) {
+    const isOwn = (_: number, at: number): boolean => at % workers === worker;
+    const ownEndsMs = endsMs.filter(isOwn).sort();
+    let ended = 0;
+    for (const [started, ms] of atMs.filter(isOwn).entries()) {
+      while (ownEndsMs[ended] <= ms) ended += 1;
+      peak = Math.max(peak, started + 1 - ended);
+    }
+  }
+  return peak;
+}
+
+/**
  * Returns the number of clients that each worker needs. It never falls as the rate rises. 0 for a closed loop.
  * @param measuredLockMs Time to get and release a lock, if a run has measured it.
+ * @param recorded The requests of `--load FILE`.
  */
-export function neededContenders(plan: Load, measuredLockMs = 0): number {
-  const { rateHz, rampToHz, holdMs, keyChoice, keys, workers } = plan;
+export function neededContenders(plan: Load, measuredLockMs = 0, recorded?: ReplayedRequests): number {
+  const { rateHz, rampToHz, holdMs, keyChoice, workers } = plan;
   if (rateHz === null) return 0;
   const requestsPerMs = (rampToHz ?? rateHz) / 1000;
-  const requestMs = holdMs + Math.max(expectedLockMs(plan), measuredLockMs);
+  const lockMs = Math.max(expectedLockMs(plan), measuredLockMs);
+  const requestMs = holdMs + lockMs;
   // With more holders than this, the hottest key is never free.
-  const mostHolders = keyChoice === 'own' ? Infinity : 1 / hottestShare(keyChoice, keys);
+  const mostHolders = keyChoice === 'own' ? Infinity : 1 / hottestShareOf(plan);
   // The queue of an overload has no limit, so a higher rate gets the clients of the rate that saturates the keys.
   const servedPerMs = Math.min(requestsPerMs, mostHolders / requestMs);
   const holders = servedPerMs * requestMs;
@@ -64,11 +95,13 @@ export function neededContenders(plan: Load, measuredLockMs = 0): number {
   const waiters = (servedPerMs * (requestMs + retryMs) * hottestUse) / Math.max(leastFreeShare, 1 - hottestUse);
   const burst = plan.load === 'bursts' ? requestsPerMs * plan.thinkMs : 0;
   const killedWorkers = plan.faults.filter(killsWorker).length;
-  const busy = (holders + waiters + burst + requestsPerMs * outageWaitMs(plan)) / Math.max(1, workers - killedWorkers);
+  const peak = recorded === undefined ? 0 : workers * peakRequests(plan, recorded, lockMs);
+  const usual = Math.max(holders + waiters + burst, peak);
+  const busy = (usual + requestsPerMs * outageWaitMs(plan)) / Math.max(1, workers - killedWorkers);
   const needed = Math.ceil(reserveFactor * busy + reserveDeviations * Math.sqrt(busy));
   return Math.min(needed, Math.floor(mostClients / workers));
 }
 
 /** Returns whether all clients compete for one key. Their number is then a part of the load, so lockbench adds none. */
 export const sharesOneKey = ({ keys, keyChoice }: Pick<Plan, 'keys' | 'keyChoice'>): boolean =>
-  keys === 1 && keyChoice !== 'own';
+  keys === 1 && keyChoice !== 'own' && keyChoice !== 'recorded';

@@ -51,12 +51,12 @@ export function roundPlanOf(plan: Plan, name: Measurement['name'], { leastTtlMs,
   const length = { durationMs: phase.windowMs, ...(phase.queueWarmupMs !== undefined && { isLongRound: true }) };
   const own = { ...base, ...phase.settings, fencing, ...length };
   const ttlMs = Math.max(own.ttlMs, leastTtlMs);
-  return name === 'free' ? { ...omit(own, 'rampToHz'), ...closedLoop, ttlMs, faults: [] } : { ...own, ttlMs };
+  return name === 'free' ? { ...omit(own, 'rampToHz', 'replay'), ...closedLoop, ttlMs, faults: [] } : { ...own, ttlMs };
 }
 
 /** Returns the settings of a warm-up round, in which each client acquires its own key at full speed. */
 export function warmupPlanOf(plan: Plan, lock: LockLimits, durationMs: number): RoundPlan {
-  const first = omit(roundPlanOf(plan, plan.measurements[0].name, lock), 'holdSpread', 'rampToHz');
+  const first = omit(roundPlanOf(plan, plan.measurements[0].name, lock), 'holdSpread', 'rampToHz', 'replay');
   return { ...first, ...freeKeySettings(plan), ...closedLoop, warmupMs: 0, durationMs };
 }
 

@@ -4,7 +4,7 @@
  */
 import { sum } from '../base/sum.js';
 import type { Measurement, Plan, StrategyPlan } from '../contract/index.js';
-import { hottestShare } from './keys.js';
+import { hottestShareOf } from './keys.js';
 import { longestSamplingMs } from './limits.js';
 import { subjectOf } from './subject.js';
 
@@ -29,8 +29,7 @@ const longestWarmupMs = 60_000;
 const clientsOf = ({ workers, contenders }: Load): number => workers * contenders;
 
 /** Returns the share of all requests that one key gets at most. */
-const hottestOf = (load: Load): number =>
-  load.keyChoice === 'own' ? 1 / clientsOf(load) : hottestShare(load.keyChoice, load.keys);
+const hottestOf = (load: Load): number => (load.keyChoice === 'own' ? 1 / clientsOf(load) : hottestShareOf(load));
 
 /** Returns the share of the time for which an open loop asks for its hottest key. Above 1, it is overloaded. */
 const useOf = (load: Load, rateHz: number): number => (rateHz * hottestOf(load) * load.holdMs) / 1000;
@@ -77,7 +76,9 @@ export function longRoundMs(load: Load): number {
 
 /** Returns the time in ms after which the queue has its lasting length. */
 export function queueFormsMs(load: Load, roundMs: number): number {
-  const { rateHz, holdMs, waitMs } = load;
+  const { rateHz, holdMs, waitMs, replay } = load;
+  // Only the recorded requests may form the queues of a replay.
+  if (replay !== undefined) return 0;
   // All clients of a closed loop ask at the start. After two turns through the queue, they no longer move in step.
   if (rateHz === null) return Math.min(waitMs, 2 * queueWaitMs(load), longestWarmupMs);
   const use = useOf(load, rateHz);

@@ -5,8 +5,8 @@
  * - at least 99 of 100 requests succeed.
  */
 import { longestGivenJobMs } from '../../rules/hold.js';
-import { hottestShare } from '../../rules/keys.js';
-import type { KeyChoice, PlannedRequests, Requests, RunResult, SeriesPoint } from '../../contract/index.js';
+import { hottestShareOf } from '../../rules/keys.js';
+import type { Hold, KeyChoice, Plan, PlannedRequests, Requests, RunResult, SeriesPoint } from '../../contract/index.js';
 import { subjectOf } from '../../rules/subject.js';
 import { sum } from '../../base/sum.js';
 
@@ -40,16 +40,8 @@ export function lostShare(all: readonly Requests[], standingQueue = 0): number {
 }
 
 /** Returns the rate of all jobs at which the hottest key is never free. No lock can exceed it. */
-export function keyLimitHz({
-  keys,
-  keyChoice = 'uniform',
-  holdMs,
-}: {
-  keys: number;
-  keyChoice?: KeyChoice;
-  holdMs: number;
-}): number {
-  return 1000 / (holdMs * hottestShare(keyChoice, keys));
+export function keyLimitHz(load: Hold & Pick<Plan, 'keys' | 'replay'> & { readonly keyChoice?: KeyChoice }): number {
+  return 1000 / (load.holdMs * hottestShareOf({ ...load, keyChoice: load.keyChoice ?? 'uniform' }));
 }
 
 export function keyLimitOf(run: RunResult): number {
@@ -87,9 +79,9 @@ function hasPolled(run: RunResult): boolean {
  * times the retry delay.
  */
 export function standingQueueOf(run: RunResult): number {
-  const { load, keys, keyChoice, retry, attempts } = run;
+  const { load, retry, attempts } = run;
   if (load.targetHz === null || !hasPolled(run)) return 0;
-  const sleeping = (load.targetHz * hottestShare(keyChoice, keys) * retry.maxMs) / 1000;
+  const sleeping = (load.targetHz * hottestShareOf(run) * retry.maxMs) / 1000;
   return Math.min(sleeping, mostStandingShare * attempts);
 }
 

@@ -83,6 +83,7 @@ it('expects a growing backlog in a ramp, a burst, a fault, and behind a rare lon
   const ignored = [
     paced({ rampToHz: 900 }, growing),
     paced({ shape: 'bursts' }, growing),
+    paced({ shape: 'replay' }, growing),
     paced({}, { ...growing, faults: [fault()] }),
     paced({}, spread),
     run('a', growing),

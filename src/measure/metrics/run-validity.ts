@@ -7,6 +7,7 @@ import { backlogGrows, keyLimitOf, lostShare, overloadOf, standingQueueOf, type 
 import { durationAdvice } from '../../rules/fault-times.js';
 import { subjectOf } from '../../rules/subject.js';
 import { isUnanswered } from '../record/counters.js';
+import { hasBursts } from '../../rules/replay.js';
 
 /** The planned request rate counts as reached if the measured rate is at least this share of the planned rate. */
 const reachedShare = 0.99;
@@ -36,8 +37,7 @@ function piledUpByTotals({ calls: seen, series, attempts }: RunResult): boolean 
 /** Returns true if requests begin faster than they end. They can still begin on time, because many run at once. */
 export function pileUp(run: RunResult): boolean {
   const { series, faults, load, calls, holdSpread } = run;
-  if (load.targetHz === null || load.rampToHz !== undefined || load.shape === 'bursts' || faults.length > 0)
-    return false;
+  if (load.targetHz === null || load.rampToHz !== undefined || hasBursts(load) || faults.length > 0) return false;
   if ((series[0]?.planned ?? null) === null) return piledUpByTotals(run);
   // A few long jobs can keep a queue growing for a whole run, although the key could sustain the rate.
   if (holdSpread !== undefined && load.targetHz < keyLimitOf(run)) return false;
@@ -86,7 +86,7 @@ export function missedRateBeforeFault(run: RunResult): boolean {
   const asked = before.reduce((sum, { planned }) => sum + (planned?.asked ?? 0), 0);
   const ended = before.reduce((sum, { grants, failed }) => sum + grants + (failed ?? 0), 0);
   const standingQueue = standingQueueOf(run);
-  return endedTooFew(ended + standingQueue, asked) || (load.shape !== 'bursts' && backlogGrows(before, standingQueue));
+  return endedTooFew(ended + standingQueue, asked) || (!hasBursts(load) && backlogGrows(before, standingQueue));
 }
 
 /** Returns true if clients got locks until the end, as after a failover that the user caused. */

@@ -117,7 +117,8 @@ function failedByLowerPercentile(threshold: ThresholdPlan, run: RunResult): Thre
 /** Returns the long jobs that could break a threshold, if none of them has run. Otherwise null. */
 function missingJobsOf(threshold: ThresholdPlan, run: RunResult): ThresholdResult['missingJobs'] | null {
   const { longestMeasuredJobMs, load, contenders, ttlMs, cutShortJobs, durationMs, grants } = run;
-  if (longestMeasuredJobMs === undefined) return null;
+  // A replay runs every recorded job.
+  if (longestMeasuredJobMs === undefined || run.replay?.hasDurations === true) return null;
   const rare = rareJobsFor(threshold, { ...run, rateHz: load.targetHz, clients: contenders });
   if (rare === null || longestMeasuredJobMs >= rare.leastMs) return null;
   // A job that was stopped at the end of its lease has blocked its key for as long as any job can.

@@ -14,6 +14,8 @@ import { collect } from './collect.js';
 import { direct } from '../../faults/shared/server-links.js';
 import { runRound } from './run-round.js';
 import { roundPlanOf, type RoundPlan } from '../../rules/round-plan.js';
+import { mostContendedPart } from '../../rules/replay.js';
+import { replayedRequests } from '../../user-code/traffic/traffic-file.js';
 
 const leastMs = 300;
 const mostMs = 2000;
@@ -60,6 +62,7 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
       ...omit(own, 'zonesMs'),
       warmupMs: 0,
       durationMs: controlMs(own),
+      ...(own.replay && { replay: mostContendedPart(own.replay, replayedRequests(own)!, own.holdMs, controlMs(own)) }),
       operations: null,
       faults: [],
       latencyMs: [],

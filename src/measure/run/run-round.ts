@@ -34,6 +34,7 @@ import { FailoverWatch } from './failover/failover-watch.js';
 import { LateWorker } from './failover/late-worker.js';
 import { subjectOf } from '../../rules/subject.js';
 import { workerPlanOf } from '../../rules/round-plan.js';
+import { replayedRequests } from '../../user-code/traffic/traffic-file.js';
 
 export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
   const { plan, strategy, observer, historyFolder, machines } = spec;
@@ -157,9 +158,11 @@ function scheduleOf(
 function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProcess | null): WorkerTask[] {
   const { plan, strategy, phase, round, historyFolder, serverLinks, faults, logFile } = spec;
   const { endsDuringFault, mostContenders } = spec;
+  const recorded = replayedRequests(plan);
   return shared.workers.map((_, index) => ({
     index,
     plan: workerPlanOf(plan),
+    ...(recorded && { recorded }),
     strategy,
     // A failover test has one extra worker, which connects after the failover. It uses the addresses of worker 0.
     endpoints: serverLinks.endpointsOf(index % plan.workers),

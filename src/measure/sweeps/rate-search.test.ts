@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { exitCodes } from '../../contract/index.js';
+import { exitCodes, type Replay } from '../../contract/index.js';
 import { evaluateThreshold } from '../metrics/thresholds.js';
 import { latency, result, run } from '../../reports/benchmark/testing.js';
 import { sweepPage } from '../../reports/sweep/page.js';
@@ -9,20 +9,23 @@ import { type Sweep } from './sweep.js';
 import { planOf } from '../run/testing.js';
 
 /** Searches with locks that become slow above a known rate, instead of real locks. A run lasts ten seconds. */
-async function search(limitsHz: Readonly<Record<string, number>>, threshold = 'response.p99<10ms') {
+async function search(limitsHz: Readonly<Record<string, number>>, threshold = 'response.p99<10ms', replay?: Replay) {
   const strategy = Object.keys(limitsHz).join(',');
   const plan = await planOf({ strategy, rate: '200', threshold });
-  const planned = rateSearch('test', plan);
+  const planned = rateSearch('test', { ...plan, ...(replay && { replay }) });
   const finished = new Map<string, SweepRun>();
   const steps = [];
+  const durationsMs = [];
   for (let step = planned.next(finished); step !== null; step = planned.next(finished)) {
     const { settings, plan: own } = step;
     const rateHz = own.rateHz!;
+    durationsMs.push(own.durationMs);
     steps.push({ rateHz, later: step.later, locks: own.strategies.map(({ label }) => label) });
     const runs = own.strategies.map(({ label }) => {
       const us = rateHz > limitsHz[label] ? 80_000 : 2000;
       const measured = run(label, {
         holdMs: 0,
+        ...(own.replay && { replay: own.replay }),
         load: { shape: 'rate', targetHz: rateHz, achievedHz: rateHz },
         latencyUs: { response: latency(us / 2, rateHz < 100 ? null : us, us, rateHz * 10) },
       });
@@ -44,8 +47,45 @@ async function search(limitsHz: Readonly<Record<string, number>>, threshold = 'r
     thresholds: planned.thresholds!,
     ...content,
   };
-  return { steps, sweep, answer: sweepPage(sweep).answer.join('\n') };
+  return { steps, durationsMs, sweep, answer: sweepPage(sweep).answer.join('\n') };
 }
+
+describe('the search with recorded traffic', () => {
+  const replay: Replay = {
+    file: 'requests.csv',
+    sha256: '',
+    columns: [],
+    fileRequests: 6618,
+    firstRequest: 0,
+    requests: 6618,
+    startsAt: '',
+    lengthMs: 60_000,
+    recordedHz: 110.3,
+    speed: 1,
+    hasDurations: false,
+    isSpread: false,
+    busiestKeyShare: 1,
+    keyNames: [],
+  };
+  const searchUpTo = (times: number, lengthMs = replay.lengthMs) =>
+    search({ single: times * replay.recordedHz }, 'response.max<10ms', { ...replay, lengthMs });
+
+  it('answers with a multiple of the recorded rate', async () => {
+    const { durationsMs, answer } = await searchUpTo(2.45);
+    expect(durationsMs).toEqual([60_000, 30_000, 15_000, 21_429, 25_000, 23_077]);
+    expect(answer).toMatch(/^single can take 2.4 times this traffic: .* 264.72 requests.*\(2.6 times\)/s);
+    expect((await searchUpTo(0.51)).answer).toContain('can take only 0.5 times');
+  });
+
+  it.each([
+    [1000, 60_000, 1875],
+    [0, 60_000, 300_000],
+    [0, 2000, 20_000],
+    [0, 600_000, 600_000],
+  ])('ends at its limit if a lock takes %d times a part of %d ms', async (times, lengthMs, lastMs) => {
+    expect((await searchUpTo(times, lengthMs)).durationsMs.at(-1)).toBe(lastMs);
+  });
+});
 
 describe('the search for the highest rate', () => {
   it.each([1.5, 130, 200, 1234, 50_000])('finds a limit of %d requests per second', async (limitHz) => {

@@ -19,6 +19,8 @@ import { type SweepRun } from './runs.js';
 import { usesOwnServers, type FinishedRuns, type PlannedSweep, type Sweep } from './sweep.js';
 import { runsOfPlan } from '../../rules/failover-runs.js';
 import { assess } from '../metrics/assessment.js';
+import { longestSamplingMs } from '../../rules/limits.js';
+import { shortestReplayMs, withRate } from '../../rules/replay.js';
 
 /** Initial request rate, per second. At this rate, a run of ten seconds has enough samples for the 99th percentile. */
 export const firstHz = 200;
@@ -26,6 +28,8 @@ export const firstHz = 200;
 const firstOwnHz = 25;
 const lowestHz = 1;
 const highestHz = 1_000_000;
+/** A replay is slowed down to at most this multiple of its recorded rate. */
+const lowestSpeed = 0.1;
 /** The search ends when the lowest failing rate is at most 10 % above the highest passing rate. */
 const precision = 1.1;
 /** With jobs of different lengths, a run is this many times as long as the longest job, up to `longestRunMs`. */
@@ -77,15 +81,44 @@ export function rateRangeOf(runs: readonly SweepRun[], strategy: string): RateRa
   };
 }
 
+/** The values that a search tries, as multiples of `unitHz`. */
+interface Scale {
+  readonly unitHz: number;
+  readonly first: number;
+  readonly lowest: number;
+  readonly highest: number;
+}
+
+/** A replay is searched in multiples of its recorded rate. All rates use the same requests, which limits the range. */
+function scaleOf(plan: Plan): Scale {
+  const { replay } = plan;
+  if (replay === undefined)
+    return { unitHz: 1, first: usesOwnServers(plan) ? firstOwnHz : firstHz, lowest: lowestHz, highest: highestHz };
+  const { recordedHz, lengthMs } = replay;
+  const lowest = Math.min(1, Math.max(lowestSpeed, rounded(lengthMs / longestSamplingMs)));
+  return {
+    unitHz: recordedHz,
+    first: 1,
+    lowest,
+    highest: Math.min(lengthMs / shortestReplayMs, highestHz / recordedHz),
+  };
+}
+
 /** Returns the next rate to measure, or null if the search is complete. */
 function nextRate(range: RateRange, plan: Plan): number | null {
-  const lowHz = lowEnd(range);
-  const highHz = range.missed?.rateHz ?? null;
-  if (highHz === null)
-    return lowHz === 0 ? (usesOwnServers(plan) ? firstOwnHz : firstHz) : 2 * lowHz <= highestHz ? 2 * lowHz : null;
-  if (lowHz === 0) return highHz > lowestHz ? Math.max(lowestHz, rounded(highHz / 2)) : null;
-  return highHz / lowHz <= precision ? null : rounded(Math.sqrt(lowHz * highHz));
+  const scale = scaleOf(plan);
+  const inUnits = (hz: number): number => withoutRoundingError(hz / scale.unitHz);
+  const next = nextValue(inUnits(lowEnd(range)), range.missed && inUnits(range.missed.rateHz), scale);
+  return next === null ? null : withoutRoundingError(next * scale.unitHz);
 }
+
+function nextValue(low: number, high: number | null, { first, lowest, highest }: Scale): number | null {
+  if (high === null) return low === 0 ? first : 2 * low <= highest ? 2 * low : null;
+  if (low === 0) return high > lowest ? Math.max(lowest, rounded(high / 2)) : null;
+  return high / low <= precision ? null : rounded(Math.sqrt(low * high));
+}
+
+const withoutRoundingError = (value: number): number => Number(value.toPrecision(12));
 
 function rounded(rateHz: number): number {
   return Number(rateHz.toPrecision(2));
@@ -137,8 +170,7 @@ export function rateSearch(id: string, plan: Plan, contendersAt?: (rateHz: numbe
       return {
         settings: { rate: String(rateHz) },
         plan: withRoundReplanned({
-          ...plan,
-          rateHz,
+          ...withRate(plan, rateHz),
           contenders,
           strategies: plan.strategies.filter(({ label }) => wanted.includes(label)),
         }),

@@ -147,6 +147,20 @@ describe('the work inside the lock', () => {
     expect(rows.map(({ enter, leave }) => leave - enter)).toEqual([7, 30]);
   });
 
+  it('has the recorded key and length, and does not run in an empty slot', async () => {
+    const recorded = new Map([
+      [200, { key: 1, jobMs: 12 }],
+      [400, { key: 0, jobMs: undefined }],
+    ]);
+    const { rows, context } = await runClient({
+      plannedMs: [200, 400, 600],
+      nextJobMs: () => 7,
+      recordedAt: (ms) => recorded.get(ms) ?? null,
+    });
+    expect(rows.map(({ enter, leave }) => leave - enter)).toEqual([12, 7]);
+    expect(context.expectedUpdates.map(Boolean)).toEqual([true, true, false]);
+  });
+
   it('adds its updates to those that other clients have made in the meantime', async () => {
     const run = await runClient({
       section: answerAfter(40, 3),

@@ -26,7 +26,13 @@ import { outcomeIndex } from '../record/request-log.js';
 import { allocateShared, controlOf, liveIndex, windowIndex } from '../record/shared.js';
 import { Contender } from './contender.js';
 import type { Triggers } from './triggers.js';
-import { openResource, openWorkerContext, type WorkerContext, type WorkerResource } from './worker-context.js';
+import {
+  openResource,
+  openWorkerContext,
+  type RecordedRequest,
+  type WorkerContext,
+  type WorkerResource,
+} from './worker-context.js';
 
 export const clientId = 1;
 export const key = 2;
@@ -148,6 +154,7 @@ export interface Scenario extends Partial<Pick<LockSession, 'acquire' | 'release
   readonly until?: (ms: number) => Promise<void | 'recalled'>;
   readonly section?: Workload['section'];
   readonly nextJobMs?: () => number;
+  readonly recordedAt?: (ms: number) => RecordedRequest | null;
   readonly resource?: Partial<WorkerResource>;
   readonly triggers?: Pick<Triggers, 'active' | 'sent' | 'granted' | 'watch' | 'ended'>;
   readonly isTraced?: boolean;
@@ -234,7 +241,12 @@ export async function runClient(scenario: Scenario = {}) {
     if (ms === Infinity) return Promise.resolve(ending.cancel());
     return scenario.until?.(ms) ?? delay(ms - nowMs());
   };
-  const schedule = { open: scenario.open ?? true, arrivals: { nextMs, missed: () => [] }, until };
+  const schedule = {
+    open: scenario.open ?? true,
+    arrivals: { nextMs, missed: () => [] },
+    until,
+    recordedAt: scenario.recordedAt,
+  };
   await withFakeTimers(async () => {
     const client = new Contender(context as never, clientId, schedule, () => key);
     const actions = Object.entries(scenario.at ?? {}).map(async ([ms, action]) => {

@@ -22,7 +22,7 @@ import { liveIndex, windowIndex } from '../record/shared.js';
 import { LeaseGuard } from './guard.js';
 import { fitOf, type JobFit } from './job-fit.js';
 import { ContenderLog } from './contender-log.js';
-import type { ContenderResource, WorkerContext } from './worker-context.js';
+import type { ContenderResource, RecordedRequest, WorkerContext } from './worker-context.js';
 import type { ReleaseKind } from './tally.js';
 
 interface Schedule {
@@ -31,6 +31,8 @@ interface Schedule {
   readonly open: boolean;
   /** Waits until a time on the monotonic clock, in ms. Resolves earlier if the run ends or the schedule changes. */
   until(ms: number): Promise<void | 'recalled'>;
+  /** Only for `--load FILE`: returns the request that starts at a time, or null for an empty slot. */
+  readonly recordedAt?: ((ms: number) => RecordedRequest | null) | undefined;
 }
 
 interface Section extends Holding {
@@ -88,10 +90,11 @@ export class Contender {
     while (!ending.cancelled) {
       const freeMs = log.freeNs / 1e6;
       const intendedMs = triggers.active && this.#skipsThinkTime() ? freeMs : schedule.arrivals.nextMs(freeMs);
-      const key = this.nextKey();
-      if (context.nextJobMs !== null) this.#visit.holdMs = context.nextJobMs();
+      const recorded = schedule.recordedAt?.(intendedMs);
+      const key = this.#chooseJob(recorded);
       if (intendedMs > freeMs && (await schedule.until(intendedMs)) === 'recalled') continue;
       context.columns.live[liveIndex.lastIntendedNs] = intendedMs * 1e6;
+      if (recorded === null) continue;
       if (ending.cancelled) {
         if (schedule.open) this.#recordMissed(intendedMs * 1e6, key);
         return;
@@ -114,6 +117,14 @@ export class Contender {
       await (section === null ? yieldTurn() : this.#workAndRelease(section));
       if (this.#isAbandoned) return;
     }
+  }
+
+  /** Sets the length of the next job, and returns its key. */
+  #chooseJob(recorded: RecordedRequest | null | undefined): number {
+    const key = recorded?.key ?? this.nextKey();
+    const jobMs = recorded?.jobMs ?? this.context.nextJobMs?.();
+    if (jobMs !== undefined) this.#visit.holdMs = jobMs;
+    return key;
   }
 
   /**

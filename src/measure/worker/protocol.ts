@@ -23,6 +23,7 @@ import type { LoggedRequests } from '../record/request-log.js';
 import type { UnsentRequests } from './open-schedule.js';
 import type { Period } from '../../base/starvation.js';
 import type { WorkerPlan } from '../../rules/round-plan.js';
+import type { ReplayedRequests } from '../../rules/replay.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
 export interface WorkerPlugins {
@@ -37,6 +38,8 @@ export interface WorkerPlugins {
 export interface WorkerTask {
   readonly index: number;
   readonly plan: WorkerPlan;
+  /** The requests of `--load FILE`, for all workers. Missing for any other load. */
+  readonly recorded?: ReplayedRequests;
   readonly strategy: StrategyPlan;
   readonly endpoints: readonly NodeEndpoint[];
   readonly shared: SharedBuffers;

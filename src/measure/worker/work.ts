@@ -12,7 +12,14 @@ import { keyChooser } from '../../rules/keys.js';
 import { OpenSchedule } from './open-schedule.js';
 import { Pacer } from './pacer.js';
 import type { Port, FaultTarget, ToWorker, WorkerReport, WorkerTask } from './protocol.js';
-import { openResource, loadSpec, openWorkerContext, randomOf, type WorkerContext } from './worker-context.js';
+import {
+  openResource,
+  loadSpec,
+  openWorkerContext,
+  randomOf,
+  recordedRequestsOf,
+  type WorkerContext,
+} from './worker-context.js';
 import type { Tally } from './tally.js';
 import { Triggers } from './triggers.js';
 import { watchThread, type ThreadUsage } from './watch.js';
@@ -195,6 +202,7 @@ export class WorkerRound {
     const until = this.#pacer === null ? byTimers(context.ending) : (ms: number) => this.#pacer!.until(ms);
     // In an open loop, the key belongs to the request, whichever client is free to send it.
     const keysOfRequests = randomOf(task, 'keys');
+    const recordedAt = recordedRequestsOf(task);
     for (let i = 0; i < contenders; i += 1) {
       const arrivals = oneSchedule ?? shape.arrivals(loadSpec(task, startMs, `arrivals ${i}`));
       const id = index * plan.contenders + i;
@@ -204,7 +212,7 @@ export class WorkerRound {
         id,
         shape.open ? keysOfRequests : randomOf(task, `keys ${i}`),
       );
-      this.#contenders.push(new Contender(context, id, { arrivals, open: shape.open, until }, nextKey));
+      this.#contenders.push(new Contender(context, id, { arrivals, open: shape.open, until, recordedAt }, nextKey));
     }
     const onBusy = (busyMs: number): void => {
       const { live } = context.columns;
@@ -218,7 +226,7 @@ export class WorkerRound {
     return (untilMs) => {
       if (oneSchedule === null) return [];
       const nextKey = keyChooser(plan.keyChoice, plan.keys, index * plan.contenders, keysOfRequests);
-      return oneSchedule.missed(untilMs).map((ms) => ({ ms, key: nextKey() }));
+      return oneSchedule.missed(untilMs).map((ms) => ({ ms, key: recordedAt?.(ms)?.key ?? nextKey() }));
     };
   }
 

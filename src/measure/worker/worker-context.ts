@@ -32,6 +32,7 @@ import { connectResource } from '../workloads/resource/client.js';
 import type { CallMix } from '../calls/mix.js';
 import type { WorkerPlan } from '../../rules/round-plan.js';
 import { mayHaveStalledSince } from './watch.js';
+import { requestAt } from '../../rules/replay.js';
 
 export interface WorkerContext {
   readonly plan: WorkerPlan;
@@ -153,12 +154,35 @@ export function randomOf({ plan, measurement, round, index }: WorkerTask, purpos
 }
 
 export function loadSpec(task: WorkerTask, startMs: number, purpose: string): LoadSpec {
-  const { plan, shared } = task;
+  const { plan, shared, recorded } = task;
   const { rateHz, thinkMs, workers } = plan;
   const openMs = controlOf(shared).window[windowIndex.openNs] / 1e6;
   const spec = { rateHz, thinkMs, workers, workerIndex: task.index, startMs, openMs, random: randomOf(task, purpose) };
+  if (recorded !== undefined) return { ...spec, recorded: { atMs: recorded.atMs, endMs: plan.durationMs } };
   if (plan.rampToHz === undefined) return spec;
   return { ...spec, rampHz: (atMs) => wantedHz(plan, atMs - openMs, atMs - openMs)! };
+}
+
+export interface RecordedRequest {
+  readonly key: number;
+  /** Undefined if the file has no durations. */
+  readonly jobMs: number | undefined;
+}
+
+/**
+ * Returns a function that finds the recorded request with a start time, or null for an empty slot. The time identifies
+ * the request, so that it keeps its key and its job if another worker takes it over.
+ */
+export function recordedRequestsOf({
+  recorded,
+  shared,
+}: WorkerTask): ((ms: number) => RecordedRequest | null) | undefined {
+  if (recorded === undefined) return undefined;
+  const openMs = controlOf(shared).window[windowIndex.openNs] / 1e6;
+  return (ms) => {
+    const at = requestAt(recorded.atMs, ms - openMs);
+    return at < 0 ? null : { key: recorded.keys[at], jobMs: recorded.jobsMs?.[at] };
+  };
 }
 
 export function realEnv(task: WorkerTask): AdapterEnv {

@@ -21,6 +21,7 @@ import type { Cell, Column } from '../shared/page.js';
 import { faultTitle } from './fault-answer.js';
 import { subjectOf } from '../../rules/subject.js';
 import { mostClients } from '../../rules/needed-clients.js';
+import { hasBursts } from '../../rules/replay.js';
 
 /** With a rising `--rate`, the report says when waiting times have grown by this factor and stay that high. */
 const growthFactor = 3;
@@ -92,7 +93,7 @@ function isBehind({ series, load }: RunResult, at: number): boolean {
   // The number of random arrivals varies by its square root.
   const chanceHz =
     load.shape === 'random' ? 3 * Math.sqrt((1000 * wantedHz) / Math.max(1, tMs - startMs(series, at))) : 0;
-  return load.shape !== 'bursts' && rateHzAt(series, at) < keptUpShare * wantedHz - chanceHz;
+  return !hasBursts(load) && rateHzAt(series, at) < keptUpShare * wantedHz - chanceHz;
 }
 
 function rateText(run: RunResult): readonly string[] {

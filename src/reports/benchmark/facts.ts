@@ -27,6 +27,7 @@ import { assess } from '../../measure/metrics/assessment.js';
 import { openShareFor } from '../../measure/metrics/thresholds.js';
 import { isMetricLowerBound } from '../../measure/metrics/exported.js';
 import { busyErrorsText } from './errors.js';
+import { replayLines } from '../../rules/replay-text.js';
 
 export const versionLine = ({ environment, seed, startedAt }: Result): string =>
   `lockbench ${environment.lockbench}, seed ${seed}, ${startedAt}`;
@@ -39,7 +40,7 @@ export function clientsText({ workers, contenders, isolate }: RunResult): string
 /** Returns text such as "1 key for 10.0s (3 rounds)". */
 export function keysAndTimeText(run: RunResult, noun: string): string {
   const { keys, keyChoice, repeats, durationMs } = run;
-  const choice = keys > 1 ? ` (--key-choice ${keyChoice})` : '';
+  const choice = keys > 1 && keyChoice !== 'recorded' ? ` (--key-choice ${keyChoice})` : '';
   const rounds = repeats.length > 1 ? ` (${repeats.length} ${roundsWord(run)})` : '';
   return `${formatCount(keys)} ${plural(keys, noun)}${choice} for ${formatMs(durationMs)}${rounds}`;
 }
@@ -58,6 +59,7 @@ export function planLines(result: Result): readonly string[] {
   return [
     versionLine(result),
     `${clientsText(run)}${machines}${workers === 1 ? '' : ` (--contenders ${contenders / workers} in each)`} used ${keysAndTimeText(run, 'key')}. ${pace}.`,
+    ...replayLines(run.replay),
     `options: --ttl ${formatSettingMs(run.ttlMs)}, --wait ${formatSettingMs(run.waitMs)}, --workload ${run.workload}${run.holder === 'naive' ? ', --holder naive (clients did not check their lease)' : ''}`,
     ...otherTtls(runs),
   ];

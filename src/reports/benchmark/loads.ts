@@ -7,6 +7,7 @@ import { contendersInZones, zonesThinkMs } from '../../rules/zones.js';
 import { groupBy } from '../shared/text.js';
 import { formatRetry, hasOnlyOwnRetries } from '../../rules/retry-name.js';
 import { optionTextOf } from '../../measure/record/fault-texts.js';
+import { replayName } from '../../rules/replay-text.js';
 
 const counted = (count: number, noun: string): string => `${formatCount(count)} ${plural(count, noun)}`;
 
@@ -35,15 +36,15 @@ export function uncontendedHeading(run: RunResult): Heading {
 }
 
 /** Returns the start of `loadHeading`: the phase, the rate, the clients and the keys. */
-export function shortLoadHeading({ load, contenders, keys, keyChoice }: RunResult): Heading {
-  const choice = keys > 1 && keyChoice !== 'uniform' ? ` (${keyChoice})` : '';
+export function shortLoadHeading({ load, contenders, keys, keyChoice, replay }: RunResult): Heading {
+  const choice = keys > 1 && keyChoice !== 'uniform' && replay === undefined ? ` (${keyChoice})` : '';
   const settings = [
     counted(contenders, 'client'),
     keyChoice === 'own' ? 'one key each' : counted(keys, 'key') + choice,
   ];
   if (load.targetHz === null) return { phase: contenders > 1 && keyChoice !== 'own' ? 'contended' : null, settings };
   const rates = [load.targetHz, load.rampToHz ?? []].flat().map((hz) => hz.toLocaleString('en-US'));
-  const rate = `${rates.join(' to ')} requests/s${load.shape === 'rate' ? '' : ` (${load.shape})`}`;
+  const rate = `${rates.join(' to ')} requests/s${load.shape === 'rate' ? '' : ` (${replay ? replayName(replay) : load.shape})`}`;
   return { phase: null, settings: [rate, ...settings] };
 }
 
@@ -64,7 +65,7 @@ export function loadHeadingWith(run: RunResult, faults: readonly string[]): Head
   const start = shortLoadHeading(run);
   const settings = [
     ...start.settings,
-    `hold ${holdOption(run)}`,
+    run.replay?.hasDurations ? `recorded jobs (mean ${formatSettingMs(run.holdMs)})` : `hold ${holdOption(run)}`,
     load.targetHz === null && `think ${formatSettingMs(thinkMs)}`,
     load.shape === 'bursts' && `every ${formatSettingMs(thinkMs)}`,
     `TTL ${formatSettingMs(ttlMs)}`,

@@ -9,6 +9,7 @@ import { keyLimitOf } from '../../measure/metrics/capacity.js';
 import { overloadTexts, clientLimitText } from '../benchmark/diagnosis.js';
 import { thresholdText } from '../benchmark/facts.js';
 import { measuredLocks } from './measured.js';
+import { speedText } from '../../rules/replay-text.js';
 
 function rateText({ load }: RunResult): string {
   return (load.targetHz ?? 0).toLocaleString('en-US');
@@ -26,6 +27,9 @@ export function searchAnswer(sweep: Sweep): readonly string[] {
     const goal = goalText(thresholds);
     if (met !== null) {
       const next = missed === null ? 'Higher rates were not measured.' : missedText(missed);
+      const { replay } = met.run;
+      if (replay !== undefined)
+        return `${strategy} can take ${replay.speed < 1 ? 'only ' : ''}${speedText(replay)} times this traffic: the highest rate that ${goal} is ${rateText(met.run)} requests per second. ${next}`;
       return `${strategy}: the highest rate that ${goal} is ${rateText(met.run)} requests per second. ${next}`;
     }
     const why = undecided?.run.thresholds.find(({ ok }) => !ok)?.why;
@@ -40,7 +44,7 @@ const missedText = (missed: RatedRun): string => `At ${reasonOf(missed)}${client
 
 /** Returns text such as `1,700/s, response.p99 was 12.4ms`. */
 function reasonOf({ run }: RatedRun): string {
-  const rate = `${rateText(run)}/s`;
+  const rate = `${rateText(run)}/s${run.replay ? ` (${speedText(run.replay)} times)` : ''}`;
   const { limitedBy } = run.resources;
   const limit =
     limitedBy === 'generator'

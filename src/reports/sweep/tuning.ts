@@ -1,5 +1,6 @@
 /** The report of a sweep over the settings of a user's lock: one table, and a sentence that says which to ship. */
 import { formatFigure, formatSettingMs, formatPercent } from '../../base/units.js';
+import { isWholeFile } from '../../rules/replay.js';
 import { countOf, inWords } from '../../base/words.js';
 import type { RunResult, Settings } from '../../contract/index.js';
 import { hasFailed } from '../../measure/metrics/assessment.js';
@@ -125,13 +126,16 @@ function answerOf(all: readonly AssessedSetting[]): string {
 /** Says how long to measure the settings whose limit lies within their interval. */
 function closeTexts(all: readonly AssessedSetting[]): readonly string[] {
   const close = all.filter(({ outcome }) => outcome === 'too close');
-  const named = close.slice(0, mostNamed).map(({ settings, closeCalls }) => {
+  const named = close.slice(0, mostNamed).map(({ settings, closeCalls, run }) => {
     const [{ threshold, low, high, neededMs }] = closeCalls.toSorted((a, b) => b.neededMs - a.neededMs);
     const range = [low, high].map((value) => formatFigure(value, threshold.unit)).join(' to ');
+    // In a replay, `--duration` is recorded time.
+    const duration = formatSettingMs(10_000 * Math.ceil((neededMs * (run.replay?.speed ?? 1)) / 10_000));
+    const file = run.replay && isWholeFile(run.replay) ? ' and a recording of that length' : '';
     const advice =
       neededMs > longestAdvisedMs
         ? 'Deciding that would take more than an hour'
-        : `Measure it with --duration ${formatSettingMs(10_000 * Math.ceil(neededMs / 10_000))}`;
+        : `Measure it with --duration ${duration}${file}`;
     return `Too close to tell with ${settingText(settings)}: ${threshold.metric} is ${range} (95 % interval). ${advice}.`;
   });
   const more = close.length - named.length;

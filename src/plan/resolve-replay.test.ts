@@ -1,0 +1,125 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { systemTempFolder } from '../base/temp-folder.js';
+import type { Plan } from '../contract/index.js';
+import { keyLimitHz } from '../measure/metrics/capacity.js';
+import { loadHeading } from '../reports/benchmark/loads.js';
+import { run } from '../reports/benchmark/testing.js';
+import { loadOfResult, reusedLoad, shownLoad } from '../rules/load-options.js';
+import { withRate } from '../rules/replay.js';
+import { roundPlanOf, warmupPlanOf } from '../rules/round-plan.js';
+import { replayedRequests } from '../user-code/traffic/traffic-file.js';
+import { catalogueFor } from './catalogue.js';
+import { describePlan } from './describe.js';
+import type { RawOptions } from './options.js';
+import { resolvePlan } from './resolve.js';
+import { restorePlan, storedOptions } from './stored-plan.js';
+import { unusedOptions } from './unused-options.js';
+
+const folder = mkdtempSync(join(systemTempFolder(), 'lockbench-replay-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function write(name: string, text: string): string {
+  writeFileSync(join(folder, name), text);
+  return join(folder, name);
+}
+
+const burst = write('burst.csv', `time_ms,key,duration_ms\n${'1,a,50\n'.repeat(99)}19500,a,50\n`);
+const withoutJobs = write('keys.csv', 'time_ms,key\n1,a\n2,a\n3,a\n1500,b\n');
+
+async function planOf(options: RawOptions): Promise<Plan> {
+  const raw = { strategy: 'single,single-fair', load: burst, workers: 2, ...options };
+  return resolvePlan(raw, await catalogueFor(raw, true), 1);
+}
+const restored = async (plan: Plan): Promise<Plan> => restorePlan(plan, await catalogueFor(storedOptions(plan)));
+
+it('measures long jobs for the length of the file, at the same time, without a queue from a warm-up', async () => {
+  const plan = await planOf({ threshold: 'wait.p99<1s' });
+  expect(plan).toMatchObject({ load: 'replay', rateHz: 5, durationMs: 20_000, keys: 1, holdMs: 50, warmupMs: 300 });
+  expect(plan.measurements).toMatchObject([{ windowMs: 20_000, windows: 1, queueWarmupMs: 0, isConcurrent: true }]);
+  expect(describePlan(plan).slice(1, 3)).toEqual([
+    'replay of all of burst.csv: 100 requests in 20s (columns time_ms, key, duration_ms)',
+    expect.stringMatching(/1 key, hold 50ms, 5 requests per second on average$/),
+  ]);
+  expect(unusedOptions({ think: 1, duration: '5m' }, plan)).toHaveLength(2);
+});
+
+it('has a client for each request of a burst, even on one key', async () => {
+  // One worker gets 50 requests, and the reserve is a quarter and four standard deviations.
+  expect((await planOf({})).contenders).toBe(Math.ceil(1.25 * 50 + 4 * Math.sqrt(50)));
+  expect((await planOf({ clients: 4 })).contenders).toBe(2);
+});
+
+it('keeps clients for waiting requests until they would have their lock or give up', async () => {
+  const rows = Array.from({ length: 100 }, (_, at) => `${100 * at + 1},a,200\n`).join('');
+  const load = write('queue.csv', `time_ms,key,duration_ms\n${rows}`);
+  const contendersOf = async (wait: string) => (await planOf({ load, wait, workers: 1 })).contenders;
+  const withReserve = (peak: number): number => Math.ceil(1.25 * peak + 4 * Math.sqrt(peak));
+  // Ten requests arrive per second, and each stays for the wait and its job.
+  expect(await contendersOf('3s')).toBe(withReserve(33));
+  // Request n waits 101 n ms at a fair lock, and stays 202 n + 701 ms. At 9,900 ms, those from 31 on are there.
+  expect(await contendersOf('60s')).toBe(withReserve(69));
+});
+
+it('takes the jobs from --hold if the file has none, and the limit of the rate from its hottest key', async () => {
+  const plan = await planOf({ load: withoutJobs, hold: '10ms' });
+  expect([plan.holdMs, plan.keys, keyLimitHz(plan)]).toEqual([10, 2, 1000 / 7.5]);
+  expect(await restored(plan)).toEqual(plan);
+});
+
+it('replays the same part at every rate, also from a stored plan', async () => {
+  const recorded = await planOf({ duration: '10s', clients: 8 });
+  const doubled = await planOf({ duration: '10s', clients: 8, rate: 19.8 });
+  expect(doubled).toMatchObject({ durationMs: 5000, holdMs: 50, replay: { requests: 99, speed: 2 } });
+  expect(unusedOptions({ duration: '10s' }, recorded)).toEqual([]);
+  expect(withRate(recorded, 19.8)).toEqual(doubled);
+  expect(await restored(doubled)).toEqual(doubled);
+});
+
+it('repeats the load of a stored result, and shows a changed file as a difference', async () => {
+  const { replay, rateHz, durationMs } = await planOf({ rate: 10 });
+  const stored = run('single', {
+    replay: replay!,
+    durationMs,
+    load: { shape: 'replay', targetHz: rateHz, achievedHz: 1 },
+  });
+  expect((await planOf(reusedLoad(loadOfResult(stored)))).replay).toEqual(replay);
+  expect(shownLoad({ ...stored, replay: { ...replay!, sha256: 'other' } })).not.toEqual(shownLoad(stored));
+  expect(loadHeading({ ...stored, keys: 2, keyChoice: 'recorded', holdMs: 50 }).settings).toEqual(
+    expect.arrayContaining(['10 requests/s (burst.csv × 2)', '2 keys', 'recorded jobs (mean 50ms)']),
+  );
+});
+
+it('sends no recorded request in the warm-up or in the uncontended phase', async () => {
+  const plan = await planOf({ strategy: 'redlock', zones: '1ms,2ms,3ms' });
+  const [lock] = plan.strategies;
+  const rounds = [warmupPlanOf(plan, lock, 100), roundPlanOf(plan, 'free', lock), roundPlanOf(plan, 'chosen', lock)];
+  expect(rounds.map((round) => replayedRequests(round)?.keys.length)).toEqual([undefined, undefined, 100]);
+  expect(warmupPlanOf(await planOf({}), lock, 100).replay).toBeUndefined();
+});
+
+it('notices that the file of a stored plan has changed, but keeps its rows for a run that has begun', async () => {
+  const load = write('changing.csv', 'time_ms,key\n1,a\n');
+  const plan = await planOf({ load });
+  write('changing.csv', 'time_ms,key\n1,a\n2,b\n');
+  await expect(restored(plan)).rejects.toThrow(/changing.csv has changed/);
+  expect(replayedRequests(plan)?.keys).toHaveLength(1);
+  expect(() => replayedRequests({ replay: { ...plan.replay!, sha256: 'other' } })).toThrow(/has changed/);
+});
+
+it.each([
+  [{ keys: 5 }, /Remove --keys/],
+  [{ 'key-choice': 'zipf' }, /Remove --key-choice/],
+  [{ operations: 5 }, /instead of --operations/],
+  [{ machines: 2 }, /Remove --machines/],
+  [{ hold: '5ms' }, /Remove --hold/],
+  [{ hold: '5ms..9ms' }, /Remove --hold/],
+  [{ rate: '5..50' }, /a ramp would distort/],
+  [{ rate: 0.001 }, /Use a higher --rate/],
+  [{ strategy: 'single', topology: 'sentinel', fault: 'failover' }, /needs a constant load/],
+  [{ strategy: './docs/payments.calls.mjs' }, /application test makes calls/],
+  [{ load: 'replay' }, /needs a file/],
+  [{ load: 'missing.csv' }, /--load missing.csv: the file does not exist/],
+  [{ load: 'randm' }, /Did you mean random/],
+])('refuses %j', (options, message) => expect(planOf(options)).rejects.toThrow(message));

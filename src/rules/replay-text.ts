@@ -1,0 +1,34 @@
+/** Says which requests a run replays, before the run and in its report. */
+import { basename } from 'node:path';
+import { printable } from '../base/terminal-text.js';
+import { formatCount, formatSettingMs } from '../base/units.js';
+import { plural } from '../base/words.js';
+import type { Replay } from '../contract/index.js';
+import { isWholeFile } from './replay.js';
+
+const fileName = ({ file }: Replay): string => printable(basename(file));
+
+/** Formats the multiple of the recorded rate, such as "2.3". */
+export const speedText = ({ speed }: Replay): string => String(Number(speed.toPrecision(3)));
+
+function partName(replay: Replay): string {
+  if (isWholeFile(replay)) return fileName(replay);
+  return `busiest ${replay.lengthMs === 60_000 ? 'minute' : formatSettingMs(replay.lengthMs)} of ${fileName(replay)}`;
+}
+
+/** Names a replay in a heading, such as "busiest minute of requests.csv × 2". */
+export const replayName = (replay: Replay): string =>
+  `${partName(replay)}${replay.speed === 1 ? '' : ` × ${speedText(replay)}`}`;
+
+export function replayLines(replay: Replay | undefined): string[] {
+  if (replay === undefined) return [];
+  const { requests, fileRequests, lengthMs, startsAt, speed, columns, isSpread } = replay;
+  const all = `${formatCount(fileRequests)} ${plural(fileRequests, 'request')}`;
+  const part = isWholeFile(replay)
+    ? `all of ${partName(replay)}: ${all} in ${formatSettingMs(lengthMs)}`
+    : `the ${partName(replay)}, from ${printable(startsAt)}: ${formatCount(requests)} of ${all}`;
+  const pace = speed === 1 ? '' : `, at ${speedText(replay)} times the recorded rate`;
+  const source = columns.length === 0 ? '' : ` (columns ${printable(columns.join(', '))})`;
+  const spread = "the file's times are whole seconds, so the requests of each second are spread evenly over it";
+  return [`replay of ${part}${pace}${source}`, ...(isSpread ? [spread] : [])];
+}

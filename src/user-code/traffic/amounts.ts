@@ -1,0 +1,96 @@
+/** Reads a column of numbers that stand for times, such as `20`, `1,5 s` or `1799138980123`. */
+import { BadCell } from './bad-cell.js';
+
+const units: readonly (readonly [pattern: RegExp, ms: number])[] = [
+  [/^(ns|nanos|nanoseconds?)$/, 1e-6],
+  [/^([uµμ]s|usecs?|micros|microseconds?)$/, 1e-3],
+  [/^(ms|msecs?|millis|milliseconds?)$/, 1],
+  [/^(s|secs?|seconds?)$/, 1000],
+  [/^(min|minutes?)$/, 60_000],
+];
+
+/** Returns the length in ms of a unit such as `ms` or `seconds`. Undefined for any other word. */
+export const unitMsOf = (word: string): number | undefined => units.find(([pattern]) => pattern.test(word))?.[1];
+
+const amountPattern = /^\+?([.,]?\d(?:[\d.,'’\s]*\d)?)(e[+-]?\d+)?\s*([a-zµμ]*)$/i;
+export const isAmount = (text: string): boolean => amountPattern.test(text);
+
+type Mark = '.' | ',';
+const numberPatterns = {
+  '.': /^(?:\d*|[1-9]\d{0,2}(?:[,'’\s]\d{3})+)(?:\.\d+)?$/,
+  ',': /^(?:\d*|[1-9]\d{0,2}(?:[.'’\s]\d{3})+)(?:,\d+)?$/,
+};
+const groupMarks = { '.': /[,'’\s]/g, ',': /[.'’\s]/g };
+
+export interface AmountColumn {
+  readonly texts: readonly string[];
+  /** The unit in ms of the values without one of their own. Undefined if the header names none. */
+  readonly unitMs: number | undefined;
+  /** The header that the message about a missing unit suggests, such as "duration". */
+  readonly role: string;
+  /** True in a file with semicolons, where `1.234` may mean 1234. */
+  readonly mayGroupByPoint: boolean;
+}
+
+/** Takes the decimal mark from the first value that has only one reading. */
+function decimalMarkOf({ texts, mayGroupByPoint }: AmountColumn): Mark {
+  let unclear = -1;
+  for (const [row, text] of texts.entries()) {
+    if (!/[.,]/.test(text)) continue;
+    const digits = amountPattern.exec(text)?.[1] ?? '';
+    const [byPoint, byComma] = [numberPatterns['.'].test(digits), numberPatterns[','].test(digits)];
+    if (byPoint !== byComma) return byPoint ? '.' : ',';
+    const isUnclear = digits.includes(',') || (mayGroupByPoint && digits.includes('.'));
+    if (byPoint && isUnclear && unclear < 0) unclear = row;
+  }
+  if (unclear < 0) return '.';
+  throw new BadCell(
+    unclear,
+    texts[unclear],
+    'is ambiguous: it has either three decimals or a thousands separator. Export the column without separators, or with another number of decimals',
+  );
+}
+
+/** Returns each value in ms. */
+export function amountsMs(column: AmountColumn): Float64Array {
+  const { texts, role } = column;
+  const mark = decimalMarkOf(column);
+  return Float64Array.from(texts, (text, row) => {
+    const [, digits, exponent = '', unit] = amountPattern.exec(text) ?? [];
+    if (digits === undefined || !numberPatterns[mark].test(digits))
+      throw new BadCell(row, text, `is not a ${role}. Expected a number such as 20 or 0${mark}5`);
+    const unitMs = unit === '' ? column.unitMs : unitMsOf(unit.toLowerCase());
+    if (unitMs === undefined && unit !== '') throw new BadCell(row, text, 'has an unknown unit. Use s, ms, us or ns');
+    if (unitMs === undefined)
+      throw new BadCell(
+        row,
+        text,
+        `has no unit, so it could be seconds or milliseconds. Name the column ${role}_s or ${role}_ms in the header`,
+      );
+    const ms = Number(digits.replace(groupMarks[mark], '').replace(',', '.') + exponent) * unitMs;
+    if (!Number.isFinite(ms)) throw new BadCell(row, text, 'is too large');
+    return ms;
+  });
+}
+
+/** The unit in ms of a Unix time from 2001 to 2286, by its number of digits. */
+const unixUnitsMs = new Map([
+  [10, 1000],
+  [13, 1],
+  [16, 1e-3],
+  [19, 1e-6],
+]);
+
+/** Reads a column of times. Only Unix times need no unit, because their size shows it. */
+export function numericTimesMs(column: AmountColumn): Float64Array {
+  const { texts, unitMs } = column;
+  const rounded = texts.findIndex((text) => /^\d[.,]\d{1,8}E\+(09|1\d)$/.test(text));
+  if (rounded >= 0)
+    throw new BadCell(rounded, texts[rounded], 'was rounded by a spreadsheet. Export the column with all its digits');
+  if (unitMs !== undefined || !/\d$/.test(texts[0])) return amountsMs(column);
+  const values = amountsMs({ ...column, unitMs: 1 });
+  const digitsOf = (value: number): number => Math.floor(Math.log10(value)) + 1;
+  const digits = digitsOf(values[0]);
+  const unixMs = values.every((value) => digitsOf(value) === digits) ? unixUnitsMs.get(digits) : undefined;
+  return unixMs === undefined ? amountsMs(column) : values.map((value) => value * unixMs);
+}
