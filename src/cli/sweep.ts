@@ -22,12 +22,22 @@ import { settingsText } from '../measure/sweeps/runs.js';
 import { variableOf } from '../rules/env-values.js';
 import { checkVariablesAreRead } from '../verify/own-lock/unread-variables.js';
 import { replayLines } from '../rules/replay-text.js';
+import { decisiveRoundMs, needsDecisiveRound } from '../measure/sweeps/tuning.js';
 
 export async function prepareSweep(args: Args, options: readonly VariedOption[]): Promise<PreparedCommand> {
   if (args['rate'] === 'max') return prepareRateSearch(args, options);
   const combinations = combinationsOf(options);
-  const planned: PlannedRun[] = [];
-  for (const settings of combinations) planned.push(await createPlan(optionsOfRun(args, settings)));
+  const planAll = async (defaults = {}): Promise<readonly PlannedRun[]> => {
+    const all: PlannedRun[] = [];
+    for (const settings of combinations) all.push(await createPlan(optionsOfRun(args, settings), defaults));
+    return all;
+  };
+  const usual = await planAll();
+  const isShort = needsDecisiveRound(
+    options,
+    usual.map(({ plan }) => plan),
+  );
+  const planned = isShort ? await planAll({ duration: `${decisiveRoundMs}ms` }) : usual;
   const plans = planned.map(({ plan }) => plan);
   const variables = options.flatMap(({ name }) => variableOf(name) ?? []);
   const unread = await checkVariablesAreRead(variables, plans[0].strategies);

@@ -80,6 +80,7 @@ function roomWithLocks(): string {
     join(room, 'account-lock.mjs'),
     textOf('docs/tutorials/account-lock.mjs').replace("'redlock'", "'redlock-v5'"),
   );
+  writeFileSync(join(room, 'requests.csv'), 'time_ms,key,duration_ms\n0,acme,40\n20,acme,40\n');
   writeFileSync(join(room, 'schema.sql'), '');
   return room;
 }

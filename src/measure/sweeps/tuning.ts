@@ -2,6 +2,7 @@
 import {
   exitCodes,
   mostSeriousExitCode,
+  type Plan,
   type RunResult,
   type Settings,
   type VariedOption,
@@ -12,6 +13,7 @@ import { hasFailed } from '../metrics/assessment.js';
 import { isLatency, metricNamed, valueOrReason } from '../metrics/metrics.js';
 import { assessAlone, lacksRecords } from '../metrics/status.js';
 import type { SweepRun } from './runs.js';
+import { batchSize } from './side-by-side.js';
 
 export type SettingOutcome = 'meets' | 'too close' | 'warns' | 'inconclusive' | 'fails' | 'unsafe';
 
@@ -36,6 +38,16 @@ export function isTuning(
 ): boolean {
   const isOneAdapter = locks.length === 1 && locks[0].env !== undefined && locks[0].calls === undefined;
   return isOneAdapter && faults.length === 0 && options.some(({ name }) => variableOf(name) !== null);
+}
+
+/** In the usual 30 s at 100 requests per second, a p99 varies by a factor of two, which leaves most limits undecided. */
+export const decisiveRoundMs = 75_000;
+
+/** Returns true if a longer round helps to decide the thresholds, and all settings share the time that it takes. */
+export function needsDecisiveRound(options: readonly VariedOption[], plans: readonly Plan[]): boolean {
+  const isShort = ({ strategies, faults, thresholds, replay, durationMs }: Plan): boolean =>
+    isTuning(options, strategies, faults) && thresholds.length > 0 && !replay && durationMs < decisiveRoundMs;
+  return plans.length > 1 && plans.every(isShort) && batchSize(plans) === plans.length;
 }
 
 function outcomeOf(run: RunResult, isIncomplete: boolean, closeCalls: readonly CloseCall[]): SettingOutcome {
@@ -91,11 +103,12 @@ export function tuningExitCode(runs: readonly SweepRun[]): number {
 
 /**
  * Returns the setting to simulate next: the best one that has shown no bug. If no setting meets the thresholds, one is
- * still simulated, because the lock may have a bug with all of them. Null if nothing is left to do.
+ * still simulated, because the lock may have a bug with all of them. That is one which may yet meet them. Null if nothing is left to do.
  */
 export function nextToSimulate(runs: readonly SweepRun[]): AssessedSetting | null {
   const all = assessSettings(runs);
   const best = rankedSettings(all).ranked.at(0);
   if (best !== undefined) return isSimulated(best.run) ? null : best;
-  return all.some(({ run }) => isSimulated(run)) ? null : (all.at(0) ?? null);
+  if (all.some(({ run }) => isSimulated(run))) return null;
+  return all.find(({ outcome }) => outcome === 'too close') ?? all.at(0) ?? null;
 }

@@ -13,6 +13,7 @@ import { resolvePlan } from '../../plan/resolve.js';
 import { latency, result, round, run } from '../benchmark/testing.js';
 import table from '../table.js';
 import { sweepPage } from './page.js';
+import { needsDecisiveRound } from '../../measure/sweeps/tuning.js';
 
 const options = { strategy: 'single', keys: 1, hold: '50ms', threshold: 'wait.p99<1s' };
 const usual = resolvePlan(options, await openCatalogue(), 1);
@@ -107,11 +108,27 @@ it('still simulates one setting if none meets the thresholds', async () => {
   expect([searched, words]).toEqual([['2000'], expect.stringContaining('No setting meets wait.p99<1s.')]);
 });
 
+it('simulates a setting that may yet meet the thresholds, rather than one that fails them', async () => {
+  expect((await tune(['2000', '1050'])).searched).toEqual(['1050']);
+});
+
+it('measures longer only if that costs all settings together one round, and there is a limit to decide', () => {
+  const tuned: Plan = { ...usual, strategies: [{ ...usual.strategies[0], env: [] }] };
+  const needs = (plan: Plan, count = 2): boolean =>
+    needsDecisiveRound(
+      [{ name: 'env P99', values: [] }],
+      Array.from({ length: count }, () => plan),
+    );
+  expect(needs(tuned)).toBe(true);
+  const others = [usual, { ...tuned, thresholds: [] }, { ...tuned, durationMs: 90_000 }];
+  expect([...others.map((plan) => needs(plan)), needs(tuned, 13)]).toEqual([false, false, false, false]);
+});
+
 it.each(['950', '1050'])('neither passes nor fails a p99 of %s ms, and says how long to measure', async (value) => {
   const { sweep, words } = await tune(['300', value]);
   expect(sweep.exitCode).toBe(6);
   expect(words).toContain('Only P99=300 clearly meets wait.p99<1s');
   expect(words).toMatch(
-    new RegExp(`Too close to tell with P99=${value}: wait.p99 is .* Measure it with --duration 1[5-9]0s`),
+    new RegExp(`Too close to tell for P99=${value}: wait.p99 is .* Measure it with --duration 1[5-9]0s`),
   );
 });

@@ -11,7 +11,7 @@ import { sentenceOf } from '../../measure/metrics/warnings/sentences.js';
 import type { Sweep } from '../../measure/sweeps/sweep.js';
 import { assessSettings, isSimulated, rankedSettings } from '../../measure/sweeps/tuning.js';
 import type { AssessedSetting, SettingOutcome } from '../../measure/sweeps/tuning.js';
-import { variableOf } from '../../rules/env-values.js';
+import { optionHeading, variableOf } from '../../rules/env-values.js';
 import { briefTroubleOf } from '../benchmark/exit-line.js';
 import { measuredText } from '../benchmark/facts.js';
 import { metricCell, violationsCell } from '../benchmark/main-table.js';
@@ -32,12 +32,10 @@ const outcomeCells: Readonly<Record<SettingOutcome, Cell>> = {
   unsafe: { text: 'FAIL', level: 'violation' },
 };
 
-const titleOf = (option: string): string => variableOf(option) ?? `--${option}`;
-
 /** Returns text such as "DELAY_MS=20 with RETRIES=150". */
 function settingText(settings: Settings): string {
   const parts = Object.entries(settings).map(
-    ([name, value]) => titleOf(name) + (variableOf(name) === null ? ' ' : '=') + value,
+    ([name, value]) => optionHeading(name) + (variableOf(name) === null ? ' ' : '=') + value,
   );
   return parts.length === 1 ? parts[0] : `${parts[0]} with ${inWords(parts.slice(1))}`;
 }
@@ -75,7 +73,7 @@ function tableOf({ options }: Sweep, all: readonly AssessedSetting[], heading: s
   const metrics = [...new Set(['failed', 'wait.mean', 'wait.p99', ...limited])];
   const columnOf = (title: string, cell: (one: AssessedSetting) => Cell): Column => ({ title, cells: all.map(cell) });
   const columns: Column[] = [
-    ...others.map((name) => columnOf(titleOf(name), ({ settings }) => ({ text: settings[name] }))),
+    ...others.map((name) => columnOf(optionHeading(name), ({ settings }) => ({ text: settings[name] }))),
     { ...columnOf('result', ({ outcome }) => outcomeCells[outcome]), isLeftAligned: true },
     ...metrics.map((metric) => columnOf(metric, (one) => cellOf(metric, one))),
     ...(all.some(({ run }) => run.hottestKeys)
@@ -89,7 +87,7 @@ function tableOf({ options }: Sweep, all: readonly AssessedSetting[], heading: s
   return {
     kind: 'table',
     ...(heading !== undefined && { title: heading }),
-    label: titleOf(first),
+    label: optionHeading(first),
     hasValueLabels: true,
     isFinding: true,
     rows: all.map(({ settings }) => ({ label: settings[first] })),
@@ -136,7 +134,7 @@ function closeTexts(all: readonly AssessedSetting[]): readonly string[] {
       neededMs > longestAdvisedMs
         ? 'Deciding that would take more than an hour'
         : `Measure it with --duration ${duration}${file}`;
-    return `Too close to tell with ${settingText(settings)}: ${threshold.metric} is ${range} (95 % interval). ${advice}.`;
+    return `Too close to tell for ${settingText(settings)}: ${threshold.metric} is ${range} (95 % interval). ${advice}.`;
   });
   const more = close.length - named.length;
   return more === 0 ? named : [...named, `${countOf(more, 'more setting')} too close to tell.`];

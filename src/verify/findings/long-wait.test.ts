@@ -25,7 +25,9 @@ const factsOf = ({ followsTtl = true }: Lock) => ({
 /** A holds the lock first. B waits for it, and calls again whenever its call has given up. */
 function historyOf(lock: Lock, testCase: TestCase, facts: Partial<LockProfile> = factsOf(lock)): TestCaseHistory {
   const { givesUpMs, fails = (waitMs, { ttlMs }) => waitMs > ttlMs } = lock;
-  const [holder, waiter = { atMs: 0 }] = testCase.clients;
+  const [holder, ...waiters] = testCase.clients;
+  // Of several waiters, the model runs only the one that arrives first.
+  const [waiter = { atMs: 0 }] = waiters.toSorted((a, b) => a.atMs - b.atMs);
   const enteredMs = Math.max(holder.jobMs, waiter.atMs) + 2;
   const written = new Written(facts, enteredMs + 100);
   written
@@ -70,6 +72,11 @@ describe('a bug that needs a wait longer than the TTL', () => {
       story: { mistake: null },
       explanation: { note: expect.stringMatching(/^It did not happen with --ttl 5s, .* more than 2\.00s\./) },
     });
+  });
+
+  it('is a warning too if another client has the long wait once the first one arrives later', async () => {
+    const { findings } = await traced({ givesUpMs: 2000 }, 5000, planOf('p1@0+1500,p2@100+2500,p2@200+2500'));
+    expect(findings[0].finding.isMistake).toBe(false);
   });
 
   it.each<[string, Lock, number | undefined]>([

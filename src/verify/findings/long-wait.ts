@@ -4,7 +4,7 @@
  */
 import { formatMs, formatSettingMs } from '../../base/units.js';
 import { isBugName } from '../../contract/finding-names.js';
-import type { StrictRules } from '../test-cases/evaluate.js';
+import { evaluate, type StrictRules } from '../test-cases/evaluate.js';
 import type { Job, LockProfile, TestCaseHistory } from '../test-cases/history.js';
 import { jobAfterLongWait, longestWaitMs, waitMsOf, wholeTtlShare } from '../test-cases/long-wait.js';
 import type { TestCase } from '../test-cases/test-case.js';
@@ -66,6 +66,30 @@ function factsAt(ttlMs: number, facts: LockProfile): LockProfile {
   };
 }
 
+/**
+ * Returns true if the violation disappears once no client waits for a whole TTL. A client that arrives later can
+ * overtake another one, which then has the long wait, so each client may need a later arrival in turn.
+ */
+async function passesWithShortWaits(
+  original: TestCase,
+  originalHistory: TestCaseHistory,
+  violation: Violation,
+  { runTestCase, strict }: Replayer,
+): Promise<boolean> {
+  let [testCase, history] = [original, originalHistory];
+  let shown: Violation | undefined = violation;
+  for (let moved = 0; shown !== undefined && moved < original.clients.length; moved += 1) {
+    const job = jobAfterLongWait(history, shown);
+    const index = job === undefined ? -1 : clientIndexOf(testCase, history, job);
+    if (job === undefined || index < 0) return false;
+    testCase = withArrival(testCase, index, job.enteredMs - history.startMs - shortWaitShare * testCase.ttlMs);
+    history = await runTestCase(testCase);
+    if (passesWithout(violation, history, strict)) return true;
+    shown = evaluate(history, strict).violations.find(({ rule }) => rule === violation.rule);
+  }
+  return false;
+}
+
 /** Returns undefined unless a client waited for longer than the TTL, and the test case passes with a shorter wait. */
 export async function provenLongWait(
   testCase: TestCase,
@@ -78,8 +102,7 @@ export async function provenLongWait(
   const index = job === undefined ? -1 : clientIndexOf(testCase, history, job);
   if (job === undefined || index < 0) return undefined;
   const enteredMs = job.enteredMs - history.startMs;
-  const withShortWait = withArrival(testCase, index, enteredMs - shortWaitShare * testCase.ttlMs);
-  if (!passesWithout(violation, await replayer.runTestCase(withShortWait), strict)) return undefined;
+  if (!(await passesWithShortWaits(testCase, history, violation, replayer))) return undefined;
   const waitMs = waitMsOf(job);
   if (userTtlMs <= testCase.ttlMs || !history.facts.followsTtl) return { waitMs };
 
