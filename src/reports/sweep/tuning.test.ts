@@ -13,10 +13,11 @@ import { resolvePlan } from '../../plan/resolve.js';
 import { latency, result, round, run } from '../benchmark/testing.js';
 import table from '../table.js';
 import { sweepPage } from './page.js';
-import { needsDecisiveRound } from '../../measure/sweeps/tuning.js';
+import { needsDecisiveRound, rankedSettings, type AssessedSetting } from '../../measure/sweeps/tuning.js';
 
 const options = { strategy: 'single', keys: 1, hold: '50ms', threshold: 'wait.p99<1s' };
-const usual = resolvePlan(options, await openCatalogue(), 1);
+const catalogue = await openCatalogue();
+const usual = resolvePlan(options, catalogue, 1);
 const flawless: LockTest = {
   ttlMs: 1000,
   findings: [],
@@ -83,6 +84,17 @@ it('simulates and recommends only the best setting', async () => {
   expect(words).toContain(
     '2 of 3 settings meet wait.p99<1s. Of those, P99=300 has the lowest wait.p99 (300ms), and its simulation found no bug.',
   );
+});
+
+it('ranks by the latency that a threshold limits', () => {
+  const [threshold] = resolvePlan({ ...options, threshold: 'wait.p50<1s' }, catalogue, 1).thresholds;
+  const settingOf = (p50: number, p99: number): AssessedSetting => {
+    const measured = run('lock', { waitUs: { ...latency(1, p99, 2 * p99), p50, p99 } });
+    const thresholds = [evaluateThreshold(threshold, measured)];
+    return { settings: {}, run: { ...measured, thresholds }, outcome: 'meets', closeCalls: [] };
+  };
+  const [lowP99, lowP50] = [settingOf(20, 100), settingOf(10, 200)];
+  expect(rankedSettings([lowP99, lowP50])).toEqual({ metric: 'wait.p50', ranked: [lowP50, lowP99] });
 });
 
 it('passes if all settings do', async () => {
