@@ -41,7 +41,7 @@ export function isTuning(
 }
 
 /** In the usual 30 s at 100 requests per second, a p99 varies by a factor of two, which leaves most limits undecided. */
-export const decisiveRoundMs = 75_000;
+export const decisiveRoundMs = 65_000;
 
 /** Returns true if a longer round helps to decide the thresholds, and all settings share the time that it takes. */
 export function needsDecisiveRound(options: readonly VariedOption[], plans: readonly Plan[]): boolean {
