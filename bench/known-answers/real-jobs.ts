@@ -4,6 +4,9 @@ import { failedShare } from '../../src/measure/metrics/failed.js';
 import { lockbench, within, type Part, type Row, type Tolerance } from './part.js';
 
 const [clients, thinkMs, waitMs] = [8, 10, 5000];
+/** A fair lock stays idle for two round trips between two jobs: the next client is woken, and then claims the lock. */
+const fairHandoffMs = 2;
+const releaseMs = 1;
 const [warmupMs, modelMs] = [60_000, 36_000_000];
 
 interface Answer {
@@ -44,8 +47,8 @@ function modelOf(holdMs: number, isFair: boolean): Answer {
       failed += Number(!isGranted);
       totalMs += endMs - sinceMs;
     }
-    if (isGranted) freeMs = endMs + holdMs;
-    Object.assign(client, asking(isGranted ? freeMs : endMs));
+    if (isGranted) freeMs = endMs + holdMs + (isFair ? fairHandoffMs : 0);
+    Object.assign(client, asking(isGranted ? endMs + holdMs + releaseMs : endMs));
   }
 }
 
@@ -73,7 +76,7 @@ export const realJobParts: Readonly<Record<string, Part>> = {
   jobs: {
     title: 'Jobs of real length',
     subject:
-      'Does a comparison with long jobs give the true waits and failures? The expected values come from a discrete-event model of ten hours, in which an ideal lock is polled with the default backoff, or serves its clients in order.',
+      'Does a comparison with long jobs give the true waits and failures? The expected values come from a discrete-event model of ten hours, in which an ideal lock is polled with the default backoff, or serves its clients in order with two round trips for each handoff.',
     method: `Each job length is one run of \`${command}\` with that \`--hold\`: 8 clients on one key, which give up after 5 s.`,
     rows: () => [200, 1000].flatMap(rowsOf),
   },

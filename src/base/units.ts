@@ -67,6 +67,10 @@ export function formatCount(count: Figure): string {
   return count === null || !Number.isFinite(count) ? noFigure : Math.round(count).toLocaleString('en-US');
 }
 
+export function formatBytes(bytes: Figure): string {
+  return withUnit(formatNumber(bytes === null ? null : bytes / 1e6), ' MB');
+}
+
 export function formatFigure(value: Figure, unit: MetricUnit): string {
   switch (unit) {
     case 'us':
@@ -77,6 +81,8 @@ export function formatFigure(value: Figure, unit: MetricUnit): string {
       return formatCount(value);
     case 'ratio':
       return formatPercent(value);
+    case 'bytes':
+      return formatBytes(value);
     case 'number':
       return formatNumber(value);
   }

@@ -31,3 +31,4 @@ export * from './assessment.js';
 export * from './wait-breakdown.js';
 export type * from './adapter-strategy.js';
 export type * from './warnings.js';
+export type * from './soak.js';

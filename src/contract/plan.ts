@@ -304,9 +304,10 @@ export type ThresholdOperator = (typeof thresholdOperators)[number];
  * - hz: per second
  * - count: a number of events
  * - ratio: a share from 0 to 1
+ * - bytes: an amount of memory
  * - number: any other number
  */
-export type MetricUnit = 'us' | 'hz' | 'count' | 'ratio' | 'number';
+export type MetricUnit = 'us' | 'hz' | 'count' | 'ratio' | 'number' | 'bytes';
 
 /** A condition for a measured value, such as `redlock:wait.p99<5ms`. If the condition is not met, the run fails. */
 export interface ThresholdPlan {

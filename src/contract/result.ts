@@ -37,6 +37,7 @@ import type {
 import type { FailoverResult } from './failover.js';
 import type { RunAssessment } from './assessment.js';
 import type { ServerLoad, WaitBreakdown } from './wait-breakdown.js';
+import type { Soak } from './soak.js';
 
 export const resultSchemaVersion = 2;
 
@@ -332,6 +333,8 @@ export interface RunResult extends Hold {
   readonly handoffHz: number | null;
   /** Share of the handoffs that stayed within one worker and did not wait for a server. Missing if there were none. */
   readonly localHandoffShare?: number;
+  /** Missing unless the lock was measured for at least 10 s in one round, at a constant load. */
+  readonly soak?: Soak;
   /**
    * Commands per acquire and release during the measurement, including retries. Null if they were not counted, for
    * example because the lock has its own connections.

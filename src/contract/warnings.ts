@@ -10,6 +10,8 @@ export interface WarningValues {
   'requests-failed': { readonly share: number | null };
   'uncontended-failed': { readonly share: number };
   starved: { readonly starved: number; readonly clients: number; readonly isPerRound: boolean };
+  'cpu-growing': { readonly factor: number };
+  'heap-growing': { readonly bytes: number };
   'waits-understated': NoValues;
   'code-threw': { readonly count: number; readonly errors: readonly string[]; readonly places: readonly string[] };
 

@@ -13,6 +13,7 @@ import { nearest } from '../user-code/plugins.js';
 import { parseLimit } from '../rules/limits.js';
 import { metricNamed, metrics, type Metric } from '../measure/metrics/metrics.js';
 import type { Problems } from './problems.js';
+import { isSoak } from '../rules/soak.js';
 
 export interface MeasuredPlan {
   readonly strategies: readonly Pick<StrategyPlan, 'label' | 'topology' | 'calls'>[];
@@ -172,8 +173,23 @@ function parseThreshold(text: string): ThresholdText | null {
   };
 }
 
-/** Throws if a threshold is about the uncontended load, and the plan has none. */
-export function refuseMissingLoad({ thresholds, measurements }: Plan): void {
+/** Throws if a threshold is about a load that the plan does not measure. */
+export function refuseMissingLoad(plan: Plan): void {
+  refuseMissingUncontended(plan);
+  refuseMissingSoak(plan);
+}
+
+function refuseMissingSoak(plan: Plan): void {
+  const threshold = plan.thresholds.find(({ metric }) => metric.endsWith('.growth'));
+  if (threshold === undefined || plan.measurements.some(({ name, windowMs }) => isSoak(plan, name, windowMs))) return;
+  throw new LockbenchError(
+    'BAD_PLAN',
+    `cannot use ${option} ${threshold.text}, because this run is no soak test`,
+    'Measure one lock at a constant load, with a --duration of at least 10s, and without a fault, a ramp, a replay or --operations.',
+  );
+}
+
+function refuseMissingUncontended({ thresholds, measurements }: Plan): void {
   const threshold = thresholds.find(({ metric }) => metricNamed(metric)?.isUncontended);
   if (threshold === undefined || measurements.some(({ name }) => name === 'free')) return;
   throw new LockbenchError(

@@ -17,6 +17,8 @@ export function parseLimit(text: string, unit: MetricUnit): Limit {
       return plain(text.replace(/ ?\/s$/, '')) ?? { expected: 'a number per second such as 1000 or 1000/s' };
     case 'number':
       return plain(text) ?? { expected: 'a number such as 10 or 2.5' };
+    case 'bytes':
+      return bytes(text) ?? { expected: 'a size such as 50MB' };
     case 'ratio':
       return ratio(text) ?? { expected: 'a value from 0 to 1, such as 0.9 or 90%,' };
   }
@@ -24,6 +26,11 @@ export function parseLimit(text: string, unit: MetricUnit): Limit {
 
 function plain(text: string): Limit | null {
   return /^\d+(\.\d+)?$/.test(text) ? { value: Number(text) } : null;
+}
+
+function bytes(text: string): Limit | null {
+  const [, digits, prefix] = /^(\d+(?:\.\d+)?) ?([kmg])b$/.exec(text.toLowerCase()) ?? [];
+  return digits === undefined ? null : { value: Number(digits) * 1000 ** (1 + 'kmg'.indexOf(prefix)) };
 }
 
 function ratio(text: string): Limit | null {

@@ -16,6 +16,7 @@ import {
   type MetricUnit,
   type RepeatResult,
   type RunResult,
+  type WhyNoCpuGrowth,
 } from '../../contract/index.js';
 import { median } from '../../base/statistics.js';
 import { formatCount } from '../../base/units.js';
@@ -32,6 +33,7 @@ import { costLabels, growthLabels } from '../../rules/cost-labels.js';
 import { subjectOf } from '../../rules/subject.js';
 import { timeStatistics } from '../../contract/latency.js';
 import { sum } from '../../base/sum.js';
+import { heapGrowthOf } from '../../rules/soak.js';
 
 export interface Metric {
   /** Name for the option `--threshold`. */
@@ -92,6 +94,13 @@ const nobodyGotIt = 'no client acquired the lock';
 const tooShortForStarvation =
   'a client never acquired the lock, but the run is too short to tell starvation from bad luck. Increase --duration';
 const unknownCause = 'the lock threw errors, and an error does not say why an attempt failed. Use the metric errors';
+
+const noSoak = 'this metric needs a lock that runs in the workers, and one round of at least 10s at a constant load';
+const noCpuGrowth: Readonly<Record<WhyNoCpuGrowth, string>> = {
+  'no-cpu-times': 'only Linux reports the CPU time of a thread',
+  'few-acquires': 'a tenth of the run had too few acquires for their CPU time. Use a longer --duration',
+  backlog: 'the backlog kept growing, so the load was not constant. Use a lower --rate',
+};
 
 /** These metrics describe requests for a lock that lockbench makes itself. */
 const onlyForLocks = /^(handoffs|jain|starved|unknown|refused|acquire|release|extend)\b/;
@@ -180,6 +189,21 @@ const allMetrics: readonly Metric[] = [
     unit: 'us',
     field: 'outageUs',
     of: (run) => Math.round(1000 * (longestOutage(run)?.ms ?? 0)),
+  },
+  {
+    name: 'cpu.growth',
+    help: "soak test: how many times as much of the workers' CPU time an acquire takes at the end as at the start",
+    unit: 'number',
+    field: null,
+    of: ({ soak }) =>
+      soak === undefined ? noSoak : typeof soak.cpu === 'string' ? noCpuGrowth[soak.cpu] : soak.cpu.factor,
+  },
+  {
+    name: 'heap.growth',
+    help: 'soak test: the largest growth of the heap of one worker, between full garbage collections',
+    unit: 'bytes',
+    field: null,
+    of: ({ soak }) => (soak === undefined ? noSoak : heapGrowthOf(soak)),
   },
   {
     name: 'overruns',

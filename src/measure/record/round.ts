@@ -21,6 +21,7 @@ import {
   type Resources,
   type SeriesPoint,
   type ServerLoad,
+  type Soak,
   type TimeBlock,
   type WaitBreakdown,
 } from '../../contract/index.js';
@@ -96,11 +97,32 @@ export interface Round {
   readonly series: readonly SeriesPoint[];
   /** Timeline of the measurement, such as its start time and outages. Missing if the measurement never began. */
   readonly course?: Course;
+  /** Missing in stored rounds that did not record it. */
+  readonly seconds?: readonly WorkerSecond[];
+  readonly soak?: Soak;
   readonly afterFault?: NonNullable<NonNullable<RunResult['zones']>['afterFault']>;
   readonly failover?: FailoverResult;
   readonly incidents: readonly string[];
   readonly clientOptions: Readonly<Record<string, unknown>>;
   readonly interrupted: boolean;
+}
+
+/** What the workers did in one second of the measurement. Each array has one item for each worker. */
+export interface WorkerSecond {
+  /** The end of the second, in ms since the start of the measurement. */
+  readonly tMs: number;
+  /** Its length. The first and the last one can be shorter than a second. */
+  readonly ms: number;
+  readonly grants: number;
+  /** Number of requests that were waiting at its end. */
+  readonly waiting: number;
+  /** The time for which the event loop of the busiest worker was busy. */
+  readonly busyMs: number;
+  /** 0 if the system does not report the CPU time of a thread. */
+  readonly cpuUs: readonly number[];
+  /** See `liveIndex`. */
+  readonly heapBytes: readonly number[];
+  readonly keptBytes: readonly number[];
 }
 
 /** The workers' live counters of the same names, combined. See `liveIndex`. */

@@ -107,6 +107,11 @@ export const liveIndex = {
   /** Indexes of the total and the longest wait in ns of the `carriedOver` requests. Unfinished ones last until `--wait`. */
   carriedOverNs: 14,
   longestCarriedOverNs: 15,
+  /** Indexes of the worker's total CPU time and of its heap, including garbage. Both are updated with `busyMs`. */
+  cpuNs: 16,
+  heapBytes: 17,
+  /** Index of the size of the heap after the latest full garbage collection. 0 unless the round is a soak test. */
+  keptBytes: 18,
 } as const;
 const liveLength = Object.keys(liveIndex).length;
 

@@ -34,6 +34,8 @@ import { subjectOf } from '../../rules/subject.js';
 import { Overtaking } from './fairness.js';
 import { LosingStreaks } from './losing-streaks.js';
 import { sum } from '../../base/sum.js';
+import { isSoak } from '../../rules/soak.js';
+import { soakOf } from './soak.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
@@ -78,6 +80,7 @@ export function collect(finished: MeasuredRound, afterRun: ServersAfterRun): Col
     ...rateFiguresOf(finished, scanned, read),
     ...clientFiguresOf(finished, columns, scanned),
     ...serverFiguresOf(finished, columns, stored.history.counters.grants),
+    ...soakFiguresOf(finished, columns),
     errors: mergeErrors(reports),
     nodeFailures,
     ...otherFields,
@@ -290,6 +293,15 @@ function serverFiguresOf({ spec, shared, measured }: MeasuredRound, columns: Col
     resources: resourcesUsed({ ...measured, windowMs, grants: liveTotal(columns, 'grantsInWindow') }),
     serverLoad: { cpuRatio: busiestServerShare(measured, windowMs), peakConnections: measured.peakConnections ?? null },
   } satisfies Partial<Round>;
+}
+
+function soakFiguresOf({ spec, seconds = [], clientOptions }: MeasuredRound, columns: Columns): Pick<Round, 'soak'> {
+  const { plan, phase, shape } = spec;
+  // The costs of a lock that runs in another program are not those of the worker.
+  if (!isSoak(plan, phase, plan.durationMs) || 'processRoundTripUs' in clientOptions) return {};
+  const finalBytes = columns.map(({ live }) => live[liveIndex.keptBytes]);
+  const soak = soakOf(seconds, finalBytes, shape.open);
+  return soak === undefined ? {} : { soak };
 }
 
 function measuredTrafficOf(reports: readonly WorkerReport[], keys: number): Pick<Round, 'measuredTraffic'> {

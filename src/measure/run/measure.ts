@@ -56,7 +56,10 @@ export interface Measured {
   readonly failover?: FailoverRecords;
 }
 
-export interface MeasuredRound extends Pick<Round, 'incidents' | 'clientOptions' | 'series' | 'course' | 'afterFault'> {
+export interface MeasuredRound extends Pick<
+  Round,
+  'incidents' | 'clientOptions' | 'series' | 'course' | 'afterFault' | 'seconds'
+> {
   readonly spec: RoundSpec;
   readonly shared: SharedBuffers;
   readonly measured: Measured;

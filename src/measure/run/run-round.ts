@@ -89,11 +89,12 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
     const ramps = spec.plan.rampToHz === undefined ? null : await import('./live/ramp-limits.js');
     const ramp = ramps && new ramps.RampLimits(spec.plan, spec.strategy);
     await schedule.prepare();
+    const watcher = new Watcher(shared, spec, ramp);
     const { series, course, afterFault, ...measured } = await measure({
       spec,
       shared,
       workerPool,
-      watcher: new Watcher(shared, spec, ramp),
+      watcher,
       schedule,
       failover,
     });
@@ -118,6 +119,7 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
       errorTable,
       clientOptions,
       ...(afterFault && { afterFault }),
+      seconds: watcher.seconds,
       series: withRequests(series, logs, slotMsOf(plan)),
       ...(course && { course: { ...course, limits: ramp?.finalLimits(series, logs) ?? [] } }),
     };

@@ -42,6 +42,7 @@ import { backendsOfApp } from '../../rules/subject.js';
 import { persistenceFor } from '../../backends/open-servers.js';
 import { roundPlanOf } from '../../rules/round-plan.js';
 import { sum } from '../../base/sum.js';
+import { worstSoak } from './soak.js';
 
 /** Combines all rounds of one lock into its result. The caller evaluates the thresholds afterwards. */
 export function summarise(
@@ -138,6 +139,7 @@ export function summarise(
       rounds.map(({ round }) => round),
     ),
     ...localHandoffsOf(rounds.map(({ round }) => round)),
+    ...worstSoak(timed),
     ...account,
     ...waits,
     ...hottestKeysOf(

@@ -1,3 +1,4 @@
+import { getHeapStatistics } from 'node:v8';
 import type { Cancel, LoadShape } from '../../contract/index.js';
 import { CancelSource } from '../../base/cancel.js';
 import { backgroundDelay, nowMs, nowNs, sleepAbout } from '../../base/clock.js';
@@ -26,6 +27,10 @@ import { watchThread, type ThreadUsage } from './watch.js';
 import { countRoundTrips } from './count-round-trips.js';
 import { sampleTraffic, type TrafficSample } from '../record/traffic.js';
 import { probeOwnKeys } from './own-key-probe.js';
+import { watchKeptHeap } from './kept-heap.js';
+import { sum } from '../../base/sum.js';
+import { threadTimes } from '../../base/thread-times.js';
+import { isSoak } from '../../rules/soak.js';
 
 /**
  * After the end of the run, calls to the lock strategy have this much time to return. After that, they are reported as
@@ -146,6 +151,9 @@ export class WorkerRound {
     );
     this.#context = context;
     if (shape.open) this.#pacer = await Pacer.open(plan.contenders, this.#ending, (error) => this.#lost(error));
+    const endHeapWatch = isSoak(plan, task.measurement, plan.durationMs)
+      ? watchKeptHeap((bytes) => (context.columns.live[liveIndex.keptBytes] = bytes))
+      : null;
     port.send({ kind: 'ready', clientOptions: connection.clientOptions });
     await new Promise<void>((resolve) => this.#started.onCancel(resolve));
 
@@ -164,6 +172,7 @@ export class WorkerRound {
     context.resource.close();
     await this.#pacer?.close();
     const end = await context.writer.close();
+    endHeapWatch?.(sum(end.kept, ({ length }) => length));
     port.send({
       kind: 'done',
       report: { ...report, ...counted, ...end, ...this.#saveTrace(end) },
@@ -217,7 +226,9 @@ export class WorkerRound {
     const onBusy = (busyMs: number): void => {
       const { live } = context.columns;
       live[liveIndex.busyMs] = busyMs;
-      live[liveIndex.failedCommands] = this.#takeUsage!().nodeFailures.reduce((sum, { count }) => sum + count, 0);
+      live[liveIndex.cpuNs] = threadTimes()?.cpuNs ?? 0;
+      live[liveIndex.heapBytes] = getHeapStatistics().used_heap_size;
+      live[liveIndex.failedCommands] = sum(this.#takeUsage!().nodeFailures, ({ count }) => count);
     };
     const onEdge = (): void => this.#sampleTraffic();
     this.#takeThreadUsage = watchThread(context.control.window, this.#pacer?.threadId ?? null, onBusy, onEdge);

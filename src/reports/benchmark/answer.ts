@@ -34,6 +34,7 @@ import { violationAnswer } from './violations.js';
 import { waitNotes } from './waits.js';
 import { shareZones, zoneSettingTexts } from './zones.js';
 import { assumedLeaseAnswer, outlastedAnswer } from './long-jobs.js';
+import { soakAnswer, soakNotes } from './soak.js';
 
 /**
  * In the answer, a violation comes first, and then a run that cannot be trusted. It is empty if nothing went wrong.
@@ -48,6 +49,7 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
     ...failureAnswer(broken.filter((run) => !runsWithoutLock(run))),
     ...failureAnswer(sound.filter((run) => !isOnlyTooSlow(run))),
     ...partialAnswer(result),
+    ...runs.flatMap(soakAnswer),
     ...outlastedAnswer(runs),
     ...loadAnswer(runs),
     ...runs.flatMap(ungrantedAnswer),
@@ -66,6 +68,7 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
     ...noted('always', [...speed.conclusions, ...speed.caveats]),
     ...tableNotes(runs),
     ...noted('always', [
+      ...runs.flatMap(soakNotes),
       ...new Set(
         runs
           .filter((run) => bugsOf(run).length > 0)

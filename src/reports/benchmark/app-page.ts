@@ -46,6 +46,7 @@ import { uncheckedDataTexts } from './exit-line.js';
 import { withFullStop } from '../../base/command-line.js';
 import type { OverviewParts } from './load-test-verdict.js';
 import { headingText } from './loads.js';
+import { soakAnswer, soakNotes, soakTrends } from './soak.js';
 
 const suiteTexts: SuiteTexts = {
   summary: (run) => `${formatNumber(throughputOf(run))} calls per second, p99 ${formatUs(run.waitUs.p99)}`,
@@ -69,6 +70,7 @@ function pageOfSeveral(result: Result, logLines?: LogLines): PageContent {
       ...laterBlocks(result, appReport.findings(result)),
     ],
     ...rampTrends(runs, appSubject),
+    ...soakTrends(runs),
   };
 }
 
@@ -87,6 +89,7 @@ function pageOfOne(result: Result, logLines?: LogLines): PageContent {
     ],
     overTime: [...(common.overTime ?? []), ...runs.flatMap(timelinesOfCalls)],
     ...rampTrends(runs.flatMap(rampLines), appSubject),
+    ...soakTrends(runs),
   };
 }
 
@@ -147,7 +150,8 @@ function callsTexts(run: RunResult): readonly string[] {
   const missed = missedFaults(run.faults).map((reason) => `${run.strategy}: ${sentence(reason)}.`);
   const latency = appLatencyText(run);
   return [
-    ...callsAnswer(run, [...missed, ...thresholdAnswer([run])]),
+    ...callsAnswer(run, [...missed, ...soakAnswer(run), ...thresholdAnswer([run])]),
+    ...soakNotes(run),
     ...understatedAnswer([run]),
     ...waitNotes([run], []).map(({ text }) => text),
     ...(latency ? [`Each round trip includes the added ${latency}.`] : []),

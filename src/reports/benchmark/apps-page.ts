@@ -16,6 +16,7 @@ import { diagnosisOf } from './diagnosis.js';
 import { mainTable } from './main-table.js';
 import { bugAnswer } from './simulated.js';
 import { understatedAnswer } from './starvation.js';
+import { soakAnswer } from './soak.js';
 
 /** Says what went wrong, the files with a bug first. */
 export function appsProblems(result: Result): readonly string[] {
@@ -28,6 +29,7 @@ export function appsProblems(result: Result): readonly string[] {
   return [
     ...runs.filter(hasFailed).flatMap(ofRun),
     ...partialAnswer(result),
+    ...runs.flatMap(soakAnswer),
     ...thresholdAnswer(runs),
     ...runs.filter((run) => !hasFailed(run)).flatMap(ofRun),
     ...runs.filter(({ load }) => load.targetHz !== null).flatMap(diagnosisOf),

@@ -33,6 +33,7 @@ import { warningsOf } from './warnings.js';
 import { ratioTables } from './compared.js';
 import { flawsOf } from './flaws.js';
 import { waitBarsOf } from './wait-comparison.js';
+import { soakTrends } from './soak.js';
 
 export const lockReport: SubjectReport = {
   page: (result, logLines) => ({
@@ -42,6 +43,7 @@ export const lockReport: SubjectReport = {
     flaws: flawsOf(result.runs),
     ...waitBarsOf(result.runs),
     ...rampTrends(result.runs, lockSubject),
+    ...soakTrends(result.runs),
     shares: result.runs.flatMap(clientSharesOf),
   }),
   overview: lockOverview,

@@ -1,6 +1,6 @@
 /** The one table that turns the code of a warning into a sentence. */
 import { sum } from '../../../base/sum.js';
-import { formatMs, formatNumber, formatPercent, formatSettingMs, formatUs } from '../../../base/units.js';
+import { formatBytes, formatMs, formatNumber, formatPercent, formatSettingMs, formatUs } from '../../../base/units.js';
 import { countOf, inWords, plural, rangeText } from '../../../base/words.js';
 import type { Warning, WarningCode, WarningValues } from '../../../contract/index.js';
 
@@ -102,6 +102,17 @@ export const wordings: { readonly [Code in WarningCode]: Wording<WarningValues[C
     meaning: 'at least 1 % of the jobs outlasted their lease, and no fault caused that',
     brief: 'jobs outlasted their lease',
     text: (all) => `${range(all, 'share', formatPercent)} of jobs outlasted their lease`,
+  },
+  'cpu-growing': {
+    meaning: 'at a constant load, the CPU time per acquire kept rising, to at least twice its first value',
+    brief: 'the CPU time kept growing',
+    text: (all) =>
+      `the CPU cost grew ${range(all, 'factor', (factor) => formatNumber(factor, 2))} times during the run`,
+  },
+  'heap-growing': {
+    meaning: 'at a constant load, the heap of a worker kept growing, by at least 50 MB',
+    brief: 'the heap kept growing',
+    text: (all) => `the heap of a worker grew by ${range(all, 'bytes', formatBytes)} during the run`,
   },
   'requests-failed': {
     meaning: 'at least 1 % of the requests failed',

@@ -6,6 +6,7 @@ import { subjectOf } from '../../../rules/subject.js';
 import { exportedAssessment } from '../exported.js';
 import { failedShare } from '../failed.js';
 import { hasUnderstatedWaits } from '../open-requests.js';
+import { heapGrowthOf, notableGrowth } from '../../../rules/soak.js';
 
 /** From this share, failed requests or late jobs are worth a warning. */
 export const notableShare = 0.01;
@@ -18,6 +19,8 @@ export const thresholdsOfWarnings: Partial<Record<WarningCode, { readonly metric
   'requests-failed': { metric: 'failed', text: 'failed<1%' },
   'uncontended-failed': { metric: 'uncontended.failed', text: 'uncontended.failed<1%' },
   starved: { metric: 'starved', text: 'starved==0' },
+  'cpu-growing': { metric: 'cpu.growth', text: 'cpu.growth<2' },
+  'heap-growing': { metric: 'heap.growth', text: 'heap.growth<50MB' },
 };
 
 /** Returns whether this is the control run, `--strategy none`, in which the checks should find violations. */
@@ -63,6 +66,18 @@ export function starvationWarnings(run: RunResult): Warning[] {
   return starved === 0 ? [] : [{ code: 'starved', lock, values: { starved, clients, isPerRound } }];
 }
 
+export function growthWarnings({ strategy: lock, soak }: RunResult): Warning[] {
+  if (soak === undefined) return [];
+  const { cpu, heap } = soak;
+  const bytes = heapGrowthOf(soak);
+  const found: Warning[] = [];
+  if (typeof cpu !== 'string' && cpu.keepsRising && cpu.factor >= notableGrowth.cpuFactor)
+    found.push({ code: 'cpu-growing', lock, values: { factor: cpu.factor } });
+  if (heap.keepsRising && bytes >= notableGrowth.heapBytes)
+    found.push({ code: 'heap-growing', lock, values: { bytes } });
+  return found;
+}
+
 export function thrownByLock(run: RunResult): readonly ErrorKind[] {
   if (!subjectOf(run).recordsHolders) return [];
   return run.errorTable.kinds.filter(({ source, during }) => source === 'thrown' && during !== 'job');
@@ -88,6 +103,7 @@ export function troublesOf(run: RunResult): readonly Warning[] {
   if (exportedAssessment(run).neverRecovered) found.push({ code: 'not-recovered', lock, values: {} });
   if ((run.faults.length === 0 || run.overrunJobs !== undefined) && outlastsLease(run))
     found.push({ code: 'lease-outlasted', lock, values: { share: outlastedShare(run) } });
+  found.push(...growthWarnings(run));
   if ((failed ?? 0) >= notableShare) found.push({ code: 'requests-failed', lock, values: { share: failed } });
   if (uncontendedFailed >= notableShare)
     found.push({ code: 'uncontended-failed', lock, values: { share: uncontendedFailed } });

@@ -22,8 +22,14 @@ it('fills every column of seconds.csv from its own source', async () => {
     responses: 0,
     response: emptyHistogram(),
     busyMs: [],
+    cpuNs: [1e6, 2e6, 0],
+    heapBytes: [99, 99, 0],
+    keptBytes: [],
+    waiting: 0,
   };
-  const to = { atMs: 2004, grants: 105, failed: 206, errors: 307, responses: 1000, response, busyMs: [] };
+  // The counters of the third worker arrive for the first time.
+  const usage = { cpuNs: [4e6, 7e6, 500e6], heapBytes: [11, 33, 22] };
+  const to = { ...from, ...usage, atMs: 2004, grants: 105, failed: 206, errors: 307, responses: 1000, response };
   writeSecond(folder, spec, from, to, new Date(0));
   const [names, values] = readFileSync(join(folder, 'seconds.csv'), 'utf8')
     .split(/\r?\n/)
@@ -39,6 +45,8 @@ it('fills every column of seconds.csv from its own source', async () => {
     grants: '5',
     failed: '6',
     errors: '7',
+    workerCpuUs: '8000',
+    workerHeapBytes: '33',
   });
   // The histogram rounds down to its buckets, so this compares steps of 10 ms.
   expect([p50Us, p90Us, p99Us, maxUs].map((us) => Math.round(Number(us) / 10_000))).toEqual([50, 90, 99, 100]);

@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { csvLine } from '../../../base/csv.js';
 import { wantedHz } from '../../../rules/ramp.js';
 import type { RoundSpec } from '../round-spec.js';
-import { quantileUs, type Snapshot } from './snapshot.js';
+import { quantileUs, workerSecondOf, type Snapshot } from './snapshot.js';
+import { sum } from '../../../base/sum.js';
 
 /**
  * Appends the statistics for the time between two snapshots of the counters.
@@ -29,6 +30,8 @@ export function writeSecond(folder: string, spec: RoundSpec, from: Snapshot, to:
     p90Us: quantileUs(from, to, 0.9),
     p99Us: quantileUs(from, to, 0.99),
     maxUs: quantileUs(from, to, 1),
+    workerCpuUs: sum(workerSecondOf(from, to).cpuUs) || null,
+    workerHeapBytes: Math.max(...to.heapBytes) || null,
   };
   const csv = join(folder, 'seconds.csv');
   try {

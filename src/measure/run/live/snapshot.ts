@@ -3,6 +3,7 @@ import { sumCounters } from '../../record/counters.js';
 import { addHistogram, bucketCount, emptyHistogram, lowestInBucket, samplesFor } from '../../record/histogram.js';
 import { liveIndex, type WorkerColumns } from '../../record/shared.js';
 import { sum } from '../../../base/sum.js';
+import type { WorkerSecond } from '../../record/round.js';
 
 export interface Snapshot {
   /** Time since the start of the measurement. */
@@ -17,6 +18,12 @@ export interface Snapshot {
   readonly response: Float64Array;
   /** For each worker: the total time for which its event loop was busy. */
   readonly busyMs: readonly number[];
+  /** For each worker: the live counters of the same names. */
+  readonly cpuNs: readonly number[];
+  readonly heapBytes: readonly number[];
+  readonly keptBytes: readonly number[];
+  /** Number of requests that are waiting for the lock. */
+  readonly waiting: number;
 }
 
 export function liveTotal(workers: readonly WorkerColumns[], index: number): number {
@@ -34,6 +41,7 @@ export function takeSnapshot(workers: readonly WorkerColumns[], atMs: number): S
   let responses = 0;
   for (let bucket = 0; bucket < bucketCount; bucket += 1) responses += response[bucket];
   const { errors, releaseErrors } = sumCounters(workers.map(({ all }) => all));
+  const ofEach = (index: number): readonly number[] => workers.map(({ live }) => live[index]);
   return {
     atMs,
     grants: liveTotal(workers, liveIndex.grantsInWindow),
@@ -41,7 +49,27 @@ export function takeSnapshot(workers: readonly WorkerColumns[], atMs: number): S
     errors: liveTotal(workers, liveIndex.failedCommands) + errors + releaseErrors,
     responses,
     response,
-    busyMs: workers.map(({ live }) => live[liveIndex.busyMs]),
+    busyMs: ofEach(liveIndex.busyMs),
+    cpuNs: ofEach(liveIndex.cpuNs),
+    heapBytes: ofEach(liveIndex.heapBytes),
+    keptBytes: ofEach(liveIndex.keptBytes),
+    waiting: liveTotal(workers, liveIndex.pending) + liveTotal(workers, liveIndex.pendingFromWarmup),
+  };
+}
+
+export function workerSecondOf(from: Snapshot, to: Snapshot): WorkerSecond {
+  // A counter of 0 has not arrived from its worker yet.
+  const added = (name: 'cpuNs' | 'busyMs'): readonly number[] =>
+    to[name].map((value, worker) => (from[name][worker] === 0 ? 0 : value - from[name][worker]));
+  return {
+    tMs: Math.round(to.atMs),
+    ms: Math.round(to.atMs - from.atMs),
+    grants: to.grants - from.grants,
+    waiting: to.waiting,
+    busyMs: Math.round(Math.max(...added('busyMs'))),
+    cpuUs: added('cpuNs').map((ns) => Math.round(ns / 1000)),
+    heapBytes: to.heapBytes,
+    keptBytes: to.keptBytes,
   };
 }
 

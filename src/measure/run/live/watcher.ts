@@ -22,7 +22,16 @@ import { limitBetween, sampleUsage, type UsageSample } from '../usage.js';
 import { OutageWatch } from './outages.js';
 import type { RampLimits } from './ramp-limits.js';
 import { writeSecond } from './seconds-files.js';
-import { failedTotal, liveTotal, quantileUs, rateHzOf, takeSnapshot, type Snapshot } from './snapshot.js';
+import {
+  failedTotal,
+  liveTotal,
+  quantileUs,
+  rateHzOf,
+  takeSnapshot,
+  workerSecondOf,
+  type Snapshot,
+} from './snapshot.js';
+import type { WorkerSecond } from '../../record/round.js';
 
 const leastIntervalMs = 250;
 /** The progress display calculates latencies and errors from about this many recent seconds. */
@@ -51,6 +60,7 @@ export class Watcher {
   readonly #intervalMs: number;
   readonly #outages: OutageWatch;
   readonly #recentHz: number[] = [];
+  readonly seconds: WorkerSecond[] = [];
   #open: Open | null = null;
 
   constructor(
@@ -146,6 +156,7 @@ export class Watcher {
     const last = seconds.at(-1)!;
     const atMs = (nowNs() - this.#control.window[windowIndex.openNs]) / 1e6;
     if (spec.secondsFolder !== null) writeSecond(spec.secondsFolder, spec, last, now, wallClockIn(now.atMs - atMs));
+    this.seconds.push(workerSecondOf(last, now));
     if (this.#recentHz.push(rateHzOf(last, now)) > curveSeconds) this.#recentHz.shift();
     if (seconds.push(now) > recentSeconds) seconds.shift();
   }

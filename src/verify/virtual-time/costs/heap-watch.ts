@@ -2,19 +2,17 @@
 import type { HeapProfiler, Session } from 'node:inspector';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { getHeapCodeStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { getHeapCodeStatistics, getHeapStatistics } from 'node:v8';
+import { collectGarbage } from '../../../base/collect-garbage.js';
 import type { GrowthCause } from '../../../contract/growth.js';
 
 const ownFolder = new URL('../../../../', import.meta.url).href;
 /** One sample for this many bytes. A leak of 3 MB then has about 200 samples. */
 const samplingInterval = 16_384;
-let collect: (() => void) | undefined;
 
 /** Returns the size of the heap after a collection, without the code that V8 compiles and drops at any time. */
 export function heapBytes(): number {
-  if (collect === undefined) setFlagsFromString('--expose-gc');
-  (collect ??= runInNewContext('gc') as () => void)();
+  collectGarbage();
   const usedBytes = getHeapStatistics().used_heap_size;
   const code = getHeapCodeStatistics();
   return usedBytes - code.code_and_metadata_size - code.bytecode_and_metadata_size;
