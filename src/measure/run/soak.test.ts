@@ -33,6 +33,10 @@ describe('the CPU time', () => {
     });
   });
 
+  it('does not let a slow start hide the growth', () => {
+    expect(cpuOf((at) => costing(at < 10 ? 500 : 50 + at))).toMatchObject({ fromUs: 74.5, toUs: 134.5 });
+  });
+
   it('grows if busy workers achieve fewer acquires', () => {
     expect(cpuOf((at) => ({ grants: at < 10 ? 1000 : 250 })).factor).toBe(4);
   });

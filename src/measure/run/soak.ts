@@ -38,6 +38,9 @@ function beforeBacklog(seconds: Seconds): Seconds {
   return hasGrown ? beforeBacklog(seconds.slice(0, -fifth)) : seconds;
 }
 
+/** On a busy machine, V8 can still be optimising in the first tenth, whose high cost would hide the growth. */
+const startOf = ([firstTenth, firstThird]: readonly number[]): number => Math.min(firstTenth, firstThird);
+
 function cpuGrowthOf(all: Seconds, isOpenLoop: boolean): CpuGrowth | WhyNoCpuGrowth {
   if (cpuUsOf(all) === 0) return 'no-cpu-times';
   const seconds = isOpenLoop ? beforeBacklog(all) : all;
@@ -53,12 +56,12 @@ function cpuGrowthOf(all: Seconds, isOpenLoop: boolean): CpuGrowth | WhyNoCpuGro
       [7, 10],
     ].map(([from, to]) => median(parts.slice(from, to).map(valueOf)));
   const costs = stagesOf(costOf);
-  const [fromUs, , , toUs] = costs;
+  const [fromUs, toUs] = [startOf(costs), costs[3]];
   if (!Number.isFinite(toUs)) return 'few-acquires';
   const uses = stagesOf((part) => cpuUsOf(part) / lengthMsOf(part));
   const isIdle = stagesOf((part) => sum(part, ({ busyMs }) => busyMs) / lengthMsOf(part))[3] < mostlyIdle;
   // If the servers slow down, idle workers spread the same CPU time over fewer acquires. That is no growth.
-  const factor = Math.min(toUs / fromUs, isIdle ? uses[3] / uses[0] : Infinity);
+  const factor = Math.min(toUs / fromUs, isIdle ? uses[3] / startOf(uses) : Infinity);
   const keepsRising = costs[2] >= leastRise * costs[1] && costs[3] >= leastRise * costs[2];
   return { fromUs, toUs, factor, keepsRising };
 }
