@@ -68,7 +68,8 @@ export function formatCount(count: Figure): string {
 }
 
 export function formatBytes(bytes: Figure): string {
-  return withUnit(formatNumber(bytes === null ? null : bytes / 1e6), ' MB');
+  const megabytes = formatNumber(bytes === null ? null : bytes / 1e6);
+  return withUnit(megabytes.replace(/\.0+$/, ''), ' MB');
 }
 
 export function formatFigure(value: Figure, unit: MetricUnit): string {

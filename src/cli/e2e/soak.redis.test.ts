@@ -21,14 +21,15 @@ export default {
 };`;
 
 it('finds a leak of a known size', async () => {
-  const file = join(makeTempFolder(), 'leaky.mjs');
+  const room = makeTempFolder();
+  const file = join(room, 'leaky.mjs');
   writeFileSync(file, leaky);
   const load = '--workers 1 --keys 100 --rate 100 --duration 10s --warmup 300ms --format json'.split(' ');
-  const { code, out } = await bench(['--strategy', file, ...load]).ended;
+  const { code, out } = await bench(['--strategy', file, ...load], { room }).ended;
   const { assessment, runs, folder } = JSON.parse(out) as Result;
   const { heap, cpu } = runs[0].soak!;
   // 1,000 requests keep 100 MB. The warm-up and the end of the round add a few requests.
   expect([code, assessment?.status, Math.floor((heap.toBytes - heap.fromBytes) / 20e6)]).toEqual([0, 'WARN', 5]);
   expect(cpu).toHaveProperty('factor');
-  expect(readFileSync(join(folder!, 'report.html'), 'utf8')).toContain('Heap of a worker, over time');
+  expect(readFileSync(join(room, folder!, 'report.html'), 'utf8')).toContain('Heap of a worker, over time');
 });

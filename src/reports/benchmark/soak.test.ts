@@ -48,7 +48,7 @@ it.each([
 
 it('leads with the growth, and charts the cost that grew first', async () => {
   expect(answerOf(result([soaked(3, 90)]))[0]).toBe(
-    "ours got more expensive at a constant load: in 15s, the CPU time per acquire went from 50.0us to 150us, and a worker's heap went from 10.0 MB to 100 MB.",
+    "ours got more expensive at a constant load: in 15s, the CPU time per acquire went from 50.0us to 150us, and a worker's heap went from 10 MB to 100 MB.",
   );
   const unitsOf = (measured: RunResult) => soakTrends([measured]).trends?.map(({ unit }) => unit);
   expect([soaked(3, 0), await limited(soaked(1, 30), 'heap.growth<20MB'), soaked(1, 0)].map(unitsOf)).toEqual([

@@ -159,7 +159,7 @@ export function trendChart({ title, unit, xAxis, curves }: Trend, size: ChartSiz
 }
 
 /** Numbers such as 1, 2, 5, 10 and 20, which look good on a logarithmic axis. */
-const steps = Array.from({ length: 12 }, (_, at) => [1, 2, 5].map((factor) => factor * 10 ** (at - 3))).flat();
+const steps = Array.from({ length: 14 }, (_, at) => [1, 2, 5].map((factor) => factor * 10 ** (at - 3))).flat();
 
 /** Returns a logarithmic axis for these values. `shareOf` returns 0 for the lowest tick and 1 for the highest one. */
 function logAxis(values: readonly number[]): {
