@@ -22,6 +22,7 @@ import markdown from './markdown.js';
 import { runPage } from './benchmark/page.js';
 import { severalRunsPage } from './benchmark/several.js';
 import {
+  freeKey,
   control,
   failed,
   latency,
@@ -290,6 +291,21 @@ describe('github-action-benchmark', () => {
     expect(points(bigger, single)[0]).toMatchObject({ name: 'single: grants', value: 3120.4, range: '10..30' });
     const open = run('single', { verdicts: [undecided('mutual-exclusion', 'x')], commandsPerGrant: null });
     expect(points(smaller, open).map(({ name }) => name)).not.toContain('single: violations');
+    const free = run('single', { freeKey: freeKey({ releaseWaits: 3 }), freeLockUs: 90, repeats: [round(1, 10)] });
+    const uncontended = (reporter: Reporter, one: typeof free) =>
+      points(reporter, one).flatMap(({ name, value }) => (name.includes('uncontended') ? `${name}=${value}` : []));
+    expect([...uncontended(smaller, free), ...uncontended(bigger, free)]).toEqual(
+      [
+        'wait p50=600',
+        'wait p99=1500',
+        'p50 of 1 client=90',
+        'client CPU time=70',
+        'round trips=1',
+        'commands=2',
+        'throughput=9000',
+      ].map((text) => `single: uncontended ${text}`),
+    );
+    expect(uncontended(smaller, single)).toEqual([]);
   });
 });
 

@@ -55,9 +55,9 @@ it('repeats the load of a stored run, but neither its addresses nor its code', a
   expect(again.baseline?.answer?.verdict).toBe('no worse');
 
   const renamed = { ...worse, runs: [{ ...worse.runs[0], strategy: 'redlock' }] };
-  expect(historyAnswer([renamed, stored, same])).toEqual([
-    expect.stringMatching(`^redlock: at ${second}.* round trips per acquire instead of 1.* was at ${first}`),
-  ]);
+  expect(historyAnswer([renamed, stored, same])[0]).toMatch(
+    new RegExp(`^redlock: at ${second}.* round trips per acquire instead of 1.* was at ${first}`),
+  );
 });
 
 /** Writes an adapter that runs `before` ahead of each acquire. Without `NX`, it excludes nobody. */

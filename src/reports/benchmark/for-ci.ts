@@ -1,8 +1,10 @@
 /** The test cases and chart values that CI servers read. */
 import type { Result, RunResult, ThresholdResult, Verdict } from '../../contract/index.js';
 import { isInvalid, isViolation } from '../../verify/checks/shared/run-checks.js';
+import { timings } from '../../measure/compare/history.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { isMetricLowerBound } from '../../measure/metrics/exported.js';
+import { tripsToLock } from '../../measure/metrics/free-lock.js';
 import { metricNamed, valueOf } from '../../measure/metrics/metrics.js';
 import { evidenceItemsOf, reasonOf, sentence } from '../shared/evidence.js';
 import { type ChartPoint, type JunitCase, type TestSuite } from '../shared/page.js';
@@ -86,12 +88,23 @@ const charts: readonly (readonly [metric: string, better: ChartPoint['better'], 
   ['throughput', 'bigger', 'grants', 'per second'],
   ['handoffs', 'bigger', 'hand-offs', 'per second'],
   ['jain', 'bigger', 'fairness', "Jain's index"],
+  ['uncontended.wait.p50', 'smaller', 'uncontended wait p50', 'us'],
+  ['uncontended.wait.p99', 'smaller', 'uncontended wait p99', 'us'],
+  ['uncontended.throughput', 'bigger', 'uncontended throughput', 'per second'],
+];
+
+/** The exported costs of an uncontended acquire. Smaller is better, and their names identify stored values too. */
+const costCharts: readonly (readonly [name: string, unit: string, of: (run: RunResult) => number | null])[] = [
+  ['uncontended p50 of 1 client', 'us', timings.oneClientP50],
+  ['uncontended client CPU time', 'us', timings.clientCpu],
+  ['uncontended round trips', 'round trips', tripsToLock],
+  ['uncontended commands', 'commands', ({ freeKey }) => freeKey?.commandsPerGrant ?? null],
 ];
 
 /** Returns the values for charts. Leaves out missing values and lower bounds, which would look like improvements. */
 export function pointsOf(run: RunResult, { seed }: Result): readonly ChartPoint[] {
   const extra = `grants: ${run.grants}, servers: ${run.nodes}, client: ${libraryOf(run)}, seed: ${seed}`;
-  return charts.flatMap(([metricName, better, name, unit]) => {
+  const ofMetrics = charts.flatMap(([metricName, better, name, unit]) => {
     const metric = metricNamed(metricName);
     if (!metric) return [];
     const value = valueOf(metric, run);
@@ -100,4 +113,9 @@ export function pointsOf(run: RunResult, { seed }: Result): readonly ChartPoint[
     const range = rounds.length < 2 ? {} : { range: [Math.min(...rounds), Math.max(...rounds)] as const };
     return [{ better, name: `${run.strategy}: ${name}`, unit, value, ...range, extra }];
   });
+  const ofCosts = costCharts.flatMap(([name, unit, of]): ChartPoint[] => {
+    const value = of(run);
+    return value === null ? [] : [{ better: 'smaller', name: `${run.strategy}: ${name}`, unit, value, extra }];
+  });
+  return [...ofMetrics, ...ofCosts];
 }

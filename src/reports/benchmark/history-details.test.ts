@@ -21,6 +21,7 @@ describe('the history of a lock', () => {
     expect(historyAnswer(results.toReversed())).toEqual([
       'a: on 2026-03-02, it needs 5 commands per acquire + release instead of 2. The previous run was on 2026-03-01.',
       'a: on 2026-03-04, it needs 3 commands per acquire + release instead of 5. The previous run was on 2026-03-03.',
+      expect.stringContaining('it takes 10 comparable runs'),
     ]);
   });
 
@@ -48,6 +49,7 @@ describe('the history of a lock', () => {
         3,
       ),
       chart('Uncontended wait p50, run by run', 'us', separate, 600, 450),
+      chart('Client CPU time per uncontended acquire + release, run by run', 'us', separate, 70, 70),
       chart('Throughput, run by run', 'hz', separate, 90, 70),
     ]);
   });

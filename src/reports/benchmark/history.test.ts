@@ -4,7 +4,8 @@ import type { FreeKey, Result, RunResult } from '../../contract/index.js';
 import { textsOf } from '../shared/lines.testing.js';
 import { historyAnswer } from './history.js';
 import { severalRunsPage } from './several.js';
-import { failed, freeKey, result, round, run, type RunChanges } from './testing.js';
+import { failed, freeKey, latency, result, round, run, type RunChanges } from './testing.js';
+import { pointAt } from '../../measure/compare/history.testing.js';
 
 const counted = (free: Partial<FreeKey> = {}, more: RunChanges = {}): RunResult =>
   run('lock', { freeKey: freeKey(free), repeats: [round(1, 9)], ...more });
@@ -22,6 +23,7 @@ it('sorts runs by their date, and names the commit that changed a count', () => 
   const page = pageOf(last, first, stored(run('lock', { throughputHz: 900 }), '01T09:30'));
   expect(textsOf(page)).toEqual([
     'lock: at abcdef0 (2026-03-09), it needs 6 commands per acquire + release instead of 2, on 3 servers instead of 1. The previous run was on 2026-03-01.',
+    expect.stringContaining('it takes 10 comparable runs'),
     'These are 3 separate runs, so small differences in speed between them may be noise.',
     'Control run with no lock: 41 % of jobs overlapped, so violations are detectable.',
   ]);
@@ -51,6 +53,7 @@ it('sorts runs by their date, and names the commit that changed a count', () => 
       unit: 'us',
       hint: expect.stringContaining('load on the machine') as string,
     },
+    { title: 'Client CPU time per uncontended acquire + release, run by run', unit: 'us' },
     {
       title: 'Throughput, run by run',
       unit: 'hz',
@@ -61,6 +64,7 @@ it('sorts runs by their date, and names the commit that changed a count', () => 
 
 it('says that no count changes only if two runs have them', () => {
   expect(historyAnswer([first, { ...first }])).toEqual([
+    'lock: it takes 10 comparable runs to tell a lasting change from noise in the uncontended wait p50 (600us) and client CPU time (70.0us).',
     'lock: uncontended round trips and commands did not change significantly over 2 runs.',
   ]);
   expect(historyAnswer([first, stored(run('lock'), '02T08:00')])).toEqual([]);
@@ -77,5 +81,35 @@ it('fails if one of several runs has failed', () => {
     'failed',
     expect.stringContaining('ended early'),
     undefined,
+  ]);
+});
+
+const answerFor = (cpuUs: readonly number[], more: (at: number) => Partial<FreeKey> = () => ({})) =>
+  historyAnswer(cpuUs.map((clientCpuUs, at) => pointAt(at, { clientCpuUs, ...more(at) }).result));
+const step = [70, 70, 70, 70, 70, 140, 140, 140, 140, 140];
+
+it('leads with a step or a drift, and gives the range of a timing without one', () => {
+  expect(answerFor(step, (at) => ({ acquireUs: latency(600 + at, 1, 1) }))).toEqual([
+    'lock: the uncontended client CPU time rose from 70.0us to 140us (2.00x) at c5 (2026-01-06), after the run at c4 (2026-01-05).',
+    'lock: over 10 runs, no lasting change stands out from the noise in the uncontended wait p50 (600us to 609us).',
+    'lock: uncontended round trips and commands did not change significantly over 10 runs.',
+  ]);
+  expect(answerFor(Array.from({ length: 15 }, (_, at) => 400 / 1.1 ** at))[0]).toBe(
+    'lock: the uncontended client CPU time fell gradually from 331us to 127us (0.39x) between c0 (2026-01-01) and c14 (2026-01-15).',
+  );
+});
+
+it('says when the machine may have caused a change', () => {
+  expect(answerFor(step, (at) => ({ busiestServerCpuUs: step[at] }))[0]).toMatch(
+    /^lock: a change in timing cannot be attributed to the code, because the server's CPU.* rose from 70.0us/,
+  );
+});
+
+it('does not take a move to a slower machine for a change', () => {
+  const results = step.map((clientCpuUs, at) => pointAt(at, { clientCpuUs }, {}, { cores: at < 5 ? 8 : 2 }).result);
+  expect(historyAnswer(results).slice(0, 3)).toEqual([
+    expect.stringMatching(/^lock, 5 runs since c0 .*it takes 10 comparable runs.*70.0us/),
+    expect.stringMatching(/^lock, 5 runs since c5 .*it takes 10 comparable runs.*140us/),
+    expect.stringContaining('the runs form 2 series'),
   ]);
 });

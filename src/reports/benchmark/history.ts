@@ -1,8 +1,24 @@
 /** Shows how the counts and times of a lock have changed over many stored runs. */
-import { inWords } from '../../base/words.js';
+import { formatUs } from '../../base/units.js';
+import { countOf, inWords, rangeText } from '../../base/words.js';
 import type { CountChange } from '../../contract/baseline.js';
 import type { Result, RunResult } from '../../contract/index.js';
-import { countChanges, freeCountOf } from '../../measure/compare/count-changes.js';
+import { freeCountOf } from '../../measure/compare/count-changes.js';
+import {
+  comparableSeries,
+  countedPoints,
+  countSteps,
+  hasChanged,
+  timingHistories,
+  timings,
+  type CountStep,
+  type Doubt,
+  type Point,
+  type TimingChange,
+  type TimingHistory,
+  type TimingName,
+} from '../../measure/compare/history.js';
+import { leastRuns } from '../../measure/compare/lasting-change.js';
 import type { Trend } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { throughputOf } from './run-facts.js';
@@ -28,11 +44,6 @@ export function shownCounts(counts: readonly CountChange[]): readonly CountChang
   return Object.keys(labels).flatMap((name) => counts.filter((one) => one.name === name && name !== hidden));
 }
 
-interface Point {
-  readonly result: Result;
-  readonly run: RunResult;
-}
-
 /** Returns the runs of each lock that was measured more than once, the oldest first. */
 function seriesOf(results: readonly Result[]): readonly (readonly [label: string, points: readonly Point[]])[] {
   const byDate = results.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt));
@@ -40,29 +51,108 @@ function seriesOf(results: readonly Result[]): readonly (readonly [label: string
   return groupBy(points, ({ run }) => run.strategy).filter(([, { length }]) => length > 1);
 }
 
-function whenText({ environment: { projectCommit }, startedAt }: Result): string {
+function runName({ result: { environment, startedAt } }: Point): string {
   const day = startedAt.slice(0, 10);
-  return projectCommit === undefined ? `on ${day}` : `at ${shortCommit(projectCommit)} (${day})`;
+  return environment.projectCommit === undefined ? day : `${shortCommit(environment.projectCommit)} (${day})`;
 }
 
-/** Names each commit at which a count has changed. A run without that count is skipped. */
-export function historyAnswer(results: readonly Result[]): readonly string[] {
-  return seriesOf(results).flatMap(([label, all]) => {
-    const points = all.filter(({ run }) => freeCountOf(run, 'commandsPerGrant') !== null);
-    const changes = points.slice(1).flatMap(({ result, run }, at) => {
-      const before = points[at];
-      const changed = shownCounts(countChanges(before.run, run)).filter(
-        ({ verdict }) => verdict === 'worse' || verdict === 'better',
-      );
-      const servers = run.nodes === before.run.nodes ? '' : `, on ${run.nodes} servers instead of ${before.run.nodes}`;
-      return changed.length === 0
-        ? []
-        : `${label}: ${whenText(result)}, it needs ${inWords(changed.map(changeText))}${servers}. The previous run was ${whenText(before.result)}.`;
-    });
-    return changes.length > 0 || points.length < 2
-      ? changes
-      : `${label}: uncontended round trips and commands did not change significantly over ${points.length} runs.`;
+const whenText = (point: Point): string =>
+  `${point.result.environment.projectCommit === undefined ? 'on' : 'at'} ${runName(point)}`;
+
+function countStepText({ from, to, isDrift, counts }: CountStep): string {
+  const changed = inWords(shownCounts(counts).filter(hasChanged).map(changeText));
+  const servers = to.run.nodes === from.run.nodes ? '' : `, on ${to.run.nodes} servers instead of ${from.run.nodes}`;
+  const origin = isDrift ? 'The change built up after the run' : 'The previous run was';
+  return `${whenText(to)}, it needs ${changed}${servers}. ${origin} ${whenText(from)}.`;
+}
+
+const timingLabels: Readonly<Record<TimingName, string>> = {
+  p50: 'wait p50',
+  oneClientP50: 'p50 of 1 client',
+  clientCpu: 'client CPU time',
+};
+
+const doubtTexts: Readonly<Record<Doubt, string>> = {
+  'same-commit': 'the runs measured the same commit',
+  'server-too': "the server's CPU time changed too, as it does when the machine's speed changes",
+  'only-under-load': 'neither the CPU time nor the p50 of 1 client confirms it',
+  'no-control': "the server's CPU time, which would show a change in the machine's speed, is unknown",
+};
+
+function timingChangeText(name: TimingName, change: TimingChange, series: readonly Point[]): string {
+  const { shape, from, to, beforeUs, afterUs } = change;
+  const verb = `${afterUs > beforeUs ? 'rose' : 'fell'}${shape === 'drift' ? ' gradually' : ''}`;
+  const size = `from ${formatUs(beforeUs)} to ${formatUs(afterUs)} (${(afterUs / beforeUs).toFixed(2)}x)`;
+  const isAtOneRun = series.indexOf(to) === series.indexOf(from) + 1;
+  const when = isAtOneRun
+    ? `${whenText(to)}, after the run ${whenText(from)}`
+    : `between ${runName(from)} and ${runName(to)}`;
+  return `${timingLabels[name]} ${verb} ${size} ${when}`;
+}
+
+/** The sentences about one lock, by their order in the report. */
+interface Statements {
+  readonly changes: readonly string[];
+  readonly others: readonly string[];
+}
+
+/** A timing without a lasting change is given with its range, so that the sentence agrees with the table. */
+function timingStatements(series: readonly Point[]): Statements {
+  const histories = timingHistories(series);
+  const latestFirst = histories
+    .flatMap(({ name, changes }) => (changes ?? []).map((change) => ({ name, ...change })))
+    .sort((a, b) => series.indexOf(b.to) - series.indexOf(a.to));
+  const changeTexts = (doubt: string | null): string[] =>
+    latestFirst.filter((one) => one.doubt === doubt).map((one) => timingChangeText(one.name, one, series));
+  const inconclusive = Object.entries(doubtTexts).flatMap(([doubt, reason]) => {
+    const texts = changeTexts(doubt);
+    if (texts.length === 0) return [];
+    return `a change in timing cannot be attributed to the code, because ${reason}. The uncontended ${texts.join('; the ')}.`;
   });
+  const ranges = (of: readonly TimingHistory[], sentence: (list: string) => string): string[] => {
+    const texts = of.map(({ name, valuesUs }) => `${timingLabels[name]} (${rangeText(valuesUs, formatUs)})`);
+    return texts.length === 0 ? [] : [sentence(inWords(texts))];
+  };
+  return {
+    changes: changeTexts(null).map((text) => `the uncontended ${text}.`),
+    others: [
+      ...inconclusive,
+      ...ranges(
+        histories.filter(({ changes }) => changes?.length === 0),
+        (list) => `over ${series.length} runs, no lasting change stands out from the noise in the uncontended ${list}.`,
+      ),
+      ...ranges(
+        histories.filter(({ changes }) => changes === null),
+        (list) =>
+          `it takes ${leastRuns} comparable runs to tell a lasting change from noise in the uncontended ${list}.`,
+      ),
+    ],
+  };
+}
+
+function statementsAbout(label: string, points: readonly Point[]): Statements {
+  const all = comparableSeries(points);
+  const timed = all.map((series) => {
+    const { changes, others } = timingStatements(series);
+    const name = all.length === 1 ? label : `${label}, ${countOf(series.length, 'run')} since ${runName(series[0])}`;
+    return { changes: changes.map((text) => `${name}: ${text}`), others: others.map((text) => `${name}: ${text}`) };
+  });
+  const steps = countSteps(points).map((step) => `${label}: ${countStepText(step)}`);
+  const others = timed.flatMap((one) => one.others);
+  if (all.length > 1)
+    others.push(
+      `${label}: the runs form ${all.length} series that differ in machine, software or options. Timings are compared only within a series.`,
+    );
+  const counted = countedPoints(points).length;
+  if (steps.length === 0 && counted > 1)
+    others.push(`${label}: uncontended round trips and commands did not change significantly over ${counted} runs.`);
+  return { changes: [...steps, ...timed.flatMap(({ changes }) => changes)], others };
+}
+
+/** Names the changes of all locks first, and then what is inconclusive or has not changed. */
+export function historyAnswer(results: readonly Result[]): readonly string[] {
+  const all = seriesOf(results).map(([label, points]) => statementsAbout(label, points));
+  return [...all.flatMap(({ changes }) => changes), ...all.flatMap(({ others }) => others)];
 }
 
 export function historyTrends(results: readonly Result[]): readonly Trend[] {
@@ -82,7 +172,8 @@ export function historyTrends(results: readonly Result[]): readonly Trend[] {
       'Counts are the same on any machine.',
       (run: RunResult) => freeCountOf(run, 'commandsPerGrant'),
     ],
-    ['Uncontended wait p50', 'us', times, (run: RunResult) => run.freeKey?.acquireUs.p50],
+    ['Uncontended wait p50', 'us', times, timings.p50],
+    ['Client CPU time per uncontended acquire + release', 'us', times, timings.clientCpu],
     ['Throughput', 'hz', times, throughputOf],
   ] as const;
   return charts.flatMap(([title, unit, hint, valueOf]) => {
