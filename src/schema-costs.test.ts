@@ -12,6 +12,7 @@ const costs: Required<Costs> = {
   whyMissing: null,
   skipped: { 'cost.splitVote': 'the lock has one server' },
   isAtRealServer: false,
+  sleepsThroughRelease: true,
   commands: [{ name: 'SET', roundTrip: 0, isRelease: false, origin }],
   retry: { ms: 25, origin },
   waiterCommands: [

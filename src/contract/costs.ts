@@ -31,7 +31,7 @@ export const costKinds = {
   'cost.overtaking': { title: 'jobs that overtake a waiting client', unit: 'ratio', times: 1.5, by: 0.1 },
   'cost.waiterCommands': { title: 'commands of a waiter per second', unit: 'number', times: 1.5, by: 5 },
   'cost.leaks': { title: 'left behind by 1,000 jobs', unit: 'number', times: 1.5, by: 1 },
-  'cost.longWaitHandoff': { title: 'handoff after a wait of 3 to 6 s', unit: 'us', times: 5, by: 200_000 },
+  'cost.longWaitHandoff': { title: 'handoff after a wait of 3 to 6 s', unit: 'us', times: 5, by: 50_000 },
   'cost.splitVote': { title: 'recovery from a split vote', unit: 'us', times: 5, by: 200_000 },
 } as const satisfies Record<string, CostKind>;
 export type CostName = keyof typeof costKinds;
@@ -95,6 +95,11 @@ export interface Costs {
   readonly commands: readonly JobCommand[];
   /** The typical retry delay on a held lock. Null if waiting clients do not retry. */
   readonly retry: { readonly ms: number; readonly origin: Origin | null } | null;
+  /**
+   * True if a waiter usually notices a release only when a timer ends that it had started before the release. Missing
+   * unless `cost.longWaitHandoff` was measured.
+   */
+  readonly sleepsThroughRelease?: boolean;
   /** The commands that a waiter sends most often, the most frequent first. Null if they were not recorded. */
   readonly waiterCommands: readonly RepeatedCommand[] | null;
   readonly leaks: readonly Leak[];

@@ -93,5 +93,11 @@ export interface CpuChange extends Omit<ProbeChange, 'name' | 'verdict' | 'cause
   readonly grown: readonly GrownFunction[];
 }
 
+/** The CPU time of the client for one job, while the same process holds many other locks. */
+export interface HeldCpuChange extends CpuChange {
+  /** The number of held locks. It is below `probeSizes.heldLocks` if acquiring them took too long. */
+  readonly locks: number;
+}
+
 /** The reason why a lock gets no probes, because they run only on lockbench's own servers. */
 export const usesOtherServer = 'the lock also uses a server that lockbench has not started';

@@ -140,6 +140,17 @@ describe.runIf(runsPostgres)(`the probes of compare --against${skipped}`, { time
     expect(document.jobsAtOnce).toEqual({ baseline: 50, candidate: 50, verdict: 'same' });
   });
 
+  it('name the line that takes CPU time for each held lock', { tags: ['long'] }, async () => {
+    const counting = (work: string): Files => ({
+      'lock.mjs': onRedis(`all.add({ at: Date.now() }); ${work}; return set();`)
+        ['lock.mjs'].replace('let last = Promise.resolve();', 'const all = new Set();')
+        .replace('(held) => ', '(held) => all.delete(all.values().next().value) && '),
+    });
+    const copying = counting('globalThis.ages = [...all].map((one) => ({ ...one, age: Date.now() - one.at }))');
+    const { exitCode, heldCpu } = await compared(counting(''), copying, '--env REDIS_URL');
+    expect([exitCode, heldCpu?.grown[0]]).toMatchObject([4, { file: 'lock.mjs', line: 6 }]);
+  });
+
   it('name the line that takes the CPU time', { tags: ['long'] }, async () => {
     const hash = onRedis("return pbkdf2Sync('', '', 2000, 16, 'sha256') && set();");
     const { exitCode, cpu } = await compared(onRedis('return set();'), hash, '--env REDIS_URL');

@@ -13,7 +13,7 @@ import {
 } from '../../contract/index.js';
 import type { PackageChange } from '../../contract/package-change.js';
 import { growthKinds, type Growth, type GrowthName } from '../../contract/growth.js';
-import { type CpuChange, type JobsAtOnce, type ProbeChange } from '../../contract/probes.js';
+import { type CpuChange, type HeldCpuChange, type JobsAtOnce, type ProbeChange } from '../../contract/probes.js';
 import type { GrowthChange } from './growth-changes.js';
 import type { CostChange } from './cost-changes.js';
 import type { OverallVerdict } from './document.js';
@@ -109,6 +109,8 @@ export interface AgainstDocument {
   readonly jobsAtOnce?: JobsAtOnce;
   /** Missing if the CPU time was not measured, for example with `--budget 0`. */
   readonly cpu?: CpuChange;
+  /** Null if a version cannot hold many locks in one process. Missing unless `cpu` was measured and has passed. */
+  readonly heldCpu?: HeldCpuChange | null;
   /** The lines of code that the change adds or alters, in the lock file and each file that a finding names. */
   readonly changedLines?: Readonly<Record<string, readonly number[]>>;
   /** Results of the benchmarks on real servers. Empty if the benchmarks were skipped, for example with `--budget 0`. */
@@ -117,14 +119,16 @@ export interface AgainstDocument {
 
 type Evaluated = Pick<
   AgainstDocument,
-  'exact' | 'probes' | 'cpu' | 'realTime' | 'accepted' | 'inconclusiveFails' | 'isIdentical'
+  'exact' | 'probes' | 'cpu' | 'heldCpu' | 'realTime' | 'accepted' | 'inconclusiveFails' | 'isIdentical'
 >;
 
 export function regressionsOf({ costs }: ExactPart): readonly CostChange[] {
   return costs.filter(isFailure);
 }
 
-export function isFailure(change: { readonly verdict: string; readonly isAccepted: boolean } | undefined): boolean {
+export function isFailure(
+  change: { readonly verdict: string; readonly isAccepted: boolean } | null | undefined,
+): boolean {
   return change?.verdict === 'worse' && !change.isAccepted;
 }
 
@@ -134,6 +138,23 @@ export function isFailure(change: { readonly verdict: string; readonly isAccepte
  */
 export function wakesSooner({ probes = [] }: Evaluated): boolean {
   return probes.some(({ name, verdict }) => name === 'cost.wakeUp' && verdict === 'better');
+}
+
+const waitingTimes: readonly string[] = ['cost.wait', 'cost.handOver', 'cost.longWaitHandoff', 'cost.wakeUp'];
+const commandsOfWaiters: readonly string[] = [
+  'cost.waiterCommands',
+  'cost.waiterRequests',
+  'growth.waiters.commands',
+  'growth.localWaiters.commands',
+];
+
+/**
+ * Returns true if the metric counts the commands of waiters, and waiting has regressed. A lower value is then no
+ * improvement, because a waiter that oversleeps also sends less.
+ */
+export function isSavedByWaiting(name: string, { exact, probes = [] }: Evaluated): boolean {
+  const waitsLonger = [...exact.costs, ...probes].some((one) => waitingTimes.includes(one.name) && isFailure(one));
+  return waitsLonger && commandsOfWaiters.includes(name);
 }
 
 export function growthRegressionsOf({ newGrowths = [] }: ExactPart): readonly GrowthChange[] {
@@ -194,12 +215,13 @@ export function isSearchUndecided({ exact, isIdentical }: Evaluated): boolean {
 }
 
 export function exitCodeAgainst(evaluated: Evaluated): number {
-  const { exact, probes = [], cpu, inconclusiveFails } = evaluated;
+  const { exact, probes = [], cpu, heldCpu, inconclusiveFails } = evaluated;
   if (exact.newMistakes.length > 0 || hasNewViolation(evaluated)) return exitCodes.violation;
   if (isSearchUndecided(evaluated) || exact.baselineFailure !== undefined) return exitCodes.invalid;
   const isWorse =
     regressionsOf(exact).length + growthRegressionsOf(exact).length + slowerInRealTime(evaluated).length > 0;
-  if (isWorse || [...probes, cpu].some(isFailure) || exact.thresholds.some(({ ok }) => !ok)) return exitCodes.threshold;
+  if (isWorse || [...probes, cpu, heldCpu].some(isFailure) || exact.thresholds.some(({ ok }) => !ok))
+    return exitCodes.threshold;
   if (lostCostsOf(exact).length + lostGrowthsOf(evaluated).length > 0) return exitCodes.invalid;
   if (inconclusiveFails && undecidedInRealTime(evaluated).length > 0) return exitCodes.threshold;
   return tenfoldInRealTime(evaluated).length > 0 ? exitCodes.invalid : exitCodes.ok;

@@ -17,8 +17,6 @@ import {
 } from '../../contract/index.js';
 import { testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
 import { countAtRealServer } from '../../verify/own-lock/real-costs/real-costs.js';
-import { faultKinds } from '../../verify/test-cases/faults.js';
-import { parseTestCase } from '../../verify/test-cases/test-case.js';
 import { RunStore } from '../record/run-folder.js';
 import { withoutVariants } from '../../verify/virtual-time/old-bugs.js';
 import {
@@ -32,7 +30,7 @@ import {
   type Version,
 } from './against-document.js';
 import { costChanges } from './cost-changes.js';
-import { bugsIn, isSearchDecided, sharedBugs } from './new-bugs.js';
+import { bugsIn, isSearchDecided, newWarnings, sharedBugs } from './new-bugs.js';
 import { newGrowths } from './growth-changes.js';
 import { runExperiment, type ExperimentOptions } from './experiment.js';
 import { identicalPart } from './identical.js';
@@ -41,7 +39,6 @@ import { allowanceOf } from './allowance.js';
 import { runProbes, type Probed } from './probes/probes.js';
 import { lockAnswer } from './gate-answer.js';
 import { withHeartbeat } from '../../base/heartbeat.js';
-import { sum } from '../../base/sum.js';
 
 export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'external' | 'budgetShares'> {
   readonly keys: RealTimePart['keys'];
@@ -163,14 +160,9 @@ async function exactPart(
   };
   const before = tested && baseline && (await counted(tested, baseline));
   const now = await counted(current.value, candidate);
-  // A note that needed a fault does not cover the same note without one, or with a much shorter one.
-  const isKnown = (note: LockFinding): boolean =>
-    before?.findings.some((one) => one.name === note.name && faultMsOf(one) <= 2 * faultMsOf(note)) === true;
+  const [oldLock, newLock] = [before && { ...before, strategy: baseline! }, { ...now, strategy: candidate }];
   const bugs = bugsIn(now);
-  const oldBugs =
-    before === null
-      ? []
-      : await sharedBugs({ ...before, strategy: baseline! }, { ...now, strategy: candidate }, signal);
+  const oldBugs = oldLock === null ? [] : await sharedBugs(oldLock, newLock, signal);
   return {
     whyNoBaseline: failure?.message ?? plan.whyNoBaseline,
     exact: {
@@ -181,18 +173,10 @@ async function exactPart(
       ...(before?.growth && now.growth && { newGrowths: newGrowths(before.growth, now.growth, accepted) }),
       newMistakes: withoutVariants(bugs.filter((one) => !oldBugs.includes(one))),
       oldMistakes: withoutVariants(oldBugs),
-      newNotes: now.findings.filter(
-        (one) => !one.isMistake && one.isAccepted !== true && (!isKnown(one) || one.name === 'no-stories'),
-      ),
+      newNotes: await newWarnings(oldLock, newLock, signal),
       thresholds: plan.thresholds.map((one) => evaluateFigure(one, countedOrReason(one.metric, now))),
     } satisfies ExactPart,
   };
-}
-
-/** Returns how long the faults of a finding's test case last. */
-function faultMsOf({ story }: LockFinding): number {
-  const faults = story?.text === undefined ? [] : parseTestCase(story.text, Object.keys(faultKinds)).faults;
-  return sum(faults, ({ forMs }) => Math.max(1, forMs));
 }
 
 function versionOf(tested: LockTest, more: readonly LockFinding[]): Version {

@@ -57,7 +57,7 @@ function costParts(document: AgainstDocument): readonly Part[] {
 }
 
 function measuredParts(document: AgainstDocument): readonly Part[] {
-  const { probes = [], jobsAtOnce, cpu, realTime, partial } = document;
+  const { probes = [], jobsAtOnce, cpu, heldCpu, realTime, partial } = document;
   const missing = (name: string): Part => [name, partial ? 'notDecided' : 'leftOut'];
   const all = [...probes, ...(jobsAtOnce ? [{ ...jobsAtOnce, name: 'jobs at once' }] : [])];
   const unknown = all.filter(({ verdict }) => verdict === 'unknown').map(({ name }) => name);
@@ -66,6 +66,7 @@ function measuredParts(document: AgainstDocument): readonly Part[] {
   else if (unknown.length === 0 || unknown.length === all.length) parts.push(decided('probes', unknown.length === 0));
   else parts.push(['other probes', 'compared'], ...unknown.map(open));
   parts.push(cpu ? decided('CPU time', cpu.verdict !== 'unknown') : missing('CPU time'));
+  if (heldCpu) parts.push(decided('CPU time with held locks', heldCpu.verdict !== 'unknown'));
   const loads = ['free', 'contended'].map((keys) => {
     const [name, part] = [`real time with ${keys} keys`, realTime.find((one) => one.keys === keys)];
     return part ? decided(name, !undecidedInRealTime(document).includes(part)) : missing(name);
@@ -75,8 +76,8 @@ function measuredParts(document: AgainstDocument): readonly Part[] {
 }
 
 function isLockWorse(document: AgainstDocument): boolean {
-  const { exact, probes = [], cpu, jobsAtOnce, realTime } = document;
-  const changes = [...exact.costs, ...probes, ...realTime, cpu, jobsAtOnce];
+  const { exact, probes = [], cpu, heldCpu, jobsAtOnce, realTime } = document;
+  const changes = [...exact.costs, ...probes, ...realTime, cpu, heldCpu, jobsAtOnce];
   if (changes.some((one) => one && ['worse', 'higher', 'lower', 'regression'].includes(one.verdict))) return true;
   if (growthRegressionsOf(exact).length > 0 || exact.newGrowths?.some(({ isAccepted }) => isAccepted)) return true;
   return exact.newMistakes.length > 0 || hasNewViolation(document);

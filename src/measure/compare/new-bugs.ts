@@ -1,11 +1,14 @@
-/** Finds the bugs that the candidate of a comparison has, and the baseline has not. */
+/** Finds the bugs and warnings that the candidate of a comparison has, and the baseline has not. */
 import type { Observer } from '../../base/observer.js';
 import { LockbenchError, type LockFinding, type LockTest, type Plan, type StrategyPlan } from '../../contract/index.js';
 import { testCasesPerTest, testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
-import { oldBugsOf, withoutVariants } from '../../verify/virtual-time/old-bugs.js';
+import { oldBugsOf, oldWarningsOf, withoutVariants } from '../../verify/virtual-time/old-bugs.js';
 import { canSimulate, simulate } from '../../verify/virtual-time/simulate.js';
 import type { BugCheck } from './document.js';
 import type { ComparePlan } from './plan.js';
+import { faultKinds } from '../../verify/test-cases/faults.js';
+import { parseTestCase } from '../../verify/test-cases/test-case.js';
+import { sum } from '../../base/sum.js';
 
 export interface TestedLock extends Pick<LockTest, 'findings' | 'coverage'> {
   readonly strategy: StrategyPlan;
@@ -19,17 +22,42 @@ export function isSearchDecided(test: Pick<LockTest, 'findings' | 'untested' | '
   return bugsIn(test).length > 0 || (test.untested.length === 0 && test.usedServers?.length !== 0);
 }
 
+function canReplay(before: TestedLock, now: TestedLock): boolean {
+  const [servers, otherServers] = [before, now].map(({ strategy }) => JSON.stringify(strategy.topology));
+  return servers === otherServers && [before, now].every(({ coverage }) => coverage?.time === 'virtual');
+}
+
 /** Returns the bugs of `now` that `before` has too. */
 export async function sharedBugs(
   before: TestedLock,
   now: TestedLock,
   signal: AbortSignal,
 ): Promise<readonly LockFinding[]> {
-  const [servers, otherServers] = [before, now].map(({ strategy }) => JSON.stringify(strategy.topology));
-  const isSimulated = [before, now].every(({ coverage }) => coverage?.time === 'virtual');
-  if (isSimulated && servers === otherServers) return oldBugsOf(before, now, signal);
+  if (canReplay(before, now)) return oldBugsOf(before, now, signal);
   // A test case cannot be repeated exactly on the wall clock or on other servers, so the kind of command decides alone.
   return bugsIn(now).filter(({ kind }) => before.findings.some((one) => one.kind === kind));
+}
+
+/** Returns how long the faults of a finding's test case last. */
+function faultMsOf({ story }: LockFinding): number {
+  const faults = story?.text === undefined ? [] : parseTestCase(story.text, Object.keys(faultKinds)).faults;
+  return sum(faults, ({ forMs }) => Math.max(1, forMs));
+}
+
+/** Returns the warnings of `now` that `before` does not have. */
+export async function newWarnings(
+  before: TestedLock | null,
+  now: TestedLock,
+  signal: AbortSignal,
+): Promise<readonly LockFinding[]> {
+  const warnings = now.findings.filter(({ isMistake, isAccepted }) => !isMistake && isAccepted !== true);
+  if (before === null) return warnings;
+  // A warning that needed a fault does not cover the same warning without one, or with a much shorter one.
+  const isKnown = (warning: LockFinding): boolean =>
+    before.findings.some((one) => one.name === warning.name && faultMsOf(one) <= 2 * faultMsOf(warning));
+  const open = warnings.filter((one) => !isKnown(one) || one.name === 'no-stories');
+  const old = canReplay(before, now) ? await oldWarningsOf(before.strategy, open, signal) : [];
+  return open.filter((one) => !old.includes(one));
 }
 
 /** Searches a lock for bugs. Returns the reason instead if the lock cannot be tested. */

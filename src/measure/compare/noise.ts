@@ -68,6 +68,11 @@ export function noiseOf(generations: readonly WorkerSetResults[]): Noise {
   return { stealRatio, pressureRatio, baselineVariation, loopDelayMs, tooNoisy };
 }
 
+/** Returns whether the comparison will be too noisy even if the machine is quiet in all remaining sets of workers. */
+export function staysTooNoisy(generations: readonly WorkerSetResults[], planned: number): boolean {
+  return sum(generations, ({ machine }) => machine.stealRatio ?? 0) / planned > stealLimit;
+}
+
 function meanOf(values: readonly number[]): number | null {
   return values.length === 0 ? null : sum(values) / values.length;
 }

@@ -32,17 +32,15 @@ it.each<[string, EarlyEnd | null, WorkerSetResults[], Partial<StoppingRule>]>([
   ['the p99 is more than 50 % higher', null, p99(2000, 3001), {}],
   ['the baseline has no p99', 'decided', p99(null, 3001), {}],
   ['the candidate has no p99', 'decided', p99(2000, null), {}],
-  ['one set of workers was noisy', null, sets(1, {}, noisy), {}],
-  ['two sets of workers were noisy', 'undecidable', sets(2, {}, noisy), {}],
-  ['noise would fail the command', null, sets(2, {}, noisy), { inconclusiveFails: true }],
-  ['a noisy median is beyond the floor', null, sets(2, { acquireP50Us: 520 }, noisy), {}],
-  ['twice the time is ruled out', 'undecidable', sets(2, { acquireP50Us: 720 }, noisy), wide],
-  ['twice the time is possible', null, sets(2, { acquireP50Us: 760 }, noisy), wide],
+  // A steal time of 20 % in 4 sets averages 13 % over 6 sets, and less than the allowed 10 % over 9.
+  ['quiet sets of workers could make up for the noise', null, sets(4, {}, noisy), { planned: 9 }],
+  ['no quiet sets of workers can make up for the noise', 'undecidable', sets(4, {}, noisy), {}],
+  ['noise would fail the command', null, sets(4, {}, noisy), { inconclusiveFails: true }],
+  ['a noisy median is beyond the floor', null, sets(4, { acquireP50Us: 520 }, noisy), {}],
+  ['twice the time is ruled out', 'undecidable', sets(4, { acquireP50Us: 720 }, noisy), wide],
+  ['twice the time is possible', null, sets(4, { acquireP50Us: 780 }, noisy), wide],
   ['the median is exactly twice as high', null, setsOf(6, { acquireP50Us: 800 }, noisy), { ...wide, planned: 9 }],
-  // After 6 sets the interval would end at 1.2 * 1.049, and after 10 sets at 1.2 * 1.038.
-  ['the last interval would include the floor', 'undecidable', sets(2, { acquireP50Us: 480 }), {}],
-  ['the last interval would exclude the floor', null, sets(2, { acquireP50Us: 480 }), { planned: 10 }],
-  ['the median is exactly at the floor', 'undecidable', setsOf(6, { acquireP50Us: 500 }), { planned: 9 }],
+  ['the interval includes the floor', null, sets(2, { acquireP50Us: 480 }), {}],
 ])('if %s, the early end is %s', (_, earlyEnd, measured, rule) => {
   expect(earlyEndOf(measured, { planned: 6, floors, seed: 1, inconclusiveFails: false, ...rule })).toBe(earlyEnd);
 });

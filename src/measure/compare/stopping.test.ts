@@ -58,12 +58,15 @@ describe('the early end of a comparison', () => {
     expect(conclude(evidence(first!, { floors, confirming: confirming! })).verdict).toBe('regression');
   });
 
-  it('gives up on an overloaded machine, unless that fails the command', () => {
-    const givenUp = stops(1, noises.overloaded).filter(({ earlyEnd }) => earlyEnd === 'undecidable');
-    expect(givenUp.length).toBeGreaterThan(30);
-    expect(givenUp.map(({ verdict }) => verdict)).not.toContain('equivalent');
-    const strict = stops(1, noises.overloaded, { inconclusiveFails: true });
-    expect(strict.map(({ earlyEnd }) => earlyEnd)).not.toContain('undecidable');
+  it('goes on after one disturbed set of workers, because the later ones decide', () => {
+    const quiet = measured(1, noises.quiet, 1);
+    const all = [measured(1.4, noises.quiet, 2)[0], ...quiet.slice(1)];
+    expect(earlyEndOf(all.slice(0, 2), rule)).toBeNull();
+    expect(stop(all).verdict ?? conclude(evidence(all, { floors })).verdict).toBe('equivalent');
+  });
+
+  it('does not give up only because the measurements vary', () => {
+    expect(stops(1, noises.overloaded).map(({ earlyEnd }) => earlyEnd)).not.toContain('undecidable');
   });
 
   it('goes on if the candidate has a violation, or a much higher p99', () => {

@@ -7,9 +7,9 @@ import { collapsedPairs, hasCollapsed, looksCollapsed } from './collapse.js';
 import { countsOf, windowsOf } from './exact.js';
 import type { WorkerSetResults } from './worker-set.js';
 import { decidingMetrics, evaluate, logOf, slowdownOf, type SmallestRelevantChanges } from './evaluate.js';
-import { noiseOf } from './noise.js';
+import { noiseOf, staysTooNoisy } from './noise.js';
 
-/** `decided`: the candidate is not slower. `undecidable`: the rest of the budget would probably give no verdict. */
+/** `decided`: the candidate is not slower. `undecidable`: the rest of the budget cannot give a verdict. */
 export type EarlyEnd = 'decided' | 'undecidable';
 
 export interface StoppingRule {
@@ -63,17 +63,11 @@ export function earlyEndOf(generations: readonly WorkerSetResults[], rule: Stopp
   const p99 = metrics.find(({ name }) => name === 'acquireP99')!;
   // Goes on if the p99 looks slower. It has no confidence interval yet, so it can still turn out to be a regression.
   if (p99.baseline !== null && p99.candidate !== null && p99.candidate > (1 + p99.floor) * p99.baseline) return null;
-  const slowdowns = decidingMetrics(metrics).map((metric) => {
-    const { estimate, low, high } = slowdownOf(metric);
-    const floor = logOf(metric.floor);
-    // Predicts the final confidence interval. Its width shrinks with the square root of the number of measurements.
-    const finalMargin = ((high - low) / 2) * Math.sqrt(generations.length / planned);
-    return { estimate, high, floor, finalHigh: estimate + finalMargin };
-  });
+  const slowdowns = decidingMetrics(metrics).map((metric) => ({ ...slowdownOf(metric), floor: logOf(metric.floor) }));
   const isTooNoisy = noiseOf(generations).tooNoisy.length > 0;
   if (!isTooNoisy && slowdowns.every(({ high, floor }) => high < floor)) return 'decided';
-  // `undecidable` needs at least two sets of workers, because one set is too few to predict the noise.
-  if (inconclusiveFails || generations.length < 2) return null;
+  // A wide interval is no reason to give up. One disturbed set of workers widens it, and later sets often narrow it.
+  if (inconclusiveFails || !staysTooNoisy(generations, planned)) return null;
   if (slowdowns.some(({ estimate, high, floor }) => estimate > floor || high >= clearSlowdown)) return null;
-  return isTooNoisy || slowdowns.some(({ floor, finalHigh }) => finalHigh >= floor) ? 'undecidable' : null;
+  return 'undecidable';
 }

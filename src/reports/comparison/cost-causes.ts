@@ -39,7 +39,9 @@ function actionOf(name: CostName, before: Costs, now: Costs): Action | null {
     case 'cost.wait':
     case 'cost.handOver':
     case 'cost.overtaking':
-      return retryAction(name, before, now);
+      return retryAction(name, before, now) ?? sleepAction(before, now);
+    case 'cost.longWaitHandoff':
+      return sleepAction(before, now);
     case 'cost.waiterCommands':
       return retryAction(name, before, now) ?? addedWaiterCommand(before, now);
     default:
@@ -73,6 +75,11 @@ function retryAction(name: CostName, before: Costs, { retry }: Costs): Action | 
   const explains = name === 'cost.waiterCommands' ? 1.25 * retry.ms < oldMs : retry.ms > 1.25 * oldMs;
   if (!explains) return null;
   return [retry.origin, `retries ${delayText(retry.ms)}${oldMs === Infinity ? '' : ` instead of ${delayText(oldMs)}`}`];
+}
+
+function sleepAction(before: Costs, now: Costs): Action | null {
+  if (before.sleepsThroughRelease !== false || now.sleepsThroughRelease !== true) return null;
+  return [now.retry?.origin ?? null, 'now sleeps until its timer ends, and the release does not wake it'];
 }
 
 function addedWaiterCommand({ waiterCommands: old }: Costs, { waiterCommands: current }: Costs): Action | null {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { CostName, Costs, JobCommand, Leak, Origin } from '../../contract/index.js';
 import { shortNumber } from '../shared/changes.js';
 import { againstPage } from './against-page.js';
-import { acceptOf, compared, diagnosticsOf, version } from './against.testing.js';
+import { acceptOf, compared, diagnosticsOf, rowsOf, version } from './against.testing.js';
 import { causeOf } from './cost-causes.js';
 
 it.each<[CostName, number, number, string]>([
@@ -30,6 +30,8 @@ const send = (name: string, roundTrip: number, origin: Origin | null = null, isR
 });
 const job = (...commands: JobCommand[]): Partial<Costs> => ({ commands });
 const retry = (ms: number): Partial<Costs> => ({ retry: { ms, origin: at(8) } });
+const sleeps = (sleepsThroughRelease: boolean): Partial<Costs> => ({ ...retry(200), sleepsThroughRelease });
+const unwoken = 'lock.mjs:8 now sleeps until its timer ends, and the release does not wake it';
 const leaks = (...kinds: Leak['what'][]): Partial<Costs> => ({
   leaks: kinds.map((what, index) => ({ what, perThousandJobs: 1000, origin: at(20 + index) })),
 });
@@ -73,6 +75,11 @@ it.each<[CostName, string | undefined, Partial<Costs>, Partial<Costs>]>([
   ['cost.handOver', 'lock.mjs:8 retries after 50ms instead of immediately', retry(0), retry(50)],
   ['cost.overtaking', 'lock.mjs:8 retries after 26ms instead of after 20ms', retry(20), retry(26)],
   ['cost.wait', undefined, retry(20), retry(25)],
+  ['cost.wait', unwoken, sleeps(false), sleeps(true)],
+  ['cost.longWaitHandoff', unwoken, sleeps(false), sleeps(true)],
+  ['cost.longWaitHandoff', undefined, sleeps(true), sleeps(true)],
+  ['cost.longWaitHandoff', undefined, sleeps(false), sleeps(false)],
+  ['cost.longWaitHandoff', undefined, retry(200), sleeps(true)],
   ['cost.wait', undefined, retry(20), {}],
   ['cost.waiterCommands', 'lock.mjs:8 retries immediately', {}, retry(0)],
   ['cost.waiterCommands', undefined, retry(25), retry(20)],
@@ -132,4 +139,19 @@ it('names the commands of a waiter, and the one that is new', () => {
     { label: 'Cause', text: 'lock.mjs:5 sends PTTL while the client waits.' },
     { label: 'Observed', text: 'A waiter sends SET (lock.mjs:3) and PTTL (lock.mjs:5).' },
   ]);
+});
+
+it.each([
+  ['an unchanged handoff', 2000, '', 3],
+  ['a slower handoff', 183_000, '', 1],
+  ['an accepted handoff', 183_000, 'cost.longWaitHandoff', 3],
+])('with %s, counts fewer commands of waiters as improved only if nothing fails', (_, handoffUs, accept, improved) => {
+  const lock = (commands: number, us: number) =>
+    version(
+      { 'cost.commands': [commands], 'cost.waiterCommands': [commands], 'cost.longWaitHandoff': [us] },
+      { figures: [{ name: 'growth.waiters.commands', small: 2, large: commands, grows: commands > 10 }] },
+    );
+  const rows = rowsOf(againstPage(compared(lock(27, 2000), lock(3, handoffUs), accept)));
+  expect(rows.filter((row) => row.includes('improved'))).toHaveLength(improved);
+  expect(rows.some((row) => row.includes('regressed'))).toBe(improved === 1);
 });

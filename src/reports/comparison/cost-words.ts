@@ -2,7 +2,7 @@
 import { formatFigure } from '../../base/units.js';
 import { inWords, plural } from '../../base/words.js';
 import { costKinds, isStallCost, type CostName } from '../../contract/index.js';
-import type { AgainstDocument, Version } from '../../measure/compare/against-document.js';
+import { isSavedByWaiting, type AgainstDocument, type Version } from '../../measure/compare/against-document.js';
 import { isUnconfirmedRise, type CostChange } from '../../measure/compare/cost-changes.js';
 import { costLabels } from '../../rules/cost-labels.js';
 import { acceptValue } from '../../rules/limits.js';
@@ -43,8 +43,9 @@ function changeText({ name, baseline, candidate }: CostChange, { exact }: Agains
   return texts[name];
 }
 
-function costMark({ name, verdict, isAccepted }: CostChange, { exact }: AgainstDocument): ChangeMark {
-  if (exact.baseline === null) return 'same';
+function costMark({ name, verdict, isAccepted }: CostChange, document: AgainstDocument): ChangeMark {
+  if (document.exact.baseline === null) return 'same';
+  if (verdict === 'better' && isSavedByWaiting(name, document)) return 'same';
   return verdict === 'unknown' && isStallCost(name) ? 'unknown' : markOf(verdict, isAccepted);
 }
 

@@ -79,6 +79,8 @@ function skippedTexts(document: AgainstDocument): readonly string[] {
     texts.push(`contended throughput, because higher costs were accepted${allowance > 1 ? allowed : ''}`);
   } else if (allowance !== null && exitCode === exitCodes.ok)
     texts.push('all timed benchmarks, so a slowdown beyond the accepted costs would go unnoticed');
+  if (document.heldCpu === null)
+    texts.push('client CPU with many locks held, because at least one version could not hold that many in one process');
   if (wakesSooner(document))
     texts.push('contended throughput, because the old version leaves waiters asleep, which looks fast in a benchmark');
   return texts;

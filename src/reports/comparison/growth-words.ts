@@ -1,7 +1,12 @@
 /** The parts of the report of `compare --against` about how the costs scale. */
 import { omit } from '../../base/omit.js';
 import { growthKinds } from '../../contract/growth.js';
-import { growthRegressionsOf, lostGrowthsOf, type AgainstDocument } from '../../measure/compare/against-document.js';
+import {
+  growthRegressionsOf,
+  isSavedByWaiting,
+  lostGrowthsOf,
+  type AgainstDocument,
+} from '../../measure/compare/against-document.js';
 import { growthRule, newGrowths as growthsBetween, type GrowthChange } from '../../measure/compare/growth-changes.js';
 import { growthLabels } from '../../rules/cost-labels.js';
 import { acceptValue } from '../../rules/limits.js';
@@ -96,7 +101,9 @@ export function growthRows(document: AgainstDocument): readonly MetricChange[] {
       .toSorted((a, b) => Number(b === first) - Number(a === first))
       .map((one) => growthChange(one, growthMark(one), document)),
     ...firstRenewal(document).map((one) => growthChange(one, 'warning', document)),
-    ...mendedGrowths(document).map((one) => growthChange(one, 'better', document)),
+    ...mendedGrowths(document)
+      .filter(({ candidate }) => !isSavedByWaiting(candidate.name, document))
+      .map((one) => growthChange(one, 'better', document)),
   ];
 }
 

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { CpuChange, ProbeChange } from '../../contract/probes.js';
 import { changed, version } from './against.testing.js';
 import { cpuRows, probeCases, probeRows } from './probe-words.js';
+import { gapLines } from './gap-words.js';
 
 const at = (line: number) => ({ file: 'src/lock.mjs', line, packages: [] });
 const rise = { baseline: 20, candidate: 120, verdict: 'worse', isAccepted: false } as const;
@@ -53,4 +54,20 @@ it.each<[string, CpuChange['grown'], string]>([
   const document = changed({ cpu: { ...rise, grown } });
   expect(probeCases(document)).toEqual([{ name: 'CPU time', group: 'probe', outcome: 'failure', message }]);
   expect(cpuRows(document)[0].source).toBeNull();
+});
+
+it('more CPU time while locks are held fails at its line, unless it is accepted', () => {
+  const grown = [{ name: 'withLock', file: 'lock.mjs', line: 65, isInPackage: false, addedUs: 90 }];
+  const heldCpu = { ...rise, grown, locks: 2000 };
+  const document = changed({ heldCpu });
+  expect([document.exitCode, changed({ heldCpu: { ...heldCpu, isAccepted: true } }).exitCode]).toEqual([4, 0]);
+  expect(cpuRows(document)).toMatchObject([
+    { mark: 'worse', text: `with 2,000 other locks held, ${cpuText}`, source: { file: 'lock.mjs', line: 65 } },
+  ]);
+});
+
+it('a lock that cannot hold many keys passes, and the report names the skipped measurement', () => {
+  const document = changed({ heldCpu: null });
+  expect([document.exitCode, cpuRows(document)]).toEqual([0, []]);
+  expect(gapLines(document)).toMatchObject([{ label: 'Skipped', text: expect.stringMatching(/many locks/) as string }]);
 });

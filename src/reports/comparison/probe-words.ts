@@ -5,11 +5,12 @@ import {
   probeKinds,
   probeSizes,
   type CpuChange,
+  type HeldCpuChange,
   type JobsAtOnce,
   type ProbeChange,
   type ProbeName,
 } from '../../contract/probes.js';
-import { realTimeName, type AgainstDocument } from '../../measure/compare/against-document.js';
+import { isSavedByWaiting, realTimeName, type AgainstDocument } from '../../measure/compare/against-document.js';
 import { allowanceOf } from '../../measure/compare/allowance.js';
 import { cpuFailure } from '../../measure/compare/probes/verdicts.js';
 import { acceptValue } from '../../rules/limits.js';
@@ -46,9 +47,11 @@ function cellsOf(
 
 const timeText = (us: number): string => formatFigure(us, 'us');
 
-function probeRow(change: ProbeChange, { accepted }: AgainstDocument): ProbeRow {
+function probeRow(change: ProbeChange, document: AgainstDocument): ProbeRow {
+  const { accepted } = document;
   const { name, cause, baseline, candidate, verdict, isAccepted, why } = change;
-  const common = { name, caseName: name, label: labels[name], mark: markOf(verdict, isAccepted), why };
+  const mark = verdict === 'better' && isSavedByWaiting(name, document) ? 'same' : markOf(verdict, isAccepted);
+  const common = { name, caseName: name, label: labels[name], mark, why };
   if (name === 'cost.blockedNames') {
     const example = cause ? `, such as ${cause.text}` : '';
     const text = candidate ? `unrelated keys block each other${example}` : 'no keys were seen to block each other';
@@ -92,8 +95,7 @@ export function probeRows(document: AgainstDocument): readonly ProbeRow[] {
   return [...probes.map((one) => probeRow(one, document)), ...(jobsAtOnce ? [parallelRow(jobsAtOnce)] : [])];
 }
 
-export function cpuRows({ cpu, exact, accepted, probes }: AgainstDocument): readonly ProbeRow[] {
-  if (cpu === undefined) return [];
+function cpuRow(cpu: CpuChange, { exact, accepted, probes }: AgainstDocument): ProbeRow {
   const { baseline, candidate, grown, why } = cpu;
   const { before, now } = cellsOf(cpu, timeText);
   const functions = grown.map(
@@ -101,22 +103,37 @@ export function cpuRows({ cpu, exact, accepted, probes }: AgainstDocument): read
   );
   const first = grown.at(0);
   const limit = risesFrom(cpuFailure, (allowanceOf(exact, accepted, probes) ?? 1) * (baseline ?? 0));
-  return [
-    {
-      name: 'client CPU',
-      caseName: 'CPU time',
-      label: 'client CPU per acquire + release',
-      before,
-      now,
-      mark: markOf(cpu.verdict, cpu.isAccepted),
-      text: `an acquire + release takes ${now} of client CPU instead of ${before}`,
-      excess: baseline === null || candidate === null ? undefined : excessText(baseline, candidate, limit, 'us'),
-      accept: realTimeName,
-      observed: first && `CPU time grew most in ${inWords(functions)}`,
-      source: first?.isInPackage === false ? { file: first.file, line: first.line } : null,
-      why,
-    },
-  ];
+  return {
+    name: 'client CPU',
+    caseName: 'CPU time',
+    label: 'client CPU per acquire + release',
+    before,
+    now,
+    mark: markOf(cpu.verdict, cpu.isAccepted),
+    text: `an acquire + release takes ${now} of client CPU instead of ${before}`,
+    excess: baseline === null || candidate === null ? undefined : excessText(baseline, candidate, limit, 'us'),
+    accept: realTimeName,
+    observed: first && `CPU time grew most in ${inWords(functions)}`,
+    source: first?.isInPackage === false ? { file: first.file, line: first.line } : null,
+    why,
+  };
+}
+
+function heldCpuRow(change: HeldCpuChange, document: AgainstDocument): ProbeRow {
+  const row = cpuRow(change, document);
+  const locks = formatCount(change.locks);
+  return {
+    ...row,
+    name: 'client CPU, locks held',
+    caseName: 'CPU time with held locks',
+    label: `client CPU with ${locks} locks held`,
+    text: `with ${locks} other locks held, ${row.text}`,
+  };
+}
+
+export function cpuRows(document: AgainstDocument): readonly ProbeRow[] {
+  const { cpu, heldCpu } = document;
+  return [...(cpu ? [cpuRow(cpu, document)] : []), ...(heldCpu ? [heldCpuRow(heldCpu, document)] : [])];
 }
 
 export function probeCases(document: AgainstDocument): readonly JunitCase[] {

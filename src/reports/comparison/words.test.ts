@@ -183,7 +183,7 @@ it('describes the method of the shortest comparison', () => {
   expect(methodSentences(document)).toEqual([
     'lockbench 0, started at 2026-03-01T12:00:00.000Z; baseline: 1 server; candidate: 1 server; Redis 8; Valkey 9; --ttl 2s --hold 0ms --think 0ms',
     '1 round with fresh workers. A round times each lock 1 time for 75ms, in random order',
-    'the measurement ended early, because the rest of the budget would probably not have made it conclusive',
+    'the measurement ended early, because the rest of the budget could not have made it conclusive',
     '1 client, one key each; seed 7',
     'this comparison can detect changes of at least 30.0 % (acquire p50)',
     'changes below this limit are ignored: 5.00 %',

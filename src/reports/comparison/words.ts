@@ -182,7 +182,7 @@ export function methodSentences(document: CompareDocument): string[] {
     ...(earlyEnd === undefined
       ? []
       : [
-          `the measurement ended early, because ${earlyEnd === 'decided' ? 'the result was clear' : 'the rest of the budget would probably not have made it conclusive'}`,
+          `the measurement ended early, because ${earlyEnd === 'decided' ? 'the result was clear' : 'the rest of the budget could not have made it conclusive'}`,
         ]),
     `${plan.contenders} ${plural(plan.contenders, 'client')}, ${keysText(document)}; seed ${plan.seed}`,
     ...(sharedServers ? [] : ['baseline and candidate used separate servers']),

@@ -17,6 +17,7 @@ const partLabels: ReadonlyMap<string, string> = new Map([
   ['probes', 'real-server probes'],
   ['jobs at once', 'keys locked in parallel'],
   ['CPU time', 'client CPU'],
+  ['CPU time with held locks', 'client CPU with many locks held'],
   ['real time', 'throughput'],
   ['real time with free keys', 'uncontended throughput'],
   ['real time with contended keys', 'contended throughput'],

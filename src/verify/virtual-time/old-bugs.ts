@@ -1,7 +1,7 @@
-/** Finds out which bugs of a lock already exist in an older version of it. */
+/** Finds out which bugs and warnings of a lock already exist in an older version of it. */
 import type { LockFinding, StrategyPlan } from '../../contract/index.js';
 import { faultKinds } from '../test-cases/faults.js';
-import type { Outcome } from '../test-cases/outcome.js';
+import type { Outcome, Suspect } from '../test-cases/outcome.js';
 import { parseTestCase, type TestCase } from '../test-cases/test-case.js';
 import { withRunner } from './simulate.js';
 import type { VirtualRunner } from './virtual-runner.js';
@@ -31,7 +31,8 @@ export async function oldBugsOf(before: Version, now: Version, signal: AbortSign
   const open = (): readonly LockFinding[] => bugs.filter((one) => !old.has(one));
   if (open().length > 0)
     await withRunner({ strategy: before.strategy, signal }, async (runner) => {
-      for (const bug of open()) if (await breaksAtAnyStep(runner, planOf(bug), bug.kind!)) old.add(bug);
+      for (const bug of open())
+        if (await breaksAtAnyStep(runner, planOf(bug), ({ kind }) => kind === bug.kind)) old.add(bug);
     });
   // A shortened test case may fail only with the timing of one version of the lock. So the test cases that fail with
   // `before` are also run with `now`.
@@ -46,8 +47,31 @@ export async function oldBugsOf(before: Version, now: Version, signal: AbortSign
   return bugs.filter((one) => old.has(one));
 }
 
-async function breaksAtAnyStep(runner: VirtualRunner, testCase: TestCase, kind: string): Promise<boolean> {
-  const breaks = ({ suspects }: Outcome): boolean => suspects.some((one) => one.kind === kind);
+/**
+ * Returns the warnings that an older version shows too, with the same clients and faults. Its own search may have
+ * missed them, or found them with other faults first.
+ */
+export async function oldWarningsOf(
+  strategy: StrategyPlan,
+  warnings: readonly LockFinding[],
+  signal: AbortSignal,
+): Promise<readonly LockFinding[]> {
+  const replayable = warnings.filter(({ story }) => story?.text !== undefined);
+  const old: LockFinding[] = [];
+  if (replayable.length > 0)
+    await withRunner({ strategy, signal }, async (runner) => {
+      for (const warning of replayable)
+        if (await breaksAtAnyStep(runner, planOf(warning), ({ name }) => name === warning.name)) old.push(warning);
+    });
+  return old;
+}
+
+async function breaksAtAnyStep(
+  runner: VirtualRunner,
+  testCase: TestCase,
+  isSame: (suspect: Suspect) => boolean,
+): Promise<boolean> {
+  const breaks = ({ suspects }: Outcome): boolean => suspects.some(isSame);
   const variants = Array.from({ length: testCase.faults.length === 0 ? seeds : 0 }, (_, seed) => ({
     ...testCase,
     seed,

@@ -15,10 +15,9 @@ import { loadLockModule } from '../../../user-code/lock-file.js';
 import { errorOf } from '../../../user-code/user-code.js';
 
 import { profileOf } from './profile.js';
-import { countInside, excludes, findPair, type TwoNames } from './name-steps.js';
+import { countInside, excludes, findPair, keepAll, lastingTtlMs, type TwoNames } from './name-steps.js';
 
 const ttlMs = 10_000;
-const lastingTtlMs = 600_000;
 const tickMs = 5;
 
 let lock: ModuleLock;
@@ -95,6 +94,8 @@ const steps = {
 
   /** Takes locks, and never releases them. */
   keep: (count: number) => repeat(() => acquire(lock, newName(), lastingTtlMs), count, probeSizes.callers),
+
+  keepIfPossible: (count: number, quietMs: number) => keepAll(lock, Array.from({ length: count }, newName), quietMs),
 
   async hold() {
     const name = newName();

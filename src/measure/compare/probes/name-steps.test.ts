@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ModuleLock } from '../../../contract/index.js';
-import { countInside, findPair } from './name-steps.js';
+import { countInside, findPair, keepAll } from './name-steps.js';
 import { jobsVerdictOf, type Pair } from './verdicts.js';
 
 const names = ['1', '2', '3', '4', '5', '6'];
@@ -30,4 +30,13 @@ it.each([
   ['better', 32, 50],
 ])('21 jobs at once are %s with %i and then %i', (verdict, ...counts) => {
   expect(jobsVerdictOf(counts.map((now): Pair<number> => [21, now]))).toBe(verdict);
+});
+
+it.each<[string, ModuleLock, boolean]>([
+  ['has room', lockWith(100, 6), true],
+  ['refuses a key', lockWith(100, 5), false],
+  ['throws', { withLock: () => Promise.reject(new Error('too many clients')) }, false],
+  ['waits for a connection', { withLock: () => new Promise(() => {}) }, false],
+])('tells whether a lock that %s holds all names', async (_, lock, holdsAll) => {
+  expect(await keepAll(lock, names, 40)).toBe(holdsAll);
 });

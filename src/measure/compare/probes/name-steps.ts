@@ -1,11 +1,16 @@
-/** The steps of a client process that show whether different lock names block each other. */
+/** The steps of a client process that hold several lock names at the same time. */
 import { delay, nowMs } from '../../../base/clock.js';
 import type { ModuleLock } from '../../../contract/index.js';
 import { acquire, tryLock, type Release } from '../../../verify/own-lock/real-costs/take-lock.js';
+import { probeSizes } from '../../../contract/probes.js';
 
 export type TwoNames = readonly [held: string, asked: string];
 
 const ttlMs = 10_000;
+/** No lock with this TTL expires or is renewed during a probe. */
+export const lastingTtlMs = 600_000;
+/** Keeps the held locks reachable, as their running jobs would. */
+const kept: Release[] = [];
 const retryMs = 20;
 /** A name counts as blocked after this time. */
 const blockedMs = 1000;
@@ -25,6 +30,36 @@ async function insist(lock: ModuleLock, name: string, isOver: () => boolean): Pr
   return null;
 }
 
+/** Waits until `count` has reached `wanted`, or has not changed for `quietMs`. */
+async function untilQuiet(count: () => number, wanted: number, quietMs: number): Promise<void> {
+  // Counts turns instead of time, so that a process that stalls waits longer.
+  for (let quiet = 0; quiet < quietMs / retryMs && count() < wanted;) {
+    const before = count();
+    await delay(retryMs);
+    quiet = count() === before ? quiet + 1 : 0;
+  }
+}
+
+/**
+ * Acquires all names, and never releases them. Returns false if the lock refuses one, throws, or grants none for
+ * `quietMs`.
+ */
+export async function keepAll(lock: ModuleLock, names: readonly string[], quietMs: number): Promise<boolean> {
+  const open = [...names];
+  let granted = 0;
+  const caller = async (): Promise<void> => {
+    for (let name = open.pop(); name !== undefined; name = open.pop()) {
+      const release = await tryLock(lock, name, lastingTtlMs).catch(() => null);
+      if (release === null) return;
+      kept.push(release);
+      granted += 1;
+    }
+  };
+  const callers = Promise.all(Array.from({ length: probeSizes.callers }, caller));
+  await Promise.race([callers, untilQuiet(() => granted, names.length, quietMs)]);
+  return granted === names.length;
+}
+
 /** Keeps each job inside until no further one has begun for `quietMs`. Returns their number. */
 export async function countInside(lock: ModuleLock, names: readonly string[], quietMs: number): Promise<number> {
   let inside = 0;
@@ -34,12 +69,7 @@ export async function countInside(lock: ModuleLock, names: readonly string[], qu
     inside += 1;
     return release;
   });
-  // Counts turns instead of time, so that a process that stands still waits longer.
-  for (let quiet = 0; quiet < quietMs / retryMs && inside < names.length;) {
-    const before = inside;
-    await delay(retryMs);
-    quiet = inside === before ? quiet + 1 : 0;
-  }
+  await untilQuiet(() => inside, names.length, quietMs);
   const count = inside;
   isOver = true;
   await Promise.race([Promise.allSettled(jobs.map(async (job) => (await job)?.())), delay(longestMs)]);

@@ -1,6 +1,6 @@
 /** Runs the probes with two versions of a lock, each at servers that lockbench starts for it. */
 import type { Plan, StrategyPlan } from '../../../contract/index.js';
-import { usesOtherServer, type ProbeChange, type ProbeName } from '../../../contract/probes.js';
+import { probeSizes, usesOtherServer, type ProbeChange, type ProbeName } from '../../../contract/probes.js';
 import { lookAtLock } from '../../../verify/own-lock/first-look.js';
 import { withOwnServers } from '../../../verify/own-lock/lock-test.js';
 import type { RealSetup } from '../../../verify/real-time/real-runner.js';
@@ -8,7 +8,7 @@ import { topologyWithoutFaults } from '../../run/servers-in-use.js';
 import { isFailure, realTimeName, type AgainstDocument, type ExactPart } from '../against-document.js';
 import { allowanceOf } from '../allowance.js';
 import { cannotFinish, reasonOf } from './client.js';
-import { cpuChange } from './cpu.js';
+import { cpuChanges } from './cpu.js';
 import { handOver } from './hand-over.js';
 import { manyNames } from './many-names.js';
 import { rowsRead } from './rows-read.js';
@@ -25,7 +25,7 @@ export interface ProbePlan {
   onPhase(text: string): void;
 }
 
-export type Probed = Pick<AgainstDocument, 'probes' | 'jobsAtOnce' | 'cpu'>;
+export type Probed = Pick<AgainstDocument, 'probes' | 'jobsAtOnce' | 'cpu' | 'heldCpu'>;
 
 interface Probe {
   readonly names: readonly ProbeName[];
@@ -80,7 +80,10 @@ async function probeAt(setups: Pair<RealSetup>, plan: ProbePlan): Promise<Probed
   const hasFailed = probes.some(isFailure);
   if (!plan.comparesTime || isProgram(plan) || hasFailed || allowance === Infinity) return counted;
   plan.onPhase('measuring client CPU time');
-  return { ...counted, cpu: { ...(await cpuChange(setups, allowance)), isAccepted: accepted.includes(realTimeName) } };
+  const { baseline, candidate } = names?.jobsAtOnce ?? {};
+  const mayHoldMany = [baseline, candidate].every((count) => (count ?? probeSizes.names) === probeSizes.names);
+  const isAccepted = accepted.includes(realTimeName);
+  return { ...counted, ...(await cpuChanges(setups, { allowance, isAccepted, mayHoldMany })) };
 }
 
 export async function runProbes(plan: ProbePlan): Promise<Probed> {

@@ -23,6 +23,7 @@ it('counts a late backoff and a missing cleanup on the simulated clock', async (
   // With delays of 100 to 200 ms, the rest of a delay is 78 ms on average, and the shortest of three is 125 ms.
   expect(handoff.baseline).toBeCloseTo(78_000, -5);
   expect(vote.baseline).toBeCloseTo(125_000, -5);
+  expect(plain.sleepsThroughRelease).toBe(true);
   // Without the cleanup, the keys block each other for their TTL.
   expect(vote.candidate).toBeGreaterThan(10e6);
   expect(costChanges(plain, slow, ['cost.handOver']).slice(-2)).toMatchObject([

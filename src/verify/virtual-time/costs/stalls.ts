@@ -2,10 +2,17 @@
 import type { CostName, Costs } from '../../../contract/index.js';
 import { CostStage, roundTripMs, usualTtlMs, type CostSetup } from './cost-stage.js';
 
-export type Stalls = Pick<Costs, 'values' | 'skipped'>;
+export type Stalls = Pick<Costs, 'values' | 'skipped' | 'sleepsThroughRelease'>;
 
-/** The length of one stall in ms, or the reason why there is none to measure. */
-type Sample = { readonly ms: number; readonly hasOpenCalls?: boolean } | { readonly why: string };
+interface Stall {
+  readonly ms: number;
+  readonly hasOpenCalls?: boolean;
+  /** True if the waiter's first command after the release followed a timer that was already running. */
+  readonly hasSlept?: boolean;
+}
+
+/** One stall, or the reason why there is none to measure. */
+type Sample = Stall | { readonly why: string };
 type Script = (stage: CostStage, seed: number) => Promise<Sample>;
 
 const name = 'the-lock';
@@ -20,12 +27,24 @@ const goldenRatio = 0.618_034;
 async function handoffAfterLongWait(stage: CostStage, seed: number): Promise<Sample> {
   const [holder, waiter] = [await stage.start(), await stage.start()];
   const jobMs = Math.round(longestJobMs - (longestJobMs - shortestJobMs) * (((seed - 1) * goldenRatio) % 1));
+  const { time } = stage.setup.world;
+  const timers: { readonly startMs: number; readonly endMs: number }[] = [];
+  time.onTimer = ({ delayMs }) => {
+    if (time.current === waiter.process) timers.push({ startMs: time.nowMs, endMs: time.nowMs + delayMs });
+  };
   let waiting: Promise<number | null> = Promise.resolve(null);
   const onEntered = (): void => void (waiting = stage.acquireOnce(waiter, name));
   const { leftMs } = await stage.job(holder, { name, jobMs, onEntered });
   const enteredMs = await waiting;
   if (enteredMs === null) return { why: 'it needs a lock that waits for at least 6 s, and this one gives up earlier' };
-  return enteredMs < leftMs ? { why: 'the lease expires during a job of 6 s' } : { ms: enteredMs - leftMs };
+  if (enteredMs < leftMs) return { why: 'the lease expires during a job of 6 s' };
+  const sent = stage.sent.filter(({ atMs }) => atMs <= enteredMs);
+  const releasedMs = sent.findLast(({ process }) => process === holder.process)?.atMs ?? leftMs;
+  const next = sent.find(({ process, atMs }) => process === waiter.process && atMs > releasedMs);
+  const sentMs = (next?.atMs ?? Infinity) - roundTripMs / 2;
+  // Node.js rounds the delay of a timer to whole milliseconds.
+  const hasSlept = timers.some(({ startMs, endMs }) => startMs <= releasedMs && Math.abs(endMs - sentMs) < 1);
+  return { ms: enteredMs - leftMs, hasSlept };
 }
 
 /** Starts clients together, each closer to another minority of the servers, and waits until one holds the lock. */
@@ -50,9 +69,9 @@ async function splitVote(stage: CostStage): Promise<Sample> {
   return { ms: Math.min(enteredMs, stage.nowMs) - startMs, hasOpenCalls: !hasEnded };
 }
 
-/** Returns one value in microseconds for each seed, or the reason why a seed has none. */
-async function sample(setup: CostSetup, script: Script): Promise<readonly number[] | string> {
-  const valuesUs: number[] = [];
+/** Returns one stall for each seed, or the reason why a seed has none. */
+async function sample(setup: CostSetup, script: Script): Promise<readonly Stall[] | string> {
+  const stalls: Stall[] = [];
   let commands = 0;
   for (let seed = 1; seed <= (commands < commandBudget ? mostSeeds : leastSeeds); seed += 1) {
     const result = await CostStage.run(setup, { seed, mostEvents }, async (stage) => ({
@@ -62,10 +81,10 @@ async function sample(setup: CostSetup, script: Script): Promise<readonly number
     if (typeof result === 'string') return result;
     if ('why' in result) return result.why;
     if (result.hasOpenCalls === true) setup.forget(false);
-    valuesUs.push(Math.round(1000 * result.ms));
+    stalls.push(result);
     commands += result.sent;
   }
-  return valuesUs;
+  return stalls;
 }
 
 export async function measureStalls(setup: CostSetup): Promise<Stalls> {
@@ -75,10 +94,16 @@ export async function measureStalls(setup: CostSetup): Promise<Stalls> {
   if (setup.keepsConnection === true) return { values };
   const scripts = new Map<CostName, Script>([['cost.longWaitHandoff', handoffAfterLongWait]]);
   if (setup.facts.servers > 1) scripts.set('cost.splitVote', splitVote);
+  let wakeUp: Pick<Stalls, 'sleepsThroughRelease'> = {};
   for (const [cost, script] of scripts) {
-    const result = await sample(setup, script);
-    if (typeof result === 'string') skipped[cost] = result;
-    else values[cost] = result;
+    const stalls = await sample(setup, script);
+    if (typeof stalls === 'string') {
+      skipped[cost] = stalls;
+      continue;
+    }
+    values[cost] = stalls.map(({ ms }) => Math.round(1000 * ms));
+    if (cost === 'cost.longWaitHandoff')
+      wakeUp = { sleepsThroughRelease: stalls.filter(({ hasSlept }) => hasSlept).length > stalls.length / 2 };
   }
-  return { values, ...(Object.keys(skipped).length > 0 && { skipped }) };
+  return { values, ...wakeUp, ...(Object.keys(skipped).length > 0 && { skipped }) };
 }
