@@ -19,6 +19,7 @@ import { hasBug, outcomeOf, type Outcome } from '../test-cases/outcome.js';
 import type { StoredKey } from '../test-cases/history.js';
 import { lockNames, type TestCase } from '../test-cases/test-case.js';
 import { CostStage, type CostSetup } from './costs/cost-stage.js';
+import { speedUpNodeRedis } from './node-redis-classes.js';
 import { Payment } from './payment.js';
 import { notSimulated } from './refusal.js';
 import { clientFolders, watchClients } from './senders.js';
@@ -119,6 +120,7 @@ export class TestCaseRunner {
   async prepare(known: Knowledge | null): Promise<Knowledge> {
     const knowledge = known ?? (await this.#learn());
     if (known !== null) watchClients(known.clientFolders);
+    speedUpNodeRedis(knowledge.clientFolders);
     if (known?.loadsQuickly === true) this.#quickLoad = undefined;
     unshare(knowledge.unsharedPackages);
     this.#facts = knowledge.facts;
@@ -133,6 +135,7 @@ export class TestCaseRunner {
     const twoJobs = probeTestCase(guess.ttlMs, {}, { atMs: 300, once: true });
     const run = (): Promise<FinishedRun> => this.#run(twoJobs, guess, { onProbe() {} });
     const first = await run();
+    speedUpNodeRedis(clientFolders());
     const countsOf = ({ history: { jobs, requests } }: FinishedRun): string =>
       [jobs.length, ...[1, 2].map((process) => requests.filter((one) => one.process === process).length)].join();
     this.#isStateful ||= countsOf(await run()) !== countsOf(first);
