@@ -125,7 +125,7 @@ it('simulates a setting that may yet meet the thresholds, rather than one that f
 });
 
 it('measures longer only if that costs all settings together one round, and there is a limit to decide', () => {
-  const tuned: Plan = { ...usual, strategies: [{ ...usual.strategies[0], env: [] }] };
+  const tuned: Plan = { ...usual, durationMs: 30_000, strategies: [{ ...usual.strategies[0], env: [] }] };
   const needs = (plan: Plan, count = 2): boolean =>
     needsDecisiveRound(
       [{ name: 'env P99', values: [] }],
