@@ -14,8 +14,8 @@ export interface CpuGrowth {
   readonly fromUs: number;
   readonly toUs: number;
   readonly factor: number;
-  /** True if the cost rose throughout, and not in one step, as it does when another program starts. */
-  readonly keepsRising: boolean;
+  /** True if the cost rose in a step while the workers began to wait for a core, as when another program starts. */
+  readonly followsMachine: boolean;
 }
 
 export type WhyNoCpuGrowth = 'no-cpu-times' | 'few-acquires' | 'backlog';

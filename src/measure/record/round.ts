@@ -118,6 +118,8 @@ export interface WorkerSecond {
   readonly waiting: number;
   /** The time for which the event loop of the busiest worker was busy. */
   readonly busyMs: number;
+  /** The time for which the workers waited for a core. */
+  readonly queuedUs: number;
   /** 0 if the system does not report the CPU time of a thread. */
   readonly cpuUs: readonly number[];
   /** See `liveIndex`. */

@@ -112,6 +112,8 @@ export const liveIndex = {
   heapBytes: 17,
   /** Index of the size of the heap after the latest full garbage collection. 0 unless the round is a soak test. */
   keptBytes: 18,
+  /** Index of the total time for which the worker waited for a core. It is updated with `busyMs`. */
+  queuedNs: 19,
 } as const;
 const liveLength = Object.keys(liveIndex).length;
 

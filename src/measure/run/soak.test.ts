@@ -7,7 +7,15 @@ const mb = 1e6;
 
 /** Returns 100 s of two busy workers, with 1,000 acquires per second for 50 us each. */
 function secondsOf(changes: (second: number) => Partial<WorkerSecond> = () => ({})): readonly WorkerSecond[] {
-  const usual = { ms: 1000, grants: 1000, waiting: 1, busyMs: 900, cpuUs: [20_000, 30_000], heapBytes: [0, 0] };
+  const usual = {
+    ms: 1000,
+    grants: 1000,
+    waiting: 1,
+    busyMs: 900,
+    queuedUs: 0,
+    cpuUs: [20_000, 30_000],
+    heapBytes: [0, 0],
+  };
   return Array.from({ length: 100 }, (_, at) => ({
     ...usual,
     tMs: 1000 * (at + 1),
@@ -29,7 +37,7 @@ describe('the CPU time', () => {
       fromUs: 54.5,
       toUs: 134.5,
       factor: 134.5 / 54.5,
-      keepsRising: true,
+      followsMachine: false,
     });
   });
 
@@ -50,8 +58,15 @@ describe('the CPU time', () => {
     expect(cpuOf((at) => ({ busyMs: 50, ...costing(at < 10 ? 50 : 150) })).factor).toBe(3);
   });
 
-  it.each([10, 40, 70])('does not keep rising after one step at second %i', (step) => {
-    expect(cpuOf((at) => costing(at < step ? 50 : 150))).toMatchObject({ factor: 3, keepsRising: false });
+  it.each([10, 40, 70])('follows the machine if it steps up at second %i, when the workers wait for a core', (step) => {
+    const stepOf = (queuedUs: number) => cpuOf((at) => (at < step ? costing(50) : { ...costing(150), queuedUs }));
+    expect([stepOf(16_000), stepOf(14_000)].map(({ followsMachine }) => followsMachine)).toEqual([true, false]);
+  });
+
+  it('does not follow the machine if it keeps rising, or if the machine was always that busy', () => {
+    expect(cpuOf((at) => ({ ...costing(50 + at), queuedUs: at < 50 ? 0 : 90_000 })).followsMachine).toBe(false);
+    const usOf = (at: number): number => (at < 50 ? 50 : 150);
+    expect(cpuOf((at) => ({ ...costing(usOf(at)), queuedUs: 2000 * usOf(at) })).followsMachine).toBe(false);
   });
 
   it('ignores one expensive tenth at the end', () => {
@@ -62,7 +77,7 @@ describe('the CPU time', () => {
     const late = (at: number): Partial<WorkerSecond> => (at < 80 ? {} : { waiting: 5, ...costing(500) });
     const slower = (at: number): Partial<WorkerSecond> => ({ ...costing(50 + 2 * at), ...late(at) });
     expect([cpuOf(late, true).factor, cpuOf(late).factor]).toEqual([1, 10]);
-    expect(cpuOf(slower, true)).toMatchObject({ fromUs: 57, toUs: 185, keepsRising: true });
+    expect(cpuOf(slower, true)).toMatchObject({ fromUs: 57, toUs: 185 });
   });
 
   it.each<[string, (second: number) => Partial<WorkerSecond>]>([

@@ -63,7 +63,9 @@ function cpuGrowthOf(all: Seconds, isOpenLoop: boolean): CpuGrowth | WhyNoCpuGro
   // If the servers slow down, idle workers spread the same CPU time over fewer acquires. That is no growth.
   const factor = Math.min(toUs / fromUs, isIdle ? uses[3] / startOf(uses) : Infinity);
   const keepsRising = costs[2] >= leastRise * costs[1] && costs[3] >= leastRise * costs[2];
-  return { fromUs, toUs, factor, keepsRising };
+  const waits = stagesOf((part) => sum(part, ({ queuedUs }) => queuedUs) / cpuUsOf(part));
+  const isBusier = waits[3] > 1.5 * startOf(waits) + 0.1;
+  return { fromUs, toUs, factor, followsMachine: isBusier && !keepsRising };
 }
 
 function largestHeapGrowth(seconds: Seconds, finalBytes: readonly number[]): HeapGrowth {

@@ -226,7 +226,9 @@ export class WorkerRound {
     const onBusy = (busyMs: number): void => {
       const { live } = context.columns;
       live[liveIndex.busyMs] = busyMs;
-      live[liveIndex.cpuNs] = threadTimes()?.cpuNs ?? 0;
+      const { cpuNs = 0, queuedNs = 0 } = threadTimes() ?? {};
+      live[liveIndex.cpuNs] = cpuNs;
+      live[liveIndex.queuedNs] = queuedNs;
       live[liveIndex.heapBytes] = getHeapStatistics().used_heap_size;
       live[liveIndex.failedCommands] = sum(this.#takeUsage!().nodeFailures, ({ count }) => count);
     };

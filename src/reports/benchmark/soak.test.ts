@@ -9,7 +9,7 @@ import { answerOf, result, run } from './testing.js';
 function soaked(factor: number, grownMb: number, keepsRising = true, durationMs = 15_000): RunResult {
   const soak: Soak = {
     durationMs,
-    cpu: { fromUs: 50, toUs: 50 * factor, factor, keepsRising },
+    cpu: { fromUs: 50, toUs: 50 * factor, factor, followsMachine: !keepsRising },
     heap: { fromBytes: 10e6, toBytes: 10e6 + grownMb * 1e6, keepsRising },
     points: [1, 2].map((at) => ({ tMs: 7500 * at, cpuUs: 50 * at, heapBytes: 10e6 * at })),
   };

@@ -104,7 +104,7 @@ export const wordings: { readonly [Code in WarningCode]: Wording<WarningValues[C
     text: (all) => `${range(all, 'share', formatPercent)} of jobs outlasted their lease`,
   },
   'cpu-growing': {
-    meaning: 'at a constant load, the CPU time per acquire kept rising, to at least twice its first value',
+    meaning: 'at a constant load, the CPU time per acquire at least doubled',
     brief: 'the CPU time kept growing',
     text: (all) =>
       `the CPU cost grew ${range(all, 'factor', (factor) => formatNumber(factor, 2))} times during the run`,

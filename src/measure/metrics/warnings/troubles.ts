@@ -71,7 +71,7 @@ export function growthWarnings({ strategy: lock, soak }: RunResult): Warning[] {
   const { cpu, heap } = soak;
   const bytes = heapGrowthOf(soak);
   const found: Warning[] = [];
-  if (typeof cpu !== 'string' && cpu.keepsRising && cpu.factor >= notableGrowth.cpuFactor)
+  if (typeof cpu !== 'string' && !cpu.followsMachine && cpu.factor >= notableGrowth.cpuFactor)
     found.push({ code: 'cpu-growing', lock, values: { factor: cpu.factor } });
   if (heap.keepsRising && bytes >= notableGrowth.heapBytes)
     found.push({ code: 'heap-growing', lock, values: { bytes } });

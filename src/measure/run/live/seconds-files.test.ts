@@ -25,6 +25,7 @@ it('fills every column of seconds.csv from its own source', async () => {
     cpuNs: [1e6, 2e6, 0],
     heapBytes: [99, 99, 0],
     keptBytes: [],
+    queuedNs: [],
     waiting: 0,
   };
   // The counters of the third worker arrive for the first time.

@@ -20,6 +20,7 @@ export interface Snapshot {
   readonly busyMs: readonly number[];
   /** For each worker: the live counters of the same names. */
   readonly cpuNs: readonly number[];
+  readonly queuedNs: readonly number[];
   readonly heapBytes: readonly number[];
   readonly keptBytes: readonly number[];
   /** Number of requests that are waiting for the lock. */
@@ -51,6 +52,7 @@ export function takeSnapshot(workers: readonly WorkerColumns[], atMs: number): S
     response,
     busyMs: ofEach(liveIndex.busyMs),
     cpuNs: ofEach(liveIndex.cpuNs),
+    queuedNs: ofEach(liveIndex.queuedNs),
     heapBytes: ofEach(liveIndex.heapBytes),
     keptBytes: ofEach(liveIndex.keptBytes),
     waiting: liveTotal(workers, liveIndex.pending) + liveTotal(workers, liveIndex.pendingFromWarmup),
@@ -59,7 +61,7 @@ export function takeSnapshot(workers: readonly WorkerColumns[], atMs: number): S
 
 export function workerSecondOf(from: Snapshot, to: Snapshot): WorkerSecond {
   // A counter of 0 has not arrived from its worker yet.
-  const added = (name: 'cpuNs' | 'busyMs'): readonly number[] =>
+  const added = (name: 'cpuNs' | 'queuedNs' | 'busyMs'): readonly number[] =>
     to[name].map((value, worker) => (from[name][worker] === 0 ? 0 : value - from[name][worker]));
   return {
     tMs: Math.round(to.atMs),
@@ -67,6 +69,7 @@ export function workerSecondOf(from: Snapshot, to: Snapshot): WorkerSecond {
     grants: to.grants - from.grants,
     waiting: to.waiting,
     busyMs: Math.round(Math.max(...added('busyMs'))),
+    queuedUs: Math.round(sum(added('queuedNs')) / 1000),
     cpuUs: added('cpuNs').map((ns) => Math.round(ns / 1000)),
     heapBytes: to.heapBytes,
     keptBytes: to.keptBytes,
