@@ -49,6 +49,7 @@ export async function newWarnings(
   before: TestedLock | null,
   now: TestedLock,
   signal: AbortSignal,
+  replay = oldWarningsOf,
 ): Promise<readonly LockFinding[]> {
   const warnings = now.findings.filter(({ isMistake, isAccepted }) => !isMistake && isAccepted !== true);
   if (before === null) return warnings;
@@ -56,7 +57,7 @@ export async function newWarnings(
   const isKnown = (warning: LockFinding): boolean =>
     before.findings.some((one) => one.name === warning.name && faultMsOf(one) <= 2 * faultMsOf(warning));
   const open = warnings.filter((one) => !isKnown(one) || one.name === 'no-stories');
-  const old = canReplay(before, now) ? await oldWarningsOf(before.strategy, open, signal) : [];
+  const old = canReplay(before, now) ? await replay(before.strategy, open, signal) : [];
   return open.filter((one) => !old.includes(one));
 }
 

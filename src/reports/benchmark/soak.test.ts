@@ -38,7 +38,7 @@ it.each<[RunResult, readonly string[]]>([
 it.each([
   ['cpu.growth<2', soaked(3, 0, false), 'FAIL'],
   ['cpu.growth<4', soaked(3, 0), 'PASS'],
-  ['heap.growth<20MB', soaked(1, 21), 'FAIL'],
+  ['heap.growth<20MB', soaked(1, 20), 'FAIL'],
   ['heap.growth<0.5GB', soaked(1, 499), 'PASS'],
   ['heap.growth<900kB', soaked(1, 1), 'FAIL'],
   ['heap.growth<50MB', run('ours'), 'FAIL'],

@@ -24,11 +24,22 @@ const [shortestJobMs, longestJobMs] = [3000, 6000];
 /** Steps of this share spread any number of seeds evenly, and never fall in step with a retry delay. */
 const goldenRatio = 0.618_034;
 
+interface Timer {
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/** Returns true if a waiter sent its next command at the end of a timer that was already running at the release. */
+export function hasSleptThrough(releasedMs: number, sentMs: number, timers: readonly Timer[]): boolean {
+  // Node.js rounds the delay of a timer to whole milliseconds.
+  return timers.some(({ startMs, endMs }) => startMs <= releasedMs && Math.abs(endMs - sentMs) < 1);
+}
+
 async function handoffAfterLongWait(stage: CostStage, seed: number): Promise<Sample> {
   const [holder, waiter] = [await stage.start(), await stage.start()];
   const jobMs = Math.round(longestJobMs - (longestJobMs - shortestJobMs) * (((seed - 1) * goldenRatio) % 1));
   const { time } = stage.setup.world;
-  const timers: { readonly startMs: number; readonly endMs: number }[] = [];
+  const timers: Timer[] = [];
   time.onTimer = ({ delayMs }) => {
     if (time.current === waiter.process) timers.push({ startMs: time.nowMs, endMs: time.nowMs + delayMs });
   };
@@ -42,9 +53,7 @@ async function handoffAfterLongWait(stage: CostStage, seed: number): Promise<Sam
   const releasedMs = sent.findLast(({ process }) => process === holder.process)?.atMs ?? leftMs;
   const next = sent.find(({ process, atMs }) => process === waiter.process && atMs > releasedMs);
   const sentMs = (next?.atMs ?? Infinity) - roundTripMs / 2;
-  // Node.js rounds the delay of a timer to whole milliseconds.
-  const hasSlept = timers.some(({ startMs, endMs }) => startMs <= releasedMs && Math.abs(endMs - sentMs) < 1);
-  return { ms: enteredMs - leftMs, hasSlept };
+  return { ms: enteredMs - leftMs, hasSlept: hasSleptThrough(releasedMs, sentMs, timers) };
 }
 
 /** Starts clients together, each closer to another minority of the servers, and waits until one holds the lock. */
