@@ -89,6 +89,8 @@ export class ServerLink {
   #selected = '0';
   #epochMs = 0;
   #contentsMs = -1;
+  /** The virtual time of the latest command that the server has received. */
+  #writtenMs = -1;
 
   private constructor(
     /** The folder of the server's Unix socket. */
@@ -142,6 +144,7 @@ export class ServerLink {
     // A subscribed or blocked connection cannot run the script that deletes expired keys. Use the control connection.
     const preparing = before !== '' && this.#listening.has(connection) ? this.#control : connection;
     this.#contents = null;
+    this.#writtenMs = this.#epochMs;
     if (this.#hasOldKeys) preparing.defer(request('FLUSHALL'));
     this.#hasOldKeys = false;
     preparing.write(preparing === connection ? before + bytes : before);
@@ -343,7 +346,9 @@ export class ServerLink {
   /** Returns the data that has arrived on subscribed or blocked connections since the last command. */
   messages(): readonly (readonly [ServerConnection, string])[] {
     if (this.#listening.size === 0) return [];
-    this.call('PING');
+    // The first PING lets keys expire, and the second waits for the messages. A command at this time has done the first.
+    const isBlocked = [...this.#listening.values()].includes('answer');
+    if (isBlocked || this.#writtenMs !== this.#epochMs) this.call('PING');
     this.#ask('PING');
     const listening = [...this.#used].filter((one) => this.#listening.has(one));
     return listening.map((one) => [one, this.#received(one)] as const).filter(([, bytes]) => bytes.length > 0);
@@ -354,6 +359,7 @@ export class ServerLink {
     for (const connection of this.#used) this.giveBack(connection);
     this.watch([]);
     this.#hasOldKeys = true;
+    this.#writtenMs = -1;
     this.#lastId = 0;
     if (this.#hasFunctions) this.#ask('FUNCTION', 'FLUSH');
     this.#hasFunctions = false;
