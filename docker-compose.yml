@@ -24,6 +24,8 @@
 #
 # The last profile runs the clients in containers as well; see docs/machines.md. LOCKBENCH_STRATEGY and LOCKBENCH_MACHINES change the run.
 #
+# To stop and remove the servers, name their profile again: docker compose --profile quorum down
+#
 # To use Valkey: LOCKBENCH_IMAGE=valkey/valkey:8-alpine docker compose ... (its official image accepts the same arguments).
 
 x-redis: &redis
@@ -180,7 +182,8 @@ services:
     ports: ['127.0.0.1:7030:5432']
     tmpfs: /pgdata
     healthcheck:
-      test: [CMD, pg_isready, -U, lockbench, -d, postgres]
+      # Without -h, the temporary server that creates the database would count, although it accepts no TCP connections.
+      test: [CMD, pg_isready, -h, 127.0.0.1, -U, lockbench, -d, postgres]
       interval: 1s
       timeout: 1s
       retries: 60

@@ -174,25 +174,18 @@ function removeUnreachableTypes(files) {
 /** Imports a compiled file of lockbench. @type {(file: string) => Promise<any>} */
 const compiled = (file) => import(pathToFileURL(join(dist, 'src', file)).href);
 
-/** Downloads Redis if it is not installed. Skips the download if Docker is running, unless `forTests` is true. */
-async function provideRedis(/** @type {boolean} */ forTests) {
+/**
+ * Downloads Redis if it is not installed. Neither containers nor the user's servers replace it, because a simulation
+ * needs a local process.
+ */
+async function provideRedis(/** @type {boolean} */ isRequired) {
   const { findRedis, noRedis } = await compiled('backends/redis/redis-binary.js');
   if (findRedis() !== null) return;
-  const { dockerEngine } = await compiled('servers/docker-engine.js');
-  if (!forTests && (await dockerEngine()).available) return;
   const { isOnPath } = await compiled('servers/program-binary.js');
-  if (!isOnPath('apt-get')) throw noRedis('it can be downloaded only with apt');
-  const { unpackRedis } = await compiled('backends/redis/apt-redis.js');
-  await step('downloading Redis to your cache folder (nothing is installed)', unpackRedis);
-}
-
-/**
- * Returns true if the options select external servers or containers. A local `redis-server` is then not needed.
- * @type {(args: readonly string[]) => boolean}
- */
-function serversAreGiven(args) {
-  const line = args.join(' ');
-  return /(^| )--redis[ =]|(^| )--servers[ =](external|container)( |$)/.test(line);
+  if (isOnPath('apt-get')) {
+    const { unpackRedis } = await compiled('backends/redis/apt-redis.js');
+    await step('downloading Redis to your cache folder (nothing is installed)', unpackRedis);
+  } else if (isRequired) throw noRedis('it can be downloaded only with apt');
 }
 
 /**
@@ -210,7 +203,7 @@ if (!['start', 'test', 'build'].includes(task))
 checkSystem();
 await installPackages();
 await build();
-if (task !== 'build' && !serversAreGiven(args)) {
+if (task !== 'build') {
   await provideRedis(task === 'test').catch((/** @type {any} */ error) => {
     if (task === 'test') fail(exitCodes.environment, `${error.message}\n${error.hint}`);
     // Continues, because this command may not need Redis. If it does, the program reports the error itself.

@@ -5,6 +5,7 @@
 import { LockbenchError, type BackendName, type StrategyPlan, type Topology } from '../contract/index.js';
 import type { ServerSettings } from '../servers/backend-servers.js';
 import type { ServerHost } from '../servers/host.js';
+import { withAlternatives } from '../servers/program-binary.js';
 import { backends } from './registry.js';
 
 export type { ServerControl } from '../servers/host.js';
@@ -37,20 +38,49 @@ export async function openServers(name: BackendName, settings: ServerSettings): 
       `--servers external also needs the option ${backend.option}`,
       `List the addresses of your servers: ${backend.option} host:port,host:port,...`,
     );
-  const found = kind === 'container' ? { missing: '' } : backend.findProcesses(persistence);
-  if (!('missing' in found)) {
-    const { ProcessHost } = await import('../servers/process-host.js');
-    return new ProcessHost(backend, found, settings);
+  if (kind === 'container') await requireContainers();
+  else {
+    const found = backend.findProcesses(persistence);
+    if (!('missing' in found)) {
+      const { ProcessHost } = await import('../servers/process-host.js');
+      return new ProcessHost(backend, found, settings);
+    }
+    const advice = kind === 'process' ? onlyProcesses : await alternativesAdvice(backend.option);
+    if (advice !== null) throw withAlternatives(backend.unavailable(found.missing), advice);
   }
-  if (kind === 'process')
-    throw backend.unavailable(`${found.missing}. Docker is not used, because --servers process is set`);
-  const engine = await (await import('../servers/docker-engine.js')).dockerEngine();
-  if (!engine.available)
-    throw backend.unavailable(
-      [found.missing, `Docker is not available (${engine.reason})`].filter((reason) => reason !== '').join('. '),
-    );
   const { ContainerHost } = await import('../servers/container-host.js');
   return new ContainerHost(backend, backend.containers(settings), settings);
+}
+
+const onlyProcesses =
+  'Docker is no alternative here: simulations, scorecards, faults that stop a server, --zones and --servers process need the program itself.';
+
+/** Says how else a benchmark can get servers. Returns null if containers are available. */
+async function alternativesAdvice(addressOption: string): Promise<string | null> {
+  const obstacle = await (await import('../servers/docker-engine.js')).containerObstacle();
+  if (obstacle === null) return null;
+  return (
+    `A benchmark can also use servers that are already running: pass their addresses to ${addressOption}.\n` +
+    `It could use containers too, but ${obstacle.reason}. ${obstacle.remedy}`
+  );
+}
+
+async function requireContainers(): Promise<void> {
+  const obstacle = await (await import('../servers/docker-engine.js')).containerObstacle();
+  if (obstacle === null) return;
+  throw new LockbenchError(
+    'NO_SERVER',
+    `--servers container is set, but lockbench cannot start containers: ${obstacle.reason}`,
+    `${obstacle.remedy}\nOr remove --servers container, to run the servers as local processes.`,
+  );
+}
+
+/** Returns how lockbench would start its own servers of a backend, and starts none. Rejects if it cannot start them. */
+export async function hostKindOf(name: BackendName, kind: ServerSettings['kind']): Promise<ServerHost['kind']> {
+  const own = kind === 'external' ? 'auto' : kind;
+  const host = await openServers(name, { kind: own, image: '', persistence: 'none', keyPrefix: 'lockbench:' });
+  await host.close();
+  return host.kind;
 }
 
 export function persistenceFor(

@@ -6,7 +6,7 @@ import { availableParallelism } from 'node:os';
 import { exitCodes } from '../contract/index.js';
 import { machineTimes, threadTimes } from '../base/thread-times.js';
 import { runOptions } from '../plan/options.js';
-import { dockerEngine } from '../servers/docker-engine.js';
+import { containerObstacle, dockerEngine } from '../servers/docker-engine.js';
 import { clockShimAvailable } from '../servers/preload/clock.js';
 import { fsyncShimAvailable } from '../servers/preload/fsync.js';
 import type { Args } from './args.js';
@@ -38,16 +38,17 @@ export async function doctorCommand(args: Args): Promise<number> {
   if (args['install'] === true) await installMissing(installations);
   const redis = findRedis();
   const docker = await dockerEngine();
+  const obstacle = await containerObstacle(docker);
   const findings: Finding[] = [
     nodeVersion(),
     ...installations.map(server),
     pythonLocks(),
     ...newestServers(),
     {
-      what: 'Docker engine',
-      ok: docker.available,
-      detail: docker.reason,
-      remedy: 'Docker is needed only to run servers in containers',
+      what: 'containers',
+      ok: obstacle === null,
+      detail: obstacle?.reason ?? `Docker ${docker.reason}. simulate, compare and scorecard still need local servers`,
+      remedy: `needed only to benchmark servers that are not installed. ${obstacle?.remedy}`,
     },
     resultsFolder(),
     {
@@ -76,7 +77,7 @@ export async function doctorCommand(args: Args): Promise<number> {
       `${detail}${ok || remedy === undefined ? '' : `${indent}${remedy.replaceAll('\n', indent)}`}`,
   );
   await print(`${lines.join('\n')}\n`);
-  return redis !== null || docker.available ? exitCodes.ok : exitCodes.environment;
+  return redis !== null || obstacle === null ? exitCodes.ok : exitCodes.environment;
 }
 
 function server(installation: Installation): Finding {

@@ -3,7 +3,8 @@
  * recommends a lock.
  */
 import { join } from 'node:path';
-import { LockbenchError, exitCodes } from '../contract/index.js';
+import { LockbenchError, exitCodes, type StrategyPlan } from '../contract/index.js';
+import { hostKindOf } from '../backends/open-servers.js';
 import { commandLine } from '../base/command-line.js';
 import { wallClock } from '../base/clock.js';
 import { missingLibrary } from '../base/packages.js';
@@ -73,6 +74,7 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
     locks,
     dispose: () => {},
     async run(progress, interruption) {
+      if (!isImpossible) await requireServers(file === undefined ? locks : locks.slice(0, 1));
       const startedAt = wallClock();
       const store = RunStore.named(out, 'scorecard', startedAt, (text) => progress.note(text));
       const tested = isImpossible ? [] : strategies;
@@ -84,7 +86,11 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
         withEvents: design === null ? tested : tested.slice(0, 1),
         load,
         faults: catalogue.faults,
-        resolve: (options) => resolvePlan({ ...options, ...(isOwn(options['strategy']) ? own : {}) }, catalogue, seed),
+        resolve: (options) => ({
+          ...resolvePlan({ ...options, ...(isOwn(options['strategy']) ? own : {}) }, catalogue, seed),
+          // Most faults cannot hit a container, and its latency would distort the comparison of the locks.
+          servers: 'process',
+        }),
         writeCode: (design, settings) => writeCode(store.where, design, settings, seed),
         out: store.where,
         finished: readFinishedTests(finished),
@@ -114,6 +120,13 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
     },
   };
 };
+
+/** Rejects with the way to install a server if none of these locks has its server on this machine. */
+async function requireServers(locks: readonly StrategyPlan[]): Promise<void> {
+  await Promise.any(locks.map(({ backend }) => hostKindOf(backend, 'process'))).catch(({ errors }: AggregateError) => {
+    throw errors[0];
+  });
+}
 
 function isOwn(strategy: RawOptions[string]): boolean {
   return parseStrategies([String(strategy)]).some(({ name }) => isPath(name));

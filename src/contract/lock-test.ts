@@ -179,7 +179,7 @@ export interface Simulation {
   /** Name of the lock. */
   readonly strategy: string;
   /** The servers of the lock. Missing for an application test. */
-  readonly testedOn?: { readonly backend: BackendName; readonly topology: Topology };
+  readonly testedOn?: TestedOn;
   /** Number of test cases that were run. */
   readonly stories: number;
   /**
@@ -211,4 +211,11 @@ export interface Simulation {
   readonly played?: TestCaseTrace;
   /** Versions of Node.js, the Redis client and the server. A replay with other versions may give another result. */
   readonly versions: Readonly<Record<string, string>>;
+}
+
+export interface TestedOn {
+  readonly backend: BackendName;
+  readonly topology: Topology;
+  /** True if lockbench started the servers in containers. */
+  readonly isInContainer?: true;
 }

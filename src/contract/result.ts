@@ -499,6 +499,8 @@ export interface Environment {
     readonly name: string;
     readonly version: string;
     readonly mode: string;
+    /** True if lockbench started the server in a container, whose network can add latency. */
+    readonly isInContainer?: true;
     readonly settings: Readonly<Record<string, string>>;
   }[];
   readonly clients: Readonly<Record<string, string>>;

@@ -91,6 +91,8 @@ export interface Containers {
   /** Port on which the server listens inside the container. */
   readonly port: number;
   readonly login?: Pick<NodeEndpoint, 'username' | 'password' | 'database'>;
+  /** True if the image cannot start as a replica. Default: false */
+  readonly lacksReplicas?: boolean;
   container(role: Role, roles: readonly Role[]): ContainerOptions;
 }
 

@@ -2,7 +2,6 @@ import { afterAll, describe, expect, test, vi } from 'vitest';
 import { openAdmin } from '../backends/redis/admin.js';
 import { dockerEngine } from './docker-engine.js';
 import { openServers, type RunningServers, type ServerHost } from '../backends/open-servers.js';
-import { adviceHere } from './advice.testing.js';
 
 const prefix = 'lockbench:container:';
 const image = process.env['LOCKBENCH_TEST_IMAGE'] ?? 'redis:8-alpine';
@@ -73,11 +72,12 @@ describe.skipIf(!engine.available)(`servers in containers (skipped without an en
   });
 });
 
-test('without Docker, the error contains a command to install Redis', async () => {
+test('without Docker, --servers container asks for Docker, and not for Redis', async () => {
   vi.stubEnv('DOCKER_HOST', 'unix:///nowhere/docker.sock');
   await expect(openHost()).rejects.toMatchObject({
-    code: 'NO_REDIS',
-    hint: expect.stringMatching(adviceHere(/apt-get install/)),
+    code: 'NO_SERVER',
+    message: expect.stringContaining('cannot connect to Docker at /nowhere/docker.sock'),
+    hint: expect.stringMatching(/^Start Docker/),
   });
   vi.unstubAllEnvs();
 });

@@ -1,5 +1,6 @@
 /** Starts servers in Docker containers. The library testcontainers removes the containers even if lockbench crashes. */
 import type { StartedNetwork, StartedTestContainer, GenericContainer } from 'testcontainers';
+import { errorText } from '../base/error-text.js';
 import { importPackage } from '../base/packages.js';
 import { LockbenchError, type Topology } from '../contract/index.js';
 import { allOrNone, runningServersOf, type RunningServers, type ServerHost } from './host.js';
@@ -11,6 +12,7 @@ import {
   type ServerSettings,
 } from './backend-servers.js';
 import { Fleet, type Member } from './fleet.js';
+import { withAlternatives } from './program-binary.js';
 import { rolesOf, startOrder, type Role } from './roles.js';
 import { rememberPassword } from '../base/passwords.js';
 
@@ -27,14 +29,18 @@ export class ContainerHost implements ServerHost {
   ) {}
 
   async provision(topology: Topology): Promise<RunningServers> {
-    if (topology.kind === 'sentinel') throw notInContainers('Redis Sentinel');
-    if (topology.kind === 'redis-cluster') throw notInContainers('a Redis Cluster');
+    this.#refuseUnsupported(topology);
     const { adminCommands, port: containerPort, login } = this.containers;
     rememberPassword(login?.password);
     const roles = rolesOf(topology);
     const started: StartedTestContainer[] = [];
+    await this.#pool.open();
+    const network = roles.length > 1 ? await this.#pool.network() : null;
+    const stop = async (): Promise<void> => {
+      await this.#pool.stop(started);
+      if (network !== null) await this.#pool.remove(network);
+    };
     try {
-      const network = roles.length > 1 ? await this.#pool.network() : null;
       for (const group of startOrder(roles)) {
         const starting = group.map((role) => this.#start(role, roles, network));
         started.push(...(await allOrNone(starting, (up) => this.#pool.stop(up))));
@@ -45,9 +51,10 @@ export class ContainerHost implements ServerHost {
       });
       const fleet = new Fleet(members, prefixesOf(this.settings), adminCommands);
       await this.backend.settle?.(fleet, true);
-      return await runningServersOf(fleet, () => this.#pool.stop(started));
+      const running = await runningServersOf(fleet, stop);
+      return { ...running, servers: running.servers.map((server) => ({ ...server, isInContainer: true })) };
     } catch (error) {
-      await this.#pool.stop(started);
+      await stop();
       throw error;
     }
   }
@@ -56,8 +63,23 @@ export class ContainerHost implements ServerHost {
     return this.#pool.close();
   }
 
+  /** Sentinel and Redis Cluster would announce container-internal addresses, which clients cannot reach. */
+  #refuseUnsupported({ kind, replicas }: Topology): void {
+    const names: Partial<Record<Topology['kind'], string>> = {
+      sentinel: 'Redis Sentinel',
+      'redis-cluster': 'a Redis Cluster',
+      ...(replicas > 0 && this.containers.lacksReplicas === true && { [kind]: 'replicas of this server' }),
+    };
+    if (names[kind] === undefined) return;
+    const reason = `lockbench cannot start ${names[kind]} in containers`;
+    const found = this.backend.findProcesses(this.settings.persistence);
+    if ('missing' in found)
+      throw withAlternatives(this.backend.unavailable(found.missing), `Docker is no alternative here: ${reason}.`);
+    throw new LockbenchError('BAD_PLAN', reason, 'Remove --servers container, to run the servers as local processes.');
+  }
+
   async #start(role: Role, roles: readonly Role[], network: StartedNetwork | null): Promise<StartedTestContainer> {
-    const { GenericContainer, Wait } = await importPackage<typeof import('testcontainers')>('testcontainers');
+    const { GenericContainer, Wait } = await testcontainers();
     const { image, otherImage, port, container: optionsOf } = this.containers;
     const { command, environment, readyLine } = optionsOf(role, roles);
     const container = new GenericContainer(image)
@@ -71,17 +93,15 @@ export class ContainerHost implements ServerHost {
   }
 }
 
-/**
- * Creates the error that Redis Sentinel and Redis Cluster are not supported in containers. They would announce
- * container-internal addresses, which clients cannot reach.
- */
-function notInContainers(what: string): LockbenchError {
-  return new LockbenchError(
-    'BAD_PLAN',
-    `lockbench cannot start ${what} in containers`,
-    'Use --servers process. Or start the servers yourself, and list them in --redis. docker-compose.yml has an ' +
-      'example.',
-  );
+const testcontainers = (): Promise<typeof import('testcontainers')> => importPackage('testcontainers');
+
+/** Runs a request to Docker. Its failure is a problem of this machine, and not a bug in lockbench. */
+async function askDocker<T>(action: string, hint: string, request: () => Promise<T>): Promise<T> {
+  try {
+    return await request();
+  } catch (cause) {
+    throw new LockbenchError('SERVER_FAILED', `cannot ${action}: ${errorText(cause).trim()}`, hint, { cause });
+  }
 }
 
 class ContainerPool {
@@ -89,31 +109,42 @@ class ContainerPool {
   readonly #networks = new Set<StartedNetwork>();
   #closed = false;
 
+  /** Connects to Docker, and starts the reaper. testcontainers would do both later, but not say which one failed. */
+  async open(): Promise<void> {
+    const { getContainerRuntimeClient, getReaper } = await testcontainers();
+    const client = await askDocker('use Docker', 'To see the problem, run: docker info', getContainerRuntimeClient);
+    await askDocker(
+      'start the container testcontainers/ryuk, which removes the other containers after a crash',
+      'To run without it, set TESTCONTAINERS_RYUK_DISABLED=true. Containers then stay behind if lockbench is killed.',
+      () => getReaper(client),
+    );
+  }
+
   async network(): Promise<StartedNetwork> {
-    const { Network } = await importPackage<typeof import('testcontainers')>('testcontainers');
-    const network = await new Network().start();
+    const { Network } = await testcontainers();
+    const hint = 'To list the existing networks, run: docker network ls';
+    const network = await askDocker('create a Docker network', hint, () => new Network().start());
     this.#networks.add(network);
     return network;
+  }
+
+  /** Removes a network as soon as its servers have stopped, because Docker has addresses for only about 30 networks. */
+  async remove(network: StartedNetwork): Promise<void> {
+    if (this.#networks.delete(network)) await network.stop().catch(() => {});
   }
 
   async start(
     container: GenericContainer,
     { name, image, another }: { readonly name: string; readonly image: string; readonly another: string },
   ): Promise<StartedTestContainer> {
-    try {
-      const started = await container.start();
-      this.#running.add(started);
-      if (this.#closed) await this.stop([started]);
-      return started;
-    } catch (error) {
-      throw new LockbenchError(
-        'SERVER_FAILED',
-        `cannot start a container for ${name} from the image ${image}: ${(error as Error).message}`,
-        `To see the problem, run: docker run --rm ${image}\n${another}. If Docker cannot download the image ` +
-          'testcontainers/ryuk, set TESTCONTAINERS_RYUK_DISABLED=true.',
-        { cause: error },
-      );
-    }
+    const started = await askDocker(
+      `start a container for ${name} from the image ${image}`,
+      `To see the problem, run: docker run --rm ${image}\n${another}.`,
+      () => container.start(),
+    );
+    this.#running.add(started);
+    if (this.#closed) await this.stop([started]);
+    return started;
   }
 
   async stop(containers: readonly StartedTestContainer[]): Promise<void> {
@@ -127,7 +158,6 @@ class ContainerPool {
   async close(): Promise<void> {
     this.#closed = true;
     await this.stop([...this.#running]);
-    for (const network of this.#networks) await network.stop().catch(() => {});
-    this.#networks.clear();
+    for (const network of this.#networks) await this.remove(network);
   }
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { nowMs } from '../base/clock.js';
-import { dockerEngine } from './docker-engine.js';
+import { containerObstacle, dockerEngine } from './docker-engine.js';
 
 let folder = '';
 
@@ -61,5 +61,18 @@ describe('dockerEngine', () => {
     expect((await dockerEngine()).reason).toMatch(/cannot connect to Docker at tcp.*ECONNREFUSED/);
     vi.stubEnv('DOCKER_HOST', 'nonsense');
     expect((await dockerEngine()).reason).toMatch(/must have the form unix:.* or tcp:/);
+  });
+});
+
+test('containers need the package testcontainers as well as an engine', async () => {
+  const running = { available: true, reason: '' };
+  expect(await containerObstacle(running)).toBeNull();
+  expect(await containerObstacle({ available: false, reason: 'down' })).toEqual({
+    reason: 'down',
+    remedy: 'Start Docker.',
+  });
+  expect(await containerObstacle(running, 'absent')).toEqual({
+    reason: 'the npm package absent is not installed',
+    remedy: expect.stringMatching(/npm install .*absent/),
   });
 });

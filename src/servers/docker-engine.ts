@@ -5,6 +5,8 @@ import { connect } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { atAfterHostText, hasAtAfterHost } from '../base/address-text.js';
+import { errorText } from '../base/error-text.js';
+import { missingLibrary } from '../base/packages.js';
 
 export interface DockerEngine {
   readonly available: boolean;
@@ -28,6 +30,22 @@ export async function dockerEngine(): Promise<DockerEngine> {
     return { available: false, reason: 'DOCKER_HOST is not set, and there is no Docker socket at the usual places' };
   const answers = await Promise.all(sockets.map((path) => ping({ socketPath: path }, path)));
   return answers.find((answer) => answer.available) ?? answers[0]!;
+}
+
+export interface ContainerObstacle {
+  readonly reason: string;
+  readonly remedy: string;
+}
+
+/** Returns why lockbench cannot start containers, or null if it can. */
+export async function containerObstacle(
+  engine?: DockerEngine,
+  library = 'testcontainers',
+): Promise<ContainerObstacle | null> {
+  const { available, reason } = engine ?? (await dockerEngine());
+  if (!available) return { reason, remedy: 'Start Docker.' };
+  const missing = missingLibrary({ library });
+  return missing && { reason: missing.message, remedy: missing.hint };
 }
 
 function usualSockets(): readonly string[] {
@@ -86,6 +104,6 @@ function reachable(host: string, port: number, place: string): Promise<DockerEng
     };
     socket.on('connect', () => end(true, `listens at ${place}`));
     socket.on('timeout', () => end(false, `cannot connect to Docker at ${place}: ${noAnswer}`));
-    socket.on('error', (error) => end(false, `cannot connect to Docker at ${place}: ${error.message}`));
+    socket.on('error', (error) => end(false, `cannot connect to Docker at ${place}: ${errorText(error)}`));
   });
 }

@@ -49,8 +49,8 @@ export interface RunningServers {
   /** Process ID of each server. Null if the server runs in a container, or if lockbench did not start it. */
   readonly pids: readonly (number | null)[];
   /**
-   * For each server, its process ID and the IDs of its child processes. The inner lists are empty for containers and
-   * external servers.
+   * For each server, the processes whose CPU time counts: its own, and on Linux its child processes. The inner lists
+   * are empty for containers and external servers.
    */
   readonly families: readonly (readonly number[])[];
   /** Returns the CPU time in ms that each server has used since its start. NaN if a server does not report it. */
@@ -117,7 +117,9 @@ export async function runningServersOf(
       return controls.map((control) => control.pid);
     },
     get families() {
-      return controls.map((control) => control.family());
+      if (process.platform === 'linux') return controls.map((control) => control.family());
+      // Other systems give no CPU times, and would start a program to list the children in the middle of a measurement.
+      return controls.map(({ pid }) => (pid === null ? [] : [pid]));
     },
     cpuMs: () => fleet.cpuMs(),
     leaseFor: (ttlMs) => leaseFor(ttlMs, leaseRules),

@@ -63,18 +63,20 @@ export function processesWorkingIn(folder: string): readonly number[] {
 }
 
 export function processTreeOf(pid: number): readonly number[] {
+  const childrenOf = process.platform === 'linux' ? childrenInProc : childrenInSnapshot();
   const family = [pid];
   for (const member of family) family.push(...childrenOf(member));
   return family;
 }
 
-function childrenOf(pid: number): number[] {
-  if (process.platform !== 'linux')
-    return (
-      runTool('pgrep', ['-P', String(pid)])
-        ?.split('\n')
-        .map(Number) ?? []
-    );
+/** Lists all processes with one call of `ps`, because each call blocks this thread for several ms. */
+function childrenInSnapshot(): (pid: number) => number[] {
+  const lines = runTool('ps', ['-A', '-o', 'pid=', '-o', 'ppid='])?.split('\n') ?? [];
+  const pairs = lines.map((line) => line.trim().split(/\s+/).map(Number));
+  return (pid) => pairs.filter(([, parent]) => parent === pid).map(([child]) => child);
+}
+
+function childrenInProc(pid: number): number[] {
   try {
     return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ').filter(Boolean).map(Number);
   } catch {

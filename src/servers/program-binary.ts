@@ -102,8 +102,6 @@ export function isOnPath(name: string): boolean {
   return programsOnPath(name).length > 0;
 }
 
-export const dockerAdvice: Way = ['Docker', 'start Docker, and lockbench runs the servers in containers'];
-
 /** Creates the error for a missing server program. `details` says where lockbench has searched, or what has failed. */
 export function missingServerError(
   program: string,
@@ -129,4 +127,9 @@ export function missingServerError(
     `lockbench found no ${program} on this machine: ${details}.`,
     `Do one of the following, then try again:\n${lines.join('\n')}`,
   );
+}
+
+/** Adds to the hint of `missingServerError` what else this command can use, such as containers. */
+export function withAlternatives({ code, message, hint }: LockbenchError, advice: string): LockbenchError {
+  return new LockbenchError(code, message, `${hint}\n${advice}`);
 }

@@ -3,6 +3,7 @@ import { inspect, stripVTControlCharacters } from 'node:util';
 import { LockbenchError } from '../contract/index.js';
 import { hideSecrets } from '../base/passwords.js';
 import { placeIn, placeText } from './user-code.js';
+import { errorText } from '../base/error-text.js';
 
 const mostLines = 30;
 const longestLine = 1000;
@@ -12,7 +13,7 @@ export function messageOf(error: unknown): string {
   const { message, cause } = Object(error) as Partial<Error>;
   // Prefers the cause, because ORMs wrap the error of the database in an error that only repeats the statement.
   const inner = cause instanceof Error && cause !== error ? cause.message : '';
-  const text = hideSecrets(String(inner || message || error)).trim();
+  const text = hideSecrets(String(inner || message || errorText(error))).trim();
   // ORMs put the reason below an excerpt of the code. A message that is JSON ends with a bracket.
   const last = text.split('\n').at(-1)!;
   return /\p{L}/u.test(last) ? last : text.replace(/\s+/g, ' ');

@@ -57,7 +57,7 @@ export function clientOptionsFor(options: PeerOptions): LibraryClientOptions {
       keepAlive: 30_000,
       enableAutoPipelining: pipelined,
       disableClientInfo: true,
-      // Commands fail immediately while the server is down. By default, ioredis queues these commands for about 10 s.
+      // Commands fail immediately while the server is down. By default, ioredis 6 queues them for about 73 s.
       enableOfflineQueue: false,
       maxRetriesPerRequest: 0,
       // Does not repeat commands after a lost connection. A repeated SET could arrive after the release and take the

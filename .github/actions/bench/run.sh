@@ -1,12 +1,16 @@
 #!/usr/bin/env bash
 # Runs the program out of this action's own checkout, in the folder of the job: nothing has to be installed there.
-# BENCH_COMMAND, BENCH_CONFIG and BENCH_ARGS are the action's inputs.
+# BENCH_COMMAND, BENCH_CONFIG, BENCH_ARGS and BENCH_ARTIFACT are the action's inputs.
 set -uo pipefail
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)"
 words=()
 
+output() {
+  if [ -n "${GITHUB_OUTPUT:-}" ]; then echo "$1=$2" >>"$GITHUB_OUTPUT"; fi
+}
+
 end() {
-  if [ -n "${GITHUB_OUTPUT:-}" ]; then echo "exit-code=$1" >>"$GITHUB_OUTPUT"; fi
+  output exit-code "$1"
   exit "$1"
 }
 
@@ -23,6 +27,11 @@ add_words() {
   # The last line keeps the shell from removing an empty word at the end.
   while IFS= read -r word; do words+=("$word"); done < <(printf '%s' "${lines%end}")
 }
+
+# GitHub refuses a second artifact with the same name in a workflow run, and the jobs of a matrix share their ID.
+artifact=${BENCH_ARTIFACT:-}
+if [ "$artifact" = auto ]; then artifact="lockbench-${GITHUB_JOB:-job}-$(od -An -N4 -tx1 /dev/urandom | tr -d ' \n')"; fi
+if [ -n "$artifact" ]; then output artifact "$artifact"; fi
 
 add_words command "${BENCH_COMMAND:-}"
 if [ "${#words[@]}" = 0 ]; then words=(ci); fi

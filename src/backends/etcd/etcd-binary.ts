@@ -5,9 +5,7 @@ import {
   type ProgramBinary,
   type ProgramWanted,
   missingServerError,
-  dockerAdvice,
 } from '../../servers/program-binary.js';
-import { commandLine } from '../../base/command-line.js';
 import type { LockbenchError } from '../../contract/index.js';
 
 export type EtcdBinary = ProgramBinary;
@@ -50,8 +48,6 @@ export function noEtcd(details: string): LockbenchError {
     ],
     ['Fedora', 'sudo dnf install etcd'],
     ['macOS', 'brew install etcd'],
-    dockerAdvice,
     ['another folder', 'set BENCH_ETCD=/path/to/etcd'],
-    ['running servers', commandLine('--etcd host:port,host:port,...')],
   ]);
 }

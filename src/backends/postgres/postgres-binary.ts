@@ -5,10 +5,9 @@
 import { accessSync, constants, readdirSync, realpathSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { LockbenchError } from '../../contract/index.js';
-import { commandLine } from '../../base/command-line.js';
 import { cacheFolder } from '../../base/cache-folder.js';
 import { ownVariable } from '../../base/own-variable.js';
-import { missingServerError, dockerAdvice, unpackedFolderOf } from '../../servers/program-binary.js';
+import { missingServerError, unpackedFolderOf } from '../../servers/program-binary.js';
 import { reachableFolder, type ServerUser } from '../../servers/server-user.js';
 import { programsOnPath } from '../../base/programs.js';
 
@@ -140,8 +139,6 @@ export function noPostgres(details: string): LockbenchError {
     ['or, as root', 'sudo apt-get install postgresql'],
     ['Fedora', 'sudo dnf install postgresql-server'],
     ['macOS', 'brew install postgresql@17'],
-    dockerAdvice,
     ['another folder', 'set BENCH_POSTGRES_BIN=/folder/with/postgres/and/initdb'],
-    ['running server', commandLine('--postgres postgres://user@host:port/database   # set the password in PGPASSWORD')],
   ]);
 }

@@ -5,6 +5,7 @@ import { yieldTurn } from '../../base/clock.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { NodeEndpoint, SslMode } from '../../servers/endpoint.js';
 import { connectionConfig } from './postgres-options.js';
+import { errorText } from '../../base/error-text.js';
 
 const unverified: ConnectionOptions = { rejectUnauthorized: false };
 const verifiedAuthority: ConnectionOptions = { checkServerIdentity: () => undefined };
@@ -50,7 +51,8 @@ export async function openConnection(endpoint: NodeEndpoint, limitMs: number, cl
       return client;
     } catch (error) {
       closeConnection(client);
-      const { message, syscall } = error as NodeJS.ErrnoException;
+      const message = errorText(error);
+      const { syscall } = (error instanceof AggregateError ? error.errors[0] : error) as NodeJS.ErrnoException;
       reasons.add(message);
       // If the server cannot be reached, another TLS setting would only double the wait.
       if (syscall === 'connect' || message === 'timeout expired') break;

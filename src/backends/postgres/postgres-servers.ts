@@ -41,8 +41,9 @@ export const postgresServers: BackendServers = {
       otherImage: 'To use another image, set BENCH_POSTGRES_IMAGE',
       port: 5432,
       login: { username, password, database },
-      container: ({ kind }) => ({
-        command: kind === 'replica' ? refuseReplica() : ['postgres', ...postgresArgs(persistence)],
+      lacksReplicas: true,
+      container: () => ({
+        command: ['postgres', ...postgresArgs(persistence)],
         environment: {
           POSTGRES_USER: username,
           POSTGRES_PASSWORD: password,
@@ -58,7 +59,3 @@ export const postgresServers: BackendServers = {
   inspect: inspectPostgres,
   unavailable: noPostgres,
 };
-
-function refuseReplica(): never {
-  throw noPostgres('replicas need it, because lockbench does not start them in containers');
-}

@@ -26,7 +26,7 @@ describe.skipIf(!runsPostgres)(`a private PostgreSQL${skipped}`, () => {
 
   it('has child processes, which are frozen and resumed together with it', async () => {
     const [control] = own.servers.controls;
-    expect(own.servers.families[0].length).toBeGreaterThan(3);
+    expect(control.family().length).toBeGreaterThan(3);
     await control.freeze();
     expect(await control.isAlive()).toBe(false);
     await control.thaw();
@@ -35,7 +35,7 @@ describe.skipIf(!runsPostgres)(`a private PostgreSQL${skipped}`, () => {
 
   it('restarts on the same port after a kill, with or without its data', async () => {
     const [control] = own.servers.controls;
-    const family = own.servers.families[0];
+    const family = control.family();
     await control.call('CREATE TABLE kept (id int)');
     await control.kill();
     expect(family.map(startTimeOf)).toEqual(family.map(() => null));
@@ -83,7 +83,7 @@ describe.skipIf(!runsPostgres)(`a private PostgreSQL${skipped}`, () => {
 
   it('leaves no process and no folder behind', async () => {
     const other = await postgres({ persistence: 'always' });
-    const [family, folder] = [other.servers.families[0], workingFolders().get(other.servers.pids[0]!)!];
+    const [family, folder] = [other.servers.controls[0].family(), workingFolders().get(other.servers.pids[0]!)!];
     expect(other.servers.servers[0].settings).toMatchObject({ fsync: 'on', durability: 'fsync' });
     await other.close();
     await expect.poll(() => family.map(startTimeOf), { timeout: 10_000 }).toEqual(family.map(() => null));

@@ -1,12 +1,10 @@
 import type { LockbenchError } from '../../contract/index.js';
-import { commandLine } from '../../base/command-line.js';
 
 import {
   findProgram,
   missingServerError,
   type ProgramBinary,
   type ProgramWanted,
-  dockerAdvice,
 } from '../../servers/program-binary.js';
 
 export type RedisBinary = ProgramBinary;
@@ -35,8 +33,6 @@ export function noRedis(details: string): LockbenchError {
       ['Arch', 'sudo pacman -S valkey'],
       ['Alpine', 'sudo apk add redis'],
       ['macOS', 'brew install redis'],
-      dockerAdvice,
-      ['running servers', commandLine('--redis host:port,host:port,...')],
     ],
     'NO_REDIS',
   );

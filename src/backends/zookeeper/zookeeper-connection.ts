@@ -24,6 +24,7 @@ import {
   type SessionCredentials,
   type Op,
 } from './zookeeper-wire.js';
+import { errorText } from '../../base/error-text.js';
 
 export interface ConnectionSettings {
   readonly endpoint: NodeEndpoint;
@@ -106,7 +107,7 @@ export class ZookeeperConnection {
       this.#socket.write(connectFrame(settings.identity, settings.lastZxid, settings.sessionTimeoutMs));
     });
     this.#socket.on('data', (chunk: Buffer) => this.#read(chunk));
-    this.#socket.on('error', (error) => this.end(error.message));
+    this.#socket.on('error', (error) => this.end(errorText(error)));
     this.#socket.on('close', () => this.end('ZooKeeper has closed the connection'));
   }
 

@@ -5,6 +5,7 @@
 import { connect } from 'node:net';
 import { after } from '../../base/clock.js';
 import { LockbenchError, type Endpoint } from '../../contract/index.js';
+import { errorText } from '../../base/error-text.js';
 
 const maxAnswerBytes = 1024 * 1024;
 
@@ -25,7 +26,7 @@ export function sendAdminCommand(word: string, { host, port }: Endpoint, limitMs
     });
     socket.on('error', (error) => {
       stopTimer();
-      reject(unreachable({ host, port }, error.message));
+      reject(unreachable({ host, port }, errorText(error)));
     });
     socket.on('close', () => {
       stopTimer();

@@ -5,11 +5,10 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { LockbenchError } from '../../contract/index.js';
-import { commandLine } from '../../base/command-line.js';
 import { findJava, reachableJava, type JavaBinary } from './java-binary.js';
 import { cacheFolder } from '../../base/cache-folder.js';
 import { ownVariable } from '../../base/own-variable.js';
-import { missingServerError, dockerAdvice } from '../../servers/program-binary.js';
+import { missingServerError } from '../../servers/program-binary.js';
 import { reachableFolder, type ServerUser } from '../../servers/server-user.js';
 
 export interface ZookeeperJars {
@@ -92,8 +91,6 @@ export function noZookeeper(details: string): LockbenchError {
   return missingServerError('ZooKeeper', details, [
     ['or, as root', 'sudo apt-get install --no-install-recommends libzookeeper-java default-jre-headless'],
     ['macOS', 'brew install zookeeper   (then set BENCH_ZOOKEEPER=$(brew --prefix zookeeper)/libexec)'],
-    dockerAdvice,
     ['another folder', 'set BENCH_ZOOKEEPER to the folder of an unpacked release, and JAVA_HOME to the folder of Java'],
-    ['running servers', commandLine('--zookeeper host:port,host:port,...')],
   ]);
 }

@@ -43,6 +43,15 @@ describe('the GitHub action', () => {
     expect(existsSync(join(room, 'kept'))).toBe(true);
   });
 
+  it('gives each job of a matrix its own artifact, unless the user names it', async () => {
+    const nameFor = async (BENCH_ARTIFACT: string): Promise<string | undefined> =>
+      (await runStep('run.sh', { BENCH_ARTIFACT, GITHUB_JOB: 'locks', BENCH_COMMAND: '"' })).outputs['artifact'];
+    const [first, second, named, none] = await Promise.all(['auto', 'auto', 'mine', ''].map(nameFor));
+    expect(first).toMatch(/^lockbench-locks-\w{8}$/);
+    expect(second).not.toBe(first);
+    expect([named, none]).toEqual(['mine', undefined]);
+  });
+
   it('reads all lines of its inputs, with quotes and comments, and expands nothing', async () => {
     const { code, out, err, outputs } = await runStep('run.sh', {
       BENCH_COMMAND: '\n--strategy single\r\n--dry-run\r\n',

@@ -5,7 +5,7 @@
 import {
   exitCodes,
   isStallCost,
-  type StrategyPlan,
+  type TestedOn,
   type Costs,
   type Coverage,
   type LockFinding,
@@ -98,7 +98,7 @@ export interface AgainstDocument {
    */
   readonly isIdentical: boolean;
   /** The servers on which both versions ran. Null if they were not recorded. */
-  readonly testedOn: Pick<StrategyPlan, 'backend' | 'topology'> | null;
+  readonly testedOn: TestedOn | null;
   readonly packages: readonly PackageChange[];
   readonly accepted: readonly string[];
   readonly inconclusiveFails: boolean;

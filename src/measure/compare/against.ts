@@ -2,6 +2,7 @@
  * Compares a lock with its version at a git revision. First, a simulation finds bugs and counts costs such as round
  * trips. Then probes and a benchmark on real servers look for slowdowns that the simulation cannot show.
  */
+import { hostKindOf } from '../../backends/open-servers.js';
 import { wallClock } from '../../base/clock.js';
 import type { Observer } from '../../base/observer.js';
 import { countedOrReason } from '../metrics/metrics.js';
@@ -30,7 +31,7 @@ import {
   type Version,
 } from './against-document.js';
 import { costChanges } from './cost-changes.js';
-import { bugsIn, isSearchDecided, newWarnings, sharedBugs } from './new-bugs.js';
+import { bugsIn, isSearchDecided, newWarnings, requireSimulation, sharedBugs } from './new-bugs.js';
 import { newGrowths } from './growth-changes.js';
 import { runExperiment, type ExperimentOptions } from './experiment.js';
 import { identicalPart } from './identical.js';
@@ -76,6 +77,9 @@ interface LockOptions extends AgainstOptions {
 export async function compareAgainst(plan: AgainstPlan, options: LockOptions): Promise<AgainstDocument> {
   const { observer, signal } = options;
   const { strategy, revision, workTree, packages, accepted, inconclusiveFails, isIdentical } = plan;
+  const { backend, topology } = plan.candidate;
+  if (!isIdentical) await requireSimulation(plan.candidate, plan.servers);
+  const isInContainer = !isIdentical && (await hostKindOf(backend, plan.servers.servers)) === 'container';
   const startedAt = wallClock();
   const { exact, whyNoBaseline } = await withHeartbeat(observer, (beating) =>
     (isIdentical ? identicalPart : exactPart)(plan, { ...options, observer: beating }),
@@ -106,7 +110,7 @@ export async function compareAgainst(plan: AgainstPlan, options: LockOptions): P
     revision,
     workTree,
     whyNoBaseline,
-    testedOn: { backend: plan.candidate.backend, topology: plan.candidate.topology },
+    testedOn: { backend, topology, ...(isInContainer && { isInContainer }) },
     packages,
     ...evaluated,
     changedLines: await options.changedLines(filesIn(evaluated)),

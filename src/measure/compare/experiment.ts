@@ -14,7 +14,7 @@ import { conclude } from './conclude.js';
 import { ComparisonRun, designOf } from './comparison-run.js';
 import { floorFor } from './contended-floor.js';
 import { compareSchemaVersion, exitCodeOf, type CompareDocument } from './document.js';
-import { checkBugs, searchOnOwnServers } from './new-bugs.js';
+import { checkBugs, hasBugCheck, requireSimulation, searchOnOwnServers } from './new-bugs.js';
 import { withHeartbeat } from '../../base/heartbeat.js';
 import { sides, type ComparePlan } from './plan.js';
 import { describeServers } from '../../backends/describe-servers.js';
@@ -148,6 +148,8 @@ async function onServers(
   observer: Observer,
   warn: (text: string) => void,
 ): Promise<Ended> {
+  const isExternal = (options.external ?? plan.external)[plan.candidate.backend] !== undefined;
+  if (options.checksBugs === true && hasBugCheck(plan) && !isExternal) await requireSimulation(plan.candidate, plan);
   const { servers: kind, image, persistence } = plan;
   const hosts = new ServerHosts({
     kind,

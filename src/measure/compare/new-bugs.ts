@@ -1,7 +1,8 @@
 /** Finds the bugs and warnings that the candidate of a comparison has, and the baseline has not. */
+import { hostKindOf } from '../../backends/open-servers.js';
 import type { Observer } from '../../base/observer.js';
 import { LockbenchError, type LockFinding, type LockTest, type Plan, type StrategyPlan } from '../../contract/index.js';
-import { testCasesPerTest, testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
+import { suitsSimulatedClock, testCasesPerTest, testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
 import { oldBugsOf, oldWarningsOf, withoutVariants } from '../../verify/virtual-time/old-bugs.js';
 import { canSimulate, simulate } from '../../verify/virtual-time/simulate.js';
 import type { BugCheck } from './document.js';
@@ -96,6 +97,15 @@ export function searchOnOwnServers(
 
 /** Only an adapter can be tested on the wall clock. */
 const isSearchable = (strategy: StrategyPlan): boolean => isAdapter(strategy) || canSimulate(strategy);
+
+/**
+ * Rejects at once if the lock belongs on the simulated clock, but Redis is not installed. In containers, the search would
+ * take minutes and find less, so an adapter is tested there only with `--servers container`.
+ */
+export async function requireSimulation(strategy: StrategyPlan, { servers }: Pick<Plan, 'servers'>): Promise<void> {
+  if (isAdapter(strategy) && servers === 'container') return;
+  if (suitsSimulatedClock(strategy)) await hostKindOf('redis', 'process');
+}
 
 type Sides = Pick<ComparePlan, 'baseline' | 'candidate'>;
 

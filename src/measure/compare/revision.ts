@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import { newProcessFolder } from '../../base/temp-folder.js';
 import { revisionPrefix } from '../../user-code/revision-folder.js';
 import { LockbenchError } from '../../contract/index.js';
+import { foreignRepositoryError } from '../../base/git-ownership.js';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const run = promisify(execFile);
@@ -64,11 +65,14 @@ export class Revisions {
       );
       return stdout.trim();
     } catch (cause) {
-      throw new LockbenchError(
-        'BAD_ARGUMENT',
-        `git=${revision}: this git revision does not exist`,
-        'Use a branch, a tag or a commit, such as git=main~3. In a shallow clone, run git fetch --unshallow first.',
-        { cause },
+      throw (
+        foreignRepositoryError(cause) ??
+        new LockbenchError(
+          'BAD_ARGUMENT',
+          `git=${revision}: this git revision does not exist`,
+          'Use a branch, a tag or a commit, such as git=main~3. In a shallow clone, run git fetch --unshallow first.',
+          { cause },
+        )
       );
     }
   }

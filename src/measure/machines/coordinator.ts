@@ -11,6 +11,7 @@ import { serverNameOption, type NodeEndpoint } from '../../servers/endpoint.js';
 import { addressText } from '../../backends/redis/admin.js';
 import { ioredisOptions } from '../../backends/redis/client/client-options.js';
 import { rememberPassword } from '../../base/passwords.js';
+import { errorText } from '../../base/error-text.js';
 
 const defaultPort = 6379;
 const connectTimeoutMs = 5000;
@@ -86,7 +87,7 @@ export class Coordinator {
       for (const redis of connections) redis.disconnect();
       throw new LockbenchError(
         'UNREACHABLE',
-        `the coordinating Redis server ${addressText(endpoint)} cannot be used: ${(reason ?? (error as Error)).message}`,
+        `the coordinating Redis server ${addressText(endpoint)} cannot be used: ${errorText(reason ?? error)}`,
         'Start a Redis server that all machines can reach, and pass its address to --join. If it needs a password, set LOCKBENCH_JOIN_PASSWORD.',
       );
     }

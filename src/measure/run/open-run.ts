@@ -62,7 +62,9 @@ export async function openRun(given: Plan, options: BenchmarkOptions): Promise<R
     faults: await faultsOf(given),
     machines: options.machines ?? null,
   };
-  const { servers: kind, image, persistence, postgresPersistence } = given;
+  const { servers, image, persistence, postgresPersistence } = given;
+  const needsProcesses = 'zonesMs' in given || context.faults.some(({ needs }) => needs.ownServers === true);
+  const kind = servers === 'auto' && needsProcesses ? 'process' : servers;
   const external = options.external ?? given.external;
   const settings = { kind, image, persistence, postgresPersistence, ...keys, note: warn, external, clients: given };
   const hosts = new ServerHosts(settings);

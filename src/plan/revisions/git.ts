@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { foreignRepositoryError } from '../../base/git-ownership.js';
 import { hidePasswords } from '../../base/passwords.js';
 import { LockbenchError } from '../../contract/index.js';
 import { isInside } from './links.js';
@@ -47,6 +48,9 @@ export async function repositoryOf(path: string): Promise<string> {
     const outer = await git(root, ['rev-parse', '--show-superproject-working-tree']);
     return outer === '' || isInside(root, process.cwd()) ? root : await repositoryOf(outer);
   } catch (cause) {
+    if (cause instanceof LockbenchError) throw cause;
+    const foreign = foreignRepositoryError(cause);
+    if (foreign !== null) throw foreign;
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
     throw new LockbenchError(
       'BAD_ARGUMENT',

@@ -34,6 +34,7 @@ import { withViolations } from './violations.js';
 import { exactWaitsUpTo } from './waits.js';
 import { shareZones, zoneMapOf } from './zones.js';
 import type { OverviewParts } from './load-test-verdict.js';
+import { serverProgramsOf } from '../shared/tested-on.js';
 
 /** Builds the reports of one subject. A sweep passes all its runs as one result. */
 export interface SubjectReport {
@@ -61,9 +62,7 @@ export function commonPage(
           command: commandLine(`--plan ${shellQuoted(`${folder}/plan.json`)}`),
         };
   const isElsewhere = runs.length > 0 && runs.every(({ lockTest }) => lockTest?.usedServers?.length === 0);
-  const servers = isElsewhere
-    ? 'servers that lockbench did not provide'
-    : [...new Set(environment.servers.map(({ version }) => version))].join(', ');
+  const servers = isElsewhere ? 'servers that lockbench did not provide' : serverProgramsOf(environment).join(', ');
   const failovers = failoverRuns(runs);
   return {
     title: 'lockbench',

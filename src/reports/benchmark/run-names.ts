@@ -4,6 +4,7 @@ import type { Result, RunResult } from '../../contract/index.js';
 import { formatRetry } from '../../rules/retry-name.js';
 import { faultNamesOf, loadHeadingWith } from './loads.js';
 import { libraryOf } from './run-facts.js';
+import { serverProgramsOf } from '../shared/tested-on.js';
 
 export const shortCommit = (commit: string): string => commit.replace(/^(\w{7})\w*/, '$1');
 
@@ -19,7 +20,7 @@ const timeLengths = [10, 16, 19];
 
 /** A result lists the servers of all its locks, so those of another backend are left out if possible. */
 function serverVersionsOf({ result, run }: Occurrence): readonly string[] {
-  const all = [...new Set(result.environment.servers.map(({ version }) => version))];
+  const all = serverProgramsOf(result.environment);
   const own = all.filter((version) => version.toLowerCase().startsWith(run.backend));
   return own.length > 0 ? own : all;
 }

@@ -24,11 +24,13 @@ import {
   warningTexts,
 } from './words.js';
 import { statusVerdict } from '../shared/verdict.js';
+import { placeOf } from '../shared/tested-on.js';
 
-function serversText({ plan }: CompareDocument): string {
+function serversText({ plan, environment }: CompareDocument): string {
+  const place = placeOf(environment.servers.find(({ isInContainer }) => isInContainer) ?? {});
   const [baseline, candidate] = sides.map((side) => describeServers(plan[side]));
-  if (baseline === candidate) return `Tested on ${baseline}.`;
-  return `Tested on ${baseline} (baseline) and ${candidate} (candidate).`;
+  if (baseline === candidate) return `Tested on ${baseline}${place}.`;
+  return `Tested on ${baseline} (baseline) and ${candidate} (candidate)${place === '' ? '' : `, with servers${place}`}.`;
 }
 
 function blocksOf(document: CompareDocument): readonly Block[] {

@@ -8,6 +8,7 @@ import { decidingMetrics, ratioOf, slowdownOf, type Metric, type MetricName } fr
 import { contended, sides, type Side } from '../../measure/compare/plan.js';
 import { shortNumber } from '../shared/changes.js';
 import { highestRate } from '../shared/evidence.js';
+import { serverProgramsOf } from '../shared/tested-on.js';
 
 /** These are also the names of the test cases in JUnit. */
 export const metricTitles: Readonly<Record<MetricName, string>> = {
@@ -206,7 +207,7 @@ function ranOnSentence({ plan, clientOptions, environment, startedAt }: CompareD
     const parts = [published, typeof library === 'string' ? `${library} ${String(version)}` : undefined];
     return `${side}: ${[...parts, `${servers} ${plural(servers, 'server')}`].filter((part) => typeof part === 'string').join(', ')}`;
   });
-  const programs = [...new Set(environment.servers.map((server) => server.version))];
+  const programs = serverProgramsOf(environment);
   return `lockbench ${environment.lockbench}, started at ${startedAt}; ${[...sideTexts, ...programs].join('; ')}; --ttl ${formatSettingMs(plan.ttlMs)} --hold ${formatSettingMs(plan.holdMs)} --think ${formatSettingMs(plan.thinkMs)}`;
 }
 

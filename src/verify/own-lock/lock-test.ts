@@ -6,6 +6,7 @@ import { otherServersText } from '../../user-code/server-use.js';
 import {
   LockbenchError,
   troubles as allTroubles,
+  type Environment,
   type LockFinding,
   type LockTest,
   type Plan,
@@ -23,18 +24,23 @@ import type { StoredLocks } from '../real-time/stored-locks.js';
 import { createTables } from './tables.js';
 import { backends } from '../../backends/registry.js';
 import type { TimeRange } from '../../base/time-range.js';
+import { commandLine } from '../../base/command-line.js';
 
 /** Returns how long the bug search takes. It is short if it soon finds a bug, and long for a lock that polls often. */
 export function lockTestTime(strategy: StrategyPlan): TimeRange {
   if (strategy.env === undefined) return [0, 0];
-  const isSimulated = whyRealTime(strategy) === null && !['sentinel', 'redis-cluster'].includes(strategy.topology.kind);
-  return isSimulated ? [3000, 30_000] : [10_000, 90_000];
+  return suitsSimulatedClock(strategy) ? [3000, 30_000] : [10_000, 90_000];
+}
+
+/** Returns false if it is known in advance that the lock must be tested on the wall clock. */
+export function suitsSimulatedClock(strategy: StrategyPlan): boolean {
+  return whyRealTime(strategy) === null && !['sentinel', 'redis-cluster'].includes(strategy.topology.kind);
 }
 
 /** Returns why the lock cannot run in simulated time. Null if no reason is known in advance. */
 function whyRealTime({ file, backend }: StrategyPlan): string | null {
   if (backend !== 'redis') return `${backends[backend].product} cannot run on a simulated clock`;
-  return file!.startsWith('exec:') ? 'a program cannot run on a simulated clock' : null;
+  return file?.startsWith('exec:') === true ? 'a program cannot run on a simulated clock' : null;
 }
 
 /** Maximum number of test cases in real time, so that the search takes about a minute. */
@@ -87,6 +93,8 @@ async function searchLock(request: LockTestRequest, stories: number | null): Pro
       if (!allowsFallback(error, signal)) throw error;
       // Only the user's own servers can be newer than those of the simulation.
       if (error.code === 'OLD_SERVER' && request.isExternal !== true) throw error;
+      if (error.code === 'NO_REDIS')
+        onPhase?.(`a faster test needs Redis on this machine. See: ${commandLine('doctor')}`);
       // Only the first sentence of the message fits into the note.
       const [sentence] = error.message.split(/\.(?: (?=[A-Z])|$)/);
       reason = error.code === 'OLD_SERVER' ? 'the Redis on this machine is too old for this lock' : sentence;
@@ -226,7 +234,7 @@ function withAdvice(error: unknown, { backend }: StrategyPlan, others: readonly 
 export async function withOwnServers<T>(
   strategy: StrategyPlan,
   { servers, image }: Pick<Plan, 'servers' | 'image'>,
-  use: (setup: Omit<RealSetup, 'signal'>, version: string) => Promise<T>,
+  use: (setup: Omit<RealSetup, 'signal'>, server: Environment['servers'][number]) => Promise<T>,
 ): Promise<T> {
   const keyPrefix = 'lockbench:';
   const hosts = new ServerHosts({
@@ -239,7 +247,7 @@ export async function withOwnServers<T>(
     const running = await (await hosts.hostFor(strategy.backend)).provision(strategy.topology);
     const { endpoints } = running;
     await createTables(strategy, endpoints);
-    return await use({ strategy, endpoints, keyPrefix }, running.servers[0]!.version);
+    return await use({ strategy, endpoints, keyPrefix }, running.servers[0]!);
   } finally {
     await hosts.close();
   }

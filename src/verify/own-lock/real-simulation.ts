@@ -8,8 +8,10 @@ export function simulateInRealTime(
   servers: Pick<Plan, 'servers' | 'image'>,
 ): Promise<Simulation> {
   const { strategy, signal } = request;
-  return withOwnServers(strategy, servers, async (setup, version) => {
+  return withOwnServers(strategy, servers, async (setup, { version, isInContainer }) => {
     const { test, result } = await testInRealTime({ ...setup, signal }, request);
-    return simulationOf(request, test, result, { [strategy.backend]: version });
+    const { backend, topology } = strategy;
+    const simulation = simulationOf(request, test, result, { [backend]: version });
+    return { ...simulation, testedOn: { backend, topology, ...(isInContainer && { isInContainer }) } };
   });
 }

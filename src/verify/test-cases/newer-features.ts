@@ -16,7 +16,7 @@ const inValkeyFromStart = '7.2';
 const commands: readonly (readonly [names: string, since: Since])[] = [
   ['GETDEL GETEX COPY LMOVE BLMOVE', { Redis: '6.2', Valkey: inValkeyFromStart }],
   [
-    'FCALL FUNCTION EXPIRETIME PEXPIRETIME LMPOP BLMPOP ZMPOP BZMPOP SPUBLISH SSUBSCRIBE',
+    'EVAL_RO EVALSHA_RO FCALL FCALL_RO FUNCTION SORT_RO EXPIRETIME PEXPIRETIME LMPOP BLMPOP ZMPOP BZMPOP SINTERCARD ZINTERCARD SPUBLISH SSUBSCRIBE SUNSUBSCRIBE',
     { Redis: '7.0', Valkey: inValkeyFromStart },
   ],
   ['WAITAOF', { Redis: '7.2', Valkey: inValkeyFromStart }],
@@ -32,9 +32,11 @@ const commands: readonly (readonly [names: string, since: Since])[] = [
   ['DELIFEQ', { Valkey: '9.0' }],
 ];
 
+/** Options that are joined by `+` were first allowed together in that version. The first matching row wins. */
 const options: readonly (readonly [commands: string, options: string, since: Since])[] = [
   ['SET', 'IFEQ', { Redis: '8.4', Valkey: '8.1' }],
   ['SET', 'IFNE IFDEQ IFDNE', { Redis: '8.4' }],
+  ['SET', 'NX+GET', { Redis: '7.0', Valkey: inValkeyFromStart }],
   ['SET', 'GET EXAT PXAT', { Redis: '6.2', Valkey: inValkeyFromStart }],
   ['EXPIRE PEXPIRE EXPIREAT PEXPIREAT', 'NX XX GT LT', { Redis: '7.0', Valkey: inValkeyFromStart }],
 ];
@@ -52,8 +54,9 @@ function lacks(server: string, since: Since): boolean {
  * @param words The command and its arguments. For a script, the strings in its source.
  */
 export function missingFeature(words: readonly string[], reply: string, server: string): NewerFeature | null {
-  const used = new Set(words.map((word) => word.toUpperCase()));
-  const firstUsed = (names: string): string | undefined => names.split(' ').find((name) => used.has(name));
+  const all = words.map((word) => word.toUpperCase());
+  const firstUsed = (names: string, used = all): string | undefined =>
+    names.split(' ').find((name) => name.split('+').every((word) => used.includes(word)));
   if (/unknown (\w+ )?command/i.test(reply)) {
     // Only the error of a script does not name the command.
     const named = /unknown command [`'](\w+)/i.exec(reply)?.[1].toUpperCase();
@@ -63,9 +66,12 @@ export function missingFeature(words: readonly string[], reply: string, server: 
     }
   } else if (/syntax error|wrong number of arg/i.test(reply)) {
     for (const [names, optionNames, since] of options) {
-      const [name, option] = [firstUsed(names), firstUsed(optionNames)];
-      if (name !== undefined && option !== undefined && lacks(server, since))
-        return { name: `${name} ... ${option}`, since };
+      const name = firstUsed(names);
+      if (name === undefined) continue;
+      // A script can call GET before SET, which is not the option GET.
+      const option = firstUsed(optionNames, all.slice(all.indexOf(name) + 1));
+      if (option !== undefined && lacks(server, since))
+        return { name: `${name} ... ${option.replace('+', ' ')}`, since };
     }
   }
   return null;

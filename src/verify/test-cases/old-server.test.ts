@@ -14,6 +14,12 @@ it.each([
   ['SET k t IFEQ t NX', '-ERR syntax error', 'Redis 8.4.0', undefined],
   ['SET k t IFEQ t NX', '-ERR syntax error', 'Redis 8.10.0', undefined],
   ['SET k t IFEQ t NX', '-ERR syntax error', 'Valkey 8.1.0', undefined],
+  ['SET k t NX PX 9 GET', '-ERR syntax error', 'Redis 6.2.14', 'SET ... NX GET'],
+  ['SET k t GET NX', '-ERR syntax error', 'Redis 6.0.16', 'SET ... NX GET'],
+  ['SET k t NX GET XX', '-ERR syntax error', 'Redis 7.0.15', undefined],
+  ['SET k t NX PXX 9', '-ERR syntax error', 'Redis 6.2.14', undefined],
+  ['EVAL get set NX PXX', '-ERR syntax error', 'Redis 6.2.14', undefined],
+  ['EVALSHA_RO 1a 1 k', unknown('EVALSHA_RO'), 'Redis 6.2.14', 'EVALSHA_RO'],
   ['SET k t IFEQQ t', '-ERR syntax error', 'Redis 7.0.15', undefined],
 ])('%s → %s on %s lacks %s', (command, reply, server, name) => {
   expect(missingFeature(command.split(' '), reply, server)?.name).toBe(name);

@@ -15,6 +15,7 @@ import {
 } from './raw-connection.js';
 import { ioredisOptions } from './client-options.js';
 import { nonAscii } from './resp.js';
+import { errorText } from '../../../base/error-text.js';
 
 export function connectIoredis(
   endpoint: NodeEndpoint,
@@ -52,7 +53,7 @@ class IoredisConnection implements RawConnection {
     } as const;
     this.#redis.on('ready', () => events.opened());
     this.#redis.on('error', (error: Error) => {
-      this.#lastError = error.message;
+      this.#lastError = errorText(error);
     });
     this.#redis.on('end', () => events.closed(this.#lastError));
     this.#redis.on('message', (channel: string, payload: string) => events.message(channel, payload));

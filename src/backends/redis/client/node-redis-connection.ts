@@ -13,6 +13,7 @@ import {
   type RawConnectionEvents,
 } from './raw-connection.js';
 import { nodeRedisOptions, nodeRedisSocketOptions } from './client-options.js';
+import { errorText } from '../../../base/error-text.js';
 
 export function connectNodeRedis(
   endpoint: NodeEndpoint,
@@ -51,7 +52,7 @@ class NodeRedisConnection implements RawConnection {
     });
     this.#onMessage = (payload, channel) => events.message(channel, payload);
     this.#client.on('ready', () => events.opened());
-    this.#client.on('error', (error: Error) => events.closed(error.message));
+    this.#client.on('error', (error: Error) => events.closed(errorText(error)));
     this.#client.connect().catch((error: unknown) => events.closed(error instanceof Error ? error.message : 'closed'));
   }
 

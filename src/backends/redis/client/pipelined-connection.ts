@@ -10,6 +10,7 @@ import { serverNameOption, type NodeEndpoint } from '../../../servers/endpoint.j
 import { pipelinedOptions } from './client-options.js';
 import { frameOf, ReplyReader } from './resp.js';
 import type { CloseCause, ReplyHandler, RawConnection, RawConnectionEvents } from './raw-connection.js';
+import { errorText } from '../../../base/error-text.js';
 
 export function connectPipelined(
   endpoint: NodeEndpoint,
@@ -54,10 +55,7 @@ class PipelinedConnection implements RawConnection {
     });
     const onData = (piece: Buffer): void => this.#reader.read(piece);
     this.#socket = open(endpoint, onData, () => events.opened());
-    this.#socket.on('error', (error: NodeJS.ErrnoException) => {
-      // Falls back to the error code. Node leaves the message empty if all IP addresses of a host have failed.
-      this.#lastError = error.message || (error.code ?? error.name);
-    });
+    this.#socket.on('error', (error) => (this.#lastError = errorText(error)));
     const onEnd = (): void => this.#close('the server closed the connection', 'closed');
     this.#socket.on('end', onEnd);
     this.#socket.on('close', () => (this.#lastError === null ? onEnd() : this.#close(this.#lastError)));

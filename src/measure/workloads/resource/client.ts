@@ -17,6 +17,7 @@ import {
   type ResourceAddress,
 } from './frames.js';
 import type { Operation } from './ledger.js';
+import { errorText } from '../../../base/error-text.js';
 
 const connectMs = 5000;
 const idLimit = 2 ** 32;
@@ -137,7 +138,7 @@ export async function connectResource(
   timeout.catch(() => {});
   const connected = new Promise<void>((resolve, reject) => {
     socket.once('connect', resolve);
-    socket.once('error', (error) => reject(lost(error.message)));
+    socket.once('error', (error) => reject(lost(errorText(error))));
   });
   try {
     await Promise.race([connected, timeout]);
