@@ -77,6 +77,18 @@ export interface SessionFigures {
   readonly statement: string | null;
 }
 
+/** An SQL statement of the calls. Its time lasts from the request to the reply, so it includes waits for locks. */
+export interface StatementFigures {
+  /** The start of the statement, without its values. */
+  readonly text: string;
+  /** The first line that sent it, such as `orders.js:12`. A package's line if the stack has none of the app, or null. */
+  readonly place: string | null;
+  readonly count: number;
+  readonly meanUs: number;
+  /** Its fraction of the time of all statements. */
+  readonly timeRatio: number;
+}
+
 /** What some of the calls returned or threw. Values that vary from call to call appear as `…`, and secrets are masked. */
 export interface CallResult {
   readonly text: string;
@@ -120,6 +132,8 @@ export interface CallsLoad {
   readonly pool: { readonly library: string; readonly size: number | null } | null;
   /** Missing if the app does not use PostgreSQL. */
   readonly sessions?: SessionFigures;
+  /** Up to five statements, the one with the most time in total first. Missing if none was timed. */
+  readonly statements?: readonly StatementFigures[];
   /** What lockbench could not recognise and therefore skipped, as sentences without a full stop. */
   readonly leftOut: readonly string[];
 }

@@ -38,7 +38,8 @@ interface SetupContext {
 export interface Calls<Given = unknown> {
   /** Creates the rows and keys that the calls need. It runs once, after `--sql`. */
   setup?(context: SetupContext): Given | Promise<Given>;
-  readonly calls: Readonly<Record<string, (context: CallContext<Given>) => unknown>>;
+  /** The operations of the app. A test of jobs alone needs none. */
+  readonly calls?: Readonly<Record<string, (context: CallContext<Given>) => unknown>>;
   /**
    * Handlers that the simulation does not find by itself. Each does one round of its work, after a call and in each
    * process.
@@ -56,6 +57,7 @@ export interface Calls<Given = unknown> {
 export interface CallsCoverage {
   /** The calls that hold one connection of a pool while they ask it for another. Missing if there are none. */
   readonly secondConnections?: readonly { readonly name: string; readonly place: string | null }[];
+  /** The names of the calls. Empty in a test of jobs alone. */
   readonly names: readonly string[];
   /** Counts the pairs of calls. The same pair counts again in the other order, with two ids, and in one process. */
   readonly pairs: readonly [played: number, all: number];

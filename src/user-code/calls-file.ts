@@ -6,10 +6,14 @@ import { readTextFile } from '../base/small-file.js';
 import { explainImportError, importFile } from './import-file.js';
 import { compiledVariable } from './load-limit.js';
 
+/** An application test after loading. `calls` is empty in a test of jobs alone. */
+export type LoadedCalls = Calls & Required<Pick<Calls, 'calls'>>;
+
 const exportsCalls = [
   /\bexport\s+(const|let|var)\s+calls\b|\bexports\.calls\b|\bexport\s*\{[^}]*\bcalls\s*[,}]/,
   /(\bexport\s+default|\bmodule\.exports\s*=)[^]*?[{,]\s*['"]?calls['"]?\s*([,}]|:\s*[{A-Za-z_$])/,
   /[{,]\s*calls\s*:\s*\{[^]*(\bexport\s+default|\bmodule\.exports\s*=)\s*[\w$]+\s*;?\s*$/m,
+  /(\bexport\s+default|\bmodule\.exports\s*=)\s*\{([^{}]*,)?\s*jobs\s*[,}:]/,
 ];
 const exportsLock = /(\bexport\s+default|\bmodule\.exports\s*=)\s*\{[^{}]*\b(withLock|acquire)\s*[,}:(]/;
 
@@ -27,7 +31,7 @@ export function isCallsFile(path: string): boolean {
 }
 
 /** @param folder A temporary folder that all processes of the test share. */
-export async function loadCalls(file: string, folder: string): Promise<Calls> {
+export async function loadCalls(file: string, folder: string): Promise<LoadedCalls> {
   const { compilerFor } = await import('./compiler-hooks.js');
   process.env[compiledVariable] = join(folder, 'compiled');
   // An app can also import TypeScript later, as in `setup`.
@@ -41,12 +45,21 @@ export async function loadCalls(file: string, folder: string): Promise<Calls> {
   // TypeScript can compile `export default` to the field `default` of a CommonJS module.
   const exported = module['default'] as Record<string, unknown> | undefined;
   // CommonJS has no await at the top of a file, so it may export a promise.
-  const found = (await Promise.all([exported, exported?.['default'], module].map(async (one) => one))).find(
-    (one) => Object(one).calls !== undefined,
-  );
+  const all = await Promise.all([exported, exported?.['default'], module].map(async (one) => one));
+  const found: unknown = all.find((one) => Object(one).calls !== undefined) ?? withoutCalls(all[1] ?? all[0] ?? module);
   const problem = problemOf(Object(found) as Record<string, unknown>);
-  if (problem === null) return found as Calls;
+  if (problem === null) return found as LoadedCalls;
   throw new LockbenchError('BAD_PLUGIN', `${file}: ${problem}`, `See ${documentPath('calls.md')}.`);
+}
+
+/** Completes a test of jobs alone. An unknown function or object suggests that `calls` is missing or misspelt. */
+function withoutCalls(exported: unknown): unknown {
+  if (typeof exported !== 'object' || exported === null) return exported;
+  const { setup: _setup, check: _check, jobs: _jobs, ignore: _ignore, ...others } = exported as Record<string, unknown>;
+  const hasOthers = Object.entries(others).some(
+    ([name, one]) => !/^(default|module\.exports)$/.test(name) && Object(one) === one,
+  );
+  return hasOthers ? exported : Object.create(exported, { calls: { value: {} } });
 }
 
 function problemOf({
@@ -65,7 +78,7 @@ function problemOf({
     if (value === undefined && misspelt !== undefined)
       return `lockbench does not recognise ${misspelt}. Rename it to ${name}`;
   }
-  if (typeof calls !== 'object' || calls === null || Array.isArray(calls) || Object.keys(calls).length === 0)
+  if (typeof calls !== 'object' || calls === null || Array.isArray(calls))
     return 'calls must be an object with a function for each call: export default { calls: { pay: ({ id }) => pay(id) } }';
   const [wrong] = Object.entries(calls).find(([, call]) => typeof call !== 'function') ?? [];
   if (wrong !== undefined) return `calls.${wrong} must be a function, such as ({ id }) => ${wrong}(id)`;

@@ -31,7 +31,7 @@ export interface LockError {
 export const ownCode = `${join(import.meta.dirname, '..', '..')}${sep}`;
 
 /** Returns the file and line of each frame in the error's stack trace, the innermost frame first. */
-function* placesIn(error: unknown): Iterable<Place> {
+export function* placesIn(error: unknown): Iterable<Place> {
   const stack = error instanceof Error ? (error.stack ?? '') : '';
   for (const [, path, line, column] of stack.matchAll(
     /^\s+at (?:.*? \()?(?:async )?((?:file:\/\/)?\/.*?)(?:\?[^:]*)?:(\d+):(\d+)\)?$/gm,
@@ -66,6 +66,20 @@ export function ownFilesIn(error: Error): readonly string[] {
 /** Returns all stack frames in the user's code, the innermost one first. */
 export function userPlacesIn(error: unknown): readonly Place[] {
   return [...placesIn(error)].filter(isOfUser);
+}
+
+/**
+ * Returns a function that picks the most specific of a request's source lines: the one that the fewest kinds of
+ * requests share. So it avoids a helper that sends all queries, and prefers the code that calls the helper.
+ */
+export function placePicker(
+  requests: readonly (readonly [kind: string, places: readonly Place[]])[],
+): (places: readonly Place[]) => Place | undefined {
+  const uses = new Map<string, Set<string>>();
+  const keyOf = ({ file, line }: Place): string => `${file}:${line}`;
+  for (const [kind, places] of requests)
+    for (const place of places) uses.set(keyOf(place), (uses.get(keyOf(place)) ?? new Set()).add(kind));
+  return (places) => places.toSorted((a, b) => uses.get(keyOf(a))!.size - uses.get(keyOf(b))!.size)[0];
 }
 
 /** Returns whether the function that created `error` was called directly by the user's code. */

@@ -3,6 +3,7 @@
  * looks like a slow statement.
  */
 import { every } from '../../base/clock.js';
+import { shownStatement, withoutValues } from '../../base/sql/without-values.js';
 import type { SessionFigures } from '../../contract/index.js';
 
 export interface SessionWatch {
@@ -15,13 +16,6 @@ const everyMs = 173;
 const mostStatements = 200;
 const question = `select query, wait_event_type = 'Lock' as blocked from pg_stat_activity
   where backend_type = 'client backend' and state <> 'idle' and pid <> pg_backend_pid()`;
-
-const withoutValues = (sql: string): string =>
-  sql
-    .replace(/'[^']*'|(?<![\w$"])\d+\b/g, '?')
-    .replace(/\s+/g, ' ')
-    .trim()
-    .replace(/^(.{100}).+/, '$1…');
 
 export async function watchSessions(url: string, isMeasured: () => boolean): Promise<SessionWatch> {
   const { Pool } = (await import('pg')).default;
@@ -51,7 +45,11 @@ export async function watchSessions(url: string, isMeasured: () => boolean): Pro
       const [most] = [...statements].sort(([, a], [, b]) => b - a);
       return samples === 0
         ? null
-        : { inUse: inUse / samples, blocked: blocked / samples, statement: most?.[0] ?? null };
+        : {
+            inUse: inUse / samples,
+            blocked: blocked / samples,
+            statement: most === undefined ? null : shownStatement(most[0]),
+          };
     },
   };
 }

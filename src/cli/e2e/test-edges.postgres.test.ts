@@ -14,6 +14,8 @@ type Case = readonly [app: string, variables: string, options: string, exitCode:
 /** Matches a status line without skipped parts or remarks, each of which follows a full stop. */
 const keptUpload = 'tried to delete or overwrite uploads/a (';
 const cleanPass = /PASS \S+ no bugs found[^.]* This does not prove/;
+const released = 'The first process released the lock at job-alone.calls.mjs:23 before the second one fired';
+const withoutCause = /^(?!.*released the lock).*twice with two/;
 const deposits = '--story deposit:1,deposit:1';
 /** This app deletes files in its working folder, so it needs the whole program. */
 const deleting: readonly Case[] = [
@@ -25,6 +27,12 @@ const usual: readonly Case[] = [
   ['bull', 'V=ok-unfit', deposits, 6, 'cannot run the workers of this BullMQ'],
   ['bull', 'V=ok-paused', deposits, 6, 'its worker never got it'],
   ['fan-out', '', '--story order:1,order:1,switch@A.4', 5, 'balance = 60'],
+  ['job-alone', 'LOCK=expired JOB_MS=3000', '--story tick@1', 5, released],
+  ['job-alone', 'AS=job', '', 0, /released the lock.*only a warning.*delete leases → 1 row \(releases\)/],
+  ['job-alone', 'JOB_MS=5000 LEASE=1s', '--story tick@1', 0, withoutCause],
+  ['job-alone', 'LOCK=none', '', 0, withoutCause],
+  ['job-alone', 'LOCK=kept', '', 0, /PASS \S+ no bugs found This does not prove/],
+  ['jobs-race', '', '', 5, /two concurrent ticks .*balance = 10/],
   ['cron-beside-call', '', '--stories 16', 5, 'before@'],
   ['interval-catch', '', '--story order:1,order:1,tick@1,switch@A.2', 5, '"send the mail" 3 times'],
   ['cron', 'V=bad-croner', deposits, 0, 'Skipped: a timer of croner at cron.calls.mjs:16.'],
@@ -88,6 +96,14 @@ describe.skipIf(!runsPostgres)('the edges of the search', () => {
     expect(code, text).toBe(exitCode);
     expect(text).toMatch(sentence);
   });
+  it('explains a cron job that runs in each process', () => search('job-alone', '', '--story tick@1', 5, released));
+  it('a load test names the statement with the most time', () =>
+    expectEnd(
+      ['--strategy', fileOf('slow-statement'), ...'--workers 1 --warmup 0 --duration 500ms'.split(' ')],
+      '',
+      0,
+      /^(?!.*private-).* where [\d.]+ % \S+ \S+ select pg_sleep\(\?\), \? slow-statement\.calls\.mjs:11 /,
+    ));
   it.each(deleting)('%s %s', search);
   it.each(further)('%s %s', { tags: ['long'] }, search);
   it('a load test keeps a timer from the files', () => load('interval'));

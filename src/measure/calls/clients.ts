@@ -7,6 +7,7 @@ import { ClientRequest, Server, type IncomingMessage } from 'node:http';
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import type { Locks, OnReply } from './locks.js';
+import type { StatementTimes } from './statement-times.js';
 import { currentCall, part, type Stopwatch } from './stopwatch.js';
 
 // The classes of other packages have no types here.
@@ -121,6 +122,7 @@ function followRequests(): (call: Stopwatch) => void {
 export async function watchClients(
   file: string,
   locks: Locks,
+  statements: StatementTimes,
   onError: OnErrorReply = () => {},
 ): Promise<Seen & { forget(call: Stopwatch): void }> {
   onErrorReply = onError;
@@ -184,31 +186,53 @@ export async function watchClients(
       ([all]) => all.forEach(({ args }: Foreign) => outside(args)),
     );
   }
+  const statement = (call: Stopwatch, sql: string, values: readonly unknown[]): OnReply => {
+    const onRows = locks.statement(call, sql, values);
+    const end = statements.start(sql, call.isMeasured);
+    return (rows) => {
+      end();
+      onRows(rows);
+    };
+  };
+  const sqlOf = (query: Foreign): string => String(query?.text ?? query);
+  const located = (sql: string, go: () => Foreign): unknown => {
+    const locate = statements.locate(sql);
+    const result: unknown = go();
+    return locate !== null && result instanceof Promise ? result.then(locate) : result;
+  };
   for (const Client of loaded('pg', 'lib/client.js', null, 'query'))
     wrap(Client.prototype, 'query', (_, args, go, call) => {
       const [query, values] = args;
       seen.clients.add('pg');
-      const onRows = locks.statement(
-        call,
-        String(query?.text ?? query),
-        Array.isArray(values) ? values : (query?.values ?? []),
-      );
-      return timed(args, go, call, (result: Foreign) => onRows(result && ([result].flat().at(-1).rows ?? [])));
+      const onRows = statement(call, sqlOf(query), Array.isArray(values) ? values : (query?.values ?? []));
+      const onReply = (result: Foreign): void => onRows(result && ([result].flat().at(-1).rows ?? []));
+      return located(sqlOf(query), () => timed(args, go, call, onReply));
     });
+  // A pool passes a statement to its client later, on a stack without the app's line or with that of another call.
+  for (const Pool of loaded('pg-pool', 'index.js', null, 'query'))
+    wrap(Pool.prototype, 'query', (_, [query], go) => located(sqlOf(query), go));
   const imported = await queriesOfPostgresJs(require);
   if (imported === null) unfit.add('postgres');
   const isRequired = Object.keys(require.cache).some((path) => path.includes('/node_modules/postgres/cjs/'));
   for (const Query of [
     ...(isRequired ? loaded('postgres', 'cjs/src/query.js', 'Query', 'handle') : []),
     ...(imported ?? []),
-  ])
+  ]) {
+    const textOf = ({ strings }: { strings: string[] }): string =>
+      strings.reduce((text, next, at) => `${text}$${at}${next}`);
     wrap(Query.prototype, 'handle', (query, _, go, call) => {
       if (query.executed) return go();
       seen.clients.add('postgres.js');
-      const sql = (query.strings as string[]).reduce((text, next, at) => `${text}$${at}${next}`);
-      whenSettled(query, locks.statement(call, sql, query.args));
+      whenSettled(query, statement(call, textOf(query), query.args));
       return go();
     });
+    wrap(Query.prototype, 'then', (query, args, go) => {
+      const locate = query.executed ? null : statements.locate(textOf(query));
+      if (locate === null) return go();
+      const handlers = args.splice(0, args.length, locate);
+      return go().then(...handlers);
+    });
+  }
   /** Starts to time the wait for a connection. Returns a function that ends it. */
   const waitFor = (library: string, size: number | null, call: Stopwatch, inUse = NaN): (() => void) => {
     if (!seen.pools.has(library)) seen.pools.set(library, { size, waitMs: 0 });

@@ -12,6 +12,7 @@ function capacityOf(heldMs: number): number | null {
     keys: new Map([['items 1', { server: 'postgres', calls: ['sell'], asked: 1000, taken: 1000, waitMs: 0, heldMs }]]),
     requests: [{ call: 'sell', slots: [{ grants: 1000, outcomes: [1000, 0, 0, 0] }], responseNs: timeNs }],
     locks: new Map(),
+    statements: { counts: new Map(), totalMs: 0 },
     pools: new Map(),
     clients: new Set(),
     keptAway: new Set(),

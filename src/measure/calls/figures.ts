@@ -3,6 +3,7 @@ import type { CallFigures, CallsLoad, KeyFigures, LockFigures, SeriesPoint } fro
 import { summariseLatency } from '../record/hdr.js';
 import { mergedHistogram } from '../record/histogram.js';
 import type { CallsTally } from './session.js';
+import { topStatements } from './statement-times.js';
 import { part } from './stopwatch.js';
 import type { LoggedRequests } from '../record/request-log.js';
 import { requestsIn, seriesOfCall } from '../record/request-series.js';
@@ -146,6 +147,7 @@ export function callsLoadOf(
       ]),
     ),
   ];
+  const statements = topStatements(tallies.map((one) => one.statements));
   const samples = tallies.flatMap(({ results }) => results ?? []);
   return {
     calls,
@@ -154,6 +156,7 @@ export function callsLoadOf(
     hottestKeys,
     pool: pool === undefined ? null : { library: pool[0], size: pool[1][0]!.size },
     ...(sessions && { sessions }),
+    ...(statements.length > 0 && { statements }),
     leftOut,
   };
 }

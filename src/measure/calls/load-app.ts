@@ -1,8 +1,8 @@
 /** Loads the file of calls in a process of a load test, where it can reach only the servers of the test. */
-import { loadCalls } from '../../user-code/calls-file.js';
+import { loadCalls, type LoadedCalls } from '../../user-code/calls-file.js';
 import { OwnNetwork, type NetworkRules } from '../../user-code/guard/own-network.js';
 import { serverVariables } from '../../user-code/server-variables.js';
-import type { Calls, CallsRun, StrategyPlan } from '../../contract/index.js';
+import { LockbenchError, type CallsRun, type StrategyPlan } from '../../contract/index.js';
 import { guardUserCode, type AppRules } from '../../user-code/guard/background-work.js';
 
 export interface AppSource extends Pick<CallsRun, 'urls' | 'folder'> {
@@ -10,11 +10,11 @@ export interface AppSource extends Pick<CallsRun, 'urls' | 'folder'> {
   readonly calls: NonNullable<StrategyPlan['calls']>;
 }
 
-export function loadApp(
+export async function loadApp(
   { file, calls, urls, folder }: AppSource,
   refuse: NetworkRules['refuse'],
   background: AppRules,
-): Promise<Calls> {
+): Promise<LoadedCalls> {
   for (const [server, url] of Object.entries(urls))
     Object.assign(
       process.env,
@@ -27,5 +27,11 @@ export function loadApp(
     refuse,
   });
   guardUserCode(background);
-  return loadCalls(file, folder);
+  const app = await loadCalls(file, folder);
+  if (Object.keys(app.calls).length > 0) return app;
+  throw new LockbenchError(
+    'BAD_PLUGIN',
+    `${file} has no calls, which a load test needs`,
+    'Add a function to "calls". To test jobs alone, use "lockbench simulate".',
+  );
 }

@@ -79,13 +79,15 @@ describe('the time of a call', () => {
     [
       'SKIP LOCKED holds the row that it finds',
       ['BEGIN', `${row} SKIP LOCKED → [{}]`, 5, 'COMMIT'],
-      { database: 1, lockWait: 1, holding: 6 },
+      { database: 2, holding: 6 },
     ],
+    ['SKIP LOCKED can find none', ['BEGIN', `${row} SKIP LOCKED → []`, 5, 'COMMIT'], { database: 3, rest: 5 }],
     [
-      'SKIP LOCKED can find none',
-      ['BEGIN', `${row} SKIP LOCKED → []`, 5, 'COMMIT'],
-      { database: 2, lockWait: 1, rest: 5 },
+      'polling with SKIP LOCKED is no waiting',
+      [`${row} SKIP LOCKED → []`, 20, `${row} SKIP LOCKED → [{}]`],
+      { database: 2, rest: 20 },
     ],
+    ['a request with SKIP LOCKED can wait for another lock', [`${row} SKIP LOCKED; ${row}`], { lockWait: 1 }],
     [
       'a rollback to a savepoint ends later locks',
       ['BEGIN', 'SAVEPOINT one', row, 'ROLLBACK TO SAVEPOINT one', 20, 'COMMIT'],

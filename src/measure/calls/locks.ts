@@ -26,6 +26,8 @@ export interface KeyCounts extends Pick<LockFigures, 'server'> {
 /** Receives the reply to a request, or undefined after an error. */
 export type OnReply = (reply: unknown) => void;
 
+type Wanted = Pick<Held, 'pattern' | 'ttlMs' | 'transaction'>;
+
 /** Only this many keys are counted, to limit the memory. A hot key is among the first ones that calls use. */
 const mostKeys = 10_000;
 const mostStatements = 2000;
@@ -171,12 +173,14 @@ export class Locks {
         this.#release(call, key);
       });
     if (call.held.has(key)) return this.#other(call, () => {});
-    if (kind === 'any-row')
-      return this.#attempt(call, key, 'postgres', { pattern, ttlMs: null, transaction }, (rows) => {
-        // An empty queue is no refusal.
-        call.wanted.delete(key);
-        return (rows as unknown[]).length > 0;
+    if (kind === 'any-row') {
+      // SKIP LOCKED never waits for a lock, and an empty queue is no refusal. Only the rows that it finds are held.
+      call.hasAsked = true;
+      return this.#other(call, (rows) => {
+        if (Array.isArray(rows) && rows.length > 0)
+          this.#hold(call, key, 'postgres', { pattern, ttlMs: null, transaction });
       });
+    }
     const isTaken = (rows: unknown): boolean =>
       kind !== 'try' || valuesIn(rows).some((value) => value === true || value === 't');
     return this.#attempt(call, key, 'postgres', { pattern, ttlMs: null, transaction }, isTaken);
@@ -230,23 +234,13 @@ export class Locks {
     call: Stopwatch,
     key: string,
     server: LockFigures['server'],
-    lock: Pick<Held, 'pattern' | 'ttlMs' | 'transaction'>,
+    lock: Wanted,
     isTaken: (reply: unknown) => boolean,
   ): OnReply {
-    const { pattern, ttlMs, transaction } = lock;
     const sentMs = call.enter(part.lockWait);
-    if (!this.counts.has(pattern))
-      this.counts.set(pattern, {
-        server,
-        holdNs: emptyHistogram(),
-        ttlMs: null,
-        overruns: 0,
-        longestOverrunMs: 0,
-        renewals: 0,
-        unreleased: 0,
-      });
+    this.#addPattern(lock.pattern, server);
     call.hasAsked = true;
-    if (call.isMeasured && key !== anyRow && !this.keys.has(key) && this.keys.size < mostKeys)
+    if (call.isMeasured && !this.keys.has(key) && this.keys.size < mostKeys)
       this.keys.set(key, { server, calls: [], asked: 0, taken: 0, waitMs: 0, heldMs: 0 });
     const counts = call.isMeasured ? this.keys.get(key) : undefined;
     const fromMs = call.wanted.get(key);
@@ -260,19 +254,30 @@ export class Locks {
       call.wanted.set(key, now);
       if (reply === undefined || !isTaken(reply)) return call.noteFailure();
       call.wanted.delete(key);
-      if (server === 'redis') this.#settle(key, true);
-      if (server === 'redis') this.#holders.set(key, call);
-      call.enter(part.holding);
-      // The lease has begun before the reply, so an overrun is never counted by accident.
-      call.held.set(key, {
-        pattern,
-        sinceMs: now,
-        transaction,
-        ttlMs,
-        leaseEndMs: now + (ttlMs ?? Infinity),
-        mayBeReleased: false,
-      });
+      this.#hold(call, key, server, lock);
     };
+  }
+
+  #addPattern(pattern: string, server: LockFigures['server']): void {
+    if (this.counts.has(pattern)) return;
+    this.counts.set(pattern, {
+      server,
+      holdNs: emptyHistogram(),
+      ttlMs: null,
+      overruns: 0,
+      longestOverrunMs: 0,
+      renewals: 0,
+      unreleased: 0,
+    });
+  }
+
+  #hold(call: Stopwatch, key: string, server: LockFigures['server'], lock: Wanted): void {
+    this.#addPattern(lock.pattern, server);
+    if (server === 'redis') this.#settle(key, true);
+    if (server === 'redis') this.#holders.set(key, call);
+    const now = call.enter(part.holding);
+    // The lease has begun before the reply, so an overrun is never counted by accident.
+    call.held.set(key, { ...lock, sinceMs: now, leaseEndMs: now + (lock.ttlMs ?? Infinity), mayBeReleased: false });
   }
 
   /**

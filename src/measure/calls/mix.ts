@@ -1,6 +1,6 @@
 /** Chooses the calls of a load test by their weights. */
 import type { Random } from '../../base/random.js';
-import type { Calls } from '../../contract/index.js';
+import type { LoadedCalls } from '../../user-code/calls-file.js';
 import { sum } from '../../base/sum.js';
 
 export interface CallRequest {
@@ -17,7 +17,7 @@ export interface CallMix {
 }
 
 /** Returns each call's share of all requests, in the order of the calls. */
-export function sharesOf({ calls, weights = {} }: Pick<Calls, 'calls' | 'weights'>): readonly number[] {
+export function sharesOf({ calls, weights = {} }: Pick<LoadedCalls, 'calls' | 'weights'>): readonly number[] {
   const all = Object.keys(calls).map((name) => (Object.hasOwn(weights, name) ? Number(weights[name]) : 1));
   const total = sum(all);
   return all.map((weight) => weight / total);

@@ -3,13 +3,14 @@ import { foreignServerError } from '../../backends/postgres/foreign-servers.js';
 import { watchSessions, type SessionWatch } from '../../backends/postgres/postgres-waits.js';
 import { nowMs, nowNs } from '../../base/clock.js';
 import { messageOf, serverErrorIn, wholeMessageOf } from '../../user-code/app-errors.js';
-import { plainData } from '../../user-code/calls-file.js';
+import { plainData, type LoadedCalls } from '../../user-code/calls-file.js';
 import { effect, handleEffects } from '../../user-code/effect.js';
-import type { AcquireOutcome, Calls, CallsRun, LockSession, SessionFigures } from '../../contract/index.js';
+import type { AcquireOutcome, CallsRun, LockSession, SessionFigures } from '../../contract/index.js';
 import { emptyHistogram, recordNs } from '../record/histogram.js';
 import { watchClients, type OnErrorReply, type Seen } from './clients.js';
 import { loadApp, type AppSource } from './load-app.js';
 import { Locks } from './locks.js';
+import { StatementTimes, type StatementTally } from './statement-times.js';
 import { currentCall, Stopwatch } from './stopwatch.js';
 import { callChooser, sharesOf, type CallMix, type CallRequest } from './mix.js';
 import { loadSqlParser } from '../../base/sql/parse-sql.js';
@@ -36,6 +37,7 @@ export type Outcomes = Readonly<Record<'effects' | 'answers', Map<string, number
 export interface CallsTally extends Seen, Pick<Locks, 'keys'> {
   readonly calls: ReadonlyMap<string, CallCounts>;
   readonly locks: Locks['counts'];
+  readonly statements: StatementTally;
   /** Null if the file has no `check`. */
   readonly outcomes: Outcomes | 'too many' | null;
   /** Null unless the run compares application tests. */
@@ -92,8 +94,9 @@ export class CallsSession implements LockSession, CallMix {
 
   private constructor(
     private readonly setup: SessionSetup,
-    private readonly file: Calls,
+    private readonly file: LoadedCalls,
     private readonly locks: Locks,
+    private readonly statements: StatementTimes,
     private readonly clients: Awaited<ReturnType<typeof watchClients>>,
     private readonly sessions: SessionWatch | null,
   ) {
@@ -144,8 +147,9 @@ export class CallsSession implements LockSession, CallMix {
     // This process may reach PostgreSQL only at the app's own address, which can be that of a proxy.
     const url = setup.callers.includes(0) ? setup.app.urls.postgres : undefined;
     const sessions = url === undefined ? null : await watchSessions(url, () => setup.isMeasured(nowNs()));
-    clients = await watchClients(setup.app.file, locks, setup.onErrorReply);
-    return new CallsSession(setup, file, locks, clients, sessions);
+    const statements = new StatementTimes();
+    clients = await watchClients(setup.app.file, locks, statements, setup.onErrorReply);
+    return new CallsSession(setup, file, locks, statements, clients, sessions);
   }
 
   #count(of: keyof Outcomes, text: string): void {
@@ -235,6 +239,7 @@ export class CallsSession implements LockSession, CallMix {
       calls: this.#calls,
       locks: locks.counts,
       keys: locks.keys,
+      statements: this.statements.finish(),
       clients: clients.clients,
       pools: clients.pools,
       outcomes: this.#outcomes,

@@ -20,7 +20,10 @@ const keywords = /lock|\b(for|begin|start|commit|end|rollback|abort|savepoint|di
 
 function lockIn(statements: readonly SqlStatement[]): Omit<Statement, 'begins' | 'ends'> {
   const locks = statements.flatMap((one) => one.locks);
-  const lock = locks.find(({ table }) => table === null) ?? locks.find(({ isShared }) => !isShared);
+  const exclusive = locks.filter(({ isShared }) => !isShared);
+  // A request that also has a lock without SKIP LOCKED can wait for that one.
+  const lock =
+    locks.find(({ table }) => table === null) ?? exclusive.find(({ kind }) => kind !== 'any-row') ?? exclusive[0];
   if (lock !== undefined) return { ...lock, pattern: lock.table === null ? advisory : `${lock.table} *` };
   for (const { verb, savepoint } of statements)
     if (verb === 'savepoint' || verb === 'rollback-to') return { ...noLock, kind: verb, words: [savepoint!] };

@@ -104,6 +104,10 @@ export function detailsOfApp(run: RunResult): readonly Block[] {
   const facts = [...callsDetails(run, [], false), ...skippedTexts(run)].map((text) => ({ labels: [], text }));
   return [
     ...factsBlock(`Details of ${strategy}`, facts),
-    ...callsTables(calls, run).map((table) => ({ ...table, title: `${strategy}, by ${table.label}`, isDetail: true })),
+    ...callsTables(calls, run).map((table) => ({
+      ...table,
+      title: `${strategy}, ${table.title ?? `by ${table.label}`}`,
+      isDetail: true,
+    })),
   ];
 }

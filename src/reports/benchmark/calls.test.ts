@@ -206,3 +206,13 @@ it('names only the calls that a fault has hit, and draws the slowest first', () 
     { label: 'ship' },
   ]);
 });
+
+it('lists the statements with the most time, and names one that dominates the calls', () => {
+  const statements = [{ text: 'select get_job($1)', place: 'jobs.js:7', count: 500, meanUs: 36_000, timeRatio: 0.9 }];
+  const page = pageOf({ calls: [call('pay', { database: 20_000 })], statements });
+  expect(page.blocks.flatMap(linesOf)).toContain('90 % | 500 | 36.0ms | select get_job($1) | jobs.js:7');
+  expect(textsOf(page)).toContain(
+    'shop: one statement takes 90 % of the time in SQL, 36.0ms on average: "select get_job($1)" (jobs.js:7).',
+  );
+  expect(textsOf(pageOf({ calls: [call('pay', { database: 5000 })], statements })).join()).not.toContain('get_job');
+});

@@ -27,6 +27,8 @@ const notableUs = 2000;
 const hotRatio = 0.5;
 /** Waiting in PostgreSQL is named from this share of the connections in use, and from half a connection on average. */
 const blockedShare = 0.3;
+/** A single statement is named if other queries take this share of the time of the calls. */
+const queryShare = 0.5;
 
 const partTitles: Readonly<Record<keyof CallParts, readonly [top: string, bottom: string, words: string]>> = {
   lockWait: ['lock', 'wait', 'waiting for a lock'],
@@ -149,6 +151,18 @@ function speedText(run: RunResult, load: CallsLoad): string {
   return `${formatNumber(throughputHz)} calls per second succeeded${rampToHz === undefined ? '' : ', on average'}${late}${time}. Time spent: ${split}`;
 }
 
+/** Names the statement with the most time, if the calls spend most of their time in queries outside locks. */
+function statementTexts(load: CallsLoad): readonly string[] {
+  const top = load.statements?.[0];
+  if (top === undefined || shareOf(load, 'database') < queryShare) return [];
+  const usPerCall = (top.meanUs * top.count) / countOf(load);
+  if (usPerCall < Math.max(notableUs, notableShare * meanUs(load, 'database'))) return [];
+  const place = top.place === null ? '' : ` (${top.place})`;
+  return [
+    `one statement takes ${percent(top.timeRatio)} of the time in SQL, ${formatUs(top.meanUs)} on average: "${top.text}"${place}`,
+  ];
+}
+
 const prefixed = ({ strategy }: RunResult, texts: readonly string[]): string[] =>
   texts.map((text) => `${strategy}: ${text}.`);
 
@@ -190,6 +204,7 @@ export function callsDetails(run: RunResult, others: readonly string[] = [], isN
     ...diagnosisOf(run),
     ...others,
     ...(run.grants === 0 ? [] : sentences([speedText(run, load)])),
+    ...sentences(statementTexts(load)),
     ...load.leftOut.map((text) => `${text}.`),
     ...(isChecked ? ['Your check() passed after the load test.'] : []),
   ];
@@ -212,7 +227,10 @@ const column = <T>(
   cells: rows.map((row) => numberCell(of(row), (value) => (value === null ? noFigure : format(value)))),
 });
 
-export function callsTables({ calls, locks, hottestKeys }: CallsLoad, run: RunResult): readonly Table[] {
+export function callsTables(
+  { calls, locks, hottestKeys, statements = [] }: CallsLoad,
+  run: RunResult,
+): readonly Table[] {
   const timeOf = ({ responseUs, timeUs }: CallFigures): LatencySummary => responseUs ?? timeUs;
   const high = calls.some((call) => timeOf(call).p99 !== null) ? 'p99' : 'p90';
   const held = highestKnown(locks.map(({ holdUs }) => holdUs));
@@ -286,6 +304,20 @@ export function callsTables({ calls, locks, hottestKeys }: CallsLoad, run: RunRe
         column(hottestKeys, ['capacity', 'calls/s'], ({ mostHz }) => mostHz, capacityText),
       ],
       remarks: [],
+    },
+    {
+      kind: 'table',
+      title: 'SQL statements with the most time',
+      label: 'share',
+      isWide: true,
+      rows: statements.map(({ timeRatio }) => ({ label: percent(timeRatio) })),
+      columns: [
+        column(statements, ['', 'count'], (one) => one.count, count, 1),
+        column(statements, ['', 'mean'], (one) => one.meanUs, formatUs),
+        { title: 'statement', isLeftAligned: true, isWrapped: true, cells: statements.map(({ text }) => ({ text })) },
+        { title: 'where', isLeftAligned: true, cells: statements.map(({ place }) => ({ text: place ?? noFigure })) },
+      ],
+      remarks: ['share: of the time of all SQL statements, including their waits for locks.'],
     },
   ];
   return tables.filter(({ rows }) => rows.length > 0);

@@ -26,7 +26,8 @@ import {
 } from './revision-words.js';
 import { statusVerdict } from '../shared/verdict.js';
 
-const bugLabel = ({ name, calls = [] }: LockFinding): string => `${name} in ${inWords(calls)}`;
+const bugLabel = ({ name, calls = [], job }: LockFinding): string =>
+  `${name} in ${calls.length === 0 ? job : inWords(calls)}`;
 
 function statusFor(document: CallsAgainstDocument, changes: readonly MetricChange[]): Status {
   const { strategy, revision, exitCode, notes, candidate, orders } = document;

@@ -31,13 +31,18 @@ function counted([run, all]: readonly [number, number], noun: string): string {
   return `${run < all ? `${formatCount(run)} of ` : ''}${countOf(all, noun)}`;
 }
 
+function pairsText({ names, pairs }: CallsCoverage): string {
+  if (names.length === 0) return 'each job in two processes';
+  if (pairs[0] < pairs[1]) return `${counted(pairs, 'pair')} of calls`;
+  return names.length === 1 ? `two concurrent calls of ${names[0]}` : `all pairs of ${names.length} calls`;
+}
+
 function testedTexts({ stories, coverage }: Simulation, calls: CallsCoverage): readonly string[] {
   if (stories <= 1) return stories === 1 && calls.whyUndecided === undefined ? ['1 test case'] : [];
-  const { names, orders, pairs, crowd, jobs = [] } = calls;
-  const all = names.length === 1 ? `two concurrent calls of ${names[0]}` : `all pairs of ${names.length} calls`;
+  const { orders, crowd, jobs = [] } = calls;
   const more = coverage.randomStories === 0 ? '' : `, and ${formatCount(coverage.randomStories)} with more`;
   const texts = [
-    `${pairs[0] < pairs[1] ? `${counted(pairs, 'pair')} of calls` : all}: ${counted(orders, 'interleaving')} with up to two context switches${more}`,
+    `${pairsText(calls)}: ${counted(orders, 'interleaving')} with up to two context switches${more}`,
     ...jobs,
   ];
   if (crowd > 0) texts.push(`bursts of ${crowd} concurrent calls`);
@@ -134,8 +139,9 @@ function callsStatus(
   return statusOf({ exitCode, subject, result, counts, skipped, remarks: worstOf(findings) });
 }
 
-function answerOf({ whyUndecided }: CallsCoverage, exitCode: number): readonly string[] {
-  if (exitCode === exitCodes.ok) return ['This does not prove that the calls are safe.'];
+function answerOf({ names, whyUndecided }: CallsCoverage, exitCode: number): readonly string[] {
+  if (exitCode === exitCodes.ok)
+    return [`This does not prove that the ${names.length === 0 ? 'jobs' : 'calls'} are safe.`];
   return exitCode === exitCodes.violation ? [] : [`Reason: ${whyUndecided ?? 'the simulation was interrupted'}`];
 }
 
@@ -148,6 +154,10 @@ function failureOf(bug: LockFinding): Pick<JunitCase, 'message' | 'evidence' | '
   };
 }
 
+/** Returns whether a warning about a job has a proven cause, which its trace shows. */
+const explainsJob = ({ job, explanation, isAccepted }: LockFinding): boolean =>
+  job !== undefined && explanation?.cause !== undefined && !isAccepted;
+
 /** Returns the result as plain text, for the assertion message of a user's test. */
 export function callsText(simulation: Simulation, command: string): string {
   return messageOf(callsPage(simulation, simulationExitCode(simulation), command));
@@ -159,7 +169,10 @@ export function callsPage(simulation: Simulation, exitCode: number, command: str
   const bug = findings.find(({ isMistake }) => isMistake);
   const question = findings.find(({ isQuestion }) => isQuestion);
   const blocks: Block[] = findings.map((one) =>
-    diagnosticOf(one, { command, trace: one.isMistake || one === question || stories === 1 ? 'shown' : 'detail' }),
+    diagnosticOf(one, {
+      command,
+      trace: one.isMistake || one === question || explainsJob(one) || stories === 1 ? 'shown' : 'detail',
+    }),
   );
   if (bug === undefined) blocks.push(...poolWarnings(calls));
   const lines = coverageLines(simulation, calls, bug !== undefined);

@@ -19,7 +19,7 @@ import type { Actor } from './lanes.js';
 import { Scheduler } from './scheduler.js';
 import type { CallServers, CallsPlan } from './servers.js';
 import { App, Stage } from './stage.js';
-import { ids as usualIds, isCallBurst, letterOf, type AppTestCase } from './test-case.js';
+import { appCallsIn, ids as usualIds, isCallBurst, letterOf, type AppTestCase } from './test-case.js';
 import { StartState } from './start-state.js';
 import { setupError, thrownText, withOutput } from '../../user-code/app-errors.js';
 import { placeText } from '../../user-code/user-code.js';
@@ -112,6 +112,12 @@ export class AppRunner {
       [this.#given, this.#setupMs] = [value, loadMs + this.stage.testCaseMs];
       await this.servers.save();
     });
+    if (this.loaded.names.length === 0 && this.stage.jobs.handlers.every(({ kind }) => kind === 'queue'))
+      throw new LockbenchError(
+        'BAD_PLUGIN',
+        `${this.plan.label} has no calls, and lockbench found no cron job or timer in it`,
+        `Export calls, as in { calls: { pay: ({ id }) => pay(id) } }, or jobs, as in { jobs: { mailer: () => sendNextMail() } }. See ${documentPath('calls.md')}.`,
+      );
     const snapshot = this.servers.postgres?.snapshot;
     if (snapshot === undefined) return;
     this.#startState = new StartState(snapshot);
@@ -438,7 +444,8 @@ export class AppRunner {
     if (!this.loaded.hasCheck || skipsCheck === true) return null;
     const values = answers.map((one) => (one?.error == null ? (one?.value ?? null) : { error: one.error }));
     const app = this.stage.apps.find(({ isFrozen }) => !isFrozen)!;
-    const context = { calls, effects, answers: values, given: this.#given };
+    const own = appCallsIn({ calls });
+    const context = { calls: own, effects, answers: values.slice(0, own.length), given: this.#given };
     return (await this.#finish(app, await this.stage.start(app, { kind: 'check', context }), 'check')).error;
   }
 

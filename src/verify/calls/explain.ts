@@ -6,7 +6,7 @@ import type { Confirmed } from './pair.js';
 import { hasTakenEffect, type Run } from './record.js';
 import { writeAfterRefusal } from './retry.js';
 import { stepText } from './step-lines.js';
-import { isCallBurst, letterOf, type CallFault } from './test-case.js';
+import { appCallsIn, isCallBurst, letterOf, type CallFault } from './test-case.js';
 
 /** Returns the fault in words, such as "A stalls for 30s". */
 export function faultText(kind: CallFault, { fault }: Run): string {
@@ -26,9 +26,10 @@ function arrivalText({ steps, expired, calls, jobs }: Run, arrivesMs: number): s
   const after = (ms: number): string => formatMs(ms - (job === undefined ? 0 : own[0].atMs));
   const name = jobs.find(({ unit }) => unit === job)?.name ?? calls[0].name;
   const runs = `${name} runs for ${after(own.at(-1)?.atMs ?? arrivesMs)}`;
+  const second = appCallsIn({ calls }).length === 0 ? 'The second process fires' : 'B arrives';
   return lease === undefined
-    ? `B arrives after ${after(arrivesMs)}, and ${runs}`
-    : `B arrives after the lease has expired: ${runs}, but ${lease.name} expires after ${after(lease.endMs)}`;
+    ? `${second} after ${after(arrivesMs)}, and ${runs}`
+    : `${second} after the lease has expired: ${runs}, but ${lease.name} expires after ${after(lease.endMs)}`;
 }
 
 /** Names a lease that expired while its holder was still running, if the other call used it afterwards. */
@@ -53,6 +54,7 @@ function subjectOf({ testCase, run, isInTurn }: Confirmed): string {
   const { calls } = testCase;
   const words = [isCallBurst(testCase) ? String(calls.length) : 'two'];
   if (testCase.fault === null && testCase.arrivesMs === undefined) words.push(isInTurn ? 'sequential' : 'concurrent');
+  if (appCallsIn(testCase).length === 0) return [...words, 'ticks'].join(' ');
   words.push('calls');
   const tick = testCase.early === undefined ? 'and a tick in each process' : 'and a tick';
   if (run.jobs.length > 0) words.push(testCase.tick === undefined ? 'and their jobs' : tick);
@@ -73,7 +75,10 @@ function triggerOf({ testCase: { fault, arrivesMs }, run, suspicion }: Confirmed
   if (run.switchedAt.length === 0) return [noFault];
   // For a wait or a retry, the finding's line is not that of the switch.
   const isAtSwitch = at !== '' && (suspicion.holder ?? suspicion.until ?? run.retriedAt) === null;
-  return [`The calls interleave${isAtSwitch ? `, starting after the request${at}` : ''}`, noFault];
+  return [
+    `The ${appCallsIn(run).length === 0 ? 'ticks' : 'calls'} interleave${isAtSwitch ? `, starting after the request${at}` : ''}`,
+    noFault,
+  ];
 }
 
 export function explain(found: Confirmed, place: Place | undefined): Explained {
@@ -85,13 +90,18 @@ export function explain(found: Confirmed, place: Place | undefined): Explained {
   const summary = `${suspicion.subject ?? subjectOf(found)} ${suspicion.atOnce}`;
   return explained(testCase.fault === null ? summary : `after a fault, ${summary}`, {
     expected: [suspicion.inTurn && `${reference}, they ${suspicion.inTurn}`],
-    cause: [suspicion.holder !== undefined && `A call that holds a connection requests a second one${at}`],
+    cause: [
+      suspicion.holder !== undefined && `A call that holds a connection requests a second one${at}`,
+      suspicion.earlyRelease &&
+        `The first process released the lock${at} before the second one fired, so the second one acquired it too`,
+    ],
     observed: [
       suspicion.until === undefined && expiresAfterArrival && expiryText(run),
       write && `B is rejected at first, but still sends ${stepText(write)}${at}, and is retried`,
     ],
     trigger: triggerOf(found, at),
     note: [
+      suspicion.note,
       suspicion.outcome === 'unavoidable' &&
         'Any app can fail between an external effect and recording it, so this is reported only once',
     ],

@@ -10,7 +10,7 @@ import type { Confirmed } from './pair.js';
 import { type Step } from './record.js';
 import { writeAfterRefusal } from './retry.js';
 import { placeFinder, stepLines, type Line } from './step-lines.js';
-import { isCallBurst, letterOf, narrowName, type CallFault } from './test-case.js';
+import { appCallsIn, isCallBurst, letterOf, narrowName, type CallFault } from './test-case.js';
 import { explain, faultText } from './explain.js';
 
 /** Limits the table of steps to 15 lines, including its header. */
@@ -39,11 +39,12 @@ function answerLines({ run, suspicion }: Confirmed): Line[] {
 /**
  * Returns the source line that the finding names. For an exhausted pool, this is the request that needs a second
  * connection. For a fault, it is the next step of the first call. For a retry, it is the write of the refused call.
- * Otherwise, it is the last step before the wait, or before the first switch.
+ * For a job that ran twice, it is the release. Otherwise, it is the last step before the wait, or before the first switch.
  */
-function placeOf({ run, suspicion: { holder, until }, alone }: Confirmed): Place | undefined {
+function placeOf({ run, suspicion: { holder, until, earlyRelease }, alone }: Confirmed): Place | undefined {
   const { steps, switchedAt, fault } = run;
   const find = placeFinder(run);
+  if (earlyRelease !== undefined) return find(earlyRelease.release);
   if (holder !== undefined) {
     const done = steps.slice(0, until).filter(({ caller }) => caller === holder).length;
     return alone && placeFinder(alone)(alone.steps[done]);
@@ -65,6 +66,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
   const waiter = run.steps.find((step) => step.caller !== (holder ?? 0))?.caller ?? 1;
   const callers = isCallBurst(testCase) ? [holder ?? 0, waiter] : [0, 1];
   const fixed = { caller: callers[0]!, kind: 'trouble', place, weight: Infinity } as const;
+  const hasCalls = appCallsIn(testCase).length > 0;
   const all: Line[] = [
     ...stepLines(found, callers),
     ...answerLines(found).filter(({ caller }) => callers.includes(caller)),
@@ -74,7 +76,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     ...(run.retriedAt === null
       ? []
       : [{ ...fixed, caller: 1, place: undefined, at: run.retriedAt - 0.1, text: 'ends, and is retried' }]),
-    ...(testCase.arrivesMs === undefined
+    ...(testCase.arrivesMs === undefined || !hasCalls
       ? []
       : [
           {
@@ -97,7 +99,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
       ? relative('', file)
       : basename(file);
   const jobs = run.jobs.filter(({ unit }) => kept.some(({ job }) => job === unit));
-  const shown = callers.filter((caller) => !run.skipped.includes(letterOf(caller)));
+  const shown = callers.filter((caller) => hasCalls && !run.skipped.includes(letterOf(caller)));
   const tick = run.jobs.find(({ unit }) => unit.endsWith('.tick'));
   const events = kept
     .sort((a, b) => a.at - b.at)
@@ -125,7 +127,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
   });
   return {
     name: suspicion.name,
-    calls: [...new Set(testCase.calls.map(({ name }) => name))],
+    calls: [...new Set(appCallsIn(testCase).map(({ name }) => name))],
     ...(tick !== undefined && { job: tick.name }),
     accept: narrowName(suspicion.name, testCase),
     ...(suspicion.harm !== undefined && { harms: suspicion.harms ?? ['answers'] }),

@@ -22,7 +22,18 @@ import { subjectsOf } from './rule/items.js';
 import { Noise } from './rule/noise.js';
 import { writesIn } from './rule/refusals.js';
 import { bothOrders } from './rule/rule.js';
-import { callFaults, callsOf, ids, isCallBurst, narrowName, type CallFault, type AppTestCase } from './test-case.js';
+import {
+  appCallsIn,
+  callsBeforeTicks,
+  callFaults,
+  callsOf,
+  ids,
+  isCallBurst,
+  narrowName,
+  noCall,
+  type CallFault,
+  type AppTestCase,
+} from './test-case.js';
 import { TimeUp } from './stage.js';
 import { withOwnPlaces } from './step-lines.js';
 import type { Suspicion } from './rule/suspicion.js';
@@ -216,8 +227,8 @@ export class CallSearch {
 
   /** Runs one given test case. */
   async replay(testCase: AppTestCase): Promise<void> {
-    await this.#warmUp(this.appRunner.loaded.names);
     const names = testCase.calls.map(({ name }) => name);
+    await this.#warmUp([...new Set([...this.appRunner.loaded.names, ...names])]);
     if (isCallBurst(testCase)) {
       await this.#runCallBurst(testCase);
       return this.#noteThrowing(names);
@@ -269,6 +280,7 @@ export class CallSearch {
    * Throws if the calls do nothing that can be evaluated. Returns true if all of them fail, but still change something.
    */
   #checkAlone(): boolean {
+    if (this.appRunner.loaded.names.length === 0) return false;
     const runs = [...this.#alone.values()];
     const first = `${runs[0]!.calls[0]!.name} ${failureText(runs[0]!)}`;
     const isIdle =
@@ -289,7 +301,7 @@ export class CallSearch {
   async #searchAll(): Promise<void> {
     const { appRunner, options } = this;
     const names = options.only?.calls ?? appRunner.loaded.names;
-    await this.#warmUp(appRunner.loaded.names);
+    await this.#warmUp(callsBeforeTicks(appRunner.loaded.names));
     const doAllFail = this.#checkAlone();
     const mostOrders = options.stories ?? (doAllFail ? ordersIfAllFail * names.length : Infinity);
     for (const isOneProcess of [false, true])
@@ -311,6 +323,7 @@ export class CallSearch {
     for (const pair of starts.filter(({ testCase }) => testCase.isOneProcess))
       this.#open.push({ rank: this.#rankOfPair(pair), pair, testCase: { ...pair.testCase, isTogether: true } });
     await this.#addTimedTestCases(starts);
+    await this.#addJobsAlone();
     const isLimited = options.stories === undefined && options.forMs === undefined;
     const mayGoOn = (): boolean => {
       const orders = (this.played['orders'] ?? 0) + (this.played['random'] ?? 0);
@@ -352,6 +365,15 @@ export class CallSearch {
     for (let left = sample; left > 0 && this.#deeper.length > 0 && mayGoOn(); left -= 1)
       await this.#runTask(this.#deeper.splice(Math.floor(random() * this.#deeper.length), 1)[0]!, 'random');
     if (!this.#hasBug && options.forMs === undefined) await this.#untested.watchBackground();
+  }
+
+  /** Adds the ticks of a file without calls. Throws if none of them can be evaluated. */
+  async #addJobsAlone(): Promise<void> {
+    if (this.appRunner.loaded.names.length > 0) return;
+    await this.#addTimedTestCases([this.#pairOf({ calls: [noCall, noCall], isOneProcess: false })]);
+    // The baseline of a comparison may have had nothing to do.
+    if (this.options.only === undefined && this.#untested.testedJobs.length === 0)
+      throw new Undecided(`the file has no calls, and no job could be tested: ${this.#untested.all.join(', ')}`);
   }
 
   /** Adds the test cases in which B arrives late, a job meets its own call, or a timer ticks. */
@@ -591,7 +613,7 @@ export class CallSearch {
 
   /** Returns whether the test case also fails with two ids in place of one, or the other way round. */
   async #failsWithOtherIds({ testCase, suspicion }: Confirmed): Promise<boolean> {
-    if (isCallBurst(testCase) || suspicion.subject !== undefined) return false;
+    if (appCallsIn(testCase).length !== 2 || suspicion.subject !== undefined) return false;
     const [first, second] = testCase.calls as [CallPlan, CallPlan];
     const id = first.id === second.id ? ids.find((one) => one !== first.id)! : first.id;
     const other = { ...testCase, calls: [first, { ...second, id }] };

@@ -7,7 +7,7 @@ import { Undecided } from './gates/gate.js';
 import { AppRunner, withoutStoppedJobs } from './app-runner.js';
 import { CallSearch, type SearchOptions } from './search.js';
 import { CallServers, type CallsPlan } from './servers.js';
-import { callFaults, type AppTestCase } from './test-case.js';
+import { appCallsIn, callFaults, type AppTestCase } from './test-case.js';
 
 export interface CallsRequest extends Omit<CallsPlan, 'folder'>, SearchOptions {
   /** One test case to run instead of a search. */
@@ -42,7 +42,7 @@ export function withAppRunner<T>(request: CallsRequest, use: Use<T>): Promise<T>
 
 export function checkNames({ label, story, accepted }: CallsRequest, names: readonly string[]): void {
   const wanted = [
-    ...(story?.calls.map(({ name }) => name) ?? []),
+    ...(story === undefined ? [] : appCallsIn(story).map(({ name }) => name)),
     ...accepted.flatMap(
       (one) =>
         one
@@ -54,7 +54,11 @@ export function checkNames({ label, story, accepted }: CallsRequest, names: read
   ];
   const unknown = wanted.find((name) => !names.includes(name));
   if (unknown !== undefined)
-    throw new LockbenchError('BAD_ARGUMENT', `${label} has no call ${unknown}`, `Its calls are ${names.join(', ')}.`);
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `${label} has no call ${unknown}`,
+      names.length === 0 ? 'It has only jobs.' : `Its calls are ${names.join(', ')}.`,
+    );
 }
 
 export async function searchWith(appRunner: AppRunner, request: CallsRequest): Promise<CallSearch> {

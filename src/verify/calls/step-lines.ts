@@ -1,5 +1,5 @@
 /** Describes the steps of a run in words. Each line gets a weight, because the report shows only the important ones. */
-import type { Place } from '../../user-code/user-code.js';
+import { placePicker, type Place } from '../../user-code/user-code.js';
 import type { TraceEvent } from '../../contract/index.js';
 import { areInConflict } from './gates/gate.js';
 import { advisoryLocks } from './gates/sql-access.js';
@@ -62,17 +62,10 @@ function coreOf({ steps, switchedAt }: Run, isInFocus: (step: Step) => boolean):
   );
 }
 
-/**
- * Returns a function that picks the most specific source line of a step. That is the line which the fewest kinds of
- * steps share. So it avoids a helper that sends all queries, and prefers the code that calls the helper.
- */
+/** Returns a function that picks the most specific source line of a step. */
 export function placeFinder({ steps }: Run): (step: Step | undefined) => Place | undefined {
-  const uses = new Map<string, Set<string>>();
-  const keyOf = ({ file, line }: Place): string => `${file}:${line}`;
-  for (const step of steps)
-    for (const place of step.places)
-      uses.set(keyOf(place), (uses.get(keyOf(place)) ?? new Set()).add(effectItem(stepText(step)).source));
-  return (step) => step?.places.toSorted((a, b) => uses.get(keyOf(a))!.size - uses.get(keyOf(b))!.size)[0];
+  const pick = placePicker(steps.map((step) => [effectItem(stepText(step)).source, step.places]));
+  return (step) => step && pick(step.places);
 }
 
 /**
@@ -90,6 +83,11 @@ export function withOwnPlaces(run: Run, alone: Run): Run {
     return { ...step, places: new Set(same.map(linesOf)).size === 1 ? same[0]!.places : [] };
   });
   return { ...run, steps };
+}
+
+function lockRoleOf(step: Step, { earlyRelease }: Confirmed['suspicion']): 'acquires' | 'releases' | null {
+  if (step === earlyRelease?.release) return 'releases';
+  return earlyRelease?.acquires.includes(step) ? 'acquires' : null;
 }
 
 export function stepLines(found: Confirmed, callers: readonly number[]): Line[] {
@@ -134,6 +132,8 @@ export function stepLines(found: Confirmed, callers: readonly number[]): Line[] 
       3 * repeats -
       Math.abs(at - lastSwitch) / (10 * run.steps.length);
     const line = { at, caller, job, text: textOf(step), kind: 'command', place: placeOf(step), weight } as const;
+    const role = lockRoleOf(step, suspicion);
+    if (role !== null) return [{ ...line, text: `${line.text} (${role})`, weight: Infinity }];
     if (answeredAt === undefined || answeredAt > (until ?? Infinity)) return [line];
     const reply = replyText(step, columns.get(tableOf(step)));
     const end = result?.error == null ? `resumes${reply && ` → ${reply}`}` : result.text;

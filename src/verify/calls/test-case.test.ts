@@ -35,3 +35,8 @@ it.each([
   ['pay:1, pay:2.', 'race:pay@two-ids'],
   ['a%20b:1x25', 'race:a%20b@one-id'],
 ])('the test case %s is accepted by %s', (text, name) => expect(narrowName('race', parseAppTestCase(text))).toBe(name));
+
+it('writes a test case of ticks alone without calls', () => {
+  const testCase = parseAppTestCase('tick@2,switch@A.1');
+  expect([appTestCaseText(testCase), narrowName('race', testCase)]).toEqual(['tick@2,switch@A.1', 'race']);
+});

@@ -4,6 +4,7 @@
  */
 import { unescape } from 'node:querystring';
 import { LockbenchError, type CallPlan } from '../../contract/index.js';
+import { noCallName } from './app/protocol.js';
 
 export const callFaults = ['pause-holder', 'crash-holder', 'cut-replies', 'error'] as const;
 export type CallFault = (typeof callFaults)[number];
@@ -38,6 +39,17 @@ export interface AppTestCase {
 export const ids = [1, 2] as const;
 const largestCallBurst = 400;
 
+/** Fills a lane in which only a tick runs. Reports and the text of a test case leave it out. */
+export const noCall: CallPlan = { name: noCallName, id: ids[0] };
+
+/** Returns the calls of a test case that belong to the app. A test case of ticks alone has none. */
+export const appCallsIn = ({ calls }: Pick<AppTestCase, 'calls'>): readonly CallPlan[] =>
+  calls.filter(({ name }) => name !== noCall.name);
+
+/** Returns the calls after which ticks are run. */
+export const callsBeforeTicks = (names: readonly string[]): readonly string[] =>
+  names.length > 0 ? names : [noCall.name];
+
 export function letterOf(caller: number): string {
   return caller < 26 ? String.fromCharCode(65 + caller) : `call ${caller + 1}`;
 }
@@ -61,12 +73,13 @@ export const callsOf = ({ calls }: { readonly calls: readonly Pick<CallPlan, 'na
  * Returns the most specific value for `--accept` that covers a finding in this test case, such as `race:pay@one-id`.
  */
 export function narrowName(name: string, testCase: Pick<AppTestCase, 'calls'>): string {
+  if (appCallsIn(testCase).length === 0) return name;
   return `${name}:${callsOf(testCase)}@${testCase.calls[0]!.id === testCase.calls[1]!.id ? 'one-id' : 'two-ids'}`;
 }
 
 export function appTestCaseText(testCase: AppTestCase): string {
   const { calls, isOneProcess, switches, fault } = testCase;
-  const names = calls.map(({ name, id }) => `${encoded(name, /[^\w.-]|^-/gu)}:${id}`);
+  const names = appCallsIn(testCase).map(({ name, id }) => `${encoded(name, /[^\w.-]|^-/gu)}:${id}`);
   if (isCallBurst(testCase)) return `${names[0]}x${calls.length}`;
   return [
     ...names,
@@ -79,6 +92,11 @@ export function appTestCaseText(testCase: AppTestCase): string {
     ...(testCase.hasRetry ? ['retry'] : []),
     ...(fault === null ? [] : [`${fault.kind}@A.${fault.step}`]),
   ].join(',');
+}
+
+function withFilledLanes(testCase: AppTestCase): AppTestCase {
+  const hasOnlyTicks = testCase.calls.length === 0 && testCase.tick !== undefined;
+  return hasOnlyTicks ? { ...testCase, calls: [noCall, noCall] } : testCase;
 }
 
 export function parseAppTestCase(text: string): AppTestCase {
@@ -118,6 +136,7 @@ export function parseAppTestCase(text: string): AppTestCase {
     else if (fault !== undefined) testCase = { ...testCase, fault: { kind: fault, step: Number(step) } };
     else throw wrong(`${JSON.stringify(part)} is not a call, a switch or a fault`);
   }
+  testCase = withFilledLanes(testCase);
   if (testCase.calls.length < 2) throw wrong('a test case needs two calls');
   if (testCase.isTogether && (testCase.switches.length > 0 || testCase.fault !== null))
     throw wrong('a test case with "together" has no switch and no fault');

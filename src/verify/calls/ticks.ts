@@ -1,41 +1,29 @@
 /** Tries a timer, a cron job or a marked handler beside one call: in one process, and then in both. */
+import { formatMs } from '../../base/units.js';
+import type { HandlerFacts } from './app/protocol.js';
+import { findEarlyRelease, stepsOfTick, takesLock, type EarlyRelease } from './early-release.js';
 import { Undecided } from './gates/gate.js';
 import { replayed, type Confirmed } from './pair.js';
 import type { AppRunner, TestCaseOptions } from './app-runner.js';
-import { hangText, hasTakenEffect, type Run, type Step } from './record.js';
+import { hangText, type Run, type Step } from './record.js';
 import { differenceOf } from './rule/difference.js';
-import { effectItem } from './rule/items.js';
+import { effectItem, type Item } from './rule/items.js';
 import { onlyTexts, type Noise } from './rule/noise.js';
-import { writesIn } from './rule/refusals.js';
+import { kindOf, writesIn } from './rule/refusals.js';
 import type { Suspicion } from './rule/suspicion.js';
+import { stepText } from './step-lines.js';
 import type { AppTestCase } from './test-case.js';
 
 /** The clocks of two machines can differ by this time in ms. */
 const longestLagMs = 10_000;
 
-const stepsOfTick = ({ steps }: Run, letter: string): readonly Step[] =>
-  steps.filter(({ job }) => job?.startsWith(`${letter}.tick`));
+const causes =
+  (effect: Item) =>
+  ({ server, text }: Step): boolean =>
+    server === null && effectItem(text).source === effect.source;
 
-function takesLock(step: Step): boolean {
-  const { server, access, commands, result } = step;
-  if (server !== 'Redis')
-    return hasTakenEffect(step) && access.changes.length === 0 && access.writes.length > 0 && access.verb !== 'commit';
-  return (
-    !step.hasQueued &&
-    hasTakenEffect(step) &&
-    (typeof result!.change === 'object' || commands.flat().some((word) => /^(set)?nx$/i.test(word)))
-  );
-}
-
-/** Returns a suspicion if the second process gets the same replies as the first, causes the same effect, and uses up nothing. */
-function repeatSuspicion(
-  once: Run,
-  twice: Run,
-  testCase: AppTestCase,
-  appRunner: AppRunner,
-  noise: Noise,
-): Suspicion | null {
-  const facts = appRunner.stage.jobs.handlers[testCase.tick!]!;
+/** Returns the effect that the second process repeats, if it gets the same replies as the first, and uses up nothing. */
+function repeatedEffect(once: Run, twice: Run, noise: Noise): Item | undefined {
   const [first, second] = [stepsOfTick(twice, 'A'), stepsOfTick(twice, 'B')];
   const repliesOf = (steps: readonly Step[]): string =>
     JSON.stringify(
@@ -43,35 +31,48 @@ function repeatSuspicion(
     );
   const usual = noise.outcomeOf(once).items;
   const { extra } = differenceOf(noise.outcomeOf(twice).items, usual);
-  const effect = extra.find(
-    (one) =>
-      one.kind === 'effect' &&
-      differenceOf([one], usual).extra.length === 0 &&
-      first.some(({ server, text }) => server === null && effectItem(text).source === one.source),
-  );
   const usesUp = extra.some(({ kind, change }) => kind === 'key' || change !== 'added');
-  if (
-    (facts.kind !== 'cron' && facts.kind !== 'timer') ||
-    effect === undefined ||
-    usesUp ||
-    repliesOf(first) !== repliesOf(second)
-  )
-    return null;
-  const lock = first.find(takesLock);
-  const lagMs = second[0]!.atMs - first[0]!.atMs;
-  // Timers of two processes share no tick.
-  const isBug = facts.kind === 'cron' && lock !== undefined && lagMs <= Math.min(longestLagMs, facts.everyMs / 4);
-  const end = isBug
-    ? `, although it acquires a lock (${lock.access.verb} ${lock.access.target}). A process that ticks a moment later acquires that lock too`
-    : '';
-  return {
+  if (usesUp || repliesOf(first) !== repliesOf(second)) return undefined;
+  return extra.find(
+    (one) => one.kind === 'effect' && differenceOf([one], usual).extra.length === 0 && first.some(causes(one)),
+  );
+}
+
+/** Returns why a repeat by a job with a lock is only a warning. Null if it is a bug. */
+function whyOnlyWarning(facts: HandlerFacts, lagMs: number): string | null {
+  if (facts.kind === 'timer') return 'the timers of two processes share no tick, so the repeat may be intended';
+  if (facts.kind !== 'cron') return 'lockbench does not know the schedule of this job, so the repeat may be intended';
+  if (lagMs <= Math.min(longestLagMs, facts.everyMs / 4)) return null;
+  return `the second process has to fire ${formatMs(lagMs)} after the first one`;
+}
+
+/** Returns a suspicion about a repeated effect. A function of `jobs` gets one only if its lock was released early. */
+function repeatSuspicion(twice: Run, effect: Item, facts: HandlerFacts, early: EarlyRelease | null): Suspicion | null {
+  if (facts.kind !== 'cron' && facts.kind !== 'timer' && early === null) return null;
+  const [first, second] = [stepsOfTick(twice, 'A'), stepsOfTick(twice, 'B')];
+  const lock = early === null ? first.find(takesLock) : first[early.acquire];
+  const release = early === null ? undefined : first[early.release];
+  const why = whyOnlyWarning(facts, second[0]!.atMs - first[0]!.atMs);
+  const isBug = lock !== undefined && why === null;
+  const suspicion: Suspicion = {
     name: isBug ? 'race' : 'leftovers',
     harm: 'effects',
     harms: [`the effect ${effect.source}`],
     subject: 'one tick',
-    atOnce: `causes "${effect.name}" once with one process, and twice with two${end}`,
+    atOnce: `causes "${effect.name}" once with one process, and twice with two`,
     focus: [effect.source],
     ignore: [effect.source],
+  };
+  if (lock === undefined || (release === undefined && !isBug)) return suspicion;
+  const atOnce = `${suspicion.atOnce}, although it acquires a lock (${stepText(lock)})`;
+  if (release === undefined)
+    return { ...suspicion, atOnce: `${atOnce}. A process that ticks a moment later acquires that lock too` };
+  const acquires = [lock, second.find((step) => kindOf(step) === kindOf(lock)) ?? []].flat();
+  return {
+    ...suspicion,
+    atOnce,
+    earlyRelease: { release, acquires },
+    ...(why !== null && { note: `This is only a warning, because ${why}` }),
   };
 }
 
@@ -111,8 +112,17 @@ export async function tryTick(
   if (unstable !== null) throw new Undecided(`it is not deterministic: two runs differ in ${unstable}`);
   noise.learn(once, await runTestCase(['B.tick']), onlyTexts);
   const twice = (options: TestCaseOptions): Promise<Run> => runTestCase(['A.tick', 'B.tick'], options);
-  const evaluate = (run: Run): Promise<Suspicion | null> =>
-    Promise.resolve(repeatSuspicion(once, run, testCase, appRunner, noise));
-  const suspicion = await evaluate(await twice({}));
+  const repeated = await twice({});
+  const effect = repeatedEffect(once, repeated, noise);
+  if (effect === undefined) return { steps, confirmed: null };
+  const early = await findEarlyRelease(repeated, testCase, causes(effect), (one) =>
+    appRunner.runTestCase(one, { skipsCheck: true }),
+  );
+  const facts = appRunner.stage.jobs.handlers[testCase.tick!]!;
+  const evaluate = (run: Run): Promise<Suspicion | null> => {
+    const again = repeatedEffect(once, run, noise);
+    return Promise.resolve(again === undefined ? null : repeatSuspicion(run, again, facts, early));
+  };
+  const suspicion = await evaluate(repeated);
   return { steps, confirmed: suspicion && (await replayed(testCase, suspicion, twice, evaluate)) };
 }

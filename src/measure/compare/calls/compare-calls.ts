@@ -102,7 +102,9 @@ async function testBaseline(appRunner: AppRunner, request: CallsRequest, now: Se
     const key = JSON.stringify([calls.toSorted(), mostSwitches]);
     if (!searches.has(key)) {
       const done =
-        calls.length === 0 ? null : await searchWith(appRunner, { ...request, only: { calls, mostSwitches } });
+        calls.length === 0 && names.length > 0
+          ? null
+          : await searchWith(appRunner, { ...request, only: { calls, mostSwitches } });
       const isComplete = done === null || (done.undecided.length === 0 && done.isComplete);
       searches.set(key, {
         mistakes: done?.findings.all.filter(({ isMistake }) => isMistake) ?? [],
@@ -116,7 +118,7 @@ async function testBaseline(appRunner: AppRunner, request: CallsRequest, now: Se
   for (const bug of now.mistakes) {
     const kept = bug.calls!.filter((name) => names.includes(name));
     // A new call can be an old one with another name.
-    const calls = kept.length === bug.calls!.length ? kept : [...kept, ...gone];
+    const calls = kept.length === bug.calls!.length && kept.length > 0 ? kept : [...kept, ...gone];
     const switches = parseAppTestCase(bug.story!.text!).switches.length;
     const usual = await search(calls, Math.max(2, switches));
     // In a large app, only the orders with one switch may all have been run.

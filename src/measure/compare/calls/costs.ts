@@ -6,7 +6,7 @@ import type { AppRunner } from '../../../verify/calls/app-runner.js';
 import { failureOf, hasTakenEffect, type Run, type Trip } from '../../../verify/calls/record.js';
 import { effectItem, itemsOf } from '../../../verify/calls/rule/items.js';
 import { placeFinder, stepText } from '../../../verify/calls/step-lines.js';
-import { ids } from '../../../verify/calls/test-case.js';
+import { callsBeforeTicks, ids } from '../../../verify/calls/test-case.js';
 import { commonPattern } from '../../calls/commands.js';
 import { heldMs, type CallCosts, type Hold, type Sent, type SourceLine } from './document.js';
 import { spansIn, type Span } from './spans.js';
@@ -120,7 +120,7 @@ async function runAlone(appRunner: AppRunner): Promise<readonly (readonly [Part,
   for (const name of appRunner.loaded.names) await add(name);
   for (const [tick, { kind }] of appRunner.stage.jobs.handlers.entries())
     try {
-      for (const name of kind === 'queue' ? [] : appRunner.loaded.names) await add(name, tick);
+      for (const name of kind === 'queue' ? [] : callsBeforeTicks(appRunner.loaded.names)) await add(name, tick);
     } catch (error) {
       // The search names such a tick as not tested.
       if (!(error instanceof Undecided)) throw error;

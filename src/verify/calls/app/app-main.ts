@@ -3,13 +3,13 @@ import type { ChildProcess } from 'node:child_process';
 import { Server } from 'node:http';
 import { answerRequests } from '../../../user-code/child-process.js';
 import { documentPath } from '../../../base/documents.js';
-import { copyOfGiven, loadCalls, plainData } from '../../../user-code/calls-file.js';
+import { copyOfGiven, loadCalls, plainData, type LoadedCalls } from '../../../user-code/calls-file.js';
 import { messageOf, thrownOf } from '../../../user-code/app-errors.js';
 import { effect, handleEffects } from '../../../user-code/effect.js';
 import { OwnNetwork } from '../../../user-code/guard/own-network.js';
 import { around } from '../../../user-code/guard/started-code.js';
 import { placeIn, placeText, replaceExit, stackHere } from '../../../user-code/user-code.js';
-import { LockbenchError, type Calls } from '../../../contract/index.js';
+import { LockbenchError } from '../../../contract/index.js';
 import { Replacements } from '../../virtual-time/replacements.js';
 import { installClocks, real } from '../../virtual-time/virtual-globals.js';
 import { installTimers } from '../../virtual-time/virtual-timers.js';
@@ -24,6 +24,7 @@ import { watchTimers } from './jobs/timers.js';
 import { watchPools } from './pool-watch.js';
 import {
   background,
+  noCallName,
   type AppAnswer,
   type AppEvent,
   type AppRequest,
@@ -64,7 +65,7 @@ let [aheadMs, effectCount] = [0, 0];
 let isStarting = true;
 let refusal: LockbenchError | null = null;
 let network: OwnNetwork | null = null;
-let file: Calls;
+let file: LoadedCalls;
 let handlers: readonly Handler[] = [];
 let handlerLists: readonly ReturnType<Watcher>[] = [];
 /** The owners of jobs that no call has queued. If one reaches outside the test, it is left out, and the test goes on. */
@@ -197,17 +198,20 @@ async function resultOf(task: Task): Promise<unknown> {
     case 'check':
       if ((await runNamed(() => file.check!(task.context))) === false) throw new Error('check returned false');
       return null;
-    case 'call': {
-      callNames.set(time.current.number, task.name);
-      if (task.seed !== null) random.seed(time.current.number, task.seed);
-      const value: unknown = await runNamed(() => file.calls[task.name]!({ ...task.context, effect }));
-      // Compares the class name instead of using `instanceof`, because the first use of `Response` loads a large
-      // module.
-      if (Object(value)[Symbol.toStringTag] !== 'Response') return plainData(value);
-      const response = value as Response;
-      return { status: response.status, body: response.bodyUsed ? null : await response.text() };
-    }
+    case 'call':
+      return resultOfCall(task);
   }
+}
+
+async function resultOfCall({ name, seed, context }: Extract<Task, { kind: 'call' }>): Promise<unknown> {
+  if (name === noCallName) return null;
+  callNames.set(time.current.number, name);
+  if (seed !== null) random.seed(time.current.number, seed);
+  const value: unknown = await runNamed(() => file.calls[name]!({ ...context, effect }));
+  // Compares the class name instead of using `instanceof`, because the first use of `Response` loads a large module.
+  if (Object(value)[Symbol.toStringTag] !== 'Response') return plainData(value);
+  const response = value as Response;
+  return { status: response.status, body: response.bodyUsed ? null : await response.text() };
 }
 
 function apply(stimulus: Stimulus, owner: number): void {

@@ -11,6 +11,9 @@ export type Owner = number;
 /** The owner of all work that no running call has caused, such as a timer that polls a table. */
 export const background: Owner = 0;
 
+/** The name of a call that does nothing. It fills a lane in which only a tick runs. */
+export const noCallName = '';
+
 /** Work that ends with an `end` event. */
 export type Task =
   | { readonly kind: 'load'; readonly file: string; readonly folder: string; readonly servers: readonly string[] }

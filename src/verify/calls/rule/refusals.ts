@@ -1,4 +1,5 @@
 /** Decides whether a call was refused, as with the answer "busy". The outcome may then match a run without that call. */
+import { noCallName } from '../app/protocol.js';
 import { anything } from '../gates/gate.js';
 import { failureOf, hasTakenEffect, type Run, type Step } from '../record.js';
 import { agreeOn, differingPaths, isSameItem, sizeOf, unmatched } from './difference.js';
@@ -44,6 +45,8 @@ export function turnedDown(steps: readonly Step[]): readonly string[] {
 /** @param usual The sequential runs: A before B, B before A, and any others. */
 export function isRefused({ run, answers }: Outcome, caller: number, usual: readonly Outcome[]): boolean {
   const [answer, first, second] = [answers[caller], usual[caller]!, usual[1 - caller]!];
+  // Otherwise, a lost update between two ticks would match a run without this lane and its tick.
+  if (run.calls[caller]?.name === noCallName) return false;
   if (answer == null) return true;
   const [work, asFirst, asSecond] = [run, first.run, second.run].map((one) => workOf(one, caller, usual).map(kindOf));
   const hasDoneAll = work!.length > 0 && sizeOf(unmatched(work!, asFirst!)) === 0;

@@ -1,7 +1,7 @@
 import type { CallFindingName } from '../../../contract/finding-names.js';
 import type { PostgresGate } from '../gates/postgres-gate.js';
 import type { CallPlan, IgnoredDifference } from '../../../contract/index.js';
-import type { Run } from '../record.js';
+import type { Run, Step } from '../record.js';
 import type { Item } from './items.js';
 import type { Noise, Outcome } from './noise.js';
 
@@ -35,6 +35,10 @@ export interface Suspicion {
   readonly until?: number;
   /** The caller that has a connection, and waits for a second one. */
   readonly holder?: number;
+  /** The request with which the first process released its lock, and the acquires of both processes. */
+  readonly earlyRelease?: { readonly release: Step; readonly acquires: readonly Step[] };
+  /** A sentence that says why the finding is only a warning. */
+  readonly note?: string;
   /** Stands in place of "two calls at once". */
   readonly subject?: string;
   /** After a fault: `lost` if a repeated call succeeds without its work, `unavoidable` if only an effect is wrong. */
