@@ -89,6 +89,14 @@ export interface Claims {
   readonly honoursWaitTime?: boolean;
 }
 
+/** The arguments of the Redis command WAIT in an acquire. */
+export interface ReplicaWait {
+  /** Number of replicas that must acknowledge the lock. 0 if the lock sends no WAIT. */
+  readonly replicas: number;
+  /** Timeout in ms. As in Redis, 0 means that there is none. */
+  readonly timeoutMs: number;
+}
+
 export interface RedisKeys {
   /** Text that a lock library adds before the name of each lock. */
   readonly prefix?: string;

@@ -220,6 +220,8 @@ export interface FaultLab {
   readonly lease: ServerLease;
   readonly persistence: Persistence;
   readonly keyPrefix: string;
+  /** The text that the lock adds before and after a name to form its Redis key. Empty if there is none, or if unknown. */
+  readonly keyParts: readonly [before: string, after: string];
   /** Maximum time in ms for which the fault may wait for an event. */
   readonly eventTimeoutMs: number;
   readonly holderTimeoutMs: number;

@@ -15,14 +15,20 @@ export interface LockServers {
 
 export type ModuleLock = JobLock | HandleLock;
 
+/** What an adapter can say about its lock, because lockbench cannot observe it. */
+export interface LockDeclarations {
+  /** True if the lock elects a process, which may stay the leader while it has no job. Default: false */
+  readonly isLeaderElection?: boolean;
+}
+
 /** Use this interface if your lock has a single function, which acquires the lock, runs a job and releases the lock. */
-export interface JobLock {
+export interface JobLock extends LockDeclarations {
   withLock(key: string, ttlMs: number, job: () => Promise<void>): Promise<unknown>;
   close?(): unknown;
 }
 
 /** Use this interface if your lock has separate functions to acquire and to release. */
-export interface HandleLock {
+export interface HandleLock extends LockDeclarations {
   /**
    * Acquires the lock, and resolves with any object that represents it. Resolve with null if the lock is busy, and
    * lockbench retries. If your function waits for a busy lock, for up to `waitMs`, lockbench adds no retries.

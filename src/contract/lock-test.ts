@@ -3,7 +3,7 @@ import type { CallsCoverage } from './calls.js';
 import type { Costs, Leak } from './costs.js';
 import type { LockFindingName, LockRule } from './finding-names.js';
 import type { TestCaseTrace } from './simulation.js';
-import type { BackendName, Topology } from './design.js';
+import type { BackendName, ReplicaWait, Topology } from './design.js';
 import type { Growth } from './growth.js';
 
 export type { LockFindingName, LockRule };
@@ -162,6 +162,8 @@ export interface LockTest {
   readonly endsWithConnection?: true;
   /** True if the lock was seen to wait or retry while another client held its key. Missing otherwise. */
   readonly waitsByItself?: true;
+  /** The WAIT of an acquire. Missing if the lock does not use Redis, or if its commands were not seen. */
+  readonly replicaWait?: ReplicaWait;
   /** The prefix and suffix that the lock adds to a lock name to form its Redis key. Null if there is no such key. */
   readonly keyParts: readonly [before: string, after: string] | null;
   /**

@@ -3,7 +3,16 @@
  * repeated. It contains no passwords.
  */
 import type { CallsRun } from './calls.js';
-import type { Claims, ClientName, Endpoint, BackendName, Persistence, RedisKeys, Topology } from './design.js';
+import type {
+  Claims,
+  ClientName,
+  Endpoint,
+  BackendName,
+  Persistence,
+  RedisKeys,
+  ReplicaWait,
+  Topology,
+} from './design.js';
 import type { FaultPlan } from './fault.js';
 import type { Options } from './options.js';
 import type { AdapterEnv } from './adapter-strategy.js';
@@ -156,6 +165,10 @@ export interface StrategyPlan {
   readonly redisKeys: RedisKeys;
   /** Prefix and suffix of the lock's Redis key. See `AdapterEnv.leaseKey`. Only set during a run, and never stored. */
   readonly leaseKey?: AdapterEnv['leaseKey'];
+  /** The same for any user's lock whose key is known, even if it does not renew. Only set during a run. */
+  readonly keyParts?: AdapterEnv['leaseKey'];
+  /** The WAIT that a user's lock sends when it acquires. Only set during a run. */
+  readonly replicaWait?: ReplicaWait;
   /** Handoff time of a user's lock in ms, until the next waiting client acquires it. Only set during a run. */
   readonly handOverMs?: number;
   /** True if a user's lock stays held after its release. Only set during a run. */

@@ -7,6 +7,7 @@
  */
 import type { Fault } from '../contract/index.js';
 import { describeHolder } from './shared/held-lock.js';
+import { hasLostLease, leaseKeysOn } from './shared/lease-keys.js';
 import { anyReplica, promote, refusePromotion, waitForReplicatedLock } from './shared/promotion.js';
 
 export default {
@@ -25,12 +26,13 @@ export default {
     const replicas = lab.servers.slice(1);
     const chosen = anyReplica(lab);
     const holder = await waitForReplicatedLock(lab, replicas);
+    const keys = await leaseKeysOn(lab, chosen, holder);
     const atMs = lab.nowMs();
     await Promise.all(replicas.map((replica) => replica.kill()));
     let isLost = false;
     const { killedMs, promotedMs } = await promote(lab, chosen, async () => {
       await Promise.all(replicas.map((replica) => replica.start('kept')));
-      isLost = (await chosen.call('GET', lab.keyPrefix + holder.key)) === null;
+      isLost = await hasLostLease(chosen, keys);
     });
     const { validUntilMs } = holder;
     const isOver = validUntilMs !== null && lab.nowMs() >= validUntilMs;

@@ -5,6 +5,7 @@
  */
 import type { AffectedContender, Fault, FaultLab, FaultServer } from '../contract/index.js';
 import { describeHolder, keepHolderInside } from './shared/held-lock.js';
+import { contentOf, hasLostLease, leaseKeysOn } from './shared/lease-keys.js';
 import { losesLock } from './shared/predictions.js';
 import { describeCutOff } from './shared/promotion.js';
 import {
@@ -27,20 +28,23 @@ interface Failure {
   readonly what: string;
   readonly holder: AffectedContender | null;
   readonly held: string;
+  /** The keys in which the primary stored the holder's lease. Missing if the replicas are known to lack them. */
+  readonly keys?: readonly string[];
 }
 
 async function breakPrimary(lab: FaultLab, how: SentinelFailoverOptions['how']): Promise<Failure> {
   if (how === 'lagging') return killLagging(lab);
   const holder = await keepHolderInside(lab);
   const held = holder === null ? 'no client held a lock' : describeHolder(holder);
+  const keys = holder === null ? [] : await leaseKeysOn(lab, lab.servers[0], holder);
   const atMs = lab.nowMs();
   if (how === 'kill') {
     await lab.servers[0]!.kill();
-    return { atMs, what: 'lockbench killed the primary', holder, held };
+    return { atMs, what: 'lockbench killed the primary', holder, held, keys };
   }
   const [sentinel] = lab.sentinels;
   await sentinel!.call('SENTINEL', 'FAILOVER', await masterNameOf(sentinel!));
-  return { atMs, what: `lockbench ran SENTINEL FAILOVER on ${sentinel!.name}`, holder, held };
+  return { atMs, what: `lockbench ran SENTINEL FAILOVER on ${sentinel!.name}`, holder, held, keys };
 }
 
 /** Kills the primary before its newest writes have reached a replica, so that these writes are lost. */
@@ -60,19 +64,19 @@ async function killLagging(lab: FaultLab): Promise<Failure> {
 
 async function hasLostGrants(lab: FaultLab, promoted: FaultServer): Promise<boolean> {
   const [primary] = lab.servers;
-  const keys = (await primary!.call('KEYS', `${lab.keyPrefix}*`)) as readonly string[];
+  const keys = await leaseKeysOn(lab, primary);
   const values = await Promise.all(
-    keys.map((key) => Promise.all([primary!, promoted].map((server) => server.call('GET', key)))),
+    keys.map((key) => Promise.all([primary!, promoted].map((server) => contentOf(server, key)))),
   );
   return values.some(([old, now]) => old !== null && old !== now);
 }
 
-async function isLost(lab: FaultLab, { holder }: Failure, how: string, promoted: FaultServer): Promise<boolean> {
+async function isLost(lab: FaultLab, { holder, keys }: Failure, how: string, promoted: FaultServer): Promise<boolean> {
   if (how === 'command' && (await hasLostGrants(lab, promoted))) return true;
   if (holder === null) return false;
-  if (how === 'lagging') return true;
+  if (keys === undefined) return true;
   const isOver = holder.validUntilMs !== null && lab.nowMs() >= holder.validUntilMs;
-  return !isOver && (await promoted.call('GET', lab.keyPrefix + holder.key)) === null;
+  return !isOver && (await hasLostLease(promoted, keys));
 }
 
 /**

@@ -22,7 +22,9 @@ interface SplitBrainOptions {
   readonly maxLag: number;
 }
 
-const lockCommands = /^cmdstat_(?:set|setnx|eval|evalsha):.*?calls=(\d+).*?rejected_calls=(\d+)/gm;
+/** The commands with which a client can request a lock, for each type of key. */
+const lockCommands =
+  /^cmdstat_(?:[hm]?set(?:nx)?|getset|h?incr(?:by)?|[sz]add|[lr]push|eval|evalsha|fcall):.*?calls=(\d+).*?rejected_calls=(\d+)/gm;
 
 const isolationText = (client: string): string =>
   `lockbench isolated the primary and ${client}: they could reach only each other`;

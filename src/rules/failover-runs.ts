@@ -1,6 +1,6 @@
 /** Turns a plan with the fault `failover` into its runs: one for each lock and each kind of failover. */
 import { failoverKinds, type FailoverKind } from '../contract/failover.js';
-import type { FaultPlan, Plan, StrategyPlan, Topology } from '../contract/index.js';
+import type { FaultPlan, Options, Plan, ReplicaWait, StrategyPlan, Topology } from '../contract/index.js';
 
 /** The default of `repl-diskless-sync-delay`: a primary waits this long before it copies all data to a replica. */
 export const fullSyncDelayMs = 5000;
@@ -22,6 +22,12 @@ export const hasSpareServer = ({ nodes, replicas }: Topology): boolean => replic
 
 /** Returns whether a new process connects after the switch. It can find another primary than the old processes use. */
 export const startsNewProcess = ({ replicas }: Topology): boolean => replicas > 0;
+
+/** Returns the options of a lock. The WAIT of a user's lock counts as the options with which a built-in lock sends it. */
+export function optionsWithWait(options: Options, wait: ReplicaWait | undefined): Options {
+  if (wait === undefined) return options;
+  return { ...options, waitReplicas: wait.replicas, ...(wait.timeoutMs > 0 && { waitTimeout: wait.timeoutMs }) };
+}
 
 /** Returns whether every replica must confirm an acquire, so that the lock cannot work with one replica fewer. */
 export function needsAllReplicas({ options, topology }: Pick<StrategyPlan, 'options' | 'topology'>): boolean {

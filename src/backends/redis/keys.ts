@@ -27,9 +27,18 @@ export async function keysWith(prefix: string, admin: Admin, maxKeys = Infinity)
   return [...found];
 }
 
-/** Returns all Redis keys that contain the lock's name, because lock libraries add different prefixes and suffixes. */
+/**
+ * Returns all Redis keys that contain the lock's name, because lock libraries add different prefixes and suffixes.
+ * @param name The name of one lock, or the key prefix of a run for the keys of all its locks.
+ */
 export async function keysOfLock(name: string, server: Pick<Admin, 'call'>): Promise<readonly string[]> {
-  const pattern = `*${patternFor(name)}`;
+  const keys = await keysMatching(`*${patternFor(name)}`, server);
+  if (!/\d$/.test(name)) return keys;
+  // The name "1" is also a part of the name "12".
+  return keys.filter((key) => !/^\d/.test(key.split(name)[1]));
+}
+
+async function keysMatching(pattern: string, server: Pick<Admin, 'call'>): Promise<readonly string[]> {
   const keys = await callIfAllowed(server, 'KEYS', pattern);
   if (keys !== undefined) return keys as readonly string[];
   const found: string[] = [];

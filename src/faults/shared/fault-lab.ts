@@ -190,6 +190,7 @@ function newFaultRun(
     lease: servers.leaseFor(plan.ttlMs),
     persistence: persistenceOf(strategy.backend, plan.persistence),
     keyPrefix: plan.keyPrefix,
+    keyParts: strategy.keyParts ?? [strategy.redisKeys.prefix ?? '', ''],
     eventTimeoutMs,
     holderTimeoutMs: Math.max(eventTimeoutMs, leftMs - plan.ttlMs * ttlsToShow),
     jobMs: longestJobMs(plan),

@@ -3,20 +3,22 @@
  * of the previous holder, which would block all clients after a failover. It therefore gets the primary's writes one by
  * one, up to that holder's release. This is a state that a lagging replica really goes through, and no client is delayed.
  */
-import { keysOfLock } from '../../backends/redis/keys.js';
 import type { AffectedContender, FaultLab, FaultLink, FaultServer } from '../../contract/index.js';
+import { hasKeys, leaseKeysOn } from './lease-keys.js';
 
 /** Time in ms for a replica to apply one write. */
 const applyMs = { redis: 3, postgres: 15 };
 const limitMs = 200;
 
-/** Returns a check for whether a replica lacks the lock of this holder. Libraries add their own prefix to its name. */
-async function absenceCheck(lab: FaultLab, name: string): Promise<(replica: FaultServer) => Promise<boolean>> {
-  if (lab.backend === 'postgres') return async (replica) => !(await replica.storesLock(name, null));
-  const all = await keysOfLock(name, lab.servers[0]);
-  // The name "1" is also a part of the name "12".
-  const keys = all.includes(name) ? [name] : all.filter((key) => !/^\d/.test(key.split(name)[1]));
-  return async (replica) => keys.length === 0 || Number(await replica.call('EXISTS', ...keys)) < keys.length;
+/** Returns a check for whether a replica lacks the lock of this holder. */
+async function absenceCheck(
+  lab: FaultLab,
+  holder: AffectedContender,
+): Promise<(replica: FaultServer) => Promise<boolean>> {
+  if (lab.backend === 'postgres')
+    return async (replica) => !(await replica.storesLock(lab.keyPrefix + holder.key, null));
+  const keys = await leaseKeysOn(lab, lab.servers[0], holder);
+  return async (replica) => keys.length === 0 || !(await hasKeys(replica, keys));
 }
 
 /**
@@ -29,7 +31,7 @@ export async function lagBehind(
   link: FaultLink,
   replicas: readonly FaultServer[],
 ): Promise<boolean> {
-  const lacksLock = await absenceCheck(lab, lab.keyPrefix + holder.key);
+  const lacksLock = await absenceCheck(lab, holder);
   const untilMs = lab.nowMs() + limitMs;
   for (;;) {
     if ((await Promise.all(replicas.map(lacksLock))).every(Boolean)) return true;

@@ -6,6 +6,7 @@ import type { AffectedContender, FaultLab, FaultServer, Topology } from '../../c
 import { delay } from '../../base/clock.js';
 import { keepHolderInside } from './held-lock.js';
 import { lagBehind } from './lagging-replica.js';
+import { watchGrants } from './lease-keys.js';
 import { eventTimeout, keyNeverFree } from './missed-event.js';
 
 /** Returns an error text if lockbench cannot promote a replica in this topology. Otherwise returns null. */
@@ -30,7 +31,6 @@ const maxCatchUpMs = 20;
 const catchUpLimitMs = 3000;
 const pollMs = 5;
 const offsetPollMs = 1;
-const sampleMs = 25;
 
 export interface CutOff {
   readonly atMs: number;
@@ -50,7 +50,7 @@ export async function cutOff(lab: FaultLab, replica: FaultServer): Promise<CutOf
   for (let rejected = 0; ; rejected += 1) {
     const atMs = lab.nowMs();
     await link.set({ requests: 'hold', replies: 'hold' });
-    const watch = watchPrimary(lab);
+    const watch = watchGrants(lab, lab.servers[0]);
     const holder = await keepHolderInside(lab, untilMs - lab.nowMs());
     const tried = watch();
     // A lock that waits for its replicas keeps trying on the primary, but no client acquires it.
@@ -73,30 +73,6 @@ export function describeCutOff({ holder, grantsOnPrimary }: CutOff, replicas: st
   return grantsOnPrimary > 0
     ? `no client acquired a lock ${during}, although the primary stored ${grantsOnPrimary} new ${grantsOnPrimary === 1 ? 'lock' : 'locks'}`
     : `no client acquired a lock ${during}`;
-}
-
-/** Starts to count the locks that the primary grants. The returned function stops the count and returns the result. */
-export function watchPrimary(lab: FaultLab): () => number {
-  const values = new Set<string>();
-  /** The locks that were held before. Null until the first look. */
-  let earlier: number | null = null;
-  let over = false;
-  const look = async (): Promise<void> => {
-    while (!over) {
-      const keys = (await lab.servers[0]!.call('KEYS', `${lab.keyPrefix}*`)) as readonly string[];
-      for (const key of keys) {
-        const value = await lab.servers[0]!.call('GET', key);
-        if (typeof value === 'string') values.add(value);
-      }
-      earlier ??= values.size;
-      await lab.sleep(sampleMs);
-    }
-  };
-  void look().catch(() => {});
-  return () => {
-    over = true;
-    return values.size - (earlier ?? values.size);
-  };
 }
 
 /** Waits until a contender has a lock that all `replicas` store. Rejects if this takes too long. */

@@ -6,7 +6,7 @@
 import type { FaultLab, FaultServer, InjectedFault, AffectedContender } from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
 import { keepHolderInside, names, targetLock, waitForHeldLock, type HeldLockTarget } from './held-lock.js';
-import { keysOfLock } from '../../backends/redis/keys.js';
+import { contentOf, hasKeys, leaseKeysOn } from './lease-keys.js';
 import { killUntilFaultEnds } from './restart-servers.js';
 import { keyNeverFree } from './missed-event.js';
 
@@ -30,10 +30,10 @@ export function hitsClusterPrimary({ topology, targets }: FaultLab): boolean {
 
 export async function failOverInCluster(lab: FaultLab, held: HeldLockTarget): Promise<InjectedFault> {
   const { holder, hitServers, when, killAll, probe } = held;
-  const keys = await Promise.all(hitServers.map((server) => keysOfLock(lab.keyPrefix + holder.key, server)));
+  const keys = await Promise.all(hitServers.map((server) => leaseKeysOn(lab, server, holder)));
   const [key = ''] = keys.flat();
   // Only the primary that stores the key returns its value. All other servers return an error.
-  const lock = await Promise.any(hitServers.map((server) => server.call('DUMP', key))).catch(() => null);
+  const lock = await Promise.any(hitServers.map((server) => contentOf(server, key))).catch(() => null);
   const atMs = lab.nowMs();
   await killAll((server) => killUntilFaultEnds(lab, server));
   const others = lab.servers.filter((server) => !hitServers.includes(server));
@@ -71,7 +71,7 @@ async function awaitPromotion(lab: FaultLab, servers: readonly FaultServer[], ke
   // The servers can need one node timeout to notice the failure, and another one to agree on it.
   const untilMs = lab.nowMs() + 2 * (lab.topology.timerMs ?? 0) + failoverLimitMs;
   while (lab.nowMs() < untilMs) {
-    const values = await Promise.all(servers.map((server) => server.call('DUMP', key).catch(() => undefined)));
+    const values = await Promise.all(servers.map((server) => contentOf(server, key).catch(() => undefined)));
     const at = values.findIndex((value) => value !== undefined);
     if (at >= 0) return { server: servers[at]!, promotedMs: lab.nowMs(), value: values[at] };
     await delay(pollMs);
@@ -98,8 +98,9 @@ export async function waitForUnreplicatedLock(lab: FaultLab): Promise<HeldLockTa
     await allowReplication(primary!, false);
     const holder = await keepHolderInside(lab, maxCutMs);
     if (holder !== null) {
-      const copies = await Promise.all(lab.servers.map((server) => keysOfLock(lab.keyPrefix + holder.key, server)));
-      const storing = lab.servers.filter((_, i) => copies[i]!.length > 0);
+      const keys = await leaseKeysOn(lab, primary, holder);
+      const copies = await Promise.all(lab.servers.map((server) => hasKeys(server, keys)));
+      const storing = lab.servers.filter((_, i) => copies[i]);
       if (storing.length === 1 && storing[0] === primary)
         return targetLock(lab, holder, [primary!], [primary!], null, ', and its replicas were disconnected');
       holder.letGo();

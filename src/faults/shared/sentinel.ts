@@ -9,8 +9,9 @@ import type {
 import { delay } from '../../base/clock.js';
 import { keepHolderInside, keptInsideShare } from './held-lock.js';
 import { lagBehind } from './lagging-replica.js';
+import { watchGrants } from './lease-keys.js';
 import { eventTimeout, keyNeverFree } from './missed-event.js';
-import { demote, watchPrimary, type CutOff } from './promotion.js';
+import { demote, type CutOff } from './promotion.js';
 
 /**
  * Maximum time to wait until Redis Sentinel has promoted a replica, in addition to `downAfter`. A promotion takes about
@@ -55,7 +56,7 @@ export async function cutOffReplicas(
   for (;;) {
     const atMs = lab.nowMs();
     await link.set(cut);
-    const watch = watchPrimary(lab);
+    const watch = watchGrants(lab, lab.servers[0]);
     const next = keepHolderInside(lab, maxCutMs);
     finishing?.letGo();
     const holder = await next;

@@ -89,13 +89,15 @@ export function lockTestsOf(runs: readonly Pick<RunResult, 'strategy' | 'lockTes
 export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan {
   const test = tests.get(lockLabelOf(strategy));
   if (test === undefined) return strategy;
-  const { standingSuffixes = [], renews, keyParts, findings } = test;
+  const { standingSuffixes = [], renews, keyParts, findings, replicaWait } = test;
   const handOverMs = test.handOverMs ?? 0;
   const isKeptAfterJob = findings.some(({ name }) => name === 'kept-after-job' || name === 'release-without-effect');
   const tested = { ...strategy, handOverMs, isKeptAfterJob, redisKeys: { ...strategy.redisKeys, standingSuffixes } };
   return {
     ...tested,
     claims: claimsOf(strategy, test),
+    keyParts,
+    ...(replicaWait && { replicaWait }),
     ...(renews ? { leaseKey: keyParts } : {}),
     ...(hasOnlyOwnRetries({ retry: strategy.retry, lockTest: test }) && { hasOnlyOwnRetries: true }),
   };

@@ -24,6 +24,8 @@ export interface Replayed {
   readonly longWait?: LongWait | undefined;
 }
 
+const electionRecipe = 'docs/own-lock.md#leader-election';
+
 const conditionTexts: Readonly<Record<Condition, string>> = {
   'failed-job': 'a job that fails',
   'long-job': 'a job that runs longer than the TTL',
@@ -48,6 +50,7 @@ export function describe(
   const causes = provesCause(violation) ? 1 : 0;
   const faults = faultsBefore(plan, history, violation);
   const withoutFault = rule === 'kept-after-job' ? [] : [conditionText, 'No fault was injected'];
+  const mayBeElection = rule === 'renewal-goes-on' && history.facts.isLeaderElection !== true;
   return explained(summary, {
     cause: facts.slice(0, causes),
     observed: [...facts.slice(causes), bothReadText(history, violation), ranTwiceText(history, violation), contrast],
@@ -55,6 +58,7 @@ export function describe(
     note: [
       ttlNote,
       faults.length === 0 && longWait === undefined && scopeNote(history, violation, condition),
+      mayBeElection && `A leader election may renew between jobs if its adapter declares it. See ${electionRecipe}`,
       rule === 'crashes' && crashAdvice(violation.error),
     ],
   });

@@ -11,6 +11,8 @@ import { runCall } from '../test-cases/call.js';
 import { nameServers } from '../own-lock/named-servers.js';
 import type { FromClient, OpenRequest, ToClient } from './protocol.js';
 import { watchCommands } from './command-places.js';
+import { recordSentCommands } from './sent-commands.js';
+import { replicaWaitIn } from '../test-cases/replica-wait.js';
 import { crashOf } from '../test-cases/crash.js';
 
 /** Time limit in ms for the warm-up call, which opens the lock's connections. */
@@ -32,6 +34,7 @@ function report(message: FromClient): void {
 
 async function open({ strategy, servers, warmUpName, clients }: OpenRequest): Promise<void> {
   const connected = nameServers(strategy, servers, (error) => report({ kind: 'refused', error: errorData(error) }));
+  const endRecording = recordSentCommands();
   const opened = await (await loadLockModule(strategy.file!))!(servers);
   const wrong = whyNoLock(opened);
   if (wrong !== null) return report({ kind: 'crashed', error: { text: wrong, place: null } });
@@ -39,13 +42,16 @@ async function open({ strategy, servers, warmUpName, clients }: OpenRequest): Pr
   if (strategy.file!.startsWith('exec:')) programs = opened as unknown as Programs;
   await programs?.start(clients, warmUpName);
   const order = { name: warmUpName, ttlMs: 1000, waitMs: 0, jobMs: 1, fails: false, extendAfterMs: null };
-  await Promise.race([runCall(lock, order, () => {}), delay(warmUpMs)]);
+  // The first event is the end of the acquire, so the commands of the release are not recorded.
+  await Promise.race([runCall(lock, order, endRecording), delay(warmUpMs)]);
   watchStalls((fromMs) => report({ kind: 'stalled', fromMs, untilMs: nowMs() }));
   const runsJobs = 'withLock' in lock;
   report({
     kind: 'opened',
     runsJobs,
     canExtend: !runsJobs && 'extend' in lock,
+    isLeaderElection: lock.isLeaderElection === true,
+    replicaWait: replicaWaitIn(endRecording()),
     connected: [...connected],
     hasUnseenCode,
   });

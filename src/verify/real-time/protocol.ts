@@ -1,6 +1,6 @@
 /** Messages between the real-time test runner and the child processes that run a user's lock. */
 import type { LockError, Place } from '../../user-code/user-code.js';
-import type { ErrorData, LockServers, StrategyPlan } from '../../contract/index.js';
+import type { ErrorData, LockServers, StrategyPlan, ReplicaWait } from '../../contract/index.js';
 import type { CallEvent, CallOrder } from '../test-cases/call.js';
 
 export type LockSource = Pick<StrategyPlan, 'label' | 'env' | 'envValues' | 'topology' | 'file' | 'backend'>;
@@ -27,6 +27,9 @@ export interface Opened {
   readonly kind: 'opened';
   readonly runsJobs: boolean;
   readonly canExtend: boolean;
+  readonly isLeaderElection: boolean;
+  /** The WAIT of the first acquire. Undefined if the process itself has sent no Redis command. */
+  readonly replicaWait: ReplicaWait | undefined;
   /** Addresses of all servers that the process has connected to. */
   readonly connected: readonly string[];
   /** True if the lock runs code whose connections lockbench cannot see. */

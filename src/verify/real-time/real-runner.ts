@@ -96,7 +96,7 @@ export class RealRunner implements Runner {
     const { topology, claims } = this.setup.strategy;
     this.#spare.push(this.#start(), this.#start());
     this.first = await this.#checked(this.#spare[0]!.opened);
-    const { runsJobs, canExtend } = this.first;
+    const { runsJobs, canExtend, isLeaderElection } = this.first;
     const servers = topology.kind === 'quorum' ? topology.nodes : 1;
     const mayBeDown = servers > 1 && this.usedServers?.length === servers ? claims.toleratesDown : 0;
     const prober = {
@@ -114,13 +114,14 @@ export class RealRunner implements Runner {
       runsJobs,
       canExtend: canExtend && !isProgram,
       isProgram,
+      isLeaderElection,
       isBehindPooler: this.setup.endpoints[0]?.sharesSessions === true,
       ...(protocol === 'redis' ? {} : { serverName: protocol == null ? 'the server' : backends[protocol].product }),
     });
-    this.learned = learned;
+    this.learned = { ...learned, replicaWait: learned.replicaWait ?? this.first.replicaWait };
     if (isProgram && (await knowsExtend(prober, learned)))
       this.learned = {
-        ...learned,
+        ...this.learned,
         facts: { ...learned.facts, canExtend: true },
         notes: learned.notes.filter(({ name }) => name !== 'no-renewal'),
       };

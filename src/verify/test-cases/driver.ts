@@ -19,6 +19,7 @@ import {
   type Request,
   type Sender,
 } from './history.js';
+import { areFollowers } from './election.js';
 import { patienceOf } from './progress.js';
 import { KeyRecorder, signatureOf } from './recorder.js';
 import type { Stage, StageListener } from './stage.js';
@@ -486,6 +487,15 @@ export class TestCaseDriver implements StageListener {
     }
   }
 
+  /** True if only the followers of an idle leader wait. They may do so forever, so a longer test would show nothing. */
+  get #hasOnlyFollowers(): boolean {
+    const { history, stage } = this;
+    if (history.facts.isLeaderElection !== true || this.idleMs < 3 * history.facts.leaseMs) return false;
+    const open = this.#clients.filter(({ state }) => state !== 'done' && state !== 'idle');
+    const processes = open.map(({ plan }) => plan.process);
+    return areFollowers(history, processes, stage.nowMs());
+  }
+
   /** Starts the idle timer that ends the test when all clients are done or have waited too long. */
   #watchFrom(eventMs: number): void {
     const { history, stage } = this;
@@ -496,6 +506,10 @@ export class TestCaseDriver implements StageListener {
       const { idleMs } = this;
       const nowMs = stage.nowMs();
       const open = this.#clients.filter(({ state }) => state !== 'done' && state !== 'idle');
+      if (this.#hasOnlyFollowers) {
+        for (const client of open.filter(({ call }) => call?.hasJob === false)) client.state = 'done';
+        return this.end();
+      }
       const patienceMs = patienceOf(history);
       const isAsking = (history.requests.at(-2)?.atMs ?? 0) > nowMs - patienceMs / 2;
       const isImpaired = ({ plan }: Client): boolean =>
@@ -512,7 +526,8 @@ export class TestCaseDriver implements StageListener {
     };
     this.#stopWatch();
     // After the idle timeout, run the check without delay. Otherwise each retry would postpone the end of the test.
-    this.#stopWatch = this.#after(this.idleMs >= patienceOf(history) ? 0 : tailMs, check);
+    const isDue = this.idleMs >= patienceOf(history) || this.#hasOnlyFollowers;
+    this.#stopWatch = this.#after(isDue ? 0 : tailMs, check);
   }
 }
 

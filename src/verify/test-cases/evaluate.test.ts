@@ -15,6 +15,12 @@ const extension = (calledMs: number): Partial<Job> => ({
   extensions: [{ calledMs, returnedMs: calledMs + 2, reportedMs: Infinity }],
 });
 
+/** A leads an election, and `renewer` renews the lease for minutes after A's job. */
+const idleLeader = (renewer: 'A' | 'B' = 'A'): Written =>
+  long({ ...renewing, isLeaderElection: true, keptMs: 1000 })
+    .holds('A', 10, 100)
+    .each(every(500, 139_500), (one, ms) => one.extends(renewer, ms, 'A'));
+
 type Case = readonly [what: string, written: Written, verdict: string, strict?: StrictRules];
 
 const rules: Readonly<Record<string, readonly Case[]>> = {
@@ -161,6 +167,9 @@ const rules: Readonly<Record<string, readonly Case[]>> = {
         .each(every(500, 139_500), (one, ms) => one.extends('A', ms)),
       'renewal-goes-on renewal-goes-on',
     ],
+    ['a leader without a job, and its follower', idleLeader().waits('B', 200), ''],
+    ['a leader that runs no more jobs', idleLeader().waits('A', 200), 'locked-out locked-out'],
+    ["a follower that renews the leader's lease", idleLeader('B'), 'renewal-goes-on renewal-goes-on'],
   ],
   'every call returns': [
     ['a release that asks for seconds', short().holds('A', 10, 1250, { returnedMs: Infinity }).polls('A', 1251), ''],

@@ -21,6 +21,7 @@ import { longTtlMs } from './base-cases.js';
 import { codeOf } from './recorder.js';
 import type { ClientPlan, TestCase } from './test-case.js';
 import { refuseOldServer } from './old-server.js';
+import { replicaWaitOf } from './replica-wait.js';
 import { waitingClients, waitsByItself } from './own-waiting.js';
 
 /** Result of a trial run that only observes how the lock works. */
@@ -51,6 +52,7 @@ export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingS
   readonly isRenewalUnseen: boolean;
   /** True if the lock waits or retries while its key is held. */
   readonly waitsByItself: boolean;
+  readonly replicaWait?: LockTest['replicaWait'] | undefined;
 }
 
 /** Delays in ms for listing the keys. `held` counts from the start of the first job, and `left` from its end. */
@@ -64,7 +66,14 @@ export const longestRealLeaseMs = 3_000;
 
 export type LockShape = Pick<
   LockProfile,
-  'servers' | 'mayBeDown' | 'canExtend' | 'runsJobs' | 'serverName' | 'isBehindPooler' | 'isProgram'
+  | 'servers'
+  | 'mayBeDown'
+  | 'canExtend'
+  | 'runsJobs'
+  | 'serverName'
+  | 'isBehindPooler'
+  | 'isProgram'
+  | 'isLeaderElection'
 >;
 
 export function firstGuess(shape: LockShape): LockProfile {
@@ -188,7 +197,16 @@ export async function learn(given: Prober, shape: LockShape): Promise<Learned> {
   facts = { ...facts, renewal, extensionLimit: await extensionLimitOf(prober, facts) };
   if (prober.isVirtual) notes.push(...(await deadMinorityNotes((testCase) => run(testCase, facts), facts)));
   const waits = await observeWaiting(prober, facts);
-  return { facts, notes, keyParts, standingSuffixes, handOverMs, isRenewalUnseen: isSkipped, waitsByItself: waits };
+  return {
+    facts,
+    notes,
+    keyParts,
+    standingSuffixes,
+    handOverMs,
+    isRenewalUnseen: isSkipped,
+    waitsByItself: waits,
+    replicaWait: replicaWaitOf(first.history),
+  };
 }
 
 /** Repeats the trial run if its clients miss each other, because a process can start late on the wall clock. */

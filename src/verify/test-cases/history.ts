@@ -51,6 +51,8 @@ export interface LockProfile {
   readonly isBehindPooler?: boolean;
   /** True if each client runs as a separate external program. Default: false */
   readonly isProgram?: boolean;
+  /** True if the adapter declares a leader election, whose leader may renew between jobs. Default: false */
+  readonly isLeaderElection?: boolean;
 }
 
 /** One call of `withLock`, or one call of `acquire` together with its `release`. */

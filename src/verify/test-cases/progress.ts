@@ -11,9 +11,11 @@ import {
   type Call,
   type TestCaseHistory,
   type Job,
+  type KeyState,
   type Request,
   type Waiter,
 } from './history.js';
+import { leaderOf, type Leader } from './election.js';
 import { isValidAt, type Leases } from './lease.js';
 import { connectionEndOf, keptBySession, misplacedUnlock } from './sessions.js';
 import type { Violation } from './violation.js';
@@ -56,7 +58,7 @@ function isLong(history: TestCaseHistory, ms: number): boolean {
 export function blockedForEver(history: TestCaseHistory): readonly Violation[] {
   const idleMs = history.endMs - busyUntilMs(history, history.endMs);
   if (!isLong(history, idleMs)) return [];
-  const renewal = endlessRenewal(history, idleMs);
+  const renewal = idleLeader(history, idleMs) === null ? endlessRenewal(history, idleMs) : null;
   if (renewal !== null) return [renewal];
   return history.waiters.flatMap((waiter) => {
     const found = whyWaiting(history, waiter, idleMs);
@@ -84,12 +86,24 @@ export function endlessCalls(history: TestCaseHistory): readonly Violation[] {
   });
 }
 
-function endlessRenewal(history: TestCaseHistory, idleMs: number): Violation | null {
-  const { keys, endMs, facts, jobs, calls } = history;
+/** Returns the last renewal of a lock that was held for the whole end of the run, although no job was running. */
+function lastIdleRenewal(history: TestCaseHistory, idleMs: number): KeyState | null {
+  const { keys, endMs, facts } = history;
   const last = keys.findLast(({ change }) => change === 'extended');
   if (last === undefined || last.atMs < endMs - Math.min(2 * facts.leaseMs, idleMs / 2)) return null;
   const span = takenSpans(history, last.lock).at(-1);
-  if (span === undefined || span.untilMs < endMs || !isLong(history, endMs - span.fromMs)) return null;
+  return span === undefined || span.untilMs < endMs || !isLong(history, endMs - span.fromMs) ? null : last;
+}
+
+/** Returns the leader of a declared election if it has kept its lease without a job for the whole end of the run. */
+function idleLeader(history: TestCaseHistory, idleMs: number): Leader | null {
+  return leaderOf(history, lastIdleRenewal(history, idleMs));
+}
+
+function endlessRenewal(history: TestCaseHistory, idleMs: number): Violation | null {
+  const { endMs, facts, jobs, calls } = history;
+  const last = lastIdleRenewal(history, idleMs);
+  if (last === null) return null;
   const { request } = last;
   if (request !== null && isImpaired(history, request.process, endMs)) return null;
   const job = jobs.findLast(({ call }) => call.process === (request?.process ?? call.process));
@@ -151,6 +165,10 @@ function whyWaiting(history: TestCaseHistory, { call, sinceMs }: Waiter, idleMs:
   });
   if (isImpaired(history, call.process, endMs))
     return call.returnedMs === Infinity ? found('stuck', 'stuck') : found('never-reconnects', 'never-reconnects');
+  // Followers have to wait for as long as the leader lives, but the leader itself must run its jobs.
+  const leader = idleLeader(history, idleMs);
+  if (leader !== null)
+    return leader.process === call.process && !hasLostConnection(history, call.process) ? found('locked-out') : null;
   const unlock = facts.endsWithConnection === true ? misplacedUnlock(history) : undefined;
   if (unlock !== undefined) return { ...found('unlock-on-other-connection'), request: unlock };
   const kept = facts.endsWithConnection === true ? keptBySession(history, endMs - ms / 2) : undefined;

@@ -166,6 +166,7 @@ export class TestCaseRunner {
         mayBeDown: isQuorum ? claims.toleratesDown : 0,
         runsJobs: lock !== undefined && 'withLock' in lock,
         canExtend: lock !== undefined && !('withLock' in lock) && lock.extend !== undefined,
+        isLeaderElection: lock?.isLeaderElection === true,
       },
     );
     return {

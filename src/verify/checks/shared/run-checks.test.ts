@@ -77,6 +77,15 @@ describe('the context of the checks', () => {
     expect(contextWith({}, { options, topology: { ...strategy.topology, replicas } }).needsAllReplicas).toBe(expected);
   });
 
+  it.each([
+    [2, true],
+    [1, false],
+    [0, false],
+  ])('an adapter that sends WAIT %i needs both replicas: %s', (replicas, expected) => {
+    const adapter = { replicaWait: { replicas, timeoutMs: 100 }, topology: { ...strategy.topology, replicas: 2 } };
+    expect(contextWith({}, adapter).needsAllReplicas).toBe(expected);
+  });
+
   it.each(['cluster', 'sentinel'] as const)('knows that the topology %s has elections', (kind) => {
     expect(contextWith({}, { topology: { ...strategy.topology, kind } }).hasElections).toBe(true);
   });

@@ -1,6 +1,6 @@
 import { isBugName, bugRules } from '../../../contract/finding-names.js';
 import { tooFarServers } from '../../../rules/zones.js';
-import { needsAllReplicas } from '../../../rules/failover-runs.js';
+import { needsAllReplicas, optionsWithWait } from '../../../rules/failover-runs.js';
 import { longestJobMs } from '../../../rules/hold.js';
 import { standstillEvidence } from '../assumptions.js';
 import type {
@@ -27,7 +27,8 @@ export function contextOf(
   harm: Harm | null,
   nodeNames: readonly string[],
 ): CheckContext {
-  const { retry, handOverMs = 0 } = strategy;
+  const { retry, topology, handOverMs = 0 } = strategy;
+  const options = optionsWithWait(strategy.options, strategy.replicaWait);
   return {
     claims: strategy.claims,
     holder: plan.holder,
@@ -39,10 +40,10 @@ export function contextOf(
     isTtlDoubtful: strategy.env !== undefined && plan.ttlMs % 1000 !== 0,
     harm,
     nodeNames,
-    needsAllReplicas: needsAllReplicas(strategy),
-    hasElections: ['cluster', 'sentinel'].includes(strategy.topology.kind),
-    tooFar: tooFarServers({ ...plan, latencyMs: plan.latencyMs ?? [] }, strategy.topology, strategy.options).flatMap(
-      ({ servers }) => servers.map((at) => nodeNames[at]),
+    needsAllReplicas: needsAllReplicas({ options, topology }),
+    hasElections: ['cluster', 'sentinel'].includes(topology.kind),
+    tooFar: tooFarServers({ ...plan, latencyMs: plan.latencyMs ?? [] }, topology, options).flatMap(({ servers }) =>
+      servers.map((at) => nodeNames[at]),
     ),
     contenderNames: (contender) => `w${Math.floor(contender / plan.contenders)}.${contender % plan.contenders}`,
     workerOf: (contender) => Math.floor(contender / plan.contenders),
