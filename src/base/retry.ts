@@ -6,9 +6,8 @@
 import type {
   AcquireOutcome,
   AcquireRequest,
-  Failure,
+  FailedAttempt,
   Grant,
-  RefusedWhy,
   RetryPlan,
   RetryPolicy,
   StrategyEnv,
@@ -44,8 +43,7 @@ export type Try =
       /** True if the previous holder passed the lock on within this process, without waiting for a server. */
       readonly isLocalHandoff?: boolean;
     }
-  | { readonly kind: 'refused'; readonly why: RefusedWhy }
-  | { readonly kind: 'unknown'; readonly failure: Failure };
+  | FailedAttempt;
 
 /**
  * Waits before the next attempt to get the lock, normally for `delayMs`. May return earlier if the lock is free.
@@ -74,10 +72,8 @@ export async function acquireWithRetry(
     const delayMs = env.retry.delayMs(tries, env.random);
     const leftMs = deadlineMs - env.nowMs();
     if (delayMs === null || leftMs <= 0) return { ...outcome, tries };
-    if (outcome.kind === 'unknown') {
-      env.onFailure?.('acquire', outcome.failure);
-      request.onRetriedFailure?.(outcome.failure);
-    }
+    if (outcome.kind === 'unknown') env.onFailure?.('acquire', outcome.failure);
+    request.onFailedAttempt?.(outcome);
     await pause(delayMs, leftMs, outcome);
   }
 }

@@ -32,3 +32,4 @@ export * from './wait-breakdown.js';
 export type * from './adapter-strategy.js';
 export type * from './warnings.js';
 export type * from './soak.js';
+export type * from './last-activity.js';

@@ -38,6 +38,7 @@ import type { FailoverResult } from './failover.js';
 import type { RunAssessment } from './assessment.js';
 import type { ServerLoad, WaitBreakdown } from './wait-breakdown.js';
 import type { Soak } from './soak.js';
+import type { LastActivity } from './last-activity.js';
 
 export const resultSchemaVersion = 2;
 
@@ -293,6 +294,8 @@ export interface RunResult extends Hold {
   /** Null if it was not measured. */
   readonly waitCheck: WaitCheck | null;
   readonly cutOff?: CutOffClients;
+  /** Only if an outage lasted until the end of a round, or no client acquired the lock in it. */
+  readonly lastActivity?: LastActivity;
   /** Number of jobs that had to stop because their lease expired. Missing if there were none. */
   readonly cutShortJobs?: number;
   /** Number of jobs that stopped at the end of a lease that lockbench had only assumed. Missing if there were none. */

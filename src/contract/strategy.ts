@@ -122,8 +122,8 @@ export interface AcquireRequest {
   readonly cancel: Cancel;
   /** `acquireWithRetry` calls this just after it has sent a retry, so that a fault can stall that attempt. */
   readonly onRetry?: () => void;
-  /** `acquireWithRetry` calls this with the failure of each attempt that it is going to retry. */
-  readonly onRetriedFailure?: (failure: Failure) => void;
+  /** `acquireWithRetry` calls this with the result of each attempt that it is going to retry. */
+  readonly onFailedAttempt?: (attempt: FailedAttempt) => void;
 }
 
 /** Acquires and releases locks. All clients of a worker share one session. */
@@ -212,3 +212,6 @@ export interface Grant {
    */
   onLost(listener: () => void): () => void;
 }
+
+export type FailedAttempt =
+  { readonly kind: 'refused'; readonly why: RefusedWhy } | { readonly kind: 'unknown'; readonly failure: Failure };

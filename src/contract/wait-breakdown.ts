@@ -18,4 +18,6 @@ export interface ServerLoad {
   readonly cpuRatio: number | null;
   /** The most client connections seen on one server, without lockbench's own. Null if they were not counted. */
   readonly peakConnections: number | null;
+  /** The connections that the lock opened in place of closed ones. Missing if lockbench saw none. */
+  readonly reconnects?: { readonly count: number; readonly acquires: number };
 }

@@ -21,6 +21,7 @@ export interface WarningValues {
 
   'generator-saturated': NoValues;
   'releases-dropped': { readonly dropped: number; readonly pending: number };
+  'connection-per-acquire': { readonly perAcquire: number };
   'key-idle': { readonly share: number; readonly key: number; readonly waiting: number };
   'uneven-shares': { readonly jain: number | null };
   'same-holder': { readonly share: number };

@@ -31,7 +31,7 @@ export interface ScorecardCell {
   readonly words?: string;
   /** The figure in `words`, in ms. */
   readonly ms?: number;
-  /** Says what a process saw that did not recover from a failover. */
+  /** Says what the clients last did if the lock did not recover. */
   readonly symptom?: string;
   /** Explains why there is no clear result. Otherwise empty. */
   readonly why: string;

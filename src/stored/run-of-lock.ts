@@ -49,11 +49,23 @@ export function currentRun({ engine, ...stored }: StoredRun): RunResult {
     outages: stored.outages ?? null,
     ...(!stored.outages && { estimatedOutages: estimatedOutagesOf(named) }),
     errorTable: stored.errorTable ?? errorTableOf(named),
+    ...(!stored.lastActivity && activityAfterFailover(stored)),
   });
   const { lateHolders } = stored;
   if (!lateHolders) return run;
   const { ttlMs = null, violations = lateViolationsOf(run) } = lateHolders;
   return { ...run, lateHolders: { ...lateHolders, ttlMs, violations } };
+}
+
+/** A probe of an unused key that has taken this many ms counts as a call that did not return. */
+const hangingMs = 3000;
+
+/** Returns what the probes of a failover test saw, for a result that did not record the activity of its clients. */
+function activityAfterFailover({ failover }: Pick<RunResult, 'failover'>): Pick<RunResult, 'lastActivity'> {
+  if (failover === undefined || failover.stuckProcesses === 0) return {};
+  const { unansweredMs: ms, lastError: message } = failover;
+  if (ms >= hangingMs) return { lastActivity: { clients: [{ count: null, call: { kind: 'acquiring', ms } }] } };
+  return message === null ? {} : { lastActivity: { clients: [{ count: null, call: { kind: 'error', message } }] } };
 }
 
 function withCurrentParts(run: RunResult): RunResult {

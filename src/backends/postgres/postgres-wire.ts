@@ -59,3 +59,39 @@ export function errorsIn(chunk: Buffer): readonly ServerError[] {
   if (!chunk.includes(codeField)) return [];
   return messagesIn(chunk.toString('latin1')).flatMap(({ type, body }) => (type === 'E' ? serverErrorOf(body) : []));
 }
+
+/**
+ * Returns the statements that the messages of a client run, each with its parameters.
+ * @param statements The texts of the prepared statements by their names. New ones are added.
+ */
+export function commandsIn(batch: readonly WireMessage[], statements: Map<string, string>): readonly string[][] {
+  return batch.flatMap(({ type, body }) => {
+    const [first = '', second = ''] = body.split('\0', 2);
+    if (type === 'P') statements.set(first, second);
+    if (type === 'Q') return [[first]];
+    return type === 'B'
+      ? [[statements.get(second) ?? second, ...parametersOf(body, first.length + second.length + 2)]]
+      : [];
+  });
+}
+
+/**
+ * Reads the parameters of a PostgreSQL Bind message.
+ * @param start Offset in `body` just after the portal name and the statement name.
+ */
+function parametersOf(body: string, start: number): readonly string[] {
+  let at = start + 2 + 2 * integerAt(body, start, 2);
+  const count = integerAt(body, at, 2);
+  at += 2;
+  return Array.from({ length: count }, () => {
+    const length = integerAt(body, at, 4);
+    at += 4 + Math.max(0, length);
+    return length < 0 ? 'NULL' : valueText(body.slice(at - length, at));
+  });
+}
+
+/** Formats a PostgreSQL value as text. Binary booleans become `t` or `f`, and other binary values become hex. */
+export function valueText(value: string): string {
+  if (value === '\0' || value === '\u0001') return value === '\0' ? 'f' : 't';
+  return Array.from(value).some((one) => one < '\t') ? `0x${Buffer.from(value, 'latin1').toString('hex')}` : value;
+}

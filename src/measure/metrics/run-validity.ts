@@ -235,6 +235,8 @@ function wasTooShort(run: RunResult): boolean {
   const { durationMs, holdMs, unknown, errors, refused, lockTest } = run;
   if (wasOnlyRejected(run)) return false;
   const keptMs = lockTest?.handOverMs ?? 0;
+  // Only a lock that stays taken after its job can need a longer run for its next acquire.
+  if (run.lastActivity !== undefined && keptMs === 0) return false;
   const hasFailed = unknown !== 0 || (refused.unreachable ?? 0) > 0 || Object.values(errors).some((count) => count > 0);
   return !hasFailed && durationMs < Math.max(minMeasuredMs, minHoldsPerMeasurement * (holdMs + keptMs));
 }

@@ -10,7 +10,7 @@ import { formatMs } from '../../base/units.js';
 import { longestOutage } from './outage.js';
 import { metricNamed, neededSamples, valueOrReason } from './metrics.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
-import { whyRecoveryIsOpen } from './failover-symptom.js';
+import { whyRecoveryIsOpen } from './symptoms.js';
 import { sharesOf, withLowerBounds } from './failed.js';
 import { whyGivingUpHelps, type Limit } from './giving-up.js';
 import { whyUnconfirmed, worstCaseOf } from './open-requests.js';

@@ -9,6 +9,7 @@ import {
   type Course,
   type ErrorTable,
   type History,
+  type LastActivity,
   type LatencyName,
   type MeasuredOutage,
   type CutOffClients,
@@ -53,6 +54,7 @@ export interface Round {
   readonly starvedRequests?: { readonly count: number; readonly longestWaitUs: number };
   readonly waiting: RoundWaiting;
   readonly cutOff?: CutOffClients;
+  readonly lastActivity?: LastActivity;
   /** Number of jobs that had to stop because their lease ended. Missing if there were none. */
   readonly cutShortJobs?: number;
   readonly assumedLeaseStops?: number;

@@ -286,12 +286,17 @@ function serverFiguresOf({ spec, shared, measured }: MeasuredRound, columns: Col
           grants,
         )
       : null;
+  const reconnects = sum(reports, (report) => report.reconnects ?? 0);
   return {
     commands: sent('commands'),
     roundTrips: sent('roundTrips'),
     ...measuredTrafficOf(reports, spec.plan.keys),
     resources: resourcesUsed({ ...measured, windowMs, grants: liveTotal(columns, 'grantsInWindow') }),
-    serverLoad: { cpuRatio: busiestServerShare(measured, windowMs), peakConnections: measured.peakConnections ?? null },
+    serverLoad: {
+      cpuRatio: busiestServerShare(measured, windowMs),
+      peakConnections: measured.peakConnections ?? null,
+      ...(reconnects > 0 && { reconnects: { count: reconnects, acquires: grants } }),
+    },
   } satisfies Partial<Round>;
 }
 

@@ -246,9 +246,12 @@ function contentionOf(rounds: readonly Round[]): Pick<RunResult, 'waitBreakdown'
   const loads = rounds.map((round) => round.serverLoad);
   const ratios = loads.flatMap(({ cpuRatio }) => cpuRatio ?? []);
   const peaks = loads.flatMap(({ peakConnections }) => peakConnections ?? []);
+  const count = sum(loads, ({ reconnects }) => reconnects?.count ?? 0);
+  const acquires = sum(rounds, ({ history }) => history.counters.grants);
   const serverLoad = {
     cpuRatio: ratios.length === 0 ? null : median(ratios),
     peakConnections: peaks.length === 0 ? null : Math.max(...peaks),
+    ...(count > 0 && { reconnects: { count, acquires } }),
   };
   return { ...(waitBreakdown && { waitBreakdown }), ...(loads.length > 0 && { serverLoad }) };
 }

@@ -82,7 +82,7 @@ it('a client passes its retried errors on', async () => {
     plan: { isolate: 'thread', latencyMs: [] },
     strategy: { file: 'lock.mjs' },
     acquire(_, request) {
-      request.onRetriedFailure?.({ ...timeout, cause: taken });
+      request.onFailedAttempt?.({ kind: 'unknown', failure: { ...timeout, cause: taken } });
       return Promise.resolve({ kind: 'refused', why: 'busy', tries: 2 });
     },
   });

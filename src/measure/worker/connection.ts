@@ -32,6 +32,8 @@ import { randomOf, realEnv } from './worker-context.js';
 import { inRealTime, withClientClock } from './client-clock-session.js';
 import type { CallMix } from '../calls/mix.js';
 import { backendsOfApp } from '../../rules/subject.js';
+import { ActivityWatch } from './activity-watch.js';
+import { Reconnects } from './reconnects.js';
 
 const connectTimeoutMs = 1000;
 /** Maximum time to wait for all connections. After that, the run starts with the connections that are open. */
@@ -44,7 +46,7 @@ const settleStepMs = 50;
 const closeLimitMs = 1000;
 const justBrokenMs = 1000;
 
-type Usage = Pick<WorkerReport, 'commands' | 'roundTrips' | 'nodeFailures' | 'backlog'>;
+type Usage = Pick<WorkerReport, 'commands' | 'roundTrips' | 'reconnects' | 'nodeFailures' | 'backlog'>;
 
 export interface Connection {
   readonly session: AdapterSession;
@@ -63,6 +65,8 @@ export interface Connection {
   /** Returns whether too few servers have worked since a time in ns. False or missing if lockbench cannot tell. */
   readonly hasLostServersSince?: (ns: number) => boolean;
   meter(): () => Usage;
+  /** Starts to follow the calls and commands of a round. Missing in an application test. */
+  watchActivity?(round: WorkerTask): ActivityWatch | undefined;
   /**
    * Waits until all pending releases have finished, up to a timeout. Returns the number of releases still pending.
    * @param waiting Returns the number of pending acquire calls, which must not be counted as releases.
@@ -86,6 +90,7 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
   watchWrites();
   const design = loaded ?? (await loadStrategy(strategy));
   const clientName = `${plan.keyPrefix}w${index}`;
+  const reconnects = new Reconnects(endpoints);
   const opened = await openBackend(strategy, endpoints, {
     connectTimeoutMs,
     readyWaitMs,
@@ -108,6 +113,7 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
   if (traffic === null) watched?.stop();
   const failures = (): readonly NodeFailure[] => (traffic ?? opened).failures();
   let brokenMs = -Infinity;
+  let activity: ActivityWatch | null = null;
   if (traffic !== null)
     traffic.onBreak = () => {
       brokenMs = nowMs();
@@ -125,7 +131,17 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
       (opened.meter.commands > 0 && opened.isUp() && failures().length === 0),
     hasLostServersSince: (ns) => traffic?.hasLostServersSince(ns, strategy.topology.kind === 'quorum') ?? false,
     useFirstServer: () => opened.useFirstServer?.(),
+    watchActivity({ shared, measurement, plan: { keyPrefix } }) {
+      // Without commands to follow, a watch would only slow down the uncontended phase.
+      if (traffic === null && measurement === 'free') return undefined;
+      const { window } = controlOf(shared);
+      activity =
+        activity?.keyPrefix === keyPrefix ? activity.nextRound(window) : new ActivityWatch(window, keyPrefix, traffic);
+      if (traffic !== null) traffic.observer = activity;
+      return activity;
+    },
     meter() {
+      const reconnectsBefore = reconnects.count;
       const meter = traffic ?? opened.meter;
       const { commands, roundTrips } = meter;
       const before = { commands, roundTrips, failures: failures(), dropped: session.backlog().dropped };
@@ -138,6 +154,7 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
         return {
           commands: counted('commands'),
           roundTrips: counted('roundTrips'),
+          reconnects: reconnects.count - reconnectsBefore,
           nodeFailures: nodeFailuresSince(before.failures, failures()),
           backlog: { pending, peak, dropped: dropped - before.dropped },
         };

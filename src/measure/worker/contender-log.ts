@@ -325,7 +325,7 @@ function indexOf(outcome: AcquireOutcome): OutcomeIndex {
 }
 
 const refusals = { busy: at.busy, 'too-late': at.tooLate, unreachable: at.unreachable } as const;
-const refusalErrors = {
+export const refusalErrors = {
   'too-late': { code: 'tooLate', message: 'the lease expired before enough servers had replied' },
   unreachable: { code: tooFewServers, message: 'too few servers were available' },
 };

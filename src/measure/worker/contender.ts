@@ -7,7 +7,7 @@ import {
   rowFlags,
   type AcquireOutcome,
   type AcquireRequest,
-  type Failure,
+  type FailedAttempt,
   type Grant,
   type Resource,
   type SectionContext,
@@ -21,7 +21,8 @@ import { recordNs } from '../record/histogram.js';
 import { liveIndex, windowIndex } from '../record/shared.js';
 import { LeaseGuard } from './guard.js';
 import { fitOf, type JobFit } from './job-fit.js';
-import { ContenderLog } from './contender-log.js';
+import type { ClientState } from './activity-watch.js';
+import { ContenderLog, refusalErrors } from './contender-log.js';
 import type { ContenderResource, RecordedRequest, WorkerContext } from './worker-context.js';
 import type { ReleaseKind } from './tally.js';
 
@@ -53,6 +54,8 @@ export class Contender {
   readonly #resource: ContenderResource;
   readonly #visit: Omit<SectionContext, 'holdMs'> & { holdMs: number };
   readonly #request: AcquireRequest;
+  /** Undefined if the round has no `activity`. */
+  readonly #state: ClientState | undefined;
   #grants = 0;
   /** The earliest time at which the current lease can have begun. */
   #leaseSinceMs = 0;
@@ -70,11 +73,18 @@ export class Contender {
     const isGuarded = context.plan.holder !== 'naive';
     this.#log = new ContenderLog(context, id, schedule.open, isGuarded, context.resource.visit !== null);
     this.#resource = context.resource.use(id);
-    const { holdMs, warmupMs, faults } = context.plan;
-    const onRetry = (): void => (context.triggers.active ? this.#sent(true) : undefined);
-    const request = faults.length === 0 ? context.request : { ...context.request, onRetry };
-    const onRetriedFailure = (failure: Failure): void => (this.#isAbandoned ? undefined : this.#log.retried(failure));
-    this.#request = context.keyUsers === null ? request : { ...request, onRetriedFailure };
+    const { holdMs, warmupMs } = context.plan;
+    this.#state = context.activity?.addClient();
+    const onRetry = (): void => {
+      this.#enters('acquiring');
+      if (context.triggers.active) this.#sent(true);
+    };
+    const onFailedAttempt = (attempt: FailedAttempt): void => {
+      if (this.#isAbandoned) return;
+      this.#failed(attempt, true);
+      if (attempt.kind === 'unknown' && context.keyUsers !== null) this.#log.retried(attempt.failure);
+    };
+    this.#request = { ...context.request, onRetry, onFailedAttempt };
     this.#visit = { holdMs, nowMs, startMs: context.control.window[windowIndex.openNs] / 1e6 - warmupMs };
   }
 
@@ -106,6 +116,7 @@ export class Contender {
         if (this.#isAbandoned) return;
         if (error instanceof InvalidStrategy) throw error;
         log.threw(error);
+        if (this.#state) context.activity?.failed(this.#state, { error }, false);
         if (triggers.active) triggers.ended('acquire', this.id, 'error');
         // Let other tasks run first. Otherwise, a strategy that always fails immediately would block the event loop.
         await yieldTurn();
@@ -165,6 +176,7 @@ export class Contender {
     if (visit !== null) log.leaveConfirmed(await visit(), section.grant);
     if (releasesLate) await sleep(endMs + ttlMs / 2 - nowMs(), cancel);
     let kind: ReleaseKind = 'error';
+    this.#enters('releasing');
     try {
       const released = await session.release(section.grant);
       if (this.#isAbandoned) return;
@@ -207,10 +219,19 @@ export class Contender {
 
   #acquire(intendedNs: number, key: number): Promise<AcquireOutcome> {
     const { session, nameOf, triggers } = this.context;
+    this.#enters('acquiring');
     this.#log.begins(key, intendedNs);
     const outcome = session.acquire(nameOf(key), this.#request);
     if (triggers.active) this.#sent(false);
     return outcome;
+  }
+
+  #enters(stage: ClientState['stage']): void {
+    if (this.#state) this.context.activity?.enters(this.#state, stage);
+  }
+
+  #failed(attempt: FailedAttempt, willRetry: boolean): void {
+    if (this.#state) this.context.activity?.failed(this.#state, failureOf(attempt), willRetry);
   }
 
   #sent(isRetry: boolean): void {
@@ -225,6 +246,9 @@ export class Contender {
     const { triggers } = this.context;
     if (triggers.active) triggers.ended('acquire', this.id, outcome.kind === 'refused' ? outcome.why : outcome.kind);
     const endNs = this.#log.answered(outcome);
+    if (outcome.kind === 'granted') this.#enters('holding');
+    else if (outcome.kind === 'cancelled') this.#enters('idle');
+    else this.#failed(outcome, false);
     this.#wasRefused = outcome.kind !== 'granted';
     return outcome.kind === 'granted' ? this.#enter(outcome.grant, endNs) : null;
   }
@@ -283,12 +307,19 @@ export class Contender {
     if (recorder !== null) recorder.step(nowNs(), String(key), grant.token, releaseWords[kind]);
     if (triggers.active) triggers.ended('grant', this.id, kind);
     this.#log.releaseEnded(kind);
+    this.#enters('idle');
   }
 
   #recordMissed(intendedNs: number, key: number): void {
     const { tally } = this.context;
     if (nowNs() > intendedNs && tally.inWindow(intendedNs)) tally.missed(intendedNs, key);
   }
+}
+
+/** Returns the error of an attempt, or null if the lock was busy. */
+function failureOf(attempt: FailedAttempt): { readonly error: unknown } | null {
+  if (attempt.kind === 'unknown') return { error: attempt.failure.cause ?? attempt.failure.message };
+  return attempt.why === 'busy' ? null : { error: refusalErrors[attempt.why].message };
 }
 
 const releaseWords: Readonly<Record<ReleaseKind, string>> = {

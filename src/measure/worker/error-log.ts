@@ -6,7 +6,7 @@ import { ErrorKinds, kindOfCommands, mergeErrorTables, redactor } from '../recor
 import { programmingErrors } from './error-causes.js';
 
 /** Describes any thrown value, even one that cannot be converted to a string. */
-function textOf(error: unknown): string {
+export function textOf(error: unknown): string {
   if (error instanceof AggregateError && error.message === '' && error.errors.length > 0)
     return `${error.name}: ${textOf(error.errors[0])}`;
   if (error instanceof Error) return error.message === '' ? error.name : `${error.name}: ${error.message}`;

@@ -14,6 +14,8 @@ import { addressOf, socketsOfLockbench, watchConnections } from '../../user-code
 import { nowNs } from '../../base/clock.js';
 import { hideSecrets } from '../../base/passwords.js';
 import { redisRejections } from './error-causes.js';
+import { Exchanges, type ExchangeObserver } from './exchanges.js';
+import { nonAscii } from '../../backends/redis/client/resp.js';
 
 /** An error reply is a line such as `-ERR syntax error`. */
 const errorReply = /(?:^|\r\n)-([A-Z]{3,} [^\r]*)/g;
@@ -44,6 +46,12 @@ interface ServerTimes {
   isFailing: boolean;
 }
 
+/** Returns one character for each byte, because the protocols give lengths in bytes. */
+function latin1Of(chunk: Buffer | string, encoding: BufferEncoding): string {
+  if (typeof chunk === 'string' && !nonAscii.test(chunk)) return chunk;
+  return (typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk).toString('latin1');
+}
+
 export class LockTraffic implements Meter {
   commands = 0;
   /**
@@ -52,6 +60,10 @@ export class LockTraffic implements Meter {
   roundTrips = 0;
   /** Called if a server or the network has ended a connection. */
   onBreak = (): void => {};
+  /** Receives each command with its reply. */
+  observer: ExchangeObserver | null = null;
+  /** The lock's open connections. */
+  readonly connections = new Set<Exchanges>();
   #isStopped = false;
   readonly #failures: readonly FailureCounts[];
   readonly #times: readonly ServerTimes[];
@@ -81,6 +93,11 @@ export class LockTraffic implements Meter {
   /** Stops counting, which costs some time for each request. */
   stop(): void {
     this.#isStopped = true;
+  }
+
+  /** Time of the lock's latest write to any server, in ns. */
+  get sentNs(): number {
+    return Math.max(...this.#times.map(({ sentNs }) => sentNs));
   }
 
   failures(): readonly NodeFailure[] {
@@ -122,29 +139,46 @@ export class LockTraffic implements Meter {
     const [push, write] = [socket.push.bind(socket), socket._write.bind(socket)];
     const writeParts = socket._writev?.bind(socket);
     const isCounted = (): boolean => !this.#isStopped && !socketsOfLockbench.has(socket);
+    const exchanges = new Exchanges(this.backend, () => this.observer);
+    const wrote = (text: string): void => {
+      this.observer?.beforeChange();
+      this.#wrote(text, node);
+      exchanges.wrote(text);
+    };
     let isReplyDue = false;
     socket.push = (chunk: unknown, encoding) => {
+      this.observer?.beforeChange();
       this.#last = null;
       if (chunk === null && !socket.writableEnded) this.#onBroken(node, isReplyDue);
       isReplyDue = false;
       if (Buffer.isBuffer(chunk) && !this.#isStopped) this.#read(chunk, node);
+      if (Buffer.isBuffer(chunk) && isCounted()) exchanges.read(chunk);
       return push(chunk, encoding);
     };
     (socket as EventEmitter).once(errorMonitor, () => this.#onBroken(node));
+    socket.once('connect', () => {
+      this.observer?.beforeChange();
+      if (isCounted()) this.connections.add(exchanges);
+    });
+    socket.once('close', () => {
+      this.observer?.beforeChange();
+      exchanges.closed();
+      this.connections.delete(exchanges);
+    });
     socket._write = (chunk: Buffer | string, encoding, done) => {
-      if (isCounted()) this.#wrote(chunk.toString('latin1'), node);
+      if (isCounted()) wrote(latin1Of(chunk, encoding));
       isReplyDue = true;
       write(chunk, encoding, done);
     };
     socket._writev = (parts, done) => {
-      if (isCounted()) this.#wrote(parts.map(({ chunk }) => (chunk as Buffer).toString('latin1')).join(''), node);
+      if (isCounted()) wrote(parts.map((part) => latin1Of(part.chunk as Buffer | string, part.encoding)).join(''));
       isReplyDue = true;
       writeParts?.(parts, done);
     };
   }
 
   /**
-   * Counts the error replies in the received data. Successful Redis replies are not parsed, to keep the overhead low.
+   * Counts the error replies in the received data.
    */
   #read(chunk: Buffer, node: number): void {
     const times = this.#times[node];

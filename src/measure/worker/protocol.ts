@@ -24,6 +24,7 @@ import type { UnsentRequests } from './open-schedule.js';
 import type { Period } from '../../base/starvation.js';
 import type { WorkerPlan } from '../../rules/round-plan.js';
 import type { ReplayedRequests } from '../../rules/replay.js';
+import type { WorkerActivity } from './activity-watch.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
 export interface WorkerPlugins {
@@ -164,6 +165,10 @@ export interface WorkerReport {
   /** Number of commands that the lock sent to the servers. Null if lockbench cannot observe the lock's connections. */
   readonly commands: number | null;
   readonly roundTrips: number | null;
+  /** See `Reconnects`. Missing in an application test. */
+  readonly reconnects?: number;
+  /** Missing if the round was not watched, or the worker crashed. */
+  readonly activity?: WorkerActivity;
   /** The traffic at the start and at the end of the measurement. Fewer samples if the worker missed them. */
   readonly traffic?: readonly TrafficSample[];
   /** The round trips of a free lock. Only the first worker counts them, in its first round. */

@@ -145,6 +145,7 @@ export class WorkerRound {
         cancel: this.#cancel,
         wasAnsweredSince: connection.wasAnsweredSince,
         hasLostServersSince: connection.hasLostServersSince,
+        activity: connection.watchActivity?.(task),
       },
       () => this.#contenders.reduce((ns, contender) => Math.min(ns, contender.openNs), nowNs()),
       connection.mix,
@@ -282,9 +283,11 @@ export class WorkerRound {
     context.tally.finish();
     const usage = this.#takeUsage!();
     const { errorLog, remarks, lostToOthers, keys } = context.tally;
+    const activity = context.activity?.result();
     return {
       ...usage,
       traffic: this.#traffic,
+      ...(activity && { activity }),
       stillWaiting: this.#stillWaiting,
       requests: context.tally.requests.list(),
       ...(keys && { keys: keys.groups }),

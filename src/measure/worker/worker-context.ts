@@ -33,6 +33,7 @@ import type { CallMix } from '../calls/mix.js';
 import type { WorkerPlan } from '../../rules/round-plan.js';
 import { mayHaveStalledSince } from './watch.js';
 import { requestAt } from '../../rules/replay.js';
+import type { ActivityWatch } from './activity-watch.js';
 
 export interface WorkerContext {
   readonly plan: WorkerPlan;
@@ -65,6 +66,8 @@ export interface WorkerContext {
   readonly ending: Cancel;
   /** Signals that clients must stop waiting for the lock, and end their work inside the lock early. */
   readonly cancel: Cancel;
+  /** See `Connection.watchActivity`. */
+  readonly activity?: ActivityWatch | undefined;
   /** See `Connection.wasAnsweredSince`. */
   readonly wasAnsweredSince?: ((ns: number) => boolean) | undefined;
   /** See `Connection.hasLostServersSince`. */
@@ -73,7 +76,15 @@ export interface WorkerContext {
 
 type Parts = Pick<
   WorkerContext,
-  'session' | 'resource' | 'triggers' | 'recorder' | 'ending' | 'cancel' | 'wasAnsweredSince' | 'hasLostServersSince'
+  | 'session'
+  | 'resource'
+  | 'triggers'
+  | 'recorder'
+  | 'ending'
+  | 'cancel'
+  | 'wasAnsweredSince'
+  | 'hasLostServersSince'
+  | 'activity'
 >;
 
 export async function openWorkerContext(
@@ -106,6 +117,7 @@ export async function openWorkerContext(
     cancel,
     wasAnsweredSince: parts.wasAnsweredSince,
     hasLostServersSince: parts.hasLostServersSince,
+    activity: parts.activity,
     mayHaveStalledSince,
     keyUsers: keyUsersOf(task),
     nameOf: keyNames(plan.keyPrefix),

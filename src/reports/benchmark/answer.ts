@@ -35,9 +35,12 @@ import { waitNotes } from './waits.js';
 import { shareZones, zoneSettingTexts } from './zones.js';
 import { assumedLeaseAnswer, outlastedAnswer } from './long-jobs.js';
 import { soakAnswer, soakNotes } from './soak.js';
+import { lastActivityTexts } from '../../measure/metrics/symptoms.js';
+import { longestOutage } from '../../measure/metrics/outage.js';
 
 /**
- * In the answer, a violation comes first, and then a run that cannot be trusted. It is empty if nothing went wrong.
+ * In the answer, a violation comes first, then a lock that stopped making progress, and then a run that cannot be
+ * trusted. It is empty if nothing went wrong.
  * @param isSweep True if the runs repeat the same locks with other settings.
  */
 export function summaryOfRun(result: Result, isSweep = false): Summary {
@@ -45,8 +48,12 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
   const simulated = simulatedLocks(runs, isSweep);
   const broken = runs.filter(hasFailed);
   const sound = runs.filter((run) => !broken.includes(run));
+  const stuck = runs.filter((run) => run.lastActivity !== undefined && longestOutage(run)?.untilMs === null);
+  const others = runs.filter((run) => !stuck.includes(run));
   const answer = [
     ...failureAnswer(broken.filter((run) => !runsWithoutLock(run))),
+    ...troubleAnswer(stuck),
+    ...sentencesOf(runs, lastActivityTexts),
     ...failureAnswer(sound.filter((run) => !isOnlyTooSlow(run))),
     ...partialAnswer(result),
     ...runs.flatMap(soakAnswer),
@@ -57,7 +64,7 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
     ...runs.flatMap(uniqueKeyAnswer),
     ...runs.flatMap(refusalAnswer),
     ...simulated.flatMap(simulationCaveats),
-    ...troubleAnswer(runs.filter((run) => sound.includes(run) || run.faults.length > 0)),
+    ...troubleAnswer(others.filter((run) => sound.includes(run) || run.faults.length > 0)),
     ...assumedLeaseAnswer(runs),
     ...understatedAnswer(runs.filter((run) => !wasOnlyRejected(run))),
     ...runs.flatMap(lateAnswer),

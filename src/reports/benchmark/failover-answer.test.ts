@@ -32,7 +32,7 @@ it('says which failovers a lock did not survive, and what it saw', () => {
   ]);
   const text = rendered(table, result(runs));
   expect(text).toMatch(/\(silent\) +3.00s +not within 15s/);
-  expect(text).toContain('primary is unresponsive: a lock operation had not returned after 15.0s.');
+  expect(text).toContain('primary is unresponsive: at the end, clients had waited 15.0s for their acquire to return.');
   expect(text).toContain('planned switchover: it sent 212 commands to the old primary, which replied READONLY.');
   expect(exitCodeOf(runs, false)).toBe(exitCodes.ok);
 });

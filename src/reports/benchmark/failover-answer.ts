@@ -21,7 +21,7 @@ import { wasHit } from './run-facts.js';
 import { failoverTitles, isOneLock, type RunInFailover } from './failover-table.js';
 import { simulatedLocks, simulationCaveats, simulationCheck } from './simulated.js';
 import { timerText } from './outages.js';
-import { symptomOf } from '../../measure/metrics/failover-symptom.js';
+import { failoverSymptoms, lastActivityTexts } from '../../measure/metrics/symptoms.js';
 import { assess, hasFailed } from '../../measure/metrics/assessment.js';
 
 type Runs = readonly RunInFailover[];
@@ -65,6 +65,7 @@ function observationsOf(run: RunInFailover): readonly string[] {
   if (run.failover.wasStarved === true) return ['clients or servers were starved of CPU'];
   if (recovery === 'not decided')
     return [
+      ...lastActivityTexts(run),
       `the run ended ${formatMs(watchedMs)} after the failover, but a lock gets up to ${formatSettingMs(recoveryLimitMs(run.ttlMs))} to recover once the servers work. Use a longer --duration, or omit it`,
     ];
   if (!hasSpareServer(run.topology)) return [];
@@ -73,10 +74,8 @@ function observationsOf(run: RunInFailover): readonly string[] {
       ? ['a newly started process could not acquire the lock']
       : [];
   if (recovery === 'recovered') return texts;
-  return [
-    symptomOf(run) ?? 'unused keys worked again, but no client acquired a key that was in use before the failover',
-    ...texts,
-  ];
+  const onlySharedKeys = 'unused keys worked again, but no client acquired a key that was in use before the failover';
+  return [...(run.failover.stuckProcesses === 0 ? [onlySharedKeys] : []), ...failoverSymptoms(run), ...texts];
 }
 
 function observationTexts(runs: Runs): readonly string[] {

@@ -17,10 +17,8 @@ export function switched(more: Partial<FailoverResult> = {}, changes: RunChanges
     unansweredMs: 0,
     ...more,
   };
-  return {
-    ...run(`${failover.lock} (${failover.how})`, { faults: [fault({ name: 'failover' })], ...changes }),
-    failover,
-  };
+  const faults = [fault({ name: 'failover' })];
+  return { ...run(`${failover.lock} (${failover.how})`, { faults, failover, ...changes }), failover };
 }
 
 export const stuck = { recovery: 'no recovery', worksMs: null, stuckProcesses: 2 } as const;

@@ -68,7 +68,7 @@ it.each<[string, RunInFailover[], ...unknown[]]>([
     ],
     'ours did not recover from 2 failovers, although the servers did.',
     'ours (crash): unused keys worked again, but no client acquired a key that was in use before the failover.',
-    'ours (silent): its last error was "Closed. Try again".',
+    'ours (silent): at the end, clients got the error "Closed. Try again".',
   ],
   [
     'a command to the old primary',

@@ -108,7 +108,8 @@ function missingPercentiles(loads: readonly Load[]): readonly string[] {
   if (missing.length === 0) return [];
   const needs = missing.map((one) => `${one} needs ${formatCount(neededSamples(`wait.${one}`))}`);
   const counts = loads.filter((load) => missing.some((one) => lacks(load, one))).map(samplesOf);
-  return [`-: ${inWords(needs)} samples, but this run had ${rangeText(counts)}. Use a longer run.`];
+  const advice = loads.every(({ run }) => run.lastActivity !== undefined) ? '' : ' Use a longer run.';
+  return [`-: ${inWords(needs)} samples, but this run had ${rangeText(counts)}.${advice}`];
 }
 
 const headings = { uncontended: uncontendedHeading, main: loadHeading, late: lateHeading };

@@ -16,7 +16,8 @@ function impliedMeanUs(run: RunResult): number | null {
 }
 
 /** Says how long to run, in a sentence without its full stop. Empty if a longer run would not help. */
-export function durationAdvice(runs: readonly RunResult[]): readonly string[] {
+export function durationAdvice(all: readonly RunResult[]): readonly string[] {
+  const runs = all.filter(({ lastActivity }) => lastActivity === undefined);
   if (runs.some((run) => hasUnderstatedWaits(run) && run.operations !== null)) return ['Use more --operations'];
   const durationMs = Math.max(0, ...runs.map(({ waitCheck }) => waitCheck?.suggestedDurationMs ?? 0));
   if (durationMs === 0) return [];

@@ -3,7 +3,7 @@ import { type FaultRecord, type RunResult } from '../../contract/index.js';
 import { shortestOutageMs } from '../../rules/outages.js';
 import { longestOutage, withOutagesOf } from '../../measure/metrics/outage.js';
 import type { Test } from '../tests.js';
-import { symptomOf, whyRecoveryIsOpen } from '../../measure/metrics/failover-symptom.js';
+import { failoverSymptoms, whyRecoveryIsOpen } from '../../measure/metrics/symptoms.js';
 import { hasSpareServer } from '../../rules/failover-runs.js';
 import type { ScorecardCell, Verdict } from '../cell.js';
 import { assess, hasFailed, type Assessment } from '../../measure/metrics/assessment.js';
@@ -12,7 +12,7 @@ const disappeared = 'a held lock disappeared from the servers, but no other clie
 
 export function verdictOfRun(run: RunResult, test: Pick<Test, 'isInstant' | 'plan'>): Verdict {
   const [outcome, why] = outcomeOf(run, test);
-  const symptom = hasSpareServer(run.topology) ? symptomOf(run) : null;
+  const symptom = run.failover === undefined || hasSpareServer(run.topology) ? failoverSymptoms(run).join('; ') : '';
   const rule = brokenRule(assess(run));
   const hasFailedCheck = outcome === 'not decided' && (hasFailed(run) || hasFaultRemovedLock(run));
   return {
@@ -22,7 +22,7 @@ export function verdictOfRun(run: RunResult, test: Pick<Test, 'isInstant' | 'pla
     ...(hasFailedCheck && { hasFailedCheck }),
     outageMs: outageOf(run),
     ...(run.timerMs !== undefined && { timer: { backend: run.backend, ms: run.timerMs } }),
-    ...(symptom !== null && { symptom }),
+    ...(symptom !== '' && { symptom }),
     refusedOperations: run.refusedOperations,
     trials: 1,
     story: traceOf(run),

@@ -2,7 +2,8 @@
 import { isGreeting } from '../virtual-time/command-kinds.js';
 import type { KnownScripts } from '../virtual-time/known-scripts.js';
 import { refusal } from '../virtual-time/network.js';
-import { endOfReply, readRequests, request, type Commands } from '../virtual-time/resp.js';
+import { endOfReply } from '../../backends/redis/redis-wire.js';
+import { readRequests, request, type Commands } from '../virtual-time/resp.js';
 
 export interface Sent {
   /** The raw bytes to forward to the server. */

@@ -7,7 +7,8 @@ import { readSync, writeSync } from 'node:fs';
 import { Socket, type SocketConnectOpts } from 'node:net';
 import { LockbenchError } from '../../contract/errors.js';
 import type { ReplyDeadline } from './reply-deadline.js';
-import { endOfReply, request, type Commands } from './resp.js';
+import { endOfReply } from '../../backends/redis/redis-wire.js';
+import { request, type Commands } from './resp.js';
 
 interface Handle {
   readonly fd: number;

@@ -19,6 +19,10 @@ const limits = {
   unheld: 0.1,
   /** A lock that never retries in this many estimated conflicts ignores `--retry`. */
   conflicts: 20,
+  /** From this many new connections per acquire, a lock does not reuse them. */
+  reconnectsPerAcquire: 0.8,
+  /** With fewer acquires, a pool that closes its idle connections once could reach that ratio. */
+  acquiresForReconnects: 20,
 };
 
 export const isRamp = ({ load }: RunResult): boolean => load.rampToHz !== undefined;
@@ -76,6 +80,16 @@ function fairnessWarnings(run: RunResult): Warning[] {
   return found;
 }
 
+function reconnectWarnings({ strategy: lock, serverLoad, faults, outages }: RunResult): Warning[] {
+  const { count = 0, acquires = 0 } = serverLoad?.reconnects ?? {};
+  // A fault or an outage breaks connections, and prevents acquires.
+  if (faults.length > 0 || (outages?.length ?? 0) > 0 || acquires < limits.acquiresForReconnects) return [];
+  const perAcquire = count / acquires;
+  return perAcquire < limits.reconnectsPerAcquire
+    ? []
+    : [{ code: 'connection-per-acquire', lock, values: { perAcquire } }];
+}
+
 function lockWarnings(run: RunResult): Warning[] {
   const { strategy: lock, resources, backlog, unheld, localHandoffShare = 0 } = run;
   const found: Warning[] = [];
@@ -88,7 +102,7 @@ function lockWarnings(run: RunResult): Warning[] {
       lock,
       values: { share: unheldShare(run), key: unheld.key, waiting: unheld.waiting },
     });
-  found.push(...starvationWarnings(run), ...fairnessWarnings(run));
+  found.push(...reconnectWarnings(run), ...starvationWarnings(run), ...fairnessWarnings(run));
   if (localHandoffShare >= notableShare)
     found.push({ code: 'local-handoffs', lock, values: { share: localHandoffShare } });
   if (ignoresRetry(run)) found.push({ code: 'retry-ignored', lock, values: {} });

@@ -83,6 +83,11 @@ export const wordings: { readonly [Code in WarningCode]: Wording<WarningValues[C
     text: ([{ servers, timeoutMs, option, hasZones }]) =>
       `${plural(servers.length, 'server')} ${servers.join(', ')} cannot reply in time, because ${hasZones ? 'the round trip' : '--latency'} is at least as long as the lock's timeout of ${timeoutMs} ms. Increase the lock's option ${option}`,
   },
+  'connection-per-acquire': {
+    meaning: 'the lock opened a new connection for nearly every acquire',
+    text: (all) =>
+      `the lock opened ${range(all, 'perAcquire', (count) => formatNumber(count, 2))} new connections per acquire, and each one costs a handshake. Keep connections open and reuse them, for example in a pool`,
+  },
   'generator-saturated': fixed('a load generator thread was saturated, so the servers may be able to handle more'),
   'releases-dropped': {
     meaning: 'the client dropped releases, because too many were pending',

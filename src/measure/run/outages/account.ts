@@ -12,6 +12,7 @@ import type { GrantGaps } from './grant-gaps.js';
 import { correctionOf, type Correction } from './unsent.js';
 import { evaluateFailover } from '../failover/recovery-verdict.js';
 import { subjectOf } from '../../../rules/subject.js';
+import { lastActivityOf } from './last-activity.js';
 
 /** Returns how long a normal reply takes. With long jobs, every request may have waited, but its last attempt has not. */
 function quickReplyMs({ service, acquire }: Pick<Histograms, 'service' | 'acquire'>, quantile: number): number {
@@ -71,8 +72,11 @@ export function withOutages(
     measured.failover &&
     evaluateFailover(measured.failover, { ...facts, run, ttlMs: plan.ttlMs, sharedOutages: outages, history });
   const stored = outagesToStore(evaluated?.outages ?? outages);
+  const activities = reports.flatMap(({ activity }) => activity ?? []);
+  const lastActivity = lastActivityOf(activities, stored, history.counters.grants);
   return {
     ...round,
+    ...(lastActivity && { lastActivity }),
     ...evaluated,
     outages: stored,
     history: { ...history, faults: history.faults.map((fault) => withMedians(fault, allLogs, slotMs)) },
@@ -96,7 +100,14 @@ export function accountOf(
   rounds: readonly Round[],
 ): Pick<
   RunResult,
-  'outages' | 'unsent' | 'cutOff' | 'cutShortJobs' | 'assumedLeaseStops' | 'overrunJobs' | 'longestMeasuredJobMs'
+  | 'outages'
+  | 'lastActivity'
+  | 'unsent'
+  | 'cutOff'
+  | 'cutShortJobs'
+  | 'assumedLeaseStops'
+  | 'overrunJobs'
+  | 'longestMeasuredJobMs'
 > {
   const unsent = totalUnsent(rounds);
   const cutOff = rounds
@@ -107,8 +118,15 @@ export function accountOf(
   const assumedLeaseStops = rounds.reduce((sum, round) => sum + (round.assumedLeaseStops ?? 0), 0);
   const overrunJobs = rounds.reduce((sum, round) => sum + (round.overrunJobs ?? 0), 0);
   const longestJobs = rounds.flatMap((round) => round.longestMeasuredJobMs ?? []);
+  // The longest outage without recovery is the one that the reports describe.
+  const stuckMs = ({ outages }: Round): number => Math.max(0, ...outages.filter((one) => !one.hasEnded).map(lengthOf));
+  const stuck = rounds.filter(
+    (round) => round.lastActivity !== undefined && (stuckMs(round) > 0 || round === rounds.at(-1)),
+  );
+  const lastActivity = stuck.sort((one, other) => stuckMs(other) - stuckMs(one)).at(0)?.lastActivity;
   return {
     outages: rounds.flatMap(({ outages }) => outages),
+    ...(lastActivity && { lastActivity }),
     ...(unsent.count + unsent.surplus > 0 && { unsent }),
     ...(cutOff && { cutOff }),
     ...(cutShortJobs > 0 && { cutShortJobs }),

@@ -6,6 +6,7 @@ import { connect, type Socket } from 'node:net';
 import { foreignServerError } from '../../../backends/postgres/foreign-servers.js';
 import type { PostgresSnapshot } from '../../../backends/postgres/snapshot/postgres-snapshot.js';
 import {
+  commandsIn,
   integerAt,
   messagesIn,
   serverErrorOf,
@@ -15,7 +16,7 @@ import {
 import { after, nowMs } from '../../../base/clock.js';
 import { LockbenchError } from '../../../contract/index.js';
 import type { NodeEndpoint } from '../../../servers/endpoint.js';
-import { commandsIn, failingRequest } from '../../real-time/postgres-conversation.js';
+import { failingRequest } from '../../real-time/postgres-conversation.js';
 import {
   anything,
   joinedAccess,

@@ -5,7 +5,8 @@
 import { LockbenchError } from '../../../contract/index.js';
 import { isSetup } from '../../virtual-time/command-kinds.js';
 import { epochMs, Network } from '../../virtual-time/network.js';
-import { endOfReply, readRequests, request, valueOfReply, withoutPushes } from '../../virtual-time/resp.js';
+import { endOfReply } from '../../../backends/redis/redis-wire.js';
+import { readRequests, request, valueOfReply, withoutPushes } from '../../virtual-time/resp.js';
 import type { ServerLink } from '../../virtual-time/server-link.js';
 import { SimSocket } from '../../virtual-time/sim-socket.js';
 import { SimProcess, VirtualTime } from '../../virtual-time/virtual-time.js';

@@ -1,7 +1,7 @@
 /** Detects resource leaks in a lock: connections, event listeners, timers and Redis data. */
 import { getEventListeners, type EventEmitter } from 'node:events';
 import type { Leak, Origin } from '../../../contract/index.js';
-import { numberAt } from '../resp.js';
+import { numberAt } from '../../../backends/redis/redis-wire.js';
 import type { WatchedTimer } from '../virtual-time.js';
 import { CostStage, usualOrigin, type CostSetup } from './cost-stage.js';
 

@@ -4,7 +4,8 @@
  * time.
  */
 import { hasKeyCount } from '../command-kinds.js';
-import { numberAt, request } from '../resp.js';
+import { numberAt } from '../../../backends/redis/redis-wire.js';
+import { request } from '../resp.js';
 import { commandScript, farMs, sweepScript, timedLibrary, timedScript } from './lua.js';
 import { needsPreloadedClock, type Ask, type ServerTime } from './server-time.js';
 
