@@ -68,6 +68,7 @@ it('adds up the calls of all rounds, and draws those of the shown round', () => 
       requests: [{ ...logOf({ 1: { succeeded } }), call: 'pay', responseNs: histogramOf([]) }],
       clients: new Set(['redis']),
       locks: new Map(),
+      statements: { counts: new Map(), totalMs: 0 },
       keys: new Map(),
       pools: new Map(),
       keptAway: new Set(),
