@@ -1,2 +1,2 @@
-# The base for the overlay in docs/machines.md.
+# The base for the overlay in docs/servers.md.
 resources: [kubernetes.yml]

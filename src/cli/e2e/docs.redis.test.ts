@@ -1,5 +1,5 @@
 /** Tests the documentation: commands must work, links must be valid, and lists must be up to date. */
-import { warningsPage } from './warnings-page.testing.js';
+import { withWarningCodes } from './warnings-page.testing.js';
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -69,7 +69,7 @@ const prepare: Readonly<Record<string, PrepareCommand>> = {
 /** Creates a folder with the files that the documents show. */
 function roomWithLocks(): string {
   const room = makeTempFolder();
-  const pages = ['own-lock', 'simulate', 'own-postgres-lock', 'full-strategy', 'api']
+  const pages = ['own-lock', 'simulate', 'full-strategy', 'api']
     .map((name) => textOf(`docs/${name}.md`))
     .join('');
   for (const [, code, name] of pages.matchAll(/```js\n(\/\/ (\S+)[\s\S]*?)```/g))
@@ -156,10 +156,9 @@ describe('the documents', () => {
     );
   });
 
-  it('docs/warnings.md lists all codes (update it with npx vitest run dist/src/cli/e2e/docs -u)', async () => {
-    await expect(await format(warningsPage(), { parser: 'markdown' })).toMatchFileSnapshot(
-      join(root, 'docs/warnings.md'),
-    );
+  it('docs/verdicts.md lists all warning codes (update it with npx vitest run dist/src/cli/e2e/docs -u)', async () => {
+    const text = await format(withWarningCodes(textOf('docs/verdicts.md')), { parser: 'markdown' });
+    await expect(text).toMatchFileSnapshot(join(root, 'docs/verdicts.md'));
   });
 
   it('docs/load-test.md lists all options that can have several values', () => {

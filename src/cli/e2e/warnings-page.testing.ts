@@ -1,10 +1,18 @@
-/** Generates `docs/warnings.md`. */
+/** Generates the last section of `docs/verdicts.md`. */
 import type { WarningCode } from '../../contract/index.js';
 import { wordings } from '../../measure/metrics/warnings/sentences.js';
 import { thresholdsOfWarnings } from '../../measure/metrics/warnings/troubles.js';
 import { capitalised } from '../../reports/shared/text.js';
 
-export function warningsPage(): string {
+const heading = '## Warning codes';
+
+/** Keeps the hand-written part of the page, and replaces everything from the heading "Warning codes" on. */
+export function withWarningCodes(page: string): string {
+  const [handWritten] = page.split(`\n${heading}\n`);
+  return `${handWritten}\n${warningCodesSection()}`;
+}
+
+function warningCodesSection(): string {
   const codes = Object.keys(wordings) as WarningCode[];
   const troubles = codes.filter((code) => wordings[code].brief !== undefined);
   const cells = (code: WarningCode): string =>
@@ -13,11 +21,11 @@ export function warningsPage(): string {
     const threshold = thresholdsOfWarnings[code];
     return threshold === undefined ? '' : `\`${threshold.text}\``;
   };
-  return `# Warning codes
+  return `${heading}
 
-Each warning of a benchmark has a code, which [every report format](ci.md#status-and-warnings-in-each-format) prints. This page is generated from the source code. The warnings of a simulation have [names of their own](findings.md).
+Each warning of a benchmark has a code. These tables are generated from the source code. The warnings of a simulation have [names of their own](findings.md).
 
-## Warnings that end in WARN
+### Warnings that end in WARN
 
 A threshold on the same metric takes the place of the warning: the run then passes or fails by that threshold.
 
@@ -25,9 +33,9 @@ A threshold on the same metric takes the place of the warning: the run then pass
 | --- | --- | --- |
 ${troubles.map((code) => `${cells(code)} ${thresholdOf(code)} |`).join('\n')}
 
-## Other warnings
+### Other warnings
 
-These leave the status as it is, with one exception. If a run has a fault or a threshold on \`violations\`, it asks whether the lock is safe, so \`exclusion-untested\` makes it \`INCONCLUSIVE (exit 0)\`. So does \`data-unchecked\` under a fault without any threshold.
+These leave the status as it is, except that \`exclusion-untested\` and \`data-unchecked\` can make [a benchmark](#benchmarks) \`INCONCLUSIVE (exit 0)\`.
 
 | Code | Meaning |
 | --- | --- |

@@ -104,7 +104,7 @@ function docsLines({ calls, excuse }: LockFinding, name: string): readonly Label
   ];
   if (excuse !== undefined)
     return [
-      ...link('calls-rules.md', 'how-outcomes-are-compared'),
+      ...link('calls.md', 'how-outcomes-are-compared'),
       { label: 'Docs', text: `See the rule "${excuse}".` },
     ];
   if (calls !== undefined) return link('calls.md', 'findings');
