@@ -43,7 +43,7 @@ it('the index links to every page', () => {
   expect(pages.filter((page) => !linked.includes(page))).toEqual(['docs/README.md']);
 });
 
-const claims = /## What it has found\n([^]*?)\n## /
+const claims = /## What it has found\n\n([^]*?)\n\n/
   .exec(textOf('README.md'))![1]
   .trim()
   .split(/\n(?=- )/);

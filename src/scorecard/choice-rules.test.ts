@@ -1,4 +1,4 @@
-/** Each rule of docs/scorecard.md for a recommendation, with a case on both sides. */
+/** Each rule of README.md for a recommendation, with a case on both sides. */
 import { expect, it } from 'vitest';
 import type { LockFindingName } from '../contract/index.js';
 import { cell, cleanSearch, event, row } from '../reports/scorecard/cards.testing.js';

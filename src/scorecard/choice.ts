@@ -1,4 +1,4 @@
-/** Chooses the locks that a scorecard recommends. The rules are in docs/scorecard.md. */
+/** Chooses the locks that a scorecard recommends. The rules are in README.md. */
 import type { LockFindingName } from '../contract/index.js';
 import { isOpen, isSafe, type ScorecardCell } from './cell.js';
 import type { ScorecardRow } from './row.js';
