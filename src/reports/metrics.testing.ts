@@ -12,6 +12,7 @@ const mayBeZero =
   /^(violations|starved|unknown|errors|(uncontended\.)?failed|outage|handoffs|growth\..*|refused\..*|.*\.count)$/;
 /** Metrics that need an option, or more samples than a short run has. */
 const mayBeMissing = /^(trialsViolated|overruns|(cost|growth|hold|extend|sendDelay|acquire)\..*|.*\.p\d+)$/;
+const needsLongRun = /^(starved|cpu\.growth|heap\.growth)$/;
 
 /**
  * Asserts that threshold checks and the CSV report see the same value for each metric.
@@ -27,7 +28,7 @@ export function expectHonestMetrics(run: RunResult, unmeasured: readonly string[
     if (field !== null) expect(rows[0][columns.indexOf(field)], about).toBe(observed);
     const lacksLoad = name.startsWith('uncontended.') && run.freeKey === null;
     if (unmeasured.includes(name) || lacksLoad) expect(observed, about).toBeNull();
-    else if (!mayBeMissing.test(name)) expect(observed, about).not.toBeNull();
+    else if (!mayBeMissing.test(name) && !needsLongRun.test(name)) expect(observed, about).not.toBeNull();
     // The strategy `none` sends no requests, so its latencies may be 0.
     if (!mayBeZero.test(name) && run.design !== 'none') expect(observed, about).not.toBe(0);
   }

@@ -57,7 +57,9 @@ const resultOf = ({ out }: { readonly out: string }): Result => JSON.parse(out) 
 describe('a run with several machines', () => {
   it('has one verdict, and shows each machine', async () => {
     const machines = [startWorker(), startWorker()];
-    const ended = await run('--strategy single,none --machines 2 --duration 600ms --warmup 100ms').ended;
+    // With the default backoff, all clients of one machine can sleep through a run that is this short.
+    const ended = await run('--strategy single,none --machines 2 --duration 600ms --warmup 100ms --retry fixed:2ms')
+      .ended;
     expect(ended.code, ended.err).toBe(5);
     const [single, none] = resultOf(ended).runs;
     const verdictOf = ({ verdicts }: typeof single): unknown =>
