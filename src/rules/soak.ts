@@ -2,7 +2,7 @@
 import type { Measurement, Plan, Soak } from '../contract/index.js';
 
 export const leastSoakMs = 10_000;
-/** In healthy runs, the factor stays below 1.5, and a heap grows by less than 10 MB. */
+/** Far above what healthy runs show, also beside other load. */
 export const notableGrowth = { cpuFactor: 2, heapBytes: 50e6 };
 
 type Load = Pick<Plan, 'faults' | 'rampToHz' | 'replay' | 'operations'>;
