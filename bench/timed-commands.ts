@@ -69,7 +69,7 @@ export function publishTimes(root: string, other: string, pairs: number): void {
 | --- | --: |
 ${rows.join('\n')}
 
-Each time is the median of ${pairs} runs of the whole process, which was built beforehand. Times depend on the machine. \`lock.mjs\` is [the tutorial's fixed lock](../../docs/tutorials/fixed-lock.mjs), and \`compare\` sees a harmless change to it. A lock that renews its lease or uses several servers takes longer to simulate.
+Each time is ${pairs === 1 ? 'that of one run' : `the median of ${pairs} runs`} of the whole process, which was built beforehand. Times depend on the machine. \`lock.mjs\` is [the tutorial's fixed lock](../../docs/tutorials/fixed-lock.mjs), and \`compare\` sees a harmless change to it. A lock that renews its lease or uses several servers takes longer to simulate.
 `;
   publish('times', text, 'bench:start -- --against OTHER-CLONE');
 }

@@ -69,9 +69,7 @@ const prepare: Readonly<Record<string, PrepareCommand>> = {
 /** Creates a folder with the files that the documents show. */
 function roomWithLocks(): string {
   const room = makeTempFolder();
-  const pages = ['own-lock', 'simulate', 'full-strategy', 'api']
-    .map((name) => textOf(`docs/${name}.md`))
-    .join('');
+  const pages = ['own-lock', 'simulate', 'full-strategy', 'api'].map((name) => textOf(`docs/${name}.md`)).join('');
   for (const [, code, name] of pages.matchAll(/```js\n(\/\/ (\S+)[\s\S]*?)```/g))
     // Two versions of redlock are installed in this repository, so version 5 has another package name.
     writeFileSync(join(room, name), code.replace("'redlock'", "'redlock-v5'"));

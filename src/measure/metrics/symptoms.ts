@@ -16,7 +16,8 @@ function callText(call: LastCall, isOne: boolean): string {
 }
 
 function trafficText(traffic: LastTraffic | undefined, call: LastCall): string {
-  if (traffic?.kind === 'unanswered') return `, and the server had not replied to ${traffic.command} for ${formatMs(traffic.ms)}`;
+  if (traffic?.kind === 'unanswered')
+    return `, and the server had not replied to ${traffic.command} for ${formatMs(traffic.ms)}`;
   // An error says more than the command that happened to be the last one.
   if (traffic?.kind !== 'answered' || call.kind === 'error') return '';
   return `, and the last command was ${traffic.command} → ${traffic.reply}`;

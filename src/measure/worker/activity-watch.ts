@@ -126,7 +126,10 @@ export class ActivityWatch implements ExchangeObserver {
     const clients = this.#clients.flatMap((client) => {
       const call = this.#lastCallOf(client, agoMs(client.sinceNs));
       if (call === null) return [];
-      const traffic = this.#lastTraffic('ms' in call || client.failed === null ? Infinity : client.failed.startNs, agoMs);
+      const traffic = this.#lastTraffic(
+        'ms' in call || client.failed === null ? Infinity : client.failed.startNs,
+        agoMs,
+      );
       return { call, ...(traffic && { traffic }) };
     });
     return {
