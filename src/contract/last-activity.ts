@@ -1,4 +1,4 @@
-/** What the clients of a lock were doing at the end of a measurement in which the lock had stopped making progress. */
+/** The last activity of the clients, in a measurement in which the lock had stopped making progress. */
 
 /** A command of the user's lock. `KEY` and `TOKEN` stand for lock names and random IDs. */
 export interface SeenCommand {

@@ -15,7 +15,7 @@ export interface LockServers {
 
 export type ModuleLock = JobLock | HandleLock;
 
-/** What an adapter can say about its lock, because lockbench cannot observe it. */
+/** Properties that an adapter declares, because lockbench cannot observe them. */
 export interface LockDeclarations {
   /** True if the lock elects a process, which may stay the leader while it has no job. Default: false */
   readonly isLeaderElection?: boolean;

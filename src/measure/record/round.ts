@@ -109,7 +109,7 @@ export interface Round {
   readonly interrupted: boolean;
 }
 
-/** What the workers did in one second of the measurement. Each array has one item for each worker. */
+/** The workers' counters for one second of the measurement. Each array has one item for each worker. */
 export interface WorkerSecond {
   /** The end of the second, in ms since the start of the measurement. */
   readonly tMs: number;

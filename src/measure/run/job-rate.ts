@@ -1,6 +1,6 @@
 /**
  * Counts jobs for a rate. A job that lies across an edge of the measured time counts with the part that is inside.
- * Whole jobs would give more than one job per job length, which only two concurrent holders may cause.
+ * Counting those jobs in full would inflate the rate beyond the maximum for one holder at a time.
  */
 import { rowFlags, type GrantRows } from '../../contract/index.js';
 

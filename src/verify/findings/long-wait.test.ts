@@ -26,7 +26,7 @@ const factsOf = ({ followsTtl = true }: Lock) => ({
 function historyOf(lock: Lock, testCase: TestCase, facts: Partial<LockProfile> = factsOf(lock)): TestCaseHistory {
   const { givesUpMs, fails = (waitMs, { ttlMs }) => waitMs > ttlMs } = lock;
   const [holder, ...waiters] = testCase.clients;
-  // Of several waiters, the model runs only the one that arrives first.
+  // The model runs only the waiter that arrives first.
   const [waiter = { atMs: 0 }] = waiters.toSorted((a, b) => a.atMs - b.atMs);
   const enteredMs = Math.max(holder.jobMs, waiter.atMs) + 2;
   const written = new Written(facts, enteredMs + 100);
