@@ -1,5 +1,6 @@
 /** The functions of the npm package that run benchmarks. */
 import { LockbenchError, type Addresses, type Plan, type Result } from '../contract/index.js';
+import { omit } from '../base/omit.js';
 import { withBackups } from '../user-code/backups/backup-run.js';
 import { openCatalogue as loadCatalogue, type Catalogue } from '../plan/catalogue.js';
 import type { RawOptions } from '../plan/options.js';
@@ -11,11 +12,13 @@ import { forgetBlocked } from '../user-code/warnings.js';
 export interface BenchmarkOptions extends MeasureOptions {
   /** If true, the lock may connect to servers that lockbench did not provide, and puts load on them. Default: false */
   readonly allowOtherServers?: boolean;
+  /** If true, your code may start programs while it loads, which lockbench cannot guard. Default: false */
+  readonly allowPrograms?: boolean;
 }
 
 /** Loads the built-in locks and other plug-ins, and the files that the options name. */
-export function openCatalogue(options: RawOptions = {}): Promise<Catalogue> {
-  return withBackups(() => loadCatalogue(options));
+export function openCatalogue({ allowPrograms, ...options }: RawOptions = {}): Promise<Catalogue> {
+  return withPermission({ allowPrograms }, () => withBackups(() => loadCatalogue(options)));
 }
 
 /**
@@ -29,12 +32,10 @@ export function resolvePlan(options: RawOptions, catalogue: Catalogue, seed: num
       `resolvePlan() needs a number as its seed, but got ${JSON.stringify(seed)}`,
       'Example: resolvePlan(options, catalogue, 42)',
     );
-  return planOf(options, catalogue, seed, external);
+  return planOf(omit(options, 'allowPrograms'), catalogue, seed, external);
 }
 
 /** Runs a plan, and stores and returns its result. */
-export function runBenchmark(plan: Plan, { allowOtherServers, ...options }: BenchmarkOptions): Promise<Result> {
-  return withPermission(allowOtherServers === true, () => withBackups(() => measure(plan, options))).finally(
-    forgetBlocked,
-  );
+export function runBenchmark(plan: Plan, options: BenchmarkOptions): Promise<Result> {
+  return withPermission(options, () => withBackups(() => measure(plan, options))).finally(forgetBlocked);
 }

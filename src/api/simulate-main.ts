@@ -34,6 +34,7 @@ const known: Readonly<Record<keyof SimulateOptions, true>> = {
   accept: true,
   loadTimeout: true,
   allowOtherServers: true,
+  allowPrograms: true,
 };
 
 function refuseUnknown(options: object): void {
@@ -53,7 +54,8 @@ answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswe
   refuseUnknown(options);
   setLoading(parsedOption({ 'load-timeout': options.loadTimeout }, 'load-timeout') as number | null, () => {});
   const given = { ...options, 'real-time': options.realTime, 'allow-other-servers': options.allowOtherServers };
-  setPermission({ allowsAll: parsedOption(given, 'allow-other-servers') === true, known: [] });
+  const allowsPrograms = parsedOption({ 'allow-programs': options.allowPrograms }, 'allow-programs') === true;
+  setPermission({ allowsAll: parsedOption(given, 'allow-other-servers') === true, known: [], allowsPrograms });
   const hasCalls = isCallsFile(lock);
   const signal = new AbortController().signal;
   const simulation = hasCalls

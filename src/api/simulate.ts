@@ -51,6 +51,8 @@ export interface SimulateOptions {
   readonly loadTimeout?: string | number;
   /** If true, the lock may connect to servers that lockbench did not provide, and puts load on them. Default: false */
   readonly allowOtherServers?: boolean;
+  /** If true, your code may start programs while it loads, which lockbench cannot guard. Default: false */
+  readonly allowPrograms?: boolean;
 }
 
 export interface SimulatedLock extends Simulation {

@@ -142,7 +142,7 @@ export function guardConnections(setup: GuardSetup): ReadonlySet<string> {
       onAllowed(address, socket);
       if (learnsAddresses || allowed().includes(address)) return;
       warnUser(announcement(lock, [{ address, protocol: null }]), `allowed ${address}`);
-    });
+    }, refuse);
   else
     guardLockNetwork({
       allowed,
@@ -151,6 +151,7 @@ export function guardConnections(setup: GuardSetup): ReadonlySet<string> {
       isOwnConnection: setup.isOwnConnection,
       onAllowed,
       onOther: (address) => refuse(notAllowedError(lock, [{ address, protocol: null }], currentPlace())),
+      onMissingConsent: refuse,
       refuse: ({ code, message, hint }) => refuse(new LockbenchError(code, message, `${hint} ${allowAdvice}`)),
     });
   return used;

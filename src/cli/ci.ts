@@ -5,18 +5,19 @@
 import { resolve } from 'node:path';
 import { LockbenchError, exitCodes } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { setPermission, type Permission } from '../user-code/permission.js';
+import { setPermission, type ServerPermission } from '../user-code/permission.js';
 import { hidePasswords } from '../base/passwords.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { painter, printable } from '../base/terminal-text.js';
 import { readSmallFile, whyUnreadable } from '../base/small-file.js';
 import { refuseUnusableInputs, refuseWrongPrograms } from '../measure/run/before-contact.js';
 import { fieldsOf, parseConfig, type ConfigSection, type ConfigStep } from '../plan/config.js';
-import { configFile, runOptions } from '../plan/options.js';
+import { configFile, runOptions, type RawOptions } from '../plan/options.js';
 import type { Args } from './args.js';
 import { concludeSteps, type StepResult } from './ci-summary.js';
 import { prepareComparison } from './compare.js';
 import { prepareConformance } from './conform.js';
+import { withConsent } from './consent.js';
 import { splitReport } from './report-files.js';
 import {
   checkOtherServers,
@@ -44,16 +45,21 @@ export async function ciCommand(args: Args): Promise<number> {
   const prepared: PreparedCommand[] = [];
   const progress = progressFor(args);
   try {
-    for (const step of steps) prepared.push(await prepare(step, file, args, (text) => progress.phase(text)));
+    const asking = <T>({ options }: ConfigStep, work: () => Promise<T>): Promise<T> =>
+      withConsent({ ...options, ...args }, work);
+    for (const step of steps)
+      prepared.push(await asking(step, () => prepare(step, file, args, (text) => progress.phase(text))));
     progress.end();
     if (args['dry-run'] === true) {
       for (const text of prepared.flatMap(({ warnings = [] }) => warnings)) progress.note(text);
       await print(`${steps.map(commandOf).join('\n')}\n`);
       return exitCodes.ok;
     }
-    const permissions: Permission[] = [];
+    const permissions: ServerPermission[] = [];
     for (const [at, step] of prepared.entries())
-      permissions.push(await checkOtherServers(step, { ...steps[at].options, ...args }, progress));
+      permissions.push(
+        await asking(steps[at], () => checkOtherServers(step, { ...steps[at].options, ...args }, progress)),
+      );
     const results = await runAll(steps, prepared, permissions, args);
     const { text, exitCode } = concludeSteps(steps, results);
     await print(text);
@@ -124,7 +130,17 @@ async function prepare(
  * configuration file.
  */
 export function withOverrides(steps: readonly ConfigStep[], args: Args): readonly ConfigStep[] {
-  const ciOptions = ['_', '$0', 'config', 'quiet', 'dry-run', 'allow-other-servers', 'help', 'version'];
+  const ciOptions = [
+    '_',
+    '$0',
+    'config',
+    'quiet',
+    'dry-run',
+    'allow-other-servers',
+    'allow-programs',
+    'help',
+    'version',
+  ];
   const given = Object.entries(args).filter(
     (entry): entry is [string, string] => !ciOptions.includes(entry[0]) && entry[1] !== undefined,
   );
@@ -149,7 +165,7 @@ export function withOverrides(steps: readonly ConfigStep[], args: Args): readonl
 async function runAll(
   steps: readonly ConfigStep[],
   prepared: readonly PreparedCommand[],
-  permissions: readonly Permission[],
+  permissions: readonly ServerPermission[],
   args: Args,
 ): Promise<StepResult[]> {
   const paint = painter(terminalStyle(process.stdout, process.env).colour);
@@ -161,21 +177,21 @@ async function runAll(
     progress = progressFor(args);
     await print(`${i === 0 ? '' : '\n'}${paint('bold', printable(steps[i].title))}\n`);
     setPermission(permissions[i]);
-    results.push(await runStep(step, progress, interruption));
+    results.push(await runStep(step, { ...steps[i].options, ...args }, progress, interruption));
   }
   return results;
 }
 
 async function runStep(
   step: PreparedCommand,
+  options: RawOptions,
   progress: ReturnType<typeof progressFor>,
   interruption: Interruption,
 ): Promise<StepResult> {
   let report: StepResult['report'];
   try {
-    const exitCode = await step
-      .run(progress, interruption, (page) => (report = page))
-      .catch((error: unknown) => exitCodeAfter(error, interruption));
+    const run = (): Promise<number> => step.run(progress, interruption, (page) => (report = page));
+    const exitCode = await withConsent(options, run).catch((error: unknown) => exitCodeAfter(error, interruption));
     return { exitCode, report };
   } catch (error) {
     progress.end();

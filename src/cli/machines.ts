@@ -46,7 +46,7 @@ export async function workerCommand(args: Args): Promise<number> {
   const progress = progressFor(args);
   const interruption = listenForInterruption(progress);
   const names = parseStrategies([args['strategy'] ?? []].flat().map(String)).map(({ name }) => name);
-  if (args['allow-other-servers'] === true) setPermission({ allowsAll: true, known: [] });
+  setPermission({ allowsAll: args['allow-other-servers'] === true, allowsPrograms: args['allow-programs'] === true });
   await serveRuns(
     {
       endpoint: coordinatorEndpoint(textOption(args, 'join'), process.env),

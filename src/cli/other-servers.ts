@@ -1,13 +1,12 @@
 /** Stops a user's lock from silently using servers other than the test servers, such as a production Redis. */
-import { createInterface } from 'node:readline';
 import { announcement, notAllowedError, wrongServerError } from '../backends/other-servers.js';
-import type { Permission } from '../user-code/permission.js';
+import type { ServerPermission } from '../user-code/permission.js';
 import { unseenText } from '../user-code/server-use.js';
-import { printable } from '../base/terminal-text.js';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
 import type { RawOptions } from '../plan/options.js';
 import { lookAtLock } from '../verify/own-lock/first-look.js';
 import { requireSentinels } from '../verify/own-lock/sentinel-hint.js';
+import { agrees } from './consent.js';
 import type { Progress } from './progress.js';
 import { backends } from '../backends/registry.js';
 
@@ -26,9 +25,8 @@ export async function permissionFor(
   { locks, isVirtual = false }: LocksOfCommand,
   args: RawOptions,
   progress: Pick<Progress, 'note'>,
-): Promise<Permission> {
+): Promise<ServerPermission> {
   const isAllowed = args['allow-other-servers'] === true;
-  const hasTerminal = process.stdin.isTTY && process.stderr.isTTY;
   const files = locks.filter(({ file }) => file !== null);
   const own = [...new Map(files.map((lock) => [`${lock.backend} ${lock.file}`, lock])).values()];
   const looks = await Promise.all(own.map(async (lock) => ({ lock, ...(await lookAtLock(lock)) })));
@@ -59,18 +57,8 @@ export async function permissionFor(
     if (addresses.length === 0) continue;
     const text = announcement(lock, unknown);
     if (isAllowed) progress.note(text);
-    else if (!hasTerminal || !(await agrees(text))) throw notAllowedError(lock, unknown);
+    else if (!(await agrees(text))) throw notAllowedError(lock, unknown);
     known.push(...addresses);
   }
   return { allowsAll: isAllowed, known };
-}
-
-function agrees(text: string): Promise<boolean> {
-  // `terminal: false` lets Ctrl-C raise SIGINT as usual, instead of being handled by readline.
-  const lines = createInterface({ input: process.stdin, terminal: false });
-  process.stderr.write(`\r\u001b[J${printable(text)}.\nContinue? [y/N] `);
-  return new Promise<boolean>((resolve) => {
-    lines.once('line', (line) => resolve(/^\s*y(es)?\s*$/i.test(line)));
-    lines.once('close', () => resolve(false));
-  }).finally(() => lines.close());
 }

@@ -14,6 +14,7 @@ import { faultKinds } from '../verify/test-cases/faults.js';
 import { troublesOfNumber } from '../verify/findings/lock-test.js';
 import { parseTestCase } from '../verify/test-cases/test-case.js';
 import { currentTestCase } from '../stored/test-case.js';
+import { consentWords } from '../user-code/permission.js';
 import { parsedOption } from './args.js';
 
 export type SimulationPlan = Omit<SimulationRequest, 'signal' | 'onPhase'> & { readonly isRealTime?: true };
@@ -83,7 +84,7 @@ export function simulateCommand(lock: string, given: RawOptions): string {
   const options = Object.entries({ env, backend, sql, client, nodes, topology, replicas, fault }).flatMap(
     ([name, value]) => [value ?? []].flat().map((one) => `--${name} ${shellQuoted(String(one))}`),
   );
-  return commandLine(['simulate', shellQuoted(lock), ...options, ...time].join(' '));
+  return commandLine(['simulate', shellQuoted(lock), ...options, ...time, ...consentWords()].join(' '));
 }
 
 /** Returns the command that tests a user's lock in all events. Null if the lock is built in. */

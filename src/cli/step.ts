@@ -5,10 +5,11 @@
 import { exitCodes } from '../contract/index.js';
 import { setLoading } from '../user-code/load-limit.js';
 import { parsedOption, type Args } from './args.js';
+import { withConsent } from './consent.js';
 import type { LocksOfCommand } from './other-servers.js';
 import { createProgress, type Progress } from './progress.js';
 import { print, terminalStyle } from './terminal.js';
-import { noPermission, setPermission, type Permission } from '../user-code/permission.js';
+import { noOtherServers, setPermission, type ServerPermission } from '../user-code/permission.js';
 import type { RawOptions } from '../plan/options.js';
 import type { Page } from '../reports/shared/page.js';
 import { nowMs, yieldTurn } from '../base/clock.js';
@@ -38,6 +39,18 @@ export function progressFor(args: Args): Progress {
 export async function perform(args: Args, prepare: PrepareCommand): Promise<number> {
   const progress = progressFor(args);
   const interruption = listenForInterruption(progress);
+  const attempt = (): Promise<number> => prepareAndRun(args, prepare, progress, interruption);
+  return withConsent(args, attempt)
+    .catch((error: unknown) => exitCodeAfter(error, interruption))
+    .finally(() => progress.end());
+}
+
+async function prepareAndRun(
+  args: Args,
+  prepare: PrepareCommand,
+  progress: Progress,
+  interruption: Interruption,
+): Promise<number> {
   let step: PreparedCommand | null = null;
   try {
     chooseLoading(args, (text) => progress.phase(text));
@@ -52,10 +65,7 @@ export async function perform(args: Args, prepare: PrepareCommand): Promise<numb
     for (const text of step.warnings ?? []) progress.note(text);
     await print(`${JSON.stringify(step.plan, null, 2)}\n`);
     return exitCodes.ok;
-  } catch (error) {
-    return await exitCodeAfter(error, interruption);
   } finally {
-    progress.end();
     step?.dispose();
   }
 }
@@ -69,8 +79,8 @@ export async function checkOtherServers(
   step: PreparedCommand,
   args: RawOptions,
   progress: Progress,
-): Promise<Permission> {
-  if (step.locks.every(({ file, calls }) => file === null || calls !== undefined)) return noPermission;
+): Promise<ServerPermission> {
+  if (step.locks.every(({ file, calls }) => file === null || calls !== undefined)) return noOtherServers;
   (await import('../verify/own-lock/tables.js')).showSkipped((text) => progress.note(text));
   return (await import('./other-servers.js')).permissionFor(step, args, progress);
 }

@@ -9,6 +9,7 @@ import { combinationsOf } from '../plan/sweep.js';
 import { sweepPage } from '../reports/sweep/page.js';
 import { firstHz, neededDurationMs, rateSearch } from '../measure/sweeps/rate-search.js';
 import { allRuns, runSweep, type PlannedSweep, type Sweep, timeLeftOf } from '../measure/sweeps/sweep.js';
+import { isInUse } from '../measure/sweeps/in-use.js';
 import { findUnfinished, withFaultTextsOfRuns } from '../stored/sweep.js';
 import { codeHash } from '../user-code/code-hash.js';
 import { textOption, type Args } from './args.js';
@@ -110,7 +111,7 @@ function identify(
 async function prepare(
   args: Args,
   planned: readonly PlannedRun[],
-  unfinished: Sweep | null,
+  found: Sweep | null,
   { sweep, description, plan }: { readonly sweep: PlannedSweep; readonly description: string; readonly plan: unknown },
 ): Promise<PreparedCommand> {
   const reports = await chooseReports(args, false);
@@ -125,6 +126,8 @@ async function prepare(
     dispose: () => {},
     async run(progress, interruption) {
       const note = (text: string): void => progress.note(text);
+      // Another copy of the command may have resumed the sweep while this one loaded the user's code.
+      const unfinished = found !== null && isInUse(found.folder) ? null : found;
       const expected = unfinished === null ? timeLeftOf(sweep.next(new Map())) : null;
       progress.header([
         `seed ${sweep.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`,

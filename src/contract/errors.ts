@@ -37,6 +37,8 @@ export const errorCodes = {
   BAD_RUN_FOLDER: exitCodes.usage,
   /** The user's lock connects to a server that it is not allowed to use. */
   OTHER_SERVER: exitCodes.usage,
+  /** The user's code starts a program while it loads, and the user has not agreed to that. */
+  NO_CONSENT: exitCodes.usage,
   NO_REDIS: exitCodes.environment,
   NO_SERVER: exitCodes.environment,
   /** The user's lock needs a command or an option that the server is too old for. */
@@ -54,6 +56,9 @@ export const errorCodes = {
 } as const;
 
 export type ErrorCode = keyof typeof errorCodes;
+
+/** Returns whether a guard has stopped the user's code. That ends the command, instead of leaving a part untested. */
+export const isGuardStop = (code: ErrorCode): boolean => code === 'OTHER_SERVER' || code === 'NO_CONSENT';
 
 /** The only error class of lockbench. `hint` tells the user what to do. */
 export class LockbenchError extends Error {

@@ -75,6 +75,8 @@ type Entry = (OptionField | TextField) & {
   readonly isInConfigFile?: boolean;
   /** True if the option is allowed with `--plan` (repeat an earlier run), because it does not affect the results. */
   readonly worksWithPlan?: boolean;
+  /** True if the value names a path that lockbench writes. No report may replace a file that another option names. */
+  readonly isOutput?: boolean;
   /** Set if the value is the name of a plug-in. The tab key completes these names. */
   readonly plugin?: PluginKind;
 };
@@ -574,6 +576,7 @@ const table = {
       default: 'results',
       help: 'folder in which lockbench saves the results',
       commands: [...comparing, 'scorecard', 'ci'],
+      isOutput: true,
       worksWithPlan: true,
     },
     format: {
@@ -590,6 +593,7 @@ const table = {
       default: '',
       help: 'also write the report to a file, such as result.html or junit=out.xml (FORMAT=FILE). Repeatable',
       commands: [...testing, 'check', 'report'],
+      isOutput: true,
       worksWithPlan: true,
     },
   }),
@@ -741,6 +745,12 @@ export const otherOptions: Readonly<Record<string, Option>> = group('Run and out
     kind: 'boolean',
     default: false,
     help: 'let your lock connect to servers that lockbench did not provide, without asking for confirmation. The test will put load on them',
+    commands: [...testing, 'ci', 'worker'],
+  },
+  'allow-programs': {
+    kind: 'boolean',
+    default: false,
+    help: 'let your code start other programs while it loads, without asking for confirmation. lockbench cannot keep them from changing your files or servers',
     commands: [...testing, 'ci', 'worker'],
   },
   like: {

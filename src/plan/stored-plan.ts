@@ -146,9 +146,11 @@ function strategyText(strategy: StrategyPlan): string {
 }
 
 /** Removes the fields that come from a lock's code, such as its guarantees. They may have changed since the run. */
-function withoutClaims({ strategies, measurements, ...plan }: Plan): Record<string, unknown> {
+function withoutClaims({ strategies, measurements, replay, ...plan }: Plan): Record<string, unknown> {
   return {
     ...plan,
+    // Which parts of a key are masked depends on the environment.
+    ...(replay && { replay: omit(replay, 'keyNames') }),
     ...(measurements.length > 0 ? { measurements } : {}),
     strategies: strategies.map((one) =>
       omit(

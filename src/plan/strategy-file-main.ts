@@ -3,7 +3,7 @@
  * crash the process or block it forever.
  */
 import type { LockStrategy } from '../contract/index.js';
-import { answerRequests } from '../user-code/child-process.js';
+import { answerRequests, failRequest } from '../user-code/child-process.js';
 import { after } from '../base/clock.js';
 import { addressOf, watchConnections, watchUnseenCode } from '../user-code/connections.js';
 import { guardLockNetwork } from '../user-code/guard/lock-network.js';
@@ -48,6 +48,7 @@ async function loadUnconnected(file: string, given: GivenOptions): Promise<LockS
       variables: given.env ?? [],
       onOther: block,
       refuse: giveUp,
+      onMissingConsent: failRequest,
     });
     watchUnseenCode(() => void (hasUnseenCode = true));
     // Tolerates errors from the blocked network. The user's client may time out before `connectWaitMs` has passed.

@@ -34,6 +34,13 @@ describe('the part', () => {
     ]);
   });
 
+  it('masks the names of its keys, but keeps them apart', () => {
+    const file = fileOf([0, 1], 'ab');
+    const keys = ['password=one', `redis://me:${'x'.repeat(300)}@db`, 'password=two'];
+    const chosen = chooseReplay({ ...file, traffic: { ...file.traffic, keys, atMs: Float64Array.of(0, 1, 2) } });
+    expect([chosen.keys, chosen.replay.keyNames]).toEqual([3, ['password=***', 'redis://me:***@db', 'password=***']]);
+  });
+
   it('is the busiest minute of a long file, which alone decides the keys and the jobs', () => {
     const { replay, keys, hold } = chooseReplay(long);
     expect(replay).toMatchObject({ firstRequest: 1, requests: 4, keyNames: ['b', 'a', 'c'], hasDurations: true });

@@ -1,4 +1,5 @@
 /** Chooses the part of a recorded file that `--load FILE` replays, and computes when its requests start. */
+import { hideSecrets } from '../base/passwords.js';
 import { sum } from '../base/sum.js';
 import type { Hold, Plan, Replay, RunResult } from '../contract/index.js';
 
@@ -95,7 +96,7 @@ export function chooseReplay({ file, sha256, traffic }: TrafficFile, partMs = de
     hasDurations: jobsMs !== undefined,
     isSpread,
     busiestKeyShare: busiestKeyShare(keys, names.length, jobsMs),
-    keyNames: names.slice(0, namedKeys).map((name) => name.slice(0, mostNameCharacters)),
+    keyNames: names.slice(0, namedKeys).map((name) => hideSecrets(name).slice(0, mostNameCharacters)),
   };
   return { replay, keys: names.length, hold: jobsMs === undefined ? null : holdOf(jobsMs) };
 }

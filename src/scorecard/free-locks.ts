@@ -1,5 +1,5 @@
 /** Measures how long a free lock takes. For a user's own lock, this also runs the search for bugs. */
-import { LockbenchError, type LockTest } from '../contract/index.js';
+import { isGuardStop, LockbenchError, type LockTest } from '../contract/index.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import { reasonOf } from './cell.js';
 import type { FinishedTests } from './finished-tests.js';
@@ -69,7 +69,11 @@ export async function measureFreeLocks(
       }
     } catch (error) {
       // Without the user's own lock, there is nothing to compare.
-      if (error instanceof LockbenchError && ['BAD_PLUGIN', 'OLD_SERVER'].includes(error.code)) throw error;
+      if (
+        error instanceof LockbenchError &&
+        (['BAD_PLUGIN', 'OLD_SERVER'].includes(error.code) || isGuardStop(error.code))
+      )
+        throw error;
       // An error of one lock, such as a missing server program, must not stop the others.
       if (group.length === 1) missing.set(group[0], reasonOf(error));
       else for (const strategy of group) await measure([strategy]);

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Result } from '../contract/index.js';
+import { isInUse } from '../measure/sweeps/in-use.js';
 import { sweepExitCode, sweepFile, type Sweep } from '../measure/sweeps/sweep.js';
 import { readStored } from './file.js';
 import { currentResult, withStoredFaultTexts } from './run.js';
@@ -20,7 +21,7 @@ export function findUnfinished(out: string, id: string): Sweep | null {
     if (!existsSync(join(out, name, sweepFile))) continue;
     try {
       const sweep = readSweep(join(out, name));
-      if (sweep.id === id && sweep.partial) return sweep;
+      if (sweep.id === id && sweep.partial && !isInUse(sweep.folder)) return sweep;
     } catch {
       // Skip a file that cannot be read, for example because the program was killed while writing it.
     }

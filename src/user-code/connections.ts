@@ -1,11 +1,11 @@
 /** Intercepts the outgoing connections of this process, to observe or block them. */
 import childProcesses from 'node:child_process';
-import { statSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
 import { basename } from 'node:path';
 import threads from 'node:worker_threads';
 import type { BackendName } from '../contract/index.js';
+import { isOwnSocket } from './own-socket.js';
 import { stackHere } from './user-code.js';
 
 export interface Connected {
@@ -36,18 +36,6 @@ export function addressIn(args: readonly unknown[]): string | null {
   // Ignores the pipe through which the TypeScript loader tsx talks to its parent process.
   if (typeof path === 'string' && path !== '') return /\/tsx-[^/]+\/\d+\.pipe$/.test(path) ? null : path;
   return addressOf({ host: host || 'localhost', port: Number(port) });
-}
-
-/**
- * Returns whether the address is a Unix socket that was created after this process started. Native add-ons use such
- * sockets internally.
- */
-function isOwnSocket(address: string): boolean {
-  try {
-    return address.startsWith('/') && statSync(address).ctimeMs > Date.now() - 1000 * process.uptime();
-  } catch {
-    return false;
-  }
 }
 
 /** Returns whether the running code opens a connection for an HTTP request. */

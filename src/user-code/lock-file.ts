@@ -122,7 +122,7 @@ export function lockModuleOf(exported: unknown, file: string): LockModule | null
   if (typeof exported === 'function' && !isLock(exported))
     return exported.length === withLockParameters
       ? () => ({ withLock: exported }) as unknown as ModuleLock
-      : (servers) => runAs('setup', () => (exported as LockModule)(servers));
+      : (servers) => runAs('setup', () => (exported as LockModule)(servers), true);
   if (isLock(exported) && (typeof exported === 'function' || !('open' in exported))) return () => exported;
   if (isObject(exported) && ['guarantees', 'judge', 'open', 'topology'].some((field) => field in exported)) return null;
   throw new LockbenchError(

@@ -5,12 +5,17 @@ it('allows other servers only while every running call of the API allows them', 
   const seen: boolean[] = [];
   const look = async (): Promise<void> => void seen.push((await Promise.resolve(currentPermission())).allowsAll);
   await look();
-  await withPermission(true, async () => {
+  await withPermission({ allowOtherServers: true }, async () => {
     await look();
-    await withPermission(false, look);
+    await withPermission({}, look);
     await look();
   });
-  await withPermission(false, () => withPermission(true, look));
+  await withPermission({}, () => withPermission({ allowOtherServers: true }, look));
   await look();
   expect(seen).toEqual([false, true, false, true, false, false]);
+});
+
+it('allows programs apart from other servers', async () => {
+  const seen = await withPermission({ allowPrograms: true }, () => Promise.resolve(currentPermission()));
+  expect([seen.allowsPrograms, seen.allowsAll, currentPermission().allowsPrograms]).toEqual([true, false, false]);
 });

@@ -1,42 +1,56 @@
 /**
- * Says which servers outside the test a user's lock may connect to. The permission is stored in an environment variable,
- * so that child processes and threads inherit it.
+ * Says what the user's code may do outside the test: connect to other servers, and start programs while it loads. The
+ * permission is stored in an environment variable, so that child processes and threads inherit it.
  */
 
-export interface Permission {
+export interface ServerPermission {
   /** True with `--allow-other-servers`. */
   readonly allowsAll: boolean;
   /** The addresses that the user has confirmed. With `allowsAll`, those that lockbench has already shown. */
   readonly known: readonly string[];
 }
 
-export const noPermission: Permission = { allowsAll: false, known: [] };
+interface Permission extends ServerPermission {
+  /** True with `--allow-programs`, or after the user has agreed in a terminal. */
+  readonly allowsPrograms: boolean;
+}
 
-const variable = 'LOCKBENCH_OTHER_SERVERS';
+export const noOtherServers: ServerPermission = { allowsAll: false, known: [] };
 
-export function setPermission(permission: Permission): void {
-  process.env[variable] = JSON.stringify(permission);
+const variable = 'LOCKBENCH_PERMISSION';
+
+export function setPermission(changes: Partial<Permission>): void {
+  process.env[variable] = JSON.stringify({ ...currentPermission(), ...changes });
 }
 
 export function currentPermission(): Permission {
   const text = process.env[variable];
-  return text === undefined ? noPermission : (JSON.parse(text) as Permission);
+  return text === undefined ? { ...noOtherServers, allowsPrograms: false } : (JSON.parse(text) as Permission);
 }
 
-const runningCalls: boolean[] = [];
+/** Returns the option with which a printed command gets the same consent to programs as this run. */
+export const consentWords = (): readonly string[] => (currentPermission().allowsPrograms ? ['--allow-programs'] : []);
 
-/** Runs a function of the API. Calls that overlap share one environment, so all of them must allow other servers. */
-export async function withPermission<T>(allowsAll: boolean, work: () => Promise<T>): Promise<T> {
+interface ApiPermission {
+  readonly allowOtherServers?: unknown;
+  readonly allowPrograms?: unknown;
+}
+
+const runningCalls: ApiPermission[] = [];
+
+/** Runs a function of the API. Calls that overlap share one environment, so all of them must give a permission. */
+export async function withPermission<T>(given: ApiPermission, work: () => Promise<T>): Promise<T> {
+  const all = (name: keyof ApiPermission): boolean => runningCalls.every((call) => call[name] === true);
   const update = (): void => {
     if (runningCalls.length === 0) delete process.env[variable];
-    else setPermission({ allowsAll: runningCalls.every(Boolean), known: [] });
+    else setPermission({ allowsAll: all('allowOtherServers'), known: [], allowsPrograms: all('allowPrograms') });
   };
-  runningCalls.push(allowsAll);
+  runningCalls.push(given);
   update();
   try {
     return await work();
   } finally {
-    runningCalls.splice(runningCalls.indexOf(allowsAll), 1);
+    runningCalls.splice(runningCalls.indexOf(given), 1);
     update();
   }
 }

@@ -48,7 +48,7 @@ export function passWarningsTo(receiver: typeof pass): void {
 }
 
 const sentences: Readonly<Record<Blocked['action'], (targets: string) => string>> = {
-  change: (targets) => `your code tried to delete or overwrite ${targets}. lockbench skipped that, so nothing was lost`,
+  change: (targets) => `your code tried to delete or overwrite ${targets}. lockbench skipped these changes`,
   connect: (targets) => `lockbench blocked a background connection to ${targets}. Nothing was sent there`,
   start: (targets) => `not tested: background work that was about to start ${targets}`,
 };

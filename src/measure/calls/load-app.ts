@@ -1,6 +1,7 @@
 /** Loads the file of calls in a process of a load test, where it can reach only the servers of the test. */
 import { loadCalls, type LoadedCalls } from '../../user-code/calls-file.js';
 import { OwnNetwork, type NetworkRules } from '../../user-code/guard/own-network.js';
+import { onMissingConsent } from '../../user-code/guard/program-consent.js';
 import { serverVariables } from '../../user-code/server-variables.js';
 import { LockbenchError, type CallsRun, type StrategyPlan } from '../../contract/index.js';
 import { guardUserCode, type AppRules } from '../../user-code/guard/background-work.js';
@@ -26,6 +27,7 @@ export async function loadApp(
     onServer: () => true,
     refuse,
   });
+  onMissingConsent(refuse);
   guardUserCode(background);
   const app = await loadCalls(file, folder);
   if (Object.keys(app.calls).length > 0) return app;

@@ -9,7 +9,14 @@ import type { Observer } from '../../base/observer.js';
 import { setupError, withOutput } from '../../user-code/app-errors.js';
 import { refusalIn } from '../../user-code/guard/guard-folder.js';
 import { loadLimitMs, whileLoading } from '../../user-code/load-limit.js';
-import { LockbenchError, type CallsRun, type Plan, type StrategyPlan, type Verdict } from '../../contract/index.js';
+import {
+  isGuardStop,
+  LockbenchError,
+  type CallsRun,
+  type Plan,
+  type StrategyPlan,
+  type Verdict,
+} from '../../contract/index.js';
 import { BypassedPolicies } from '../../verify/calls/start-state.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { AppAnswer, AppRequest } from './app-main.js';
@@ -102,7 +109,7 @@ export async function prepareCalls(
     // The quiet run also shows whether the calls bypass row-level security.
     if (learning === null && (await hasPolicies(endpoints.postgres!))) learning = learn();
     const { locks = [], error } = (await learning) ?? {};
-    if (error instanceof LockbenchError && error.code === 'OTHER_SERVER') throw error;
+    if (error instanceof LockbenchError && isGuardStop(error.code)) throw error;
     const whyUndecided = error instanceof BypassedPolicies ? error.message : null;
     return {
       given,

@@ -1,7 +1,14 @@
 /** Finds the bugs and warnings that the candidate of a comparison has, and the baseline has not. */
 import { hostKindOf } from '../../backends/open-servers.js';
 import type { Observer } from '../../base/observer.js';
-import { LockbenchError, type LockFinding, type LockTest, type Plan, type StrategyPlan } from '../../contract/index.js';
+import {
+  isGuardStop,
+  LockbenchError,
+  type LockFinding,
+  type LockTest,
+  type Plan,
+  type StrategyPlan,
+} from '../../contract/index.js';
 import { suitsSimulatedClock, testCasesPerTest, testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
 import { oldBugsOf, oldWarningsOf, withoutVariants } from '../../verify/virtual-time/old-bugs.js';
 import { canSimulate, simulate } from '../../verify/virtual-time/simulate.js';
@@ -89,7 +96,7 @@ export function searchOnOwnServers(
       return test ?? 'the simulation was interrupted';
     } catch (error) {
       if (signal.aborted) return 'the comparison was interrupted';
-      if (!(error instanceof LockbenchError) || ['INTERNAL', 'OTHER_SERVER'].includes(error.code)) throw error;
+      if (!(error instanceof LockbenchError) || error.code === 'INTERNAL' || isGuardStop(error.code)) throw error;
       return error.message.split('\n')[0];
     }
   };

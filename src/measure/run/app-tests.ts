@@ -3,6 +3,7 @@ import { relative } from 'node:path';
 import type { Observer } from '../../base/observer.js';
 import { hideSecrets } from '../../base/passwords.js';
 import {
+  isGuardStop,
   LockbenchError,
   type AppTest,
   type Plan,
@@ -56,7 +57,7 @@ async function testApp(strategy: AppPlan, observer: Observer, signal: AbortSigna
     const onNote = (text: string): void => observer.note(`${label}: ${text}`);
     return appTestOf(await simulateCalls({ ...request, onNote, sharesAccepted: true }), strategy);
   } catch (error) {
-    if (!(error instanceof LockbenchError) || error.code === 'OTHER_SERVER') throw error;
+    if (!(error instanceof LockbenchError) || isGuardStop(error.code)) throw error;
     // If the load test cannot run the file either, it reports that itself.
     const [reason] = hideSecrets(error.message).split('\n');
     return { findings: [], whyUntested: reason, skipped: [] };

@@ -11,11 +11,12 @@ import { runBenchmark, type RunOptions } from '../run/benchmark.js';
 import { expectedTime } from '../run/expected-time.js';
 import { searchLock } from '../run/own-locks.js';
 import { Batches } from './batch.js';
+import { whileInUse } from './in-use.js';
 import { settingsText, type PlannedRun, type SweepRun } from './runs.js';
 import { batchSize, withoutSharedRounds } from './side-by-side.js';
 import { mayPostponeSearch, searchBest } from './simulate-best.js';
 import { runSteps, type Step } from './steps.js';
-import { isTuning, tuningExitCode } from './tuning.js';
+import { isTuning, nextToSimulate, tuningExitCode } from './tuning.js';
 
 /** The content of study.json. */
 export interface Sweep {
@@ -24,7 +25,7 @@ export interface Sweep {
   readonly seed: number;
   /** Identifies the options and the user's code. An interrupted sweep is continued only if both are the same. */
   readonly id: string;
-  /** True if some runs are not finished. */
+  /** True if some runs, or the search for bugs, are not finished. */
   readonly partial: boolean;
   readonly exitCode: number;
   readonly folder: string;
@@ -137,9 +138,10 @@ export async function runSweep(
       : RunStore.open(unfinished.folder, observer.note);
   const finished = new Map<string, SweepRun>();
   for (const run of unfinished?.runs ?? []) if (run.result !== null) finished.set(settingsText(run.settings), run);
+  let isSearchOver = planned.tuned === undefined;
   const sweep = (exitCode?: number): Sweep => {
     const { options, runs } = planned.content(finished);
-    const partial = planned.next(finished) !== null;
+    const partial = planned.next(finished) !== null || (!isSearchOver && nextToSimulate(runs) !== null);
     const codes = [planned.exitCode(runs), ...(store.isAsRequested ? [] : [exitCodes.environment])];
     return {
       schemaVersion: 1,
@@ -182,13 +184,16 @@ export async function runSweep(
       };
     }
   }
-  await runSteps(steps(), { finished: finished.size, observer, signal });
-  if (batches.failure !== null && [...finished.values()].every(({ result }) => result === null)) {
-    store.discard();
-    throw batches.failure;
-  }
-  const searched = searchBest(planned.tuned ?? [], () => planned.content(finished).runs, { observer, signal }, search);
-  for await (const run of searched) keep([run]);
+  await whileInUse(store.where, async () => {
+    await runSteps(steps(), { finished: finished.size, observer, signal });
+    if (batches.failure !== null && [...finished.values()].every(({ result }) => result === null)) {
+      store.discard();
+      throw batches.failure;
+    }
+    const runsSoFar = (): readonly SweepRun[] => planned.content(finished).runs;
+    for await (const run of searchBest(planned.tuned ?? [], runsSoFar, { observer, signal }, search)) keep([run]);
+  });
+  isSearchOver ||= !signal.aborted;
   const ended = sweep(signal.aborted ? interruptedExitCode() : undefined);
   store.writeJson(sweepFile, ended);
   return ended;

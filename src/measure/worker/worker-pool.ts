@@ -2,7 +2,7 @@ import { loadLimitMs } from '../../user-code/load-limit.js';
 import { hideSecrets } from '../../base/passwords.js';
 import { LockbenchError } from '../../contract/index.js';
 import { delay, backgroundDelay, nowMs } from '../../base/clock.js';
-import { fromErrorData } from '../../contract/errors.js';
+import { fromErrorData, isGuardStop, type ErrorData } from '../../contract/errors.js';
 import type { FromWorker, ToWorker, WindowNs, WorkerReport, WorkerTask } from './protocol.js';
 import { partOf, type UnsentRequests } from './open-schedule.js';
 import type { WorkerHandle, StartedWorker } from './start-workers.js';
@@ -207,7 +207,7 @@ export class WorkerPool {
   }
 }
 
-/** Returns true if the lock tried to reach a server that is not allowed, or if a strategy breaks its interface. */
-function endsWholeRun({ code }: { readonly code: string }, { strategy }: WorkerTask): boolean {
-  return code === 'OTHER_SERVER' || (code === 'BAD_PLUGIN' && strategy.env === undefined);
+/** Returns true if a guard has stopped the lock, or if a strategy breaks its interface. */
+function endsWholeRun({ code }: ErrorData, { strategy }: WorkerTask): boolean {
+  return isGuardStop(code) || (code === 'BAD_PLUGIN' && strategy.env === undefined);
 }

@@ -11,6 +11,7 @@ import { allRuns, runSweep } from '../../measure/sweeps/sweep.js';
 import { openCatalogue } from '../../plan/catalogue.js';
 import { resolvePlan } from '../../plan/resolve.js';
 import { latency, result, round, run } from '../benchmark/testing.js';
+import { findUnfinished } from '../../stored/sweep.js';
 import table from '../table.js';
 import { sweepPage } from './page.js';
 import { needsDecisiveRound, rankedSettings, type AssessedSetting } from '../../measure/sweeps/tuning.js';
@@ -54,7 +55,13 @@ const benchmark: typeof runBenchmark = async (plan, { searches, amend = (same) =
   return amend({ ...result(runs), folder: null, exitCode: exitCodeOf(runs, false) });
 };
 
-async function tune(values: readonly string[], tests: Readonly<Record<string, LockTest | null>> = {}) {
+/** @param onSearch Gets the folder of the results, and may press Ctrl-C. */
+async function tune(
+  values: readonly string[],
+  tests: Readonly<Record<string, LockTest | null>> = {},
+  onSearch = (_out: string, _stop: AbortController): void => {},
+) {
+  const stop = new AbortController();
   const out = mkdtempSync(join(tmpdir(), 'tuning-'));
   onTestFinished(() => rmSync(out, { recursive: true }));
   const runs = values.map((P99) => ({
@@ -64,15 +71,17 @@ async function tune(values: readonly string[], tests: Readonly<Record<string, Lo
   const searched: string[] = [];
   const search = async (plan: Plan): Promise<LockTest> => {
     searched.push(p99Of(plan));
+    onSearch(out, stop);
+    stop.signal.throwIfAborted();
     if (tests[p99Of(plan)] === null) throw new LockbenchError('BAD_PLUGIN', 'broken', '');
     return tests[p99Of(plan)] ?? flawless;
   };
   const planned = allRuns({ id: 'a', seed: 1, options: [{ name: 'env P99', values }] }, runs);
-  const { signal } = new AbortController();
+  const { signal } = stop;
   const common = { out, observer: silent, signal, external: {}, warnings: [], machines: null, startedAt: new Date() };
   const sweep = await runSweep(planned, null, { ...common, interruptedExitCode: () => 130 }, benchmark, search);
   const text = table.render(sweepPage(sweep), { brief: true, colour: false, columns: 100 });
-  return { searched, sweep, text, words: text.replace(/\s+/g, ' ') };
+  return { out, searched, sweep, text, words: text.replace(/\s+/g, ' ') };
 }
 
 it('simulates and recommends only the best setting', async () => {
@@ -95,6 +104,18 @@ it('ranks by the latency that a threshold limits', () => {
   };
   const [lowP99, lowP50] = [settingOf(20, 100), settingOf(10, 200)];
   expect(rankedSettings([lowP99, lowP50])).toEqual({ metric: 'wait.p50', ranked: [lowP50, lowP99] });
+});
+
+it('can be resumed after Ctrl-C during its search, but not while it runs, and not after its end', async () => {
+  const whileRunning: unknown[] = [];
+  const interrupted = await tune(['500', '300'], {}, (out, stop) => {
+    whileRunning.push(findUnfinished(out, 'a'));
+    stop.abort();
+  });
+  expect(whileRunning).toEqual([null]);
+  expect(findUnfinished(interrupted.out, 'a')?.runs.map((one) => one.result === null)).toEqual([false, false]);
+  for (const tests of [{}, { 300: null }])
+    expect(findUnfinished((await tune(['500', '300'], tests)).out, 'a')).toBeNull();
 });
 
 it('passes if all settings do', async () => {

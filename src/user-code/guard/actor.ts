@@ -15,6 +15,8 @@ export type Actor = 'lockbench' | 'setup' | 'named' | 'background';
 /** The import of a file, `setup` or a call, with all the work that follows from it. */
 interface Origin {
   readonly kind: 'load' | 'setup' | 'call' | 'background';
+  /** True for the import of a file, and for the function that an adapter exports. Default: false */
+  readonly isLoading?: boolean;
   endedMs: number;
 }
 
@@ -90,6 +92,9 @@ export function isStarting(): boolean {
   return app?.isStarting?.() ?? nowMs() < work.origin.endedMs + graceMs;
 }
 
+/** Returns whether the running code follows from loading the user's file, and serves no call. */
+export const isLoading = (): boolean => currentWork()?.origin.isLoading === true && app?.isInCall() !== true;
+
 /** V8 adds the functions that await the running code to its stack. */
 const isCalledByLockbench = (stack: Error): boolean => ownFilesIn(stack).some((file) => !interceptors.test(file));
 
@@ -156,8 +161,8 @@ function noteEndOfStart(): void {
 }
 
 /** Runs code of the user, and traces all work that follows from it to this origin. */
-export async function runAs<T>(kind: Origin['kind'], run: () => T | Promise<T>): Promise<T> {
-  const work: Work = { origin: kind === 'background' ? background : { kind, endedMs: Infinity } };
+export async function runAs<T>(kind: Origin['kind'], run: () => T | Promise<T>, loads = kind === 'load'): Promise<T> {
+  const work: Work = { origin: kind === 'background' ? background : { kind, isLoading: loads, endedMs: Infinity } };
   const isStart = isTracing && (kind === 'load' || kind === 'setup');
   const awaitedByLockbench = async (): Promise<T> => await run();
   if (kind === 'setup') latestSetup = work;

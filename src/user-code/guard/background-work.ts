@@ -2,9 +2,8 @@
  * Installs the guards of the user's files, and keeps work that the user has not named, such as a cron job, from starting
  * programs and threads. This guards against accidents, and is no sandbox.
  */
-import childProcesses from 'node:child_process';
 import { syncBuiltinESMExports } from 'node:module';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import threads, { type WorkerOptions } from 'node:worker_threads';
 import { wholeMessageOf } from '../app-errors.js';
 import { isStartedByLockbench, withBackupsInThread } from '../backups/backup-run.js';
@@ -15,7 +14,8 @@ import { noteBlocked } from '../warnings.js';
 import { currentActor, currentWork, isStarting, keepTracing, runAs, traceWork } from './actor.js';
 import type { Actor, AppState } from './actor.js';
 import { guardFiles } from './file-guard.js';
-import { around, programOf } from './started-code.js';
+import { requireConsent, withConsentInThread } from './program-consent.js';
+import { around, beforeProgram, programOf } from './started-code.js';
 
 export interface AppRules extends AppState {
   /** @param what Such as "start the program rm at jobs.js:7". Default: the report gets a warning */
@@ -59,34 +59,28 @@ export function stopError(action: string, code: string): Error {
 const actor = (): Actor => (isStartedByLockbench || currentWork() !== undefined ? currentActor() : 'lockbench');
 
 function guardStarts(app: AppRules | null): void {
-  const guard = (target: object, name: string, describe: (first: never) => string): void =>
-    around(target, name, (args, go) => {
-      if (isStarting() || actor() !== 'background') return go(args);
-      const [started, place] = [describe(args[0] as never), currentPlace()];
-      const what = `start ${started}${place === null ? '' : ` at ${place}`}`;
-      if (app?.onStop === undefined) noteBlocked({ action: 'start', target: started, place });
-      else app.onStop(what);
-      throw stopError(what, 'EROFS');
-    });
-  guard(
-    childProcesses.ChildProcess.prototype,
-    'spawn',
-    ({ args }: { args: string[] }) => `the program ${programOf(args)}`,
-  );
-  for (const name of ['spawnSync', 'execSync', 'execFileSync'])
-    guard(childProcesses, name, (command: string) => `the program ${basename(command.trim().split(/\s/)[0]!)}`);
-  guard(threads, 'Worker', () => 'a thread');
+  const check = (started: string): void => {
+    if (isStarting() || actor() !== 'background') return;
+    const place = currentPlace();
+    const what = `start ${started}${place === null ? '' : ` at ${place}`}`;
+    if (app?.onStop === undefined) noteBlocked({ action: 'start', target: started, place });
+    else app.onStop(what);
+    throw stopError(what, 'EROFS');
+  };
+  beforeProgram((command) => check(`the program ${programOf(command)}`));
+  around(threads, 'Worker', (args, go) => (check('a thread'), go(args)));
 }
 
 /** Guards the user's files in this thread, and in each thread that the user's code starts from it. */
 export function guardFilesInThreads(isApp: boolean): void {
   guardFiles({ actor, isApp });
+  beforeProgram((command) => actor() === 'lockbench' || requireConsent(command));
   const preload = join(import.meta.dirname, '../backups/thread-preload.js');
   around(threads, 'Worker', (args, go) => {
     if (actor() === 'lockbench') return go(args);
     const [file, options = {}] = args as [unknown, WorkerOptions?];
     const execArgv = ['--require', preload, ...(options.execArgv ?? loaderFlags())];
-    return withBackupsInThread(() => go([file, { ...options, execArgv }]));
+    return withBackupsInThread(() => withConsentInThread(() => go([file, { ...options, execArgv }])));
   });
   syncBuiltinESMExports();
 }

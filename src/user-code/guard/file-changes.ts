@@ -20,7 +20,7 @@ export interface Changes {
   readonly isRecursive?: boolean;
   /** True if the call fails if its path exists. Default: false */
   readonly isExclusive?: boolean;
-  /** True if the call opens a file with its old content. Default: false */
+  /** True if the call needs the old content of the file. Default: false */
   readonly keepsContent?: boolean;
 }
 
@@ -29,7 +29,8 @@ const { O_APPEND, O_CREAT, O_EXCL, O_RDWR, O_TRUNC, O_WRONLY, COPYFILE_EXCL } = 
 /** Keeps `..` in the path, because it means something else after a symbolic link. */
 export function pathOf(given: unknown): string {
   if (typeof given === 'number') return `/dev/fd/${given}`;
-  if (given instanceof URL) return fileURLToPath(given);
+  // Node.js also takes the URL objects of other classes.
+  if ('href' in Object(given)) return fileURLToPath(given as URL);
   const path = String(given instanceof Uint8Array ? Buffer.from(given) : given);
   return isAbsolute(path) ? path : `${process.cwd()}/${path}`;
 }
@@ -50,14 +51,15 @@ export function targetPath(given: unknown): string {
 }
 
 /** Returns a path and all paths below it, each folder after its content. */
-export function entriesUnder(path: string): readonly string[] {
-  if (fs.lstatSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return [path];
-  return [...fs.readdirSync(path).flatMap((name) => entriesUnder(join(path, name))), path];
+export function entriesUnder(path: string, followsLinks = false): readonly string[] {
+  const stat = followsLinks ? fs.statSync : fs.lstatSync;
+  if (stat(path, { throwIfNoEntry: false })?.isDirectory() !== true) return [path];
+  return [...fs.readdirSync(path).flatMap((name) => entriesUnder(join(path, name), followsLinks)), path];
 }
 
 /** Returns the paths that the entries of `from` get if it is copied or moved to `to`. */
-const pathsAfterMove = (from: string, to: string): string[] =>
-  entriesUnder(from).map((one) => join(to, relative(from, one)));
+const pathsAfterMove = (from: string, to: string, followsLinks = false): string[] =>
+  entriesUnder(from, followsLinks).map((one) => join(to, relative(from, one)));
 
 function meaningOf(flags: unknown): Readonly<Record<'creates' | 'isExclusive' | 'truncates' | 'seeks', boolean>> {
   if (typeof flags !== 'number') {
@@ -87,7 +89,10 @@ function opening(given: unknown, flags: unknown): Changes {
 }
 
 const creating = (path: unknown): Changes => ({ harmed: [], created: [entryPath(path)], isExclusive: true });
-const truncating = (path: unknown): Changes => ({ harmed: [{ verb: 'overwrite', path: targetPath(path) }] });
+const truncating = (path: unknown): Changes => ({
+  harmed: [{ verb: 'overwrite', path: targetPath(path) }],
+  keepsContent: true,
+});
 const removing = (path: unknown, options: unknown): Changes => ({
   harmed: [{ verb: 'delete', path: entryPath(path) }],
   isRecursive: Object(options).recursive === true,
@@ -112,12 +117,12 @@ export const changesOf = {
     };
   },
   open: opening,
-  readFile: (path, options) => opening(path, Object(options).flag ?? 'r'),
-  writeFile: (path, _, options) => opening(path, Object(options).flag ?? 'w'),
-  appendFile: (path, _, options) => opening(path, Object(options).flag ?? 'a'),
+  readFile: (path, options) => opening(path, Object(options).flag || 'r'),
+  writeFile: (path, _, options) => opening(path, Object(options).flag || 'w'),
+  appendFile: (path, _, options) => opening(path, Object(options).flag || 'a'),
   copyFile: (_, to, mode) => opening(to, ((mode as number) & COPYFILE_EXCL) === 0 ? 'w' : 'wx'),
-  cp(from, to): Changes {
-    const paths = pathsAfterMove(pathOf(from), pathOf(to)).map(targetPath);
+  cp(from, to, options): Changes {
+    const paths = pathsAfterMove(pathOf(from), pathOf(to), Object(options).dereference === true).map(targetPath);
     return { harmed: paths.map((path) => ({ verb: 'overwrite', path })), created: paths };
   },
   mkdir: creating,
@@ -125,4 +130,8 @@ export const changesOf = {
   symlink: (_, path) => creating(path),
 } satisfies Readonly<Record<string, (...args: unknown[]) => Changes>>;
 
-export type FileFunction = keyof typeof changesOf;
+/** The same for the functions of other modules that write a file by its name. */
+export const diagnosticWriters = {
+  writeReport: (name: unknown) => opening(typeof name === 'string' ? join(process.report.directory, name) : 0, 'w'),
+  writeHeapSnapshot: (path: unknown) => opening(path ?? 0, 'w'),
+};

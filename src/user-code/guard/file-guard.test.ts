@@ -1,7 +1,7 @@
 import { readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { Project } from './guard.testing.js';
+import { allowPrograms, Project } from './guard.testing.js';
 
 const harmful = [
   'fs.unlinkSync(old)',
@@ -19,8 +19,15 @@ const harmful = [
   "fsp.copyFile('../app.mjs', old)",
   "fs.cpSync('../app.mjs', old)",
   "fsp.cp('../app.mjs', old)",
+  "fs.writeFileSync(old, '', { flag: false })",
+  "fs.writeFileSync({ href: 'file:', protocol: 'file:', hostname: '', pathname: process.cwd() + '/' + old }, '')",
+  'process.report.writeReport(old)',
+  "(await import('v8')).writeHeapSnapshot(old)",
 ];
-const all = `async function harm() { const old = 'data/old'; ${harmful.map((one) => `await ${one};`).join('\n')} }`;
+const standIns = JSON.stringify(new URL('./stand-ins.js', import.meta.url).href);
+/** Each change meets the real file, and not the stand-in of an earlier one. */
+const all = `import { forgetStandIns } from ${standIns};
+  async function harm() { const old = 'data/old'; ${harmful.map((one) => `await ${one}; forgetStandIns();`).join('\n')} }`;
 const asApp = 'guardUserCode({ isInCall: () => false });';
 const skipped = (names: string): unknown[] => [expect.stringContaining(`overwrite ${names} (app.mjs:`)];
 
@@ -69,20 +76,62 @@ it('lets a call, but no timer, remove a file that another program has created du
   const code = `cp.execSync('touch of-call of-timer');
     export const call = () => fsp.rm('of-call');
     export const done = new Promise((go) => setTimeout(() => go(fs.rmSync('of-timer'))));`;
-  await project.run(code, { after: 'await callAsLock(app.call); await app.done;' });
+  await project.run(code, { before: allowPrograms, after: 'await callAsLock(app.call); await app.done;' });
   expect(project.files()).toEqual({ 'of-timer': '' });
 });
 
 describe('after a skipped change', () => {
-  it('a read finds the old content, and an open file also its own writes', async () => {
+  it('the code reads what it has written', async () => {
+    const project = new Project('old', 'edited', 'cut', 'saved');
+    symlinkSync('old', join(project.cwd, 'link'));
+    const { said } = await project.run(`fs.writeFileSync('old', 'new'); await fsp.appendFile('link', '+');
+      fs.writeSync(fs.openSync('edited', 'r+'), 'E'); await fsp.truncate('cut', 1);
+      fs.writeFileSync('draft', 'draft'); fs.renameSync('draft', 'saved'); fs.copyFileSync('old', 'copy');
+      for (const name of ['old', 'edited', 'cut', 'saved']) say(await fsp.readFile(name, 'utf8'));`);
+    expect(said).toEqual(['new+', 'Edited', 'c', 'draft']);
+    expect(project.files()).toEqual({
+      old: 'old',
+      link: 'old',
+      edited: 'edited',
+      cut: 'cut',
+      saved: 'saved',
+      copy: 'new+',
+    });
+  });
+
+  it('a removed file seems gone, so that a loop which waits for that ends', async () => {
+    const project = new Project('logs/a', 'logs/b', 'logs/c', 'cache/old');
+    const { said } = await project.run(`import { promisify } from 'util';
+      while (fs.readdirSync('logs').length > 1) fs.unlinkSync('logs/' + fs.readdirSync('logs')[0]);
+      say([await fsp.readdir('logs'), (await promisify(fs.readdir)('logs', { withFileTypes: true })).length]);
+      fs.rmSync('cache', { recursive: true });
+      say([fs.existsSync('cache/old'), await fsp.access('logs/a').catch(({ code }) => code)]);`);
+    expect(said).toEqual([
+      [['c'], 1],
+      [false, 'ENOENT'],
+    ]);
+    expect(Object.keys(project.files())).toHaveLength(4);
+  });
+
+  it('a log is rotated once', async () => {
+    const project = new Project('full.log');
+    const { said } = await project.run(`let rotations = 0;
+      for (const line of ['a', 'b']) {
+        while (await new Promise((go) => fs.stat('full.log', (_, stats) => go(stats?.size > 5))))
+          await fsp.rename('full.log', 'rotated-' + (rotations += 1));
+        await once(fs.createWriteStream('full.log', { flags: 'a' }).end(line), 'close');
+      }
+      say(fs.readFileSync('full.log', 'utf8'));`);
+    expect([said, project.files()]).toEqual([['ab'], { 'full.log': 'full.log', 'rotated-1': 'full.log' }]);
+  });
+
+  it('the setup of an application test writes the real file', async () => {
     const project = new Project('old');
-    const { said } = await project.run(`fs.writeFileSync('old', 'new'); say(fs.readFileSync('old', 'utf8'));
-      say(await fsp.readFile('old', { flag: 'r+', encoding: 'utf8' }));
-      say(fs.readFileSync(fs.openSync('old', 'r+'), 'utf8'));
-      const file = await fsp.open('old', 'w+');
-      await file.write('n'); await file.sync(); say((await file.read(Buffer.alloc(3), 0, 3, 0)).bytesRead);
-      say(await new Promise((go) => fs.open('old', 'r+', (_, fd) => go(fs.readFileSync(fd, 'utf8')))));`);
-    expect([said, project.files()]).toEqual([['old', 'old', 'old', 1, 'old'], { old: 'old' }]);
+    await project.run("fs.rmSync('old'); export const setup = () => fs.writeFileSync('old', 'new');", {
+      before: asApp,
+      after: "await runAs('setup', app.setup);",
+    });
+    expect(project.files()).toEqual({ old: 'new' });
   });
 
   it('a renamed file is at both paths', async () => {
@@ -98,6 +147,13 @@ describe('after a skipped change', () => {
       fs.unlinkSync('pid'); fs.writeSync(fs.openSync('pid', 'wx'), '7');`);
     expect(project.files()).toEqual({ 'cache/deep/old': 'cache/deep/old', 'cache/b': 'b', pid: 'pid' });
     expect(blocked).toEqual(skipped('cache/deep/old, pid'));
+  });
+
+  it('a copy through a link to a folder keeps the older files', async () => {
+    const project = new Project('from/a', 'from/b', 'to/a');
+    symlinkSync('app/from', join(project.top, 'linked'));
+    await project.run("fs.cpSync('../linked', 'to', { recursive: true, dereference: true });");
+    expect(project.files()).toMatchObject({ 'to/a': 'to/a', 'to/b': 'from/b' });
   });
 
   it('a copy of a folder has its other files', async () => {

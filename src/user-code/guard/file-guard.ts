@@ -1,17 +1,19 @@
 /**
  * Lets the user's code change only the files that the run has created. On the empty database of a test, a job that
- * removes unused uploads would remove all of them. Any other change is skipped without an error, so that such a job does
+ * removes unused uploads would remove all of them. Any other change goes to a stand-in, so that such a job does
  * not crash the test. The few changes that an application test may make get a backup.
  */
 import fs from 'node:fs';
 import { relative } from 'node:path';
+import v8 from 'node:v8';
 import { statsOf } from '../backups/backup-folder.js';
 import { currentWriter, isDisposable } from '../backups/backup-writer.js';
 import { currentPlace, stackHere } from '../user-code.js';
 import { noteBlocked, warnUser } from '../warnings.js';
 import type { Actor } from './actor.js';
-import { changesOf, entriesUnder, type Change, type Changes, type FileFunction, type Verb } from './file-changes.js';
+import { changesOf, diagnosticWriters, entriesUnder, type Change, type Changes, type Verb } from './file-changes.js';
 import { endings, skipChange, type FileCall } from './skipped-changes.js';
+import { forgetStandIns, hasStandIns, isStandIn, pathPositions, withoutRemoved, withStandIns } from './stand-ins.js';
 import { around } from './started-code.js';
 
 export interface FileRules {
@@ -26,7 +28,7 @@ const allowedInApp: Readonly<Partial<Record<Actor, readonly Verb[]>>> = {
   named: ['replace', 'overwrite'],
 };
 
-/** The paths whose removal was skipped. The user's code takes them for free, and may create them again. */
+/** The folders whose removal was skipped. The user's code takes them for free, and may create them again. */
 const seemRemoved = new Set<string>();
 /** True while the guard itself uses the intercepted functions. */
 let isBusy = false;
@@ -55,7 +57,7 @@ function isKept({ verb, path }: Change, actor: Actor, isApp: boolean): boolean {
   const stats = statsOf(path);
   // A name that is not valid UTF-8 cannot be looked up, so its age is unknown.
   if (stats === null) return path.includes('\uFFFD') && actor !== 'setup';
-  if (isDisposable(path) || (verb === 'overwrite' && !stats.isFile())) return false;
+  if (isDisposable(path) || isStandIn(path) || (verb === 'overwrite' && !stats.isFile())) return false;
   if (isApp && allowedInApp[actor]?.includes(verb) === true) return false;
   if (currentWriter().isOld(path, stats)) return true;
   // Another program can create a file during the run, as the user's development server does for an upload.
@@ -113,23 +115,35 @@ function check(changes: Changes, rules: FileRules): readonly string[] {
   const isRemoval = changes.harmed.some(({ verb }) => verb === 'delete' || verb === 'rename');
   const place = kept.length === 0 ? null : currentPlace();
   for (const path of changes.isExclusive ? [] : kept) {
-    if (isRemoval) seemRemoved.add(path);
+    const isFolder = statsOf(path)?.isDirectory() === true;
+    if (isRemoval && isFolder) seemRemoved.add(path);
     // The files in a folder say more than the folder.
-    if (kept.length === 1 || statsOf(path)?.isDirectory() !== true)
-      noteBlocked({ action: 'change', target: relative('', path), place });
+    if (kept.length === 1 || !isFolder) noteBlocked({ action: 'change', target: relative('', path), place });
   }
-  if (kept.length === 0) backUp(changes);
+  if (kept.length === 0) {
+    backUp(changes);
+    forgetStandIns(changes.harmed.map(({ path }) => path));
+  }
   const created = changes.created?.filter((path) => statsOf(path) === null) ?? [];
   unlessWrong(() => currentWriter().noteCreated(created));
   return kept;
 }
 
-function guard(target: object, name: string, call: Pick<FileCall, 'style' | 'name'>, rules: FileRules): void {
-  const find: (...args: unknown[]) => Changes = changesOf[call.name];
-  around(target, name, (args, go, self: object) => {
+type Find = (...args: unknown[]) => Changes;
+
+function guard(
+  target: object,
+  key: string,
+  call: Pick<FileCall, 'style' | 'name'>,
+  find: Find,
+  rules: FileRules,
+): void {
+  around(target, key, (args, go, self: object) => {
     if (isBusy) return go(args);
-    const changes = unlessWrong(() => (target === self && 'fd' in self ? find(self.fd) : find(...args)));
-    if (changes === undefined || !needsCheck(changes)) return go(args);
+    const changes = unlessWrong(() =>
+      unguarded(() => (target === self && 'fd' in self ? find(self.fd) : find(...args))),
+    );
+    if (changes === undefined || !unguarded(() => needsCheck(changes))) return go(args);
     let kept: readonly string[];
     try {
       kept = unguarded(() => check(changes, rules));
@@ -140,15 +154,45 @@ function guard(target: object, name: string, call: Pick<FileCall, 'style' | 'nam
   });
 }
 
+/** Calls `wrap` for the synchronous, callback and promise forms of a function of `node:fs`. */
+function forEachForm(name: string, wrap: (target: object, key: string, style: FileCall['style']) => void): void {
+  wrap(fs, `${name}Sync`, 'sync');
+  wrap(fs, name, 'callback');
+  if (name in fs.promises) wrap(fs.promises, name, 'promise');
+}
+
+function useStandIns(rules: FileRules): void {
+  const isActive = (): boolean => hasStandIns() && !isBusy;
+  for (const name of Object.keys(pathPositions) as (keyof typeof pathPositions)[])
+    forEachForm(name, (target, key) =>
+      around(target, key, (args, go) => {
+        const changed = isActive() ? unlessWrong(() => unguarded(() => withStandIns(name, args))) : null;
+        return go(changed == null || rules.actor() === 'lockbench' ? args : changed);
+      }),
+    );
+  forEachForm('readdir', (target, key, style) =>
+    around(target, key, (args, go) => {
+      if (!isActive() || isPartOfCheckedCall() || rules.actor() === 'lockbench') return go(args);
+      const visible = (entries: never): unknown => unguarded(() => withoutRemoved(args[0], entries));
+      if (style === 'sync') return visible(go(args) as never);
+      if (style === 'promise') return (go(args) as Promise<never>).then(visible);
+      const done = args.at(-1) as (error: unknown, entries?: unknown) => void;
+      return go(
+        args.with(-1, (error: unknown, entries: never) => (error ? done(error) : done(null, visible(entries)))),
+      );
+    }),
+  );
+}
+
 export function guardFiles(rules: FileRules): void {
-  for (const name of Object.keys(changesOf) as FileFunction[]) {
-    guard(fs, `${name}Sync`, { name, style: 'sync' }, rules);
-    guard(fs, name, { name, style: 'callback' }, rules);
-    if (name in fs.promises) guard(fs.promises, name, { name, style: 'promise' }, rules);
-  }
+  useStandIns(rules);
+  for (const [name, find] of Object.entries(changesOf))
+    forEachForm(name, (target, key, style) => guard(target, key, { name, style }, find, rules));
+  for (const [name, find] of Object.entries(diagnosticWriters))
+    guard(name in v8 ? v8 : process.report, name, { name, style: 'sync' }, find, rules);
   around(fs.promises, 'open', async (args, go) => {
     const handle = (await go(args)) as fs.promises.FileHandle;
-    guard(handle, 'truncate', { name: 'ftruncate', style: 'promise' }, rules);
+    guard(handle, 'truncate', { name: 'ftruncate', style: 'promise' }, changesOf.ftruncate, rules);
     return handle;
   });
 }

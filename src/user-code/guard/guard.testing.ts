@@ -23,6 +23,9 @@ export async function countingServer(reply = ''): Promise<{ port: number; addres
   return counted;
 }
 
+/** A statement for `before`, which lets the app start programs while it loads. */
+export const allowPrograms = 'setPermission({ allowsPrograms: true });';
+
 export class Project {
   readonly top = newTempFolder('lockbench-test-');
   readonly cwd = join(this.top, 'app');
@@ -61,6 +64,7 @@ export class Project {
         import { guardUserCode } from ${urlOf('./background-work.js')};
         import { guardLockNetwork } from ${urlOf('./lock-network.js')};
         import { callAsLock } from ${urlOf('../call-as-lock.testing.js')};
+        import { setPermission } from ${urlOf('../permission.js')};
         import { writeSync } from 'fs';
         exitWithParent();
         globalThis.say = (value) => void writeSync(2, 'said ' + JSON.stringify(value ?? null) + '\\n');

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, it, onTestFinished } from 'vitest';
-import { countingServer as server, Project } from './guard.testing.js';
+import { allowPrograms, countingServer as server, Project } from './guard.testing.js';
 
 /** Returns the statement that installs the guard. A refusal ends the process, as it ends a run. */
 const guard = (allowed: readonly string[], more = ''): string =>
@@ -35,7 +35,7 @@ it.each([
 ])('lets %s reach only the allowed servers', async (_, code) => {
   const [named, other] = [await server(), await server()];
   const app = [named, other].map(({ port }) => code.replace('PORT', String(port))).join(';');
-  const { said } = await new Project().run(app, { before: guard([named.address]), after: forever });
+  const { said } = await new Project().run(app, { before: allowPrograms + guard([named.address]), after: forever });
   expect([said, named.connections, other.connections]).toEqual([['OTHER_SERVER'], 1, 0]);
 });
 

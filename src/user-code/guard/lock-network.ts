@@ -14,6 +14,7 @@ import { watchAnnouncements } from './announcements.js';
 import { stopError } from './background-work.js';
 import { unguarded } from './file-guard.js';
 import { GuardFolder } from './guard-folder.js';
+import { onMissingConsent } from './program-consent.js';
 import { around, StartedCode } from './started-code.js';
 
 export interface LockNetworkRules {
@@ -33,7 +34,9 @@ export interface LockNetworkRules {
    */
   onOther(address: string, socket: Socket | null): void;
   /** Called if a program, a thread or a native add-on is given another server, or tries to reach one. */
-  refuse(error: LockbenchError): void;
+  refuse(this: void, error: LockbenchError): void;
+  /** Called if the lock wants to start a program while it loads, and the user has not agreed. Default: `refuse` */
+  readonly onMissingConsent?: (error: LockbenchError) => void;
 }
 
 let isGuarded = false;
@@ -44,8 +47,12 @@ export function requireNetworkGuard(): void {
 }
 
 /** Lets the lock connect to any server (`--allow-other-servers`). */
-export function openLockNetwork(onConnect: (address: string, socket: Socket) => void): void {
+export function openLockNetwork(
+  onConnect: (address: string, socket: Socket) => void,
+  refuse: LockNetworkRules['refuse'],
+): void {
   isGuarded = true;
+  onMissingConsent(refuse);
   watchConnections((address, socket) => (onConnect(address, socket), true));
 }
 
@@ -83,6 +90,7 @@ function watchOwnServers(): () => readonly string[] {
 
 export function guardLockNetwork(rules: LockNetworkRules): void {
   isGuarded = true;
+  onMissingConsent(rules.onMissingConsent ?? rules.refuse);
   const announced = new Set<string>();
   const ownServers = watchOwnServers();
   const allowed = (): readonly string[] => [...rules.allowed(), ...announced, ...ownServers()];

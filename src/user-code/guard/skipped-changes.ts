@@ -1,17 +1,18 @@
 /** Ends a call of `node:fs` without its harm, in a way that lets the caller go on as if the call had worked. */
 import fs from 'node:fs';
-import { dirname, join } from 'node:path';
-import { newTempFolder } from '../../base/temp-folder.js';
-import { entriesUnder, targetPath, type Changes, type FileFunction } from './file-changes.js';
+import { dirname } from 'node:path';
+import { statsOf } from '../backups/backup-folder.js';
+import { entriesUnder, targetPath, type Changes } from './file-changes.js';
+import { pathPositions, standInFor } from './stand-ins.js';
 
 export interface FileCall {
-  readonly name: FileFunction;
+  readonly name: string;
   readonly style: keyof typeof endings;
   readonly args: unknown[];
   readonly changes: Changes;
   /** The paths that must stay as they are. */
   readonly kept: readonly string[];
-  /** Calls the real function. */
+  /** Calls the real function, with stand-ins in place of their files. */
   go(this: void, args: unknown[]): unknown;
   unguarded<T>(this: void, run: () => T): T;
 }
@@ -25,34 +26,22 @@ export const endings = {
   promise: (error: Error | null) => (error === null ? Promise.resolve() : Promise.reject(error)),
 };
 
-/** Opens a private copy of the file, so that the caller can read the old content and its own writes. */
-function openCopy({ style, args, go, changes, kept, unguarded }: FileCall): unknown {
-  const copy = join(newTempFolder('lockbench-copy-'), 'file');
-  const remove = (): void => unguarded(() => fs.rmSync(dirname(copy), { recursive: true }));
-  if (changes.keepsContent) unguarded(() => fs.copyFileSync(kept[0], copy, fs.constants.COPYFILE_FICLONE));
-  else if (!changes.isExclusive) unguarded(() => fs.writeFileSync(copy, ''));
-  if (style === 'promise') return (go(args.with(0, copy)) as Promise<unknown>).finally(remove);
-  try {
-    const fd = unguarded(() => fs.openSync(copy, args[1] as fs.OpenMode));
-    return style === 'sync' ? fd : process.nextTick(args.at(-1) as () => void, null, fd);
-  } finally {
-    remove();
-  }
-}
-
-/** Removes the entries of a folder that the run has created. */
+/** Removes the entries of a folder that the run has created. The older files only seem removed. */
 function removeOthers({ changes, kept }: FileCall): void {
   const staying = new Set(kept);
-  for (const path of entriesUnder(changes.harmed[0].path))
+  for (const path of entriesUnder(changes.harmed[0].path)) {
+    if (!staying.has(path)) fs.rmSync(path, { recursive: true, force: true });
+    else if (!fs.lstatSync(path).isDirectory()) fs.rmSync(standInFor(path, false), { force: true });
     if (staying.has(path)) staying.add(dirname(path));
-    else fs.rmSync(path, { recursive: true, force: true });
+  }
 }
 
 /** Leaves the file readable at its new path, and leaves no draft behind. Both calls pass the guard again. */
 function imitateRename({ changes, kept }: FileCall): void {
   const [from, to] = changes.harmed.map(({ path }) => path);
   if (from === to) return;
-  if (!kept.includes(to)) fs.cpSync(from, to, { recursive: true, verbatimSymlinks: true });
+  if (fs.lstatSync(from).isFile()) fs.copyFileSync(from, to);
+  else if (!kept.includes(to)) fs.cpSync(from, to, { recursive: true, verbatimSymlinks: true });
   fs.rmSync(from, { recursive: true });
 }
 
@@ -65,15 +54,16 @@ function copyOthers({ args, go, kept }: FileCall): unknown {
 }
 
 export function skipChange(call: FileCall): unknown {
-  const { name, style, args, go, changes, unguarded } = call;
+  const { name, style, args, go, changes, kept, unguarded } = call;
+  const path = changes.harmed.at(0)?.path ?? kept[0];
+  const isOfFile = name in pathPositions && unguarded(() => statsOf(path))?.isDirectory() !== true;
   try {
-    if (name === 'open') return openCopy(call);
     if (name === 'cp') return copyOthers(call);
-    if (name === 'readFile') return go(args.with(1, { ...(args[1] as object), flag: 'r' }));
     if (name === 'rename') imitateRename(call);
+    else if (isOfFile) unguarded(() => standInFor(path, changes.keepsContent === true));
     else if (changes.isRecursive) unguarded(() => removeOthers(call));
   } catch (error) {
     return endings[style](error as Error, args);
   }
-  return endings[style](null, args);
+  return isOfFile ? go(args) : endings[style](null, args);
 }

@@ -76,9 +76,22 @@ function check(programs: readonly Inspected[], settings: GuardSettings, rules: S
   throw error;
 }
 
-/** Returns the name of a program, or of the first program in `sh -c`. */
-export const programOf = (words: readonly string[]): string =>
-  basename(words[1] === '-c' ? words[2]!.trim().split(/\s/)[0]! : words[0]!);
+/** Returns the command that the arguments of `execSync`, `spawnSync` or the method `spawn` of a child process start. */
+export function commandOf([first, second]: readonly unknown[]): string {
+  const words =
+    typeof first === 'string' ? [first, ...(Array.isArray(second) ? second : [])] : (Object(first).args ?? []);
+  return (words[1] === '-c' && words[0].endsWith('sh') ? words.slice(2) : words).join(' ');
+}
+
+/** Calls `onStart` before this thread starts a program. */
+export function beforeProgram(onStart: (command: string) => void): void {
+  const check: Around = (args, go) => (onStart(commandOf(args)), go(args));
+  around(childProcesses.ChildProcess.prototype, 'spawn', check);
+  for (const name of ['spawnSync', 'execSync', 'execFileSync']) around(childProcesses, name, check);
+}
+
+/** Returns the name of the first program in a command. */
+export const programOf = (command: string): string => basename(command.trim().split(/\s/)[0]!);
 
 function guardThreads(rules: StartRules): void {
   const preload = join(import.meta.dirname, 'guard-preload.js');
@@ -93,7 +106,7 @@ function guardThreads(rules: StartRules): void {
 function guardPrograms(rules: StartRules, afterProgram: () => void): void {
   /** Checks a program, and returns its environment with the guard. */
   const admit = (words: string[], { env, cwd }: SpawnOptions, child: ChildProcess | null): Variables => {
-    rules.onProgram?.(programOf(words), child);
+    rules.onProgram?.(programOf(commandOf([{ args: words }])), child);
     const [known, given] = [rules.settings(), env ?? process.env];
     const settings = { ...known, origin: known.origin ?? currentPlace() ?? undefined };
     const shims = shimsIn(settings.folder);

@@ -1,5 +1,5 @@
 /** Runs a client in another process. A test case can then kill or freeze this process while the client holds a lock. */
-import { LockbenchError } from '../../contract/index.js';
+import { isGuardStop, LockbenchError } from '../../contract/index.js';
 import { failRequest, RequestChild } from '../../user-code/child-process.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { LockUnderTest, Contention, Interval, OtherProcess } from './types.js';
@@ -34,7 +34,7 @@ export async function startHolder(spec: HolderSpec): Promise<OtherProcess> {
   );
   /** Reports any failure of the other process as a failure of the tested lock. */
   const blame = (error: Error): never => {
-    if (error instanceof LockbenchError && error.code === 'OTHER_SERVER') failRequest(error);
+    if (error instanceof LockbenchError && isGuardStop(error.code)) failRequest(error);
     throw new Violation(child.isLost ? error.message : `a client in a second process failed: ${error.message}`);
   };
   await child.ask({ kind: 'open', spec }, limitMs, 'opened').catch(async (error: Error) => {

@@ -3,7 +3,7 @@
  * servers. This code runs in a child process, because it patches Node.js functions.
  */
 import type { Socket } from 'node:net';
-import { answerRequests, failOnEndlessLoop } from '../../user-code/child-process.js';
+import { answerRequests, failOnEndlessLoop, failRequest } from '../../user-code/child-process.js';
 import { after, delay } from '../../base/clock.js';
 import { addressOf, protocolOf, watchUnseenCode } from '../../user-code/connections.js';
 import { standInPackages } from '../../user-code/import-file.js';
@@ -126,6 +126,7 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
       },
       // The real tests report this refusal.
       refuse: endSoon,
+      onMissingConsent: failRequest,
     });
     watchUnseenCode((what) => {
       unseen ??= what;

@@ -4,6 +4,7 @@ import { isEndlessLoop } from '../../user-code/endless-loops.js';
 import { loadLimitMs, whileLoading } from '../../user-code/load-limit.js';
 import type { OtherServer } from '../../backends/other-servers.js';
 import { defaultQuorumSize, type BackendName } from '../../contract/index.js';
+import { consentWords } from '../../user-code/permission.js';
 import { isListVariable } from '../../user-code/server-variables.js';
 import type { LockSource } from '../real-time/protocol.js';
 
@@ -73,7 +74,7 @@ export async function usesAllServers(lock: Pick<LockSource, 'label' | 'file' | '
 function lookOnce(request: LookRequest): Promise<FirstLook> {
   const { strategy, listsVariables, offer } = request;
   const { file, env, envValues, topology, backend } = strategy;
-  const key = JSON.stringify([file, env, envValues, topology, backend, listsVariables, offer]);
+  const key = JSON.stringify([file, env, envValues, topology, backend, listsVariables, offer, consentWords()]);
   if (!looks.has(key)) looks.set(key, look(request));
   return looks.get(key)!;
 }

@@ -71,9 +71,9 @@ const notesIn = ({ findings }: LockTest): readonly string[] =>
 const options = { timeout: 180_000 };
 
 describe('the test of a lock in real time', options, () => {
-  /** A UDP socket cannot be simulated. */
+  /** A thread cannot be simulated. */
   const inRealTime = (body: string): Promise<LockTest> =>
-    test(`(await import('node:dgram')).createSocket('udp4').close(); ${lockFile(body)}`);
+    test(`new (await import('node:worker_threads')).Worker('', { eval: true }); ${lockFile(body)}`);
 
   eachCase(
     [

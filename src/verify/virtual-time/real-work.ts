@@ -6,13 +6,18 @@
 import { Socket } from 'node:net';
 import { MessagePort } from 'node:worker_threads';
 import { addressIn, isCompiling, isWebRequest } from '../../user-code/connections.js';
-import { isInBackgroundTimer } from '../../user-code/guard/actor.js';
+import { isInBackgroundTimer, isLoading } from '../../user-code/guard/actor.js';
+import { isHarmless } from '../../user-code/guard/program-consent.js';
+import { commandOf } from '../../user-code/guard/started-code.js';
 import type { LockbenchError } from '../../contract/errors.js';
 import { notSimulated, otherServer } from './refusal.js';
 import { builtin, type Functions, type Replacements } from './replacements.js';
 import type { VirtualTime } from './virtual-time.js';
 
 type AnyFunction = (this: unknown, ...args: unknown[]) => unknown;
+
+/** The results of queries such as `git rev-parse`, by their arguments. */
+const queryResults = new Map<string, unknown>();
 
 /** Node.js functions that run in the thread pool and take a callback as their last argument. */
 const inThreadPool = {
@@ -115,7 +120,18 @@ export function refuseRealWork(
     });
   };
   const programs = builtin('node:child_process');
-  forbid(programs, /^(spawn|exec|execFile)Sync$/, 'starts other programs');
+  const blocking = /^(spawn|exec|execFile)Sync$/;
+  const isQuery = (args: unknown[]): boolean => isLoading() && isHarmless(commandOf(args));
+  forbid(programs, blocking, 'starts other programs', isQuery);
+  // Each test case loads the user's code again, and must not wait for a program each time.
+  wrap(globals, programs, blocking, {
+    apply(original, self, args: unknown[]) {
+      if (!isQuery(args)) return original.apply(self, args);
+      const key = JSON.stringify([original.name, args]);
+      if (!queryResults.has(key)) queryResults.set(key, original.apply(self, args));
+      return queryResults.get(key);
+    },
+  });
   forbid((programs['ChildProcess'] as AnyFunction).prototype as object, /^spawn$/, 'starts other programs');
   forbid(builtin('node:worker_threads'), /^Worker$/, 'starts threads');
   forbid(process, /^dlopen$/, 'loads a native add-on');
@@ -125,7 +141,6 @@ export function refuseRealWork(
     isOther(args) && isInBackgroundTimer(isWebRequest(addressIn(args) ?? ''));
   forbid(builtin('node:tls'), /^connect$/, (args) => otherServer(`${addressIn(args)} with TLS`), isOfTimer);
   forbid(globalThis, /^fetch$/, 'sends HTTP requests', () => isInBackgroundTimer(true));
-  forbid(builtin('node:dgram'), /^createSocket$/, 'sends UDP messages', () => isInBackgroundTimer(false));
   const refusalOf = (args: unknown[]): LockbenchError =>
     isOther(args)
       ? otherServer(addressIn(args) ?? '')

@@ -1,4 +1,5 @@
 import { relative } from 'node:path';
+import { consentWords } from '../../user-code/permission.js';
 import { envAdvice } from '../../user-code/server-use.js';
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
@@ -28,12 +29,13 @@ export function otherServer(address: string): LockbenchError {
  * tables.
  */
 export function setupWords({ env, envValues, backend, sql }: StrategyPlan): readonly string[] {
-  if (env === undefined) return envValueWords(envValues);
+  if (env === undefined) return [...envValueWords(envValues), ...consentWords()];
   return [
     ...(env.length === 0 ? [] : ['--env', env.join(',')]),
     ...envValueWords(envValues),
     ...(backend === (backendOfVariables(env) ?? 'redis') ? [] : ['--backend', backend]),
     ...(sql === undefined ? [] : ['--sql', relative('', sql)]),
+    ...consentWords(),
   ];
 }
 

@@ -4,7 +4,7 @@
  */
 import { createRequire } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
-import { answerRequests, failOnEndlessLoop } from '../../user-code/child-process.js';
+import { answerRequests, failOnEndlessLoop, failRequest } from '../../user-code/child-process.js';
 import { loadLockModule, lockModuleOf, pluginIn } from '../../user-code/lock-file.js';
 import { quickCopiesOf } from '../../user-code/quick-copies.js';
 import { folderInRevision } from '../../user-code/revision-folder.js';
@@ -98,7 +98,7 @@ async function open({ strategy, servers, strict, serverVersion, known }: RunnerS
   if (file !== null) process.chdir(folderInRevision(file) ?? '.');
   if (file !== null) failOnEndlessLoop(file);
   // The simulation refuses every other connection itself, and leaves those of background timers to this guard.
-  if (file !== null) guardLockNetwork({ allowed: () => [], variables: env ?? [], onOther() {}, refuse() {} });
+  if (file !== null) guardLockNetwork({ allowed: () => [], variables: env ?? [], onOther() {}, refuse: failRequest });
   runner = new TestCaseRunner({
     strategy,
     strict,

@@ -6,6 +6,9 @@ import { documentPath } from '../../../base/documents.js';
 import { copyOfGiven, loadCalls, plainData, type LoadedCalls } from '../../../user-code/calls-file.js';
 import { messageOf, thrownOf } from '../../../user-code/app-errors.js';
 import { effect, handleEffects } from '../../../user-code/effect.js';
+import { unguarded } from '../../../user-code/guard/file-guard.js';
+import { onMissingConsent } from '../../../user-code/guard/program-consent.js';
+import { forgetStandIns } from '../../../user-code/guard/stand-ins.js';
 import { OwnNetwork } from '../../../user-code/guard/own-network.js';
 import { around } from '../../../user-code/guard/started-code.js';
 import { placeIn, placeText, replaceExit, stackHere } from '../../../user-code/user-code.js';
@@ -120,6 +123,7 @@ function install({ servers, folder }: Extract<Task, { kind: 'load' }>): void {
       return false;
     },
   });
+  onMissingConsent((error) => void (refusal ??= error));
   guardUserCode({
     isInCall: () => named.has(time.current.number),
     isStarting: () => isStarting,
@@ -233,6 +237,7 @@ function apply(stimulus: Stimulus, owner: number): void {
       time.forgetOwners();
       callNames.clear();
       random.forget();
+      unguarded(forgetStandIns);
       return setTracing(stimulus.isTraced);
     case 'wait':
       return;
