@@ -49,10 +49,9 @@ describe('--env NAME=value', () => {
   ])('accepts %s', (env) => expect(refusalOf(env)).toBe('accepted'));
 
   it.each([
-    ...['REDIS_URL', 'PGHOST', 'REDIS_PORT', 'REDIS_DB', 'DB_NAME', 'REDIS', 'REDIS_MASTER_NAME'].map((name) => [
-      `${name}=hidden`,
-      'the name suggests an address',
-    ]),
+    ...['REDIS_URL', 'PGHOST', 'PGSSLMODE', 'REDIS_PORT', 'REDIS_DB', 'DB_NAME', 'REDIS', 'REDIS_MASTER_NAME'].map(
+      (name) => [`${name}=hidden`, 'the name suggests an address'],
+    ),
     ...['REDIS_PASSWORD', 'STRIPE_KEY'].map((name) => [`${name}=hidden`, 'the name suggests a secret']),
     ...['redis://hidden', 'me:hidden@db:1', 'hidden:6379', 'hidden.example.com', '/hidden.sock', 'host=hidden'].map(
       (value) => [`X=1,${value}`, 'cannot set X to an address'],

@@ -12,7 +12,8 @@ type EnvOption = RawOptions[string];
 
 const variableName = /^[A-Za-z_]\w*$/;
 /** Matches the names that select a server or a database without holding a whole address, such as `REDIS_PORT`. */
-const addressPartName = /(^|_|PG|REDIS)(PORT|DB|DATABASE|USER|USERNAME|SOCKET|SERVICE)$|(^|_)DB_NAME$|^REDIS$/i;
+const addressPartName =
+  /(^|_|PG|REDIS)(PORT|DB|DATABASE|USER|USERNAME|SOCKET|SERVICE)$|(^|_)DB_NAME$|^(REDIS|PGSSLMODE)$/i;
 const addressValues = [
   /:\/\/|@.*[.:]|\.sock$|(^|[\s;])(host|hostaddr|server)=/i,
   /(^|[^\w.])(localhost|\d{1,3}(\.\d{1,3}){3}|\[[\da-f:]+\]|::1)($|[^\w.])/i,

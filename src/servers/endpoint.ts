@@ -56,8 +56,8 @@ export function reportedAddresses({ addresses }: SentinelRole, endpoints: readon
   return Object.fromEntries(known.map(({ host, port, node }) => [`${host}:${port}`, hostAndPortOf(endpoints[node])]));
 }
 
-/** Values of `sslmode` in the address of a PostgreSQL server. They mean the same as for `psql`. */
-export const sslModes = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
+/** Values of PostgreSQL's `sslmode`. They mean the same as for `psql`. `no-verify` is node-postgres's `require`. */
+export const sslModes = ['disable', 'allow', 'prefer', 'require', 'no-verify', 'verify-ca', 'verify-full'] as const;
 export type SslMode = (typeof sslModes)[number];
 
 /**

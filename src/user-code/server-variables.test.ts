@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { serverVariables } from './server-variables.js';
 import { serverUrl } from '../backends/registry.js';
 
@@ -50,4 +50,15 @@ it('an app on PostgreSQL gets its login, and all variables of libpq if it names 
     PGDATABASE: 'shop',
     PGSSLMODE: 'disable',
   });
+});
+
+it.each([
+  [undefined, 'postgres://h:1/d', undefined],
+  ['verify-full', 'postgres://h:1/d', 'disable'],
+  ['verify-full', 'postgres://h:1/d?sslmode=no-verify', 'no-verify'],
+  ['verify-full', 'redis://h:1', undefined],
+])('with PGSSLMODE=%s in the shell, the lock for %s gets %s', (inherited, url, PGSSLMODE) => {
+  vi.stubEnv('PGSSLMODE', inherited);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(serverVariables(['LOCK_URL'], { kind: 'single' }, { urls: [url] })).toEqual({ LOCK_URL: url, PGSSLMODE });
 });

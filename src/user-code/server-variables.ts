@@ -90,7 +90,9 @@ function addressVariables(
   const partFor = (name: string): Part =>
     (isPostgres ? postgresParts : placeParts).find(([ending]) => ending.test(name))?.[1] ?? whole;
   const hasAll = isPostgres && given.some((name) => postgresVariables.includes(name));
-  const names = [...new Set([...given, ...(hasAll ? [...postgresVariables, 'PGSSLMODE'] : [])])];
+  // A client inherits PGSSLMODE from the shell, and would ask even a temporary server for TLS.
+  const hasSslMode = hasAll || (isPostgres && process.env['PGSSLMODE'] !== undefined);
+  const names = [...new Set([...given, ...(hasAll ? postgresVariables : []), ...(hasSslMode ? ['PGSSLMODE'] : [])])];
   const settingFor = (name: string): Part | undefined => redisSettings.find(([ending]) => ending.test(name))?.[1];
   // A name such as LOCK_DB gets the address if no other variable does.
   const hasSettings = urls[0]?.startsWith('redis') === true && names.some((name) => settingFor(name) === undefined);

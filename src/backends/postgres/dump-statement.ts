@@ -18,7 +18,7 @@ export interface DumpStatement {
 
 /** The properties in which the kinds of statements name their object. */
 const nameFields =
-  'relation view sequence table typevar into base rel typeName domainname funcname defnames schemaname extname object objects func objname ObjectWithArgs RangeVar'.split(
+  'relation view sequence table typevar into base rel typeName domainname funcname defnames cfgname dictname schemaname extname object objects func objname ObjectWithArgs RangeVar'.split(
     ' ',
   );
 

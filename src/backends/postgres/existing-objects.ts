@@ -1,14 +1,20 @@
 /** Knows the objects that a database had before an SQL file runs, and which of them a name in the file can mean. */
 import type { Client } from 'pg';
 
-/** Each kind has its own names. Tables, views, indexes, sequences and types share the kind `relation`. */
-export type ObjectKind = 'relation' | 'function' | 'schema';
+/**
+ * Each kind has its own names. `relation` includes indexes, sequences and types, `function` includes operators, and
+ * `text` stands for collations and text search. A table with a default that can write, such as `nextval`, is also a
+ * `default`. A domain with such a default is a `domain`, and so is a table that uses it. A `path` is a `search_path`.
+ */
+export type ObjectKind = 'relation' | 'function' | 'text' | 'schema' | 'role' | 'default' | 'domain' | 'path';
 
 export interface ObjectName {
   readonly kind: ObjectKind;
   /** Default: found with `search_path` */
   readonly schema?: string | undefined;
   readonly name: string;
+  /** The argument types of a function, and how many arguments a call can have. */
+  readonly signature?: { readonly types: readonly string[]; readonly fewest: number; readonly most: number };
 }
 
 export interface CatalogRow extends ObjectName {
@@ -18,16 +24,40 @@ export interface CatalogRow extends ObjectName {
   readonly source?: string | null;
 }
 
+/** Functions of PostgreSQL and its extensions that are volatile only because each call has another result. */
+export const generators =
+  /^(random|clock_timestamp|gen_random_uuid|gen_random_bytes|uuid_generate_v[14]|uuid_generate_v1mc|uuidv[47])$/;
+
 const catalogQuery = `
-  SELECT kind, nspname AS schema, name, "isVolatile", source
+  SELECT kind, nspname AS schema, name, false AS "isVolatile", NULL AS source, NULL::jsonb AS signature
   FROM (
-    SELECT 'relation', relnamespace, relname, false, NULL FROM pg_catalog.pg_class
-    UNION ALL SELECT 'relation', typnamespace, typname, false, NULL FROM pg_catalog.pg_type
+    SELECT 'relation', relnamespace, relname::text FROM pg_class
+    UNION ALL SELECT 'relation', typnamespace, typname FROM pg_type
       WHERE typcategory <> 'A' AND typnamespace <> 'pg_catalog'::regnamespace
-    UNION ALL SELECT 'function', pronamespace, proname, provolatile = 'v', prosrc FROM pg_catalog.pg_proc
-    UNION ALL SELECT 'schema', NULL, nspname, false, NULL FROM pg_catalog.pg_namespace
-  ) AS objects (kind, schema_id, name, "isVolatile", source)
-  LEFT JOIN pg_catalog.pg_namespace ON pg_namespace.oid = schema_id`;
+    UNION ALL SELECT 'text', cfgnamespace, cfgname FROM pg_ts_config
+    UNION ALL SELECT 'text', dictnamespace, dictname FROM pg_ts_dict
+    UNION ALL SELECT 'text', collnamespace, collname FROM pg_collation
+    UNION ALL SELECT 'schema', NULL, nspname FROM pg_namespace
+    UNION ALL SELECT 'role', NULL, rolname FROM pg_roles
+    UNION ALL SELECT 'path', NULL, boot_val FROM pg_settings WHERE name = 'search_path'
+    UNION ALL SELECT 'path', NULL, substring(setting, '^search_path=(.*)') FROM pg_db_role_setting, unnest(setconfig) setting
+      WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+    UNION ALL SELECT kind, schema_id, name FROM (
+      SELECT 'default', relnamespace, relname, adbin FROM pg_attrdef JOIN pg_class ON pg_class.oid = adrelid
+      UNION ALL SELECT 'domain', typnamespace, typname, typdefaultbin FROM pg_type
+      UNION ALL SELECT 'domain', relnamespace, relname, typdefaultbin
+        FROM pg_type JOIN pg_attribute ON atttypid = pg_type.oid JOIN pg_class ON pg_class.oid = attrelid
+    ) AS defaults (kind, schema_id, name, expression), regexp_matches(expression, ':funcid ([0-9]+)', 'g') AS called
+      JOIN pg_proc ON pg_proc.oid = called[1]::oid WHERE provolatile = 'v' AND proname !~ '${generators.source}'
+  ) AS objects (kind, schema_id, name) LEFT JOIN pg_namespace ON pg_namespace.oid = schema_id WHERE name IS NOT NULL
+  UNION ALL SELECT 'function', nspname, name, volatility = 'v', source, jsonb_build_object(
+    'types', ARRAY(SELECT (SELECT typname FROM pg_type WHERE oid = id) FROM unnest(types) AS id),
+    'fewest', cardinality(types) - optional, 'most', CASE WHEN is_variadic THEN 100 ELSE cardinality(types) END)
+  FROM (
+    SELECT pronamespace, proname, provolatile, prosrc, proargtypes::oid[], pronargdefaults, provariadic <> 0 FROM pg_proc
+    UNION ALL SELECT oprnamespace, oprname, 'i', NULL, array_remove(ARRAY[oprleft, oprright], 0::oid), 0, false FROM pg_operator
+  ) AS functions (schema_id, name, volatility, source, types, optional, is_variadic)
+  JOIN pg_namespace ON pg_namespace.oid = schema_id`;
 
 export async function readExistingObjects(client: Client): Promise<ExistingObjects> {
   const { rows } = await client.query<CatalogRow>(catalogQuery);
@@ -35,25 +65,32 @@ export async function readExistingObjects(client: Client): Promise<ExistingObjec
     `SELECT current_user AS user, current_setting('search_path') AS path`,
   );
   const [{ user, path }] = session.rows;
-  return new ExistingObjects(rows, user, schemasIn(path));
+  return new ExistingObjects(rows, user, identifiersIn(path));
 }
 
-/** Splits a value of `search_path`, such as `"$user", public`. */
-export function schemasIn(path: string): readonly string[] {
-  return [...path.matchAll(/"((?:[^"]|"")*)"|[^\s,]+/g)].map(
+/** Splits a value of `search_path`, such as `"$user", public`, or a qualified name. */
+export function identifiersIn(text: string, separator = ','): readonly string[] {
+  return [...text.matchAll(new RegExp(`"((?:[^"]|"")*)"|[^\\s${separator}]+`, 'g'))].map(
     ([plain, quoted]) => quoted?.replaceAll('""', '"') ?? plain.toLowerCase(),
   );
 }
+
+const isRelation = ({ kind }: ObjectName): boolean => kind === 'relation';
+
+const takeSameCall = ({ signature: one }: ObjectName, { signature: other }: ObjectName): boolean =>
+  one !== undefined && other !== undefined && one.fewest <= other.most && other.fewest <= one.most;
 
 export class ExistingObjects {
   readonly #byName: ReadonlyMap<string, readonly CatalogRow[]>;
   /** The roles that `$user` in the search path can stand for. */
   readonly #roles: string[];
   readonly #newSchemas = new Set<string>();
+  /** The search paths that other sessions can have. */
+  readonly #otherPaths: readonly (readonly string[])[];
   #path: readonly string[];
 
   constructor(
-    rows: readonly CatalogRow[],
+    private readonly rows: readonly CatalogRow[],
     user: string,
     private readonly defaultPath: readonly string[],
   ) {
@@ -66,6 +103,10 @@ export class ExistingObjects {
     this.#byName = byName;
     this.#roles = [user];
     this.#path = defaultPath;
+    this.#otherPaths = [
+      defaultPath,
+      ...rows.filter(({ kind }) => kind === 'path').map(({ name }) => identifiersIn(name)),
+    ];
   }
 
   /** Follows a change of `search_path`. A local change ends with its transaction, so the old schemas still count. */
@@ -84,14 +125,45 @@ export class ExistingObjects {
   /** Returns the existing objects that a statement can reach with this name. */
   find({ kind, schema, name }: ObjectName): readonly CatalogRow[] {
     const schemas = schema === undefined ? ['pg_catalog', ...this.#schemas()] : [schema];
-    const named = this.#byName.get(`${kind} ${name}`) ?? [];
-    return kind === 'schema' ? named : named.filter((row) => schemas.includes(row.schema ?? ''));
+    const named = this.#byName.get(`${kind} ${name === '$user' ? this.#roles[0] : name}`) ?? [];
+    return named.filter((row) => row.schema == null || schemas.includes(row.schema));
   }
 
   /** Returns the existing objects that have this name in the schema in which `CREATE` would put it. */
   findInPlaceOf(object: ObjectName): readonly CatalogRow[] {
+    return this.find({ ...object, schema: this.#placeOf(object) });
+  }
+
+  /**
+   * Returns the existing objects that the queries of other sessions could no longer reach once `object` is created. An
+   * overload competes from any place in a search path. A schema counts as hiding all tables that come after it, because
+   * it also captures their `CREATE TABLE IF NOT EXISTS`.
+   */
+  findHiddenBy(object: ObjectName): readonly CatalogRow[] {
+    const { kind, name, signature } = object;
+    const isSame = (row: CatalogRow): boolean => String(row.signature?.types ?? []) === String(signature?.types ?? []);
+    if (this.findInPlaceOf(object).some(isSame)) return [];
+    const place = kind === 'schema' ? name : this.#placeOf(object);
+    const rivals = kind === 'schema' ? this.rows.filter(isRelation) : (this.#byName.get(`${kind} ${name}`) ?? []);
+    // A session can also choose any existing schema for itself.
+    const paths = [...this.#otherPaths, this.#byName.has(`schema ${place}`) ? [place] : []];
+    return rivals.filter((row) =>
+      paths.some((path) => {
+        const [own, other] = [this.#rankIn(path, place), this.#rankIn(path, row.schema ?? '')];
+        return own >= 0 && other >= 0 && (isSame(row) ? own < other : takeSameCall(row, object));
+      }),
+    );
+  }
+
+  /** Returns the position at which a search path looks into a schema, or -1. */
+  #rankIn(path: readonly string[], schema: string): number {
+    const searched = path.includes('pg_catalog') ? path : ['pg_catalog', ...path];
+    return searched.findIndex((one) => one === schema || (one === '$user' && this.#byName.has(`role ${schema}`)));
+  }
+
+  #placeOf({ schema }: ObjectName): string {
     const isSchema = (name: string): boolean => this.#newSchemas.has(name) || this.#byName.has(`schema ${name}`);
-    return this.find({ ...object, schema: object.schema ?? this.#schemas().find(isSchema) ?? '' });
+    return schema ?? this.#schemas().find(isSchema) ?? '';
   }
 
   #schemas(): readonly string[] {

@@ -4,12 +4,9 @@
  * this file assumes that only a `VOLATILE` function writes.
  */
 import { namesIn, nodesIn, valuesIn, type NodeOf, type SqlNode } from '../../base/sql/parse-sql.js';
-import type { ExistingObjects } from './existing-objects.js';
+import { generators, type ExistingObjects } from './existing-objects.js';
 import { changesRows, named, sequenceOf, type Effect } from './statement-effect.js';
 
-/** Functions of PostgreSQL and its extensions that are volatile only because each call has another result. */
-const generators =
-  /^(random|clock_timestamp|gen_random_uuid|gen_random_bytes|uuid_generate_v[14]|uuid_generate_v1mc|uuidv[47])$/;
 /** The bit for `INSERT` among the events of a trigger. Source: TRIGGER_TYPE_INSERT in PostgreSQL's pg_trigger.h. */
 const insertEvent = 1 << 2;
 
@@ -72,7 +69,7 @@ export class IndirectWrites {
     } else if (trigger !== undefined)
       this.#addHook(`the trigger ${trigger.trigname}`, ((trigger.events ?? 0) & insertEvent) !== 0);
     else if (rule !== undefined) this.#addHook(`the rule ${rule.rulename}`, rule.event === 'CMD_INSERT');
-    else if (statement.RenameStmt !== undefined) this.#addRenamed(name);
+    else if (statement.RenameStmt !== undefined) this.#addRenamed(changes[0].name, name);
     else if (statement.ViewStmt ?? statement.CreateTableAsStmt ?? statement.CreateForeignTableStmt) {
       const cause = this.#callIn(statement);
       if (cause !== undefined) this.#writingViews.set(name, cause);
@@ -85,15 +82,19 @@ export class IndirectWrites {
     this.#onChange ??= cause;
   }
 
-  /** Stops tracking a renamed view or default by its name, and assumes that any write can reach it. */
-  #addRenamed(name: string): void {
+  /** Stops tracking a renamed view, default or function by its name, and assumes the worst of it. */
+  #addRenamed(name: string, newName: string): void {
+    if (this.#functions.get(name) === true) this.#functions.set(newName, true);
     const ofDefault = this.#defaults.find(({ table }) => table === name)?.cause;
     this.#addHook(this.#views.has(name) ? `the view ${name}` : ofDefault, true);
   }
 
   /** Records the defaults, checks and policies that later rows will evaluate. */
   #addExpressions(statement: SqlNode, table: string): void {
-    this.#addHook(this.#callIn([statement.CreateDomainStmt, statement.CreatePolicyStmt]), true);
+    this.#addHook(
+      this.#callIn([statement.CreateDomainStmt, statement.CreatePolicyStmt, statement.AlterPolicyStmt]),
+      true,
+    );
     for (const node of nodesIn([statement.CreateStmt, statement.AlterTableStmt])) {
       if (node.Constraint?.contype === 'CONSTR_CHECK') this.#addHook(this.#callIn(node), true);
       const column = node.ColumnDef?.colname ?? (isDefault(node) ? node.AlterTableCmd?.name : undefined);
@@ -102,9 +103,11 @@ export class IndirectWrites {
     }
   }
 
-  /** Returns the cause if a write can use a default that writes. The `COPY` of a dump names every column, and uses none. */
+  /** Returns the cause if a write can use a default that writes. A dump names every column, and uses none. */
   #defaultIn(statement: SqlNode, tables: NonNullable<Effect['changes']>): string | undefined {
-    const given = namesIn(statement.CopyStmt?.attlist);
+    const isPlain = tables.length === 1 && !nodesIn(statement).some((one) => one.SetToDefault);
+    const inserted = isPlain ? statement.InsertStmt?.cols?.map((one: SqlNode) => one.ResTarget?.name) : undefined;
+    const given = inserted ?? namesIn(statement.CopyStmt?.attlist);
     const defaults = this.#defaults.filter(({ table }) => tables.some(({ name }) => name === table));
     return defaults.find(({ column }) => !given.includes(column))?.cause;
   }

@@ -15,9 +15,19 @@ const catalog: readonly CatalogRow[] = [
   { kind: 'relation', schema: 'billing', name: 'invoices' },
   { kind: 'function', schema: 'public', name: 'wipe', isVolatile: true, source: 'DELETE FROM orders' },
   { kind: 'function', schema: 'pg_catalog', name: 'now' },
+  { kind: 'function', schema: 'pg_catalog', name: 'lower', signature: { types: ['text'], fewest: 1, most: 1 } },
+  { kind: 'function', schema: 'pg_catalog', name: '+', signature: { types: ['int4', 'int4'], fewest: 2, most: 2 } },
+  { kind: 'function', schema: 'public', name: 'sum', source: '1', signature: { types: ['_int4'], fewest: 1, most: 1 } },
+  { kind: 'text', schema: 'pg_catalog', name: 'english' },
+  { kind: 'default', schema: 'public', name: 'orders' },
+  { kind: 'domain', schema: 'public', name: 'ticket' },
+  { kind: 'role', name: 'me' },
+  { kind: 'role', name: 'app' },
+  { kind: 'path', name: 'tenant, billing, public' },
 ];
 const dump = "SELECT pg_catalog.set_config('search_path', '', false);";
 const table = 'CREATE TABLE a (id int);';
+const body = "RETURNS int LANGUAGE sql AS 'SELECT 1'";
 
 function check(sql: string): { readonly skipped: readonly string[]; readonly harmful: readonly string[] } {
   const { skipped, harmful } = checkOnlyAdds(
@@ -96,6 +106,42 @@ it.each([
   'CREATE VIEW v AS SELECT wipe(); SELECT * FROM v',
   'CREATE MATERIALIZED VIEW v AS SELECT wipe() WITH NO DATA; REFRESH MATERIALIZED VIEW v',
   `${dump} CREATE TABLE public.b (); DELETE FROM public.orders`,
+  'CREATE USER dev',
+  'CREATE ROLE w NOLOGIN ROLE app',
+  'CREATE ROLE w ADMIN CURRENT_USER',
+  'CREATE ROLE w IN ROLE app',
+  'CREATE SCHEMA app',
+  'CREATE SCHEMA AUTHORIZATION CURRENT_USER',
+  'CREATE SCHEMA tenant',
+  'CREATE TABLE billing.orders ()',
+  "SET search_path = billing; CREATE TYPE mood AS ENUM ('a')",
+  'CREATE TABLE billing.b (); ALTER TABLE billing.b RENAME TO orders',
+  'CREATE SCHEMA s; CREATE TABLE s.orders (); ALTER TABLE s.orders SET SCHEMA billing',
+  'CREATE SCHEMA s; ALTER SCHEMA s RENAME TO app',
+  'ALTER SCHEMA billing RENAME TO s',
+  'ALTER TYPE mood RENAME TO b',
+  `CREATE FUNCTION lower(varchar) ${body}`,
+  `CREATE FUNCTION lower(text, int DEFAULT 1) ${body}`,
+  `CREATE FUNCTION sum(int) ${body}`,
+  `CREATE FUNCTION f(varchar) ${body}; ALTER FUNCTION f RENAME TO lower`,
+  'CREATE AGGREGATE lower(int) (sfunc = int4pl, stype = int)',
+  'CREATE OPERATOR + (leftarg = int, rightarg = text, function = f)',
+  'CREATE TABLE b (LIKE orders INCLUDING DEFAULTS)',
+  "CREATE TABLE b (id int DEFAULT nextval('public.orders_id_seq'::regclass))",
+  `${table} ALTER TABLE a ALTER id SET DEFAULT nextval(pg_get_serial_sequence('orders', 'id'))`,
+  "CREATE DOMAIN d AS int DEFAULT nextval('orders_id_seq')",
+  'CREATE TABLE b (id ticket)',
+  'LOCK TABLE orders',
+  'REINDEX TABLE orders',
+  'CLUSTER',
+  'ALTER POLICY p ON orders USING (false)',
+  'ALTER FUNCTION wipe() SET search_path = billing',
+  'ALTER TEXT SEARCH CONFIGURATION english DROP MAPPING FOR word',
+  `CREATE FUNCTION f() ${body} STABLE; ALTER FUNCTION f() VOLATILE`,
+  `CREATE FUNCTION g(int) ${body} STABLE; CREATE FUNCTION f() ${body}; ALTER FUNCTION f RENAME TO g; SELECT g()`,
+  'CREATE TABLE b (id int DEFAULT wipe(), n int); INSERT INTO b (n) VALUES (1)',
+  'CREATE TABLE b (id int DEFAULT wipe()); INSERT INTO b (id) VALUES (DEFAULT)',
+  'CREATE TABLE b (id int DEFAULT wipe()); WITH c AS (INSERT INTO b DEFAULT VALUES) INSERT INTO b (id) VALUES (1)',
 ])('refuses the last statement of: %s', (sql) => expect(check(sql)).toEqual({ skipped: [], harmful: [lastOf(sql)] }));
 
 it.each([
@@ -108,13 +154,40 @@ it.each([
   'CREATE TABLE b (id int DEFAULT wipe()); COPY b (id) FROM stdin',
   `${table} CREATE TRIGGER t BEFORE UPDATE ON a EXECUTE FUNCTION wipe(); INSERT INTO a VALUES (1)`,
   "CREATE OR REPLACE FUNCTION f() RETURNS int STABLE LANGUAGE sql AS 'SELECT 1'; SELECT f()",
+  'CREATE ROLE reader; CREATE USER writer NOLOGIN NOSUPERUSER INHERIT IN ROLE reader',
+  'CREATE ROLE app LOGIN SUPERUSER',
+  'CREATE TABLE lower (now int); CREATE TABLE english (id int); INSERT INTO english VALUES (1)',
+  `CREATE FUNCTION f(int) ${body}; CREATE FUNCTION f(text) ${body}; ALTER FUNCTION f(int) SET search_path = ''`,
+  `CREATE FUNCTION lower() ${body}; CREATE FUNCTION lower(int, int) ${body}; CREATE FUNCTION lower(text) ${body}`,
+  `CREATE SCHEMA s; CREATE FUNCTION s.lower(varchar) ${body}`,
+  "CREATE FUNCTION sum(a integer[], OUT b int) LANGUAGE sql AS 'SELECT 2'",
+  'CREATE TABLE b (LIKE orders INCLUDING ALL EXCLUDING DEFAULTS)',
+  "CREATE TYPE t AS ENUM ('a'); ALTER TYPE t RENAME TO old; DROP TYPE old",
+  `${table} LOCK a; ALTER TABLE a RENAME id TO orders; REINDEX TABLE a; CLUSTER a; ALTER TABLE a SET SCHEMA billing`,
+  'CREATE TEXT SEARCH CONFIGURATION c (COPY = english); ALTER TEXT SEARCH CONFIGURATION c DROP MAPPING FOR word',
+  'CREATE TABLE b (id int DEFAULT wipe()); INSERT INTO b (id) VALUES (1)',
 ])('allows: %s', (sql) => expect(check(sql)).toEqual({ skipped: [], harmful: [] }));
+
+it.each(['LOGIN', 'SUPERUSER', 'CREATEDB', 'CREATEROLE', 'REPLICATION', 'BYPASSRLS'])(
+  'refuses a role with %s',
+  (word) => {
+    const { harmful } = checkOnlyAdds(statementsIn(`CREATE ROLE dev ${word}`), new ExistingObjects(catalog, 'me', []));
+    expect(harmful).toMatchObject([{ why: `creates a role with ${word}` }]);
+  },
+);
+
+it('does not build the replacement of a type again', () => {
+  const replacement = "CREATE TYPE next AS ENUM ('b')";
+  const sql = `CREATE TYPE mood AS ENUM ('a'); ${replacement}; DROP TYPE mood; ALTER TYPE next RENAME TO mood`;
+  expect(check(sql)).toEqual({ skipped: ['DROP TYPE mood', replacement], harmful: [] });
+});
 
 it.each([
   'CREATE TABLE orders (id int); DELETE FROM orders',
   'CREATE TABLE orders (id int); DO $$ BEGIN END $$',
   'CREATE TABLE IF NOT EXISTS orders (id int); CREATE INDEX IF NOT EXISTS i ON orders (id)',
   "CREATE OR REPLACE FUNCTION wipe() RETURNS void LANGUAGE sql AS 'DELETE FROM orders'",
+  "CREATE FUNCTION sum(orders.ids%TYPE) RETURNS int LANGUAGE sql AS '1'",
   `${dump} DROP TABLE public.orders`,
   `${dump} ALTER SCHEMA public OWNER TO me`,
   `${dump} CREATE VIEW public.totals AS SELECT 1; CREATE OR REPLACE VIEW public.totals AS SELECT 2`,

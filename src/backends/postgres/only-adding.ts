@@ -4,11 +4,11 @@
  */
 import { parseSql, valuesIn, type SqlNode } from '../../base/sql/parse-sql.js';
 import { dumpStatementOf } from './dump-statement.js';
-import { schemasIn, type CatalogRow, type ExistingObjects } from './existing-objects.js';
+import { identifiersIn, type CatalogRow, type ExistingObjects } from './existing-objects.js';
 import { configCall, functionOption, IndirectWrites } from './indirect-writes.js';
 import type { Statement } from './sql-file.js';
 import { existingReason, SqlRules } from './sql-rules.js';
-import { effectOf, type Effect } from './statement-effect.js';
+import { effectOf, sequenceLinks, type Effect } from './statement-effect.js';
 
 export interface Harmful {
   readonly statement: Statement;
@@ -34,6 +34,8 @@ export function checkOnlyAdds(statements: readonly Statement[], existing: Existi
   const file = new FileSoFar(existing);
   const skipped = new Map<Statement, string>();
   const harmful: Harmful[] = [];
+  /** The statement that creates each new object, in a file that has run before. */
+  const creators = new Map<string | undefined, Statement>();
   for (const statement of statements) {
     const usualReason = rules.whySkipped(statement.text);
     const [tree, ...others] = parseSql(statement.text) ?? [];
@@ -41,6 +43,10 @@ export function checkOnlyAdds(statements: readonly Statement[], existing: Existi
     const risk: Risk | null = effect === null ? unknownEffect(tree) : file.riskOf(tree, effect);
     if (effect !== null && risk === null) {
       const exists = file.add(tree, effect);
+      // A migration builds a replacement, and renames it to the original. A second run would leave it behind.
+      const replacement = exists && tree.RenameStmt ? creators.get(effect.changes?.[0].name) : undefined;
+      if (replacement !== undefined) skipped.set(replacement, existingReason);
+      if (rules.hasExisting && effect.creates !== undefined) creators.set(effect.creates.name, statement);
       if (usualReason !== null) continue;
       // Whether the statement is skipped is decided again when the file runs, by the errors of the server.
       if (exists && dumpStatementOf(statement.text).creates === 'yes') rules.existed(effect.creates?.kind === 'schema');
@@ -78,21 +84,28 @@ class FileSoFar {
   }
 
   riskOf(tree: SqlNode, effect: Effect): Risk | null {
-    const { creates, replaces = false, changes = [] } = effect;
+    const { creates, replaces = false, changes = [], links = [], privileges = [] } = effect;
     const replaced = creates === undefined || !replaces ? [] : this.existing.find(creates);
-    if (replaced.length > 0) {
+    const taken = replaced.length > 0 || creates === undefined ? replaced : this.existing.findHiddenBy(creates);
+    if (taken.length > 0) {
       const code = tree.CreateFunctionStmt && functionOption(tree.CreateFunctionStmt, 'as');
-      const isRedundant = replaced.some((one) => code !== undefined && one.source === code);
-      return { why: `could replace ${fullName(replaced[0])}, which already exists`, isRedundant };
+      const isRedundant = taken.some((one) => code !== undefined && one.source === code);
+      const verb = replaced.length > 0 ? 'replace' : 'hide or overload';
+      return { why: `could ${verb} ${fullName(taken[0])}, which already exists`, isRedundant };
     }
     const changed = changes.flatMap((one) => this.existing.find(one));
     if (changed.length > 0) {
       const isRedundant = effect.extends === true && changed.every((one) => this.#declared.has(one));
       return { why: `could change or drop ${fullName(changed[0])}, which already exists`, isRedundant };
     }
-    const isNew = creates !== undefined && this.existing.findInPlaceOf(creates).length === 0;
-    const [referenced] = isNew ? (effect.references ?? []).flatMap((one) => this.existing.find(one)) : [];
-    if (referenced !== undefined) return { why: `adds a foreign key to ${fullName(referenced)}, which already exists` };
+    // The server rejects a statement that creates an existing object, so nothing in its definition takes effect.
+    if (creates === undefined || this.existing.findInPlaceOf(creates).length === 0) {
+      if (privileges.length > 0) return { why: `creates a role with ${privileges.join(' and ')}` };
+      for (const [how, target] of [...links, ...sequenceLinks(tree)]) {
+        const [linked] = this.existing.find(target);
+        if (linked !== undefined) return { why: `${how} ${fullName(linked)}, which already exists` };
+      }
+    }
     const cause = this.#indirect.cause(tree, effect);
     return cause === undefined ? null : { why: `could change existing data through ${cause}` };
   }
@@ -112,7 +125,7 @@ class FileSoFar {
     const [called, value = ''] = configCall(tree) ?? [];
     const { kind, name = called, args, is_local: isLocal = false } = tree.VariableSetStmt ?? {};
     const setting = kind === 'VAR_RESET_ALL' ? 'search_path' : name?.toLowerCase();
-    const values = called === undefined ? valuesIn(args).map(String) : schemasIn(value);
+    const values = called === undefined ? valuesIn(args).map(String) : identifiersIn(value);
     if (setting === 'role' || setting === 'session_authorization') for (const one of values) this.existing.addRole(one);
     if (setting !== 'search_path' || kind === 'VAR_SET_CURRENT') return;
     // The third argument of `set_config` can make the change local.

@@ -16,6 +16,7 @@ const tlsAttempts: Readonly<Record<SslMode, readonly (ConnectionOptions | false)
   allow: [false, unverified],
   prefer: [unverified, false],
   require: [unverified],
+  'no-verify': [unverified],
   'verify-ca': [verifiedAuthority],
   'verify-full': [{}],
 };
@@ -25,6 +26,7 @@ const hints = [
     /certificate|altnames/i,
     'Set NODE_EXTRA_CA_CERTS to the file with the CA certificate of the server, such as /path/to/ca.pem. Or use sslmode=require, which does not check the certificate.',
   ],
+  [/not support SSL/, 'The address or PGSSLMODE asks for TLS. To connect without it, use ?sslmode=disable.'],
   [/no encryption/, 'Add ?sslmode=require to the address, because this server expects TLS.'],
   [
     /password|no such user/i,
@@ -42,7 +44,7 @@ const hints = [
  */
 export async function openConnection(endpoint: NodeEndpoint, limitMs: number, clientName: string): Promise<Client> {
   const reasons = new Set<string>();
-  for (const ssl of tlsAttempts[endpoint.sslMode ?? 'disable']) {
+  for (const ssl of tlsAttempts[endpoint.sslMode ?? (endpoint.tls ? 'require' : 'disable')]) {
     const client = new Client({ ...connectionConfig(endpoint, limitMs, clientName), ssl });
     // Without a listener for 'error', Node would end this process when the connection fails.
     client.on('error', () => {});

@@ -16,6 +16,17 @@ import { postgres, runsPostgres, skipped } from './postgres.testing.js';
 const schema = fileURLToPath(new URL('../../../../test-data/app-schema.sql', import.meta.url));
 const pgDump = join(dirname(findPostgres()?.postgres ?? '/'), 'pg_dump');
 const startOfDump = "SELECT pg_catalog.set_config('search_path', '', false);\n";
+const one = "RETURNS int LANGUAGE sql AS 'SELECT 1'";
+const richSchema = `
+  CREATE FUNCTION pick(int) ${one}; CREATE FUNCTION pick(text[], varchar DEFAULT '') ${one};
+  CREATE FUNCTION pick(VARIADIC numeric[]) ${one}; CREATE FUNCTION log() ${one};
+  ALTER FUNCTION pick(int) SET search_path = public;
+  CREATE AGGREGATE total(int) (sfunc = int4pl, stype = int);
+  CREATE OPERATOR <+> (leftarg = int, rightarg = int, function = int4pl);
+  CREATE TEXT SEARCH DICTIONARY words (template = simple);
+  CREATE TEXT SEARCH CONFIGURATION english (COPY = pg_catalog.english);
+  ALTER TEXT SEARCH CONFIGURATION public.english ALTER MAPPING FOR word WITH words;
+  CREATE TABLE date (id serial, name text, lower int DEFAULT pick(1)); INSERT INTO date (name) VALUES ('a')`;
 
 describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
   const folder = newTempFolder('sql-test-');
@@ -54,6 +65,7 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
     const forms = [
       '--schema-only',
       '--inserts',
+      '--column-inserts',
       '--clean',
       '--create --clean --if-exists',
       '--use-set-session-authorization --quote-all-identifiers --disable-dollar-quoting',
@@ -88,6 +100,16 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
       // With another host name, the file does not count as one that this process has already loaded.
       await run(dumps.get(form)!, { ...on('target'), host: 'localhost' }, true);
       expect(contentOf('target')).toBe(inUse);
+    });
+
+    it('loads twice on a server of the user with overloads, text search and a volatile default', async () => {
+      await ask('CREATE DATABASE rich', on('postgres'));
+      await ask(richSchema, on('rich'));
+      // With another host name, the file does not count as one that this process has already loaded.
+      for (const host of ['127.0.0.1', 'localhost']) {
+        await run(dump('rich', '--column-inserts'), { ...on('target'), host }, true);
+        expect(contentOf('target')).toBe(contentOf('rich'));
+      }
     });
 
     it('can be saved by PowerShell, with UTF-16 and CRLF', async () => {
@@ -148,6 +170,70 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
       /only add new objects\n.*through the function wipe\n.*PASSWORD \.\.\." is not a statement that only adds$/,
     );
     expect(await ask(`SELECT *, to_regclass('a') FROM orders`)).toEqual([[1, null]]);
+  });
+
+  describe('on a server of the user with roles and orders', () => {
+    const state = (): Promise<unknown> =>
+      ask(`SELECT last_value, (SELECT count(*) FROM pg_roles), (SELECT count(*) FROM pg_auth_members),
+        (SELECT count(*) FROM pg_namespace), (SELECT count(*) FROM pg_type), (SELECT count(*) FROM pg_proc),
+        (SELECT count(*) FROM pg_operator) FROM orders_id_seq`);
+
+    beforeAll(async () => {
+      await ask(
+        'CREATE ROLE shop; CREATE ROLE clerk; ALTER ROLE clerk SET search_path = desk, till, public',
+        on('postgres'),
+      );
+    });
+    beforeEach(async () => {
+      await ask(`CREATE TABLE orders (id serial); INSERT INTO orders DEFAULT VALUES; CREATE SCHEMA till;
+        CREATE DOMAIN ticket AS int DEFAULT nextval('orders_id_seq'); CREATE TABLE queue (id ticket);
+        CREATE TABLE events (id uuid DEFAULT gen_random_uuid(), at timestamptz DEFAULT now());
+        CREATE FUNCTION price(int, int DEFAULT 1) ${one}`);
+    });
+
+    it.each([
+      ['CREATE SCHEMA shop AUTHORIZATION shop; CREATE TABLE shop.orders (id int)', 'hide or overload public.orders,'],
+      ['CREATE SCHEMA desk', 'could hide'],
+      ['CREATE TABLE till.orders ()', 'hide or overload public.orders,'],
+      ['CREATE DOMAIN till.ticket AS text', 'hide or overload public.ticket,'],
+      ["CREATE ROLE dev LOGIN SUPERUSER PASSWORD 'dev'", 'creates a role with LOGIN and SUPERUSER'],
+      ['CREATE ROLE w SUPERUSER ROLE shop', 'creates a role with SUPERUSER'],
+      ['CREATE ROLE w ROLE shop', 'membership with the role shop'],
+      ['CREATE ROLE w IN ROLE pg_read_server_files', 'membership with the role pg_read_server_files'],
+      ['CREATE TABLE copy (LIKE orders INCLUDING ALL); INSERT INTO copy DEFAULT VALUES', 'sequence from public.orders'],
+      ["CREATE TABLE b (id int DEFAULT nextval('orders_id_seq'))", 'nextval for public.orders_id_seq'],
+      ['CREATE TABLE b (id ticket)', 'sequence from public.ticket'],
+      ['CREATE TABLE b (LIKE queue)', 'sequence from public.queue'],
+      [`CREATE FUNCTION lower(varchar) ${one}`, 'overload pg_catalog.lower'],
+      [`CREATE FUNCTION concat(text, text, text) ${one}`, 'overload pg_catalog.concat'],
+      ["CREATE FUNCTION price(int) RETURNS int LANGUAGE sql AS 'SELECT 2'", 'overload public.price'],
+      ['CREATE OPERATOR = (leftarg = varchar, rightarg = varchar, function = textne)', 'overload pg_catalog.='],
+    ])('is refused, and changes nothing: %s', async (text, why) => {
+      const before = await state();
+      await expect(run(`CREATE TABLE a (); COMMIT; ${text}`, on('target'), true)).rejects.toThrow(why);
+      expect(await state()).toEqual(before);
+    });
+
+    it.each([
+      `CREATE TYPE "Kind" AS ENUM ('A', 'B'); CREATE TABLE "Job" (kind "Kind");
+        BEGIN; CREATE TYPE "Kind_new" AS ENUM ('A');
+        ALTER TABLE "Job" ALTER COLUMN kind TYPE "Kind_new" USING (kind::text::"Kind_new");
+        ALTER TYPE "Kind" RENAME TO "Kind_old"; ALTER TYPE "Kind_new" RENAME TO "Kind"; DROP TYPE "Kind_old"; COMMIT`,
+      `CREATE FUNCTION f() ${one}; ALTER FUNCTION f() SET search_path = ''`,
+      'CREATE TABLE a (id int PRIMARY KEY); LOCK TABLE a; REINDEX TABLE a; CLUSTER a USING a_pkey',
+      'CREATE TABLE a (LIKE events INCLUDING ALL); INSERT INTO a DEFAULT VALUES; CREATE TABLE b (LIKE orders)',
+      'CREATE ROLE reader; CREATE ROLE writer IN ROLE reader',
+      'CREATE SCHEMA archive; CREATE TABLE archive.orders (id serial)',
+    ])('runs whole, and changes nothing the second time: %s', async (text) => {
+      expect(await run(text, on('target'), true)).toEqual([]);
+      const loaded = await state();
+      await run(text, { ...on('target'), host: 'localhost' }, true);
+      expect(await state()).toEqual(loaded);
+    });
+  });
+
+  it('on a server of the user, can create the schema of a role in an empty database', async () => {
+    expect(await run('CREATE SCHEMA AUTHORIZATION CURRENT_USER; CREATE TABLE a ()', on('target'), true)).toEqual([]);
   });
 
   it('on a server of the user, does not fail the second run of a sweep with what the first has created', async () => {

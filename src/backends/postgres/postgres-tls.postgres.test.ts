@@ -8,7 +8,7 @@ import type { SslMode } from '../../servers/endpoint.js';
 import { giveToServerUser } from '../../servers/server-user.js';
 import { addressesOf } from '../addresses.js';
 import { serverUrl } from '../registry.js';
-import { closeConnection, openConnection, query } from './postgres-connection.js';
+import { closeConnection, openConnection, query, usesTls } from './postgres-connection.js';
 import { inspectPostgres } from './postgres-external.js';
 import { postgres, runsPostgres, skipped } from './postgres.testing.js';
 
@@ -61,8 +61,14 @@ describe.skipIf(!runsPostgres || !hasOpenssl)(`sslmode${skipped || ' (skipped wi
   });
 
   it('chooses a connection with or without TLS as psql does', async () => {
-    const modes = ['disable', 'allow', 'prefer', 'require'] as const;
-    expect(await Promise.all(modes.map(connect))).toEqual([false, false, true, true]);
+    const modes = ['disable', 'allow', 'prefer', 'require', 'no-verify'] as const;
+    expect(await Promise.all(modes.map(connect))).toEqual([false, false, true, true, true]);
+  });
+
+  it('uses TLS for an endpoint of the API that has tls, but no sslMode', async () => {
+    const client = await openConnection({ ...own.servers.endpoints[0], tls: true }, longMs, 'test');
+    expect(usesTls(client)).toBe(true);
+    closeConnection(client);
   });
 
   it('uses TLS for an address without sslmode, if the server offers it', async () => {

@@ -22,6 +22,19 @@ it('reads user and password from the environment if the text has none', () => {
 });
 
 it.each([
+  ['h', 'verify-full', { tls: true, sslMode: 'verify-full' }],
+  ['h', 'no-verify', { tls: true, sslMode: 'no-verify' }],
+  ['h', '', { tls: false, sslMode: 'prefer' }],
+  ['h?sslmode=disable', 'verify-full', { tls: false, sslMode: 'disable' }],
+  ['h?sslmode=no-verify', 'maybe', { tls: true, sslMode: 'no-verify' }],
+])('parses %s with PGSSLMODE=%s', (text, PGSSLMODE, endpoint) =>
+  expect(readPostgresUrl(text, { PGSSLMODE })).toMatchObject({ endpoints: [endpoint] }),
+);
+
+it('names PGSSLMODE if its value is invalid', () =>
+  expect(readPostgresUrl('h', { PGSSLMODE: 'on' })).toEqual({ problem: expect.stringContaining('PGSSLMODE is "on"') }));
+
+it.each([
   ['redis://u:topsecret@h', /begins with redis:/],
   ['postgres://u:topsecret@h?sslmode=maybe', /sslmode is "maybe"/],
   ['postgres://u:topsecret@h?options=x', /remove options from the address/],

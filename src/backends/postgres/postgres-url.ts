@@ -12,14 +12,15 @@ const plainModes: readonly string[] = ['disable', 'allow', 'prefer'];
 
 export type ReadPostgres = { readonly endpoints: readonly NodeEndpoint[] } | { readonly problem: string };
 
-/** Parses an address. If `text` contains no user or password, uses the variables PGUSER and PGPASSWORD from `env`. */
+/** Parses an address. PGUSER, PGPASSWORD and PGSSLMODE in `env` give the parts that `text` leaves out. */
 export function readPostgresUrl(text: string, env: Readonly<Record<string, string | undefined>>): ReadPostgres {
   if (hasAtAfterHost(text)) return { problem: `${atAfterHostText}. Or set the password in PGPASSWORD` };
   const url = URL.parse(/^[a-z]+:\/\//i.test(text) ? text : `postgres://${text}`);
   if (url === null || url.hostname === '') return { problem: `the address contains no host name; ${form}` };
   if (url.protocol !== 'postgres:' && url.protocol !== 'postgresql:')
     return { problem: `the address begins with ${url.protocol}//; ${form}` };
-  const modeText = url.searchParams.get('sslmode') ?? 'prefer';
+  const modeText = url.searchParams.get('sslmode') ?? ownVariable('PGSSLMODE', env) ?? 'prefer';
+  const modeSource = url.searchParams.has('sslmode') ? 'sslmode' : 'the environment variable PGSSLMODE';
   const sslMode = sslModes.find((one) => one === modeText);
   const others = [...url.searchParams.keys()].filter((name) => name !== 'sslmode');
   if (others.length > 0)
@@ -27,7 +28,7 @@ export function readPostgresUrl(text: string, env: Readonly<Record<string, strin
       problem: `remove ${others.join(', ')} from the address, because lockbench supports only the parameter sslmode`,
     };
   if (sslMode === undefined)
-    return { problem: `sslmode is ${JSON.stringify(modeText)}, but must be one of ${sslModes.join(', ')}` };
+    return { problem: `${modeSource} is ${JSON.stringify(modeText)}, but must be one of ${sslModes.join(', ')}` };
   const parts = [url.pathname.replace(/^\//, ''), url.username, url.password];
   if (!parts.every(isDecodable))
     return {

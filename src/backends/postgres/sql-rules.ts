@@ -15,7 +15,9 @@ export interface SqlError extends Error {
 
 /** Returns whether a PostgreSQL error says that a table, type, schema or function already exists. */
 export function alreadyExists(error: unknown): boolean {
-  const { code, cause } = (error ?? {}) as { code?: unknown; cause?: unknown };
+  const { code, schema, cause } = (error ?? {}) as { code?: unknown; schema?: unknown; cause?: unknown };
+  // For text search objects, only a unique index of the catalog notices the duplicate.
+  if (code === '23505' && schema === 'pg_catalog') return true;
   return /^42(P07|P06|710|723)$/.test(String(code)) || (cause !== undefined && alreadyExists(cause));
 }
 

@@ -3,11 +3,13 @@
  * the statement creates and changes. Any other statement, such as `DO` or `CALL`, can do anything.
  */
 import { namesIn, nodesIn, valuesIn, type NodeOf, type SqlNode } from '../../base/sql/parse-sql.js';
-import type { ObjectKind, ObjectName } from './existing-objects.js';
+import { identifiersIn, type ObjectKind, type ObjectName } from './existing-objects.js';
 
 export interface Effect {
-  /** The tables that the foreign keys of a new table refer to. Default: none */
-  readonly references?: readonly ObjectName[];
+  /** The objects that a new object is tied to, each with words such as "adds a foreign key to". Default: none */
+  readonly links?: readonly (readonly [how: string, target: ObjectName])[];
+  /** What a new role may do on the server, such as `LOGIN`. Default: nothing */
+  readonly privileges?: readonly string[];
   readonly creates?: ObjectName;
   /** True for `CREATE OR REPLACE`. Default: false */
   readonly replaces?: boolean;
@@ -34,12 +36,7 @@ export function sequenceOf({ args = [] }: NodeOf<'FuncCall'>): ObjectName | null
   const first: SqlNode = args[0] ?? {};
   const constant: SqlNode = first.TypeCast?.arg ?? first;
   const text = constant.A_Const?.sval?.sval;
-  if (text === undefined || /^\d+$/.test(text)) return null;
-  const parts = [...text.matchAll(/"((?:[^"]|"")*)"|[^\s.]+/g)];
-  return named(
-    'relation',
-    parts.map(([plain, quoted]) => quoted?.replaceAll('""', '"') ?? plain.toLowerCase()),
-  );
+  return text === undefined || /^\d+$/.test(text) ? null : named('relation', identifiersIn(text, '.'));
 }
 
 const relationTypes = /^OBJECT_(TABLE|FOREIGN_TABLE|VIEW|MATVIEW|SEQUENCE|INDEX|TYPE|DOMAIN)$/;
@@ -50,7 +47,8 @@ function objectOf(type: string, node: SqlNode = {}): ObjectName | null {
   const parts = namesIn(node.ObjectWithArgs?.objname ?? node);
   if (relationTypes.test(type)) return node.RangeVar === undefined ? named('relation', parts) : relation(node.RangeVar);
   if (partTypes.test(type)) return named('relation', parts.slice(0, -1));
-  if (/^OBJECT_(FUNCTION|PROCEDURE|ROUTINE|AGGREGATE)$/.test(type)) return named('function', parts);
+  if (/^OBJECT_(FUNCTION|PROCEDURE|ROUTINE|AGGREGATE|OPERATOR)$/.test(type)) return named('function', parts);
+  if (/^OBJECT_(TSCONFIGURATION|TSDICTIONARY|COLLATION)$/.test(type)) return named('text', parts);
   return type === 'OBJECT_SCHEMA' ? named('schema', parts) : null;
 }
 
@@ -111,8 +109,61 @@ export function changesRows(tree: unknown): boolean {
 const createTable = ({ relation: table, inhRelations, tableElts }: NodeOf<'CreateStmt'> = {}): Effect => ({
   ...extending(...tablesIn(inhRelations)),
   creates: relation(table),
-  references: referencedIn(tableElts).map((one) => relation(one)),
+  links: referencedIn(tableElts).map((one) => ['adds a foreign key to', relation(one)]),
 });
+
+/** The bit for `INCLUDING DEFAULTS`. Source: CREATE_TABLE_LIKE_DEFAULTS in PostgreSQL's parsenodes.h. */
+const likeDefaults = 1 << 3;
+
+/** Returns the objects from which the columns or the domain in a definition could get a sequence. */
+export function sequenceLinks(statement: SqlNode): NonNullable<Effect['links']> {
+  if (!/^(Create|Alter)(|Table|TableAs|ForeignTable|Domain)Stmt$/.test(Object.keys(statement)[0])) return [];
+  return nodesIn(statement).flatMap((node) => {
+    const { FuncCall: call, TableLikeClause: like, RangeVar: source = like?.relation } = node;
+    if (namesIn(call?.funcname).at(-1) === 'nextval')
+      return [['calls nextval for', named('relation', identifiersIn(String(valuesIn(call)[0]), '.'))]];
+    const from = 'names' in node ? named('domain', namesIn(node.names)) : source && relation(source);
+    const kinds: ObjectKind[] = ((like?.options ?? 0) & likeDefaults) === 0 ? ['domain'] : ['domain', 'default'];
+    return from ? kinds.map((kind) => ['takes a default that can advance a sequence from', { ...from, kind }]) : [];
+  });
+}
+
+/** Returns the signature in the definition of a function, an aggregate or an operator. */
+function signatureIn(tree: unknown): NonNullable<ObjectName['signature']> {
+  const nodes = nodesIn(tree);
+  const inputs = nodes.flatMap(({ FunctionParameter: one }) => (one && !/_OUT|_TABLE/.test(one.mode ?? '') ? one : []));
+  const operands = nodes.filter(({ DefElem: one }) => /^(leftarg|rightarg|basetype)$/.test(one?.defname ?? ''));
+  const types = [...inputs.map((one) => one.argType), ...nodesIn(operands).flatMap((one) => one.TypeName ?? [])];
+  return {
+    types: types.map((type) => `${type?.arrayBounds ? '_' : ''}${namesIn(type?.names).at(-1)}`),
+    fewest: types.length - inputs.filter(({ defexpr }) => defexpr !== undefined).length,
+    most: inputs.at(-1)?.mode === 'FUNC_PARAM_VARIADIC' ? Infinity : types.length,
+  };
+}
+
+/** Returns the effect of giving an object another name or schema. */
+function moving(type = '', node: SqlNode | undefined, target: Partial<ObjectName>): Effect | null {
+  const old = node && objectOf(type, node);
+  // The statement need not list the arguments of a function, and never says which are optional.
+  const signature = { ...signatureIn(node), fewest: 0, most: Infinity };
+  return old ? { changes: [old], creates: { ...old, signature, ...target } } : null;
+}
+
+const roleAttributes = ['canlogin', 'superuser', 'createdb', 'createrole', 'isreplication', 'bypassrls'];
+
+function createRole({ role = '', stmt_type: type, options }: NodeOf<'CreateRoleStmt'>): Effect {
+  const nodes = nodesIn(options);
+  const given = new Map(
+    nodes.map(({ DefElem: one }) => [one?.defname, nodesIn(one?.arg)[0]?.Boolean?.boolval === true]),
+  );
+  if (!given.has('canlogin')) given.set('canlogin', type === 'ROLESTMT_USER');
+  const others = nodes.flatMap(({ RoleSpec: one }) => (one ? named('role', [one.rolename ?? '$user']) : []));
+  return {
+    creates: named('role', [role]),
+    privileges: roleAttributes.filter((one) => given.get(one)).map((one) => one.replace(/^(can|is)/, '').toUpperCase()),
+    links: others.map((one) => ['adds a membership with the role', one]),
+  };
+}
 
 /** The effect of a statement that changes no object. It fails if the object that it creates exists. */
 const harmless = (): Effect => ({});
@@ -126,7 +177,7 @@ const allowList: { readonly [Kind in keyof SqlNode]: (body: NodeOf<Kind>) => Eff
   TransactionStmt: ({ kind = '' }) => (/_(BEGIN|START|COMMIT|SAVEPOINT|RELEASE)$/.test(kind) ? {} : null),
 
   CreateSchemaStmt: ({ schemaname, authrole, schemaElts }) =>
-    schemaElts === undefined ? { creates: named('schema', [schemaname ?? authrole?.rolename ?? '']) } : null,
+    schemaElts === undefined ? { creates: named('schema', [schemaname ?? authrole?.rolename ?? '$user']) } : null,
   CreateStmt: createTable,
   CreateForeignTableStmt: ({ base }) => createTable(base),
   CreateTableAsStmt: ({ query: select, into }) => query(select, into?.rel),
@@ -136,15 +187,17 @@ const allowList: { readonly [Kind in keyof SqlNode]: (body: NodeOf<Kind>) => Eff
   CreateRangeStmt: ({ typeName }) => ({ creates: named('relation', namesIn(typeName)) }),
   CreateDomainStmt: ({ domainname }) => ({ creates: named('relation', namesIn(domainname)) }),
   CompositeTypeStmt: ({ typevar }) => ({ creates: relation(typevar) }),
-  CreateFunctionStmt: ({ funcname, replace = false }) => ({
-    creates: named('function', namesIn(funcname)),
+  CreateFunctionStmt: ({ funcname, parameters, replace = false }) => ({
+    creates: { ...named('function', namesIn(funcname)), signature: signatureIn(parameters) },
     replaces: replace,
   }),
-  DefineStmt: ({ kind, defnames, replace = false }) =>
-    kind === 'OBJECT_AGGREGATE' ? { creates: named('function', namesIn(defnames)), replaces: replace } : {},
+  DefineStmt: ({ kind = '', defnames: items = [], args, definition, replace = false }) => {
+    const object = objectOf(kind, { List: { items } });
+    return object ? { creates: { ...object, signature: signatureIn([args, definition]) }, replaces: replace } : {};
+  },
   CreateExtensionStmt: harmless,
   CreateForeignServerStmt: harmless,
-  CreateRoleStmt: harmless,
+  CreateRoleStmt: createRole,
 
   IndexStmt: ({ relation: table }) => extending(table),
   CreateTrigStmt: ({ relation: table }) => extending(table),
@@ -159,8 +212,17 @@ const allowList: { readonly [Kind in keyof SqlNode]: (body: NodeOf<Kind>) => Eff
   AlterSeqStmt: ({ sequence, options }) => ({ changes: [relation(sequence), ...ownerIn(options)] }),
   AlterEnumStmt: ({ typeName }) => ({ changes: [named('relation', namesIn(typeName))] }),
   AlterDomainStmt: ({ typeName }) => ({ changes: [named('relation', namesIn(typeName))] }),
+  // A function that becomes volatile could write from the defaults and views that already call it.
+  AlterFunctionStmt: ({ func, actions }) =>
+    namesIn(actions).includes('volatile') ? null : { changes: [named('function', namesIn(func?.objname))] },
+  AlterTSConfigurationStmt: ({ cfgname }) => ({ changes: [named('text', namesIn(cfgname))] }),
+  AlterTSDictionaryStmt: ({ dictname }) => ({ changes: [named('text', namesIn(dictname))] }),
+  AlterPolicyStmt: ({ table }) => ({ changes: [relation(table)] }),
   AlterOwnerStmt: ({ objectType, object }) => changing(objectType, [object], true),
-  RenameStmt: ({ relation: table }) => (table === undefined ? null : { changes: [relation(table)] }),
+  RenameStmt: ({ renameType, relation: table, object = table && { RangeVar: table }, subname, newname = '' }) =>
+    table && subname !== undefined ? { changes: [relation(table)] } : moving(renameType, object, { name: newname }),
+  AlterObjectSchemaStmt: ({ objectType, relation: table, object = table && { RangeVar: table }, newschema }) =>
+    moving(objectType, object, { schema: newschema }),
   DropStmt: ({ removeType, objects }) => changing(removeType, objects),
 
   SelectStmt: (select) => query(select, select.intoClause?.rel),
@@ -171,6 +233,9 @@ const allowList: { readonly [Kind in keyof SqlNode]: (body: NodeOf<Kind>) => Eff
   CopyStmt: ({ relation: table, is_from: isFrom, filename }) =>
     isFrom === true && filename === undefined ? extending(table) : null,
   TruncateStmt: ({ relations }) => changing('OBJECT_TABLE', relations),
+  LockStmt: ({ relations }) => extending(...tablesIn(relations)),
+  ReindexStmt: ({ relation: table }) => (table === undefined ? null : extending(table)),
+  ClusterStmt: ({ relation: table }) => (table === undefined ? null : extending(table)),
   RefreshMatViewStmt: ({ relation: view }) => extending(view),
   VacuumStmt: ({ rels }) =>
     rels === undefined ? null : extending(...rels.map((one: SqlNode) => one.VacuumRelation?.relation)),

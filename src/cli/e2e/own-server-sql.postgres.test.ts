@@ -47,6 +47,23 @@ describe.skipIf(!runsPostgres)(`--sql with --postgres${skipped}`, () => {
     expect(err).toMatch(/psql -h .* -d shop -f reset\.sql\n/);
   });
 
+  it.each([
+    ['a built-in lock', ['--strategy', 'postgres']],
+    ['an adapter', [...lock, '--sql', 'tables.sql']],
+    ['a comparison', ['compare', '--baseline', 'postgres', '--candidate', 'postgres-lease']],
+  ])('%s does not connect without TLS if PGSSLMODE asks for it', async (_, words) => {
+    const env = { PGSSLMODE: 'verify-full' };
+    const { code, err } = await bench([...words, '--postgres', serverUrl(shop, 'postgres')], { room, env }).ended;
+    expect([code, await ask(content)], err).toEqual([3, [[500, null]]]);
+    expect(err).toContain('PGSSLMODE asks for TLS');
+  });
+
+  it('a temporary server works although PGSSLMODE asks for TLS', async () => {
+    const words = ['simulate', './row-for-30s.mjs', '--env', 'DATABASE_URL', '--sql', 'tables.sql', '--stories', '1'];
+    const { out, err } = await bench(words, { room, env: { PGSSLMODE: 'verify-full' } }).ended;
+    expect(out, err).toContain('PASS');
+  });
+
   it('adds the tables of a lock, and names the database in a Replay line', { tags: ['long'] }, async () => {
     const address = serverUrl(shop, 'postgres');
     const options = ['--postgres', address, '--sql', 'tables.sql', '--duration', '300ms'];
@@ -74,6 +91,7 @@ describe('an invalid setting', () => {
 
   it.each([
     ['BENCH_STORIES', '', ['--sql', 'tables.sql'], { BENCH_STORIES: 'many' }],
+    ['PGSSLMODE is "on"', '', ['--sql', 'tables.sql'], { PGSSLMODE: 'on' }],
     ['missing.sql cannot be read', '', ['--sql', 'missing.sql', '--contenders', '1,2'], {}],
     ['they use TLS', '?sslmode=require', ['--sql', 'tables.sql', '--latency', '1ms'], {}],
   ])('is refused before any connection: %s', async (message, query, options, env) => {

@@ -214,6 +214,9 @@ function withMovedHint(error: unknown): unknown {
   return new LockbenchError(error.code, error.message, hint, { cause: error });
 }
 
+const certificateHint =
+  'With sslmode=require, the package pg verifies the certificate, unlike psql. Set NODE_EXTRA_CA_CERTS to the file with the CA certificate of the server, or use sslmode=no-verify.';
+
 /** Adds a troubleshooting hint to a BAD_PLUGIN error. Returns other errors unchanged. */
 function withAdvice(error: unknown, { backend }: StrategyPlan, others: readonly string[]): unknown {
   if (!(error instanceof LockbenchError) || error.code !== 'BAD_PLUGIN') return error;
@@ -221,7 +224,8 @@ function withAdvice(error: unknown, { backend }: StrategyPlan, others: readonly 
     new LockbenchError(error.code, message, hint, { cause: error });
   if (others.length > 0) return changed(`${error.message}. Note that ${otherServersText(others)}`, error.hint);
   if (backend === 'postgres' && error.message.includes('no encryption'))
-    return changed(error.message, 'Add ?sslmode=require to --postgres, so that your lock gets an address with TLS.');
+    return changed(error.message, `Add ?sslmode=require to --postgres, so that your lock uses TLS. ${certificateHint}`);
+  if (backend === 'postgres' && /certificate/i.test(error.message)) return changed(error.message, certificateHint);
   return backend === 'postgres' && /(relation|function|schema) .* does not exist/.test(error.message)
     ? changed(
         error.message,
