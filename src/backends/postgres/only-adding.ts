@@ -34,8 +34,6 @@ export function checkOnlyAdds(statements: readonly Statement[], existing: Existi
   const file = new FileSoFar(existing);
   const skipped = new Map<Statement, string>();
   const harmful: Harmful[] = [];
-  /** The statement that creates each new object, in a file that has run before. */
-  const creators = new Map<string | undefined, Statement>();
   for (const statement of statements) {
     const usualReason = rules.whySkipped(statement.text);
     const [tree, ...others] = parseSql(statement.text) ?? [];
@@ -43,13 +41,11 @@ export function checkOnlyAdds(statements: readonly Statement[], existing: Existi
     const risk: Risk | null = effect === null ? unknownEffect(tree) : file.riskOf(tree, effect);
     if (effect !== null && risk === null) {
       const exists = file.add(tree, effect);
-      // A migration builds a replacement, and renames it to the original. A second run would leave it behind.
-      const replacement = exists && tree.RenameStmt ? creators.get(effect.changes?.[0].name) : undefined;
-      if (replacement !== undefined) skipped.set(replacement, existingReason);
-      if (rules.hasExisting && effect.creates !== undefined) creators.set(effect.creates.name, statement);
+      const leftover = rules.hasExisting ? file.leftoverOf(statement, tree, effect) : undefined;
+      if (exists && leftover !== undefined) skipped.set(leftover, existingReason);
       if (usualReason !== null) continue;
       // Whether the statement is skipped is decided again when the file runs, by the errors of the server.
-      if (exists && dumpStatementOf(statement.text).creates === 'yes') rules.existed(effect.creates?.kind === 'schema');
+      if (exists && dumpStatementOf(statement.text).creates === 'yes') rules.existed('CreateSchemaStmt' in tree);
       else rules.succeeded();
     } else if (usualReason !== null || risk?.isRedundant === true || isSpareInDump(statement, rules))
       skipped.set(statement, usualReason ?? existingReason);
@@ -78,6 +74,7 @@ class FileSoFar {
   readonly #indirect: IndirectWrites;
   /** Existing objects that the file tries to create. */
   readonly #declared = new Set<CatalogRow>();
+  readonly #creators = new Map<string, Statement>();
 
   constructor(private readonly existing: ExistingObjects) {
     this.#indirect = new IndirectWrites(existing);
@@ -119,6 +116,15 @@ class FileSoFar {
     const found = creates === undefined ? [] : this.existing.findInPlaceOf(creates);
     for (const one of found) this.#declared.add(one);
     return found.length > 0;
+  }
+
+  /**
+   * Returns the statement that created the object which `statement` renames. A migration builds a replacement, and then
+   * gives it the name of the original. If the original stays, the replacement must not be left behind.
+   */
+  leftoverOf(statement: Statement, tree: SqlNode, { creates, changes = [] }: Effect): Statement | undefined {
+    if (creates !== undefined) this.#creators.set(creates.name, statement);
+    return tree.RenameStmt && this.#creators.get(changes[0].name);
   }
 
   #followSettings(tree: SqlNode): void {

@@ -58,7 +58,7 @@ describe.skipIf(!runsPostgres)(`--sql with --postgres${skipped}`, () => {
     expect(err).toContain('PGSSLMODE asks for TLS');
   });
 
-  it('a temporary server works although PGSSLMODE asks for TLS', async () => {
+  it('a temporary server works although PGSSLMODE asks for TLS', { tags: ['long'] }, async () => {
     const words = ['simulate', './row-for-30s.mjs', '--env', 'DATABASE_URL', '--sql', 'tables.sql', '--stories', '1'];
     const { out, err } = await bench(words, { room, env: { PGSSLMODE: 'verify-full' } }).ended;
     expect(out, err).toContain('PASS');
