@@ -163,16 +163,17 @@ function forEachForm(name: string, wrap: (target: object, key: string, style: Fi
 
 function useStandIns(rules: FileRules): void {
   const isActive = (): boolean => hasStandIns() && !isBusy;
+  const isOwnCall = (): boolean => isPartOfCheckedCall() || rules.actor() === 'lockbench';
   for (const name of Object.keys(pathPositions) as (keyof typeof pathPositions)[])
     forEachForm(name, (target, key) =>
       around(target, key, (args, go) => {
         const changed = isActive() ? unlessWrong(() => unguarded(() => withStandIns(name, args))) : null;
-        return go(changed == null || rules.actor() === 'lockbench' ? args : changed);
+        return go(changed == null || isOwnCall() ? args : changed);
       }),
     );
   forEachForm('readdir', (target, key, style) =>
     around(target, key, (args, go) => {
-      if (!isActive() || isPartOfCheckedCall() || rules.actor() === 'lockbench') return go(args);
+      if (!isActive() || isOwnCall()) return go(args);
       const visible = (entries: never): unknown => unguarded(() => withoutRemoved(args[0], entries));
       if (style === 'sync') return visible(go(args) as never);
       if (style === 'promise') return (go(args) as Promise<never>).then(visible);

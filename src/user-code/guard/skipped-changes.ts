@@ -26,12 +26,12 @@ export const endings = {
   promise: (error: Error | null) => (error === null ? Promise.resolve() : Promise.reject(error)),
 };
 
-/** Removes the entries of a folder that the run has created. The older files only seem removed. */
+/** Removes the entries that the run has created. The older files only seem removed. */
 function removeOthers({ changes, kept }: FileCall): void {
   const staying = new Set(kept);
-  for (const path of entriesUnder(changes.harmed[0].path)) {
+  for (const path of changes.isRecursive ? entriesUnder(changes.harmed[0].path) : kept) {
     if (!staying.has(path)) fs.rmSync(path, { recursive: true, force: true });
-    else if (!fs.lstatSync(path).isDirectory()) fs.rmSync(standInFor(path, false), { force: true });
+    else if (statsOf(path)?.isDirectory() !== true) fs.rmSync(standInFor(path, false), { force: true });
     if (staying.has(path)) staying.add(dirname(path));
   }
 }
@@ -56,14 +56,14 @@ function copyOthers({ args, go, kept }: FileCall): unknown {
 export function skipChange(call: FileCall): unknown {
   const { name, style, args, go, changes, kept, unguarded } = call;
   const path = changes.harmed.at(0)?.path ?? kept[0];
-  const isOfFile = name in pathPositions && unguarded(() => statsOf(path))?.isDirectory() !== true;
+  const usesStandIn = name in pathPositions && unguarded(() => statsOf(path))?.isDirectory() !== true;
   try {
     if (name === 'cp') return copyOthers(call);
     if (name === 'rename') imitateRename(call);
-    else if (isOfFile) unguarded(() => standInFor(path, changes.keepsContent === true));
-    else if (changes.isRecursive) unguarded(() => removeOthers(call));
+    else if (usesStandIn) unguarded(() => standInFor(path, changes.keepsContent === true));
+    else if (changes.harmed.at(0)?.verb === 'delete') unguarded(() => removeOthers(call));
   } catch (error) {
     return endings[style](error as Error, args);
   }
-  return isOfFile ? go(args) : endings[style](null, args);
+  return usesStandIn ? go(args) : endings[style](null, args);
 }

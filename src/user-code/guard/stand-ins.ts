@@ -25,8 +25,6 @@ export const pathPositions = {
   copyFile: [0, 1],
   link: [1],
   symlink: [1],
-  unlink: [0],
-  rm: [0],
 } as const;
 
 export const hasStandIns = (): boolean => standIns.size > 0;
@@ -54,11 +52,10 @@ export function forgetStandIns(paths: readonly string[] = [...standIns.keys()]):
 
 /** Returns the arguments of a call with stand-ins in place of their files. Null if none of its files has one. */
 export function withStandIns(name: keyof typeof pathPositions, args: readonly unknown[]): unknown[] | null {
-  const followsLinks = !['lstat', 'unlink', 'rm'].includes(name);
   const changed = [...args];
   for (const at of pathPositions[name]) {
     if (typeof args[at] === 'number' || 'fd' in Object(args[at])) continue;
-    const ofTarget = followsLinks ? standIns.get(targetPath(args[at])) : undefined;
+    const ofTarget = name === 'lstat' ? undefined : standIns.get(targetPath(args[at]));
     changed[at] = standIns.get(entryPath(args[at])) ?? ofTarget ?? args[at];
   }
   return changed.some((one, at) => one !== args[at]) ? changed : null;
