@@ -32,9 +32,10 @@ describe('deadlines', () => {
   test('expire in the order of their due times, never early, and only once', async () => {
     const deadlines = new Deadlines();
     const log: string[] = [];
+    const startMs = nowMs();
     const entries = [80, 20, 50, 20.5, 20].map((ms) => {
       const entry = new Entry(log, String(ms));
-      deadlines.add(entry, ms, nowMs());
+      deadlines.add(entry, ms, startMs);
       return entry;
     });
     await untilLogged(log, 5);

@@ -68,7 +68,7 @@ eachCase(
 );
 
 eachCase(
-  [[shortRun], ['simulate ./app.calls.mjs --env REDIS_URL'], long(['ci'])],
+  [[`${shortRun} --dry-run`], long([shortRun]), long(['simulate ./app.calls.mjs --env REDIS_URL']), long(['ci'])],
   'runs the program with --allow-programs: %s',
   async (args) => {
     const room = project(atImport);
@@ -79,7 +79,7 @@ eachCase(
 
 eachCase([['n'], ['y']], 'asks in a terminal: %s', async (answer) => {
   const room = project(atImport);
-  const terminal = spawn('script', ['-qec', `'${process.execPath}' '${program}' ${shortRun}`, '/dev/null'], {
+  const terminal = spawn('script', ['-qec', `'${process.execPath}' '${program}' ${shortRun} --dry-run`, '/dev/null'], {
     cwd: room,
   });
   let screen = '';
@@ -100,7 +100,7 @@ it('needs allowPrograms in each function of the API that loads the code', async 
   expect(hasUpload(room)).toBe(true);
   const allowed = { ...options, allowPrograms: true };
   const plan = resolvePlan(allowed, await openCatalogue(allowed), 1);
-  await expect(runBenchmark(plan, { out: room })).rejects.toMatchObject(refused);
+  await expect(runBenchmark(plan, { out: room, searches: false })).rejects.toMatchObject(refused);
   expect((await runBenchmark(plan, { out: room, searches: false, allowPrograms: true })).exitCode).toBe(0);
   const app = await simulate(join(room, 'app.calls.mjs'), { env: 'REDIS_URL', allowPrograms: true });
   expect(app.isBroken).toBe(false);

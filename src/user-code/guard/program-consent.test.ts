@@ -16,6 +16,7 @@ describe('a program of code that is loading', () => {
       "export default async () => { await sleep(1); try { cp.spawnSync('rm', ['old']) } catch {} };",
       opening,
     ],
+    ['in the arguments for a shell', "try { cp.spawnSync('rm', ['old'], { shell: true }) } catch {}", ''],
     ['of a thread', inThread, 'await app.sleep(100);'],
   ] as const;
 
@@ -44,7 +45,7 @@ describe('a program of code that is loading', () => {
 it('needs no consent for a query, or in setup, in a call and in its thread', async () => {
   const project = new Project('old', 'of-setup', 'of-call');
   const { said } = await project.run(
-    `cp.execSync('uname -m'); cp.execFileSync('uname', ['-m']); await once(cp.exec('uname -m'), 'exit');
+    `cp.execSync('uname -m'); cp.spawnSync('git', ['log', '--format=%an <%ae>']); await once(cp.exec('uname -m'), 'exit');
     export const setup = () => cp.execSync('rm of-setup');
     export async function call() { cp.execSync('rm of-call'); ${inThread} }`,
     { before: refusing, after: "await runAs('setup', app.setup); await callAsLock(app.call);" },
@@ -57,6 +58,9 @@ it.each([
   ['/usr/bin/git -C /app describe --tags 2>/dev/null', true],
   ['getconf GNU_LIBC_VERSION 2>&1 || true; ldd --version 2>&1 || true', true],
   ['npx tsc -p .', true],
+  ['git --no-pager log -1 --format="%h|%an <%ae>"', true],
+  ["git log '--output=notes.txt'", false],
+  ['git log "$(rm old)"', false],
   ['git clean -fd', false],
   ['git rev-parse HEAD > version.txt', false],
   ['git log --output=notes.txt', false],

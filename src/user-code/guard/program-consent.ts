@@ -12,8 +12,10 @@ import { isLoading } from './actor.js';
 
 /** Compilers, and the read-only queries that common packages make when they are imported. */
 const harmlessCommand =
-  /^(\S*\/)?((npx )?(tsc|tsgo|esbuild|swc)|git (-C \S+ )?(rev-parse|describe|log)|ldd|getconf|uname|which|true)( |$)/;
+  /^(\S*\/)?((npx )?(tsc|tsgo|esbuild|swc)|git (-C \S+ |--no-pager )*(rev-parse|describe|log)|ldd|getconf|uname|which|true)( |$)/;
 const harmlessRedirection = /\d?>\s*(&\d|\/dev\/null)/g;
+/** Matches a quoted text in which the shell runs nothing. */
+const plainText = /'[^']*'|"[^"$`\\]*"/g;
 /** These parts of a command can write a file, or run another program. */
 const sideEffect = /[<>`]|\$\(| --output\b/;
 const mostShownCharacters = 200;
@@ -33,7 +35,7 @@ export function onMissingConsent(endRun: typeof refuse): void {
 }
 
 export function isHarmless(command: string): boolean {
-  const plain = command.replace(harmlessRedirection, '');
+  const plain = command.replace(plainText, (text) => text.replace(/[<>|;&'"]/g, '')).replace(harmlessRedirection, '');
   const parts = plain.split(/[;&|\n]/).map((part) => part.trim());
   return !sideEffect.test(plain) && parts.every((part) => part === '' || harmlessCommand.test(part));
 }

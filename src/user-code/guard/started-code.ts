@@ -5,6 +5,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import threads, { isMainThread, type WorkerOptions } from 'node:worker_threads';
+import { shellQuoted } from '../../base/shell-text.js';
 import type { LockbenchError } from '../../contract/errors.js';
 import { currentPlace } from '../user-code.js';
 import { isOwnWork } from './actor.js';
@@ -77,10 +78,12 @@ function check(programs: readonly Inspected[], settings: GuardSettings, rules: S
 }
 
 /** Returns the command that the arguments of `execSync`, `spawnSync` or the method `spawn` of a child process start. */
-export function commandOf([first, second]: readonly unknown[]): string {
-  const words =
-    typeof first === 'string' ? [first, ...(Array.isArray(second) ? second : [])] : (Object(first).args ?? []);
-  return (words[1] === '-c' && words[0].endsWith('sh') ? words.slice(2) : words).join(' ');
+export function commandOf([first, ...rest]: readonly unknown[]): string {
+  const isSync = typeof first === 'string';
+  const words: string[] = isSync ? [first, ...(rest.find(Array.isArray) ?? [])] : (Object(first).args ?? []);
+  if (words[1] === '-c' && words[0].endsWith('sh')) return words.slice(2).join(' ');
+  const hasShell = rest.some((one) => Object(one).shell);
+  return words.map((word, at) => (at === 0 || hasShell ? word : shellQuoted(String(word)))).join(' ');
 }
 
 /** Calls `onStart` before this thread starts a program. */

@@ -440,7 +440,7 @@ export default async () => {
   const caught = (code: string): LockFile => before(`try { ${code} } catch {}`);
   eachCase(
     [
-      ['starts other programs', { top: "(await import('node:child_process')).execSync('true');" }],
+      ['starts other programs', caught("(await import('node:child_process')).execSync('true')")],
       long(['starts threads', caught("new (await import('node:worker_threads')).Worker('', { eval: true })")]),
       long(['loads a native add-on', caught("process.dlopen({}, 'missing.node')")]),
       long(['uses keyspace notifications', caught("await redis.duplicate().subscribe('__keyevent@0__:expired')")]),
