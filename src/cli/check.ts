@@ -60,14 +60,14 @@ export async function checkCommand(args: Args): Promise<number> {
   if (result.partial) lacks(null, 'the run ended early');
   for (const strategy of runsOfPlan(plan)) {
     const own = rounds.filter(({ round }) => round.strategy === strategy.label);
-    const expected = recordedRounds(plan);
+    const tested = withTest(strategy, lockTests);
+    const expected = recordedRounds(plan, tested);
     if (own.length === 0) lacks(null, `${strategy.label} was not measured`);
     else if (own.length < expected && !result.partial)
       lacks(
         strategy.label,
         `${expected - own.length} of ${expected} rounds were not checked, because their records are missing`,
       );
-    const tested = withTest(strategy, lockTests);
     const evaluated = own
       .filter(({ round }) => isEvaluated(round))
       .map((stored) => evaluateRound(checks, stored, contextOfRound(plan, tested, workload, stored.round), progress));

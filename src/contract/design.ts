@@ -111,3 +111,11 @@ export interface RedisKeys {
    */
   readonly sharedKeys?: readonly string[];
 }
+
+/** The lease that a lock was seen to set for one TTL. */
+export interface OwnLease {
+  readonly ttlMs: number;
+  readonly ms: number;
+  /** True if the lock was still held after `ms`, when the trial ended. */
+  readonly isAtLeast?: true;
+}

@@ -3,7 +3,7 @@ import type { CallsCoverage } from './calls.js';
 import type { Costs, Leak } from './costs.js';
 import type { LockFindingName, LockRule } from './finding-names.js';
 import type { TestCaseTrace } from './simulation.js';
-import type { BackendName, ReplicaWait, Topology } from './design.js';
+import type { BackendName, OwnLease, ReplicaWait, Topology } from './design.js';
 import type { Growth } from './growth.js';
 
 export type { LockFindingName, LockRule };
@@ -147,7 +147,9 @@ export interface LockTest {
    * Overhead of the lock, such as round trips. Missing if it was not requested, or if the test ran on the wall clock.
    */
   readonly costs?: Costs;
-  /** True if the lock was only observed, and no fault was injected. A sweep searches only the settings that it recommends. */
+  /** The lock's leases for up to two TTLs. Missing if they equal these TTLs. */
+  readonly leases?: readonly OwnLease[];
+  /** True if only the base cases ran, and no fault was injected into them. */
   readonly isUnsearched?: true;
   /** How the costs grow. Missing if it was not counted. */
   readonly growth?: Growth;

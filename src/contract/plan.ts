@@ -8,6 +8,7 @@ import type {
   ClientName,
   Endpoint,
   BackendName,
+  OwnLease,
   Persistence,
   RedisKeys,
   ReplicaWait,
@@ -98,6 +99,8 @@ export interface RetryPlan {
    * has passed `--retry` or `--retries`.
    */
   readonly onlyIfSingleAttempt?: true;
+  /** True if lockbench adds no retries, because the lock waits or retries by itself with another setting of the sweep. */
+  readonly isLeftToLock?: true;
 }
 
 /** Distribution of hold times. Each pair is a quantile from 0 to 1, and the hold time in ms at that quantile. */
@@ -110,6 +113,9 @@ export interface Hold {
   /** Missing if all jobs have the same length. */
   readonly holdSpread?: HoldSpread;
 }
+
+/** The default of `--ttl`, in ms. */
+export const defaultTtlMs = 2000;
 
 /** The default of `--retry`. */
 export const defaultRetry: RetryPlan = { kind: 'full-jitter', minMs: 5, maxMs: 500, limit: null };
@@ -144,6 +150,10 @@ export interface StrategyPlan {
   readonly accepted?: readonly string[];
   /** The `--ttl` in ms that the user gave for an adapter. Missing if the run uses the default. */
   readonly explicitTtlMs?: number;
+  /** True if the user has typed a threshold on `failed` for this adapter. A stored plan does not count. */
+  readonly limitsFailed?: true;
+  /** The leases that the test of an adapter has observed, if they are not its TTLs. */
+  readonly leases?: readonly OwnLease[];
   /** The environment variables for each server, if the file is an application test. Missing for a lock. */
   readonly calls?: Readonly<Record<'redis' | 'postgres', readonly string[]>>;
   /** What the workers need to make these calls. Only set during a run, and never stored. */
@@ -267,6 +277,8 @@ export interface Plan extends Hold {
    * If set, `durationMs` is an upper limit: the run ends once it is clear whether the lock recovers from the failover.
    */
   readonly endsWhenDecided?: true;
+  /** If set, `durationMs` is a default, which grows for an adapter whose lease is longer than `ttlMs`. */
+  readonly extendsForLease?: true;
   /** The phases of the run. */
   readonly measurements: readonly Measurement[];
   /**

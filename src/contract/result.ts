@@ -271,7 +271,10 @@ export interface RunResult extends Hold {
    * Time in ms until the servers replace an unresponsive primary or leader. Missing if they never do, or if unknown.
    */
   readonly timerMs?: number;
+  /** The lease in ms. */
   readonly ttlMs: number;
+  /** The value of `--ttl` in ms, if the lock sets another lease. */
+  readonly givenTtlMs?: number;
   readonly thinkMs: number;
   readonly waitMs: number;
   /** Number of successful acquires after which the measurement ended. Null if it ended after a fixed time. */

@@ -117,6 +117,8 @@ export interface StrategyDefinition<P extends PortName = PortName, O = Options> 
 
 export interface AcquireRequest {
   readonly ttlMs: number;
+  /** The TTL to pass to an adapter that turns it into a lease of `ttlMs`. Default: `ttlMs` */
+  readonly givenTtlMs?: number;
   /** Maximum time in ms to wait for the lock. With 0, there is only one attempt. */
   readonly waitMs: number;
   readonly cancel: Cancel;

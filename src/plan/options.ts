@@ -10,7 +10,7 @@ import type { PluginKind } from '../user-code/plugins.js';
 import { allClients } from './resolve-client.js';
 import { backendNames, backends } from '../backends/registry.js';
 import { formatRetry } from '../rules/retry-name.js';
-import { defaultRetry } from '../contract/plan.js';
+import { defaultRetry, defaultTtlMs } from '../contract/plan.js';
 
 /** Options as the user wrote them, before they are checked. */
 export type RawOptions = Readonly<Record<string, OptionValue | readonly OptionValue[] | undefined>>;
@@ -392,7 +392,7 @@ const table = {
   ...group('Lock and holder', {
     ttl: {
       ...duration,
-      default: 2000,
+      default: defaultTtlMs,
       minMs: 1,
       help: 'lease duration. The lock expires after this time unless the holder releases or renews it',
       ...comparable,

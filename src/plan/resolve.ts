@@ -90,7 +90,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const settings: Settings = {
     schemaVersion: planSchemaVersion,
     seed: given.seed ?? seed,
-    strategies,
+    strategies: strategies.map((one) => withFailedLimit(one, thresholds)),
     ...plain,
     ...comparisonSettings(strategies, given),
     ...hold,
@@ -102,6 +102,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     load,
     rateHz,
     durationMs,
+    ...(mayExtend(given, faults, strategies) && { extendsForLease: true }),
     extendEveryMs,
     latencyMs,
     ...zones,
@@ -111,6 +112,19 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const plan = withMeasurements(withEnoughClients({ ...settings, ...failoverEnding(settings, given) }, given), given);
   refuseMissingLoad(plan);
   return deepFreeze(plan);
+}
+
+function withFailedLimit(lock: StrategyPlan, thresholds: Plan['thresholds']): StrategyPlan {
+  const isLimited = thresholds.some(
+    ({ metric, strategy }) => metric === 'failed' && (strategy ?? lock.label) === lock.label,
+  );
+  return isLimited && lock.retry.onlyIfSingleAttempt ? { ...lock, limitsFailed: true } : lock;
+}
+
+/** Returns whether the default duration of a run with faults depends on a lease that is not known yet. */
+function mayExtend(given: GivenOptions, faults: readonly ChosenFault[], locks: readonly StrategyPlan[]): boolean {
+  const isDefault = given.duration === undefined && given.operations === undefined;
+  return isDefault && faults.length > 0 && locks.some(({ env }) => env !== undefined);
 }
 
 /** Returns the settings that are copied from their options, and need no validation. */

@@ -43,7 +43,8 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
   });
   const strategies = resolved.strategies.map((one, i) => {
     const hasExplicitTtl = stored.strategies[i].explicitTtlMs !== undefined;
-    return { ...(hasExplicitTtl ? one : omit(one, 'explicitTtlMs')), ...pick(stored.strategies[i]) };
+    const retry = { ...one.retry, ...(stored.strategies[i].retry?.isLeftToLock && { isLeftToLock: true as const }) };
+    return { ...(hasExplicitTtl ? one : omit(one, 'explicitTtlMs')), retry, ...pick(stored.strategies[i]) };
   });
   const plan: Plan = {
     ...resolved,
@@ -54,6 +55,7 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
     ...(stored.comparesApps === true && { comparesApps: true }),
     ...(stored.postgresPersistence === 'always' && { postgresPersistence: 'always' }),
     ...(stored.endsWhenDecided === true && { endsWhenDecided: true }),
+    ...(stored.extendsForLease === true && { extendsForLease: true }),
     ...(Number(stored.steadyLimitMs) > 0 && { steadyLimitMs: Number(stored.steadyLimitMs) }),
   };
   const problems = differences(withoutClaims(stored), plan);
@@ -159,6 +161,8 @@ function withoutClaims({ strategies, measurements, replay, ...plan }: Plan): Rec
         'redisKeys',
         'library',
         'leastTtlMs',
+        'leases',
+        'limitsFailed',
         'isLimitedToOneServer',
         ...(one.revision ? (['file', 'revision'] as const) : []),
       ),

@@ -45,7 +45,7 @@ function nameIn(field: 'workload' | 'holder'): LoadOption {
   return { ofPlan: (plan) => plan[field], ofResult: (run) => run[field], shown: (run) => run[field] };
 }
 
-function timeIn(field: 'ttlMs' | 'thinkMs' | 'waitMs'): LoadOption {
+function timeIn(field: 'thinkMs' | 'waitMs'): LoadOption {
   return { ofPlan: (plan) => plan[field], ofResult: (run) => run[field], shown: (run) => formatSettingMs(run[field]) };
 }
 
@@ -108,7 +108,11 @@ export const loadOptions: Readonly<Record<string, LoadOption>> = {
   },
   repeat: onlyInPlan(({ trials, repeat }) => (trials ? undefined : repeat)),
   trials: onlyInPlan(({ trials, repeat }) => (trials ? repeat : undefined)),
-  ttl: timeIn('ttlMs'),
+  ttl: {
+    ofPlan: ({ ttlMs }) => ttlMs,
+    ofResult: ({ givenTtlMs, ttlMs }) => givenTtlMs ?? ttlMs,
+    shown: ({ givenTtlMs, ttlMs }) => formatSettingMs(givenTtlMs ?? ttlMs),
+  },
   hold: {
     ofPlan: (plan) => {
       if (plan.replay?.hasDurations) return undefined;

@@ -8,7 +8,18 @@ export function formatRetry({ kind, minMs, maxMs }: RetryPlan): string {
     : `${kind}:${formatSettingMs(minMs)}-${formatSettingMs(maxMs)}`;
 }
 
-/** Returns whether a lock waits or retries by itself, and lockbench adds no retries around it. */
-export function hasOnlyOwnRetries({ retry, lockTest }: { retry: RetryPlan; lockTest?: LockTest }): boolean {
+interface Retried {
+  readonly retry: RetryPlan;
+  readonly lockTest?: LockTest | undefined;
+}
+
+/** Returns whether lockbench adds no retries around a lock, because the lock has its own way of waiting. */
+export function hasOnlyOwnRetries({ retry, lockTest }: Retried): boolean {
+  if (retry.isLeftToLock === true) return true;
   return lockTest?.waitsByItself === true && (retry.onlyIfSingleAttempt === true || retry.limit === 0);
+}
+
+/** Returns whether lockbench retries around an adapter, with a policy that the user has not chosen. */
+export function hasDefaultRetries(run: Retried & { readonly waitMs: number }): boolean {
+  return run.retry.onlyIfSingleAttempt === true && run.waitMs > 0 && !hasOnlyOwnRetries(run);
 }

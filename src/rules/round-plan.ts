@@ -2,6 +2,7 @@
 import { omit } from '../base/omit.js';
 import type { Measurement, Plan, StrategyPlan } from '../contract/index.js';
 import { freeKeySettings } from './keys.js';
+import { leaseMsOf, withTimeForLease } from './own-lease.js';
 
 /** These fields describe a whole run, and mean nothing for one of its rounds. */
 const ofRun = [
@@ -12,6 +13,7 @@ const ofRun = [
   'measurements',
   'generations',
   'steadyLimitMs',
+  'extendsForLease',
   'servers',
   'image',
   'postgresPersistence',
@@ -21,6 +23,8 @@ const ofRun = [
 export interface RoundPlan extends Omit<Plan, (typeof ofRun)[number]> {
   /** True for the one long round of a load that mostly waits. Default: false */
   readonly isLongRound?: boolean;
+  /** The TTL that an adapter is given, if it sets another lease. `ttlMs` is then that lease. */
+  readonly givenTtlMs?: number;
   /** Keeps a `Plan` from being passed in its place. */
   readonly measurements?: never;
 }
@@ -34,7 +38,7 @@ export interface WorkerPlan extends Omit<RoundPlan, (typeof ofMainProcess)[numbe
   readonly thresholds?: never;
 }
 
-type LockLimits = Pick<StrategyPlan, 'leastTtlMs' | 'fencing'>;
+type LockLimits = Pick<StrategyPlan, 'leastTtlMs' | 'fencing' | 'leases'>;
 
 /** Each client asks again as soon as it has released its lock, whatever the load of the run is. */
 const closedLoop = { load: 'closed', rateHz: null, operations: null } as const;
@@ -43,15 +47,24 @@ const closedLoop = { load: 'closed', rateHz: null, operations: null } as const;
 export const wholeRoundOf = (plan: Plan): RoundPlan => omit(plan, ...ofRun);
 
 /** Returns the settings for one round of the phase `name`. A plan without that phase gives the settings of its run. */
-export function roundPlanOf(plan: Plan, name: Measurement['name'], { leastTtlMs, fencing }: LockLimits): RoundPlan {
+export function roundPlanOf(plan: Plan, name: Measurement['name'], lock: LockLimits): RoundPlan {
   const whole = wholeRoundOf(plan);
   const phase = plan.measurements.find((one) => one.name === name);
   if (phase === undefined) return whole;
   const base = phase.settings.holdMs === undefined ? whole : omit(whole, 'holdSpread');
   const length = { durationMs: phase.windowMs, ...(phase.queueWarmupMs !== undefined && { isLongRound: true }) };
-  const own = { ...base, ...phase.settings, fencing, ...length };
-  const ttlMs = Math.max(own.ttlMs, leastTtlMs);
-  return name === 'free' ? { ...omit(own, 'rampToHz', 'replay'), ...closedLoop, ttlMs, faults: [] } : { ...own, ttlMs };
+  const own = { ...base, ...phase.settings, fencing: lock.fencing, ...length };
+  const givenTtlMs = Math.max(own.ttlMs, lock.leastTtlMs);
+  const ttlMs = leaseMsOf(lock, givenTtlMs);
+  const lease = { ttlMs, ...(ttlMs !== givenTtlMs && { givenTtlMs }) };
+  if (name === 'free') return { ...omit(own, 'rampToHz', 'replay'), ...closedLoop, ...lease, faults: [] };
+  const durationMs = plan.extendsForLease ? withTimeForLease(own.durationMs, givenTtlMs, ttlMs) : own.durationMs;
+  return { ...own, ...lease, durationMs };
+}
+
+/** Returns false for the late-release phase of a lock with a longer lease, which no holder could outlast in that time. */
+export function hasPhase({ name, settings: { ttlMs = 0 } }: Measurement, lock: Pick<LockLimits, 'leases'>): boolean {
+  return name !== 'late' || leaseMsOf(lock, ttlMs) <= ttlMs;
 }
 
 /** Returns the settings of a warm-up round, in which each client acquires its own key at full speed. */

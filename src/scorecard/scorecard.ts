@@ -72,7 +72,14 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
     const test = measured.get(String(given['strategy']))?.lockTest;
     return test === undefined
       ? plan
-      : { ...plan, strategies: plan.strategies.map((one) => ({ ...one, claims: claimsOf(one, test) })) };
+      : {
+          ...plan,
+          strategies: plan.strategies.map((one) => ({
+            ...one,
+            claims: claimsOf(one, test),
+            ...(test.leases && { leases: test.leases }),
+          })),
+        };
   };
   const searched = (strategy: string): readonly ScorecardCell[] => {
     const { lockTest } = measured.get(strategy) ?? {};

@@ -1,7 +1,10 @@
 /** Plans the tests of the scorecard: the faults for each lock, the benchmark options, and the predicted results. */
 import { shellQuoted } from '../base/shell-text.js';
 import { commandLine } from '../base/command-line.js';
+import { formatSettingMs, parseDurationMs } from '../base/units.js';
+import { leaseMsOf, withTimeForLease } from '../rules/own-lease.js';
 import {
+  defaultTtlMs,
   LockbenchError,
   type Fault,
   type LockTrait,
@@ -82,6 +85,15 @@ export interface Test {
   readonly stories?: number | undefined;
 }
 
+/** Extends a test for a lock whose lease is longer than the TTL, which could otherwise not recover in time. */
+function withTimeForOwnLease(options: RunOptions, design: StrategyPlan): RunOptions {
+  const [durationMs, ttlMs] = [options['duration'], options['ttl'] ?? defaultTtlMs].map((one) =>
+    parseDurationMs(String(one)),
+  );
+  if (durationMs === null || ttlMs === null) return options;
+  return { ...options, duration: formatSettingMs(withTimeForLease(durationMs, ttlMs, leaseMsOf(design, ttlMs))) };
+}
+
 /** Plans the test of one lock with one fault. Returns null if the fault does not apply to the lock. */
 export function testOf(
   strategy: string,
@@ -91,7 +103,7 @@ export function testOf(
   trials: number,
   given = optionsFor(fault, design),
 ): Test | null {
-  const options = { ...setUpOf(design), ...given };
+  const options = { ...setUpOf(design), ...withTimeForOwnLease(given, design) };
   const isReplicated = isFailover(fault) && options['topology'] === 'replicated';
   const traits = traitsOf(isReplicated ? { ...design, topology: { ...design.topology, kind: 'replicated' } } : design);
   const prediction = fault.scorecard.predictions.find(({ locks }) => locks?.some((one) => traits.has(one)) ?? true);

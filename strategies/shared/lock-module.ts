@@ -125,6 +125,7 @@ function handlesOf(lock: JobLock): HandleLock {
 
 class ModuleLease extends Lease {
   isAssumed = false;
+  givenTtlMs: number | undefined;
 
   constructor(
     key: string,
@@ -168,7 +169,9 @@ export class ModuleSession implements AdapterSession {
       const startMs = this.env.nowMs();
       let lock: unknown;
       try {
-        lock = await this.#call(this.lock.acquire(key, request.ttlMs, Math.max(0, untilMs - startMs)));
+        lock = await this.#call(
+          this.lock.acquire(key, request.givenTtlMs ?? request.ttlMs, Math.max(0, untilMs - startMs)),
+        );
       } catch (error) {
         return { kind: 'unknown', failure: failureOf(error) };
       }
@@ -179,6 +182,7 @@ export class ModuleSession implements AdapterSession {
       const validUntilMs = typeof expiresAt === 'number' ? monotonicMs(expiresAt) : assumedMs;
       const token = fence === undefined ? undefined : BigInt(fence);
       const grant = new ModuleLease(key, this.env.token(), validUntilMs, startMs, lock, token);
+      grant.givenTtlMs = request.givenTtlMs;
       grant.isAssumed = typeof expiresAt !== 'number' && this.leases === undefined;
       if (isRenewed(lock))
         lock.onRenewed((untilMs) => {
@@ -215,7 +219,7 @@ export class ModuleSession implements AdapterSession {
     const startMs = this.env.nowMs();
     let isExtended: unknown;
     try {
-      isExtended = await this.#call(this.lock.extend!(lease.lock, ttlMs));
+      isExtended = await this.#call(this.lock.extend!(lease.lock, lease.givenTtlMs ?? ttlMs));
     } catch (error) {
       this.env.onFailure?.('extend', failureOf(error));
       return { kind: 'unknown' };

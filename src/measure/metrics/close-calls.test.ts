@@ -24,7 +24,8 @@ it.each([
   ['no failure in too few requests', clean, 'failed', 0, 0.0005, true],
   ['no failure in enough requests', clean, 'failed', 0, 0.002, false],
   ['a p99 just below its limit', bursty, 'wait.p99', 600, 900, true],
-  ['a p99 just above its limit', bursty, 'response.p99', 600, 400, true],
+  ['a response time just below its limit', bursty, 'response.p99', 600, 900, true],
+  ['a p99 just above its limit, which has failed', bursty, 'wait.p99', 600, 400, false],
   ['a p99 far below its limit', bursty, 'wait.p99', 600, 1000, false],
   ['a p99 far above its limit', bursty, 'wait.p99', 600, 350, false],
   ['a steady p90', bursty, 'wait.p90', 600, 601, false],
@@ -39,7 +40,6 @@ it('trusts a maximum that meets the limit of a percentile', () => {
 });
 
 it('needs four times as long to halve the margin', () => {
-  const [{ low, high }] = callsOf(bursty, 'wait.p99', 600, 900);
-  for (const end of [low, high])
-    expect(callsOf(bursty, 'wait.p99', 600, (600 + end) / 2)[0].neededMs).toBeCloseTo(120_000);
+  const [{ high }] = callsOf(bursty, 'wait.p99', 600, 900);
+  expect(callsOf(bursty, 'wait.p99', 600, (600 + high) / 2)[0].neededMs).toBeCloseTo(120_000);
 });

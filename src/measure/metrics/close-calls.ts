@@ -1,4 +1,4 @@
-/** Finds the thresholds whose limit lies within the interval of their metric, so that the run cannot decide them. */
+/** Finds what the intervals of a run's metrics leave open: thresholds that were only just met, and ties. */
 import { pooledInterval, proportionInterval } from '../../base/statistics.js';
 import { sum } from '../../base/sum.js';
 import type { RunResult, ThresholdResult, TimeBlock } from '../../contract/index.js';
@@ -54,13 +54,27 @@ function rangeOf(metric: string, observed: number, blocks: readonly TimeBlock[])
 export function closeCallsOf({ thresholds, repeats, durationMs }: RunResult): readonly CloseCall[] {
   const blocks = repeats.flatMap((round) => round.blocks ?? []);
   return thresholds.flatMap((threshold) => {
-    const { metric, observed, limit, isUpperBound, lowerPercentile } = threshold;
+    const { ok, metric, observed, limit, isUpperBound } = threshold;
     // No run could confirm a limit of 0, and a single failed request decides it.
-    if (observed === null || isUpperBound || lowerPercentile !== undefined || limit === 0) return [];
+    if (!ok || observed === null || isUpperBound || limit === 0) return [];
     const [low, high] = rangeOf(metric, observed, blocks) ?? [observed, observed];
     if (limit <= low || limit >= high) return [];
     // A margin shrinks with the square root of the time.
     const margin = (limit > observed ? high : low) - observed;
     return { threshold, low, high, neededMs: durationMs * (margin / (limit - observed)) ** 2 };
   });
+}
+
+/** Between separate runs, the machine alone can change a time by up to this factor. */
+const machineFactor = 2;
+
+/** Returns whether two runs cannot be told apart by a latency, which has the value `us` in each. */
+export function isTie(metric: string, ...both: readonly { readonly run: RunResult; readonly us: number }[]): boolean {
+  const ranges = both.map(({ run, us }): Range => {
+    const blocks = run.repeats.flatMap((round) => round.blocks ?? []);
+    const own = blocks.length === 0 ? null : rangeOf(metric, us, blocks);
+    const margin = own !== null && run.isConcurrent === true ? 1 : Math.sqrt(machineFactor);
+    return [Math.min(own?.[0] ?? us, us / margin), Math.max(own?.[1] ?? us, us * margin)];
+  });
+  return Math.max(...ranges.map(([low]) => low)) <= Math.min(...ranges.map(([, high]) => high));
 }

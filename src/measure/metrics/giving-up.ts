@@ -2,6 +2,7 @@
 import type { RunResult, ThresholdPlan } from '../../contract/index.js';
 import { timeStatistics } from '../../contract/latency.js';
 import { formatCount, formatPercent } from '../../base/units.js';
+import { formatRetry, hasDefaultRetries } from '../../rules/retry-name.js';
 import { shareAbove } from './failed.js';
 
 export type Limit = Pick<ThresholdPlan, 'metric' | 'call'>;
@@ -14,7 +15,7 @@ export type Limit = Pick<ThresholdPlan, 'metric' | 'call'>;
  */
 export function whyGivingUpHelps(
   { metric, operator, call }: ThresholdPlan,
-  { requests: { asked, gaveUp }, retry, lockTest }: RunResult,
+  { requests: { asked, gaveUp }, retry, lockTest, waitMs }: RunResult,
   all: readonly Limit[],
 ): string | null {
   const [latency, name] = metric.split('.');
@@ -28,5 +29,6 @@ export function whyGivingUpHelps(
   if (gaveUp === 0 || gaveUp / asked <= leftOut) return null;
   const counted = `${formatCount(gaveUp)} of ${formatCount(asked)} requests (${formatPercent(gaveUp / asked)}) gave up`;
   const allowed = leftOut === 0 ? 'none' : `only ${Number((100 * leftOut).toFixed(3))} %`;
-  return `${counted}, and the ${statistic} leaves out ${allowed}. To accept that, add a threshold on failed`;
+  const option = hasDefaultRetries({ retry, lockTest, waitMs }) ? `, and --retry ${formatRetry(retry)}` : '';
+  return `${counted}, and the ${statistic} leaves out ${allowed}. To accept that, add a threshold on failed${option}`;
 }

@@ -2,8 +2,9 @@
 import type { LockbenchError, Plan, Result } from '../../contract/index.js';
 import { buildResult } from './build-result.js';
 import { checkRecords } from './check-records.js';
-import { groupsOf, prepareLocks, simulateApps, startServers, whyToEndEarly } from './lock-group.js';
+import { groupsOf, prepareLocks, simulateApps, startServers, testLocks, whyToEndEarly } from './lock-group.js';
 import { failureOf, openRun } from './open-run.js';
+import type { LockTests } from './own-locks.js';
 import { measurePhases } from './phases.js';
 import { refuseBeforeContact } from './before-contact.js';
 import type { BenchmarkOptions } from './run-options.js';
@@ -32,7 +33,6 @@ export async function runBenchmark(plan: Plan, options: BenchmarkOptions): Promi
       let { locks } = started;
       try {
         ({ locks, lockTests: records.lockTests } = await prepareLocks(run, started, records));
-        options.onLockTests?.(records.lockTests);
         for await (const workerSet of workerSetsOf(run, started, locks)) {
           records.addWarmups(await warmUp(workerSet));
           for await (const measured of measurePhases(workerSet, options.inLongRound)) records.addMeasured(measured);
@@ -51,4 +51,18 @@ export async function runBenchmark(plan: Plan, options: BenchmarkOptions): Promi
     await run.hosts.close();
   }
   return buildResult(run, records, { failure, endedEarly });
+}
+
+/** Tests the adapters of a plan as its benchmark would, but measures and stores nothing. */
+export async function testAdapters(plan: Plan, options: BenchmarkOptions): Promise<LockTests> {
+  const run = await openRun(plan, options);
+  const { context, hosts } = run;
+  const strategies = plan.strategies.filter(({ env }) => env !== undefined);
+  try {
+    const group = await startServers(run, { strategies, repeat: 1 });
+    return group === null ? new Map() : await testLocks(run, group, new Map()).finally(() => group.stop());
+  } finally {
+    await hosts.close();
+    context.store.discard();
+  }
 }

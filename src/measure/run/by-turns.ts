@@ -15,7 +15,7 @@ import { runRound } from './run-round.js';
 import type { LockUnderTest } from './servers-in-use.js';
 import { warmupMs } from './steady-state.js';
 import { roundBasisOf, type WorkerSet } from './worker-set.js';
-import { roundPlanOf } from '../../rules/round-plan.js';
+import { hasPhase, roundPlanOf } from '../../rules/round-plan.js';
 
 export interface RoundOfLock {
   readonly lock: LockUnderTest;
@@ -71,6 +71,7 @@ export async function* measureInTurns(
   for (let turn = 0; needsRound(phase, plan.repeat, turn, samples) && !isEnough(); turn += 1)
     for (const at of shuffled([...locks.keys()], random)) {
       signal.throwIfAborted();
+      if (!hasPhase(phase, locks[at].strategy)) continue;
       const spec = roundSpecOf(set, phase, at, turn);
       const round = await runRound(withFailover(withAfterFault(spec, plan)));
       if (phase.name === 'free' && set.isComparison !== true) showRate(spec.observer, round);

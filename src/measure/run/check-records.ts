@@ -67,7 +67,7 @@ export async function* checkRecords(
   rounds: readonly MeasuredRound[],
   lockTests: LockTests,
 ): AsyncGenerator<Checked> {
-  context.observer.phase('collecting the records');
+  if (rounds.length > 0) context.observer.phase('collecting the records');
   // These modules are large, so importing them at the top would delay the start of every run.
   const [{ collect }, { evaluateRound }] = await Promise.all([import('./collect.js'), import('./conclude.js')]);
   const { disturbances, failovers, doubts } = await outsideEventsOf(inUse);

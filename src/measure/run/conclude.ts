@@ -36,7 +36,7 @@ import { detectionPower } from './detection.js';
 import { durabilityOf } from './durability.js';
 import { environment } from './environment.js';
 import { machineResults } from './machine-results.js';
-import { verdictsOf, withTest, type LockTests } from './own-locks.js';
+import { verdictOf, withTest, type LockTests } from './own-locks.js';
 import { comparisonsOf, tailComparisonsOf } from './ranking.js';
 import type { BenchmarkContext } from './round-spec.js';
 import { loadWithSuggestion } from './suggested-clients.js';
@@ -123,7 +123,7 @@ export function resultOf(
   const evaluatedRun =
     lockTest === null
       ? withAppTest(summary, appTests.get(strategy.label))
-      : { ...summary, lockTest, verdicts: [...verdictsOf(lockTest), ...summary.verdicts] };
+      : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
   // Evaluate the thresholds last. The metric `violations` must include the findings of the correctness test.
   const thresholds = thresholdsFor(plan, strategy).map((one, _, all) => evaluateThreshold(one, evaluatedRun, all));
   const hadOutage = longestOutage(summary, summary.faults) !== null;

@@ -2,12 +2,17 @@
 import { withHeartbeat } from '../../base/heartbeat.js';
 import { seededRandom, shuffled } from '../../base/random.js';
 import type { Plan, StrategyPlan } from '../../contract/index.js';
+import type { Observer } from '../../base/observer.js';
+import { formatSettingMs } from '../../base/units.js';
+import { lockLabelOf } from '../../rules/failover-runs.js';
+import { ownLeaseText } from '../../rules/lease-text.js';
 import { backendsOfApp } from '../../rules/subject.js';
 import { isConcurrent } from '../../rules/waiting-load.js';
 import { killWorkers, startWorkers, type StartedWorker } from '../worker/start-workers.js';
 import { testApps, type AppTests } from './app-tests.js';
 import type { Rounds } from './conclude.js';
 import { allRoundsOf, noRounds } from './lock-rounds.js';
+import { refuseOpenQuestions } from './open-questions.js';
 import type { Run } from './open-run.js';
 import { testOwnLocks, withTest, type LockTests } from './own-locks.js';
 import { placeLocks, provisionAll, type LockUnderTest, type ServersInUse } from './servers-in-use.js';
@@ -95,24 +100,37 @@ export async function startServers(run: Run, group: LockGroup): Promise<StartedG
 
 const labelsOf = ({ strategies }: LockGroup): string => strategies.map(({ label }) => label).join(', ');
 
+export function testLocks({ context, options }: Run, { locks }: StartedGroup, known: LockTests): Promise<LockTests> {
+  const { plan, observer, signal } = context;
+  return withHeartbeat(observer, (beating) => testOwnLocks(plan, locks, known, beating, signal, options));
+}
+
+/** Prints the lease of an adapter if it is not the TTL that the first lines have announced. */
+function announceLease(plan: Plan, strategy: StrategyPlan, observer: Observer): void {
+  const phase = plan.measurements.findLast(({ name }) => name !== 'late') ?? plan.measurements[0];
+  const { ttlMs, givenTtlMs, durationMs } = roundPlanOf(plan, phase.name, strategy);
+  if (givenTtlMs === undefined) return;
+  const longer = durationMs > phase.windowMs ? `, so the measurement takes ${formatSettingMs(durationMs)}` : '';
+  observer.event?.(`${strategy.label}: uses its ${ownLeaseText(strategy, ttlMs)} instead of the TTL${longer}`);
+}
+
 /** Searches the user's own locks for bugs, and adds what the workers must know about each lock to its settings. */
 export async function prepareLocks(
-  { context, subject, options, clock }: Run,
+  run: Run,
   group: StartedGroup,
   earlier: Pick<Rounds, 'lockTests' | 'evaluated'>,
 ): Promise<{ readonly locks: readonly LockUnderTest[]; readonly lockTests: LockTests }> {
+  const { context, subject, options, clock } = run;
   const { plan, observer, signal, store } = context;
   signal.throwIfAborted();
   const prepared = await subject.prepare(group.locks[0], group.servers);
-  const lockTests =
-    options.searches === false
-      ? earlier.lockTests
-      : await withHeartbeat(observer, (beating) =>
-          testOwnLocks(plan, group.locks, earlier.lockTests, beating, signal, options),
-        );
+  const lockTests = options.searches === false ? earlier.lockTests : await testLocks(run, group, earlier.lockTests);
   const earlyEnd = plan.abortOnFail ? await import('./early-end.js') : null;
   const locks = group.locks.map((lock) => {
     const strategy = { ...withTest(lock.strategy, lockTests), ...prepared };
+    const test = lockTests.get(lockLabelOf(strategy));
+    if (test !== undefined) refuseOpenQuestions(plan, strategy, test);
+    announceLease(plan, strategy, observer);
     const rounds = allRoundsOf(earlier.evaluated.get(strategy.label) ?? noRounds);
     return { ...lock, strategy, doubleGrantLimit: earlyEnd?.doubleGrantLimit(plan, strategy, rounds) ?? Infinity };
   });

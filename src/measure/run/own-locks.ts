@@ -89,7 +89,7 @@ export function lockTestsOf(runs: readonly Pick<RunResult, 'strategy' | 'lockTes
 export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan {
   const test = tests.get(lockLabelOf(strategy));
   if (test === undefined) return strategy;
-  const { standingSuffixes = [], renews, keyParts, findings, replicaWait } = test;
+  const { standingSuffixes = [], renews, keyParts, findings, replicaWait, leases } = test;
   const handOverMs = test.handOverMs ?? 0;
   const isKeptAfterJob = findings.some(({ name }) => name === 'kept-after-job' || name === 'release-without-effect');
   const tested = { ...strategy, handOverMs, isKeptAfterJob, redisKeys: { ...strategy.redisKeys, standingSuffixes } };
@@ -98,6 +98,7 @@ export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan
     claims: claimsOf(strategy, test),
     keyParts,
     ...(replicaWait && { replicaWait }),
+    ...(leases && { leases }),
     ...(renews ? { leaseKey: keyParts } : {}),
     ...(hasOnlyOwnRetries({ retry: strategy.retry, lockTest: test }) && { hasOnlyOwnRetries: true }),
   };
@@ -119,11 +120,6 @@ export function verdictOf({ findings, untested }: LockTest): Verdict {
   if (untested.length > 0) evidence.push({ kind: 'untested', parts: untested });
   const verdict = bugs.length > 0 ? 'fail' : untested.length > 0 ? 'undecided' : 'pass';
   return { check: 'real-jobs', verdict, claimed: true, violations: bugs.length, samples: 1, evidence };
-}
-
-/** A lock that was only observed has passed no check, although it can have shown a bug. */
-export function verdictsOf(test: LockTest): readonly Verdict[] {
-  return [verdictOf(test)].filter(({ verdict }) => test.isUnsearched !== true || verdict === 'fail');
 }
 
 /** Searches the one lock of a plan for bugs, on servers that it starts for that. */

@@ -4,7 +4,7 @@ import type { Machines } from '../machines/machines.js';
 import type { StartedWorker } from '../worker/start-workers.js';
 import type { ServerLinks } from '../../faults/shared/server-links.js';
 import closed from '../worker/load/closed.js';
-import type { RoundPlan } from '../../rules/round-plan.js';
+import { hasPhase, type RoundPlan } from '../../rules/round-plan.js';
 import type { Observer } from '../../base/observer.js';
 import type { Round } from '../record/round.js';
 import type { RunStore } from '../record/run-folder.js';
@@ -76,8 +76,10 @@ export function workersByMachine<T>(machines: number, workers: readonly T[]): re
   return Array.from({ length: machines }, (_, at) => workers.slice(at * each, (at + 1) * each));
 }
 
-/** Returns how many rounds each lock gets, without those of the uncontended phase. */
-export function recordedRounds({ measurements, repeat }: Plan): number {
-  const each = measurements.map((one) => (one.name === 'free' ? 0 : one.windows * one.generations));
+/** Returns how many rounds a lock gets, without those of the uncontended phase. */
+export function recordedRounds({ measurements, repeat }: Plan, lock: StrategyPlan): number {
+  const each = measurements.map((one) =>
+    one.name === 'free' || !hasPhase(one, lock) ? 0 : one.windows * one.generations,
+  );
   return repeat * sum(each);
 }

@@ -35,10 +35,8 @@ export interface BenchmarkOptions extends RunOptions {
    * broken lock. Default: true
    */
   readonly control?: boolean;
-  /** Whether to search an adapter for bugs before it is measured. 'later' only observes how it behaves. Default: true */
+  /** Whether to search an adapter for bugs before it is measured. 'later' runs only the base cases. Default: true */
   readonly searches?: boolean | 'later';
-  /** Receives the tests of the user's locks as soon as they are known. */
-  readonly onLockTests?: (tests: LockTests) => void;
   /** Default: the long round starts when this benchmark is ready */
   readonly inLongRound?: InLongRound;
   /** Whether to count all simulated costs of an adapter, even if no threshold needs them. Default: false */

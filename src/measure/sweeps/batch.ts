@@ -1,13 +1,14 @@
 /** Measures the next runs of a sweep, side by side if there are several. Each version of a lock is simulated only once. */
+import { availableParallelism } from 'node:os';
 import type { Observer } from '../../base/observer.js';
 import { errorCodes, LockbenchError, type Plan, type Result } from '../../contract/index.js';
 import { appTestsOf } from '../run/app-tests.js';
-import type { BenchmarkOptions, runBenchmark } from '../run/benchmark.js';
+import type { BenchmarkOptions, runBenchmark, testAdapters } from '../run/benchmark.js';
 import { lockTestsOf, type LockTests } from '../run/own-locks.js';
 import type { InLongRound } from '../run/run-options.js';
 import { sharedObservers } from '../run/together.js';
 import { runSideBySide, turnsFor } from './side-by-side.js';
-import type { PlannedRun, SweepRun } from './runs.js';
+import { settingsText, type PlannedRun, type SweepRun } from './runs.js';
 
 /** Returns a text that is equal for two runs if one simulation of the user's code is valid for both. */
 function simulationKey({ strategies }: Pick<Plan, 'strategies'>): string {
@@ -21,41 +22,74 @@ const asConcurrent = (result: Result): Result => ({
   runs: result.runs.map((run) => ({ ...run, isConcurrent: true })),
 });
 
+export interface SweepTools {
+  readonly benchmark: typeof runBenchmark;
+  readonly testAdapters: typeof testAdapters;
+}
+
 export class Batches {
   /** The error of the first run that could not be measured. */
   failure: LockbenchError | null = null;
   /** A resumed sweep simulates again, because the code can depend on more than the ID covers. */
-  readonly #simulated = new Map<string, Result['runs']>();
-  /** The simulations that a run of the current batch has begun. */
-  readonly #begun = new Map<string, Promise<LockTests>>();
+  readonly #lockTests = new Map<string, LockTests>();
+  readonly #earlierRuns = new Map<string, Result['runs']>();
 
+  /** @param resumed The results of an interrupted sweep, which also show how its adapters wait. */
   constructor(
-    private readonly benchmark: typeof runBenchmark,
+    private readonly tools: SweepTools,
     private readonly options: BenchmarkOptions,
+    private readonly resumed: readonly Result[],
   ) {}
+
+  /** Tests the adapters of all runs that are known so far, because each setting must get the same retries. */
+  async testAdapters(runs: readonly PlannedRun[], observer: Observer): Promise<void> {
+    const withAdapter = runs.filter(({ plan }) => plan.strategies.some(({ env }) => env !== undefined));
+    const versions = new Map(withAdapter.map((run) => [simulationKey(run.plan), run]));
+    const tests = [...versions]
+      .filter(([key]) => !this.#lockTests.has(key))
+      .map(([key, { plan, settings }]) => async () => {
+        const phase = (text: string): void =>
+          observer.phase(versions.size > 1 ? `${settingsText(settings)}, ${text}` : text);
+        const tested = await this.tools
+          .testAdapters(plan, { ...this.options, observer: { ...observer, phase } })
+          .catch((error: unknown) => {
+            // The benchmark of this setting meets the same error, and reports it.
+            if (this.options.signal?.aborted === true || !(error instanceof LockbenchError)) throw error;
+            return new Map();
+          });
+        this.#lockTests.set(key, tested);
+      });
+    await runSideBySide(tests, Object.keys(this.options.external ?? {}).length > 0 ? 1 : availableParallelism());
+  }
 
   async measure(runs: readonly PlannedRun[], observer: Observer): Promise<readonly SweepRun[]> {
     if (runs.length === 1) return [await this.#measureOne(runs[0], { observer })];
     const observers = sharedObservers(observer, runs.length, 'runs');
-    const benchmarks = runs.map((run, at) => async (inLongRound: InLongRound) => {
-      const key = simulationKey(run.plan);
-      const earlier = this.#begun.get(key);
-      let onLockTests: (tests: LockTests) => void = () => {};
-      if (earlier === undefined) this.#begun.set(key, new Promise((resolve) => (onLockTests = resolve)));
-      const known = earlier && { lockTests: await earlier };
-      const options = { observer: observers[at], inLongRound, onLockTests, amend: asConcurrent, ...known };
-      return this.#measureOne(run, options).finally(() => onLockTests(new Map()));
+    const benchmarks = runs.map(
+      (run, at) => (inLongRound: InLongRound) =>
+        this.#measureOne(run, { observer: observers[at], inLongRound, amend: asConcurrent }),
+    );
+    return runSideBySide(benchmarks, turnsFor(runs.map(({ plan }) => plan)));
+  }
+
+  /** Turns lockbench's retries off for each adapter that waits or retries by itself with any of its settings. */
+  #withSameRetries(plan: Plan): Plan {
+    const all = [...this.#lockTests.values(), ...this.resumed.map(({ runs }) => lockTestsOf(runs))];
+    const strategies = plan.strategies.map((lock) => {
+      const waits = lock.retry.onlyIfSingleAttempt && all.some((tests) => tests.get(lock.label)?.waitsByItself);
+      return waits ? { ...lock, retry: { ...lock.retry, isLeftToLock: true as const } } : lock;
     });
-    return runSideBySide(benchmarks, turnsFor(runs.map(({ plan }) => plan))).finally(() => this.#begun.clear());
+    return { ...plan, strategies };
   }
 
   async #measureOne({ settings, plan }: PlannedRun, more: Partial<BenchmarkOptions>): Promise<SweepRun> {
     const key = simulationKey(plan);
-    const earlier = this.#simulated.get(key) ?? [];
-    const options = { ...this.options, lockTests: lockTestsOf(earlier), appTests: appTestsOf(earlier), ...more };
+    const earlier = this.#earlierRuns.get(key) ?? [];
+    const known = { lockTests: this.#lockTests.get(key) ?? new Map(), appTests: appTestsOf(earlier) };
+    const options = { ...this.options, ...known, ...more };
     try {
-      const result = await this.benchmark(plan, options);
-      this.#simulated.set(key, [...earlier, ...result.runs]);
+      const result = await this.tools.benchmark(this.#withSameRetries(plan), options);
+      this.#earlierRuns.set(key, [...earlier, ...result.runs]);
       return { settings, result, exitCode: result.exitCode, why: '' };
     } catch (error) {
       if (options.signal?.aborted === true || !(error instanceof LockbenchError)) throw error;

@@ -7,10 +7,10 @@ import { exitCodes, mostSeriousExitCode, type Plan, type VariedOption } from '..
 import { seededRandom, shuffled } from '../../base/random.js';
 import { variableOf } from '../../rules/env-values.js';
 import { RunStore } from '../record/run-folder.js';
-import { runBenchmark, type RunOptions } from '../run/benchmark.js';
+import { runBenchmark, testAdapters, type RunOptions } from '../run/benchmark.js';
 import { expectedTime } from '../run/expected-time.js';
 import { searchLock } from '../run/own-locks.js';
-import { Batches } from './batch.js';
+import { Batches, type SweepTools } from './batch.js';
 import { whileInUse } from './in-use.js';
 import { settingsText, type PlannedRun, type SweepRun } from './runs.js';
 import { batchSize, withoutSharedRounds } from './side-by-side.js';
@@ -53,7 +53,7 @@ export interface PlannedSweep extends Pick<Sweep, 'id' | 'seed' | 'thresholds'> 
   /** Returns the varied options and all known runs, including runs that are not finished. */
   content(finished: FinishedRuns): Pick<Sweep, 'options' | 'runs'>;
   exitCode(runs: readonly SweepRun[]): number;
-  /** Only if the sweep searches its best setting for bugs, instead of each one: all its runs. */
+  /** Only if the sweep injects faults only into its best setting: all its runs. */
   readonly tuned?: readonly PlannedRun[];
 }
 
@@ -128,8 +128,11 @@ export async function runSweep(
     interruptedExitCode,
     startedAt,
   }: Required<Omit<RunOptions, 'lockTests' | 'appTests'>> & { readonly startedAt: Date },
-  benchmark = runBenchmark,
-  search = searchLock,
+  tools: SweepTools & { readonly search: typeof searchLock } = {
+    benchmark: runBenchmark,
+    testAdapters,
+    search: searchLock,
+  },
 ): Promise<Sweep> {
   const { id, seed, thresholds } = planned;
   const store =
@@ -157,15 +160,12 @@ export async function runSweep(
     };
   };
   const searches = planned.tuned === undefined ? true : 'later';
-  const batches = new Batches(benchmark, {
-    out: store.where,
-    warnings,
-    signal,
-    external,
-    machines,
-    interruptedExitCode,
-    searches,
-  });
+  const common = { out: store.where, warnings, signal, external, machines, interruptedExitCode, searches } as const;
+  const batches = new Batches(
+    tools,
+    common,
+    [...finished.values()].flatMap(({ result }) => result ?? []),
+  );
   const keep = (runs: readonly SweepRun[]): void => {
     for (const run of runs) finished.set(settingsText(run.settings), run);
     store.writeJson(sweepFile, sweep());
@@ -179,7 +179,10 @@ export async function runSweep(
         size: batch.length,
         total: later === null ? null : finished.size + 1 + later,
         timeLeft: timeLeftOf(step, finished.size > 0),
-        run: (runObserver) => batches.measure(batch, runObserver),
+        async run(runObserver) {
+          await batches.testAdapters(open, { ...runObserver, phase: observer.phase });
+          return batches.measure(batch, runObserver);
+        },
         keep,
       };
     }
@@ -191,7 +194,7 @@ export async function runSweep(
       throw batches.failure;
     }
     const runsSoFar = (): readonly SweepRun[] => planned.content(finished).runs;
-    for await (const run of searchBest(planned.tuned ?? [], runsSoFar, { observer, signal }, search)) keep([run]);
+    for await (const run of searchBest(planned.tuned ?? [], runsSoFar, { observer, signal }, tools.search)) keep([run]);
   });
   isSearchOver ||= !signal.aborted;
   const ended = sweep(signal.aborted ? interruptedExitCode() : undefined);

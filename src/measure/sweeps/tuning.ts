@@ -8,7 +8,7 @@ import {
   type VariedOption,
 } from '../../contract/index.js';
 import { variableOf } from '../../rules/env-values.js';
-import { closeCallsOf, type CloseCall } from '../metrics/close-calls.js';
+import { closeCallsOf, isTie, type CloseCall } from '../metrics/close-calls.js';
 import { hasFailed } from '../metrics/assessment.js';
 import { isLatency, metricNamed, valueOrReason } from '../metrics/metrics.js';
 import { assessAlone, lacksRecords } from '../metrics/status.js';
@@ -54,7 +54,7 @@ function outcomeOf(run: RunResult, isIncomplete: boolean, closeCalls: readonly C
   if (hasFailed(run)) return 'unsafe';
   const { status } = assessAlone(run, isIncomplete);
   if (status === 'INCONCLUSIVE') return 'inconclusive';
-  if (run.thresholds.some((one) => !one.ok && closeCalls.every(({ threshold }) => threshold !== one))) return 'fails';
+  if (run.thresholds.some(({ ok }) => !ok)) return 'fails';
   if (closeCalls.length > 0) return 'too close';
   return status === 'WARN' ? 'warns' : 'meets';
 }
@@ -74,10 +74,11 @@ export function valueOfMetric(name: string, run: RunResult): number {
   return typeof value === 'number' ? value : Infinity;
 }
 
-/** Returns the settings that meet the thresholds, the best first, and the metric that ranks them. */
+/** Returns the settings that meet the thresholds, the best first, the metric that ranks them, and those that tie with the best. */
 export function rankedSettings(all: readonly AssessedSetting[]): {
   metric: string;
   ranked: readonly AssessedSetting[];
+  tied: readonly AssessedSetting[];
 } {
   const meeting = all.filter(({ outcome }) => outcome === 'meets');
   const limited = meeting
@@ -85,13 +86,15 @@ export function rankedSettings(all: readonly AssessedSetting[]): {
     ?.run.thresholds.find(({ metric, operator }) => isLatency(metric) && operator.startsWith('<'));
   const isKnown = (name: string): boolean => meeting.every(({ run }) => valueOfMetric(name, run) < Infinity);
   const metric = [limited?.metric ?? 'wait.p99'].find(isKnown) ?? 'wait.mean';
-  return { metric, ranked: meeting.toSorted((a, b) => valueOfMetric(metric, a.run) - valueOfMetric(metric, b.run)) };
+  const measured = ({ run }: AssessedSetting) => ({ run, us: valueOfMetric(metric, run) });
+  const ranked = meeting.toSorted((a, b) => measured(a).us - measured(b).us);
+  return { metric, ranked, tied: ranked.slice(1).filter((one) => isTie(metric, measured(ranked[0]), measured(one))) };
 }
 
 export const isSimulated = ({ lockTest }: RunResult): boolean =>
   lockTest !== undefined && lockTest.isUnsearched !== true;
 
-/** Like any sweep, it passes only if all its settings do. A limit within an interval neither passes nor fails. */
+/** Like any sweep, it passes only if all its settings do. A limit that was met, but lies within an interval, is no pass. */
 export function tuningExitCode(runs: readonly SweepRun[]): number {
   const all = assessSettings(runs);
   const close = all.filter(({ outcome }) => outcome === 'too close').map(({ settings }) => settings);

@@ -94,7 +94,7 @@ export async function openWorkerContext(
   mix: CallMix | null = null,
 ): Promise<WorkerContext> {
   const { plan, shared, index } = task;
-  const { ttlMs, waitMs } = plan;
+  const { ttlMs, givenTtlMs, waitMs } = plan;
   const columns = workerColumns(shared.workers[index]);
   const control = controlOf(shared);
   const random = randomOf(task, 'jobs');
@@ -122,7 +122,7 @@ export async function openWorkerContext(
     keyUsers: keyUsersOf(task),
     nameOf: keyNames(plan.keyPrefix),
     nextJobMs: plan.holdSpread === undefined ? null : () => jobMsAt(plan, random()),
-    request: { ttlMs, waitMs, cancel },
+    request: { ttlMs, waitMs, cancel, ...(givenTtlMs !== undefined && { givenTtlMs }) },
     workload: await loadPlugin<Workload>('workload', plan.workload),
     cells: new ConflictDetector(shared, mayStop),
     columns,

@@ -3,6 +3,7 @@ import { exitCodes, type ResultAssessment, type RunResult, type Warning } from '
 import { assessAlone, causesWarn } from '../../measure/metrics/status.js';
 import { groupedByCode, sentenceOf, wordings } from '../../measure/metrics/warnings/sentences.js';
 import { hasThreshold, runsWithoutLock, thresholdsOfWarnings } from '../../measure/metrics/warnings/troubles.js';
+import { formatRetry, hasDefaultRetries } from '../../rules/retry-name.js';
 import { shortNamesOf } from './run-facts.js';
 import { durationAdvice, unconfirmedText } from './starvation.js';
 
@@ -25,9 +26,12 @@ export function briefTroubleOf({ warnings }: Warnings): string | null {
   return worst === undefined ? null : (wordings[worst.code].brief ?? null);
 }
 
-function thresholdAdvice({ warnings }: Warnings): readonly string[] {
+function thresholdAdvice({ warnings }: Warnings, runs: readonly RunResult[]): readonly string[] {
   const texts = warnings.filter(causesWarn).flatMap(({ code }) => thresholdsOfWarnings[code]?.text ?? []);
   const options = [...new Set(texts)].map((text) => `--threshold '${text}'`);
+  // A threshold on `failed` is refused until the user has chosen the retries.
+  const retried = warnings.some(({ code }) => code === 'requests-failed') ? runs.find(hasDefaultRetries) : undefined;
+  if (retried !== undefined) options.push(`--retry ${formatRetry(retried.retry)}`);
   return options.length === 0 ? [] : [`To fail on that, add ${options.join(' ')}`];
 }
 
@@ -70,7 +74,8 @@ export function exitLineOf(assessment: ResultAssessment, exitCode: number, all: 
   const runs = all.filter((run) => !runsWithoutLock(run));
   const trouble = troubleText(assessment, runs);
   const untested = [...untestedTexts(runs), ...uncheckedDataTexts(runs)];
-  if (trouble !== null) return `${verdict}: ${inSentences([trouble, ...thresholdAdvice(assessment), ...untested])}`;
+  if (trouble !== null)
+    return `${verdict}: ${inSentences([trouble, ...thresholdAdvice(assessment, runs), ...untested])}`;
   const caveats = [...untested, ...outageTexts(runs)];
   return caveats.length === 0 ? verdict : inSentences([verdict, ...caveats]);
 }

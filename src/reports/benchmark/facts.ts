@@ -60,7 +60,7 @@ export function planLines(result: Result): readonly string[] {
     versionLine(result),
     `${clientsText(run)}${machines}${workers === 1 ? '' : ` (--contenders ${contenders / workers} in each)`} used ${keysAndTimeText(run, 'key')}. ${pace}.`,
     ...replayLines(run.replay),
-    `options: --ttl ${formatSettingMs(run.ttlMs)}, --wait ${formatSettingMs(run.waitMs)}, --workload ${run.workload}${run.holder === 'naive' ? ', --holder naive (clients did not check their lease)' : ''}`,
+    `options: --ttl ${formatSettingMs(run.givenTtlMs ?? run.ttlMs)}, --wait ${formatSettingMs(run.waitMs)}, --workload ${run.workload}${run.holder === 'naive' ? ', --holder naive (clients did not check their lease)' : ''}`,
     ...otherTtls(runs),
   ];
 }

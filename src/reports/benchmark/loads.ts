@@ -6,6 +6,7 @@ import { holdOption } from '../../rules/hold.js';
 import { contendersInZones, zonesThinkMs } from '../../rules/zones.js';
 import { groupBy } from '../shared/text.js';
 import { formatRetry, hasOnlyOwnRetries } from '../../rules/retry-name.js';
+import { ownLeaseText } from '../../rules/lease-text.js';
 import { optionTextOf } from '../../measure/record/fault-texts.js';
 import { replayName } from '../../rules/replay-text.js';
 
@@ -68,7 +69,7 @@ export function loadHeadingWith(run: RunResult, faults: readonly string[]): Head
     run.replay?.hasDurations ? `recorded jobs (mean ${formatSettingMs(run.holdMs)})` : `hold ${holdOption(run)}`,
     load.targetHz === null && `think ${formatSettingMs(thinkMs)}`,
     load.shape === 'bursts' && `every ${formatSettingMs(thinkMs)}`,
-    `TTL ${formatSettingMs(ttlMs)}`,
+    run.givenTtlMs === undefined ? `TTL ${formatSettingMs(ttlMs)}` : ownLeaseText(run.lockTest ?? {}, ttlMs),
     workload !== 'hold' && `workload ${workload}`,
     holder === 'naive' && 'holder naive',
     ...distancesOf(run),

@@ -64,7 +64,7 @@ export function bugAnswer(run: RunResult): string[] {
 export function simulationCaveats(run: SimulatedLock): readonly string[] {
   const { strategy, lockTest } = run;
   if (lockTest === undefined || bugsOf(run).length > 0) return [];
-  if (lockTest.isUnsearched) return [`${strategy}: not searched for bugs, because its sweep did not recommend it.`];
+  if (lockTest.isUnsearched) return [`${strategy}: no faults were injected in its simulation.`];
   const serious = graveNotes(lockTest.findings).length;
   const texts = serious === 0 ? [] : [`${strategy}: the simulation found ${countOf(serious, 'serious warning')}.`];
   if (lockTest.untested.length > 0)

@@ -1,4 +1,5 @@
 /** Builds the scorecard's tables, with a row for each fault and a column for each lock. */
+import { ownLeaseText } from '../../rules/lease-text.js';
 import { painter } from '../../base/terminal-text.js';
 import { formatSettingMs, formatUs } from '../../base/units.js';
 import { countOf, inWords } from '../../base/words.js';
@@ -124,7 +125,10 @@ function timersOf(rows: readonly ScorecardRow[]): string {
   const failovers = groupBy(timed, ({ time }) => time).map(([time, some]) =>
     some.length === rows.length ? time : `${time} for ${inWords(some.map(({ lock }) => lock))}`,
   );
-  const timers = rows.some(hasEvents) ? ['TTL 1s'] : [];
+  const leases = rows.flatMap(({ strategy, lockTest }) =>
+    lockTest?.leases ? `, but ${strategy} has its ${ownLeaseText(lockTest, lockTest.leases[0].ms)}` : [],
+  );
+  const timers = rows.some(hasEvents) ? [`TTL 1s${leases.join('')}`] : [];
   if (failovers.length > 0) timers.push(`failure detection ${failovers.join(', ')}`);
   return timers.join('; ');
 }

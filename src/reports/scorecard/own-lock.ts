@@ -1,5 +1,6 @@
 /** Builds the parts of a scorecard that are about a user's lock: its diagnostics, its problems and its coverage. */
 import type { LockFinding, LockFindingName } from '../../contract/index.js';
+import { hasUnknownLease } from '../../rules/own-lease.js';
 import { isGood, isOpen, type ScorecardCell } from '../../scorecard/cell.js';
 import { eventOf, faultCell, titleOf } from '../../scorecard/events.js';
 import { bugsOf, type ScorecardRow } from '../../scorecard/row.js';
@@ -95,6 +96,12 @@ function isBetter(cell: ScorecardCell, than: ScorecardCell): boolean {
   return !isOpen(cell) && bestFirst.indexOf(cell.outcome) < bestFirst.indexOf(than.outcome);
 }
 
+/** Returns whether a test may have ended before the lock's own, longer lease did. */
+function mayBeLease({ lockTest }: ScorecardRow, { outcome, outageMs }: ScorecardCell): boolean {
+  if (lockTest?.leases === undefined || outcome !== 'no lock' || outageMs === null) return false;
+  return hasUnknownLease(lockTest) || outageMs <= lockTest.leases[0].ms;
+}
+
 export function problemsOf(own: ScorecardRow, { known, rows }: Pick<Scorecard, 'known' | 'rows'>): readonly Problem[] {
   const references = [known, rows.find(({ strategy }) => strategy === 'single')].filter((row) => row !== undefined);
   return own.cells
@@ -103,7 +110,10 @@ export function problemsOf(own: ScorecardRow, { known, rows }: Pick<Scorecard, '
       const event = eventOf(own, cell);
       const other = references.flatMap((row) => (event ? event.cellOf(row) : faultCell(row, cell.fault)) ?? []).at(0);
       if (other?.outcome === cell.outcome) return { cell, reference: 'same' };
-      return { cell, reference: other !== undefined && isBetter(other, cell) ? 'better' : 'unknown' };
+      return {
+        cell,
+        reference: other !== undefined && isBetter(other, cell) && !mayBeLease(own, cell) ? 'better' : 'unknown',
+      };
     });
 }
 

@@ -88,6 +88,17 @@ describe('the status line', () => {
     expect(status.text.startsWith('own: worse than the built-in lock under 1 fault,')).toBe(isWarning);
   });
 
+  it.each([
+    [{ ttlMs: 1000, ms: 300_000 }, 'PASS'],
+    [{ ttlMs: 1000, ms: 3000, isAtLeast: true }, 'PASS'],
+    [{ ttlMs: 1000, ms: 3000 }, 'WARN (exit 0)'],
+  ] as const)('for an outage of 5 s that did not end, with the lease %j, is %s', (lease, verdict) => {
+    const lock = own([held, { ...event('holder crashes', 'no lock'), outageMs: 5000 }]);
+    const leased = { ...lock, lockTest: { ...lock.lockTest!, leases: [lease] } };
+    const known = row('known', [event('holder crashes', 'held')]);
+    expect(statusIn(pageOf([leased], { known })).verdict).toBe(verdict);
+  });
+
   it('is followed by the problems that the generated lock or single does not have', () => {
     const [dropped, stale] = [event('connection breaks', 'no lock'), cell('pause-before-write', 'late write')];
     const lock = own([dropped, stale, event('planned switch', 'no lock'), event('server dies', 'no lock')]);

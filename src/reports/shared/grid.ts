@@ -31,10 +31,12 @@ export function layOut(
   const labels = rows.map(({ label }) => stringWidth(indent + label));
   const shown = fitting(columns, width - Math.max(title.length, Math.min(labelWidthLimit, Math.max(0, ...labels))));
   const leftOut = columns.filter((column) => !shown.includes(column));
-  const fits = (at: number): boolean => at > 0 && !isSameGroup(shown, at) && totalWidth(shown.slice(0, at)) <= width;
+  const repeated = shown.filter(({ isLabel }) => isLabel);
+  const fits = (at: number): boolean =>
+    at > repeated.length && !isSameGroup(shown, at) && totalWidth(shown.slice(0, at)) <= width;
   const breakAt = totalWidth(shown) <= width ? -1 : shown.findLastIndex((_, at) => fits(at));
   if (breakAt > 0) {
-    const [left, right] = [shown.slice(0, breakAt), shown.slice(breakAt)].map(
+    const [left, right] = [shown.slice(0, breakAt), [...repeated, ...shown.slice(breakAt)]].map(
       (part) => layOut({ label: title, rows, columns: part, hasValueLabels }, width, paint).lines,
     );
     return { lines: [...left, '', ...right], leftOut };

@@ -236,6 +236,8 @@ export interface Column {
   readonly isStacked?: boolean;
   /** True for a column of text. Default: false */
   readonly isLeftAligned?: boolean;
+  /** True if the column helps to identify a row, so that each part of a split table needs it. Default: false */
+  readonly isLabel?: boolean;
   /** True if a terminal wraps the text of this column to fit its width. Default: false */
   readonly isWrapped?: boolean;
   /** A shorter title in two lines, for terminals. */

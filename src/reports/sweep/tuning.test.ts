@@ -79,7 +79,12 @@ async function tune(
   const planned = allRuns({ id: 'a', seed: 1, options: [{ name: 'env P99', values }] }, runs);
   const { signal } = stop;
   const common = { out, observer: silent, signal, external: {}, warnings: [], machines: null, startedAt: new Date() };
-  const sweep = await runSweep(planned, null, { ...common, interruptedExitCode: () => 130 }, benchmark, search);
+  const sweep = await runSweep(
+    planned,
+    null,
+    { ...common, interruptedExitCode: () => 130 },
+    { benchmark, search, testAdapters: async () => new Map() },
+  );
   const text = table.render(sweepPage(sweep), { brief: true, colour: false, columns: 100 });
   return { out, searched, sweep, text, words: text.replace(/\s+/g, ' ') };
 }
@@ -91,7 +96,7 @@ it('simulates and recommends only the best setting', async () => {
   expect(text).toMatch(/^P99 +result +failed +wait.mean +wait.p99 +commands\n500 +PASS .*\n300 +PASS .*\n2000 +FAIL /m);
   expect(text.match(/^(P99|--env)/gm)).toHaveLength(1);
   expect(words).toContain(
-    '2 of 3 settings meet wait.p99<1s. Of those, P99=300 has the lowest wait.p99 (300ms), and its simulation found no bug.',
+    'Recommended: P99=300. 2 of 3 settings meet wait.p99<1s, and this one has the lowest wait.p99 (300ms). Its simulation found no bug. Failed: P99=2000.',
   );
 });
 
@@ -103,7 +108,7 @@ it('ranks by the latency that a threshold limits', () => {
     return { settings: {}, run: { ...measured, thresholds }, outcome: 'meets', closeCalls: [] };
   };
   const [lowP99, lowP50] = [settingOf(20, 100), settingOf(10, 200)];
-  expect(rankedSettings([lowP99, lowP50])).toEqual({ metric: 'wait.p50', ranked: [lowP50, lowP99] });
+  expect(rankedSettings([lowP99, lowP50])).toMatchObject({ metric: 'wait.p50', ranked: [lowP50, lowP99] });
 });
 
 it('can be resumed after Ctrl-C during its search, but not while it runs, and not after its end', async () => {
@@ -126,7 +131,7 @@ it('simulates the next setting if the best one has a bug', async () => {
   const { searched, sweep, words } = await tune(['500', '300', '2000'], { 300: buggy });
   expect([searched, sweep.exitCode]).toEqual([['300', '500'], 5]);
   expect(words).toContain(
-    'Only P99=500 meets wait.p99<1s, and its simulation found no bug. The simulation found a bug with P99=300.',
+    'Recommended: P99=500. It is the only setting that meets wait.p99<1s. Its simulation found no bug. The simulation found a bug with P99=300.',
   );
   expect(words).toContain('bug [late-release] in lock (P99=300)');
 });
@@ -142,7 +147,7 @@ it('still simulates one setting if none meets the thresholds', async () => {
 });
 
 it('simulates a setting that may yet meet the thresholds, rather than one that fails them', async () => {
-  expect((await tune(['2000', '1050'])).searched).toEqual(['1050']);
+  expect((await tune(['2000', '950'])).searched).toEqual(['950']);
 });
 
 it('measures longer only if that costs all settings together one round, and there is a limit to decide', () => {
@@ -157,11 +162,39 @@ it('measures longer only if that costs all settings together one round, and ther
   expect([...others.map((plan) => needs(plan)), needs(tuned, 13)]).toEqual([false, false, false, false]);
 });
 
-it.each(['950', '1050'])('neither passes nor fails a p99 of %s ms, and says how long to measure', async (value) => {
-  const { sweep, words } = await tune(['300', value]);
+it('does not pass a p99 just below its limit, and says how long to measure', async () => {
+  const { sweep, words } = await tune(['300', '950']);
   expect(sweep.exitCode).toBe(6);
-  expect(words).toContain('Only P99=300 clearly meets wait.p99<1s');
-  expect(words).toMatch(
-    new RegExp(`Too close to tell for P99=${value}: wait.p99 is .* Measure it with --duration 1[5-9]0s`),
-  );
+  expect(words).toContain('It is the only setting that clearly meets wait.p99<1s');
+  expect(words).toMatch(/Too close to tell for P99=950: wait.p99 is .* Measure it with --duration 1[5-9]0s/);
+});
+
+it('fails a p99 just above its limit', async () => {
+  const { sweep, words } = await tune(['300', '1050']);
+  expect([sweep.exitCode, words]).toEqual([4, expect.not.stringMatching(/too close/i)]);
+});
+
+it('calls settings a tie if their intervals overlap', async () => {
+  const { words } = await tune(['330', '300', '600']);
+  expect(words).toContain('Recommended: P99=300. 3 of 3 settings meet wait.p99<1s, and this one ties with P99=330: ');
+});
+
+it('tells runs that were measured one after the other apart only by a factor of two', () => {
+  const tiesOf = (...values: number[]): number => {
+    const runs = values.map((p99) => run('lock', { waitUs: { ...latency(1, p99, 2 * p99), p99 } }));
+    return rankedSettings(runs.map((one) => ({ settings: {}, run: one, outcome: 'meets', closeCalls: [] }))).tied
+      .length;
+  };
+  expect([tiesOf(100, 190), tiesOf(100, 210)]).toEqual([1, 0]);
+});
+
+it('repeats every swept column in the second part of a table that is too wide', async () => {
+  const { sweep } = await tune(['300']);
+  const wide = {
+    ...sweep,
+    options: [...sweep.options, { name: 'env RETRIES', values: ['7'] }],
+    runs: sweep.runs.map((one) => ({ ...one, settings: { ...one.settings, 'env RETRIES': '7' } })),
+  };
+  const text = table.render(sweepPage(wide), { brief: true, colour: false, columns: 40 });
+  expect(text.match(/ RETRIES /g)).toHaveLength(2);
 });

@@ -73,7 +73,10 @@ function tableOf({ options }: Sweep, all: readonly AssessedSetting[], heading: s
   const metrics = [...new Set(['failed', 'wait.mean', 'wait.p99', ...limited])];
   const columnOf = (title: string, cell: (one: AssessedSetting) => Cell): Column => ({ title, cells: all.map(cell) });
   const columns: Column[] = [
-    ...others.map((name) => columnOf(optionHeading(name), ({ settings }) => ({ text: settings[name] }))),
+    ...others.map((name) => ({
+      ...columnOf(optionHeading(name), ({ settings }) => ({ text: settings[name] })),
+      isLabel: true,
+    })),
     { ...columnOf('result', ({ outcome }) => outcomeCells[outcome]), isLeftAligned: true },
     ...metrics.map((metric) => columnOf(metric, (one) => cellOf(metric, one))),
     ...(all.some(({ run }) => run.hottestKeys)
@@ -96,29 +99,44 @@ function tableOf({ options }: Sweep, all: readonly AssessedSetting[], heading: s
   };
 }
 
-/** Says which settings meet the thresholds, and recommends the best one only if it was simulated. */
-function answerOf(all: readonly AssessedSetting[]): string {
-  const { metric, ranked } = rankedSettings(all);
+/** Leads with the best setting, and recommends it only if faults were injected into it. */
+function answerOf(all: readonly AssessedSetting[]): readonly string[] {
+  const { metric, ranked, tied } = rankedSettings(all);
   const goal = inWords([...new Set(all.flatMap(({ run }) => run.thresholds.map(({ text }) => text)))]);
   const best = ranked.at(0);
   const buggy = all.filter(({ run }) => bugsOf(run).length > 0);
-  const bugs = buggy.length === 0 ? '' : ` The simulation found a bug with ${namesOf(buggy)}.`;
+  const bugs = buggy.length === 0 ? [] : [`The simulation found a bug with ${namesOf(buggy)}.`];
   if (best === undefined) {
     const isOpen = all.some(({ outcome }) => outcome === 'too close' || outcome === 'inconclusive');
     const isAboutGoal = goal !== '' && all.every(({ outcome }) => outcome !== 'unsafe' && outcome !== 'warns');
-    return `No setting ${isAboutGoal ? `${isOpen ? 'clearly ' : ''}meets ${goal}` : 'can be recommended'}.${bugs}`;
+    return [
+      [`No setting ${isAboutGoal ? `${isOpen ? 'clearly ' : ''}meets ${goal}` : 'can be recommended'}.`, ...bugs].join(
+        ' ',
+      ),
+    ];
   }
   const [meets, meet] = goal === '' ? ['passes', 'pass'] : [`meets ${goal}`, `meet ${goal}`];
   const count = `${ranked.length} of ${all.length} settings ${meet}`;
   if (!isSimulated(best.run))
-    return `${ranked.length === 1 ? `One setting ${meets}` : count}, but none is recommended, because the search for bugs did not finish.${bugs}`;
-  const name = settingText(best.settings);
+    return [
+      `${ranked.length === 1 ? `One setting ${meets}` : count}, but none is recommended, because the search for bugs did not finish.`,
+      ...bugs,
+    ];
   const isSure = all.every(({ outcome }) => outcome !== 'too close');
-  const choice =
-    ranked.length === 1
-      ? `Only ${name} ${isSure ? '' : 'clearly '}${meets}`
-      : `${count}. Of those, ${name} has the lowest ${metric} (${cellOf(metric, best).text})`;
-  return `${choice}, and its simulation found no bug.${bugs}`;
+  const rank =
+    tied.length === 0
+      ? `this one has the lowest ${metric} (${cellOf(metric, best).text})`
+      : `this one ties with ${namesOf(tied)}: the run cannot tell their ${metric} apart`;
+  const reason =
+    ranked.length === 1 ? `It is the only setting that ${isSure ? '' : 'clearly '}${meets}` : `${count}, and ${rank}`;
+  const failed = all.filter(
+    ({ outcome, run }) => outcome === 'fails' || (outcome === 'unsafe' && bugsOf(run).length === 0),
+  );
+  return [
+    `Recommended: ${settingText(best.settings)}. ${reason}. Its simulation found no bug.`,
+    ...bugs,
+    ...(failed.length === 0 ? [] : [`Failed: ${namesOf(failed)}.`]),
+  ];
 }
 
 /** Says how long to measure the settings whose limit lies within their interval. */
@@ -170,7 +188,7 @@ export function tuningRows(sweep: Sweep, usual: SweepRows): SweepRows {
   );
   const missing = sweep.runs.filter(({ result }) => result === null).length;
   const conclusions = [
-    answerOf(all),
+    ...answerOf(all),
     ...closeTexts(all),
     ...busyTexts(all),
     ...(missing === 0 ? [] : [`Not measured: ${countOf(missing, 'setting')}.`]),

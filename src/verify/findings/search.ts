@@ -37,7 +37,7 @@ export interface SearchOptions extends FindingsOptions {
   readonly troubles?: readonly Trouble[];
   /** Limits the faults of these categories to the ones with the given names. Default: no limit */
   readonly kinds?: readonly string[];
-  /** Number of test cases to run. By default, the search decides, within the `work` limit. */
+  /** Number of test cases to run, or 0 for only the base cases. By default, the search decides, within the `work` limit. */
   readonly stories?: number;
   readonly pairs?: number | 'all';
   /** True for a quick search, which injects each fault only once per kind of command. Default: false */
@@ -137,12 +137,16 @@ export class Search {
     return plots + singles + pairs + random;
   }
 
+  get #testCasesLeft(): number {
+    return (this.options.stories || Infinity) - this.#testCaseCount;
+  }
+
   get #isOver(): boolean {
-    const { stories = Infinity, work = Infinity, isUnread } = this.options;
+    const { work = Infinity, isUnread } = this.options;
     const isEnough = isUnread === true && this.#findings.hasBug;
     return (
       isEnough ||
-      this.#testCaseCount >= stories ||
+      this.#testCasesLeft <= 0 ||
       this.#counts.work >= work * this.#workShare ||
       this.#findings.hasGivenUp ||
       (this.#testCaseCount > 0 && this.options.isOver())
@@ -179,6 +183,7 @@ export class Search {
     const { runner, options } = this;
     const { facts } = runner;
     const baseCases = this.#allBaseCases.filter(({ targets }) => targets.length > 0 || options.isOnlyFaults !== true);
+    if (options.stories === 0) return this.#runBaseCases(baseCases);
     // Postpone the slow base cases, so that even a short search has time to inject faults.
     const early =
       runner.time === 'real'
@@ -308,7 +313,7 @@ export class Search {
     const rest = candidates[Symbol.iterator]();
     while (!this.#isOver && !(this.#isBrief && (phase === 'pairs' || phase === 'random'))) {
       const group: T[] = [];
-      const size = Math.min(runner.groupSize, (options.stories ?? Infinity) - this.#testCaseCount);
+      const size = Math.min(runner.groupSize, this.#testCasesLeft);
       for (let next; group.length < size && (next = rest.next()).done !== true;)
         if (!this.#isBrief || next.value.isFirstOfKind !== false) group.push(next.value);
       if (group.length === 0) return;

@@ -57,15 +57,15 @@ export interface LockTestRequest extends RealSetup {
   readonly isCompared?: boolean;
   /** True if `endpoints` are servers of the user. Default: false */
   readonly isExternal?: boolean;
-  /** True to only observe how the lock behaves, and to inject no faults. Default: false */
+  /** True to run only the base cases, and to inject no faults into them. Default: false */
   readonly isUnsearched?: boolean;
   onPhase?(text: string): void;
 }
 
 export async function testLock(request: LockTestRequest): Promise<LockTest> {
   if (request.isUnsearched !== true) return searchLock(request, testCasesPerTest());
-  const test = await searchLock({ ...request, onPhase: () => {} }, 0);
-  return { ...test, untested: [], coverage: null, isUnsearched: true };
+  request.onPhase?.('running the base cases');
+  return { ...(await searchLock({ ...request, onPhase: () => {} }, 0)), isUnsearched: true };
 }
 
 /** @param stories The number of test cases. Null for the usual search. */

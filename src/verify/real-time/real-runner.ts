@@ -108,16 +108,20 @@ export class RealRunner implements Runner {
     };
     const isProgram = this.setup.strategy.file!.startsWith('exec:');
     const protocol = this.usedServers?.length === 0 ? this.others[0]?.protocol : this.setup.strategy.backend;
-    const learned = await learn(prober, {
-      servers,
-      mayBeDown,
-      runsJobs,
-      canExtend: canExtend && !isProgram,
-      isProgram,
-      isLeaderElection,
-      isBehindPooler: this.setup.endpoints[0]?.sharesSessions === true,
-      ...(protocol === 'redis' ? {} : { serverName: protocol == null ? 'the server' : backends[protocol].product }),
-    });
+    const learned = await learn(
+      prober,
+      {
+        servers,
+        mayBeDown,
+        runsJobs,
+        canExtend: canExtend && !isProgram,
+        isProgram,
+        isLeaderElection,
+        isBehindPooler: this.setup.endpoints[0]?.sharesSessions === true,
+        ...(protocol === 'redis' ? {} : { serverName: protocol == null ? 'the server' : backends[protocol].product }),
+      },
+      this.setup.strategy.explicitTtlMs,
+    );
     this.learned = { ...learned, replicaWait: learned.replicaWait ?? this.first.replicaWait };
     if (isProgram && (await knowsExtend(prober, learned)))
       this.learned = {

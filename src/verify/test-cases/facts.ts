@@ -2,7 +2,8 @@
  * Observes a lock in a few short trial runs, to learn its lease time, its Redis key and whether it renews itself. The
  * timing of all later test cases is based on these facts.
  */
-import type { LockFinding, LockTest } from '../../contract/index.js';
+import { defaultTtlMs, type LockFinding, type LockTest, type OwnLease } from '../../contract/index.js';
+import { isSameLease } from '../../rules/own-lease.js';
 import { deadMinorityNotes } from './dead-minority.js';
 import { lowExtensionLimit, type RunJob } from './extension-limit.js';
 import { longMs } from './faults.js';
@@ -53,12 +54,15 @@ export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingS
   /** True if the lock waits or retries while its key is held. */
   readonly waitsByItself: boolean;
   readonly replicaWait?: LockTest['replicaWait'] | undefined;
+  readonly leases?: LockTest['leases'] | undefined;
 }
 
 /** Delays in ms for listing the keys. `held` counts from the start of the first job, and `left` from its end. */
 export const listedAfterMs = { held: 0, left: 150 } as const;
 const probeJobMs = 100;
 const usualTtlMs = 1_000;
+/** The jobs of the test cases do not fit into a shorter lease than this, in ms. Such a lease is reported as a bug. */
+const shortestOwnLeaseMs = 500;
 /** If a lock renews too rarely for the test's TTL, the TTL is increased, but only for renewal intervals below this. */
 const rareMs = 60_000;
 /** Real-time tests skip the test cases that wait for a lease to expire if the lease is longer than this, in ms. */
@@ -105,8 +109,11 @@ function refusingOldServer(prober: Prober): Prober {
   };
 }
 
-/** Measures the lease, the keys and the renewal of a lock in trial runs. Throws if the lock does not work at all. */
-export async function learn(given: Prober, shape: LockShape): Promise<Learned> {
+/**
+ * Measures the lease, the keys and the renewal of a lock in trial runs. Throws if the lock does not work at all.
+ * @param runTtlMs The TTL that a benchmark will pass to the lock.
+ */
+export async function learn(given: Prober, shape: LockShape, runTtlMs = defaultTtlMs): Promise<Learned> {
   const prober = refusingOldServer(given);
   const guess = firstGuess(shape);
   const first = await prober.probe(probeTestCase(usualTtlMs, {}), guess);
@@ -117,10 +124,14 @@ export async function learn(given: Prober, shape: LockShape): Promise<Learned> {
     void notes.push({ name, isMistake: false, ...(ms === undefined ? {} : { ms: Math.round(ms) }) });
   const firstMs = lease.ms;
   if (firstMs > 1.1 * usualTtlMs) {
-    const other = await leaseOf(prober, guess, Math.round(firstMs / 1000) * 1000);
+    // Some locks accept only whole seconds. Round down, because a lease below the TTL would be a bug.
+    const other = await leaseOf(prober, guess, Math.floor(roundedLease(firstMs) / 1000) * 1000);
     // A lease 1000 times too long means that the lock treats ms as seconds. `evaluate.ts` reports that bug later.
     if (other.ms / other.ttlMs > 990) lease = { ...lease, ms: usualTtlMs };
     else if (other.ms / other.ttlMs < 0.8 * (firstMs / usualTtlMs)) lease = other;
+  } else if (firstMs < usualTtlMs && roundedLease(firstMs) >= shortestOwnLeaseMs) {
+    const other = await leaseOf(prober, guess, roundedLease(firstMs));
+    if (other.ms === other.ttlMs) lease = other;
   }
   const followsTtl = prober.isVirtual
     ? !(await isFreeAt(prober, guess, longTtlMs, 0.9 * longTtlMs))
@@ -134,9 +145,16 @@ export async function learn(given: Prober, shape: LockShape): Promise<Learned> {
   if (outside !== null) {
     notes.push(...outside.notes);
     lease = { ...lease, ms: outside.ms };
-  } else if (!followsTtl && !endsAtOnce && firstMs > 0.95 * usualTtlMs) note('fixed-lease', firstMs);
+  } else if (!followsTtl && !endsAtOnce && lease.ms >= lease.ttlMs) note('fixed-lease', firstMs);
   else if (!endsAtOnce) note('kept-after-death', lease.ms);
   const { key } = lease;
+  const isOwn = lease.ms >= lease.ttlMs && !endsAtOnce && (!followsTtl || lease.ms !== usualTtlMs || !prober.isVirtual);
+  const leaseAt = async (ttlMs: number): Promise<OwnLease> => {
+    if (outside !== null)
+      return ttlMs === usualTtlMs ? outside.own : (await leaseFromOutside(run, { ...first.history, ttlMs })).own;
+    return { ttlMs, ms: ttlMs === usualTtlMs ? firstMs : (await leaseOf(prober, guess, ttlMs)).ms };
+  };
+  const leases = isOwn && outside?.own.ms !== usualTtlMs ? await ownLeases(leaseAt, usualTtlMs, runTtlMs) : undefined;
   notes.push(...ttlNote(lease, followsTtl, firstMs));
   const [before, ...rest] = key?.split(first.name) ?? [];
   const keyParts = rest.length === 0 ? null : ([before!, rest.join(first.name)] as const);
@@ -206,7 +224,25 @@ export async function learn(given: Prober, shape: LockShape): Promise<Learned> {
     isRenewalUnseen: isSkipped,
     waitsByItself: waits,
     replicaWait: replicaWaitOf(first.history),
+    leases,
   };
+}
+
+/** Removes the jitter of a measurement, as in a remaining lease of 9,997 ms. */
+const roundedLease = (ms: number): number => (ms < 1000 ? 50 * Math.round(ms / 50) : 100 * Math.round(ms / 100));
+
+/** Measures the lease for each TTL, until one is too long to wait for. Undefined if each lease is its TTL. */
+async function ownLeases(
+  leaseAt: (ttlMs: number) => Promise<OwnLease>,
+  ...ttlsMs: number[]
+): Promise<Learned['leases']> {
+  const leases: OwnLease[] = [];
+  for (const ttlMs of new Set(ttlsMs)) {
+    const lease = await leaseAt(ttlMs);
+    leases.push({ ...lease, ms: isSameLease(lease.ms, ttlMs) ? ttlMs : roundedLease(lease.ms) });
+    if (lease.isAtLeast) break;
+  }
+  return leases.some(({ ms, ttlMs }) => ms !== ttlMs) ? leases : undefined;
 }
 
 /** Repeats the trial run if its clients miss each other, because a process can start late on the wall clock. */

@@ -2,7 +2,7 @@
  * Measures the lease time of a lock whose TTL cannot be read from Redis. It kills the holder and measures how long a
  * second client must wait for the lock.
  */
-import type { LockFinding } from '../../contract/index.js';
+import type { LockFinding, OwnLease } from '../../contract/index.js';
 import type { TestCaseHistory, LockProfile } from './history.js';
 import { holdsInSession, needsOwnSession } from './sessions.js';
 import type { TestCase } from './test-case.js';
@@ -13,6 +13,8 @@ export interface OutsideLease {
   /** False if the lock did not become free in time after its holder was killed. */
   readonly hasEnd: boolean;
   readonly notes: readonly LockFinding[];
+  /** The lease as it was seen, even if it is too long for the test cases. */
+  readonly own: OwnLease;
 }
 
 /** Time in ms that the server gets to notice that a client has died. */
@@ -32,7 +34,7 @@ export async function leaseFromOutside(
   first: TestCaseHistory,
 ): Promise<OutsideLease> {
   const { ttlMs, facts } = first;
-  const usual = { ms: ttlMs, endsWithConnection: false, hasEnd: true, notes: [] };
+  const usual = { ms: ttlMs, endsWithConnection: false, hasEnd: true, notes: [], own: { ttlMs, ms: ttlMs } };
   if (holdsInSession(first, first.jobs[0]!)) return { ...usual, endsWithConnection: true, notes: sessionNotes(first) };
   const clients = [
     { process: 1, atMs: 0, jobMs: 1, end: 'dies' },
@@ -53,7 +55,9 @@ export async function leaseFromOutside(
     if (ms < 0.8 * ttlMs) return { ...usual, endsWithConnection: true };
     const hasEnd = next !== undefined && (aging === undefined || storedMs > seenMs);
     const notes = [{ name: hasEnd ? 'kept-after-death' : 'long-lease', isMistake: false, ms }] as const;
-    return { ...usual, ms: ms < 1.5 * ttlMs ? ttlMs : Math.min(ms, longestLeaseMs), hasEnd, notes };
+    if (ms < 1.5 * ttlMs) return { ...usual, hasEnd, notes };
+    const own: OwnLease = { ttlMs, ms, ...(!hasEnd && { isAtLeast: true }) };
+    return { ...usual, ms: Math.min(ms, longestLeaseMs), hasEnd, notes, own };
   }
   return usual;
 }

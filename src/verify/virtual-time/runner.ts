@@ -168,6 +168,7 @@ export class TestCaseRunner {
         canExtend: lock !== undefined && !('withLock' in lock) && lock.extend !== undefined,
         isLeaderElection: lock?.isLeaderElection === true,
       },
+      this.options.strategy.explicitTtlMs,
     );
     return {
       ...learned,

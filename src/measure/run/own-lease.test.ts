@@ -1,0 +1,146 @@
+/** Follows the lease and the retries that a test has observed into the rounds, the checks and the scorecard. */
+import { afterAll, describe, expect, it } from 'vitest';
+import type { LockTest, OwnLease, Plan } from '../../contract/index.js';
+import { openCatalogue } from '../../plan/catalogue.js';
+import type { RawOptions } from '../../plan/options.js';
+import { resolvePlan } from '../../plan/resolve.js';
+import { restorePlan } from '../../plan/stored-plan.js';
+import { leaseMsOf } from '../../rules/own-lease.js';
+import { roundPlanOf } from '../../rules/round-plan.js';
+import { eventTestsOf } from '../../scorecard/tests.js';
+import { simulate } from '../../verify/virtual-time/simulate.js';
+import { flawless, lockFiles } from './lock-files.testing.js';
+import { refuseOpenQuestions } from './open-questions.js';
+import { withTest } from './own-locks.js';
+import { recordedRounds } from './round-spec.js';
+
+const files = lockFiles();
+afterAll(files.remove);
+
+/** The variable LEASE computes the lease from `ttlMs`. */
+const strategy = files.file(
+  'leased.mjs',
+  `import Redis from 'ioredis';
+  const leaseOf = new Function('ttlMs', 'return ' + process.env.LEASE);
+  export default ({ urls }) => {
+    const redis = new Redis(urls[0], { commandTimeout: 1000 }).on('error', () => {});
+    return {
+      async acquire(key, ttlMs) {
+        const token = crypto.randomUUID();
+        return (await redis.set(key, token, 'PX', leaseOf(ttlMs), 'NX')) === 'OK' && { key, token };
+      },
+      release: ({ key, token }) =>
+        redis.eval("return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])", 1, key, token),
+    };
+  };`,
+);
+const catalogue = await openCatalogue({ strategy, env: 'LEASE=ttlMs' });
+const planOf = (options: RawOptions = {}): Plan => resolvePlan({ strategy, ...options }, catalogue, 1);
+const fixed = (ms: number): OwnLease[] => [1000, 2000].map((ttlMs) => ({ ttlMs, ms }));
+const unknown: OwnLease[] = [{ ttlMs: 1000, ms: 3400, isAtLeast: true }];
+const tested = (plan: Plan, leases: readonly OwnLease[]) =>
+  withTest(plan.strategies[0], new Map([['leased', { ...flawless, leases }]]));
+
+describe('the lease of an adapter', () => {
+  it.each([
+    ['ttlMs', undefined],
+    ['500', [500, 500]],
+    ['2500', [2500, 2500]],
+    ['2*ttlMs', [2000, 6000]],
+  ])('is observed, and is no bug, if it is %s', async (lease, expected) => {
+    const [lock] = planOf({ env: `LEASE=${lease}`, ttl: '3s' }).strategies;
+    const { test } = await simulate({ strategy: lock, stories: 0, signal: new AbortController().signal });
+    expect(test?.leases?.map(({ ms }) => ms)).toEqual(expected);
+    expect(test).toMatchObject({
+      untested: [],
+      coverage: { singles: [0, 0], leftOut: expect.not.arrayContaining(['waiter']) },
+    });
+    expect(test?.findings.filter(({ isMistake }) => isMistake)).toEqual([]);
+  });
+
+  it('is known for another TTL only if it is fixed', () => {
+    const doubled = [1000, 2000].map((ttlMs) => ({ ttlMs, ms: 2 * ttlMs }));
+    const all = [fixed(700), doubled, unknown, undefined];
+    expect(all.map((leases) => leaseMsOf({ leases }, 2000))).toEqual([700, 4000, 3400, 2000]);
+    expect(all.map((leases) => leaseMsOf({ leases }, 8000))).toEqual([700, 8000, 8000, 8000]);
+  });
+
+  it.each([
+    [{}, 10_000, 26_000],
+    [{}, 100_000, 120_000],
+    [{}, 300_000, 10_000],
+    [{}, 700, 10_000],
+    [{ duration: '7s' }, 10_000, 7000],
+  ])('extends only a default duration, and within reason: %j with %i ms', (options, ms, durationMs) => {
+    const plan = restorePlan(planOf({ fault: 'crash-holder', ...options }), catalogue);
+    expect(roundPlanOf(plan, 'chosen', tested(plan, fixed(ms)))).toMatchObject({
+      ttlMs: ms,
+      givenTtlMs: 2000,
+      durationMs,
+    });
+  });
+
+  it('leaves out the late-release phase if no holder could outlast it', () => {
+    const plan = planOf();
+    expect([700, 10_000].map((ms) => recordedRounds(plan, tested(plan, fixed(ms))))).toEqual([2, 1]);
+  });
+
+  it('is in the result, while the lock still gets the TTL', async () => {
+    const test: LockTest = { ...flawless, leases: fixed(10_000) };
+    const options = { strategy, env: 'LEASE=ttlMs===2000&&10000', keys: '1', duration: '200ms', warmup: '0' };
+    const [run] = (await files.measure(options, test)).runs;
+    expect([run.ttlMs, run.givenTtlMs, run.errorTable.kinds, run.grants > 0]).toEqual([10_000, 2000, [], true]);
+  });
+
+  it('extends the tests of the scorecard', () => {
+    const resolve = (options: RawOptions): Plan => ({
+      ...planOf(options),
+      strategies: [tested(planOf(options), fixed(10_000))],
+    });
+    const tests = eventTestsOf(strategy, { faults: catalogue.faults, resolve, trials: 1 });
+    expect(tests.find(({ event }) => event === 'holder crashes')?.command).toContain('--duration 24s');
+  });
+});
+
+describe('a question', () => {
+  const askedBy = (plan: Plan, test: Partial<LockTest>): string | null => {
+    try {
+      refuseOpenQuestions(plan, plan.strategies[0], { ...flawless, ...test });
+      return null;
+    } catch (error) {
+      return /--\w+/.exec(Object(error).hint)?.[0] ?? String(error);
+    }
+  };
+
+  it.each([
+    [{ threshold: 'failed<1%' }, {}, '--retries'],
+    [{ threshold: 'leased:failed<1%' }, {}, '--retries'],
+    [{ threshold: 'failed<1%' }, { waitsByItself: true }, null],
+    [{ threshold: 'failed<1%', retries: '0' }, {}, null],
+    [{ threshold: 'failed<1%', retry: 'fixed:5ms' }, {}, null],
+    [{ threshold: 'failed<1%', wait: '0' }, {}, null],
+    [{ threshold: 'errors==0' }, {}, null],
+    [{ fault: 'crash-holder' }, { leases: unknown }, '--ttl'],
+    [{ hold: '4s' }, { leases: unknown }, '--ttl'],
+    [{ hold: '3s' }, { leases: unknown }, null],
+    [{ fault: 'crash-holder', ttl: '30s' }, { leases: unknown }, null],
+    [{ fault: 'crash-holder' }, { leases: fixed(10_000) }, null],
+  ] as const)('for %j and %j is about %s', (options, test, option) => {
+    expect(askedBy(planOf(options), test)).toBe(option);
+  });
+
+  it('is settled by a stored plan, which also keeps the retries of its sweep', () => {
+    const plan = planOf({ threshold: 'failed<1%' });
+    expect(askedBy(restorePlan(plan, catalogue), {})).toBeNull();
+    const [lock] = plan.strategies;
+    const swept = { ...plan, strategies: [{ ...lock, retry: { ...lock.retry, isLeftToLock: true } } as const] };
+    expect(askedBy(swept, {})).toBeNull();
+    expect(tested(restorePlan(swept, catalogue), []).hasOnlyOwnRetries).toBe(true);
+  });
+
+  it('stops a benchmark before it measures', async () => {
+    await expect(files.measure({ strategy, env: 'LEASE=ttlMs', threshold: 'failed<1%' })).rejects.toThrow(
+      'makes a single attempt',
+    );
+  });
+});
