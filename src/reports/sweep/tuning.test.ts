@@ -192,9 +192,9 @@ it('repeats every swept column in the second part of a table that is too wide', 
   const { sweep } = await tune(['300']);
   const wide = {
     ...sweep,
-    options: [...sweep.options, { name: 'env RETRIES', values: ['7'] }],
-    runs: sweep.runs.map((one) => ({ ...one, settings: { ...one.settings, 'env RETRIES': '7' } })),
+    options: [...sweep.options, { name: 'env RETRIES_OF_EACH_LOCK_CALL', values: ['7'] }],
+    runs: sweep.runs.map((one) => ({ ...one, settings: { ...one.settings, 'env RETRIES_OF_EACH_LOCK_CALL': '7' } })),
   };
-  const text = table.render(sweepPage(wide), { brief: true, colour: false, columns: 40 });
-  expect(text.match(/ RETRIES /g)).toHaveLength(2);
+  const text = table.render(sweepPage(wide), { brief: true, colour: false, columns: 60 });
+  expect(text.match(/RETRIES_OF_EACH_LOCK_CALL /g)).toHaveLength(2);
 });
