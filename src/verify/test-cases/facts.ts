@@ -109,6 +109,20 @@ function refusingOldServer(prober: Prober): Prober {
   };
 }
 
+/** If the lease differs from the usual TTL, tries a TTL of about that lease, and returns the one that fits better. */
+async function fittingLease(prober: Prober, guess: LockProfile, first: Lease): Promise<Lease> {
+  if (first.ms > 1.1 * usualTtlMs) {
+    // Some locks accept only whole seconds. Round down, because a lease below the TTL would be a bug.
+    const other = await leaseOf(prober, guess, Math.floor(roundedLease(first.ms) / 1000) * 1000);
+    // A lease 1000 times too long means that the lock treats ms as seconds. `evaluate.ts` reports that bug later.
+    if (other.ms / other.ttlMs > 990) return { ...first, ms: usualTtlMs };
+    return other.ms / other.ttlMs < 0.8 * (first.ms / usualTtlMs) ? other : first;
+  }
+  if (first.ms >= usualTtlMs || roundedLease(first.ms) < shortestOwnLeaseMs) return first;
+  const other = await leaseOf(prober, guess, roundedLease(first.ms));
+  return other.ms === other.ttlMs ? other : first;
+}
+
 /**
  * Measures the lease, the keys and the renewal of a lock in trial runs. Throws if the lock does not work at all.
  * @param runTtlMs The TTL that a benchmark will pass to the lock.
@@ -118,21 +132,12 @@ export async function learn(given: Prober, shape: LockShape, runTtlMs = defaultT
   const guess = firstGuess(shape);
   const first = await prober.probe(probeTestCase(usualTtlMs, {}), guess);
   prober.refuseUnusable(first.history);
-  let lease = await leaseOf(prober, guess, usualTtlMs, first);
+  const firstLease = await leaseOf(prober, guess, usualTtlMs, first);
+  let lease = await fittingLease(prober, guess, firstLease);
   const notes: LockFinding[] = [];
   const note = (name: LockFinding['name'], ms?: number): void =>
     void notes.push({ name, isMistake: false, ...(ms === undefined ? {} : { ms: Math.round(ms) }) });
-  const firstMs = lease.ms;
-  if (firstMs > 1.1 * usualTtlMs) {
-    // Some locks accept only whole seconds. Round down, because a lease below the TTL would be a bug.
-    const other = await leaseOf(prober, guess, Math.floor(roundedLease(firstMs) / 1000) * 1000);
-    // A lease 1000 times too long means that the lock treats ms as seconds. `evaluate.ts` reports that bug later.
-    if (other.ms / other.ttlMs > 990) lease = { ...lease, ms: usualTtlMs };
-    else if (other.ms / other.ttlMs < 0.8 * (firstMs / usualTtlMs)) lease = other;
-  } else if (firstMs < usualTtlMs && roundedLease(firstMs) >= shortestOwnLeaseMs) {
-    const other = await leaseOf(prober, guess, roundedLease(firstMs));
-    if (other.ms === other.ttlMs) lease = other;
-  }
+  const firstMs = firstLease.ms;
   const followsTtl = prober.isVirtual
     ? !(await isFreeAt(prober, guess, longTtlMs, 0.9 * longTtlMs))
     : lease.ttlMs === usualTtlMs;

@@ -25,6 +25,9 @@ const longestLeaseMs = 30_000;
 const sessionNotes = (history: TestCaseHistory): LockFinding[] =>
   needsOwnSession(history, history.jobs[0]) ? [{ name: 'session-lock', isMistake: false }] : [];
 
+const ownLease = (ttlMs: number, ms: number, hasEnd: boolean): OwnLease =>
+  hasEnd ? { ttlMs, ms } : { ttlMs, ms, isAtLeast: true };
+
 /**
  * Measures how long the lock stays held after its holder is killed.
  * @param first The record of a trial run with one job and no faults.
@@ -56,8 +59,7 @@ export async function leaseFromOutside(
     const hasEnd = next !== undefined && (aging === undefined || storedMs > seenMs);
     const notes = [{ name: hasEnd ? 'kept-after-death' : 'long-lease', isMistake: false, ms }] as const;
     if (ms < 1.5 * ttlMs) return { ...usual, hasEnd, notes };
-    const own: OwnLease = { ttlMs, ms, ...(!hasEnd && { isAtLeast: true }) };
-    return { ...usual, ms: Math.min(ms, longestLeaseMs), hasEnd, notes, own };
+    return { ...usual, ms: Math.min(ms, longestLeaseMs), hasEnd, notes, own: ownLease(ttlMs, ms, hasEnd) };
   }
   return usual;
 }
