@@ -54,13 +54,25 @@ export type Fencing = 'off' | 'writes' | 'reads+writes' | 'unique';
  */
 export type KeyChoice = 'hot' | 'uniform' | 'zipf' | 'own' | 'recorded';
 
+/** The moment of a request that the times of a log record. */
+export type LoggedMoment = 'requested' | 'acquired' | 'released';
+
 /** The file of `--load FILE`, and the part of it that a run replays. */
 export interface Replay {
   /** The absolute path. */
   readonly file: string;
   readonly sha256: string;
-  /** The headers of the time, the key and the duration. Empty if the file has no header. */
+  /** The time, the key and the duration, as `--columns` names them. Empty for a file without a header or that option. */
   readonly columns: readonly string[];
+  /** Default: requested */
+  readonly moment?: LoggedMoment;
+  readonly waitColumn?: string;
+  /** What the log says about the replayed part. Missing if it has no waits. */
+  readonly recorded?: {
+    readonly waitMs: Readonly<Record<'mean' | 'p50' | 'p90' | 'p99' | 'max', number>>;
+    /** The number of requests without a duration. Null if the log has no durations. */
+    readonly gaveUp: number | null;
+  };
   readonly fileRequests: number;
   /** The index of the part's first request, among all requests in time order. */
   readonly firstRequest: number;

@@ -51,17 +51,21 @@ const samples: Readonly<Record<string, readonly [value: string | number, needs?:
   fault: ['kill@2s'],
 };
 
-it.each(Object.keys(loadOptions))('repeats a run with its value of --%s', async (name) => {
-  const [value, needs] = samples[name];
-  const others = { strategy: 'single', ...needs };
-  const catalogue = await openCatalogue({ ...others, [name]: value });
-  const planOf = (options: RawOptions) => resolvePlan(options, catalogue, 1);
-  const plan = planOf({ ...others, [name]: value });
-  const restored = loadOfPlan(plan)[name];
-  expect(restored).not.toEqual(loadOfPlan(planOf(others))[name]);
-  expect(loadOfPlan(planOf(storedOptions(plan)))[name]).toEqual(restored);
-  expect(reusedLoad(loadOfPlan(plan))[name]).toEqual(['isolate', 'warmup'].includes(name) ? undefined : restored);
-});
+// `resolve-replay.test.ts` repeats --columns, which needs a file.
+it.each(Object.keys(loadOptions).filter((name) => name !== 'columns'))(
+  'repeats a run with its value of --%s',
+  async (name) => {
+    const [value, needs] = samples[name];
+    const others = { strategy: 'single', ...needs };
+    const catalogue = await openCatalogue({ ...others, [name]: value });
+    const planOf = (options: RawOptions) => resolvePlan(options, catalogue, 1);
+    const plan = planOf({ ...others, [name]: value });
+    const restored = loadOfPlan(plan)[name];
+    expect(restored).not.toEqual(loadOfPlan(planOf(others))[name]);
+    expect(loadOfPlan(planOf(storedOptions(plan)))[name]).toEqual(restored);
+    expect(reusedLoad(loadOfPlan(plan))[name]).toEqual(['isolate', 'warmup'].includes(name) ? undefined : restored);
+  },
+);
 
 it("reads a stored run's clients as those of one worker", () => {
   expect(loadOptions['contenders'].ofResult?.({ contenders: 12, workers: 3 } as never)).toBe(4);

@@ -352,6 +352,13 @@ const table = {
         },
       },
     },
+    columns: {
+      kind: 'text',
+      default: '',
+      help: 'the columns of --load FILE, such as released=Date,key=lock,wait=wait_ms,duration=held:ms. The time is requested, acquired or released',
+      defaultText: 'the names that leave no doubt',
+      commands: ['run'],
+    },
     rate: {
       kind: 'number',
       default: 0,

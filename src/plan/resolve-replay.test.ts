@@ -1,5 +1,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { afterAll, expect, it } from 'vitest';
 import { systemTempFolder } from '../base/temp-folder.js';
 import type { Plan } from '../contract/index.js';
@@ -20,7 +21,7 @@ import { unusedOptions } from './unused-options.js';
 const folder = mkdtempSync(join(systemTempFolder(), 'lockbench-replay-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function write(name: string, text: string): string {
+function write(name: string, text: string | Buffer): string {
   writeFileSync(join(folder, name), text);
   return join(folder, name);
 }
@@ -38,8 +39,9 @@ it('measures long jobs for the length of the file, at the same time, without a q
   const plan = await planOf({ threshold: 'wait.p99<1s' });
   expect(plan).toMatchObject({ load: 'replay', rateHz: 5, durationMs: 20_000, keys: 1, holdMs: 50, warmupMs: 300 });
   expect(plan.measurements).toMatchObject([{ windowMs: 20_000, windows: 1, queueWarmupMs: 0, isConcurrent: true }]);
-  expect(describePlan(plan).slice(1, 3)).toEqual([
-    'replay of all of burst.csv: 100 requests in 20s (columns time_ms, key, duration_ms)',
+  expect(describePlan(plan).slice(1, 4)).toEqual([
+    'replay of all of burst.csv: 100 requests in 20s (columns requested=time_ms,key=key,duration=duration_ms)',
+    expect.stringContaining('taken as those of the requests'),
     expect.stringMatching(/1 key, hold 50ms, 5 requests per second on average$/),
   ]);
   expect(unusedOptions({ think: 1, duration: '5m' }, plan)).toHaveLength(2);
@@ -89,6 +91,46 @@ it('repeats the load of a stored result, and shows a changed file as a differenc
   expect(loadHeading({ ...stored, keys: 2, keyChoice: 'recorded', holdMs: 50 }).settings).toEqual(
     expect.arrayContaining(['10 requests/s (burst.csv × 2)', '2 keys', 'recorded jobs (mean 50ms)']),
   );
+});
+
+const logged = write('logged.csv', 'at,lock,waited,held\n1000,a,0,100\n1050,b,300,50\n1200,c,400,\n');
+const columns = 'released=at:ms,key=lock,duration=held:ms,wait=waited:ms';
+
+it('keeps the columns in a stored plan and in a stored result, and reads the file anew for other columns', async () => {
+  const plan = await planOf({ load: logged, columns });
+  expect(await restored(plan)).toEqual(plan);
+  const stored = run('single', { replay: plan.replay!, load: { shape: 'replay', targetHz: 3, achievedHz: 1 } });
+  expect([loadOfResult(stored)['columns'], shownLoad(stored)['--columns']]).toEqual([columns, columns]);
+  const other = await planOf({ load: logged, columns: columns.replace('released', 'requested') });
+  const startsOf = (one: Plan): number[] => [...replayedRequests(one)!.atMs].map(Math.round);
+  expect([startsOf(plan), startsOf(other)]).toEqual([
+    [0, 100, 200],
+    [0, 50, 200],
+  ]);
+  expect(unusedOptions({ columns }, plan)).toEqual([]);
+  expect(unusedOptions({ columns }, await planOf({ load: 'closed' }))).toHaveLength(1);
+});
+
+it('runs with a column that may be the duration only with --hold, also after a run that had it', async () => {
+  const load = write('unclear.csv', 'time_ms,key,exec_ms\n1,a,50\n');
+  const plan = await planOf({ load, hold: '5ms' });
+  expect(await restored(plan)).toEqual(plan);
+  await expect(planOf({ load })).rejects.toMatchObject({
+    message: expect.stringContaining('may be in the column "exec_ms"'),
+    hint: expect.stringContaining('--columns MOMENT=time_ms,key=key,duration=NAME'),
+  });
+});
+
+it.each([
+  [gzipSync('time,key'), /is compressed with gzip/, /gunzip -c/],
+  ['PK\x03\x04', /is a zip archive/, /unzip/],
+  ['{"time":1799138980,"key":"a"}', /has JSON lines/, /jq -r '\[/],
+  ['[\n {"time":1799138980}]', /is a JSON array/, /jq -r '.\[\] \| \[/],
+])('says what a file is that is not CSV, and how to convert it: %#', async (content, message, hint) => {
+  await expect(planOf({ load: write('other.csv', content) })).rejects.toMatchObject({
+    message: expect.stringMatching(message),
+    hint: expect.stringMatching(hint),
+  });
 });
 
 it('sends no recorded request in the warm-up or in the uncontended phase', async () => {

@@ -34,7 +34,7 @@ export function resolveReplay(
   if (ramp.rampToHz !== undefined) refuse('a ramp would distort its bursts. Use --rate max, or several rates');
   const chosen = chooseReplay(trafficFile, typed.duration);
   if (chosen.hold !== null && (hold !== null || typed.hold !== undefined))
-    refuse('the file gives the duration of each job. Remove --hold, or that column');
+    refuse('the file gives the duration of each job. Remove --hold, or leave the duration out of --columns');
   if (chosen.keys > mostKeys) refuse(`it has more than ${formatCount(mostKeys)} keys. Use a shorter --duration`);
   const scaled = replayAt(chosen.replay, typed.rate ?? chosen.replay.recordedHz);
   if (scaled.durationMs > longestMs)

@@ -31,6 +31,11 @@ const rules: readonly Rule[] = [
     applies: ({ replay }) => replay !== undefined,
   },
   {
+    options: ['columns'],
+    reason: '--load names no file',
+    applies: ({ replay }) => replay === undefined,
+  },
+  {
     options: ['duration'],
     reason: 'the file in --load ends earlier, and is replayed once. For more samples, export a longer period',
     applies: ({ replay }) => replay !== undefined && isWholeFile(replay) && replay.lengthMs <= defaultPartMs,

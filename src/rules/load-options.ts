@@ -5,6 +5,7 @@
 import { formatSettingMs } from '../base/units.js';
 import type { OptionValue, Plan, RunResult } from '../contract/index.js';
 import { holdOption, longestGivenJobMs } from './hold.js';
+import { columnsOption } from './replay.js';
 
 /** Undefined if the option was not set. */
 type Value = OptionValue | readonly OptionValue[] | undefined;
@@ -78,6 +79,11 @@ export const loadOptions: Readonly<Record<string, LoadOption>> = {
     ofPlan: ({ load, replay }) => replay?.file ?? load,
     ofResult: ({ load, replay }) => replay?.file ?? load.shape,
     shown: ({ load, replay }) => (replay ? `a file with the SHA-256 ${replay.sha256.slice(0, 12)}` : load.shape),
+  },
+  columns: {
+    ofPlan: ({ replay }) => replay && columnsOption(replay),
+    ofResult: ({ replay }) => replay && columnsOption(replay),
+    shown: ({ replay }) => replay && columnsOption(replay),
   },
   rate: {
     ofPlan: ({ rateHz, rampToHz }) => rateOption(rateHz, rampToHz),

@@ -2,9 +2,9 @@
 import { basename } from 'node:path';
 import { printable } from '../base/terminal-text.js';
 import { formatCount, formatSettingMs } from '../base/units.js';
-import { plural } from '../base/words.js';
+import { countOf, plural } from '../base/words.js';
 import type { Replay } from '../contract/index.js';
-import { isWholeFile } from './replay.js';
+import { columnsOption, isWholeFile } from './replay.js';
 
 const fileName = ({ file }: Replay): string => printable(basename(file));
 
@@ -20,15 +20,30 @@ function partName(replay: Replay): string {
 export const replayName = (replay: Replay): string =>
   `${partName(replay)}${replay.speed === 1 ? '' : ` × ${speedText(replay)}`}`;
 
+const startTexts = {
+  requested:
+    "the file's times are taken as those of the requests. If it logs the acquire or the release, use --columns",
+  acquired: 'each request starts at the time of its acquire, minus its wait',
+  released: 'each request starts at the time of its release, minus its duration and its wait',
+};
+
 export function replayLines(replay: Replay | undefined): string[] {
   if (replay === undefined) return [];
-  const { requests, fileRequests, lengthMs, startsAt, speed, columns, isSpread } = replay;
+  const { requests, fileRequests, lengthMs, startsAt, speed, isSpread, moment = 'requested', recorded } = replay;
   const all = `${formatCount(fileRequests)} ${plural(fileRequests, 'request')}`;
   const part = isWholeFile(replay)
     ? `all of ${partName(replay)}: ${all} in ${formatSettingMs(lengthMs)}`
     : `the ${partName(replay)}, from ${printable(startsAt)}: ${formatCount(requests)} of ${all}`;
   const pace = speed === 1 ? '' : `, at ${speedText(replay)} times the recorded rate`;
-  const source = columns.length === 0 ? '' : ` (columns ${printable(columns.join(', '))})`;
+  const columns = columnsOption(replay);
+  const source = columns === undefined ? '' : ` (columns ${printable(columns)})`;
   const spread = "the file's times are whole seconds, so the requests of each second are spread evenly over it";
-  return [`replay of ${part}${pace}${source}`, ...(isSpread ? [spread] : [])];
+  const gaveUp = recorded?.gaveUp ?? 0;
+  const drawn = `${countOf(gaveUp, 'request')} gave up in the recording: a job's length is drawn from the other rows`;
+  return [
+    `replay of ${part}${pace}${source}`,
+    ...(moment === 'requested' && recorded !== undefined ? [] : [startTexts[moment]]),
+    ...(gaveUp > 0 ? [drawn] : []),
+    ...(isSpread ? [spread] : []),
+  ];
 }

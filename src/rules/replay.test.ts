@@ -10,8 +10,9 @@ function fileOf(atMs: number[], keys: string, jobsMs?: number[]): TrafficFile {
     keys: keys.split(''),
     jobsMs: jobsMs ? Float64Array.from(jobsMs) : null,
     timeTexts: atMs.map((ms) => `t${ms}`),
-    columns: ['time', 'key'],
-    isSpread: false,
+    waitsMs: null,
+    gaveUp: null,
+    source: { columns: ['time', 'key'], isSpread: false },
   };
   return { file: '/logs/requests.csv', sha256: 'x', traffic };
 }
@@ -29,7 +30,8 @@ describe('the part', () => {
     expect([replay.keyNames.join(''), replay.hasDurations, keys, hold]).toEqual(['fabcd', false, 6, null]);
     expect(replayName(replay)).toBe('requests.csv');
     expect(replayLines({ ...replay, isSpread: true })).toEqual([
-      'replay of all of requests.csv: 8 requests in 3s (columns time, key)',
+      'replay of all of requests.csv: 8 requests in 3s (columns requested=time,key=key)',
+      expect.stringContaining("the file's times are taken as those of the requests"),
       expect.stringContaining('whole seconds'),
     ]);
   });
@@ -41,6 +43,22 @@ describe('the part', () => {
     expect([chosen.keys, chosen.replay.keyNames]).toEqual([3, ['password=***', 'redis://me:***@db', 'password=***']]);
   });
 
+  it('masks all keys of a column whose name suggests a secret', () => {
+    const file = fileOf([0, 1], 'ab');
+    const source = { columns: ['time', 'api_key'], isSpread: false };
+    expect(chooseReplay({ ...file, traffic: { ...file.traffic, source } }).replay.keyNames).toEqual(['***', '***']);
+  });
+
+  it('has the recorded waits of its own requests', () => {
+    const waits = { waitsMs: Float64Array.of(900, 40, 10, 30, 20, 900), gaveUp: Uint8Array.of(1, 1, 0, 0, 1, 1) };
+    const { replay } = chooseReplay({ ...long, traffic: { ...long.traffic, ...waits } });
+    expect(replay.recorded).toEqual({ waitMs: { mean: 25, p50: 20, p90: 40, p99: 40, max: 40 }, gaveUp: 2 });
+    expect(replayLines({ ...replay, moment: 'released' }).slice(1)).toEqual([
+      'each request starts at the time of its release, minus its duration and its wait',
+      expect.stringMatching(/^2 requests gave up in the recording/),
+    ]);
+  });
+
   it('is the busiest minute of a long file, which alone decides the keys and the jobs', () => {
     const { replay, keys, hold } = chooseReplay(long);
     expect(replay).toMatchObject({ firstRequest: 1, requests: 4, keyNames: ['b', 'a', 'c'], hasDurations: true });
@@ -49,6 +67,7 @@ describe('the part', () => {
     expect(replayName({ ...replay, speed: 2.304 })).toBe('busiest minute of requests.csv × 2.3');
     expect(replayLines({ ...replay, speed: 2, lengthMs: 5000, columns: [] })).toEqual([
       'replay of the busiest 5s of requests.csv, from t100000: 4 of 6 requests, at 2 times the recorded rate',
+      expect.stringContaining('those of the requests'),
     ]);
   });
 

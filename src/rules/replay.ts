@@ -1,5 +1,5 @@
 /** Chooses the part of a recorded file that `--load FILE` replays, and computes when its requests start. */
-import { hideSecrets } from '../base/passwords.js';
+import { hideSecrets, maskIfSecret } from '../base/passwords.js';
 import { sum } from '../base/sum.js';
 import type { Hold, Plan, Replay, RunResult } from '../contract/index.js';
 
@@ -10,10 +10,13 @@ export interface Traffic {
   readonly keys: readonly string[];
   /** Null if the file has no durations. */
   readonly jobsMs: Float64Array | null;
+  /** Null if the file has no waits. */
+  readonly waitsMs: Float64Array | null;
+  /** 1 for each request that gave up. Null unless the file has both waits and durations. */
+  readonly gaveUp: Uint8Array | null;
   /** The times as the file spells them. */
   readonly timeTexts: readonly string[];
-  readonly columns: Replay['columns'];
-  readonly isSpread: boolean;
+  readonly source: Pick<Replay, 'columns' | 'moment' | 'waitColumn' | 'isSpread'>;
 }
 
 export interface TrafficFile extends Pick<Replay, 'file' | 'sha256'> {
@@ -55,12 +58,29 @@ function numberKeys(names: readonly string[]): { keys: Uint32Array; names: reado
   return { keys: Uint32Array.from(names, (name) => numbers.get(name) ?? 0), names: ranked };
 }
 
-function holdOf(jobsMs: Float64Array): Hold {
-  const sorted = jobsMs.toSorted();
-  if (sorted[0] === sorted.at(-1)) return { holdMs: sorted[0] };
+function statisticsOf(values: Float64Array) {
+  const sorted = values.toSorted();
   const at = (share: number): number => sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)];
-  const meanMs = sum([...sorted]) / sorted.length;
-  return { holdMs: Number(meanMs.toPrecision(3)), holdSpread: [0, 0.5, 0.99, 1].map((share) => [share, at(share)]) };
+  return { at, mean: Number((sum([...sorted]) / sorted.length).toPrecision(3)) };
+}
+
+function holdOf(jobsMs: Float64Array): Hold {
+  const { at, mean } = statisticsOf(jobsMs);
+  if (at(0) === at(1)) return { holdMs: at(0) };
+  return { holdMs: mean, holdSpread: [0, 0.5, 0.99, 1].map((share) => [share, at(share)]) };
+}
+
+function recordedOf({ waitsMs, gaveUp }: Traffic, first: number, end: number): Pick<Replay, 'recorded'> {
+  if (waitsMs === null) return {};
+  const { at, mean } = statisticsOf(waitsMs.subarray(first, end));
+  const waitMs = { mean, p50: at(0.5), p90: at(0.9), p99: at(0.99), max: at(1) };
+  return { recorded: { waitMs, gaveUp: gaveUp && sum([...gaveUp.subarray(first, end)]) } };
+}
+
+/** Returns the text of `--columns` that reads a file in the same way again. Undefined if it has no header. */
+export function columnsOption({ columns, moment = 'requested', waitColumn }: Traffic['source']): string | undefined {
+  const named = [moment, 'key', 'duration'].slice(0, columns.length).map((role, at) => `${role}=${columns[at]}`);
+  return [...named, ...(waitColumn === undefined ? [] : [`wait=${waitColumn}`])].join() || undefined;
 }
 
 function busiestKeyShare(keys: Uint32Array, count: number, jobsMs: Float64Array | undefined): number {
@@ -75,7 +95,7 @@ function busiestKeyShare(keys: Uint32Array, count: number, jobsMs: Float64Array 
  * @returns `hold` is null if the file has no durations.
  */
 export function chooseReplay({ file, sha256, traffic }: TrafficFile, partMs = defaultPartMs) {
-  const { atMs, timeTexts, columns, isSpread } = traffic;
+  const { atMs, timeTexts, source } = traffic;
   const lastMs = atMs[atMs.length - 1];
   // The file lasts until the end of the second of its last request.
   const lengthMs = Math.min(partMs, 1000 * (Math.floor(lastMs / 1000) + 1));
@@ -85,7 +105,8 @@ export function chooseReplay({ file, sha256, traffic }: TrafficFile, partMs = de
   const replay: Replay = {
     file,
     sha256,
-    columns,
+    ...source,
+    ...recordedOf(traffic, first, first + count),
     fileRequests: atMs.length,
     firstRequest: first,
     requests: count,
@@ -94,9 +115,10 @@ export function chooseReplay({ file, sha256, traffic }: TrafficFile, partMs = de
     recordedHz: Number(((1000 * count) / lengthMs).toPrecision(4)),
     speed: 1,
     hasDurations: jobsMs !== undefined,
-    isSpread,
     busiestKeyShare: busiestKeyShare(keys, names.length, jobsMs),
-    keyNames: names.slice(0, namedKeys).map((name) => hideSecrets(name).slice(0, mostNameCharacters)),
+    keyNames: names
+      .slice(0, namedKeys)
+      .map((name) => maskIfSecret(source.columns[1] ?? '', hideSecrets(name).slice(0, mostNameCharacters))),
   };
   return { replay, keys: names.length, hold: jobsMs === undefined ? null : holdOf(jobsMs) };
 }

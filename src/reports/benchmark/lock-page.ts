@@ -27,6 +27,7 @@ import { hottestKeyTables } from './hottest-keys.js';
 import { machinesOf } from './machines.js';
 import { mainTable, metricCell } from './main-table.js';
 import { lockOverview, verdictTexts } from './overview.js';
+import { withRecording } from './recording.js';
 import { refusalFindings } from './refusals.js';
 import { cleanFindings, harmFindings, invalidityFindings, undecidedFindings } from './verdicts.js';
 import { warningsOf } from './warnings.js';
@@ -62,7 +63,7 @@ function clientSharesOf(run: RunResult): readonly ClientShares[] {
 export function mainTables(result: Result): readonly Table[] {
   const { runs, baseline } = result;
   return [
-    mainTable(runs),
+    withRecording(mainTable(runs), runs),
     ...troubleTables(runs),
     ...hottestKeyTables(runs),
     ...contentionTables(runs),

@@ -409,3 +409,22 @@ export function point(
 export const withSetupWarnings = (...texts: string[]): Pick<Result, 'recordedWarnings'> => ({
   recordedWarnings: texts.map((text) => ({ code: 'setup', lock: null, values: { text } })),
 });
+
+export const recordedReplay: NonNullable<RunResult['replay']> = {
+  file: '/logs/requests.csv',
+  sha256: 'x',
+  columns: ['time', 'key', 'held_ms'],
+  waitColumn: 'wait_ms',
+  recorded: { waitMs: { mean: 25, p50: 2, p90: 40, p99: 261, max: 2000 }, gaveUp: 5 },
+  fileRequests: 1000,
+  firstRequest: 0,
+  requests: 1000,
+  startsAt: '08:00:00',
+  lengthMs: 10_000,
+  recordedHz: 100,
+  speed: 1,
+  hasDurations: true,
+  isSpread: false,
+  busiestKeyShare: 1,
+  keyNames: ['a'],
+};

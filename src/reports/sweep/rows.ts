@@ -9,6 +9,7 @@ import { thresholdFacts } from '../benchmark/facts.js';
 import { failoverSummary } from '../benchmark/failover-answer.js';
 import { failoverRuns } from '../benchmark/failover-table.js';
 import { reportFor } from '../benchmark/page.js';
+import { withRecording } from '../benchmark/recording.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import { type Block, type Page, type Table, numberCell } from '../shared/page.js';
 import { sweepAnswer } from './answer.js';
@@ -100,11 +101,11 @@ export function reportOfRows(sweep: Sweep): SweepRows {
   const [main, ...others] = report.sweepTables(all);
   const measured = results.flatMap((result) => result.runs.map((run) => ({ run, isIncomplete: lacksRecords(result) })));
   const verdicts = sweep.thresholds === undefined && hasGoal(runs) ? [valueResultsTable(measured)] : [];
-  const labelled = [withClients(main, sweep, runs), ...others, ...verdicts].map((table) =>
+  const [first, ...labelled] = [withClients(main, sweep, runs), ...others, ...verdicts].map((table) =>
     withValueLabels(table, sweep, runs),
   );
   const blocks: Block[] = [
-    ...explained(runs, [...labelled, ...resultsTables(runs), ...errorTables(runs)], true),
+    ...explained(runs, [withRecording(first, runs), ...labelled, ...resultsTables(runs), ...errorTables(runs)], true),
     ...simulationWarnings(simulatedLocks(runs, true)),
   ];
   const facts = thresholdFacts(all);

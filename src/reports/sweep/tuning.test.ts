@@ -10,7 +10,7 @@ import type { runBenchmark } from '../../measure/run/benchmark.js';
 import { allRuns, runSweep } from '../../measure/sweeps/sweep.js';
 import { openCatalogue } from '../../plan/catalogue.js';
 import { resolvePlan } from '../../plan/resolve.js';
-import { latency, result, round, run } from '../benchmark/testing.js';
+import { latency, recordedReplay, result, round, run } from '../benchmark/testing.js';
 import { findUnfinished } from '../../stored/sweep.js';
 import table from '../table.js';
 import { sweepPage } from './page.js';
@@ -197,4 +197,15 @@ it('repeats every swept column in the second part of a table that is too wide', 
   };
   const text = table.render(sweepPage(wide), { brief: true, colour: false, columns: 60 });
   expect(text.match(/RETRIES_OF_EACH_LOCK_CALL /g)).toHaveLength(2);
+});
+
+it('shows the recording of a replay below the settings, and in the table of any other sweep', async () => {
+  const { sweep } = await tune(['300', '600']);
+  const runs = sweep.runs.map((one) => ({
+    ...one,
+    result: { ...one.result!, runs: one.result!.runs.map((lock) => ({ ...lock, replay: recordedReplay })) },
+  }));
+  const text = table.render(sweepPage({ ...sweep, runs }), { brief: false, colour: false, columns: 120 });
+  expect(text).toMatch(/recorded +0.500 % +25.0ms +261ms\n/);
+  expect(text).toMatch(/recorded +25.0ms +2.00ms +40.0ms +261ms +2.00s +0.500 %\n/);
 });

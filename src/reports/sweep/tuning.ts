@@ -15,6 +15,7 @@ import { optionHeading, variableOf } from '../../rules/env-values.js';
 import { briefTroubleOf } from '../benchmark/exit-line.js';
 import { measuredText } from '../benchmark/facts.js';
 import { metricCell, violationsCell } from '../benchmark/main-table.js';
+import { withRecording } from '../benchmark/recording.js';
 import { bugsOf, withDiagnostics } from '../benchmark/simulated.js';
 import { numberCell, type Block, type Cell, type Column, type Table } from '../shared/page.js';
 import type { SweepRows } from './rows.js';
@@ -199,7 +200,14 @@ export function tuningRows(sweep: Sweep, usual: SweepRows): SweepRows {
       ...note,
       shown: 'in full report',
     })),
-    blocks: [tableOf(sweep, all, heading), ...diagnostics, ...usual.blocks.flatMap(asDetails)],
+    blocks: [
+      withRecording(
+        tableOf(sweep, all, heading),
+        all.map(({ run }) => run),
+      ),
+      ...diagnostics,
+      ...usual.blocks.flatMap(asDetails),
+    ],
     conclusions,
     statements: conclusions,
     coversWarning: true,

@@ -1,5 +1,5 @@
 /** Reads a column of numbers that stand for times, such as `20`, `1,5 s` or `1799138980123`. */
-import { BadCell } from './bad-cell.js';
+import { BadCell, MissingUnit } from './bad-cell.js';
 
 const units: readonly (readonly [pattern: RegExp, ms: number])[] = [
   [/^(ns|nanos|nanoseconds?)$/, 1e-6],
@@ -7,13 +7,20 @@ const units: readonly (readonly [pattern: RegExp, ms: number])[] = [
   [/^(ms|msecs?|millis|milliseconds?)$/, 1],
   [/^(s|secs?|seconds?)$/, 1000],
   [/^(min|minutes?)$/, 60_000],
+  [/^days$/, 86_400_000],
 ];
 
 /** Returns the length in ms of a unit such as `ms` or `seconds`. Undefined for any other word. */
 export const unitMsOf = (word: string): number | undefined => units.find(([pattern]) => pattern.test(word))?.[1];
 
-const amountPattern = /^\+?([.,]?\d(?:[\d.,'’\s]*\d)?)(e[+-]?\d+)?\s*([a-zµμ]*)$/i;
+/** Java writes a duration as `PT0.5S`. */
+const amountPattern = /^(?:\+|PT)?([.,]?\d(?:[\d.,'’\s]*\d)?)(e[+-]?\d+)?\s*([a-zµμ]*)$/i;
 export const isAmount = (text: string): boolean => amountPattern.test(text);
+/** PostgreSQL writes an interval like a time of day. */
+const intervalPattern = /^(\d+):([0-5]\d):([0-5]\d(?:\.\d+)?)$/;
+
+/** Returns whether a cell has no value, in one of the ways that exports say so. */
+export const isEmpty = (text: string): boolean => /^(|-|null|\\N|n\/?a|nan|none)$/i.test(text);
 
 type Mark = '.' | ',';
 const numberPatterns = {
@@ -26,7 +33,7 @@ export interface AmountColumn {
   readonly texts: readonly string[];
   /** The unit in ms of the values without one of their own. Undefined if the header names none. */
   readonly unitMs: number | undefined;
-  /** The header that the message about a missing unit suggests, such as "duration". */
+  /** What the values are, such as "duration". */
   readonly role: string;
   /** True in a file with semicolons, where `1.234` may mean 1234. */
   readonly mayGroupByPoint: boolean;
@@ -55,18 +62,19 @@ function decimalMarkOf({ texts, mayGroupByPoint }: AmountColumn): Mark {
 export function amountsMs(column: AmountColumn): Float64Array {
   const { texts, role } = column;
   const mark = decimalMarkOf(column);
-  return Float64Array.from(texts, (text, row) => {
+  return new Float64Array(texts.length).map((_, row) => {
+    const text = texts[row];
     const [, digits, exponent = '', unit] = amountPattern.exec(text) ?? [];
+    const interval = digits === undefined ? intervalPattern.exec(text) : null;
+    if (interval !== null) return interval.slice(1).reduce((ms, part) => 60 * ms + 1000 * Number(part), 0);
     if (digits === undefined || !numberPatterns[mark].test(digits))
       throw new BadCell(row, text, `is not a ${role}. Expected a number such as 20 or 0${mark}5`);
     const unitMs = unit === '' ? column.unitMs : unitMsOf(unit.toLowerCase());
     if (unitMs === undefined && unit !== '') throw new BadCell(row, text, 'has an unknown unit. Use s, ms, us or ns');
-    if (unitMs === undefined)
-      throw new BadCell(
-        row,
-        text,
-        `has no unit, so it could be seconds or milliseconds. Name the column ${role}_s or ${role}_ms in the header`,
-      );
+    if (unitMs === undefined) {
+      const units = role === 'time' ? 's, ms or, as a spreadsheet counts, days' : 's, ms, us or ns';
+      throw new MissingUnit(row, text, `has no unit, so the ${role} could be in ${units}`);
+    }
     const ms = Number(digits.replace(groupMarks[mark], '').replace(',', '.') + exponent) * unitMs;
     if (!Number.isFinite(ms)) throw new BadCell(row, text, 'is too large');
     return ms;
@@ -81,16 +89,24 @@ const unixUnitsMs = new Map([
   [19, 1e-6],
 ]);
 
+/** Returns the unit in ms that a number has if it is a Unix time. */
+export const unixUnitMsOf = (value: number): number | undefined => unixUnitsMs.get(Math.floor(Math.log10(value)) + 1);
+
+/** Throws if a spreadsheet has turned long numbers into a form such as 1.23457E+17. */
+export function refuseRounded(texts: readonly string[]): void {
+  const rounded = texts.findIndex((text) => /^\d([.,]\d{1,8})?E\+(09|[1-9]\d)$/.test(text));
+  if (rounded >= 0)
+    throw new BadCell(rounded, texts[rounded], 'was rounded by a spreadsheet. Export the column with all its digits');
+}
+
 /** Reads a column of times. Only Unix times need no unit, because their size shows it. */
 export function numericTimesMs(column: AmountColumn): Float64Array {
   const { texts, unitMs } = column;
-  const rounded = texts.findIndex((text) => /^\d[.,]\d{1,8}E\+(09|1\d)$/.test(text));
-  if (rounded >= 0)
-    throw new BadCell(rounded, texts[rounded], 'was rounded by a spreadsheet. Export the column with all its digits');
+  refuseRounded(texts);
   if (unitMs !== undefined || !/\d$/.test(texts[0])) return amountsMs(column);
   const values = amountsMs({ ...column, unitMs: 1 });
-  const digitsOf = (value: number): number => Math.floor(Math.log10(value)) + 1;
-  const digits = digitsOf(values[0]);
-  const unixMs = values.every((value) => digitsOf(value) === digits) ? unixUnitsMs.get(digits) : undefined;
+  const unixMs = values.every((value) => unixUnitMsOf(value) === unixUnitMsOf(values[0]))
+    ? unixUnitMsOf(values[0])
+    : undefined;
   return unixMs === undefined ? amountsMs(column) : values.map((value) => value * unixMs);
 }

@@ -1,160 +1,186 @@
-/** Finds the separator and the header of a CSV file, and the columns with the time, the key and the duration. */
-import { createRequire } from 'node:module';
-import type * as Papa from 'papaparse';
+/** Decides which columns hold the time, the key, the duration and the wait. It asks instead of guessing. */
+import { maskIfSecret } from '../../base/passwords.js';
+import { shellQuoted } from '../../base/shell-text.js';
 import { inWords } from '../../base/words.js';
-import { isAmount, unitMsOf } from './amounts.js';
-import { quoted } from './bad-cell.js';
-import { isMoment } from './dates.js';
+import type { LoggedMoment } from '../../contract/index.js';
+import { unitMsOf, unixUnitMsOf } from './amounts.js';
+import { quoted, quotedName } from './bad-cell.js';
+import { isNamed, mayBeDuration, mayBeWait, unitOfHeader, wordsOf, type Role } from './column-names.js';
+import { isDate, isMoment, isTime, isTimeOfDay } from './dates.js';
+import { isValue, type Column, type Table } from './table.js';
 
-export interface Column {
-  readonly index: number;
-  /** The unit in ms that the header names, as in `duration_ms`. */
-  readonly unitMs?: number | undefined;
-}
-
-export interface Layout {
-  readonly delimiter: string;
-  /** The position in the text at which the data begins. */
-  readonly dataAt: number;
-  /** Null if the file has no header. */
-  readonly header: readonly string[] | null;
-  readonly width: number;
-  /** Only set if the date has a column of its own. */
+export interface Chosen extends Column {
+  /** As `--columns` names it, such as `held:ms`. */
+  readonly text: string;
+  readonly unitMs: number | undefined;
+  /** Only set for a time whose date has a column of its own. */
   readonly date?: Column | undefined;
-  readonly time: Column;
-  readonly key: Column;
-  readonly duration?: Column | undefined;
 }
 
-export interface Row {
-  readonly cells: readonly string[];
-  /** The positions in the text at which the row begins and ends. */
-  readonly from: number;
-  readonly to: number;
-  readonly hasBrokenQuotes: boolean;
+type Choice = { [role in Role]?: Chosen | undefined };
+
+export interface Layout extends Choice {
+  readonly moment: LoggedMoment;
+  readonly time: Chosen;
+  readonly key: Chosen;
 }
 
-/** Calls `visit` for each row that is not empty. Lines must end in `\n`. */
-export function forEachRow(text: string, delimiter: string, visit: (row: Row) => void): void {
-  // Only a run with `--load FILE` should pay for loading the package.
-  const papa = createRequire(import.meta.url)('papaparse') as typeof Papa;
-  let from = 0;
-  papa.parse<string[]>(text, {
-    delimiter,
-    newline: '\n',
-    step({ data, errors, meta: { cursor: to } }) {
-      const cells = data.map((cell) => cell.trim());
-      while (cells.at(-1) === '') cells.pop();
-      if (cells.length > 0) visit({ cells, from, to, hasBrokenQuotes: errors.length > 0 });
-      from = to;
-    },
+export interface ColumnOptions {
+  /** The text of `--columns`. */
+  readonly columns?: string | undefined;
+  /** True if `--hold` gives the length of the jobs. */
+  readonly hasHold?: boolean;
+}
+
+/** A refusal that `--columns` can settle. */
+export class UnclearColumns extends Error {}
+
+const moments: readonly LoggedMoment[] = ['requested', 'acquired', 'released'];
+const otherRoles = ['key', 'wait', 'duration'] as const;
+const mostShownColumns = 100;
+
+const chosenOf = (column: Column): Chosen => ({ ...column, text: column.name, unitMs: unitOfHeader(column) });
+
+/** Finds the column of a text such as `held_ms`, `3`, `held:ms` or `Day+Time`. */
+function columnOf(text: string, columns: readonly Column[]): Chosen {
+  const named = (name: string) => columns.find((one) => [one.name, String(one.index + 1)].includes(name));
+  const whole = named(text);
+  if (whole !== undefined) return chosenOf(whole);
+  const [, day = '', name = '', unit] = /^(?:([^+]+)\+)?(.+?)(?::(\p{L}+))?$/u.exec(text) ?? [];
+  const [date, column] = [named(day), named(name)];
+  if (column === undefined || (day !== '' && date === undefined))
+    throw new UnclearColumns(`the file has no column ${quotedName(text)}`);
+  const unitMs = unit === undefined ? unitOfHeader(column) : unitMsOf(unit);
+  if (unit !== undefined && unitMs === undefined)
+    throw new UnclearColumns(`${quotedName(text)} has an unknown unit. Use s, ms, us or ns`);
+  return { ...column, text, unitMs, date };
+}
+
+function givenChoice(option: string, columns: readonly Column[]): Choice & { moment?: LoggedMoment } {
+  const choice: Choice & { moment?: LoggedMoment } = {};
+  for (const part of option.split(/,(?=\s*\w+\s*=)/)) {
+    const [, name = part, text = ''] = /^\s*(\w+)\s*=\s*(.*?)\s*$/.exec(part) ?? [];
+    const moment = moments.find((one) => one === name);
+    const role = moment === undefined ? otherRoles.find((one) => one === name) : 'time';
+    if (role === undefined)
+      throw new UnclearColumns(`--columns takes ${inWords([...moments, ...otherRoles])}, but not ${quotedName(name)}`);
+    if (choice[role] !== undefined) throw new UnclearColumns(`--columns gives the ${role} twice`);
+    const chosen = columnOf(text, columns);
+    if (otherRoles.some((one) => choice[one]?.index === chosen.index) || choice.time?.index === chosen.index)
+      throw new UnclearColumns(`--columns uses the column ${quotedName(chosen.name)} twice`);
+    choice[role] = chosen;
+    if (moment !== undefined) choice.moment = moment;
+  }
+  return choice;
+}
+
+/** Returns the columns that may have a role. Only a single one leaves no doubt. */
+function candidatesFor(role: Role, { header, columns }: Table): readonly Column[] {
+  if (header === undefined) {
+    const isPlain = columns.length <= 3 && isValue(columns[0].sample);
+    return columns.filter(({ index }) => isPlain && ['time', 'key', 'duration'][index] === role);
+  }
+  const named = columns.filter((one) => isNamed(role, one));
+  if (role !== 'time' || named.length === 0 || named[0].header.toLowerCase() === 'time') return named;
+  // Another time in the row may be the one of the request.
+  return columns.filter((one) => named.includes(one) || (isTime(one.sample) && !isTimeOfDay(one.sample)));
+}
+
+function clearChoice(table: Table): Choice {
+  const [time, key, duration, wait] = (['time', 'key', 'duration', 'wait'] as const).map((role) => {
+    const candidates = candidatesFor(role, table);
+    return candidates.length === 1 ? chosenOf(candidates[0]) : undefined;
   });
+  return { time, key, duration, wait };
 }
 
-const delimiters = [',', ';', '\t', '|'];
-/** The header must be within this many characters from the start of the file. */
-const headCharacters = 65_536;
-
-const words = {
-  time: /^(time|timestamp|ts|t|datetime|date|start|started|arrival|arrived|created|requested|at|offset|epoch|when)$/,
-  key: /^(key|lock|resource)$/,
-  duration: /^(duration|hold|held|job|work|elapsed|took|latency|runtime|response|processing)$/,
-};
-
-interface Named extends Column {
-  readonly name: string;
-  /** The words of the name in lower case, without its unit. */
-  readonly words: readonly string[];
+/** Lists the columns, and prints the option with all that is clear. It never says which moment the times are. */
+export function columnsHint(table: Table): string {
+  const choice = clearChoice(table);
+  const shown = table.columns.slice(0, mostShownColumns);
+  const width = Math.max(...shown.map(({ name }) => name.length));
+  const lines = shown.map(
+    ({ name, header, sample }) => `  ${name.padEnd(width)}  ${maskIfSecret(header, quoted(sample))}`,
+  );
+  const isLikely = { key: true, wait: shown.some(mayBeWait), duration: unusedOf(table, choice).some(mayBeDuration) };
+  const roles = otherRoles.filter((role) => isLikely[role] || choice[role] !== undefined);
+  const textOf = (one?: Chosen): string =>
+    one === undefined ? 'NAME' : one.text + (one.unitMs === undefined && /^[\d.,]+$/.test(one.sample) ? ':UNIT' : '');
+  const parts = [`MOMENT=${choice.time?.text ?? 'NAME'}`, ...roles.map((one) => `${one}=${textOf(choice[one])}`)];
+  return [
+    'The columns, with a sample of each:',
+    ...lines,
+    `Complete this option: --columns ${shellQuoted(parts.join())}`,
+    'MOMENT is what the times record: requested, acquired or released. The duration is how long the lock was held, without the wait. If a header has no unit, add it, as in NAME:ms.',
+  ].join('\n');
 }
 
-function namedOf(name: string, index: number): Named {
-  const all =
-    name
-      .replace(/([a-z])([A-Z])/g, '$1 $2')
-      .toLowerCase()
-      .match(/\p{L}+/gu) ?? [];
-  const unitMs = all.map(unitMsOf).findLast((ms) => ms !== undefined);
-  return { index, name, unitMs, words: all.filter((word) => unitMsOf(word) === undefined) };
+function unusedOf({ columns }: Table, { time, key, duration, wait }: Choice): readonly Column[] {
+  const used = [time, time?.date, key, duration, wait].map((one) => one?.index);
+  return columns.filter(({ index }) => !used.includes(index));
 }
 
-const hasWord = (column: Named, pattern: RegExp): boolean => column.words.some((word) => pattern.test(word));
-const isValue = (cell: string): boolean => isMoment(cell) || isAmount(cell);
-
-/** Returns the only candidate, or the one that is named after its role. Throws if that leaves a choice. */
-function choose(role: string, candidates: readonly Named[]): Named | undefined {
-  const exact = candidates.filter((one) => one.words.join() === role);
-  const containing = candidates.filter((one) => role !== 'time' && one.words.includes(role));
-  const best = [exact, containing, candidates].find((some) => some.length > 0) ?? [];
-  if (best.length <= 1) return best.at(0);
-  const names = inWords(
-    best.slice(0, 5).map(({ name }) => quoted(name)),
+const namesOf = (columns: readonly Column[]): string =>
+  inWords(
+    columns.slice(0, 5).map(({ name }) => quotedName(name)),
     'or',
   );
-  throw new Error(`the ${role} could be in the column ${names}. Name only the right one "${role}"`);
+
+/** Refuses a file whose headers do not settle the roles. */
+function refuseDoubt(table: Table): void {
+  const waits = table.columns.filter(mayBeWait);
+  if (waits.length > 0)
+    throw new UnclearColumns(
+      `the file has waits in ${namesOf(waits)}, so its times may be those of the request, the acquire or the release`,
+    );
+  for (const role of ['time', 'key', 'duration'] as const) {
+    const candidates = candidatesFor(role, table);
+    if (candidates.length > 1) throw new UnclearColumns(`the ${role} could be in the column ${namesOf(candidates)}`);
+    if (candidates.length === 0 && role !== 'duration')
+      throw new UnclearColumns(
+        `the ${table.header ? 'header' : 'file has no header, and'} does not say which column is the ${role}`,
+      );
+  }
 }
 
-function isDurationColumn(column: Named, firstValue: string): boolean {
-  if (hasWord(column, /^(id|key|start|started|at)$/)) return false;
-  if (column.words.includes('duration')) return true;
-  // A column such as "job" may also hold names.
-  if (hasWord(column, words.duration)) return isAmount(firstValue);
-  return column.unitMs !== undefined && !hasWord(column, words.time);
-}
-
-function columnsOf(header: readonly string[], first: readonly string[]) {
-  const named = header.map(namedOf).filter(({ name }) => name !== '');
-  const isDuration = (one: Named): boolean => isDurationColumn(one, first[one.index] ?? '');
-  const times = named.filter((one) => hasWord(one, words.time) && !isDuration(one));
-  const isOnlyDate = ({ index, words: own }: Named): boolean => own.join() === 'date' && !isValue(first[index] ?? '');
-  const date = times.length > 1 ? times.find(isOnlyDate) : undefined;
-  const byName = times.filter((one) => one !== date);
-  const time = choose('time', byName.length > 0 ? byName : named.filter(({ index }) => isMoment(first[index] ?? '')));
-  const duration = choose('duration', named.filter(isDuration));
-  const others = named.filter((one) => one !== time && !times.includes(one) && !isDuration(one));
-  const keys = others.filter((one) => hasWord(one, words.key));
-  const key = choose('key', keys.length > 0 ? keys : others);
-  if (time !== undefined && key !== undefined) return { date, time, key, duration };
-  const missing = time === undefined ? 'time' : 'key';
-  throw new Error(
-    `the header ${quoted(header.join())} has no column for the ${missing}. Name that column "${missing}"`,
+/** Joins a time of day with the column `date`, and refuses to drop any other date. */
+function withDate(time: Chosen, unused: readonly Column[]): Chosen {
+  if (time.date !== undefined || !isTimeOfDay(time.sample)) return time;
+  const date = unused.find((one) => wordsOf(one) === 'date' && !isMoment(one.sample));
+  const other = unused.find(({ sample }) => isDate(sample));
+  if (date !== undefined || other === undefined) return { ...time, date };
+  throw new UnclearColumns(
+    `the times have no date, but ${quotedName(other.name)} has dates. Name the time ${quotedName(`${other.name}+${time.name}`)}, or delete that column`,
   );
 }
 
-function headOf(text: string, delimiter: string) {
-  const rows: Row[] = [];
-  forEachRow(text.slice(0, headCharacters), delimiter, (row) => rows.push(row));
-  const isHeader = ({ cells }: Row, at: number): boolean =>
-    cells.filter(Boolean).length > 1 && !cells.some(isValue) && (rows[at + 1]?.cells.some(isValue) ?? true);
-  // Titles can have separators too, but they have fewer cells than the header.
-  const headers = rows.filter(isHeader);
-  const width = Math.max(0, ...headers.map(({ cells }) => cells.length));
-  const header = headers.find(({ cells }) => cells.length === width);
-  const first = header && rows[rows.indexOf(header) + 1];
-  return { delimiter, header, first, width, top: rows.at(0) };
+/** nginx calls its column of Unix seconds `msec`. */
+function refuseUnlikelyUnit({ name, text, sample, unitMs }: Chosen): void {
+  const unixMs = unixUnitMsOf(Number(sample)) ?? unitMs;
+  if (text === name && unitMs !== undefined && unitMs !== unixMs)
+    throw new UnclearColumns(
+      `${quotedName(name)} looks like Unix time in another unit than its header says. Add the unit`,
+    );
 }
 
-/** Finds the layout of a file. Without a header, the columns are the time, the key and the duration. */
-export function layoutOf(text: string): Layout {
-  const heads = delimiters.map((delimiter) => headOf(text, delimiter));
-  const { delimiter, header, first, width } = heads.reduce((best, one) => (one.width > best.width ? one : best));
-  if (header !== undefined) {
-    if (first === undefined) throw new Error('the file has a header, but no requests');
-    return { delimiter, dataAt: header.to, header: header.cells, width, ...columnsOf(header.cells, first.cells) };
-  }
-  // A comma comes last, because it can also be a decimal mark.
-  for (const { delimiter: own, top } of heads.toReversed()) {
-    const cells = top?.cells ?? [];
-    if (cells.length < 2 || cells.length > 3 || !isValue(cells[0])) continue;
-    const duration = cells.length === 3 ? { index: 2 } : undefined;
-    return {
-      delimiter: own,
-      dataAt: 0,
-      header: null,
-      width: cells.length,
-      time: { index: 0 },
-      key: { index: 1 },
-      duration,
-    };
-  }
-  throw new Error('the file has no header with at least two columns, followed by rows that have a time');
+export function layoutOf(table: Table, { columns: option, hasHold = false }: ColumnOptions): Layout {
+  if (option === undefined) refuseDoubt(table);
+  const choice: ReturnType<typeof givenChoice> =
+    option === undefined ? clearChoice(table) : givenChoice(option, table.columns);
+  const { moment = 'requested', time, key, duration, wait } = choice;
+  if (time === undefined || key === undefined)
+    throw new UnclearColumns(`--columns needs ${time === undefined ? inWords(moments, 'or') : 'key'}`);
+  if (moment !== 'requested' && wait === undefined)
+    throw new UnclearColumns(
+      `--columns needs wait with ${moment}. These times already lie one behind the other for each key, so without the waits, the replay would show almost no waiting`,
+    );
+  if (moment === 'released' && duration === undefined)
+    throw new UnclearColumns('--columns needs duration with released, to calculate when each request started');
+  refuseUnlikelyUnit(time);
+  const layout = { moment, time: withDate(time, unusedOf(table, choice)), key, duration, wait };
+  const possible = duration === undefined && !hasHold ? unusedOf(table, layout).filter(mayBeDuration) : [];
+  if (possible.length === 0) return layout;
+  throw new UnclearColumns(
+    `the duration of the jobs may be in the column ${namesOf(possible)}. Name it, or give the length of a job with --hold`,
+  );
 }

@@ -2,13 +2,30 @@
 import { BadCell, quoted } from './bad-cell.js';
 
 const hourMs = 3_600_000;
-/** Splits a value into the date, hours, minutes, seconds, their fraction, AM or PM, and the time zone. */
+const dayLengthMs = 24 * hourMs;
+/** Splits a value into the date, hours, minutes, seconds, their fraction, AM or PM, and the time zone without its long name. */
 const momentPattern =
-  /^\[?(.{0,40}?)(?<!\d)(\d{1,2}):([0-5]\d):([0-5]\d|60)(?:[.,:](\d+))?\s*(?:([ap])\.?m\b\.?)?\s*([^\]:]{0,12}(?::\d\d)?)\]?$/i;
+  /^\[?(.{0,40}?)(?<!\d)(\d{1,2}):([0-5]\d):([0-5]\d|60)(?:[.,:](\d+))?\s*(?:([ap])\.?m\b\.?)?\s*([^\]:]{0,12}?(?::\d\d)?)(?:\]| ?[[(][^[(]+)?$/i;
+/** The basic format of ISO 8601, such as 20270105T084940Z. */
+const compactPattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)/;
+/** Some languages put AM or PM before the time. */
+const halves = { a: /(\bam|上午|午前|오전)\s*$/i, p: /(\bpm|下午|午後|오후)\s*$/i };
 const months = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
 const example = 'such as 2027-01-05 08:49:40.123';
 
-export const isMoment = (text: string): boolean => /\d:\d\d/.test(text);
+export const isMoment = (text: string): boolean => /\d:\d\d/.test(text) || compactPattern.test(text);
+export const isTime = (text: string): boolean => partsOf(text).length > 0;
+export const isTimeOfDay = (text: string): boolean => /^\d\d?:\d\d/.test(text);
+export const isDate = (text: string): boolean =>
+  /^(\d{4}([-/.]\d\d?){2}|(\d\d?[-/.]){2}\d{4}|(\d\d[-/.]){2}\d\d)$/.test(text);
+export const isZone = (text: string): boolean =>
+  /^(Z|UTC|[A-Z]{2,4}T|[A-Z][a-z]+\/[\w/]+|(UTC|GMT)?[+-]\d\d?(:?\d\d)?)$/.test(text);
+/** Returns whether a time says by itself how far it is from UTC. */
+export const hasOffset = (text: string): boolean => offsetMsOf(partsOf(text)[7] ?? '') !== null;
+
+function partsOf(text: string): readonly (string | undefined)[] {
+  return momentPattern.exec(text) ?? momentPattern.exec(text.replace(compactPattern, '$1-$2-$3T$4:$5:$6')) ?? [];
+}
 
 function dayMs(year: string, month: number, day: string): number {
   const fullYear = Number(year) + (year.length === 2 ? 2000 : 0);
@@ -17,17 +34,19 @@ function dayMs(year: string, month: number, day: string): number {
   return exists ? ms : NaN;
 }
 
-/** Returns the start of a day in ms, read with the day first and with the month first. NaN for an impossible reading. */
-function readingsOf(date: string): readonly [dayFirst: number, monthFirst: number] {
+/**
+ * Returns two readings of the start of a day in ms: with the day first and with the month first, or without a year, in
+ * a leap year and in another. NaN for an impossible reading.
+ */
+function readingsOf(date: string): readonly [number, number] {
   const numbers = date.match(/\d+/g) ?? [];
   const [first = '', second = '', third = ''] = numbers;
   const words = date.toLowerCase().match(/[a-z]{3,}/g) ?? [];
   const month = Math.max(...words.map((word) => months.indexOf(word.slice(0, 3)))) + 1;
   const only = (ms: number) => [ms, ms] as const;
-  if (date === '') return only(0);
+  if (!/\d/.test(date)) return only(date === '' || halfOf(date) ? 0 : NaN);
   if (month > 0 && numbers.length <= 2) {
-    // Syslog has no year. A leap year allows every day.
-    if (numbers.length === 1) return only(dayMs('2000', month, first));
+    if (numbers.length === 1) return [dayMs('2000', month, first), dayMs('2001', month, first)];
     return only(first.length === 4 ? dayMs(first, month, second) : dayMs(second, month, first));
   }
   if (numbers.length !== 3) return only(NaN);
@@ -50,7 +69,8 @@ class Distinct {
   readonly ofRows: number[] = [];
   readonly #numbers = new Map<string, number>();
 
-  add(text: string): void {
+  /** Returns the number of the text. */
+  add(text: string): number {
     const number = this.#numbers.get(text) ?? this.texts.length;
     if (number === this.texts.length) {
       this.#numbers.set(text, number);
@@ -58,7 +78,23 @@ class Distinct {
       this.firstRows.push(this.ofRows.length);
     }
     this.ofRows.push(number);
+    return number;
   }
+}
+
+/** Returns the index of the earliest value that follows a gap of more than `gapMs`. -1 if there is none. */
+function afterGap(valuesMs: ArrayLike<number>, gapMs: number): number {
+  const all = Float64Array.from(valuesMs);
+  const sorted = all.toSorted();
+  return all.indexOf(sorted.find((ms, at) => at > 0 && ms - sorted[at - 1] > gapMs) ?? NaN);
+}
+
+const halfOf = (date: string) => (['a', 'p'] as const).find((half) => halves[half].test(date));
+
+/** Returns whether a date ends in a word that is not its month, and does not merely lead to the time. */
+function endsInUnknownWord(date: string): boolean {
+  const word = /(\p{L}+)[\s,.]*$/u.exec(date)?.[1].toLowerCase() ?? 't';
+  return !/^(t|at|um|à|日|일)$/.test(word) && !months.includes(word.slice(0, 3)) && halfOf(date) === undefined;
 }
 
 function daysMsOf({ texts: dates, firstRows }: Distinct, texts: readonly string[]): readonly number[] {
@@ -67,14 +103,22 @@ function daysMsOf({ texts: dates, firstRows }: Distinct, texts: readonly string[
   const wrong = readings.findIndex((both) => both.every(Number.isNaN));
   if (wrong >= 0) throw fail(wrong, `has no valid date. Expected a time ${example}`);
   if (dates.length > 1 && dates.includes('')) throw fail(dates.indexOf(''), 'has no date, but other rows have one');
-  const [dayFirst, monthFirst] = [0, 1].map((order) => readings.map((both) => both[order]));
-  const possible = [dayFirst, monthFirst].filter((days) => !days.some(Number.isNaN));
+  const worded = dates.findIndex(endsInUnknownWord);
+  if (worded >= 0) throw fail(worded, `has a word before the time that may mean AM or PM. Expected a time ${example}`);
+  const [one, other] = [0, 1].map((reading) => readings.map((both) => both[reading]));
+  const possible = [one, other].filter((days) => !days.some(Number.isNaN));
   if (possible.length === 0)
-    throw fail(dayFirst.findIndex(Number.isNaN), 'has the month first, but other rows have the day first');
+    throw fail(one.findIndex(Number.isNaN), 'has the month first, but other rows have the day first');
+  const ambiguous = (at: number, why: string) =>
+    fail(at, `is ambiguous: ${why}. Export the times in a form ${example}`);
+  const noYear = 'it has no year with four digits, which decides its distance to the other rows';
+  // Such a gap shows a new year, or a short year that was taken for the day.
+  const far = afterGap(possible[0], 180 * dayLengthMs);
+  if (far >= 0 && !dates.some((date) => /\d{4}/.test(date))) throw ambiguous(far, noYear);
   // Only the distances between the days matter.
-  const unclear = dayFirst.findIndex((ms, at) => ms - dayFirst[0] !== monthFirst[at] - monthFirst[0]);
+  const unclear = one.findIndex((ms, at) => ms - one[0] !== other[at] - other[0]);
   if (possible.length === 2 && unclear >= 0)
-    throw fail(unclear, `is ambiguous: either the day or the month comes first. Export the times in a form ${example}`);
+    throw ambiguous(unclear, /\d\D+\d/.test(dates[unclear]) ? 'either the day or the month comes first' : noYear);
   return possible[0];
 }
 
@@ -96,27 +140,49 @@ function offsetsMsOf({ texts: zones, firstRows }: Distinct, texts: readonly stri
 
 /** Refuses times without dates if they may have crossed midnight. */
 function checkSameDay(timesMs: Float64Array, texts: readonly string[]): void {
-  const sorted = timesMs.toSorted();
-  const gap = sorted.findIndex((ms, at) => at > 0 && ms - sorted[at - 1] > 12 * hourMs);
-  if (gap < 0) return;
-  const row = timesMs.indexOf(sorted[gap]);
-  throw new BadCell(row, texts[row], 'is ambiguous: it may be on the day before the other rows. Add the dates');
+  const row = afterGap(timesMs, 12 * hourMs);
+  if (row >= 0)
+    throw new BadCell(row, texts[row], 'is ambiguous: it may be on the day before the other rows. Add the dates');
 }
 
-/** Returns each value in ms since the start of the first row's day. */
+/** Refuses local times that are sorted, except for one step back by an hour, at a time of night when clocks change. */
+function checkNoRepeatedHour(timesMs: Float64Array, texts: readonly string[]): void {
+  const stepsMs = timesMs.subarray(1).map((ms, at) => ms - timesMs[at]);
+  const direction = Math.sign(stepsMs.reduce((total, ms) => total + Math.sign(ms), 0)) || 1;
+  // The lines of a sorted log can still be some seconds out of order.
+  const isBack = (ms: number): boolean => ms * direction < -60_000;
+  const at = stepsMs.findIndex(isBack);
+  if (at < 0 || at !== stepsMs.findLastIndex(isBack)) return;
+  const hour = Math.floor(Math.min(timesMs[at], timesMs[at + 1]) / hourMs + 0.1) % 24;
+  const minutes = Math.abs(stepsMs[at]) / 60_000;
+  if (minutes < 30 || minutes > 61 || (hour > 4 && hour < 23)) return;
+  throw new BadCell(
+    at + 1,
+    texts[at + 1],
+    `follows ${quoted(texts[at])}, so the file repeats an hour, as when the clocks go back. Export the times in UTC or with their offset. If the file joins two logs, sort it`,
+  );
+}
+
+/** Returns each value in ms since the start of the earliest day. */
 export function momentsMs(texts: readonly string[]): Float64Array {
   const [dates, zones] = [new Distinct(), new Distinct()];
-  const ofDayMs = Float64Array.from(texts, (text, row) => {
-    const [, date, hours, minutes, seconds, fraction = '0', half, zone] = momentPattern.exec(text) ?? [];
+  const halvesOfDates: (string | undefined)[] = [];
+  const ofDayMs = new Float64Array(texts.length).map((_, row) => {
+    const text = texts[row];
+    const [, date, hours, minutes, seconds, fraction = '0', ownHalf, zone = ''] = partsOf(text);
+    const number = dates.add(date ?? '');
+    if (number === halvesOfDates.length) halvesOfDates.push(halfOf(date ?? ''));
+    const half = ownHalf ?? halvesOfDates[number];
     if (date === undefined || Number(hours) > (half === undefined ? 23 : 12))
       throw new BadCell(row, text, `is not a time with hours, minutes and seconds. Expected one ${example}`);
-    dates.add(date);
     zones.add(zone);
     const hour = half === undefined ? Number(hours) : (Number(hours) % 12) + (/p/i.test(half) ? 12 : 0);
     return hour * hourMs + Number(minutes) * 60_000 + Number(`${seconds}.${fraction}e3`);
   });
   const [daysMs, offsetsMs] = [daysMsOf(dates, texts), offsetsMsOf(zones, texts)];
-  const timesMs = ofDayMs.map((ms, row) => ms + (daysMs[dates.ofRows[row]] - daysMs[0]) - offsetsMs[zones.ofRows[row]]);
-  if (dates.texts[0] === '') checkSameDay(timesMs, texts);
+  const firstMs = daysMs.reduce((least, ms) => Math.min(least, ms));
+  const timesMs = ofDayMs.map((ms, row) => ms + (daysMs[dates.ofRows[row]] - firstMs) - offsetsMs[zones.ofRows[row]]);
+  if (!/\d/.test(dates.texts[0])) checkSameDay(timesMs, texts);
+  if (offsetMsOf(zones.texts[0]) === null) checkNoRepeatedHour(timesMs, texts);
   return timesMs;
 }

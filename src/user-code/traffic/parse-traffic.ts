@@ -1,102 +1,114 @@
 /** Turns the text of a CSV file into requests in time order. */
-import type { Traffic } from '../../rules/replay.js';
+import { seededRandom } from '../../base/random.js';
 import { formatCount } from '../../base/units.js';
-import { amountsMs, isAmount, numericTimesMs } from './amounts.js';
-import { BadCell } from './bad-cell.js';
-import { forEachRow, layoutOf, type Layout } from './columns.js';
+import type { Traffic } from '../../rules/replay.js';
+import { amountsMs, isAmount, numericTimesMs, refuseRounded } from './amounts.js';
+import { BadCell, MissingUnit } from './bad-cell.js';
+import { cellsOf, lineAt, mostLines, refuseRowsAbove, refuseSecondHeader, type Cells } from './cells.js';
+import { columnsHint, layoutOf, UnclearColumns, type ColumnOptions, type Layout } from './columns.js';
 import { momentsMs } from './dates.js';
+import { tableOf } from './table.js';
 
-const mostLines = 2_000_000;
 const longestJobMs = 86_400_000;
 
-/** Returns the number of the line that contains a position. */
-function lineAt(text: string, position: number): number {
-  let line = 1;
-  for (let at = text.indexOf('\n'); at >= 0 && at < position && line <= mostLines; at = text.indexOf('\n', at + 1))
-    line += 1;
-  return line;
+/** A refusal with its own advice. */
+export class TrafficRefusal extends Error {
+  constructor(
+    message: string,
+    readonly hint: string,
+  ) {
+    super(message);
+  }
 }
 
 /** Throws an error whose message names the line, if the text is not valid. */
-export function parseTraffic(original: string): Traffic {
+export function parseTraffic(original: string, options: ColumnOptions = {}): Traffic {
   const text = original.replace(/\r\n?/g, '\n');
   if (lineAt(text, text.length - 1) > mostLines)
     throw new Error(`the file has more than ${formatCount(mostLines)} lines. Export a shorter period`);
-  const layout = layoutOf(text);
+  const table = tableOf(text);
   const positions: number[] = [];
   try {
-    return trafficOf(cellsOf(text, layout, positions), layout);
+    const layout = layoutOf(table, options);
+    refuseRowsAbove(text, table, layout);
+    return trafficOf(
+      cellsOf(text, table, layout, positions),
+      layout,
+      table.delimiter === ';',
+      table.header !== undefined || options.columns !== undefined,
+    );
   } catch (cause) {
+    if (cause instanceof UnclearColumns) throw new TrafficRefusal(cause.message, columnsHint(table));
     if (!(cause instanceof BadCell)) throw cause;
-    throw new Error(`line ${lineAt(text, positions[cause.row])}: ${cause.message}`, { cause });
+    refuseSecondHeader(text, table, positions[cause.row]);
+    const message = `line ${lineAt(text, positions[cause.row])}: ${cause.message}`;
+    throw cause instanceof MissingUnit
+      ? new TrafficRefusal(message, columnsHint(table))
+      : new Error(message, { cause });
   }
 }
 
-type Cells = Readonly<Record<'times' | 'keys' | 'durations', string[]>>;
+const inOrder = (timesMs: Float64Array): number[] => Array.from(timesMs.keys()).sort((a, b) => timesMs[a] - timesMs[b]);
 
-/** @param positions Receives the position in the text of each data row. */
-function cellsOf(text: string, layout: Layout, positions: number[]): Cells {
-  const { delimiter, dataAt, header, width, date, time, key, duration } = layout;
-  const all: Cells = { times: [], keys: [], durations: [] };
-  const data = text.slice(dataAt);
-  forEachRow(data, delimiter, ({ cells, from, to, hasBrokenQuotes }) => {
-    // Exports that were joined repeat their header.
-    if (header?.every((name, at) => name === cells[at])) return;
-    const row = positions.push(dataAt + from) - 1;
-    const fail = (problem: string) => new BadCell(row, data.slice(from, to).trim(), problem);
-    if (hasBrokenQuotes) throw fail('has a quotation mark that is not closed, or not doubled');
-    if (cells.length > width)
-      throw fail(
-        `has ${cells.length} columns instead of ${width}. Put values that contain the separator in quotation marks`,
-      );
-    const cellOf = (index: number, role: string): string => {
-      if (!cells[index]) throw fail(`has no ${role}. Complete the row, or delete it`);
-      return cells[index];
-    };
-    all.times.push((date === undefined ? '' : `${cellOf(date.index, 'date')} `) + cellOf(time.index, 'time'));
-    all.keys.push(cellOf(key.index, 'key'));
-    if (duration !== undefined) all.durations.push(cellOf(duration.index, 'duration'));
-  });
-  return all;
-}
-
-/** Spaces the requests of each second evenly over that second, and keeps their order. */
-function spreadOverSeconds(atMs: Float64Array): void {
-  for (let first = 0, end = 0; first < atMs.length; first = end) {
-    while (end < atMs.length && atMs[end] === atMs[first]) end += 1;
-    for (let at = first + 1; at < end; at += 1) atMs[at] += (1000 * (at - first)) / (end - first);
+/** Spaces the requests of each second evenly over that second, and keeps their order. Returns whether it moved any. */
+function spreadOverSeconds(timesMs: Float64Array): boolean {
+  if (timesMs.some((ms) => ms % 1000 !== 0)) return false;
+  const order = inOrder(timesMs);
+  for (let first = 0, end = 0; first < order.length; first = end) {
+    while (end < order.length && timesMs[order[end]] === timesMs[order[first]]) end += 1;
+    for (let at = first + 1; at < end; at += 1) timesMs[order[at]] += (1000 * (at - first)) / (end - first);
   }
+  return timesMs.some((ms) => ms % 1000 !== 0);
 }
 
 const toMicroseconds = (ms: number): number => Math.round(ms * 1000) / 1000;
 
-function jobsMsOf(texts: readonly string[], { duration, delimiter }: Layout): Float64Array | null {
-  if (duration === undefined) return null;
-  const column = { texts, unitMs: duration.unitMs, role: 'duration', mayGroupByPoint: delimiter === ';' };
-  const jobsMs = amountsMs(column).map(toMicroseconds);
-  const tooLong = jobsMs.findIndex((ms) => ms > longestJobMs);
-  if (tooLong >= 0) throw new BadCell(tooLong, texts[tooLong], 'is a job of more than 24 hours. Check its unit');
-  return jobsMs;
+/** Reads the durations or the waits. An empty cell is 0. */
+function lengthsMsOf(role: 'duration' | 'wait', cells: Cells, layout: Layout, mayGroupByPoint: boolean) {
+  const column = layout[role];
+  if (column === undefined) return null;
+  const texts = cells[role].map((text) => text || '0ms');
+  const lengthsMs = amountsMs({ texts, unitMs: column.unitMs, role, mayGroupByPoint }).map(toMicroseconds);
+  const tooLong = lengthsMs.findIndex((ms) => ms > longestJobMs);
+  if (tooLong >= 0) throw new BadCell(tooLong, texts[tooLong], `is a ${role} of more than 24 hours. Check its unit`);
+  return lengthsMs;
 }
 
-function trafficOf({ times, keys, durations }: Cells, layout: Layout): Traffic {
-  const { time, key, duration, header, delimiter } = layout;
-  const timesMs = isAmount(times[0])
-    ? numericTimesMs({ texts: times, unitMs: time.unitMs, role: 'time', mayGroupByPoint: delimiter === ';' })
-    : momentsMs(times);
-  const jobsMs = jobsMsOf(durations, layout);
-  const order = Array.from(times.keys()).sort((a, b) => timesMs[a] - timesMs[b]);
-  const atMs = Float64Array.from(order, (row) => toMicroseconds(timesMs[row] - timesMs[order[0]]));
-  const hasWholeSeconds = timesMs.every((ms) => ms % 1000 === 0);
-  const isSpread = hasWholeSeconds && atMs.some((ms, at) => ms === atMs[at - 1]);
-  if (isSpread) spreadOverSeconds(atMs);
-  const used = [time, key, duration].filter((column) => column !== undefined);
+/** Gives each request that gave up the length of another row's job. The draws depend only on the file. */
+function withDrawnJobs(jobsMs: Float64Array, gaveUp: Uint8Array): Float64Array {
+  const known = jobsMs.filter((_, row) => gaveUp[row] === 0);
+  if (known.length === 0) throw new Error('no row has a duration. Leave it out of --columns, and use --hold');
+  const random = seededRandom(1);
+  return jobsMs.map((ms, row) => (gaveUp[row] === 0 ? ms : known[Math.floor(random() * known.length)]));
+}
+
+function trafficOf(cells: Cells, layout: Layout, mayGroupByPoint: boolean, hasNames: boolean): Traffic {
+  const { moment, time, key, duration, wait } = layout;
+  const timesMs = isAmount(cells.time[0])
+    ? numericTimesMs({ texts: cells.time, unitMs: time.unitMs, role: 'time', mayGroupByPoint })
+    : momentsMs(cells.time);
+  refuseRounded(cells.key);
+  const heldMs = lengthsMsOf('duration', cells, layout, mayGroupByPoint);
+  const waitsMs = lengthsMsOf('wait', cells, layout, mayGroupByPoint);
+  const gaveUp = heldMs && waitsMs && Uint8Array.from(cells.duration, (text) => Number(text === ''));
+  const isSpread = spreadOverSeconds(timesMs);
+  const earlierMs = { requested: [], acquired: [waitsMs], released: [waitsMs, heldMs] }[moment];
+  for (const lengthsMs of earlierMs) lengthsMs?.forEach((ms, row) => (timesMs[row] -= ms));
+  const order = inOrder(timesMs);
+  const jobsMs = heldMs && gaveUp ? withDrawnJobs(heldMs, gaveUp) : heldMs;
+  const sorted = (values: Float64Array): Float64Array => values.map((_, at) => values[order[at]]);
   return {
-    atMs,
-    keys: order.map((row) => keys[row]),
-    jobsMs: jobsMs && Float64Array.from(order, (row) => jobsMs[row]),
-    timeTexts: order.map((row) => times[row]),
-    columns: header === null ? [] : used.map(({ index }) => header[index]),
-    isSpread,
+    atMs: sorted(timesMs).map((ms) => toMicroseconds(ms - timesMs[order[0]])),
+    keys: order.map((row) => cells.key[row]),
+    jobsMs: jobsMs && sorted(jobsMs),
+    waitsMs: waitsMs && sorted(waitsMs),
+    gaveUp: gaveUp && Uint8Array.from(order, (row) => gaveUp[row]),
+    timeTexts: order.map((row) => cells.time[row]),
+    source: {
+      columns: hasNames ? [time, key, duration].flatMap((one) => one?.text ?? []) : [],
+      ...(moment !== 'requested' && { moment }),
+      ...(wait && { waitColumn: wait.text }),
+      isSpread,
+    },
   };
 }

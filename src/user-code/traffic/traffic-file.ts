@@ -3,24 +3,57 @@ import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { decodeText, readSmallBytes, whyUnreadable } from '../../base/small-file.js';
 import { LockbenchError, type Plan, type Replay } from '../../contract/index.js';
-import { requestsOf, type ReplayedRequests, type Traffic, type TrafficFile } from '../../rules/replay.js';
-import { parseTraffic } from './parse-traffic.js';
+import {
+  columnsOption,
+  requestsOf,
+  type ReplayedRequests,
+  type Traffic,
+  type TrafficFile,
+} from '../../rules/replay.js';
+import type { ColumnOptions } from './columns.js';
+import { parseTraffic, TrafficRefusal } from './parse-traffic.js';
 
 const mostMegabytes = 256;
-const bySha256 = new Map<string, Traffic>();
+const read = new Map<string, Traffic>();
+const keyOf = (sha256: string, { columns, hasHold }: ColumnOptions): string => [sha256, columns, hasHold].join();
+/** A plan has already settled the length of its jobs. */
+const optionsOf = (source: Traffic['source']): ColumnOptions => ({ columns: columnsOption(source), hasHold: true });
 
-export function readTrafficFile(path: string): TrafficFile {
+const toCsv = (rows: string): string =>
+  `Convert it, with the names of your fields: (echo time,key,duration_ms; jq -r '${rows}[.time, .key, .duration_ms] | @csv' FILE) > requests.csv`;
+
+/** Other kinds of files, by their first bytes. */
+const otherFormats: readonly (readonly [start: RegExp, name: string, advice: string])[] = [
+  [/^1f8b/, 'compressed with gzip', 'Unpack it: gunzip -c FILE > requests.csv'],
+  [/^28b52ffd/, 'compressed with zstd', 'Unpack it: zstd -dc FILE > requests.csv'],
+  [/^fd377a585a/, 'compressed with xz', 'Unpack it: xz -dc FILE > requests.csv'],
+  [/^425a683.314159/, 'compressed with bzip2', 'Unpack it: bunzip2 -c FILE > requests.csv'],
+  [/^504b0304/, 'a zip archive or an Excel workbook', 'Unpack it with unzip, or save the sheet as CSV.'],
+];
+
+function textOf(bytes: Buffer): string {
+  const format = otherFormats.find(([start]) => start.test(bytes.toString('hex', 0, 8)));
+  if (format !== undefined) throw new TrafficRefusal(`the file is ${format[1]}`, format[2]);
+  const text = decodeText(bytes);
+  if (/^\s*\{\s*"/.test(text)) throw new TrafficRefusal('the file has JSON lines, not CSV', toCsv(''));
+  if (/^\s*\[\s*\{/.test(text)) throw new TrafficRefusal('the file is a JSON array, not CSV', toCsv('.[] | '));
+  return text;
+}
+
+export function readTrafficFile(path: string, options: ColumnOptions = {}): TrafficFile {
   try {
     const bytes = readSmallBytes(path, mostMegabytes);
     const sha256 = createHash('sha256').update(bytes).digest('hex');
-    const traffic = bySha256.get(sha256) ?? parseTraffic(decodeText(bytes));
-    bySha256.set(sha256, traffic);
+    const traffic = read.get(keyOf(sha256, options)) ?? parseTraffic(textOf(bytes), options);
+    read.set(keyOf(sha256, options), traffic).set(keyOf(sha256, optionsOf(traffic.source)), traffic);
     return { file: resolve(path), sha256, traffic };
   } catch (cause) {
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `--load ${path}: ${whyUnreadable(cause)}`,
-      'Expected CSV with a header such as time,key,duration_ms, and rows such as 2027-01-05 08:49:40.123,order-17,20',
+      cause instanceof TrafficRefusal
+        ? cause.hint
+        : 'Expected CSV with a header such as time,key,duration_ms, and rows such as 2027-01-05 08:49:40.123,order-17,20',
       { cause },
     );
   }
@@ -39,9 +72,9 @@ export function refuseChangedFile(planned: Replay, { sha256 }: Pick<Replay, 'sha
 /** Returns the requests that a plan replays. Undefined if it has another load. */
 export function replayedRequests({ replay }: Pick<Plan, 'replay'>): ReplayedRequests | undefined {
   if (replay === undefined) return undefined;
-  const known = bySha256.get(replay.sha256);
+  const known = read.get(keyOf(replay.sha256, optionsOf(replay)));
   if (known !== undefined) return requestsOf(known, replay);
-  const file = readTrafficFile(replay.file);
+  const file = readTrafficFile(replay.file, optionsOf(replay));
   refuseChangedFile(replay, file);
   return requestsOf(file.traffic, replay);
 }
