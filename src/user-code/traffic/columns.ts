@@ -43,7 +43,9 @@ const chosenOf = (column: Column): Chosen => ({ ...column, text: column.name, un
 
 /** Finds the column of a text such as `held_ms`, `3`, `held:ms` or `Day+Time`. */
 function columnOf(text: string, columns: readonly Column[]): Chosen {
-  const named = (name: string) => columns.find((one) => [one.name, String(one.index + 1)].includes(name));
+  const named = (name: string) =>
+    columns.find((one) => [one.name, String(one.index + 1)].includes(name)) ??
+    columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
   const whole = named(text);
   if (whole !== undefined) return chosenOf(whole);
   const [, day = '', name = '', unit] = /^(?:([^+]+)\+)?(.+?)(?::(\p{L}+))?$/u.exec(text) ?? [];

@@ -190,7 +190,7 @@ describe('columns', () => {
     ['time_ms,key\n1799138980.123,a', /"time_ms" looks like Unix time in another unit/],
     ['time,key\n', /no requests/],
     ['time key\n08:00:00 a', /no columns that are separated by/],
-    ['', /no columns that are separated by/],
+    ['\n', /is empty/],
     ['Title\n\ntime,key\n08:00:00,a\n\n08:00:01,', /line 6: the row has no key/],
     ['time,key\n08:00:00,a\n08:00:01,a,b', /line 3: .* has 3 columns instead of 2/],
     ['time,key\n08:00:00,"a\n08:00:01,b', /line 2: .* quotation mark/],
@@ -228,7 +228,7 @@ describe('columns', () => {
   });
 
   it.each([
-    ['Zeit;Schlüssel;Dauer, netto\n5;a;0,5', 'requested=Zeit:s, key = Schlüssel,duration=Dauer, netto:s'],
+    ['Zeit;Schlüssel;Dauer, netto\n5;a;0,5', 'requested=zeit:s, key = Schlüssel,duration=Dauer, netto:s'],
     ['t_s,x,x,held_ms\n5,b,a,0.5', 'requested=t_s,key=3,duration=held_ms:s'],
     ['msec,k,d\n1799138980.123,a,0.5', 'requested=msec:s,key=k,duration=d:s'],
     ['a,web1,500,08:00:00', 'key=1,duration=3:ms,requested=4'],

@@ -75,6 +75,7 @@ function columnsOf(headers: readonly string[], rows: readonly Row[]): readonly C
 }
 
 export function tableOf(text: string): Table {
+  if (!/\S/.test(text)) throw new Error('the file is empty');
   const heads = delimiters.map((delimiter) => ({ delimiter, rows: headRows(text, delimiter) }));
   const headed = heads.flatMap(({ delimiter, rows }) =>
     rows.flatMap((header, at) =>
@@ -94,6 +95,6 @@ export function tableOf(text: string): Table {
     return { delimiter, header: undefined, titles: [], columns: columnsOf(headers, rows) };
   }
   if (heads.some(({ rows }) => rows.some(({ cells }) => cells.length > 1)))
-    throw new Error('the file has no requests: no row below a header has a time');
+    throw new Error('the file has no requests directly below a header');
   throw new Error('the file has no columns that are separated by a comma, a semicolon, a tab or |');
 }
