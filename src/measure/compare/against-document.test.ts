@@ -2,18 +2,20 @@ import { expect, it } from 'vitest';
 import type { GrowthFigure, GrowthName } from '../../contract/growth.js';
 import type { ThresholdResult } from '../../contract/index.js';
 import type { ProbeChange } from '../../contract/probes.js';
-import { changed, compared, version } from '../../reports/comparison/against.testing.js';
+import { changed, compared, lostCostsOf, version } from '../../reports/comparison/against.testing.js';
 import {
   againstFile,
-  lostCostsOf,
-  lostGrowthsOf,
   wakesSooner,
   type AgainstDocument,
   type ExactPart,
   type RealTimePart,
 } from './against-document.js';
+import { ofKind } from './checks/checks.js';
+import { lockComparison } from './checks/of-lock.js';
 import type { CostChange } from './cost-changes.js';
 
+const lostGrowthsOf = (document: AgainstDocument) =>
+  ofKind(lockComparison(document).checks, 'lost growth').map(({ id, why }) => [id, why]);
 const figure = (name: GrowthName): GrowthFigure => ({ name, small: 1, large: 2000, grows: true });
 const growth = (name: GrowthName) => ({ baseline: null, candidate: figure(name), isAccepted: false });
 const threshold = (ok: boolean) => ({ ok }) as ThresholdResult;
@@ -53,7 +55,7 @@ it.each<[string, number, Partial<AgainstDocument>, Partial<ExactPart>]>([
 
 it('a cost is lost only if main has it, and if it is not accepted', () => {
   const costs = [{ ...lost, baseline: null }, { ...lost, isAccepted: true }, moreTrips, lost];
-  expect(lostCostsOf(changed({}, { costs }).exact)).toEqual([lost]);
+  expect(lostCostsOf(changed({}, { costs }))).toEqual([lost]);
 });
 
 it.each([

@@ -2,23 +2,14 @@
  * Format of `against.json`, the result of comparing a lock with an older git revision (`compare --against`). The JSON
  * schema is in results/schema/against.schema.json.
  */
-import {
-  exitCodes,
-  isStallCost,
-  type TestedOn,
-  type Costs,
-  type Coverage,
-  type LockFinding,
-  type ThresholdResult,
-} from '../../contract/index.js';
+import type { TestedOn, Costs, Coverage, LockFinding, ThresholdResult } from '../../contract/index.js';
 import type { PackageChange } from '../../contract/package-change.js';
-import { growthKinds, type Growth, type GrowthName } from '../../contract/growth.js';
+import type { Growth } from '../../contract/growth.js';
 import { type CpuChange, type HeldCpuChange, type JobsAtOnce, type ProbeChange } from '../../contract/probes.js';
 import type { GrowthChange } from './growth-changes.js';
 import type { CostChange } from './cost-changes.js';
 import type { OverallVerdict } from './document.js';
-import { decidingMetrics, type Metric } from './evaluate.js';
-import { looksTenfoldSlower } from './tenfold.js';
+import type { Metric } from './evaluate.js';
 import type { EarlyEnd } from './stopping.js';
 import type { GateAnswer } from '../../contract/gate-answer.js';
 
@@ -117,15 +108,6 @@ export interface AgainstDocument {
   readonly realTime: readonly RealTimePart[];
 }
 
-type Evaluated = Pick<
-  AgainstDocument,
-  'exact' | 'probes' | 'cpu' | 'heldCpu' | 'realTime' | 'accepted' | 'inconclusiveFails' | 'isIdentical'
->;
-
-export function regressionsOf({ costs }: ExactPart): readonly CostChange[] {
-  return costs.filter(isFailure);
-}
-
 export function isFailure(
   change: { readonly verdict: string; readonly isAccepted: boolean } | null | undefined,
 ): boolean {
@@ -136,93 +118,6 @@ export function isFailure(
  * Returns true if the old version left its waiters asleep. One client could then keep a contended key to itself, which
  * looks fast in a benchmark.
  */
-export function wakesSooner({ probes = [] }: Evaluated): boolean {
+export function wakesSooner({ probes = [] }: Pick<AgainstDocument, 'probes'>): boolean {
   return probes.some(({ name, verdict }) => name === 'cost.wakeUp' && verdict === 'better');
-}
-
-const waitingTimes: readonly string[] = ['cost.wait', 'cost.handOver', 'cost.longWaitHandoff', 'cost.wakeUp'];
-const commandsOfWaiters: readonly string[] = [
-  'cost.waiterCommands',
-  'cost.waiterRequests',
-  'growth.waiters.commands',
-  'growth.localWaiters.commands',
-];
-
-/**
- * Returns true if the metric counts the commands of waiters, and waiting has regressed. A lower value is then no
- * improvement, because a waiter that oversleeps also sends less.
- */
-export function isSavedByWaiting(name: string, { exact, probes = [] }: Evaluated): boolean {
-  const waitsLonger = [...exact.costs, ...probes].some((one) => waitingTimes.includes(one.name) && isFailure(one));
-  return waitsLonger && commandsOfWaiters.includes(name);
-}
-
-export function growthRegressionsOf({ newGrowths = [] }: ExactPart): readonly GrowthChange[] {
-  return newGrowths.filter(({ candidate, isAccepted }) => !isAccepted && growthKinds[candidate.name].isNote !== true);
-}
-
-/** Returns the reason for each growth that could be counted for the old version, but not for the new one. */
-export function lostGrowthsOf({
-  exact: { baseline, candidate },
-  accepted,
-}: Evaluated): readonly (readonly [GrowthName, string])[] {
-  return (baseline?.growth?.figures ?? []).flatMap(({ name }) => {
-    const why = candidate.growth?.missing[name];
-    return why === undefined || [name, ...growthKinds[name].costs].some((one) => accepted.includes(one))
-      ? []
-      : [[name, why] as const];
-  });
-}
-
-/** Returns the costs, such as round trips, that could be counted for the old version but not for the new one. */
-export function lostCostsOf({ costs }: ExactPart): readonly CostChange[] {
-  return costs.filter(
-    ({ name, baseline, candidate, isAccepted }) =>
-      baseline !== null && candidate === null && !isAccepted && !isStallCost(name),
-  );
-}
-
-/**
- * Returns true if the new version violated mutual exclusion in the benchmark and the old version did not. Returns false
- * if both versions have the same known bug, which may explain the violation.
- */
-export function hasNewViolation({ exact, realTime }: Evaluated): boolean {
-  const isNew = ({ violations }: RealTimePart): boolean => violations.candidate > 0 && violations.baseline === 0;
-  return exact.oldMistakes.length === 0 && realTime.some(isNew);
-}
-
-export function slowerInRealTime({ realTime, accepted }: Evaluated): readonly RealTimePart[] {
-  return accepted.includes(realTimeName) ? [] : realTime.filter(({ verdict }) => verdict === 'regression');
-}
-
-/** Returns the benchmarks that neither show nor rule out a slowdown. One improved metric says nothing about the others. */
-export function undecidedInRealTime({ realTime }: Evaluated): readonly RealTimePart[] {
-  return realTime.filter(({ verdict, metrics }) => {
-    if (verdict === 'improvement') return decidingMetrics(metrics).some((one) => one.verdict === 'inconclusive');
-    return verdict === 'inconclusive' || verdict === 'invalid';
-  });
-}
-
-/** Returns the inconclusive benchmarks in which the new version looked at least ten times as slow. */
-export function tenfoldInRealTime(evaluated: Evaluated): readonly RealTimePart[] {
-  if (evaluated.accepted.includes(realTimeName)) return [];
-  return undecidedInRealTime(evaluated).filter(({ metrics }) => looksTenfoldSlower(metrics));
-}
-
-/** Returns true if the search for bugs was needed, but has no result. */
-export function isSearchUndecided({ exact, isIdentical }: Evaluated): boolean {
-  return !exact.candidate.isDecided && !isIdentical;
-}
-
-export function exitCodeAgainst(evaluated: Evaluated): number {
-  const { exact, probes = [], cpu, heldCpu, inconclusiveFails } = evaluated;
-  if (exact.newMistakes.length > 0 || hasNewViolation(evaluated)) return exitCodes.violation;
-  if (isSearchUndecided(evaluated) || exact.baselineFailure !== undefined) return exitCodes.invalid;
-  const isWorse =
-    regressionsOf(exact).length + growthRegressionsOf(exact).length + slowerInRealTime(evaluated).length > 0;
-  if (isWorse || [...probes, cpu, heldCpu].some(isFailure) || exact.thresholds.some(({ ok }) => !ok))
-    return exitCodes.threshold;
-  if (lostCostsOf(exact).length + lostGrowthsOf(evaluated).length > 0) return exitCodes.invalid;
-  if (inconclusiveFails && undecidedInRealTime(evaluated).length > 0) return exitCodes.threshold;
-  return tenfoldInRealTime(evaluated).length > 0 ? exitCodes.invalid : exitCodes.ok;
 }

@@ -22,8 +22,6 @@ import { RunStore } from '../record/run-folder.js';
 import { withoutVariants } from '../../verify/virtual-time/old-bugs.js';
 import {
   againstFile,
-  exitCodeAgainst,
-  slowerInRealTime,
   wakesSooner,
   type AgainstDocument,
   type ExactPart,
@@ -38,7 +36,7 @@ import { identicalPart } from './identical.js';
 import type { ComparePlan } from './plan.js';
 import { allowanceOf } from './allowance.js';
 import { runProbes, type Probed } from './probes/probes.js';
-import { lockAnswer } from './gate-answer.js';
+import { lockComparison, type Evaluated } from './checks/of-lock.js';
 import { withHeartbeat } from '../../base/heartbeat.js';
 
 export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'external' | 'budgetShares'> {
@@ -87,26 +85,29 @@ export async function compareAgainst(plan: AgainstPlan, options: LockOptions): P
   const store = RunStore.named(options.out, `against-${plan.candidate.name}`, startedAt, (text) => observer.note(text));
   const realTime: RealTimePart[] = [];
   const counted = { isIdentical, exact, realTime, accepted, inconclusiveFails };
-  const isCompared = exitCodeAgainst(counted) === exitCodes.ok && !isIdentical && exact.baseline !== null;
+  const passes = (some: Evaluated): boolean => lockComparison(some).exitCode === exitCodes.ok;
+  const isCompared = passes(counted) && !isIdentical && exact.baseline !== null;
   const evaluated = { ...counted, ...(isCompared && (await probedPart(plan, exact, options))) };
   const allowance = allowanceOf(exact, accepted, evaluated.probes);
-  const isOpen = isCompared && exitCodeAgainst(evaluated) === exitCodes.ok;
+  const isOpen = isCompared && passes(evaluated);
   // Under contention, an accepted cost can cause a slowdown of any size.
   const parts = plan.realTime.filter(({ keys }) =>
     keys === 'free' ? allowance !== Infinity : allowance === null && !wakesSooner(evaluated),
   );
   const limits = { inconclusiveFails, leastChange: (1 + leastChange) * (allowance ?? 1) - 1 };
   for (const part of isOpen ? parts : [])
-    if (!signal.aborted && slowerInRealTime(evaluated).length === 0)
+    if (!signal.aborted && !lockComparison(evaluated).checks.some(({ state }) => state === 'worse'))
       realTime.push(await realTimePart(part, limits, { ...options, out: store.where }));
+  const { answer, exitCode } = lockComparison({ ...evaluated, partial: signal.aborted });
   const document: AgainstDocument = {
+    answer,
     schemaVersion: 1,
     kind: 'against',
     strategy,
     startedAt: startedAt.toISOString(),
     folder: store.where,
     partial: signal.aborted,
-    exitCode: signal.aborted ? options.interruptedExitCode() : exitCodeAgainst(evaluated),
+    exitCode: signal.aborted ? options.interruptedExitCode() : exitCode,
     revision,
     workTree,
     whyNoBaseline,
@@ -115,9 +116,8 @@ export async function compareAgainst(plan: AgainstPlan, options: LockOptions): P
     ...evaluated,
     changedLines: await options.changedLines(filesIn(evaluated)),
   };
-  const answered = { answer: lockAnswer(document), ...document };
-  store.writeJson(againstFile, answered);
-  return answered;
+  store.writeJson(againstFile, document);
+  return document;
 }
 
 /** Returns the source files that the findings name. */

@@ -3,7 +3,7 @@ import { csvTableOf } from '../../reports/comparison/columns.js';
 import { countRows } from '../../reports/comparison/two-locks.js';
 import { violationSentence } from '../../reports/comparison/words.js';
 import { conclude, type Conclusion } from './conclude.js';
-import { exitCodeOf } from './document.js';
+import { twoLocksComparison } from './checks/of-two-locks.js';
 import type { WorkerSetResults } from './worker-set.js';
 import { documentOf, evidence, generationsOf, plan, still, windowWith, throughputChange } from './testing.js';
 
@@ -206,7 +206,7 @@ describe('conclude', () => {
 describe('the exit code', () => {
   const noBugs = { newMistakes: [], oldMistakes: [], whyUndecided: null };
   const bug = { name: 'late-release', isMistake: true } as const;
-  const base = { verdict: 'equivalent', candidateViolations: 0, interrupted: null, inconclusiveFails: false } as const;
+  const base = { verdict: 'equivalent', candidateViolations: 0, inconclusiveFails: false } as const;
 
   it.each([
     [{}, 0],
@@ -222,6 +222,10 @@ describe('the exit code', () => {
     [{ verdict: 'regression' }, 4],
     [{ verdict: 'invalid' }, 6],
     [{ verdict: 'invalid', candidateViolations: 1 }, 5],
-    [{ verdict: 'regression', interrupted: 130 }, 130],
-  ] as const)('of %o is %i', (ending, code) => expect(exitCodeOf({ ...base, ...ending })).toBe(code));
+  ] as const)('of %o is %i', (changes, code) => {
+    const { candidateViolations: violations, ...ending } = { ...base, ...changes };
+    const exact = { candidate: { violations, checked: 9 } } as never;
+    const document = { metrics: [], ...ending, kind: 'compare', confirmation: null, partial: false, exact } as const;
+    expect(twoLocksComparison(document).exitCode).toBe(code);
+  });
 });

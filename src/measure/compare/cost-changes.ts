@@ -6,6 +6,7 @@ import type { CostChange } from '../../contract/baseline.js';
 import { costKinds, costNames, isRise, isStallCost, type CostName, type Costs } from '../../contract/index.js';
 import { costOrReason } from '../metrics/metrics.js';
 import { accepts } from '../../rules/limits.js';
+import { stateOf, type State } from './checks/checks.js';
 
 export type { CostChange };
 
@@ -15,9 +16,11 @@ export function verdictOf(name: CostName, before: number | null, now: number | n
   return isRise(costKinds[name], now, before) ? 'better' : 'same';
 }
 
-/** Returns whether the mean rose beyond its limit, but the seeds vary too much to confirm that. */
-export function isUnconfirmedRise({ name, baseline, candidate, verdict, isAccepted }: CostChange): boolean {
-  return verdict === 'same' && !isAccepted && verdictOf(name, baseline, candidate) === 'worse';
+/** A cost is inconclusive if its mean rose beyond the limit, but the seeds vary too much to confirm that. */
+export function costStateOf(change: CostChange): State {
+  const { name, baseline, candidate, verdict, isAccepted } = change;
+  const isUnconfirmed = verdict === 'same' && !isAccepted && verdictOf(name, baseline, candidate) === 'worse';
+  return isUnconfirmed ? 'inconclusive' : stateOf(change);
 }
 
 /**

@@ -2,9 +2,9 @@
 import type { CostChange, CountChange, StoredBaseline } from '../../contract/baseline.js';
 import { costKinds, exitCodes, type CostName, type Result, type RunResult } from '../../contract/index.js';
 import { accepts } from '../../rules/limits.js';
-import { isFailure, realTimeName } from './against-document.js';
+import { realTimeName } from './against-document.js';
 import { costChanges, verdictOf } from './cost-changes.js';
-import { hasComparedNothing, storedRunAnswer } from './gate-answer.js';
+import { storedComparison } from './checks/of-stored-run.js';
 import { tenfoldTimes, timesOf } from './tenfold.js';
 import { optionChanges } from './option-changes.js';
 
@@ -132,24 +132,16 @@ function storedBaseline(
   };
 }
 
-function exitCodeOf(baselines: readonly StoredBaseline[], inconclusiveFails: boolean): number {
-  const isWorse = ({ counts, costs = [] }: StoredBaseline): boolean =>
-    counts.some(({ verdict }) => verdict === 'worse') || costs.some(isFailure);
-  if (baselines.some(isWorse)) return exitCodes.threshold;
-  if (!baselines.some((one) => hasComparedNothing(one) || one.tenfold !== undefined)) return exitCodes.ok;
-  return inconclusiveFails ? exitCodes.threshold : exitCodes.invalid;
-}
-
 /** Adds the comparison with a stored run to a result. A violation or a run that is not valid keeps its exit code. */
 export function withBaseline(result: Result, given: Baseline): Result {
   if (result.runs.length === 0) return result;
   const { unmatched = [], inconclusiveFails } = given;
   const first = { ...storedBaseline(given, given.run, result.runs[0]), ...(unmatched.length > 0 && { unmatched }) };
   const further = (given.further ?? []).map((run, at) => storedBaseline(given, run, result.runs[at + 1]));
-  const all = [first, ...further];
+  const { answer, exitCode } = storedComparison(result, [first, ...further], inconclusiveFails);
   return {
     ...result,
-    exitCode: result.exitCode === exitCodes.ok ? exitCodeOf(all, inconclusiveFails) : result.exitCode,
-    baseline: { answer: storedRunAnswer(result, all), ...first, ...(further.length > 0 && { further }) },
+    exitCode: result.exitCode === exitCodes.ok ? exitCode : result.exitCode,
+    baseline: { answer, ...first, ...(further.length > 0 && { further }) },
   };
 }

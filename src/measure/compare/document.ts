@@ -2,14 +2,13 @@
  * Format of the result file `compare.json`. Other programs read this file, so increase `compareSchemaVersion` if the
  * meaning of a field changes.
  */
-import { exitCodes, type Environment, type LockFinding } from '../../contract/index.js';
+import type { Environment, LockFinding } from '../../contract/index.js';
 import type { ChangeVerdict, Floor, Metric, MetricName } from './evaluate.js';
 import type { OperationCounts } from './exact.js';
 import type { WorkerSetResults } from './worker-set.js';
 import type { Noise } from './noise.js';
 import type { ComparePlan, MeasurementSchedule, Side } from './plan.js';
 import type { EarlyEnd } from './stopping.js';
-import { looksTenfoldSlower } from './tenfold.js';
 
 export const compareSchemaVersion = 2;
 
@@ -64,26 +63,4 @@ export interface CompareDocument {
   readonly generations: readonly WorkerSetResults[];
   /** Results of the second measurement, which is made only if the candidate seems to be slower. Otherwise empty. */
   readonly confirming: readonly WorkerSetResults[];
-}
-
-export interface Ending {
-  readonly verdict: OverallVerdict;
-  readonly candidateViolations: number;
-  readonly bugs?: BugCheck | null;
-  /** Default: none */
-  readonly metrics?: readonly Metric[];
-  /** Exit code to return if the comparison was interrupted, for example with Ctrl+C. Null if it was not interrupted. */
-  readonly interrupted: number | null;
-  readonly inconclusiveFails: boolean;
-}
-
-/** Returns the exit code of a comparison. Bugs in the baseline are ignored, because the candidate may fix them. */
-export function exitCodeOf(ending: Ending): number {
-  const { verdict, candidateViolations, bugs, metrics = [], interrupted, inconclusiveFails } = ending;
-  if (interrupted !== null) return interrupted;
-  if (candidateViolations > 0 || bugs?.newMistakes.length) return exitCodes.violation;
-  if (verdict === 'invalid') return exitCodes.invalid;
-  const isOpen = verdict === 'inconclusive' || bugs?.whyUndecided != null;
-  if (verdict === 'regression' || (isOpen && inconclusiveFails)) return exitCodes.threshold;
-  return verdict === 'inconclusive' && looksTenfoldSlower(metrics) ? exitCodes.invalid : exitCodes.ok;
 }

@@ -1,7 +1,8 @@
 /** From the counts of two versions to the exit code of `compare --against`. */
 import { expect, it } from 'vitest';
 import type { Costs } from '../../contract/index.js';
-import { exitCodeAgainst, type ExactPart, type RealTimePart } from './against-document.js';
+import type { ExactPart, RealTimePart } from './against-document.js';
+import { lockComparison } from './checks/of-lock.js';
 import { allowanceOf } from './allowance.js';
 import { costChanges } from './cost-changes.js';
 import { throughputChange } from './testing.js';
@@ -57,9 +58,9 @@ it.each<[string, number, Change]>([
   const { accepted = [], inconclusiveFails = false } = change;
   const part = { keys: 'free', verdict: 'improvement', why: '', metrics: [], folder: null } as const;
   const realTime = [{ ...part, violations: { baseline: 0, candidate: 0 }, ...change.realTime }];
-  expect(exitCodeAgainst({ exact: exactOf(change), realTime, accepted, inconclusiveFails, isIdentical: false })).toBe(
-    exitCode,
-  );
+  expect(
+    lockComparison({ exact: exactOf(change), realTime, accepted, inconclusiveFails, isIdentical: false }).exitCode,
+  ).toBe(exitCode);
 });
 
 it.each([

@@ -13,7 +13,8 @@ import { calibrationOf, floorOf, readCalibration, writeCalibration } from './cal
 import { conclude } from './conclude.js';
 import { ComparisonRun, designOf } from './comparison-run.js';
 import { floorFor } from './contended-floor.js';
-import { compareSchemaVersion, exitCodeOf, type CompareDocument } from './document.js';
+import { twoLocksComparison } from './checks/of-two-locks.js';
+import { compareSchemaVersion, type CompareDocument } from './document.js';
 import { checkBugs, hasBugCheck, requireSimulation, searchOnOwnServers } from './new-bugs.js';
 import { withHeartbeat } from '../../base/heartbeat.js';
 import { sides, type ComparePlan } from './plan.js';
@@ -93,14 +94,9 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     ? await withHeartbeat(observer, (beating) => checkBugs(plan, searchOnOwnServers(plan, beating, signal), signal))
     : null;
   const interrupted = signal.aborted;
-  const exitCode = exitCodeOf({
-    verdict: conclusion.verdict,
-    metrics: conclusion.metrics,
-    candidateViolations,
-    bugs,
-    interrupted: interrupted ? (options.interruptedExitCode?.() ?? exitCodes.interrupted) : null,
-    inconclusiveFails: options.inconclusiveFails,
-  });
+  const found = { ...conclusion, ...(bugs && { bugs }) };
+  const decided = twoLocksComparison({ ...options, ...found, partial: interrupted });
+  const exitCode = interrupted ? (options.interruptedExitCode?.() ?? exitCodes.interrupted) : decided.exitCode;
   const document: CompareDocument = {
     schemaVersion: compareSchemaVersion,
     kind: options.kind,
@@ -110,8 +106,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     partial: interrupted || failure !== null,
     exitCode: failure === null || exitCode === exitCodes.violation ? exitCode : errorCodes[failure.code],
     inconclusiveFails: options.inconclusiveFails,
-    ...conclusion,
-    ...(bugs && { bugs }),
+    ...found,
     plan,
     design,
     ...(earlyEnd && { earlyEnd }),

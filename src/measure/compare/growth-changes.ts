@@ -2,6 +2,7 @@
 import { growthKinds, type Growth, type GrowthFigure } from '../../contract/growth.js';
 import { isRise, type CostKind } from '../../contract/index.js';
 import { accepts } from '../../rules/limits.js';
+import type { State } from './checks/checks.js';
 
 export interface GrowthChange {
   readonly baseline: GrowthFigure | null;
@@ -42,5 +43,33 @@ export function newGrowths(before: Growth, now: Growth, accepted: readonly strin
       accepts(accepted, name, growthKinds[name], candidate.isAtLeast ? null : large) ||
       costs.some((one) => accepted.includes(one));
     return grows && isNew ? { baseline, candidate, isAccepted } : [];
+  });
+}
+
+interface Growths {
+  readonly baseline: { readonly growth?: Growth } | null;
+  readonly candidate: { readonly growth?: Growth };
+  readonly newGrowths?: readonly GrowthChange[];
+}
+
+/** Returns each metric of the new version with its state. */
+export function growthStates({
+  baseline,
+  candidate,
+  newGrowths: added,
+}: Growths): readonly (readonly [GrowthChange, State])[] {
+  const [before, now] = [baseline?.growth, candidate.growth];
+  const mended = before && now ? newGrowths(now, before, []) : [];
+  return (now?.figures ?? []).map((figure) => {
+    const { name, large, grows } = figure;
+    const worse = added?.find((one) => one.candidate.name === name);
+    if (worse?.isAccepted) return [worse, 'accepted'];
+    if (worse !== undefined) return [worse, growthKinds[name].isNote ? 'warning' : 'worse'];
+    const old = before?.figures.find((one) => one.name === name) ?? null;
+    const change = { baseline: old, candidate: figure, isAccepted: false };
+    const hasFirstRenewal = name === 'growth.longJob.commands' && old?.large === 0 && large > 0 && !grows;
+    if (hasFirstRenewal) return [change, 'warning'];
+    if (mended.some((one) => one.candidate.name === name)) return [change, 'better'];
+    return [change, added === undefined ? 'unknown' : 'same'];
   });
 }

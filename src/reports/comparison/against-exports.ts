@@ -1,96 +1,95 @@
 /** The parts of the report of `compare --against` for a lock that programs read. Their names must not change. */
-import { costKinds, type LockFinding } from '../../contract/index.js';
+import { growthKinds } from '../../contract/growth.js';
+import { costKinds } from '../../contract/index.js';
 import { probeKinds } from '../../contract/probes.js';
-import {
-  hasNewViolation,
-  isSearchUndecided,
-  lostCostsOf,
-  type AgainstDocument,
-} from '../../measure/compare/against-document.js';
-import { isUnconfirmedRise, type CostChange } from '../../measure/compare/cost-changes.js';
-import { sourceOf } from '../shared/diagnostic.js';
-import { lockFindingText } from '../shared/lock-findings.js';
-import type { ChartPoint, Page, JunitCase } from '../shared/page.js';
-import { costChange } from './cost-words.js';
+import type { AgainstDocument } from '../../measure/compare/against-document.js';
+import { isCompared, isWorse } from '../../measure/compare/checks/checks.js';
+import type { LockCheck } from '../../measure/compare/checks/of-lock.js';
+import { caseOf } from '../shared/gate-words.js';
+import type { ChartPoint, Field, Page, JunitCase } from '../shared/page.js';
+import { bugCase } from './bug-group.js';
 import { atChangedLine } from './diff-line.js';
-import { growthCases } from './growth-words.js';
-import { explained } from './metric-change.js';
-import { probeCases } from './probe-words.js';
+import { isShown, type Described, type LockReport } from './lock-changes.js';
+import { explained, type MetricChange } from './metric-change.js';
 import { identicalResult, thresholdCase } from './revision-words.js';
-import { timedCases, twoHoldersText } from './timed-words.js';
+import { slowerText } from './timed-words.js';
 
 export const unfinishedSearchText = 'the lock crashed early, or too many test cases had no result';
 
-export function bugCase(finding: LockFinding, outcome: JunitCase['outcome'], prefix: string): JunitCase {
-  const place = sourceOf(finding);
-  const message = prefix + lockFindingText(finding);
-  return { name: finding.name, group: 'mistake', outcome, message, ...(place && { place }) };
+const groups: Partial<Record<LockCheck['kind'], string>> = {
+  'parallel keys': 'probe',
+  cpu: 'probe',
+  'two holders': 'real time',
+};
+
+function metricCase(check: Described, row: MetricChange, { exact }: AgainstDocument): JunitCase {
+  const group = groups[check.kind] ?? check.kind;
+  if (!isWorse(check)) return caseOf(check, group, row.why ?? `${row.label}: ${row.now}`);
+  // An annotation needs a line. Without a better one, that of a probe goes to the lock's first command.
+  const firstCommand = exact.candidate.costs?.commands.find(({ origin }) => origin !== null)?.origin;
+  return caseOf(
+    check,
+    group,
+    explained(row),
+    row.source ?? (check.kind === 'probe' && row.excess ? firstCommand : null),
+  );
 }
 
-function costCase(change: CostChange, document: AgainstDocument): JunitCase {
-  const row = costChange(change, document);
-  const common = { name: change.name, group: 'cost' };
-  if (change.verdict === 'worse') {
-    const outcome = change.isAccepted ? 'passed' : 'failure';
-    return { ...common, outcome, message: explained(row), ...(row.source && { place: row.source }) };
+function casesOf(check: Described, document: AgainstDocument): JunitCase | readonly JunitCase[] {
+  const { kind, state, row } = check;
+  if (kind === 'bug') return bugCase(check);
+  if (kind === 'threshold') return thresholdCase(check);
+  if (kind === 'lost growth') return caseOf(check, 'growth', check.why);
+  if (kind === 'baseline') return caseOf(check, 'validity', document.whyNoBaseline ?? '');
+  if (kind === 'search') {
+    const ifSkipped = document.isIdentical ? identicalResult : unfinishedSearchText;
+    return caseOf(check, 'validity', state === 'same' ? '' : ifSkipped);
   }
-  const message = `${row.label}: ${row.now}`;
-  if (lostCostsOf(document.exact).includes(change)) return { ...common, outcome: 'error', message };
-  return {
-    ...common,
-    outcome: change.verdict === 'unknown' || isUnconfirmedRise(change) ? 'skipped' : 'passed',
-    message,
-  };
+  if (kind === 'timed load')
+    return caseOf(check, 'real time', isWorse(check) ? slowerText(check.part) : check.part.why || check.part.verdict);
+  if (row === undefined || kind === 'timed metric' || (kind === 'two holders' && state !== 'newBug')) return [];
+  return metricCase(check, row, document);
 }
 
-function validityCases(document: AgainstDocument): readonly JunitCase[] {
-  const search = { name: 'search for mistakes', group: 'validity' };
-  if (document.isIdentical) return [{ ...search, outcome: 'skipped', message: identicalResult }];
-  const cases: JunitCase[] = [
-    isSearchUndecided(document)
-      ? { ...search, outcome: 'error', message: unfinishedSearchText }
-      : { ...search, outcome: 'passed', message: '' },
-  ];
-  if (document.exact.baselineFailure !== undefined)
-    cases.push({ name: 'baseline', group: 'validity', outcome: 'error', message: document.whyNoBaseline ?? '' });
-  return cases;
+export const againstCases = ({ checks, document }: LockReport): readonly JunitCase[] =>
+  checks.flatMap((check) => casesOf(check, document)).map((one) => atChangedLine(one, document.changedLines));
+
+/** Returns the name, the unit and both values of a metric. Null for any other check. */
+function figuresOf(check: LockCheck): readonly Field[] | null {
+  const both = ({ baseline, candidate }: Record<'baseline' | 'candidate', number | null>) => [baseline, candidate];
+  switch (check.kind) {
+    case 'cost':
+    case 'probe':
+      return [check.id, { ...costKinds, ...probeKinds }[check.change.name].unit, ...both(check.change)];
+    case 'parallel keys':
+      return ['jobsAtOnce', 'number', ...both(check.change)];
+    case 'cpu':
+      return [check.id, 'us', ...both(check.change)];
+    case 'timed metric':
+      return [check.id, check.metric?.unit ?? 'hz', ...both(check.metric ?? { baseline: null, candidate: null })];
+    case 'growth': {
+      const { baseline, candidate } = check.change;
+      return isShown(check)
+        ? [check.id, growthKinds[candidate.name].unit, baseline?.large ?? null, candidate.large]
+        : null;
+    }
+    default:
+      return null;
+  }
 }
 
-export function againstCases(document: AgainstDocument): readonly JunitCase[] {
-  const { exact, revision } = document;
-  const violation = {
-    name: 'mutual exclusion',
-    group: 'real time',
-    outcome: 'failure',
-    message: twoHoldersText,
-  } as const;
-  return [
-    ...validityCases(document),
-    ...exact.newMistakes.map((one) => bugCase(one, 'failure', '')),
-    ...exact.oldMistakes.map((one) => bugCase(one, 'skipped', `existing bug, also on ${revision.name}: `)),
-    ...(hasNewViolation(document) ? [violation] : []),
-    ...exact.costs.map((one) => costCase(one, document)),
-    ...growthCases(document),
-    ...probeCases(document),
-    ...exact.thresholds.map(thresholdCase),
-    ...timedCases(document),
-  ].map((one) => atChangedLine(one, document.changedLines));
+function csvVerdict(check: LockCheck): string {
+  if (!isCompared(check)) return 'unknown';
+  return isWorse(check) ? 'worse' : check.state;
 }
 
-export function againstCsv({ strategy, revision, exact, probes = [], jobsAtOnce }: AgainstDocument): Page['csvTable'] {
-  const jobs = jobsAtOnce ? [{ ...jobsAtOnce, name: 'jobsAtOnce' } as const] : [];
-  const kinds = { ...costKinds, ...probeKinds, jobsAtOnce: { unit: 'number' } };
+export function againstCsv({ checks, document: { strategy, revision } }: LockReport): Page['csvTable'] {
   return {
     columns: ['strategy', 'revision', 'cost', 'unit', 'baseline', 'candidate', 'verdict'],
-    rows: [...exact.costs, ...probes, ...jobs].map(({ name, baseline, candidate, verdict }) => [
-      strategy,
-      revision.commit,
-      name,
-      kinds[name].unit,
-      baseline,
-      candidate,
-      verdict,
-    ]),
+    rows: checks.flatMap((check) => {
+      const figures = figuresOf(check);
+      return figures === null ? [] : [[strategy, revision.commit, ...figures, csvVerdict(check)]];
+    }),
   };
 }
 

@@ -3,76 +3,58 @@ import { commandLine, withFullStop } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { inWords } from '../../base/words.js';
 import type { LockFinding } from '../../contract/index.js';
-import {
-  hasNewViolation,
-  isSearchUndecided,
-  tenfoldInRealTime,
-  undecidedInRealTime,
-  type AgainstDocument,
-} from '../../measure/compare/against-document.js';
-import { lockAnswer } from '../../measure/compare/gate-answer.js';
-import { countMarked } from '../shared/changes.js';
+import type { AgainstDocument } from '../../measure/compare/against-document.js';
+import { isRequiredAndOpen, ofKind } from '../../measure/compare/checks/checks.js';
 import { coverageLine, coverageText } from '../shared/coverage.js';
 import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
 import { diagnosticOf } from '../shared/diagnostic.js';
-import { gateStatus, summaryText, withGateAnswer, type GatePage } from '../shared/gate-words.js';
 import { graveNotes, warningsOf } from '../shared/lock-findings.js';
-import { type Block, type Page } from '../shared/page.js';
-import type { Status } from '../shared/status.js';
+import type { Page } from '../shared/page.js';
 import { testedOnText } from '../shared/tested-on.js';
 import { againstCases, againstCsv, againstPoints, unfinishedSearchText } from './against-exports.js';
-import { againstTables } from './against-table.js';
+import { againstGroups } from './against-table.js';
 import { failingBugNoun } from './bug-group.js';
-import { costRows } from './cost-words.js';
 import { gapLines, lostReasons } from './gap-words.js';
-import { growthRows } from './growth-words.js';
+import { inconclusiveLoads, lockReportOf, rowsOf, type LockReport } from './lock-changes.js';
 import {
-  acceptLines,
   plainWarning,
   regressionDiagnostics,
   warningDiagnostics,
   worseRemarks,
   type MetricChange,
 } from './metric-change.js';
-import { cpuRows, probeRows } from './probe-words.js';
-import {
-  failedThresholds,
-  identicalResult,
-  labelsWithoutBaseline,
-  revisionLines,
-  thresholdText,
-} from './revision-words.js';
-import { timedRows, twoHoldersText, unconfirmedRemarks } from './timed-words.js';
-import { statusVerdict } from '../shared/verdict.js';
+import { revisionPage } from './revision-page.js';
+import { unconfirmedRemarks } from './timed-words.js';
 
 const usualTtlMs = 1000;
 /** These regressions are explained first, because they usually cause the others. */
 const rootCosts: readonly string[] = ['cost.leaks', 'cost.connections'];
 
 /** Returns all compared metrics, in the order in which their regressions are explained. */
-function changesOf(document: AgainstDocument): readonly MetricChange[] {
-  const costs = costRows(document);
+function changesOf(report: LockReport): readonly MetricChange[] {
+  const costs = rowsOf(report, 'cost');
   const roots = rootCosts.flatMap((root) => costs.filter(({ name }) => name === root));
   const others = costs.filter((one) => !roots.includes(one));
   return [
     ...roots,
-    ...growthRows(document),
+    ...rowsOf(report, 'growth'),
     ...others.filter(({ cause }) => cause !== undefined),
     ...others.filter(({ cause }) => cause === undefined),
-    ...probeRows(document),
-    ...cpuRows(document),
-    ...timedRows(document),
+    ...rowsOf(report, 'probe', 'parallel keys', 'cpu', 'timed metric', 'two holders'),
   ];
 }
 
-function bugDiagnostics(document: AgainstDocument): readonly Diagnostic[] {
+function bugDiagnostics(document: AgainstDocument, changes: readonly MetricChange[]): readonly Diagnostic[] {
   const { baseline, candidate, newMistakes } = document.exact;
   const label = failingBugNoun(baseline !== null);
   const found = newMistakes.map((one, at) =>
     diagnosticOf(one, { label, time: candidate.coverage?.time, trace: at === 0 ? 'shown' : 'detail' }),
   );
-  if (!hasNewViolation(document)) return found;
-  return [...found, { ...plainWarning('two holders', twoHoldersText), level: 'violation', label }];
+  const seen = changes.filter(({ mark }) => mark === 'newBug');
+  return [
+    ...found,
+    ...seen.map(({ name, text }): Diagnostic => ({ ...plainWarning(name, text), level: 'violation', label })),
+  ];
 }
 
 /** Returns the warnings that are new. A comparison has its own metric for leaks. */
@@ -104,54 +86,15 @@ function warningsIn(document: AgainstDocument, changes: readonly MetricChange[])
   ];
 }
 
-const failsAsInconclusive = (document: AgainstDocument): boolean =>
-  document.inconclusiveFails && undecidedInRealTime(document).length > 0;
-
-function statusFor(document: AgainstDocument, changes: readonly MetricChange[]): Status {
-  const { strategy, revision, exact, exitCode } = document;
-  const serious = graveNotes(newWarnings(document)).length;
-  const unfinished = failedProbes(document).map(({ name }) => name);
-  const remarks = [
+function remarksOf(report: LockReport, changes: readonly MetricChange[]): readonly string[] {
+  const unfinished = failedProbes(report.document).map(({ name }) => name);
+  const isTenfold = ofKind(report.checks, 'timed load').some(isRequiredAndOpen);
+  return [
     ...worseRemarks(changes),
-    ...(tenfoldInRealTime(document).length > 0
-      ? ['This change looked at least 10 times slower, which is too much to pass']
-      : []),
-    ...unconfirmedRemarks(document),
+    ...(isTenfold ? ['This change looked at least 10 times slower, which is too much to pass'] : []),
+    ...unconfirmedRemarks(inconclusiveLoads(report)),
+    ...(unfinished.length > 0 ? [`Only the new version could not finish ${inWords(unfinished)}`] : []),
   ];
-  if (unfinished.length > 0) remarks.push(`Only the new version could not finish ${inWords(unfinished)}`);
-  if (failsAsInconclusive(document)) remarks.push('--inconclusive fail makes this a failure');
-  return gateStatus(lockAnswer(document), {
-    exitCode,
-    hasWarning: unconfirmedRemarks(document).length > 0,
-    subject: `${strategy} against ${revision.name}`,
-    result: document.isIdentical ? identicalResult : undefined,
-    counts: {
-      [failingBugNoun(exact.baseline !== null)]: bugDiagnostics(document).length,
-      regression: countMarked(changes, 'worse'),
-      'failed threshold': failedThresholds(exact.thresholds).length,
-      'accepted regression': countMarked(changes, 'accepted'),
-      'existing bug': exact.oldMistakes.length,
-      'serious warning': serious,
-      warning: warningsIn(document, changes).length - serious,
-    },
-    remarks,
-    ...(exact.baseline === null && { labels: labelsWithoutBaseline }),
-  });
-}
-
-/** Returns the sentences below the first line, for a result that no row or diagnostic explains. */
-function answerOf(document: AgainstDocument): readonly string[] {
-  const { exact, whyNoBaseline, partial } = document;
-  const reasons = [
-    ...(partial ? ['the run was interrupted'] : []),
-    ...(whyNoBaseline === null ? [] : [whyNoBaseline]),
-    ...(isSearchUndecided(document) ? [unfinishedSearchText] : []),
-    ...lostReasons(document),
-  ];
-  const texts = [...reasons.map((text) => `Reason: ${text}`), ...failedThresholds(exact.thresholds).map(thresholdText)];
-  const hint = exact.baselineFailure?.hint;
-  if (document.isIdentical) texts.push(`To test the lock itself, run: ${commandLine('simulate')}`);
-  return [...texts.map(withFullStop), ...(hint ? [hint] : [])];
 }
 
 function existingLines({ exact: { oldMistakes }, revision }: AgainstDocument): readonly LabelledLine[] {
@@ -163,29 +106,6 @@ function existingLines({ exact: { oldMistakes }, revision }: AgainstDocument): r
   return [{ label: 'Existing', text: `${text} For details:`, code }];
 }
 
-function blocksOf(document: AgainstDocument, changes: readonly MetricChange[]): readonly Block[] {
-  const { oldMistakes, candidate } = document.exact;
-  const tested = candidate.coverage === null || document.isIdentical ? [] : [coverageLine(candidate.coverage)];
-  const existing = { label: 'existing bug', time: candidate.coverage?.time, trace: 'detail', isDetail: true } as const;
-  return [
-    ...bugDiagnostics(document),
-    ...regressionDiagnostics(changes),
-    ...warningsIn(document, changes),
-    ...againstTables(document),
-    {
-      kind: 'lines',
-      lines: [
-        ...acceptLines(changes),
-        ...existingLines(document),
-        ...tested,
-        ...gapLines(document),
-        ...revisionLines(document),
-      ],
-    },
-    ...oldMistakes.map((one) => diagnosticOf(one, existing)),
-  ];
-}
-
 function introOf({ strategy, exact: { candidate } }: AgainstDocument): readonly string[] {
   const { costs, coverage, mistakes } = candidate;
   const texts: string[] = [];
@@ -195,37 +115,40 @@ function introOf({ strategy, exact: { candidate } }: AgainstDocument): readonly 
 }
 
 export function againstPage(document: AgainstDocument): Page {
-  const { strategy, revision, exitCode, folder, testedOn } = document;
-  const changes = changesOf(document);
-  const status = statusFor(document, changes);
-  const answer = answerOf(document);
-  const gaps = testedOn && !document.isIdentical ? [testedOnText(testedOn)] : [];
-  const blocks = blocksOf(document, changes);
-  const page: GatePage = {
-    title: 'Comparison',
-    verdict: statusVerdict(status, exitCode, true),
-    answer,
-    gaps,
-    isForReview: true,
-    intro: introOf(document),
-    blocks,
-    repeat: null,
-    environment: '',
-    startedAt: document.startedAt,
-    partial: document.partial ? 'the comparison was interrupted' : null,
-    folder,
-    document,
-    suites: [
-      {
-        name: `${strategy} against ${revision.name}`,
-        summary: summaryText(status, [...answer, ...gaps], blocks),
-        durationMs: 0,
-        properties: { revision: revision.name, commit: revision.commit, exitCode },
-        cases: againstCases(document),
-      },
+  const { exact, testedOn, isIdentical, partial } = document;
+  const { coverage, isDecided } = exact.candidate;
+  const report = lockReportOf(document);
+  const changes = changesOf(report);
+  const warnings = warningsIn(document, changes);
+  const serious = graveNotes(newWarnings(document)).length;
+  const existing = { label: 'existing bug', time: coverage?.time, trace: 'detail', isDetail: true } as const;
+  return revisionPage(document, report, {
+    hasBaseline: exact.baseline !== null,
+    counts: { 'serious warning': serious, warning: warnings.length - serious },
+    remarks: remarksOf(report, changes),
+    hasWarning: unconfirmedRemarks(inconclusiveLoads(report)).length > 0,
+    reasons: [
+      partial ? 'the run was interrupted' : null,
+      isDecided || isIdentical ? null : unfinishedSearchText,
+      ...lostReasons(report),
     ],
-    csvTable: againstCsv(document),
+    hints: [
+      ...(isIdentical ? [withFullStop(`To test the lock itself, run: ${commandLine('simulate')}`)] : []),
+      ...(exact.baselineFailure?.hint ? [exact.baselineFailure.hint] : []),
+    ],
+    gaps: testedOn && !isIdentical ? [testedOnText(testedOn)] : [],
+    intro: introOf(document),
+    changes,
+    diagnostics: [...bugDiagnostics(document, changes), ...regressionDiagnostics(changes), ...warnings],
+    groups: againstGroups(report),
+    lines: [
+      ...existingLines(document),
+      ...(coverage === null || isIdentical ? [] : [coverageLine(coverage)]),
+      ...gapLines(report),
+    ],
+    details: exact.oldMistakes.map((one) => diagnosticOf(one, existing)),
+    cases: againstCases(report),
+    csvTable: againstCsv(report),
     points: againstPoints(document),
-  };
-  return withGateAnswer(page, lockAnswer(document));
+  });
 }

@@ -1,35 +1,30 @@
 /** Groups the rows of `compare --against` for a lock by how they were measured. */
 import { exitCodes } from '../../contract/index.js';
-import { isSearchUndecided, type AgainstDocument } from '../../measure/compare/against-document.js';
+import type { AgainstDocument } from '../../measure/compare/against-document.js';
+import { ofKind } from '../../measure/compare/checks/checks.js';
 import { emptyGroup, type ChangeGroup, type ChangeRow } from '../shared/changes.js';
-import type { Table } from '../shared/page.js';
-import { bugGroup, bugLabel } from './bug-group.js';
-import { costRows } from './cost-words.js';
-import { growthRows } from './growth-words.js';
-import { cpuRows, probeRows } from './probe-words.js';
-import { revisionTables, thresholdGroup } from './revision-words.js';
-import { timedRows } from './timed-words.js';
+import { bugGroup } from './bug-group.js';
+import { rowsOf, type LockReport } from './lock-changes.js';
+import { thresholdGroup } from './revision-words.js';
 
-function bugsOf(document: AgainstDocument): ChangeGroup {
-  const { baseline, candidate, newMistakes, oldMistakes } = document.exact;
+function bugsOf({ checks, document }: LockReport): ChangeGroup {
+  const { baseline, candidate } = document.exact;
   const gone = baseline?.mistakes.filter((name) => !candidate.mistakes.includes(name)) ?? [];
   return bugGroup({
-    added: newMistakes.map(bugLabel),
-    existing: oldMistakes.map(bugLabel),
-    unclear: [],
+    checks: ofKind(checks, 'bug'),
     gone: candidate.isDecided ? gone : [],
     baselineCell: baseline?.isDecided ? String(baseline.mistakes.length || 'none') : 'unknown',
     hasBaseline: baseline !== null,
-    isConclusive: !isSearchUndecided(document),
+    isConclusive: candidate.isDecided,
   });
 }
 
-function costGroup(document: AgainstDocument): ChangeGroup {
-  const { baseline, candidate } = document.exact;
+function costGroup(report: LockReport): ChangeGroup {
+  const { baseline, candidate } = report.document.exact;
   const heading = candidate.costs?.isAtRealServer
     ? 'Counted on a real server'
     : 'Simulated, so identical on every machine';
-  const rows = costRows(document);
+  const rows = rowsOf(report, 'cost');
   if (rows.length === 0) return emptyGroup(heading, 'inconclusive', 'no cost could be counted');
   return { heading, rows, ...(baseline === null && { result: { text: 'not compared' } }) };
 }
@@ -41,25 +36,22 @@ function whySkipped({ exitCode, partial }: AgainstDocument): string {
   return exitCode === exitCodes.ok ? 'not run with these options' : 'an earlier check failed';
 }
 
-function groupsOf(document: AgainstDocument): readonly ChangeGroup[] {
+export function againstGroups(report: LockReport): readonly ChangeGroup[] {
+  const { document } = report;
   const { exact, partial } = document;
-  const thresholds = thresholdGroup(exact.thresholds);
+  const thresholds = thresholdGroup(ofKind(report.checks, 'threshold'));
   if (document.isIdentical) return [thresholds];
-  if (exact.baseline === null) return [bugsOf(document), costGroup(document), thresholds];
+  if (exact.baseline === null) return [bugsOf(report), costGroup(report), thresholds];
   const measured = (heading: string, rows: readonly ChangeRow[]): ChangeGroup =>
     rows.length > 0
       ? { heading, rows }
       : emptyGroup(heading, partial ? 'inconclusive' : 'skipped', whySkipped(document));
   return [
-    bugsOf(document),
-    costGroup(document),
-    { heading: 'Scaling (only the metrics that changed)', rows: growthRows(document) },
+    bugsOf(report),
+    costGroup(report),
+    { heading: 'Scaling (only the metrics that changed)', rows: rowsOf(report, 'growth') },
     thresholds,
-    measured('Probed on a real server', probeRows(document)),
-    measured('Timed on this machine', [...cpuRows(document), ...timedRows(document)]),
+    measured('Probed on a real server', rowsOf(report, 'probe', 'parallel keys')),
+    measured('Timed on this machine', rowsOf(report, 'cpu', 'timed metric', 'two holders')),
   ];
-}
-
-export function againstTables(document: AgainstDocument): readonly Table[] {
-  return revisionTables(document, document.exact.baseline !== null, groupsOf(document));
 }

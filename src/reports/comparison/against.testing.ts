@@ -1,14 +1,13 @@
 /** Builds the result of `compare --against` from written counts, with the rules of a real comparison. */
 import type { Growth } from '../../contract/growth.js';
 import { costNames, isStallCost, type Costs } from '../../contract/index.js';
-import {
-  exitCodeAgainst,
-  type AgainstDocument,
-  type ExactPart,
-  type Version,
-} from '../../measure/compare/against-document.js';
+import { type AgainstDocument, type ExactPart, type Version } from '../../measure/compare/against-document.js';
+import { isRequiredAndOpen, ofKind } from '../../measure/compare/checks/checks.js';
+import { lockComparison, type LockCheck } from '../../measure/compare/checks/of-lock.js';
 import { costChanges } from '../../measure/compare/cost-changes.js';
 import { newGrowths } from '../../measure/compare/growth-changes.js';
+import { againstCases } from './against-exports.js';
+import { lockReportOf, rowsOf as rowsOfKinds } from './lock-changes.js';
 import { linesOf } from '../shared/lines.testing.js';
 import type { Page } from '../shared/page.js';
 import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
@@ -54,7 +53,7 @@ export function compared(baseline: Counted, candidate: Counted, accept = ''): Ag
     startedAt: '',
     folder: null,
     partial: false,
-    exitCode: exitCodeAgainst(evaluated),
+    exitCode: lockComparison(evaluated).exitCode,
     revision: { name: 'main', commit: 'a' },
     workTree: { commit: 'b', hasChanges: false },
     testedOn: null,
@@ -70,7 +69,7 @@ export function changed(
   base = compared(version(), version()),
 ): AgainstDocument {
   const document = { ...base, ...more, exact: { ...base.exact, ...exact } };
-  return { ...document, exitCode: exitCodeAgainst(document) };
+  return { ...document, exitCode: lockComparison(document).exitCode };
 }
 
 /** Returns the head and the rows of the table. */
@@ -99,3 +98,15 @@ export const caseNamesOf = ({ suites }: Page): string[] =>
   suites[0].cases.map(({ outcome, group, name, place }) =>
     [outcome, group, name, place && `${place.file}:${place.line}`].filter(Boolean).join(' | '),
   );
+
+export const changesOf = (document: AgainstDocument, kind: LockCheck['kind']) =>
+  rowsOfKinds(lockReportOf(document), kind);
+
+export const casesOf = (document: AgainstDocument, wanted: string) =>
+  againstCases(lockReportOf(document)).filter(({ group }) => group === wanted);
+
+/** Returns the costs that only the old version has, and without which the comparison cannot pass. */
+export const lostCostsOf = (document: AgainstDocument) =>
+  ofKind(lockComparison(document).checks, 'cost')
+    .filter(isRequiredAndOpen)
+    .map(({ change }) => change);

@@ -1,70 +1,28 @@
 /** The parts of the report of `compare --against` for an application test that programs read. Their names are fixed. */
-import { exitCodes, type LockFinding } from '../../contract/index.js';
-import { callCosts, type CallCosts, type CallsAgainstDocument } from '../../measure/compare/calls/document.js';
+import { exitCodes } from '../../contract/index.js';
+import { callCosts, type CallsAgainstDocument } from '../../measure/compare/calls/document.js';
+import type { Decided } from '../../measure/compare/checks/checks.js';
+import type { CallsCheck } from '../../measure/compare/checks/of-calls.js';
 import { diagnosticOf, sourceOf } from '../shared/diagnostic.js';
+import { caseOf } from '../shared/gate-words.js';
 import type { Page, JunitCase } from '../shared/page.js';
 import { regressionText, sourceOfRegression } from './calls-changes.js';
 import { thresholdCase } from './revision-words.js';
 
-/** Returns whether only `--inconclusive fail` explains exit code 4. The document does not record that option. */
-export function failsAsInconclusive({
-  exitCode,
-  unclearMistakes,
-  regressions,
-  thresholds,
-}: CallsAgainstDocument): boolean {
-  if (exitCode !== exitCodes.threshold || unclearMistakes.length === 0) return false;
-  return regressions.every(({ excuse }) => excuse !== null) && thresholds.every(({ ok }) => ok);
-}
+const unclearText = 'a bug may be new or existing, and --inconclusive fail makes this a failure';
 
-function searchCase({ whyUndecided, isIdentical }: CallsAgainstDocument): JunitCase {
-  const common = { name: 'search for mistakes', group: 'validity' };
-  if (whyUndecided !== null) return { ...common, outcome: 'error', message: whyUndecided };
-  return { ...common, outcome: isIdentical ? 'skipped' : 'passed', message: '' };
-}
-
-function bugCase(bug: LockFinding): JunitCase {
-  const place = sourceOf(bug);
-  const message = `new bug ${diagnosticOf(bug, { trace: 'none' }).name}: ${bug.text}`;
-  return { name: bug.accept ?? bug.name, group: 'mistake', outcome: 'failure', message, ...(place && { place }) };
-}
-
-function costCases(
-  { name, failure }: CallCosts,
-  { regressions, baseline }: CallsAgainstDocument,
-): readonly JunitCase[] {
-  const own = regressions.filter(({ call }) => call === name);
-  if (own.length === 0) {
-    const isCompared = failure === null && baseline?.some((one) => one.name === name);
-    return [{ name, group: 'cost', outcome: isCompared ? 'passed' : 'skipped', message: failure ?? '' }];
-  }
-  return own.map((one) => {
-    const place = sourceOfRegression(one);
-    return {
-      name: `${one.cost}:${name}`,
-      group: 'cost',
-      outcome: one.excuse === null ? 'failure' : 'passed',
-      message: regressionText(one),
-      ...(place && { place }),
-    };
-  });
-}
-
-const unclearCase: JunitCase = {
-  name: 'not known to be new',
-  group: 'mistake',
-  outcome: 'failure',
-  message: 'a bug may be new or existing, and --inconclusive fail makes this a failure',
-};
-
-export function callsCases(document: CallsAgainstDocument): readonly JunitCase[] {
-  return [
-    searchCase(document),
-    ...document.newMistakes.map(bugCase),
-    ...(failsAsInconclusive(document) ? [unclearCase] : []),
-    ...document.candidate.flatMap((call) => costCases(call, document)),
-    ...document.thresholds.map(thresholdCase),
-  ];
+/** A bug has a case only if it fails the comparison. */
+export function callsCases(check: Decided<CallsCheck>, document: CallsAgainstDocument): readonly JunitCase[] {
+  if (check.kind === 'search') return [caseOf(check, 'validity', document.whyUndecided ?? '')];
+  if (check.kind === 'threshold') return [thresholdCase(check)];
+  if (check.kind === 'unchanged call') return [caseOf(check, 'cost', check.call.failure ?? '')];
+  if (check.kind === 'regression')
+    return [caseOf(check, 'cost', regressionText(check.regression), sourceOfRegression(check.regression))];
+  const { finding, state, exitCode } = check;
+  if (exitCode === exitCodes.ok) return [];
+  if (state !== 'newBug') return [caseOf({ ...check, id: 'not known to be new' }, 'mistake', unclearText)];
+  const message = `new bug ${diagnosticOf(finding, { trace: 'none' }).name}: ${finding.text}`;
+  return [caseOf({ ...check, id: finding.accept ?? finding.name }, 'mistake', message, sourceOf(finding))];
 }
 
 export function callsValues({

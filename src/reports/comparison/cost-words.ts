@@ -1,16 +1,17 @@
 /** Describes how the counted costs, such as round trips, changed between two versions of a lock. */
 import { formatFigure } from '../../base/units.js';
 import { inWords, plural } from '../../base/words.js';
-import { costKinds, isStallCost, type CostName } from '../../contract/index.js';
-import { isSavedByWaiting, type AgainstDocument, type Version } from '../../measure/compare/against-document.js';
-import { isUnconfirmedRise, type CostChange } from '../../measure/compare/cost-changes.js';
+import { costKinds, type CostName } from '../../contract/index.js';
+import type { AgainstDocument, Version } from '../../measure/compare/against-document.js';
+import type { State } from '../../measure/compare/checks/checks.js';
+import type { CostChange } from '../../measure/compare/cost-changes.js';
 import { costLabels } from '../../rules/cost-labels.js';
 import { acceptValue } from '../../rules/limits.js';
-import { excessText, limitOf, notCounted, shortNumber, type ChangeMark } from '../shared/changes.js';
+import { excessText, limitOf, notCounted, shortNumber } from '../shared/changes.js';
 import { commandsText } from '../shared/growth.js';
 import { leftText } from '../shared/lock-findings.js';
 import { causeOf } from './cost-causes.js';
-import { markOf, type MetricChange } from './metric-change.js';
+import type { MetricChange } from './metric-change.js';
 
 function costFigure(name: CostName, value: number | null): string {
   if (value === null) return notCounted;
@@ -43,18 +44,12 @@ function changeText({ name, baseline, candidate }: CostChange, { exact }: Agains
   return texts[name];
 }
 
-function costMark({ name, verdict, isAccepted }: CostChange, document: AgainstDocument): ChangeMark {
-  if (document.exact.baseline === null) return 'same';
-  if (verdict === 'better' && isSavedByWaiting(name, document)) return 'same';
-  return verdict === 'unknown' && isStallCost(name) ? 'unknown' : markOf(verdict, isAccepted);
-}
-
 function waiterCommandsText({ exact }: AgainstDocument): string | undefined {
   const commands = exact.candidate.costs?.waiterCommands ?? [];
   return commands.length === 0 ? undefined : `A waiter sends ${commandsText(commands)}`;
 }
 
-export function costChange(change: CostChange, document: AgainstDocument): MetricChange {
+export function costChange(change: CostChange, state: State, document: AgainstDocument): MetricChange {
   const { name, baseline, candidate, verdict } = change;
   const kind = costKinds[name];
   const row = {
@@ -62,13 +57,13 @@ export function costChange(change: CostChange, document: AgainstDocument): Metri
     label: costLabels[name],
     before: costFigure(name, baseline),
     now: costFigure(name, candidate),
-    mark: costMark(change, document),
+    // Without an old version, the heading already says that nothing was compared.
+    mark: document.exact.baseline === null ? 'same' : state,
     text: changeText(change, document),
   };
   if (baseline === null || candidate === null) return row;
   const excess = excessText(baseline, candidate, limitOf(name, kind, baseline, document.accepted), kind.unit);
-  if (isUnconfirmedRise(change))
-    return { ...row, mark: 'inconclusive', unconfirmed: `${excess}, but it varies too much to confirm` };
+  if (state === 'inconclusive') return { ...row, unconfirmed: `${excess}, but it varies too much to confirm` };
   if (verdict !== 'worse') return row;
   const cause = causeOf(name, document);
   return {
@@ -84,9 +79,7 @@ export function costChange(change: CostChange, document: AgainstDocument): Metri
 /** These costs have a row only if they have changed. */
 const minor: readonly CostName[] = ['cost.acquire', 'cost.connections'];
 
-export function costRows(document: AgainstDocument): readonly MetricChange[] {
-  return document.exact.costs
-    .filter(({ baseline, candidate }) => baseline !== null || candidate !== null)
-    .filter((one) => !minor.includes(one.name) || ['worse', 'better'].includes(one.verdict) || isUnconfirmedRise(one))
-    .map((one) => costChange(one, document));
+export function hasRow({ name, baseline, candidate }: CostChange, state: State): boolean {
+  if (minor.includes(name)) return baseline !== null && candidate !== null && state !== 'same';
+  return baseline !== null || candidate !== null;
 }

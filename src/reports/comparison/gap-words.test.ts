@@ -5,6 +5,7 @@ import type { CostName } from '../../contract/index.js';
 import type { AgainstDocument, RealTimePart } from '../../measure/compare/against-document.js';
 import { changed, compared, version, type Counted } from './against.testing.js';
 import { gapLines, lostReasons } from './gap-words.js';
+import { lockReportOf } from './lock-changes.js';
 
 function lacking(names: readonly CostName[], whyMissing: string, growth: Partial<Growth> = {}): Counted {
   const whole = version({}, growth);
@@ -99,12 +100,12 @@ it.each<[string, AgainstDocument, string[]]>([
   ],
   ['another failure has ended the comparison', { ...acceptedWait, exitCode: 4 }, []],
 ])('tells the gaps if %s', (_, document, sentences) => {
-  expect(gapLines(document).map(({ label, text }) => `${label}: ${text}`)).toEqual(sentences);
+  expect(gapLines(lockReportOf(document)).map(({ label, text }) => `${label}: ${text}`)).toEqual(sentences);
 });
 
 it('names the simulated clock as the reason for a version without costs', () => {
   const document = compared(version(), { ...version(), costs: null });
-  expect(lostReasons(document)).toEqual([
+  expect(lostReasons(lockReportOf(document))).toEqual([
     expect.stringMatching(/^cost.roundTrips, .* cannot run on a simulated clock$/),
   ]);
 });
@@ -112,7 +113,7 @@ it('names the simulated clock as the reason for a version without costs', () => 
 it('gives each scaling metric that can no longer be counted its own reason', () => {
   const before = version({}, { figures: [keys, scripts, heap].map((name) => ({ ...figure, name })) });
   const now = version({}, { missing: { [keys]: 'it hung', [scripts]: 'it crashed', [heap]: 'it hung' } });
-  expect(lostReasons(compared(before, now))).toEqual([
+  expect(lostReasons(lockReportOf(compared(before, now)))).toEqual([
     `${keys} and ${heap} can no longer be counted, because it hung`,
     `${scripts} can no longer be counted, because it crashed`,
   ]);

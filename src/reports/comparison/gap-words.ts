@@ -2,18 +2,13 @@
 import { inWords } from '../../base/words.js';
 import { growthNames } from '../../contract/growth.js';
 import { exitCodes } from '../../contract/index.js';
-import {
-  lostCostsOf,
-  lostGrowthsOf,
-  type AgainstDocument,
-  type Version,
-  wakesSooner,
-} from '../../measure/compare/against-document.js';
+import { wakesSooner, type AgainstDocument, type Version } from '../../measure/compare/against-document.js';
+import { isRequiredAndOpen, ofKind } from '../../measure/compare/checks/checks.js';
 import { allowanceOf } from '../../measure/compare/allowance.js';
 import type { LabelledLine } from '../shared/diagnostic-blocks.js';
 import { largeText } from '../shared/growth.js';
 import { groupBy } from '../shared/text.js';
-import { cpuRows, probeRows } from './probe-words.js';
+import { inconclusiveLoads, rowsOf, type LockReport } from './lock-changes.js';
 import { timedGaps } from './timed-words.js';
 
 interface Gap {
@@ -30,14 +25,16 @@ function byReason(gaps: readonly Gap[]): readonly (readonly [names: string, why:
 }
 
 /** Returns the metrics that make a comparison inconclusive, because only the old version has them. */
-function lostMetrics(document: AgainstDocument): readonly Gap[] {
-  const { exact } = document;
-  const costs = lostCostsOf(exact).map(({ name }) => ({ name, why: whyUncounted(exact.candidate) }));
-  return costs.length > 0 ? costs : lostGrowthsOf(document).map(([name, why]) => ({ name, why }));
+function lostMetrics({ checks, document }: LockReport): readonly Gap[] {
+  const why = whyUncounted(document.exact.candidate);
+  const costs = ofKind(checks, 'cost')
+    .filter(isRequiredAndOpen)
+    .map(({ id }) => ({ name: id, why }));
+  return costs.length > 0 ? costs : ofKind(checks, 'lost growth').map((one) => ({ name: one.id, why: one.why }));
 }
 
-export function lostReasons(document: AgainstDocument): readonly string[] {
-  return byReason(lostMetrics(document)).map(([names, why]) => `${names} can no longer be counted, because ${why}`);
+export function lostReasons(report: LockReport): readonly string[] {
+  return byReason(lostMetrics(report)).map(([names, why]) => `${names} can no longer be counted, because ${why}`);
 }
 
 /** Returns each metric that a version has no value for. */
@@ -56,9 +53,10 @@ function gapsOf(version: Version, { exact }: AgainstDocument): readonly Gap[] {
   ];
 }
 
-function uncountedTexts(document: AgainstDocument): readonly string[] {
+function uncountedTexts(report: LockReport): readonly string[] {
+  const { document } = report;
   const { exact, revision } = document;
-  const named = new Set(lostMetrics(document).map(({ name }) => name));
+  const named = new Set(lostMetrics(report).map(({ name }) => name));
   const versions = [
     ['', exact.candidate],
     [` on ${revision.name}`, exact.baseline],
@@ -86,16 +84,20 @@ function skippedTexts(document: AgainstDocument): readonly string[] {
   return texts;
 }
 
-export function gapLines(document: AgainstDocument): readonly LabelledLine[] {
+export function gapLines(report: LockReport): readonly LabelledLine[] {
+  const { document } = report;
   if (document.isIdentical) return [];
   const figures = document.exact.candidate.growth?.figures ?? [];
   const cutOff = figures.filter(({ isAtLeast }) => isAtLeast).map((one) => `${one.name} (${largeText(one)})`);
-  const unfinished = [...probeRows(document), ...cpuRows(document)].flatMap(({ name, why }) =>
+  const unfinished = rowsOf(report, 'probe', 'parallel keys', 'cpu').flatMap(({ name, why }) =>
     why === undefined ? [] : { name, why },
   );
   const texts = {
-    Inconclusive: [...byReason(unfinished).map(([names, why]) => `${names}, because ${why}`), ...timedGaps(document)],
-    'Not counted': uncountedTexts(document),
+    Inconclusive: [
+      ...byReason(unfinished).map(([names, why]) => `${names}, because ${why}`),
+      ...timedGaps(inconclusiveLoads(report)),
+    ],
+    'Not counted': uncountedTexts(report),
     'Cut off': cutOff.length === 0 ? [] : [`counting stopped at a limit for ${inWords(cutOff)}`],
     Skipped: skippedTexts(document),
   };

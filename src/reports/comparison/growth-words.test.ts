@@ -3,7 +3,8 @@ import { omit } from '../../base/omit.js';
 import type { GrowthFigure, GrowthName } from '../../contract/growth.js';
 import type { AgainstDocument } from '../../measure/compare/against-document.js';
 import { changed, compared, version } from './against.testing.js';
-import { firstGrowth, growthAcceptValue, growthCases, growthRows, mendedGrowths } from './growth-words.js';
+import { casesOf, changesOf } from './against.testing.js';
+import { growthAcceptValue } from './growth-words.js';
 
 function figure(name: GrowthName, large: number, more: Partial<GrowthFigure> = {}): GrowthFigure {
   return { name, small: 1, large, grows: true, ...more };
@@ -12,7 +13,7 @@ function figure(name: GrowthName, large: number, more: Partial<GrowthFigure> = {
 const between = (before: GrowthFigure[], now: GrowthFigure[]) =>
   compared(version({}, { figures: before }), version({}, { figures: now }));
 const warningsOf = (document: AgainstDocument): string[] =>
-  growthRows(document).flatMap(({ mark, text }) => (mark === 'warning' ? text : []));
+  changesOf(document, 'growth').flatMap(({ mark, text }) => (mark === 'warning' ? text : []));
 const flat = { grows: false };
 const [keys, scripts, heap] = ['growth.names.keys', 'growth.names.scripts', 'growth.names.heap'] as const;
 const renewal = 'growth.longJob.commands';
@@ -28,15 +29,17 @@ it.each<[string, GrowthName | undefined, GrowthFigure[], GrowthFigure[]]>([
   ],
   ['a measured one, if it is alone', heap, [figure(heap, 10, flat)], [figure(heap, 900_000)]],
 ])('tells first %s', (_, name, before, now) => {
-  expect(firstGrowth(between(before, now))?.candidate.name).toBe(name);
+  expect(changesOf(between(before, now), 'growth').find(({ mark }) => mark === 'worse')?.name).toBe(name);
 });
 
 it('a mended growth has no cause, and needs a figure of the new version', () => {
   const old = figure(keys, 9000);
   const now = figure(keys, 900, { cause: { how: 'leaves', origin: null } });
   const document = between([old, figure(scripts, 2000)], [now]);
-  expect(mendedGrowths(document)).toEqual([{ baseline: old, candidate: figure(keys, 900), isAccepted: false }]);
-  expect(mendedGrowths(changed({}, { candidate: omit(version(), 'growth') }, document))).toEqual([]);
+  expect(changesOf(document, 'growth').filter(({ mark }) => mark === 'better')).toMatchObject([
+    { name: keys, now: '900' },
+  ]);
+  expect(changesOf(changed({}, { candidate: omit(version(), 'growth') }, document), 'growth')).toEqual([]);
 });
 
 it('suggests no size for a count that was cut off', () => {
@@ -72,12 +75,12 @@ it('a figure passes only if it was compared with main', () => {
   );
   const message =
     'after 2,000 lock names, the server has cached 2,000 scripts instead of 1, because the lock sends a new script with each EVAL';
-  expect(growthCases(document)).toEqual([
-    { name: keys, group: 'growth', outcome: 'passed', message: '7' },
+  expect(casesOf(document, 'growth')).toEqual([
+    { name: keys, group: 'growth', outcome: 'passed', message: 'keys left by 2,000 lock names: 7' },
     { name: scripts, group: 'growth', outcome: 'failure', message },
   ]);
   const alone = { ...document, exact: { ...omit(document.exact, 'newGrowths'), baseline: null } };
-  expect(growthCases(alone).map(({ outcome }) => outcome)).toEqual(['skipped', 'skipped']);
+  expect(casesOf(alone, 'growth').map(({ outcome }) => outcome)).toEqual(['skipped', 'skipped']);
   expect(warningsOf(alone)).toEqual([]);
-  expect(growthCases(changed({}, { candidate: omit(version(), 'growth') }))).toEqual([]);
+  expect(casesOf(changed({}, { candidate: omit(version(), 'growth') }), 'growth')).toEqual([]);
 });

@@ -1,5 +1,5 @@
 /** One compared metric, as a row of the table and as a diagnostic if it got worse. */
-import type { ChangeMark, ChangeRow } from '../shared/changes.js';
+import type { ChangeRow } from '../shared/changes.js';
 import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
 import { groupBy } from '../shared/text.js';
 
@@ -14,16 +14,8 @@ export interface MetricChange extends ChangeRow {
   readonly observed?: string | undefined;
   /** The line of the user's code, in the new version. */
   readonly source?: Diagnostic['source'] | null;
-}
-
-/** Converts a stored verdict. A change that is worse but does not fail is `higher` or `lower`. */
-export function markOf(
-  verdict: 'worse' | 'better' | 'same' | 'unknown' | 'higher' | 'lower',
-  isAccepted: boolean,
-): ChangeMark {
-  if (verdict === 'worse' && isAccepted) return 'accepted';
-  if (verdict === 'unknown') return 'inconclusive';
-  return verdict === 'higher' || verdict === 'lower' ? 'warning' : verdict;
+  /** The reason why it is inconclusive. */
+  readonly why?: string | undefined;
 }
 
 /** Returns the change with its cause, as one sentence. */

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { exitCodeOf, type BugCheck, type CompareDocument } from '../../measure/compare/document.js';
+import { twoLocksComparison } from '../../measure/compare/checks/of-two-locks.js';
+import type { BugCheck, CompareDocument } from '../../measure/compare/document.js';
 import type { WorkerSetResults } from '../../measure/compare/worker-set.js';
 import { documentOf, generationsOf, plan, side, still, type World } from '../../measure/compare/testing.js';
 import markdown from '../markdown.js';
@@ -130,8 +131,7 @@ describe('figures of a comparison', () => {
 
 describe('the text of a comparison', () => {
   const textOf = (document: CompareDocument): string => {
-    const interrupted = document.partial ? 130 : null;
-    const exitCode = exitCodeOf({ ...document, interrupted, candidateViolations: document.exact.candidate.violations });
+    const exitCode = document.partial ? 130 : twoLocksComparison(document).exitCode;
     return printed(table, comparisonPage({ ...document, exitCode })).replaceAll(/\s+/g, ' ');
   };
   const others = world(-0.5, 1);

@@ -1,15 +1,18 @@
 /** Builds the report of a comparison of two locks, and of a calibration. */
 import { describeServers } from '../../backends/describe-servers.js';
 import { withFullStop } from '../../base/command-line.js';
+import { exitCodes } from '../../contract/index.js';
+import type { Comparison, Decided } from '../../measure/compare/checks/checks.js';
+import { twoLocksComparison, type TwoLocksCheck } from '../../measure/compare/checks/of-two-locks.js';
 import type { CompareDocument } from '../../measure/compare/document.js';
 import type { Metric } from '../../measure/compare/evaluate.js';
 import { sides } from '../../measure/compare/plan.js';
-import { summaryText } from '../shared/gate-words.js';
+import { caseOf, summaryText } from '../shared/gate-words.js';
 import { type Block, type ChartPoint, type Page, type JunitCase } from '../shared/page.js';
 import { diagnosticOf } from '../shared/diagnostic.js';
-import { bugCase } from './against-exports.js';
+import { bugCase } from './bug-group.js';
 import { csvTableOf } from './columns.js';
-import { countRows, isProven, timedMarkOf, titleOf, twoLocksStatus, twoLocksTable } from './two-locks.js';
+import { countRows, titleOf, twoLocksStatus, twoLocksTable } from './two-locks.js';
 import {
   changeText,
   confirmationSentences,
@@ -33,7 +36,7 @@ function serversText({ plan, environment }: CompareDocument): string {
   return `Tested on ${baseline} (baseline) and ${candidate} (candidate)${place === '' ? '' : `, with servers${place}`}.`;
 }
 
-function blocksOf(document: CompareDocument): readonly Block[] {
+function blocksOf(document: CompareDocument, comparison: Comparison<TwoLocksCheck>): readonly Block[] {
   const warnings = warningTexts(document).map((text) => ({ label: 'Warning', text }));
   const facts = [
     ...confirmationSentences(document),
@@ -44,7 +47,7 @@ function blocksOf(document: CompareDocument): readonly Block[] {
   const { newMistakes = [], oldMistakes = [] } = document.bugs ?? {};
   return [
     ...newMistakes.map((one, at) => diagnosticOf(one, { label: 'new bug', trace: at === 0 ? 'shown' : 'detail' })),
-    twoLocksTable(document),
+    twoLocksTable(document, comparison),
     ...(warnings.length === 0 ? [] : [{ kind: 'lines', lines: warnings } as const]),
     ...oldMistakes.map((one) => diagnosticOf(one, { label: 'existing bug', trace: 'detail', isDetail: true })),
     { kind: 'facts', isDetail: true, title: 'Details', facts: facts.map((text) => ({ labels: [], text })) },
@@ -54,11 +57,12 @@ function blocksOf(document: CompareDocument): readonly Block[] {
 export function comparisonPage(document: CompareDocument): Page {
   const { kind, plan, verdict, exitCode, folder, environment } = document;
   const { cores, cpu, os, node } = environment;
-  const status = twoLocksStatus(document);
+  const comparison = twoLocksComparison(document);
+  const status = twoLocksStatus(document, comparison);
   const why = document.bugs?.whyUndecided ?? null;
   const untested = why === null ? [] : [`The bug check is inconclusive: ${why}`];
   const answer = [...untested, speedSentence(document)].map(withFullStop);
-  const blocks = blocksOf(document);
+  const blocks = blocksOf(document, comparison);
   const counts = countRows(document).map(({ label, before, now }) => `${label}: baseline ${before}, candidate ${now}`);
   return {
     title: kind === 'calibrate' ? 'Calibration' : 'Comparison',
@@ -91,7 +95,7 @@ export function comparisonPage(document: CompareDocument): Page {
           exitCode,
           partial: document.partial,
         },
-        cases: casesOf(document),
+        cases: comparison.checks.flatMap((check) => casesOf(check, document)),
       },
     ],
     csvTable: csvTableOf(document),
@@ -99,69 +103,20 @@ export function comparisonPage(document: CompareDocument): Page {
   };
 }
 
-const passedUnless = (isSkipped: boolean): JunitCase['outcome'] => (isSkipped ? 'skipped' : 'passed');
-
-/** Converts metrics and checks to test cases for CI. Only results that cause a non-zero exit code are failures. */
-function casesOf(document: CompareDocument): readonly JunitCase[] {
-  const { invalid, partial, exact, metrics } = document;
-  const { violations, checked } = exact.candidate;
-  return [
-    {
-      name: 'validity',
-      group: 'validity',
-      outcome: invalid.length > 0 ? 'error' : passedUnless(partial),
-      message: [...invalid, ...(partial ? ['the comparison was interrupted'] : [])].join('; '),
-      evidence: [noiseSentence(document)],
-    },
-    {
-      name: 'mutual exclusion',
-      group: 'exclusion',
-      outcome: violations > 0 ? 'failure' : passedUnless(checked === 0),
-      message: violationSentence(document),
-    },
-    ...bugCases(document),
-    ...metrics.map((metric) => metricCase(document, metric)),
-  ];
-}
-
-function bugCases({ bugs, inconclusiveFails }: CompareDocument): readonly JunitCase[] {
-  if (bugs === undefined) return [];
-  const ifUndecided = inconclusiveFails ? 'failure' : 'skipped';
-  return [
-    {
-      name: 'search for mistakes',
-      group: 'validity',
-      outcome: bugs.whyUndecided === null ? 'passed' : ifUndecided,
-      message: bugs.whyUndecided ?? '',
-    },
-    ...bugs.newMistakes.map((one) => bugCase(one, 'failure', 'new bug: ')),
-    ...bugs.oldMistakes.map((one) => bugCase(one, 'skipped', 'existing bug: ')),
-  ];
-}
-
-function metricCase(document: CompareDocument, metric: Metric): JunitCase {
-  const isFailure = isProven(document, metric) || isOpenAndFails(document, metric);
-  const isInconclusive = document.verdict === 'invalid' || timedMarkOf(document, metric) === 'inconclusive';
+function casesOf(check: Decided<TwoLocksCheck>, document: CompareDocument): JunitCase | readonly JunitCase[] {
+  if (check.kind === 'timing') return [];
+  if (check.kind === 'bug') return bugCase(check);
+  if (check.kind === 'search') return caseOf(check, 'validity', document.bugs?.whyUndecided ?? '');
+  if (check.kind === 'exclusion') return caseOf(check, 'exclusion', violationSentence(document));
+  if (check.kind === 'validity') {
+    const reasons = [...document.invalid, ...(document.partial ? ['the comparison was interrupted'] : [])];
+    return { ...caseOf(check, 'validity', reasons.join('; ')), evidence: [noiseSentence(document)] };
+  }
+  const { metric, exitCode } = check;
+  const message = metric.change === null ? verdictText(metric) : `${verdictText(metric)}: ${changeText(metric)}`;
   const figures = sides.map((side) => `${labelOf(document, side)}: ${valueText(metric, side)}`);
-  return {
-    name: metricTitles[metric.name],
-    group: 'metric',
-    outcome: isFailure ? 'failure' : passedUnless(isInconclusive),
-    message: metric.change === null ? verdictText(metric) : `${verdictText(metric)}: ${changeText(metric)}`,
-    evidence: [...figures, ...(isFailure ? [speedSentence(document), ...confirmationSentences(document)] : [])],
-  };
-}
-
-/**
- * Returns whether `--inconclusive fail` turns this metric into a failure. An inconclusive p99 is exempt, because p99 is
- * too noisy.
- */
-function isOpenAndFails(
-  { verdict, inconclusiveFails }: CompareDocument,
-  { name, gated, verdict: own }: Metric,
-): boolean {
-  if (!gated || verdict !== 'inconclusive' || !inconclusiveFails) return false;
-  return own === 'regression' || (own === 'inconclusive' && !name.endsWith('P99'));
+  const reasons = exitCode === exitCodes.ok ? [] : [speedSentence(document), ...confirmationSentences(document)];
+  return { ...caseOf(check, 'metric', message), name: metricTitles[metric.name], evidence: [...figures, ...reasons] };
 }
 
 /** Names of the exported chart lines. Do not change them, because github-action-benchmark stores values by name. */

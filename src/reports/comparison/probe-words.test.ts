@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import type { CpuChange, ProbeChange } from '../../contract/probes.js';
 import { changed, version } from './against.testing.js';
-import { cpuRows, probeCases, probeRows } from './probe-words.js';
+import { casesOf, changesOf } from './against.testing.js';
+import { lockReportOf } from './lock-changes.js';
 import { gapLines } from './gap-words.js';
 
 const at = (line: number) => ({ file: 'src/lock.mjs', line, packages: [] });
@@ -13,7 +14,7 @@ const inPackage = { name: 'encode', file: 'redis/encoder.js', line: 31, isInPack
 
 it('suggests a size with a margin', () => {
   const probes = [{ ...rise, name: 'cost.wakeUp', baseline: 3000, candidate: 80_000 } as const];
-  expect(probeRows(changed({ probes }))).toMatchObject([
+  expect(changesOf(changed({ probes }), 'probe')).toMatchObject([
     { excess: 'Change +77.0ms, limit +20.0ms', accept: 'cost.wakeUp=120ms' },
   ]);
 });
@@ -25,8 +26,8 @@ it.each<[string, Partial<ProbeChange>, string, number | undefined, number]>([
 ])('a probe with %s is annotated there, or at the first known command', (_, more, seen, shown, line) => {
   const commands = [null, at(6), at(9)].map((origin) => ({ name: 'SET', roundTrip: 1, isRelease: false, origin }));
   const document = changed({ probes: [{ ...names, ...more }] }, { candidate: version({}, {}, { commands }) });
-  expect(probeRows(document).map(({ mark, source }) => [mark, source?.line])).toEqual([['worse', shown]]);
-  expect(probeCases(document)).toEqual([
+  expect(changesOf(document, 'probe').map(({ mark, source }) => [mark, source?.line])).toEqual([['worse', shown]]);
+  expect(casesOf(document, 'probe')).toEqual([
     { name: 'cost.manyNames', group: 'probe', outcome: 'failure', message: namesText + seen, place: at(line) },
   ]);
 });
@@ -37,9 +38,9 @@ it.each([
 ] as const)('an accepted probe that is %s passes with the mark "%s"', (verdict, mark) => {
   const candidate = { ...version(), costs: null };
   const document = changed({ probes: [{ ...names, verdict, isAccepted: true }] }, { candidate });
-  expect(probeRows(document)[0].mark).toBe(mark);
-  expect(probeCases(document)).toEqual([
-    { name: 'cost.manyNames', group: 'probe', outcome: 'passed', message: namesText },
+  expect(changesOf(document, 'probe')[0].mark).toBe(mark);
+  expect(casesOf(document, 'probe')).toEqual([
+    { name: 'cost.manyNames', group: 'probe', outcome: 'passed', message: expect.stringContaining('120') as string },
   ]);
 });
 
@@ -52,8 +53,8 @@ it.each<[string, CpuChange['grown'], string]>([
   ],
 ])("more CPU time in %s has no line in the user's code", (_, grown, message) => {
   const document = changed({ cpu: { ...rise, grown } });
-  expect(probeCases(document)).toEqual([{ name: 'CPU time', group: 'probe', outcome: 'failure', message }]);
-  expect(cpuRows(document)[0].source).toBeNull();
+  expect(casesOf(document, 'probe')).toEqual([{ name: 'CPU time', group: 'probe', outcome: 'failure', message }]);
+  expect(changesOf(document, 'cpu')[0].source).toBeNull();
 });
 
 it('more CPU time while locks are held fails at its line, unless it is accepted', () => {
@@ -61,13 +62,15 @@ it('more CPU time while locks are held fails at its line, unless it is accepted'
   const heldCpu = { ...rise, grown, locks: 2000 };
   const document = changed({ heldCpu });
   expect([document.exitCode, changed({ heldCpu: { ...heldCpu, isAccepted: true } }).exitCode]).toEqual([4, 0]);
-  expect(cpuRows(document)).toMatchObject([
+  expect(changesOf(document, 'cpu')).toMatchObject([
     { mark: 'worse', text: `with 2,000 other locks held, ${cpuText}`, source: { file: 'lock.mjs', line: 65 } },
   ]);
 });
 
 it('a lock that cannot hold many keys passes, and the report names the skipped measurement', () => {
   const document = changed({ heldCpu: null });
-  expect([document.exitCode, cpuRows(document)]).toEqual([0, []]);
-  expect(gapLines(document)).toMatchObject([{ label: 'Skipped', text: expect.stringMatching(/many locks/) as string }]);
+  expect([document.exitCode, changesOf(document, 'cpu')]).toEqual([0, []]);
+  expect(gapLines(lockReportOf(document))).toMatchObject([
+    { label: 'Skipped', text: expect.stringMatching(/many locks/) as string },
+  ]);
 });

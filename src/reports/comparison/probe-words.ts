@@ -10,13 +10,13 @@ import {
   type ProbeChange,
   type ProbeName,
 } from '../../contract/probes.js';
-import { isSavedByWaiting, realTimeName, type AgainstDocument } from '../../measure/compare/against-document.js';
+import type { State } from '../../measure/compare/checks/checks.js';
+import { realTimeName, type AgainstDocument } from '../../measure/compare/against-document.js';
 import { allowanceOf } from '../../measure/compare/allowance.js';
 import { cpuFailure } from '../../measure/compare/probes/verdicts.js';
 import { acceptValue } from '../../rules/limits.js';
 import { excessText, limitOf, notCounted, risesFrom, shortNumber } from '../shared/changes.js';
-import type { JunitCase } from '../shared/page.js';
-import { explained, markOf, type MetricChange } from './metric-change.js';
+import type { MetricChange } from './metric-change.js';
 
 /** A value differs between runs, so its size for `--accept` gets this margin. */
 const margin = 1.5;
@@ -30,13 +30,6 @@ const labels: Readonly<Record<ProbeName, string>> = {
   'cost.rowsRead': `rows read with ${heldLocks} locks held`,
 };
 
-export interface ProbeRow extends MetricChange {
-  /** The name in JUnit. */
-  readonly caseName: string;
-  /** The reason why the probe is inconclusive. */
-  readonly why: string | undefined;
-}
-
 function cellsOf(
   { baseline, candidate }: ProbeChange | CpuChange | JobsAtOnce,
   format: (value: number) => string,
@@ -47,11 +40,9 @@ function cellsOf(
 
 const timeText = (us: number): string => formatFigure(us, 'us');
 
-function probeRow(change: ProbeChange, document: AgainstDocument): ProbeRow {
-  const { accepted } = document;
-  const { name, cause, baseline, candidate, verdict, isAccepted, why } = change;
-  const mark = verdict === 'better' && isSavedByWaiting(name, document) ? 'same' : markOf(verdict, isAccepted);
-  const common = { name, caseName: name, label: labels[name], mark, why };
+export function probeChange(change: ProbeChange, mark: State, { accepted }: AgainstDocument): MetricChange {
+  const { name, cause, baseline, candidate, verdict, why } = change;
+  const common = { name, label: labels[name], mark, why };
   if (name === 'cost.blockedNames') {
     const example = cause ? `, such as ${cause.text}` : '';
     const text = candidate ? `unrelated keys block each other${example}` : 'no keys were seen to block each other';
@@ -76,26 +67,24 @@ function probeRow(change: ProbeChange, document: AgainstDocument): ProbeRow {
   };
 }
 
-function parallelRow(change: JobsAtOnce): ProbeRow {
+export function parallelChange(change: JobsAtOnce, mark: State): MetricChange {
   const { before, now } = cellsOf(change, shortNumber);
   return {
     name: 'parallel keys',
-    caseName: 'jobs at once',
     label: 'keys locked in parallel',
     before,
     now,
-    mark: markOf(change.verdict, false),
+    mark,
     text: `one process holds only ${now} of ${probeSizes.names} different keys in parallel instead of ${before}`,
     why: change.why,
   };
 }
 
-export function probeRows(document: AgainstDocument): readonly ProbeRow[] {
-  const { probes = [], jobsAtOnce } = document;
-  return [...probes.map((one) => probeRow(one, document)), ...(jobsAtOnce ? [parallelRow(jobsAtOnce)] : [])];
-}
-
-function cpuRow(cpu: CpuChange, { exact, accepted, probes }: AgainstDocument): ProbeRow {
+export function cpuChange(
+  cpu: CpuChange | HeldCpuChange,
+  mark: State,
+  { exact, accepted, probes }: AgainstDocument,
+): MetricChange {
   const { baseline, candidate, grown, why } = cpu;
   const { before, now } = cellsOf(cpu, timeText);
   const functions = grown.map(
@@ -103,50 +92,19 @@ function cpuRow(cpu: CpuChange, { exact, accepted, probes }: AgainstDocument): P
   );
   const first = grown.at(0);
   const limit = risesFrom(cpuFailure, (allowanceOf(exact, accepted, probes) ?? 1) * (baseline ?? 0));
+  const locks = 'locks' in cpu ? formatCount(cpu.locks) : null;
+  const text = `an acquire + release takes ${now} of client CPU instead of ${before}`;
   return {
-    name: 'client CPU',
-    caseName: 'CPU time',
-    label: 'client CPU per acquire + release',
+    name: locks === null ? 'client CPU' : 'client CPU, locks held',
+    label: locks === null ? 'client CPU per acquire + release' : `client CPU with ${locks} locks held`,
     before,
     now,
-    mark: markOf(cpu.verdict, cpu.isAccepted),
-    text: `an acquire + release takes ${now} of client CPU instead of ${before}`,
+    mark,
+    text: locks === null ? text : `with ${locks} other locks held, ${text}`,
     excess: baseline === null || candidate === null ? undefined : excessText(baseline, candidate, limit, 'us'),
     accept: realTimeName,
     observed: first && `CPU time grew most in ${inWords(functions)}`,
     source: first?.isInPackage === false ? { file: first.file, line: first.line } : null,
     why,
   };
-}
-
-function heldCpuRow(change: HeldCpuChange, document: AgainstDocument): ProbeRow {
-  const row = cpuRow(change, document);
-  const locks = formatCount(change.locks);
-  return {
-    ...row,
-    name: 'client CPU, locks held',
-    caseName: 'CPU time with held locks',
-    label: `client CPU with ${locks} locks held`,
-    text: `with ${locks} other locks held, ${row.text}`,
-  };
-}
-
-export function cpuRows(document: AgainstDocument): readonly ProbeRow[] {
-  const { cpu, heldCpu } = document;
-  return [...(cpu ? [cpuRow(cpu, document)] : []), ...(heldCpu ? [heldCpuRow(heldCpu, document)] : [])];
-}
-
-export function probeCases(document: AgainstDocument): readonly JunitCase[] {
-  const caseOf = (row: ProbeRow, place = row.source): JunitCase => {
-    const { caseName: name, why, mark } = row;
-    if (why !== undefined) return { name, group: 'probe', outcome: 'skipped', message: why };
-    const outcome = mark === 'worse' ? 'failure' : 'passed';
-    return { name, group: 'probe', outcome, message: explained(row), ...(place && { place }) };
-  };
-  // An annotation needs a line. Without a better one, it goes to the lock's first command.
-  const firstCommand = document.exact.candidate.costs?.commands.find(({ origin }) => origin !== null)?.origin;
-  return [
-    ...probeRows(document).map((row) => caseOf(row, row.source ?? (row.excess === undefined ? null : firstCommand))),
-    ...cpuRows(document).map((row) => caseOf(row)),
-  ];
 }

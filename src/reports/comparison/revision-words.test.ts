@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { ThresholdResult } from '../../contract/index.js';
 import { againstPage } from './against-page.js';
 import { changed, rowsOf } from './against.testing.js';
+import { thresholdChecks } from '../../measure/compare/checks/checks.js';
 import { revisionLines, thresholdCase } from './revision-words.js';
 
 it('names both commits, and six packages with the updates first', () => {
@@ -36,5 +37,10 @@ it('titles the column of a long revision with its commit', () => {
 
 it('a met threshold passes without a message', () => {
   const met = { text: 'cost.commands<3', ok: true, observed: 2, unit: 'number' } as ThresholdResult;
-  expect(thresholdCase(met)).toEqual({ name: 'cost.commands<3', group: 'threshold', outcome: 'passed', message: '' });
+  expect(thresholdCase({ ...thresholdChecks([met])[0], exitCode: 0 })).toEqual({
+    name: 'cost.commands<3',
+    group: 'threshold',
+    outcome: 'passed',
+    message: '',
+  });
 });

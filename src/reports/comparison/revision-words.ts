@@ -3,37 +3,19 @@ import { formatFigure } from '../../base/units.js';
 import { countOf, inWords } from '../../base/words.js';
 import type { ThresholdResult } from '../../contract/index.js';
 import type { AgainstDocument } from '../../measure/compare/against-document.js';
-import { changeTable, shortNumber, type ChangeGroup } from '../shared/changes.js';
+import type { Decided, ThresholdCheck } from '../../measure/compare/checks/checks.js';
+import { caseOf } from '../shared/gate-words.js';
+import { countMarked, shortNumber, type ChangeGroup } from '../shared/changes.js';
 import type { LabelledLine } from '../shared/diagnostic-blocks.js';
-import type { Table, JunitCase } from '../shared/page.js';
+import type { JunitCase } from '../shared/page.js';
 
 type Revisions = Pick<AgainstDocument, 'revision' | 'workTree' | 'packages'>;
 
 const shownPackages = 6;
-/** A revision with a longer name gets its commit as the title of its column. */
-const longestTitle = 16;
 
-const shortCommit = (commit: string): string => commit.slice(0, 8);
+export const shortCommit = (commit: string): string => commit.slice(0, 8);
 
 export const identicalResult = 'all files and packages are identical';
-
-/** Without an old version, the new one is still tested, so only the comparison is inconclusive. */
-export const labelsWithoutBaseline: ReadonlyMap<string, string> = new Map([
-  ['mistakes', 'bug comparison'],
-  ['speed', 'performance comparison'],
-  ['holds', 'hold time comparison'],
-]);
-
-/** Returns the table of both versions. Empty if no group has a row. */
-export function revisionTables(
-  { revision }: Revisions,
-  hasBaseline: boolean,
-  groups: readonly ChangeGroup[],
-): readonly Table[] {
-  if (groups.every(({ rows }) => rows.length === 0)) return [];
-  const title = revision.name.length > longestTitle ? shortCommit(revision.commit) : revision.name;
-  return [changeTable(hasBaseline ? title : null, 'this change', groups)];
-}
 
 /** Names both commits, and the packages that differ. */
 export function revisionLines({ revision, workTree, packages }: Revisions): readonly LabelledLine[] {
@@ -65,28 +47,20 @@ export function thresholdText({ text, observed, unit, why }: ThresholdResult): s
   return `The threshold ${text} is not met: ${observed === null ? why : `the value is ${formatFigure(observed, unit)}`}`;
 }
 
-export const failedThresholds = (thresholds: readonly ThresholdResult[]): readonly ThresholdResult[] =>
-  thresholds.filter(({ ok }) => !ok);
-
-export function thresholdGroup(thresholds: readonly ThresholdResult[]): ChangeGroup {
-  const failed = failedThresholds(thresholds).length;
+export function thresholdGroup(checks: readonly ThresholdCheck[]): ChangeGroup {
+  const rows = checks.map(({ id, state, threshold }) => ({
+    label: id,
+    before: '',
+    now: observedText(threshold),
+    mark: state,
+  }));
+  const failed = countMarked(rows, 'notMet');
   return {
     heading: 'Thresholds',
     result: failed > 0 ? { text: countOf(failed, 'failure'), level: 'violation' } : { text: 'all met', isGood: true },
-    rows: thresholds.map((one) => ({
-      label: one.text,
-      before: '',
-      now: observedText(one),
-      mark: one.ok ? 'same' : 'notMet',
-    })),
+    rows,
   };
 }
 
-export function thresholdCase(one: ThresholdResult): JunitCase {
-  return {
-    name: one.text,
-    group: 'threshold',
-    outcome: one.ok ? 'passed' : 'failure',
-    message: one.ok ? '' : thresholdText(one),
-  };
-}
+export const thresholdCase = (check: Decided<ThresholdCheck>): JunitCase =>
+  caseOf(check, 'threshold', check.state === 'notMet' ? thresholdText(check.threshold) : '');

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { AgainstDocument } from '../../measure/compare/against-document.js';
-import { lockAnswer } from '../../measure/compare/gate-answer.js';
+import { lockComparison } from '../../measure/compare/checks/of-lock.js';
 import csv from '../csv.js';
 import github from '../github.js';
 import html from '../html.js';
@@ -41,7 +41,7 @@ it.each<[string, string, string, string, AgainstDocument]>([
 ])('answers "%s" with %s, and names %s in every format (case %#)', (answer, verdict, part, label, document) => {
   const page = againstPage(document);
   const { text } = statusIn(page);
-  expect([lockAnswer(document).verdict, statusIn(page).verdict]).toEqual([answer, verdict]);
+  expect([lockComparison(document).answer.verdict, statusIn(page).verdict]).toEqual([answer, verdict]);
   expect(text).toContain(label);
   expect(/no regression[.,]/.test(text)).toBe(answer === 'no worse');
   for (const format of [table, markdown, html, github, junit]) {

@@ -2,6 +2,8 @@
 import { formatCount, formatNumber } from '../../base/units.js';
 import type { CostName } from '../../contract/index.js';
 import { calibrationOf } from '../../measure/compare/calibration.js';
+import { ofKind, type Comparison, type State } from '../../measure/compare/checks/checks.js';
+import type { TwoLocksCheck } from '../../measure/compare/checks/of-two-locks.js';
 import { verdictOf } from '../../measure/compare/cost-changes.js';
 import type { CompareDocument } from '../../measure/compare/document.js';
 import type { Metric } from '../../measure/compare/evaluate.js';
@@ -12,12 +14,13 @@ import {
   notChecked,
   notCounted,
   type ChangeGroup,
-  type ChangeMark,
+  countMarked,
   type ChangeRow,
 } from '../shared/changes.js';
 import type { Cell, Table } from '../shared/page.js';
 import { statusOf, type Status } from '../shared/status.js';
-import { bugGroup, bugLabel } from './bug-group.js';
+import { inconclusiveRemarks } from '../shared/gate-words.js';
+import { bugGroup } from './bug-group.js';
 import { worseRemarks } from './metric-change.js';
 import { changeText, labelOf, metricTitles, timedExcessText, valueText, warningTexts } from './words.js';
 
@@ -27,35 +30,22 @@ export function titleOf(document: CompareDocument): string {
   return `${labelOf(document, 'candidate')} against ${labelOf(document, 'baseline')}`;
 }
 
-/** Returns whether this metric fails the comparison: it regressed, and the confirmation run agrees. */
-export function isProven({ verdict, confirmation }: CompareDocument, { name, gated, verdict: own }: Metric): boolean {
-  if (!gated || verdict !== 'regression' || own !== 'regression') return false;
-  const together = confirmation?.metrics.find((one) => one.name === name);
-  return together === undefined || together.verdict === 'regression';
-}
+type Compared = Comparison<TwoLocksCheck>;
 
-export function timedMarkOf(document: CompareDocument, metric: Metric): ChangeMark {
-  if (document.kind === 'calibrate' || !metric.gated) return 'same';
-  if (isProven(document, metric)) return 'worse';
-  if (document.verdict === 'invalid') return 'inconclusive';
-  if (metric.verdict === 'improvement') return 'better';
-  return metric.verdict === 'equivalent' ? 'same' : 'inconclusive';
-}
-
-function metricRow(document: CompareDocument, metric: Metric): ChangeRow {
+function metricRow(metric: Metric, mark: State): ChangeRow {
   const cycleLabels: Partial<Record<Metric['name'], string>> = { cycleP50: 'cycle p50', cycleP99: 'cycle p99' };
   return {
     label: cycleLabels[metric.name] ?? metricTitles[metric.name],
     before: valueText(metric, 'baseline'),
     now: valueText(metric, 'candidate'),
     interval: changeText(metric),
-    mark: timedMarkOf(document, metric),
+    mark,
     excess: timedExcessText(metric),
   };
 }
 
-const gatedRows = (document: CompareDocument): readonly ChangeRow[] =>
-  document.metrics.filter(({ gated }) => gated).map((one) => metricRow(document, one));
+const metricRows = ({ checks }: Compared, isGated: boolean): readonly ChangeRow[] =>
+  ofKind(checks, 'metric').flatMap(({ metric, state }) => (metric.gated === isGated ? metricRow(metric, state) : []));
 
 export function countRows({ exact, plan }: CompareDocument): readonly ChangeRow[] {
   const row = (label: string, cost: CostName | null, field: 'commandsPerGrant' | 'roundTripsPerGrant'): ChangeRow => {
@@ -95,39 +85,31 @@ function exclusionGroups(document: CompareDocument): readonly ChangeGroup[] {
   return [{ heading: 'Mutual exclusion violations', rows, result: exclusionResult(document) }];
 }
 
-function bugGroups({ bugs }: CompareDocument): readonly ChangeGroup[] {
-  if (bugs === undefined) return [];
-  return [
-    bugGroup({
-      added: bugs.newMistakes.map(bugLabel),
-      existing: bugs.oldMistakes.map(bugLabel),
-      unclear: [],
-      gone: [],
-      // The baseline is searched only if the candidate has a bug.
-      baselineCell: '-',
-      hasBaseline: true,
-      isConclusive: bugs.whyUndecided === null,
-    }),
-  ];
-}
-
 function timedResult({ kind, verdict }: CompareDocument): Pick<ChangeGroup, 'result'> {
   if (verdict === 'invalid') return { result: { text: 'inconclusive', level: 'warning' } };
   if (kind === 'calibrate') return { result: { text: 'noise only' } };
   return verdict === 'inconclusive' ? { result: { text: 'inconclusive', level: 'warning' } } : {};
 }
 
-export function twoLocksTable(document: CompareDocument): Table {
-  const { metrics, exact } = document;
-  const others = metrics.filter(({ gated }) => !gated).map((one) => metricRow(document, one));
+export function twoLocksTable(document: CompareDocument, comparison: Compared): Table {
+  const { metrics, exact, bugs } = document;
+  const found = {
+    checks: ofKind(comparison.checks, 'bug'),
+    hasBaseline: true,
+    isConclusive: bugs?.whyUndecided === null,
+  };
   const remarks = ['cycle: one acquire + release. CI: confidence interval of the change.'];
   if (metrics.some(({ change }) => change === null)) remarks.push('-: too few samples. A larger --budget gives more.');
   if (!exact.comparable) remarks.push('Counts are not compared under contention, because retries make them random.');
   const groups = [
-    ...bugGroups(document),
+    ...(bugs === undefined ? [] : [bugGroup(found)]),
     ...exclusionGroups(document),
-    { heading: 'Timed on this machine', rows: gatedRows(document), ...timedResult(document) },
-    { heading: 'For information', rows: [...others, ...countRows(document)], result: notChecked },
+    { heading: 'Timed on this machine', rows: metricRows(comparison, true), ...timedResult(document) },
+    {
+      heading: 'For information',
+      rows: [...metricRows(comparison, false), ...countRows(document)],
+      result: notChecked,
+    },
   ];
   return changeTable('baseline', 'candidate', groups, remarks);
 }
@@ -149,33 +131,32 @@ function resultOf(document: CompareDocument): string | undefined {
   return results[verdict];
 }
 
-export function twoLocksStatus(document: CompareDocument): Status {
-  const { exitCode, verdict, kind, metrics, exact, plan, inconclusiveFails, bugs } = document;
+export function twoLocksStatus(document: CompareDocument, comparison: Compared): Status {
+  const { exitCode, verdict, kind, exact, plan, bugs } = document;
   const common = { exitCode, subject: titleOf(document), result: resultOf(document) };
   const warning = warningTexts(document).length;
   if (kind === 'calibrate')
     return statusOf({ ...common, counts: { warning }, isConclusive: calibrationOf(document) !== null });
-  const inconclusive = gatedRows(document).flatMap(({ label, mark }) => (mark === 'inconclusive' ? label : []));
+  const rows = metricRows(comparison, true);
+  const inconclusive = rows.flatMap(({ label, mark }) => (mark === 'inconclusive' ? label : []));
   if (contended(plan) && exact.candidate.checked + exact.candidate.violations === 0)
     inconclusive.push('mutual exclusion');
   const isSearchOpen = bugs?.whyUndecided != null;
   if (isSearchOpen) inconclusive.unshift('bug check');
   const remarks = [...worseRemarks(countRows(document))];
   if (exact.baseline.violations > 0) remarks.push('The baseline violated mutual exclusion');
-  if ((verdict === 'inconclusive' || isSearchOpen) && inconclusiveFails)
-    remarks.push('--inconclusive fail makes this a failure');
   return statusOf({
     ...common,
     isConclusive: verdict !== 'inconclusive',
     counts: {
       'new bug': bugs?.newMistakes.length ?? 0,
-      regression: metrics.filter((one) => isProven(document, one)).length,
+      regression: countMarked(rows, 'worse'),
       'existing bug': bugs?.oldMistakes.length ?? 0,
       warning,
     },
     hasWarning: isSearchOpen,
     skipped: contended(plan) || bugs !== undefined ? [] : ['mutual exclusion (add --keys 1)'],
     inconclusive,
-    remarks,
+    remarks: [...remarks, ...inconclusiveRemarks(comparison)],
   });
 }

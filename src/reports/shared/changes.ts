@@ -2,13 +2,13 @@
 import { formatFigure, formatNumber } from '../../base/units.js';
 import { countOf } from '../../base/words.js';
 import type { CostKind, MetricUnit } from '../../contract/index.js';
+import type { State } from '../../measure/compare/checks/checks.js';
 import { acceptedLimit } from '../../rules/limits.js';
 import type { Cell, Column, Table } from './page.js';
 
 export const notCounted = 'not counted';
 
-/** `worse` fails the comparison. `warning` is worse too, but does not. */
-const marks = {
+const marks: Readonly<Record<State, Cell>> = {
   worse: { text: '✗ regressed', level: 'violation' },
   newBug: { text: '✗ new', level: 'violation' },
   notMet: { text: '✗ not met', level: 'violation' },
@@ -19,16 +19,15 @@ const marks = {
   fixed: { text: '✓ gone', isGood: true },
   inconclusive: { text: 'inconclusive', level: 'warning' },
   unknown: { text: 'not compared' },
+  existing: { text: '' },
   same: { text: '' },
-} as const satisfies Record<string, Cell>;
-
-export type ChangeMark = keyof typeof marks;
+};
 
 export interface ChangeRow {
   readonly label: string;
   readonly before: string;
   readonly now: string;
-  readonly mark: ChangeMark;
+  readonly mark: State;
   /** The measured change with its confidence interval. Only a comparison of two locks has this column. */
   readonly interval?: string;
   /** How far a regression is beyond its limit, such as "Change +1, limit +0.5". */
@@ -48,7 +47,7 @@ export interface ChangeGroup {
 
 export const notChecked: Cell = { text: 'not checked' };
 
-export const countMarked = (rows: readonly ChangeRow[], ...wanted: ChangeMark[]): number =>
+export const countMarked = (rows: readonly ChangeRow[], ...wanted: State[]): number =>
   rows.filter(({ mark }) => wanted.includes(mark)).length;
 
 /** Returns a group without values. Its only row gives the reason. */
@@ -95,7 +94,8 @@ export function changeTable(
   columns.push({ title: newTitle, cells: all.map(({ now }) => ({ text: now })) });
   if (all.some(({ interval }) => interval !== undefined))
     columns.push({ title: 'change [95 % CI]', cells: all.map(({ interval = '' }) => ({ text: interval })) });
-  if (countMarked(all, 'same') < all.length) columns.push({ title: '', cells: all.map(({ mark }) => marks[mark]) });
+  if (countMarked(all, 'same', 'existing') < all.length)
+    columns.push({ title: '', cells: all.map(({ mark }) => marks[mark]) });
   const rowsOf = ({ heading, rows, result = resultOf(rows) }: ChangeGroup): Table['rows'] =>
     rows.map((row) => {
       const remark = remarkOf(row);
@@ -103,7 +103,7 @@ export function changeTable(
         label: row.label,
         heading,
         headingResult: result,
-        hasChanged: row.mark !== 'same' && row.mark !== 'unknown',
+        hasChanged: marks[row.mark].text !== '' && row.mark !== 'unknown',
         ...(remark !== '' && { remark: `  ${remark}`, about: remark }),
       };
     });

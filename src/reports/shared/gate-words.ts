@@ -2,6 +2,7 @@
 import type { GateAnswer } from '../../contract/gate-answer.js';
 import { growthKinds } from '../../contract/growth.js';
 import { exitCodes } from '../../contract/index.js';
+import { isCompared, type Check, type Comparison, type Decided } from '../../measure/compare/checks/checks.js';
 import type { Block, Page, JunitCase } from './page.js';
 import { statusLine, statusOf, type Status, type StatusParts } from './status.js';
 import type { StatusVerdict } from './verdict.js';
@@ -57,14 +58,35 @@ function resultOf({ verdict, compared }: GateAnswer, exitCode: number): string |
   return exitCode === exitCodes.invalid ? 'the comparison is incomplete' : undefined;
 }
 
-export function gateStatus(answer: GateAnswer, { labels, ...parts }: GateParts): Status {
+/** Says so if only `--inconclusive fail` makes a check fail. */
+export const inconclusiveRemarks = ({ checks }: Comparison<Check>): readonly string[] =>
+  checks.some(({ state, exitCode }) => state === 'inconclusive' && exitCode === exitCodes.threshold)
+    ? ['--inconclusive fail makes this a failure']
+    : [];
+
+export function gateStatus(comparison: Comparison<Check>, { labels, remarks = [], ...parts }: GateParts): Status {
+  const { answer } = comparison;
   return statusOf({
     ...parts,
     result: parts.result ?? resultOf(answer, parts.exitCode),
     isConclusive: answer.compared.length > 0,
     skipped: labelsOf(answer.leftOut, labels),
     inconclusive: labelsOf(answer.notDecided, labels),
+    remarks: [...remarks, ...inconclusiveRemarks(comparison)],
   });
+}
+
+/** Returns the test case of a check. It fails exactly if the check causes an exit code. */
+export function caseOf(
+  check: Decided<Check>,
+  group: string,
+  message: string,
+  place?: JunitCase['place'] | null,
+): JunitCase {
+  const ifPassing = isCompared(check) && check.state !== 'existing' ? 'passed' : 'skipped';
+  const ifFailing = check.exitCode === exitCodes.invalid ? 'error' : 'failure';
+  const outcome = check.exitCode === exitCodes.ok ? ifPassing : ifFailing;
+  return { name: check.id, group, outcome, message, ...(place && { place }) };
 }
 
 /** Returns the text of a comparison without its table, for CI servers. */

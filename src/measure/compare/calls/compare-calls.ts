@@ -1,13 +1,7 @@
 /** Compares the calls of an app with their version at a git revision: their costs, and their bugs. */
 import { wallClock } from '../../../base/clock.js';
 import { folderInRevision } from '../../../user-code/revision-folder.js';
-import {
-  exitCodes,
-  LockbenchError,
-  type LockFinding,
-  type ThresholdPlan,
-  type ThresholdResult,
-} from '../../../contract/index.js';
+import { LockbenchError, type LockFinding, type ThresholdPlan, type ThresholdResult } from '../../../contract/index.js';
 import { isAcceptedBy } from '../../../verify/calls/call-findings.js';
 import { Undecided } from '../../../verify/calls/gates/gate.js';
 import type { AppRunner } from '../../../verify/calls/app-runner.js';
@@ -21,7 +15,7 @@ import { callCosts, callsAgainstFile, type CallCosts, type CallsAgainstDocument,
 import { ageBeforeBaseline, ageOf, harmsLike, hasTwoIds, type Searched } from './bug-age.js';
 import { acceptTarget, regressionsOf } from './regressions.js';
 import { accepts, splitSize } from '../../../rules/limits.js';
-import { callsAnswer } from '../gate-answer.js';
+import { callsComparison } from '../checks/of-calls.js';
 
 type Settings = Omit<CallsRequest, 'signal'>;
 type Found = Omit<
@@ -208,19 +202,6 @@ function withAccepted(found: Found, accepted: readonly string[]): Found {
   };
 }
 
-function exitCodeOf(
-  { newMistakes, unclearMistakes, whyUndecided, regressions, thresholds }: Found,
-  inconclusiveFails: boolean,
-): number {
-  if (newMistakes.length > 0) return exitCodes.violation;
-  if (whyUndecided !== null) return exitCodes.invalid;
-  const fails =
-    regressions.some(({ excuse }) => excuse === null) ||
-    thresholds.some(({ ok }) => !ok) ||
-    (inconclusiveFails && unclearMistakes.length > 0);
-  return fails ? exitCodes.threshold : exitCodes.ok;
-}
-
 export async function compareCalls(
   plan: CallsAgainstPlan,
   options: AgainstOptions & Pick<CallsRequest, 'onProgress'>,
@@ -277,17 +258,17 @@ export async function compareCalls(
     facts.accepted,
   );
   const store = RunStore.named(options.out, `against-${facts.strategy}`, startedAt, onNote);
-  const document: CallsAgainstDocument = {
+  const undecided: Omit<CallsAgainstDocument, 'exitCode'> = {
     schemaVersion: 1,
     kind: 'calls-against',
     ...facts,
     startedAt: startedAt.toISOString(),
     folder: store.where,
     partial: signal.aborted,
-    exitCode: signal.aborted ? options.interruptedExitCode() : exitCodeOf(evaluated, plan.inconclusiveFails),
     ...evaluated,
   };
-  const answered = { answer: callsAnswer(document), ...document };
-  store.writeJson(callsAgainstFile, answered);
-  return answered;
+  const { answer, exitCode } = callsComparison(undecided, plan.inconclusiveFails);
+  const document = { answer, ...undecided, exitCode: signal.aborted ? options.interruptedExitCode() : exitCode };
+  store.writeJson(callsAgainstFile, document);
+  return document;
 }

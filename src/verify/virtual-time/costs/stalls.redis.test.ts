@@ -1,7 +1,7 @@
 import { afterAll, expect, it } from 'vitest';
 import { removeTempFolders } from '../../../cli/testing.js';
 import type { Costs } from '../../../contract/index.js';
-import { lostCostsOf, type ExactPart } from '../../../measure/compare/against-document.js';
+import { changed, lostCostsOf } from '../../../reports/comparison/against.testing.js';
 import { costChanges } from '../../../measure/compare/cost-changes.js';
 import { withQuorumLock } from './stalls.testing.js';
 
@@ -33,5 +33,5 @@ it('counts a late backoff and a missing cleanup on the simulated clock', async (
 
   const impatient = await costsOf({ attempts: 10 });
   expect(Object.keys(impatient.skipped ?? {})).toEqual(['cost.longWaitHandoff']);
-  expect(lostCostsOf({ costs: costChanges(plain, impatient, []) } as ExactPart)).toEqual([]);
+  expect(lostCostsOf(changed({}, { costs: costChanges(plain, impatient, []) }))).toEqual([]);
 });
