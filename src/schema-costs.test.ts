@@ -13,6 +13,7 @@ const costs: Required<Costs> = {
   skipped: { 'cost.splitVote': 'the lock has one server' },
   isAtRealServer: false,
   sleepsThroughRelease: true,
+  givesUpAfterMs: 1,
   commands: [{ name: 'SET', roundTrip: 0, isRelease: false, origin }],
   retry: { ms: 25, origin },
   waiterCommands: [

@@ -18,7 +18,7 @@ afterAll(() => rmSync(home, { recursive: true, force: true, maxRetries: 3 }));
 const exitCodes: Readonly<Record<string, readonly number[]>> = {
   'redlock.md': [0, 0, 4, 0, 4],
   'find-a-bug.md': [5, 5, 0, 0],
-  'ci.md': [4, 0],
+  'ci.md': [4, 0, 0],
 };
 
 interface Step {

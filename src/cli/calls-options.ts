@@ -14,6 +14,7 @@ import { addressTexts, envValuesOf } from '../plan/env-option.js';
 export type CallsSettings = Omit<CallsRequest, 'signal' | 'onNote' | 'onProgress'>;
 
 const onlyForLocks = [
+  'load',
   'client',
   'nodes',
   'topology',

@@ -2,12 +2,24 @@
 import { existsSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { commandLine } from '../base/command-line.js';
-import { LockbenchError, costKinds, costNames, type StrategyPlan, type ThresholdPlan } from '../contract/index.js';
+import { omit } from '../base/omit.js';
+import { hideSecrets } from '../base/passwords.js';
+import { shellQuoted } from '../base/shell-text.js';
+import {
+  LockbenchError,
+  costKinds,
+  costNames,
+  isReplayCost,
+  replayCostNames,
+  type StrategyPlan,
+  type ThresholdPlan,
+} from '../contract/index.js';
 import { catalogueFor, type Catalogue } from '../plan/catalogue.js';
 import { Problems } from '../plan/problems.js';
 import { readOptions } from '../plan/read-options.js';
 import { resolvePlan } from '../plan/resolve.js';
-import { resolveThresholds } from '../plan/resolve-thresholds.js';
+import type { RawOptions } from '../plan/options.js';
+import { resolveCostThresholds, resolveThresholds } from '../plan/resolve-thresholds.js';
 import { changedLines } from '../plan/revisions/changed-lines.js';
 import { isCommand, isPath, parseStrategies, strategyText, type StrategyText } from '../plan/strategy-text.js';
 import { againstPage } from '../reports/comparison/against-page.js';
@@ -18,7 +30,7 @@ import { firstDifference } from '../plan/revisions/same-files.js';
 import { compareAgainst, type AgainstPlan, type RealTimePlan } from '../measure/compare/against.js';
 import { Revisions } from '../measure/compare/revision.js';
 import { parsedOption, textOption, type Args } from './args.js';
-import { chooseComparison } from './compare-options.js';
+import { chooseComparison, trafficOptions } from './compare-options.js';
 import { givenOptions } from './make-plan.js';
 import type { PrepareCommand } from './step.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
@@ -37,12 +49,16 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
       onPhase,
     });
   const reports = await chooseReports(args, false);
-  const { threshold, ...given } = givenOptions(args);
+  const given = omit(givenOptions(args), 'threshold', ...trafficOptions);
   const raw = { ...given, strategy: strategyText(lock) };
-  const catalogue = await catalogueFor(raw);
-  const plan = resolvePlan(raw, catalogue, 0);
-  const candidate = plan.strategies[0]!;
-  const thresholds = thresholdsOf(threshold, candidate);
+  const withTraffic = { ...omit(givenOptions(args), 'threshold'), strategy: raw.strategy };
+  const catalogue = await catalogueFor(withTraffic);
+  const locks = omit(catalogue, 'trafficFile');
+  const plan = resolvePlan(raw, locks, 0);
+  const replay = replayOf(withTraffic, catalogue);
+  const thresholds = thresholdsOf(args['threshold'], plan.strategies[0]!, replay !== null);
+  const limitsFailed = thresholds.some(({ metric }) => metric === 'replay.failed');
+  const candidate = { ...plan.strategies[0]!, ...(limitsFailed && { limitsFailed }) };
   const command = isCommand(lock.name) ? lock.name.slice('exec:'.length) : null;
   const folder = command === null ? dirname(resolve(lock.name)) : process.cwd();
   const build = onlyText(args, 'build');
@@ -63,7 +79,7 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
       : `exec:${commandIn(checkout, command)}`;
   const oldRaw = { ...given, strategy: old };
   const oldFiles = exists ? (await catalogueFor(oldRaw)).files : [];
-  const both = { ...catalogue, files: new Map([...catalogue.files, ...oldFiles]) };
+  const both = { ...locks, files: new Map([...catalogue.files, ...oldFiles]) };
   const ofOld = { label: `${candidate.name}@git=${name}`, ...(await oldTables(candidate, checkout)) };
   const baseline = exists ? resolvePlan(oldRaw, both, 0).strategies[0]! : null;
   const against: AgainstPlan = {
@@ -79,8 +95,13 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
     candidate,
     servers: { servers: plan.servers, image: plan.image },
     thresholds,
+    ...replay,
     realTime: exists
-      ? await realTimePlans({ ...args, threshold: undefined, baseline: old, candidate: raw.strategy }, ofOld, both)
+      ? await realTimePlans(
+          { ...omit(args, 'threshold', ...trafficOptions), _: args._, baseline: old, candidate: raw.strategy },
+          ofOld,
+          both,
+        )
       : [],
   };
   const ofThresholds = thresholds.length === 0 ? [] : [candidate];
@@ -151,18 +172,52 @@ function lockOf(args: Args): StrategyText {
   );
 }
 
-function thresholdsOf(threshold: Args[string], candidate: StrategyPlan): readonly ThresholdPlan[] {
+/** Returns the plan of `--load FILE`, and the command that runs it as a benchmark. Null without that option. */
+function replayOf(options: RawOptions, catalogue: Catalogue): Pick<AgainstPlan, 'benchmark' | 'traffic'> | null {
+  if (options['load'] === undefined) return null;
+  if (catalogue.trafficFile === undefined)
+    throw new LockbenchError('BAD_ARGUMENT', 'compare takes only a file as --load', 'Example: --load requests.csv');
+  const benchmark = resolvePlan(omit(options, 'keys', 'key-choice'), catalogue, 0);
+  const names = [
+    'strategy',
+    'env',
+    'backend',
+    'sql',
+    'nodes',
+    ...trafficOptions,
+    'hold',
+    'ttl',
+    'wait',
+    'retry',
+    'retries',
+  ];
+  const words = names.flatMap((name) =>
+    [options[name] ?? []].flat().map((value) => `--${name} ${shellQuoted(String(value))}`),
+  );
+  return { benchmark, traffic: { replay: benchmark.replay!, benchmark: hideSecrets(commandLine(words.join(' '))) } };
+}
+
+function thresholdsOf(threshold: Args[string], candidate: StrategyPlan, hasReplay: boolean): readonly ThresholdPlan[] {
   const problems = new Problems();
+  const texts = readOptions({ threshold }, problems).threshold ?? [];
   const measured = { strategies: [candidate], trials: true, rateHz: 1, extendEveryMs: 1 };
-  const thresholds = resolveThresholds(readOptions({ threshold }, problems).threshold ?? [], measured, problems);
+  const thresholds = resolveThresholds(
+    texts.filter((text) => !isReplayCost(text.trim())),
+    measured,
+    problems,
+  );
+  const names = [...costNames, ...growthNames, ...replayCostNames];
   for (const { text } of thresholds.filter(({ metric }) => !(metric in costKinds || metric in growthKinds)))
-    problems.refuse(
-      '--threshold',
-      text,
-      `compare supports only these metrics: ${[...costNames, ...growthNames].join(', ')}`,
-    );
+    problems.refuse('--threshold', text, `compare supports only these metrics: ${names.join(', ')}`);
+  const kinds = Object.fromEntries(replayCostNames.map((name) => [name, costKinds[name]]));
+  const ofReplay = resolveCostThresholds(
+    texts.filter((text) => isReplayCost(text.trim())),
+    kinds,
+    problems,
+  );
+  if (!hasReplay) for (const { text } of ofReplay) problems.refuse('--threshold', text, 'it needs --load FILE');
   problems.throwIfAny();
-  return thresholds;
+  return [...thresholds, ...ofReplay];
 }
 
 /**

@@ -30,6 +30,9 @@ export interface Comparison {
   readonly inconclusiveFails: boolean;
 }
 
+/** The options of the replay in `compare --against`. */
+export const trafficOptions = ['load', 'columns', 'duration', 'latency'] as const;
+
 const { hold, think } = optionsOf('compare');
 const defaults: RawOptions = { workers: 1, hold: hold!.default, think: think!.default };
 

@@ -17,12 +17,19 @@ import { comparisonPage } from '../reports/comparison/page.js';
 import type { Observer } from '../base/observer.js';
 import { runOptions } from '../plan/options.js';
 import { type Args, textOption } from './args.js';
-import { chooseComparison, type Comparison } from './compare-options.js';
+import { chooseComparison, trafficOptions, type Comparison } from './compare-options.js';
 import type { Interruption, PrepareCommand } from './step.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 import { isStoredRun, prepareStored } from './compare-stored.js';
 
 export const prepareComparison: PrepareCommand = async (args, onPhase) => {
+  const stray = trafficOptions.find((option) => args[option] !== undefined);
+  if (stray !== undefined && (args['against'] === undefined || args['load'] === undefined))
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `lockbench compare takes --${stray} only with --against and --load FILE`,
+      `Example: ${commandLine('compare ./our-lock.mjs --against main --load requests.csv')}. --budget sets the time of a comparison.`,
+    );
   if (args['against'] !== undefined || args._[1] !== undefined)
     return (await import('./compare-against.js')).prepareAgainst(args, onPhase);
   if (isStoredRun(args['candidate'])) return (await import('./compare-two-runs.js')).prepareTwoRuns(args);

@@ -26,6 +26,7 @@ export const costKinds = {
   'cost.commands': { title: 'commands for each job', unit: 'number', times: 1, by: 0.5 },
   // The limit for bytes is generous, because a longer key or a comment in a Lua script hardly affects speed.
   'cost.bytes': { title: 'bytes sent for each job', unit: 'number', times: 2, by: 1_500 },
+  'cost.gaveUp': { title: 'requests of 8 clients that gave up', unit: 'ratio', times: 1.5, by: 0.01 },
   'cost.wait': { title: 'wait with 8 clients, p90', unit: 'us', times: 1.25, by: 2_000 },
   'cost.handOver': { title: 'from a release to the next holder', unit: 'us', times: 1.25, by: 1_000 },
   'cost.overtaking': { title: 'jobs that overtake a waiting client', unit: 'ratio', times: 1.5, by: 0.1 },
@@ -33,9 +34,19 @@ export const costKinds = {
   'cost.leaks': { title: 'left behind by 1,000 jobs', unit: 'number', times: 1.5, by: 1 },
   'cost.longWaitHandoff': { title: 'handoff after a wait of 3 to 6 s', unit: 'us', times: 5, by: 50_000 },
   'cost.splitVote': { title: 'recovery from a split vote', unit: 'us', times: 5, by: 200_000 },
+  'replay.failed': { title: 'replayed requests that gave up', unit: 'ratio', times: 1, by: 0.01 },
+  'replay.wait.mean': { title: 'replayed wait, mean', unit: 'us', times: 1.25, by: 1_000 },
+  // The p99 moves in whole retry delays, even for a harmless change. Only a threshold limits it, or the commands.
+  'replay.wait.p99': { title: 'replayed wait, p99', unit: 'us', times: Infinity, by: 1 },
+  'replay.commands': { title: 'replayed commands for each acquire', unit: 'number', times: Infinity, by: 1 },
 } as const satisfies Record<string, CostKind>;
 export type CostName = keyof typeof costKinds;
-export const costNames = Object.keys(costKinds) as readonly CostName[];
+const allNames = Object.keys(costKinds) as readonly CostName[];
+
+/** Returns whether a cost belongs to the replay of `compare --against --load FILE`. */
+export const isReplayCost = (name: string): boolean => name.startsWith('replay.');
+export const costNames = allNames.filter((name) => !isReplayCost(name));
+export const replayCostNames = allNames.filter(isReplayCost);
 
 /** Returns whether a cost measures a stall that only some locks can have. A comparison passes without its value. */
 export const isStallCost = (name: string): boolean => name === 'cost.longWaitHandoff' || name === 'cost.splitVote';
@@ -88,13 +99,15 @@ export interface Costs {
   readonly values: Readonly<Partial<Record<CostName, readonly number[]>>>;
   /** The reason why some metrics could not be measured. Null if all were measured. */
   readonly whyMissing: string | null;
-  /** Why `cost.longWaitHandoff` or `cost.splitVote` was tried, but has no value. */
+  /** Why a cost of a stall or of a replay was tried, but has no value. */
   readonly skipped?: Readonly<Partial<Record<CostName, string>>>;
   /** True if the costs were counted on a real server with the wall clock, not the simulated clock. Default: false */
   readonly isAtRealServer?: boolean;
   readonly commands: readonly JobCommand[];
   /** The typical retry delay on a held lock. Null if waiting clients do not retry. */
   readonly retry: { readonly ms: number; readonly origin: Origin | null } | null;
+  /** The median time in ms after which a contended request gave up. Missing if none did. */
+  readonly givesUpAfterMs?: number;
   /**
    * True if a waiter usually notices a release only when a timer ends that it had started before the release. Missing
    * unless `cost.longWaitHandoff` was measured.

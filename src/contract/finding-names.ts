@@ -25,6 +25,7 @@ export const bugRules = {
   'shared-session': 'overlap',
   'no-transaction': 'overlap',
   'server-lost-lock': 'overlap',
+  'mixed-versions': 'overlap',
   'granted-late': 'granted-late',
   'late-write': 'late-write',
   'renewal-stops': 'renewal-stops',

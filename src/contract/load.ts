@@ -1,6 +1,6 @@
 /** Types for simulating a lock under the traffic of a user's application. */
 
-import type { Hold, KeyChoice } from './plan.js';
+import type { Hold, KeyChoice, RetryPlan } from './plan.js';
 
 export interface Load extends Hold {
   readonly clients: number;
@@ -28,6 +28,20 @@ export interface LockSettings {
   readonly waitMs?: number;
 }
 
+/** How long a request waits for a busy lock, and how it retries meanwhile. */
+export interface Patience {
+  readonly waitMs: number;
+  readonly retry: RetryPlan;
+}
+
+export interface ReplayedRequests {
+  /** Start times in ms since the start of the measurement. No two are equal, so a time identifies its request. */
+  readonly atMs: Float64Array;
+  /** Key numbers. 0 is the most frequent key. */
+  readonly keys: Uint32Array;
+  readonly jobsMs: Float64Array | null;
+}
+
 /** Settings for one simulated load test. */
 export interface LoadTrial extends LockSettings {
   readonly load: Load;
@@ -36,6 +50,8 @@ export interface LoadTrial extends LockSettings {
   readonly thinkMs?: number;
   /** If true, one holder never releases its lock, as after a crash. Default: false */
   readonly hasCrash?: boolean;
+  /** Requests that take the place of the rate and the keys of `load`. They can give up. */
+  readonly recorded?: Patience & { readonly requests: ReplayedRequests; readonly seed: number };
 }
 
 export interface LoadFigures {
@@ -45,6 +61,6 @@ export interface LoadFigures {
   /** The average of these times. Null if it was not recorded. */
   readonly meanWaitUs: number | null;
   readonly commandsPerJob: number;
-  /** The share of the jobs that waited for longer than `waitMs`. Null if it was not recorded. */
+  /** The share of the jobs that gave up, or waited for longer than `waitMs`. Null if it was not recorded. */
   readonly lateShare: number | null;
 }

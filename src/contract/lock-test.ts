@@ -160,6 +160,8 @@ export interface LockTest {
   readonly handOverMs: number | null;
   /** True if the lock extends its own lease while a job is running. */
   readonly renews: boolean;
+  /** True if the lock aborted a job in a test case, through its `AbortSignal`. Missing otherwise. */
+  readonly abortsJobs?: true;
   /** True if the lock has no TTL and is released when the holder's connection closes. Missing otherwise. */
   readonly endsWithConnection?: true;
   /** True if the lock was seen to wait or retry while another client held its key. Missing otherwise. */

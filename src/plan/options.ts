@@ -344,8 +344,12 @@ const table = {
       default: 'closed',
       help: 'load model. closed: each client waits for --think after a release, then acquires again; rate: --rate requests per second in total, evenly spaced; random: that rate with random arrivals; bursts: that rate in one burst per --think interval; or a CSV file of recorded requests to replay, with a time, a key and optionally a duration in each row',
       defaultText: 'closed, or rate with --rate',
-      commands: ['run', 'scorecard'],
+      commands: ['run', 'scorecard', 'compare'],
       byCommand: {
+        compare: {
+          help: 'with --against: a CSV file of recorded requests, to replay on the simulated clock',
+          defaultText: 'none',
+        },
         scorecard: {
           help: 'with --rate: whether jobs arrive evenly spaced (rate), randomly (random) or in bursts (bursts)',
           defaultText: 'rate',
@@ -357,7 +361,7 @@ const table = {
       default: '',
       help: 'the columns of --load FILE, such as released=Date,key=lock,wait=wait_ms,duration=held:ms. The time is requested, acquired or released',
       defaultText: 'the names that leave no doubt',
-      commands: ['run'],
+      commands: ['run', 'compare'],
     },
     rate: {
       kind: 'number',
@@ -380,6 +384,10 @@ const table = {
       help: 'how long to measure. With --load FILE, the length of the busiest part to replay. Also -d',
       defaultText:
         '10s, at least 30s for jobs of 20ms or more, and 60s for a ramp. Up to 60s for --rate max with rare long jobs, and for --load FILE',
+      commands: ['run', 'compare'],
+      byCommand: {
+        compare: { help: 'with --load FILE: the length of the busiest part to replay', defaultText: '60s' },
+      },
     },
     warmup: {
       ...duration,
@@ -528,8 +536,11 @@ const table = {
       ...text,
       help: 'additional network latency (round trip) from the clients to each server, such as 1ms,1ms,20ms,80ms',
       severalValues: 'repeated',
-      commands: ['run', 'scorecard'],
-      byCommand: { scorecard: { help: 'with --rate: round-trip time from your clients to the servers' } },
+      commands: ['run', 'scorecard', 'compare'],
+      byCommand: {
+        scorecard: { help: 'with --rate: round-trip time from your clients to the servers' },
+        compare: { help: 'with --load FILE: round-trip time from your clients to the servers' },
+      },
     },
     zones: {
       ...text,

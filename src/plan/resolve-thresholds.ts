@@ -42,11 +42,7 @@ export function resolveCostThresholds(
   return texts.flatMap((text): ThresholdPlan | [] => {
     const parsed = parseThreshold(text);
     if (parsed === null || !Object.hasOwn(costs, parsed.metric)) {
-      problems.add(
-        option,
-        text,
-        `a cost metric of an application test, such as pay:cost.hold<10ms. Available metrics: ${Object.keys(costs).join(', ')}`,
-      );
+      problems.add(option, text, `a limit on one of these metrics: ${Object.keys(costs).join(', ')}`);
       return [];
     }
     const { label, metric, operator, value } = parsed;

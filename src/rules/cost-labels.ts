@@ -13,6 +13,7 @@ export const costLabels: Readonly<Record<CostName, string>> = {
   'cost.connections': 'new connections per acquire + release',
   'cost.commands': 'commands per acquire + release',
   'cost.bytes': 'bytes sent per acquire + release',
+  'cost.gaveUp': 'requests that gave up, 8 clients',
   'cost.wait': 'wait p90, 8 clients',
   'cost.handOver': 'handoff: release to next acquire',
   'cost.overtaking': 'acquires that overtake a waiter',
@@ -20,6 +21,10 @@ export const costLabels: Readonly<Record<CostName, string>> = {
   'cost.leaks': 'resources leaked per 1,000 jobs',
   'cost.longWaitHandoff': 'handoff after a wait of 3 to 6 s',
   'cost.splitVote': 'recovery from a split vote',
+  'replay.failed': 'requests that gave up',
+  'replay.wait.mean': 'mean wait',
+  'replay.wait.p99': 'wait p99',
+  'replay.commands': 'commands per acquire',
 };
 
 export const growthLabels: Readonly<Record<GrowthName, string>> = {

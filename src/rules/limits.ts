@@ -42,7 +42,7 @@ function ratio(text: string): Limit | null {
 
 /** Splits a value of `--accept`, such as `cost.roundTrips=2`. Only costs and growths have a size. */
 export function splitSize(text: string): { readonly name: string; readonly size: string | null } {
-  const match = /^((?:cost|growth)\..*)=(.*?)\.?$/.exec(text);
+  const match = /^((?:cost|growth|replay)\..*)=(.*?)\.?$/.exec(text);
   return match === null ? { name: text, size: null } : { name: match[1], size: match[2] };
 }
 

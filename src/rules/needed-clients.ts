@@ -2,10 +2,9 @@
  * Calculates how many clients an open loop needs, so that its requests do not wait for a free client. By Little's law,
  * the average number of busy clients is the rate times the length of a request.
  */
-import type { FaultPlan, Plan } from '../contract/index.js';
+import type { FaultPlan, Plan, ReplayedRequests } from '../contract/index.js';
 import { leastWaitingJobMs } from './waiting-load.js';
 import { hottestShareOf } from './keys.js';
-import type { ReplayedRequests } from './replay.js';
 
 /** The highest value of `--clients`. */
 export const mostClients = 2000;

@@ -1,7 +1,8 @@
 /** Chooses the part of a recorded file that `--load FILE` replays, and computes when its requests start. */
 import { hideSecrets, maskIfSecret } from '../base/passwords.js';
+import { formatCount } from '../base/units.js';
 import { sum } from '../base/sum.js';
-import type { Hold, Plan, Replay, RunResult } from '../contract/index.js';
+import type { Hold, Plan, Replay, ReplayedRequests, RunResult } from '../contract/index.js';
 
 /** All rows of a file, in time order. */
 export interface Traffic {
@@ -23,15 +24,10 @@ export interface TrafficFile extends Pick<Replay, 'file' | 'sha256'> {
   readonly traffic: Traffic;
 }
 
-export interface ReplayedRequests {
-  /** Start times in ms since the start of the measurement. No two are equal, so a time identifies its request. */
-  readonly atMs: Float64Array;
-  /** Key numbers. 0 is the most frequent key. */
-  readonly keys: Uint32Array;
-  readonly jobsMs: Float64Array | null;
-}
-
 export const defaultPartMs = 60_000;
+/** The replay of `compare --against`. The limit applies to each seed. */
+export const simulatedReplay = { seeds: 3, processes: 8, mostCommands: 200_000 } as const;
+export const tooManyCommands = (most: number): string => `the load needs more than ${formatCount(most)} commands`;
 const namedKeys = 5;
 const mostNameCharacters = 200;
 /** Simultaneous requests start this many ms apart. That is more than the rounding error of a clock reading. */

@@ -10,7 +10,7 @@ export function formatRetry({ kind, minMs, maxMs }: RetryPlan): string {
 
 interface Retried {
   readonly retry: RetryPlan;
-  readonly lockTest?: LockTest | undefined;
+  readonly lockTest?: Pick<LockTest, 'waitsByItself'> | undefined;
 }
 
 /** Returns whether lockbench adds no retries around a lock, because the lock has its own way of waiting. */

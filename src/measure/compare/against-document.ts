@@ -2,7 +2,7 @@
  * Format of `against.json`, the result of comparing a lock with an older git revision (`compare --against`). The JSON
  * schema is in results/schema/against.schema.json.
  */
-import type { TestedOn, Costs, Coverage, LockFinding, ThresholdResult } from '../../contract/index.js';
+import type { TestedOn, Costs, Coverage, LockFinding, Replay, ThresholdResult } from '../../contract/index.js';
 import type { PackageChange } from '../../contract/package-change.js';
 import type { Growth } from '../../contract/growth.js';
 import { type CpuChange, type HeldCpuChange, type JobsAtOnce, type ProbeChange } from '../../contract/probes.js';
@@ -45,6 +45,8 @@ export interface ExactPart {
   readonly oldMistakes: readonly LockFinding[];
   readonly newNotes: readonly LockFinding[];
   readonly thresholds: readonly ThresholdResult[];
+  /** `whyUntested` is null if both versions ran at the same servers. Missing without an old version. */
+  readonly mixedVersions?: { readonly whyUntested: string | null };
 }
 
 export interface RealTimePart {
@@ -91,6 +93,8 @@ export interface AgainstDocument {
   /** The servers on which both versions ran. Null if they were not recorded. */
   readonly testedOn: TestedOn | null;
   readonly packages: readonly PackageChange[];
+  /** The traffic of `--load FILE`, and the command that replays it in a benchmark. */
+  readonly traffic?: { readonly replay: Replay; readonly benchmark: string };
   readonly accepted: readonly string[];
   readonly inconclusiveFails: boolean;
   readonly exact: ExactPart;

@@ -32,6 +32,9 @@ import { costChanges } from './cost-changes.js';
 import { bugsIn, isSearchDecided, newWarnings, requireSimulation, sharedBugs } from './new-bugs.js';
 import { newGrowths } from './growth-changes.js';
 import { runExperiment, type ExperimentOptions } from './experiment.js';
+import { lostProtection } from './lost-protection.js';
+import { mixedVerdict, mixVersions } from './probes/mixed-versions.js';
+import { costsWithReplay } from './replay.js';
 import { identicalPart } from './identical.js';
 import type { ComparePlan } from './plan.js';
 import { allowanceOf } from './allowance.js';
@@ -46,12 +49,14 @@ export interface RealTimePlan extends Pick<ExperimentOptions, 'benchmark' | 'ext
 
 type Facts = 'strategy' | 'revision' | 'workTree' | 'whyNoBaseline' | 'packages' | 'accepted' | 'inconclusiveFails';
 
-export interface AgainstPlan extends Pick<AgainstDocument, Facts> {
+export interface AgainstPlan extends Pick<AgainstDocument, Facts | 'traffic'> {
   readonly isIdentical: boolean;
   readonly baseline: StrategyPlan | null;
   readonly candidate: StrategyPlan;
   readonly servers: Pick<Plan, 'servers' | 'image'>;
   readonly thresholds: readonly ThresholdPlan[];
+  /** The benchmark of `--load FILE`, which is replayed on the simulated clock instead. */
+  readonly benchmark?: Plan;
   readonly realTime: readonly RealTimePlan[];
 }
 
@@ -113,6 +118,7 @@ export async function compareAgainst(plan: AgainstPlan, options: LockOptions): P
     whyNoBaseline,
     testedOn: { backend, topology, ...(isInContainer && { isInContainer }) },
     packages,
+    ...(plan.traffic && { traffic: plan.traffic }),
     ...evaluated,
     changedLines: await options.changedLines(filesIn(evaluated)),
   };
@@ -139,14 +145,15 @@ async function exactPart(
   plan: AgainstPlan,
   options: AgainstOptions,
 ): Promise<Pick<AgainstDocument, 'exact' | 'whyNoBaseline'>> {
-  const { baseline, candidate, revision, accepted } = plan;
+  const { baseline, candidate, revision } = plan;
   const { observer, signal } = options;
   observer.phase(
     `${plan.strategy}: counting costs and looking for bugs${baseline === null ? '' : `, in this change and on ${revision.name}`}`,
   );
-  const [old, current] = await Promise.allSettled([
+  const [old, current, mixing] = await Promise.allSettled([
     baseline && test(baseline, plan, options),
     test(candidate, plan, options),
+    baseline && mixVersions([baseline, candidate], plan.servers, signal),
   ]);
   signal.throwIfAborted();
   if (current.status === 'rejected') throw current.reason;
@@ -155,31 +162,62 @@ async function exactPart(
     old.status === 'fulfilled' ? null : old.reason instanceof LockbenchError ? options.explain(old.reason) : null;
   if (old.status === 'rejected' && failure?.code !== 'BAD_PLUGIN') throw failure ?? old.reason;
   const tested = old.status === 'fulfilled' ? old.value : null;
-  const isVirtual = [tested, current.value].every((one) => one === null || one.costs !== undefined);
-  // Both versions are counted in the same way, even if one of them can run in virtual time.
-  const counted = async (one: LockTest, strategy: StrategyPlan): Promise<LockTest> => {
-    if (isVirtual) return one;
-    observer.phase(`${strategy.label}: counting costs on a real server`);
-    return { ...one, costs: await countAtRealServer(strategy, plan.servers, signal) };
-  };
-  const before = tested && baseline && (await counted(tested, baseline));
-  const now = await counted(current.value, candidate);
-  const [oldLock, newLock] = [before && { ...before, strategy: baseline! }, { ...now, strategy: candidate }];
-  const bugs = bugsIn(now);
-  const oldBugs = oldLock === null ? [] : await sharedBugs(oldLock, newLock, signal);
+  if (mixing.status === 'rejected') throw mixing.reason;
+  const locks = [
+    { ...current.value, strategy: candidate },
+    ...(tested && baseline ? [{ ...tested, strategy: baseline }] : []),
+  ];
+  const [now, before = null] = await withAllCosts(locks, plan, options);
+  const exact = await comparedVersions(before, now, mixing.value, plan, signal);
   return {
     whyNoBaseline: failure?.message ?? plan.whyNoBaseline,
-    exact: {
-      baseline: before && versionOf(before, oldBugs),
-      ...(failure && { baselineFailure: { hint: failure.hint } }),
-      candidate: versionOf(now, []),
-      costs: costChanges(before?.costs ?? null, now.costs ?? null, accepted),
-      ...(before?.growth && now.growth && { newGrowths: newGrowths(before.growth, now.growth, accepted) }),
-      newMistakes: withoutVariants(bugs.filter((one) => !oldBugs.includes(one))),
-      oldMistakes: withoutVariants(oldBugs),
-      newNotes: await newWarnings(oldLock, newLock, signal),
-      thresholds: plan.thresholds.map((one) => evaluateFigure(one, countedOrReason(one.metric, now))),
-    } satisfies ExactPart,
+    exact: { ...exact, ...(failure && { baselineFailure: { hint: failure.hint } }) },
+  };
+}
+
+type Tested = LockTest & { readonly strategy: StrategyPlan };
+
+/** Adds the costs at a real server unless all versions were simulated, and those of the replay. */
+async function withAllCosts(locks: readonly Tested[], plan: AgainstPlan, options: AgainstOptions): Promise<Tested[]> {
+  const { observer, signal } = options;
+  const counted = [...locks];
+  // Both versions are counted in the same way, even if one of them can run in virtual time.
+  if (locks.some(({ costs }) => costs === undefined))
+    for (const [at, lock] of locks.entries()) {
+      observer.phase(`${lock.strategy.label}: counting costs on a real server`);
+      counted[at] = { ...lock, costs: await countAtRealServer(lock.strategy, plan.servers, signal) };
+    }
+  if (plan.benchmark === undefined) return counted;
+  observer.phase(`${plan.strategy}: replaying your traffic on a simulated clock`);
+  const costs = await costsWithReplay(plan.benchmark, counted, signal);
+  return counted.map((lock, at) => ({ ...lock, costs: costs[at] }));
+}
+
+async function comparedVersions(
+  before: Tested | null,
+  now: Tested,
+  overlaps: Awaited<ReturnType<typeof mixVersions>> | null,
+  { accepted, thresholds }: AgainstPlan,
+  signal: AbortSignal,
+): Promise<ExactPart> {
+  const oldBugs = before === null ? [] : await sharedBugs(before, now, signal);
+  const warnings = await newWarnings(before, now, signal);
+  const lost = before === null ? [] : lostProtection(before, now, warnings, accepted);
+  const mixed = before && overlaps !== null ? mixedVerdict(overlaps, [before, now]) : null;
+  return {
+    baseline: before && versionOf(before, oldBugs),
+    candidate: versionOf(now, []),
+    costs: costChanges(before?.costs ?? null, now.costs ?? null, accepted),
+    ...(before?.growth && now.growth && { newGrowths: newGrowths(before.growth, now.growth, accepted) }),
+    newMistakes: [
+      ...withoutVariants(bugsIn(now).filter((one) => !oldBugs.includes(one))),
+      ...lost,
+      ...(mixed?.bugs ?? []),
+    ],
+    oldMistakes: withoutVariants(oldBugs),
+    newNotes: warnings.filter(({ name }) => lost.every((one) => one.name !== name)),
+    thresholds: thresholds.map((one) => evaluateFigure(one, countedOrReason(one.metric, now))),
+    ...(mixed && { mixedVersions: { whyUntested: mixed.whyUntested } }),
   };
 }
 

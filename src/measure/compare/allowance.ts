@@ -1,18 +1,20 @@
 /** Decides how much slower a lock may be in real time, if the user has accepted higher costs. */
 import { growthKinds } from '../../contract/growth.js';
-import { costKinds, type CostName } from '../../contract/index.js';
+import { costKinds, replayCostNames, type CostName } from '../../contract/index.js';
 import { type ProbeChange } from '../../contract/probes.js';
 import type { ExactPart } from './against-document.js';
 import type { CostChange } from './cost-changes.js';
 
 /** These costs do not slow down a free lock. */
 const contentionCosts: readonly CostName[] = [
+  'cost.gaveUp',
   'cost.wait',
   'cost.handOver',
   'cost.overtaking',
   'cost.waiterCommands',
   'cost.longWaitHandoff',
   'cost.splitVote',
+  ...replayCostNames,
 ];
 const virtualRoundTripUs = 1000;
 

@@ -3,7 +3,15 @@
  * ignored, because they can be random.
  */
 import type { CostChange } from '../../contract/baseline.js';
-import { costKinds, costNames, isRise, isStallCost, type CostName, type Costs } from '../../contract/index.js';
+import {
+  costKinds,
+  costNames,
+  isRise,
+  isStallCost,
+  replayCostNames,
+  type CostName,
+  type Costs,
+} from '../../contract/index.js';
 import { costOrReason } from '../metrics/metrics.js';
 import { accepts } from '../../rules/limits.js';
 import { stateOf, type State } from './checks/checks.js';
@@ -42,7 +50,10 @@ export function costChanges(
   if (baseline === null && candidate === null) return [];
   const wasTried = (name: CostName): boolean =>
     [baseline, candidate].some((costs) => (costs?.values[name] ?? costs?.skipped?.[name]) !== undefined);
-  const names = costNames.filter((name) => !isStallCost(name) || wasTried(name));
+  const names = [
+    ...costNames.filter((name) => !isStallCost(name) || wasTried(name)),
+    ...replayCostNames.filter(wasTried),
+  ];
   const changes = names.map((name): CostChange => {
     const [before, now] = [baseline, candidate].map((costs) => {
       const figure = costOrReason(name, costs ?? undefined);

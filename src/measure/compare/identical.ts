@@ -2,6 +2,7 @@
 import type { Observer } from '../../base/observer.js';
 import { isEndlessLoop } from '../../user-code/endless-loops.js';
 import {
+  isReplayCost,
   LockbenchError,
   type LockTest,
   type Plan,
@@ -15,17 +16,19 @@ import { countedOrReason } from '../metrics/metrics.js';
 import { evaluateFigure } from '../metrics/thresholds.js';
 import type { AgainstDocument } from './against-document.js';
 import { costChanges } from './cost-changes.js';
+import { costsWithReplay } from './replay.js';
 import { growthKinds } from '../../contract/growth.js';
 
 interface IdenticalPlan {
   readonly candidate: StrategyPlan;
   readonly thresholds: readonly ThresholdPlan[];
   readonly servers: Pick<Plan, 'servers' | 'image'>;
+  readonly benchmark?: Plan;
 }
 
 /** Checks only the thresholds. A comparison is not needed, because the two versions are identical. */
 export async function identicalPart(
-  { candidate, thresholds, servers }: IdenticalPlan,
+  { candidate, thresholds, servers, benchmark }: IdenticalPlan,
   { observer, signal }: { readonly observer: Observer; readonly signal: AbortSignal },
 ): Promise<Pick<AgainstDocument, 'exact' | 'whyNoBaseline'>> {
   if (thresholds.length > 0)
@@ -34,7 +37,10 @@ export async function identicalPart(
   const count = async (): Promise<Pick<LockTest, 'costs' | 'growth'>> =>
     (await countedFor(candidate, hasGrowth, signal)) ?? { costs: await countAtRealServer(candidate, servers, signal) };
   const test = thresholds.length === 0 ? {} : await count();
-  const { costs } = test;
+  const needsReplay = benchmark !== undefined && thresholds.some(({ metric }) => isReplayCost(metric));
+  const [costs] = needsReplay
+    ? await costsWithReplay(benchmark, [{ ...test, strategy: candidate }], signal)
+    : [test.costs];
   signal.throwIfAborted();
   const version = { costs: costs ?? null, mistakes: [], coverage: null, isDecided: false };
   return {
@@ -46,7 +52,9 @@ export async function identicalPart(
       newMistakes: [],
       oldMistakes: [],
       newNotes: [],
-      thresholds: thresholds.map((one) => evaluateFigure(one, countedOrReason(one.metric, test))),
+      thresholds: thresholds.map((one) =>
+        evaluateFigure(one, countedOrReason(one.metric, { ...test, ...(costs && { costs }) })),
+      ),
     },
   };
 }

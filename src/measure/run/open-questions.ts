@@ -5,8 +5,12 @@ import { longestJobMs } from '../../rules/hold.js';
 import { hasUnknownLease, leaseMsOf } from '../../rules/own-lease.js';
 import { formatRetry, hasDefaultRetries } from '../../rules/retry-name.js';
 
-export function refuseOpenQuestions(plan: Plan, strategy: StrategyPlan, lockTest: LockTest): void {
-  const { label, retry, limitsFailed, explicitTtlMs } = strategy;
+export function refuseOwnRetryThreshold(
+  plan: Plan,
+  strategy: StrategyPlan,
+  lockTest: Pick<LockTest, 'waitsByItself'>,
+): void {
+  const { label, retry, limitsFailed } = strategy;
   if (limitsFailed === true && hasDefaultRetries({ retry, lockTest, waitMs: plan.waitMs }))
     throw new LockbenchError(
       'BAD_ARGUMENT',
@@ -14,6 +18,11 @@ export function refuseOpenQuestions(plan: Plan, strategy: StrategyPlan, lockTest
         "lockbench's retry policy instead of yours",
       `If your app does not retry, add --retries 0. Otherwise, describe its retries, as in --retry ${formatRetry(retry)}.`,
     );
+}
+
+export function refuseOpenQuestions(plan: Plan, strategy: StrategyPlan, lockTest: LockTest): void {
+  const { label, explicitTtlMs } = strategy;
+  refuseOwnRetryThreshold(plan, strategy, lockTest);
   const leaseMs = leaseMsOf(lockTest, plan.ttlMs);
   const needsLease = plan.faults.length > 0 || longestJobMs(plan) >= leaseMs;
   if (needsLease && hasUnknownLease(lockTest) && explicitTtlMs === undefined)

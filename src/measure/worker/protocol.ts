@@ -10,6 +10,7 @@ import type {
   NodeFailure,
   StrategyPlan,
   Wait,
+  ReplayedRequests,
 } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { CallsTally } from '../calls/session.js';
@@ -23,7 +24,6 @@ import type { LoggedRequests } from '../record/request-log.js';
 import type { UnsentRequests } from './open-schedule.js';
 import type { Period } from '../../base/starvation.js';
 import type { WorkerPlan } from '../../rules/round-plan.js';
-import type { ReplayedRequests } from '../../rules/replay.js';
 import type { WorkerActivity } from './activity-watch.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */

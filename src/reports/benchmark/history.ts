@@ -1,4 +1,5 @@
 /** Shows how the counts and times of a lock have changed over many stored runs. */
+import { documentPath } from '../../base/documents.js';
 import { formatUs } from '../../base/units.js';
 import { countOf, inWords, rangeText } from '../../base/words.js';
 import type { CountChange } from '../../contract/baseline.js';
@@ -152,7 +153,12 @@ function statementsAbout(label: string, points: readonly Point[]): Statements {
 /** Names the changes of all locks first, and then what is inconclusive or has not changed. */
 export function historyAnswer(results: readonly Result[]): readonly string[] {
   const all = seriesOf(results).map(([label, points]) => statementsAbout(label, points));
-  return [...all.flatMap(({ changes }) => changes), ...all.flatMap(({ others }) => others)];
+  const limit = `This history does not judge contended waits. To find the commit that changed them: ${documentPath('results.md')}#history`;
+  return [
+    ...all.flatMap(({ changes }) => changes),
+    ...all.flatMap(({ others }) => others),
+    ...(all.length > 0 ? [limit] : []),
+  ];
 }
 
 export function historyTrends(results: readonly Result[]): readonly Trend[] {

@@ -14,7 +14,7 @@ import { testedOnText } from '../shared/tested-on.js';
 import { againstCases, againstCsv, againstPoints, unfinishedSearchText } from './against-exports.js';
 import { againstGroups } from './against-table.js';
 import { failingBugNoun } from './bug-group.js';
-import { gapLines, lostReasons } from './gap-words.js';
+import { gapLines, lostReasons, whyNoReplay } from './gap-words.js';
 import { inconclusiveLoads, lockReportOf, rowsOf, type LockReport } from './lock-changes.js';
 import {
   plainWarning,
@@ -134,6 +134,9 @@ export function againstPage(document: AgainstDocument): Page {
     ],
     hints: [
       ...(isIdentical ? [withFullStop(`To test the lock itself, run: ${commandLine('simulate')}`)] : []),
+      ...(whyNoReplay(document) === undefined
+        ? []
+        : [`Replay it in a benchmark instead: ${document.traffic?.benchmark}`]),
       ...(exact.baselineFailure?.hint ? [exact.baselineFailure.hint] : []),
     ],
     gaps: testedOn && !isIdentical ? [testedOnText(testedOn)] : [],

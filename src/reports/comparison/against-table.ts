@@ -1,5 +1,6 @@
 /** Groups the rows of `compare --against` for a lock by how they were measured. */
-import { exitCodes } from '../../contract/index.js';
+import { exitCodes, isReplayCost } from '../../contract/index.js';
+import { replayName } from '../../rules/replay-text.js';
 import type { AgainstDocument } from '../../measure/compare/against-document.js';
 import { ofKind } from '../../measure/compare/checks/checks.js';
 import { emptyGroup, type ChangeGroup, type ChangeRow } from '../shared/changes.js';
@@ -24,9 +25,18 @@ function costGroup(report: LockReport): ChangeGroup {
   const heading = candidate.costs?.isAtRealServer
     ? 'Counted on a real server'
     : 'Simulated, so identical on every machine';
-  const rows = rowsOf(report, 'cost');
+  const rows = rowsOf(report, 'cost').filter(({ name }) => !isReplayCost(name));
   if (rows.length === 0) return emptyGroup(heading, 'inconclusive', 'no cost could be counted');
   return { heading, rows, ...(baseline === null && { result: { text: 'not compared' } }) };
+}
+
+function replayGroups(report: LockReport): readonly ChangeGroup[] {
+  const { traffic, exact } = report.document;
+  if (traffic === undefined) return [];
+  const heading = `Your traffic on the simulated clock: ${replayName(traffic.replay)}`;
+  const rows = rowsOf(report, 'cost').filter(({ name }) => isReplayCost(name));
+  if (rows.length === 0) return [emptyGroup(heading, 'inconclusive', 'it could not be replayed')];
+  return [{ heading, rows, ...(exact.baseline === null && { result: { text: 'not compared' } }) }];
 }
 
 /** Returns why a part on real servers did not run. These parts come last, and only if all before them have passed. */
@@ -41,7 +51,7 @@ export function againstGroups(report: LockReport): readonly ChangeGroup[] {
   const { exact, partial } = document;
   const thresholds = thresholdGroup(ofKind(report.checks, 'threshold'));
   if (document.isIdentical) return [thresholds];
-  if (exact.baseline === null) return [bugsOf(report), costGroup(report), thresholds];
+  if (exact.baseline === null) return [bugsOf(report), costGroup(report), ...replayGroups(report), thresholds];
   const measured = (heading: string, rows: readonly ChangeRow[]): ChangeGroup =>
     rows.length > 0
       ? { heading, rows }
@@ -49,6 +59,7 @@ export function againstGroups(report: LockReport): readonly ChangeGroup[] {
   return [
     bugsOf(report),
     costGroup(report),
+    ...replayGroups(report),
     { heading: 'Scaling (only the metrics that changed)', rows: rowsOf(report, 'growth') },
     thresholds,
     measured('Probed on a real server', rowsOf(report, 'probe', 'parallel keys')),

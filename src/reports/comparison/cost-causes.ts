@@ -36,6 +36,10 @@ function actionOf(name: CostName, before: Costs, now: Costs): Action | null {
     case 'cost.releaseRoundTrips':
     case 'cost.commands':
       return commandAction(name, before, now);
+    case 'cost.gaveUp':
+    case 'replay.failed':
+      return giveUpAction(before, now) ?? retryAction(name, before, now);
+    case 'replay.wait.mean':
     case 'cost.wait':
     case 'cost.handOver':
     case 'cost.overtaking':
@@ -75,6 +79,11 @@ function retryAction(name: CostName, before: Costs, { retry }: Costs): Action | 
   const explains = name === 'cost.waiterCommands' ? 1.25 * retry.ms < oldMs : retry.ms > 1.25 * oldMs;
   if (!explains) return null;
   return [retry.origin, `retries ${delayText(retry.ms)}${oldMs === Infinity ? '' : ` instead of ${delayText(oldMs)}`}`];
+}
+
+function giveUpAction({ givesUpAfterMs: oldMs = Infinity }: Costs, { givesUpAfterMs: ms }: Costs): Action | null {
+  if (ms === undefined || 1.25 * ms > oldMs) return null;
+  return [null, `gives up after ${formatSettingMs(ms)}, where the old version kept waiting`];
 }
 
 function sleepAction(before: Costs, now: Costs): Action | null {

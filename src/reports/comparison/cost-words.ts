@@ -33,6 +33,7 @@ function changeText({ name, baseline, candidate }: CostChange, { exact }: Agains
     'cost.connections': `each acquire + release opens ${count('connection')}`,
     'cost.commands': `each acquire + release sends ${count('command')}`,
     'cost.bytes': `each acquire + release sends ${count('byte')}`,
+    'cost.gaveUp': `with 8 clients, ${now} of the requests give up ${instead}`,
     'cost.wait': `with 8 clients, the p90 wait is ${now} ${instead}`,
     'cost.handOver': `the handoff to a waiter takes ${now} ${instead}`,
     'cost.overtaking': `${now} of acquires overtake a waiter ${instead}`,
@@ -40,6 +41,10 @@ function changeText({ name, baseline, candidate }: CostChange, { exact }: Agains
     'cost.longWaitHandoff': `after a wait of 3 to 6 s, the handoff takes ${now} ${instead}`,
     'cost.splitVote': `after a split vote, nobody holds the lock for ${now} ${instead}`,
     'cost.leaks': `1,000 jobs leak ${leaksText(exact.candidate)}${baseline === 0 ? '' : ` instead of ${leaksText(exact.baseline)}`}`,
+    'replay.failed': `with your traffic, ${now} of the requests give up ${instead}`,
+    'replay.wait.mean': `with your traffic, the mean wait is ${now} ${instead}`,
+    'replay.wait.p99': `with your traffic, the p99 wait is ${now} ${instead}`,
+    'replay.commands': `with your traffic, each acquire sends ${count('command')}`,
   };
   return texts[name];
 }
@@ -61,7 +66,7 @@ export function costChange(change: CostChange, state: State, document: AgainstDo
     mark: document.exact.baseline === null ? 'same' : state,
     text: changeText(change, document),
   };
-  if (baseline === null || candidate === null) return row;
+  if (baseline === null || candidate === null || state === 'same') return row;
   const excess = excessText(baseline, candidate, limitOf(name, kind, baseline, document.accepted), kind.unit);
   if (state === 'inconclusive') return { ...row, unconfirmed: `${excess}, but it varies too much to confirm` };
   if (verdict !== 'worse') return row;

@@ -1,10 +1,11 @@
 /** Says what `compare --against` has not counted or measured for a lock, and why. */
 import { inWords } from '../../base/words.js';
 import { growthNames } from '../../contract/growth.js';
-import { exitCodes } from '../../contract/index.js';
+import { exitCodes, isReplayCost } from '../../contract/index.js';
 import { wakesSooner, type AgainstDocument, type Version } from '../../measure/compare/against-document.js';
 import { isRequiredAndOpen, ofKind } from '../../measure/compare/checks/checks.js';
 import { allowanceOf } from '../../measure/compare/allowance.js';
+import { replayLines } from '../../rules/replay-text.js';
 import type { LabelledLine } from '../shared/diagnostic-blocks.js';
 import { largeText } from '../shared/growth.js';
 import { groupBy } from '../shared/text.js';
@@ -27,21 +28,32 @@ function byReason(gaps: readonly Gap[]): readonly (readonly [names: string, why:
 /** Returns the metrics that make a comparison inconclusive, because only the old version has them. */
 function lostMetrics({ checks, document }: LockReport): readonly Gap[] {
   const why = whyUncounted(document.exact.candidate);
-  const costs = ofKind(checks, 'cost')
-    .filter(isRequiredAndOpen)
-    .map(({ id }) => ({ name: id, why }));
+  const costs = ofKind(checks, 'cost').flatMap((one) =>
+    isRequiredAndOpen(one) && !isReplayCost(one.id) ? { name: one.id, why } : [],
+  );
   return costs.length > 0 ? costs : ofKind(checks, 'lost growth').map((one) => ({ name: one.id, why: one.why }));
 }
 
+/** Returns why `--load FILE` was not replayed. Undefined if it was. */
+export function whyNoReplay({ exact: { baseline, candidate } }: AgainstDocument): string | undefined {
+  return [candidate, baseline].map((version) => version?.costs?.skipped?.['replay.failed']).find(Boolean);
+}
+
 export function lostReasons(report: LockReport): readonly string[] {
-  return byReason(lostMetrics(report)).map(([names, why]) => `${names} can no longer be counted, because ${why}`);
+  const why = whyNoReplay(report.document);
+  return [
+    ...byReason(lostMetrics(report)).map(([names, reason]) => `${names} can no longer be counted, because ${reason}`),
+    ...(why === undefined ? [] : [`your traffic was not replayed, because ${why}`]),
+  ];
 }
 
 /** Returns each metric that a version has no value for. */
 function gapsOf(version: Version, { exact }: AgainstDocument): readonly Gap[] {
   const { costs, growth } = version;
   if (costs === null) return [{ name: 'all costs', why: notSimulated }];
-  const names = exact.costs.map(({ name }) => name).filter((name) => costs.values[name] === undefined);
+  const names = exact.costs
+    .map(({ name }) => name)
+    .filter((name) => costs.values[name] === undefined && !isReplayCost(name));
   const gaps = names.map((name) => ({ name, why: costs.skipped?.[name] ?? whyUncounted(version) }));
   if (growth === undefined) return [...gaps, { name: 'scaling', why: costs.whyMissing ?? 'this result lacks it' }];
   return [
@@ -72,6 +84,8 @@ function skippedTexts(document: AgainstDocument): readonly string[] {
   const { exact, accepted, probes, realTime, exitCode } = document;
   const allowance = allowanceOf(exact, accepted, probes);
   const texts: string[] = [];
+  const whyUnmixed = exact.mixedVersions?.whyUntested;
+  if (whyUnmixed) texts.push(`whether both versions exclude each other, because ${whyUnmixed}`);
   if (allowance !== null && realTime.length > 0) {
     const allowed = `. They also allow the uncontended acquire to be ${Number(allowance.toPrecision(2))} times slower`;
     texts.push(`contended throughput, because higher costs were accepted${allowance > 1 ? allowed : ''}`);
@@ -100,6 +114,7 @@ export function gapLines(report: LockReport): readonly LabelledLine[] {
     'Not counted': uncountedTexts(report),
     'Cut off': cutOff.length === 0 ? [] : [`counting stopped at a limit for ${inWords(cutOff)}`],
     Skipped: skippedTexts(document),
+    Traffic: replayLines(document.traffic?.replay),
   };
   return Object.entries(texts).flatMap(([label, all]) => all.map((text) => ({ label, text })));
 }

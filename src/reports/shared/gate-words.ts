@@ -15,6 +15,7 @@ const partLabels: ReadonlyMap<string, string> = new Map([
   ['cost.longWaitHandoff', 'long-wait handoff'],
   ['cost.splitVote', 'split-vote recovery'],
   ['growth', 'scaling'],
+  ['replay', 'your traffic'],
   ['probes', 'real-server probes'],
   ['jobs at once', 'keys locked in parallel'],
   ['CPU time', 'client CPU'],

@@ -2,14 +2,8 @@
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { decodeText, readSmallBytes, whyUnreadable } from '../../base/small-file.js';
-import { LockbenchError, type Plan, type Replay } from '../../contract/index.js';
-import {
-  columnsOption,
-  requestsOf,
-  type ReplayedRequests,
-  type Traffic,
-  type TrafficFile,
-} from '../../rules/replay.js';
+import { LockbenchError, type Plan, type Replay, type ReplayedRequests } from '../../contract/index.js';
+import { columnsOption, requestsOf, type Traffic, type TrafficFile } from '../../rules/replay.js';
 import type { ColumnOptions } from './columns.js';
 import { parseTraffic, TrafficRefusal } from './parse-traffic.js';
 

@@ -62,6 +62,7 @@ export interface SearchResult {
   readonly isConclusive: boolean;
   readonly refusedWrites: number;
   readonly refusal: TestCaseTrace | null;
+  readonly abortsJobs?: true;
   /** The single test case that was asked for. */
   readonly played?: TestCaseTrace;
 }
@@ -101,6 +102,7 @@ export class Search {
     undecided: 0,
     crashes: 0,
     refusedWrites: 0,
+    aborts: 0,
     work: 0,
   };
   readonly #kinds: readonly string[];
@@ -261,6 +263,7 @@ export class Search {
       isConclusive: !this.#findings.hasGivenUp && undecided < this.#testCaseCount,
       refusedWrites,
       refusal: this.#refusal,
+      ...(this.#counts.aborts > 0 && { abortsJobs: true }),
       ...(this.#single && { played: this.#single }),
     };
   }
@@ -329,6 +332,7 @@ export class Search {
         counts.undecided += Number(outcome.isUndecided);
         counts.crashes += Number(hasCrash(outcome));
         counts.refusedWrites += outcome.refusedWrites;
+        counts.aborts += Number(outcome.hasAborted === true);
         const kinds = outcome.hasAllFaults ? candidate.testCase.faults.map(({ kind }) => kind) : [];
         for (const name of [candidate.baseCase ?? [], kinds].flat())
           this.#runCounts[name] = (this.#runCounts[name] ?? 0) + 1;

@@ -37,6 +37,8 @@ export interface Outcome {
   /** The distinct steps at which the search can add another fault. All of them come after the last injected fault. */
   readonly steps: readonly OpenStep[];
   readonly refusedWrites: number;
+  /** True if the lock aborted a job. */
+  readonly hasAborted?: boolean;
   /** False if the run ended before all planned faults were injected. */
   readonly hasAllFaults: boolean;
   readonly isUndecided: boolean;
@@ -86,6 +88,7 @@ export function outcomeOf(testCase: TestCase, history: TestCaseHistory, strict: 
     suspects,
     steps: stepsOf(history),
     refusedWrites: refusals.length,
+    hasAborted: history.jobs.some(({ isAborted }) => isAborted),
     hasAllFaults: history.faults.length === testCase.faults.length,
     isUndecided: violations.length === 0 && hasNoResult(history),
     work,

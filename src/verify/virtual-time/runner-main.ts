@@ -162,6 +162,7 @@ async function answer(request: RunnerRequest): Promise<RunnerAnswer> {
     case 'leaks':
       return { kind: 'leaks', leaks: await findLeaks(runner!.costSetup, false) };
     case 'load':
+      if (request.trial.recorded) await runner!.prepareQuickLoad();
       return { kind: 'loaded', figures: await runLoad(runner!.costSetup, request.trial) };
     case 'pay':
       return { kind: 'paid', story: await runner!.pay(request.choice) };

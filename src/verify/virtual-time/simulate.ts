@@ -86,12 +86,12 @@ export async function simulate(request: SimulationRequest): Promise<Simulated> {
 }
 
 /** Calls `use` with a runner for the lock, and closes it afterwards. */
-export async function withRunner(setup: VirtualSetup, use: (runner: VirtualRunner) => Promise<void>): Promise<void> {
+export async function withRunner<T>(setup: VirtualSetup, use: (runner: VirtualRunner) => Promise<T>): Promise<T> {
   const runner = await VirtualRunner.open(setup).catch((error: unknown) => {
     if (!wantsPreloadedClock(error)) throw error;
     return VirtualRunner.open({ ...setup, hasPreloadedClock: true });
   });
-  await use(runner).finally(() => runner.close());
+  return use(runner).finally(() => runner.close());
 }
 
 /** Returns the optional rules that the chosen faults, or the faults of the chosen test case, ask for. */

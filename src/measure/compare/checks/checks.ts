@@ -64,8 +64,8 @@ function answerOf(checks: readonly Check[], parts: readonly Part[], isInterrupte
   const namesOf = (isWanted: (state: State) => boolean): string[] => [
     ...new Set(parts.flatMap(([name, state]) => (isWanted(state) ? name : []))),
   ];
-  const compared = namesOf((state) => isCompared({ state }));
   const notDecided = namesOf((state) => state === 'inconclusive');
+  const compared = namesOf((state) => isCompared({ state })).filter((name) => !notDecided.includes(name));
   if (isInterrupted && notDecided.length === 0) notDecided.push('the rest of the run');
   const lists = { compared, notDecided, leftOut: namesOf((state) => state === 'unknown') };
   if (checks.some(isWorse)) return { verdict: 'worse', ...lists };

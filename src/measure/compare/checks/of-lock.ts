@@ -1,6 +1,6 @@
 /** The checks of a lock against a git revision. */
 import { growthKinds } from '../../../contract/growth.js';
-import { exitCodes, isStallCost } from '../../../contract/index.js';
+import { exitCodes, isReplayCost, isStallCost } from '../../../contract/index.js';
 import type { CpuChange, HeldCpuChange, JobsAtOnce, ProbeChange } from '../../../contract/probes.js';
 import { realTimeName, type AgainstDocument, type ExactPart, type RealTimePart } from '../against-document.js';
 import { costStateOf, type CostChange } from '../cost-changes.js';
@@ -10,6 +10,7 @@ import { looksTenfoldSlower } from '../tenfold.js';
 import { bugChecks, decide, identicalParts, isCompared, isRequiredAndOpen, newBugRule, ofKind } from './checks.js';
 import { regressionRule, sameIf, searchId, stateOf, thresholdChecks } from './checks.js';
 import type { BugFound, CheckOf, Comparison, Part, Rule, State, ThresholdCheck } from './checks.js';
+import { withWaitingWeighed } from './waiting.js';
 
 export type LockCheck =
   | CheckOf<'search'>
@@ -32,9 +33,17 @@ export type Evaluated = Pick<AgainstDocument, Measured | 'accepted' | 'inconclus
 
 function costCheck(change: CostChange): LockCheck {
   const { name, baseline, candidate, isAccepted } = change;
+  if (isReplayCost(name))
+    return { kind: 'cost', id: name, state: costStateOf(change), isRequired: change.verdict === 'unknown', change };
   const isOptional = (baseline === null && candidate === null) || (change.verdict === 'unknown' && isStallCost(name));
   const state = isOptional ? 'unknown' : costStateOf(change);
   return { kind: 'cost', id: name, state, isRequired: candidate === null && !isAccepted, change };
+}
+
+/** Nothing is compared, but a replay that was asked for must still have run. */
+function withoutBaseline(check: LockCheck): LockCheck {
+  const isMissing = check.kind === 'cost' && isReplayCost(check.id) && check.change.candidate === null;
+  return isMissing ? check : { ...check, state: 'unknown' };
 }
 
 function growthChecks({ exact, accepted }: Evaluated): readonly LockCheck[] {
@@ -111,31 +120,15 @@ function twoHoldersChecks(part: RealTimePart, { oldMistakes }: ExactPart): reado
   return [{ kind: 'two holders', id: 'mutual exclusion', state: baseline === 0 ? ifNew : 'existing', part }];
 }
 
-const waitingTimes: readonly string[] = ['cost.wait', 'cost.handOver', 'cost.longWaitHandoff', 'cost.wakeUp'];
-const commandsOfWaiters: readonly string[] = [
-  'cost.waiterCommands',
-  'cost.waiterRequests',
-  'growth.waiters.commands',
-  'growth.localWaiters.commands',
-];
-
-/** Fewer commands are no improvement if waiting has regressed, because a waiter that oversleeps also sends less. */
-function withoutFalseGains(checks: readonly LockCheck[]): readonly LockCheck[] {
-  if (!checks.some(({ id, state }) => waitingTimes.includes(id) && state === 'worse')) return checks;
-  return checks.map((one) =>
-    one.state === 'better' && commandsOfWaiters.includes(one.id) ? { ...one, state: 'same' } : one,
-  );
-}
-
 function checksOf(evaluated: Evaluated): readonly LockCheck[] {
   const { exact, realTime, isIdentical } = evaluated;
   const costs = exact.costs.map(costCheck);
-  return withoutFalseGains([
+  return withWaitingWeighed([
     { kind: 'search', id: searchId, state: isIdentical ? 'unknown' : sameIf(exact.candidate.isDecided) },
     ...(exact.baselineFailure ? [{ kind: 'baseline', id: 'baseline', state: 'inconclusive' } as const] : []),
     ...bugChecks('newBug', exact.newMistakes),
     ...bugChecks('existing', exact.oldMistakes),
-    ...(exact.baseline === null ? costs.map((one): LockCheck => ({ ...one, state: 'unknown' })) : costs),
+    ...(exact.baseline === null ? costs.map(withoutBaseline) : costs),
     ...growthChecks(evaluated),
     ...probeChecks(evaluated),
     ...thresholdChecks(exact.thresholds),
@@ -145,7 +138,7 @@ function checksOf(evaluated: Evaluated): readonly LockCheck[] {
 }
 
 function costParts(checks: readonly LockCheck[], { baseline, candidate, newGrowths }: ExactPart): readonly Part[] {
-  const costs = ofKind(checks, 'cost');
+  const costs = ofKind(checks, 'cost').filter(({ id }) => !isReplayCost(id));
   if (costs.every(({ change }) => change.verdict === 'unknown')) return [['counted costs', 'inconclusive']];
   const isSimulatedOnly = (state: State): boolean => state === 'unknown' && candidate.costs?.isAtRealServer === true;
   const lost = ofKind(checks, 'lost growth').map(({ id }) => id);
@@ -182,9 +175,12 @@ function measuredParts(checks: readonly LockCheck[], isInterrupted: boolean): re
 function partsOf(checks: readonly LockCheck[], { exact, isIdentical, partial = false }: Evaluated): readonly Part[] {
   if (isIdentical) return identicalParts;
   if (exact.baseline === null) return ['mistakes', 'speed'].map((name) => [name, 'inconclusive']);
+  const mixed = exact.mixedVersions?.whyUntested === null ? 'same' : 'unknown';
   return [
     ['mistakes', sameIf(exact.candidate.isDecided)],
+    ...(exact.mixedVersions ? [['mixed versions', mixed] as const] : []),
     ...costParts(checks, exact),
+    ...checks.flatMap(({ id, state }): Part[] => (isReplayCost(id) ? [['replay', state]] : [])),
     ...measuredParts(checks, partial),
   ];
 }

@@ -14,6 +14,7 @@ import {
   stateOf,
 } from './checks.js';
 import type { CheckOf, Comparison, Part, Rule, State } from './checks.js';
+import { withWaitingWeighed } from './waiting.js';
 
 /** `whole` is inconclusive if the runs have no cost in common, or if the candidate was ten times slower. */
 export type StoredCheck =
@@ -87,7 +88,10 @@ export function storedComparison(
   inconclusiveFails: boolean,
 ): Comparison<StoredCheck> {
   const run = runState(result);
-  const checks: readonly StoredCheck[] = [{ kind: 'run', id: 'run', state: run }, ...baselines.flatMap(checksOf)];
+  const checks: readonly StoredCheck[] = [
+    { kind: 'run', id: 'run', state: run },
+    ...baselines.map(checksOf).flatMap(withWaitingWeighed),
+  ];
   const rules: readonly Rule<StoredCheck>[] = [
     newBugRule,
     [exitCodes.invalid, ({ kind, state }) => kind === 'run' && state === 'inconclusive'],

@@ -15,7 +15,7 @@ import { loadLockModule } from '../../../user-code/lock-file.js';
 import { errorOf } from '../../../user-code/user-code.js';
 
 import { profileOf } from './profile.js';
-import { countInside, excludes, findPair, keepAll, lastingTtlMs, type TwoNames } from './name-steps.js';
+import { countInside, excludes, findPair, getsHeld, keepAll, lastingTtlMs, type TwoNames } from './name-steps.js';
 
 const ttlMs = 10_000;
 const tickMs = 5;
@@ -97,8 +97,9 @@ const steps = {
 
   keepIfPossible: (count: number, quietMs: number) => keepAll(lock, Array.from({ length: count }, newName), quietMs),
 
-  async hold() {
-    const name = newName();
+  getsHeld: (name: string) => getsHeld(lock, name, job),
+
+  async hold(name: string = newName()) {
     releaseHeld = await acquire(lock, name, ttlMs);
     return name;
   },

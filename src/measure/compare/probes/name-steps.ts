@@ -119,3 +119,14 @@ export async function excludes(lock: ModuleLock, [held, asked]: TwoNames): Promi
     throw new Error('a single job was already too slow for this probe');
   return (await firstBlocked(lock, held, [asked])) !== null;
 }
+
+/**
+ * Asks for a name that another process holds, and returns whether it was granted. Jobs on other names show meanwhile
+ * that this process had the time for it. A request that is still open gives its lock back as soon as it gets it.
+ */
+export function getsHeld(lock: ModuleLock, name: string, otherJob: () => Promise<void>): Promise<boolean> {
+  const asking = tryLock(lock, name, ttlMs).catch(() => null);
+  const others = Promise.allSettled([otherJob().then(otherJob).then(otherJob), delay(blockedMs / 10)]);
+  const granted = asking.then((release) => (void release?.().catch(() => {}), release !== null));
+  return within(2 * blockedMs, Promise.race([granted, others.then(() => false)]));
+}

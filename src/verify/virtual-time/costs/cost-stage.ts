@@ -1,8 +1,15 @@
 /** Runs jobs under a lock in a fault-free simulation, and records the Redis commands that the clients send. */
 import { relative } from 'node:path';
 import { seededRandom, type Random } from '../../../base/random.js';
+import { retryPolicy } from '../../../base/retry.js';
 import { errorOf, packagesIn } from '../../../user-code/user-code.js';
-import { LockbenchError, type LockModule, type ModuleLock, type Origin } from '../../../contract/index.js';
+import {
+  LockbenchError,
+  type LockModule,
+  type ModuleLock,
+  type Origin,
+  type Patience,
+} from '../../../contract/index.js';
 import { runCall } from '../../test-cases/call.js';
 import type { LockProfile, Sender } from '../../test-cases/history.js';
 import type { Network } from '../network.js';
@@ -51,6 +58,8 @@ export interface JobTimes {
   readonly enteredMs: number;
   readonly leftMs: number;
   readonly returnedMs: number;
+  /** The time that the first call took, if it returned without the lock. */
+  readonly refusedAfterMs?: number;
 }
 
 export interface JobOrder {
@@ -62,6 +71,8 @@ export interface JobOrder {
   readonly ttlMs?: number;
   /** Mean delay before retrying a lock that is busy. Default: 20 ms */
   readonly retryMs?: number;
+  /** Lets the request give up as in a benchmark. Its `enteredMs` is then infinite. Default: it retries forever */
+  readonly patience?: Patience | undefined;
   readonly onEntered?: () => void;
   /** Ends the job early. */
   readonly ends?: Promise<void>;
@@ -208,12 +219,21 @@ export class CostStage {
 
   /** Runs one job under the lock, and retries until the client gets the lock. Returns the timestamps of the job. */
   async job({ process, lock, random }: Client, job: JobOrder): Promise<JobTimes> {
-    const { name, jobMs, fails = false, ttlMs = usualTtlMs, retryMs: pauseMs = retryMs } = job;
+    const { name, jobMs, fails = false, ttlMs = usualTtlMs, patience } = job;
     const times = { askedMs: this.nowMs, enteredMs: Infinity, leftMs: Infinity };
-    const order = { name, ttlMs, waitMs, jobMs, fails, extendAfterMs: null, ends: job.ends };
+    const order = {
+      name,
+      ttlMs,
+      waitMs: patience?.waitMs ?? waitMs,
+      jobMs,
+      fails,
+      extendAfterMs: null,
+      ends: job.ends,
+    };
+    let refusal: Pick<JobTimes, 'refusedAfterMs'> = {};
     this.#hasRivals ||= this.#openJobs > 0;
     this.#openJobs += 1;
-    for (;;) {
+    for (let tries = 1; ; tries += 1) {
       await this.#inProcess(process, () =>
         runCall(lock, order, ({ kind }) => {
           if (kind === 'entered') times.enteredMs = Math.min(times.enteredMs, this.nowMs);
@@ -221,10 +241,24 @@ export class CostStage {
           if (kind === 'left') times.leftMs = this.nowMs;
         }),
       );
-      if (times.enteredMs < Infinity) return ((this.#openJobs -= 1), { ...times, returnedMs: this.nowMs });
-      // Some locks stay held long after the job ends. Use a longer retry delay for them, to avoid thousands of retries.
-      await this.sleep((0.5 + random()) * Math.max(pauseMs, Math.min(ttlMs, this.setup.facts.keptMs) / 10));
+      if (times.enteredMs < Infinity) break;
+      if (tries === 1) refusal = { refusedAfterMs: this.nowMs - times.askedMs };
+      const pauseMs = this.#pauseMs(job, tries, this.nowMs - times.askedMs, random);
+      if (pauseMs === null) break;
+      await this.sleep(pauseMs);
     }
+    this.#openJobs -= 1;
+    return { ...times, ...refusal, returnedMs: this.nowMs };
+  }
+
+  /** Returns the delay before the next attempt. Null if the request gives up. */
+  #pauseMs(job: JobOrder, tries: number, waitedMs: number, random: Random): number | null {
+    const { ttlMs = usualTtlMs, retryMs: meanMs = retryMs, patience } = job;
+    // Some locks stay held long after the job ends. Use a longer retry delay for them, to avoid thousands of retries.
+    if (patience === undefined)
+      return (0.5 + random()) * Math.max(meanMs, Math.min(ttlMs, this.setup.facts.keptMs) / 10);
+    const delayMs = retryPolicy(patience.retry).delayMs(tries, random);
+    return delayMs === null || waitedMs >= patience.waitMs ? null : Math.min(delayMs, patience.waitMs - waitedMs);
   }
 
   /** Takes the lock, and keeps it until `release` is called or the job has taken `jobMs`. */

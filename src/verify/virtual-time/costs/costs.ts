@@ -69,7 +69,7 @@ export async function measureCosts(given: CostSetup, scope: CostScope = 'all'): 
     whyMissing ??= 'only the uncontended costs were requested';
     return { values, whyMissing, commands, retry: null, waiterCommands: null, leaks: [] };
   }
-  await measure(0.05, contended);
+  const busy = await measure(0.05, contended);
   const waiter = await measure(0, longWait);
   const leaks = await findLeaks(setup, true);
   if (typeof leaks === 'string') whyMissing ??= leaks;
@@ -80,6 +80,7 @@ export async function measureCosts(given: CostSetup, scope: CostScope = 'all'): 
     values: { ...values, ...stalls.values },
     whyMissing,
     commands,
+    ...(busy?.givesUpAfterMs !== undefined && { givesUpAfterMs: busy.givesUpAfterMs }),
     retry: waiter?.retry ?? null,
     waiterCommands: waiter?.waiterCommands ?? [],
     leaks: typeof leaks === 'string' ? [] : leaks,
@@ -134,7 +135,8 @@ async function freeLock(stage: CostStage): Promise<{ values: Values; commands: r
   };
 }
 
-async function contended(stage: CostStage): Promise<{ values: Values }> {
+/** A request that gives up is counted, and then repeated, so that every lock runs the same jobs. */
+async function contended(stage: CostStage): Promise<{ values: Values } & Pick<Costs, 'givesUpAfterMs'>> {
   const { clients, holdMs, thinkMs, jobsOfClient } = contention;
   const started = await Promise.all(Array.from({ length: clients }, () => stage.start()));
   const jobs: JobTimes[] = [];
@@ -157,8 +159,11 @@ async function contended(stage: CostStage): Promise<{ values: Values }> {
   // trips.
   const overtakes = ({ askedMs }: JobTimes, at: number): boolean =>
     jobs.slice(at + 1).some((later) => later.askedMs < askedMs - 2 * roundTripMs);
+  const refusalsMs = jobs.flatMap(({ refusedAfterMs }) => refusedAfterMs ?? []);
   return {
+    ...(refusalsMs.length > 0 && { givesUpAfterMs: Number(median(refusalsMs).toPrecision(2)) }),
     values: {
+      'cost.gaveUp': refusalsMs.length / jobs.length,
       'cost.wait': 1000 * waits[Math.floor(0.9 * waits.length)]!,
       'cost.handOver': 1000 * mean(handOvers),
       'cost.overtaking': jobs.filter(overtakes).length / jobs.length,

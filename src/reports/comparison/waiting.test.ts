@@ -1,0 +1,105 @@
+/** Requests that gave up, and the replay of the user's traffic, from their counts to the report. */
+import { describe, expect, it } from 'vitest';
+import { replayCostNames, type Costs } from '../../contract/index.js';
+import { recordedReplay } from '../benchmark/testing.js';
+import { againstPage } from './against-page.js';
+import {
+  acceptOf,
+  changed,
+  changesOf,
+  compared,
+  diagnosticsOf,
+  linesLabelled,
+  resultsOf,
+  version,
+} from './against.testing.js';
+
+const marksOf = (document: ReturnType<typeof compared>) =>
+  Object.fromEntries(changesOf(document, 'cost').flatMap(({ name, mark }) => (mark === 'same' ? [] : [[name, mark]])));
+
+describe('requests that gave up', () => {
+  const patient = version({ 'cost.wait': [80_000], 'cost.waiterCommands': [40], 'cost.commands': [2] });
+  const impatient = version(
+    { 'cost.gaveUp': [0.5], 'cost.wait': [10_000], 'cost.commands': [2] },
+    {},
+    { givesUpAfterMs: 1 },
+  );
+
+  it('are a regression that lower waits do not make up for', () => {
+    const document = compared(patient, impatient);
+    expect([document.exitCode, marksOf(document)]).toEqual([4, { 'cost.gaveUp': 'worse' }]);
+    expect(diagnosticsOf(againstPage(document))[0].explanation[0].text).toMatch(/^the lock gives up after 1ms/);
+    expect(compared(patient, impatient, acceptOf(againstPage(document))?.split(' ')[1]).exitCode).toBe(0);
+  });
+
+  it('excuse longer waits and more commands of waiters if they are fewer, but no other cost', () => {
+    expect([compared(impatient, patient).exitCode, marksOf(compared(impatient, patient))]).toEqual([
+      0,
+      { 'cost.gaveUp': 'better' },
+    ]);
+    expect(compared(impatient, version({ 'cost.commands': [3] })).exitCode).toBe(4);
+  });
+});
+
+describe('a replay', () => {
+  const traffic = { replay: recordedReplay, benchmark: 'lockbench --load requests.csv' };
+  const replayed = (failed: number, meansMs: number[], p99Ms = 100) =>
+    version({
+      'replay.failed': [failed, failed, failed],
+      'replay.wait.mean': meansMs.map((ms) => 1000 * ms),
+      'replay.wait.p99': [1000 * p99Ms],
+      'replay.commands': [p99Ms],
+    });
+  const main = replayed(0.02, [20, 21, 22]);
+
+  it.each([
+    ['a mean wait that is a quarter longer', replayed(0.02, [26, 27, 28]), 4, { 'replay.wait.mean': 'worse' }],
+    ['a smaller rise', replayed(0.029, [25, 26, 27]), 0, {}],
+    ['a rise in one seed', replayed(0.02, [20, 21, 60]), 0, { 'replay.wait.mean': 'inconclusive' }],
+    ['another point of failures with shorter waits', replayed(0.031, [2, 2, 2]), 4, { 'replay.failed': 'worse' }],
+    ['fewer failures with longer waits', replayed(0, [90, 90, 90]), 0, { 'replay.failed': 'better' }],
+    ['a tenfold p99 and number of commands', replayed(0.02, [20, 21, 22], 1000), 0, {}],
+  ])('judges %s', (_, now, exitCode, marks) => {
+    expect([compared(main, now).exitCode, marksOf(compared(main, now))]).toEqual([exitCode, marks]);
+  });
+
+  it('has a group and a value for --accept of its own', () => {
+    const slower = replayed(0.02, [40, 40, 40]);
+    const page = againstPage(changed({ traffic }, {}, compared(main, slower)));
+    expect(resultsOf(page)).toMatchObject({
+      'Simulated, so identical on every machine': 'no regression',
+      'Your traffic on the simulated clock: requests.csv': '1 regression',
+    });
+    expect([acceptOf(page), linesLabelled(page, 'Traffic')[0].text]).toEqual([
+      '--accept replay.wait.mean=40ms',
+      expect.stringContaining('1,000 requests'),
+    ]);
+    expect(['40ms', '30ms'].map((size) => compared(main, slower, `replay.wait.mean=${size}`).exitCode)).toEqual([0, 4]);
+  });
+
+  const skipped: Costs['skipped'] = Object.fromEntries(replayCostNames.map((name) => [name, 'it is too large']));
+  const unplayed = version({}, {}, { skipped });
+
+  it.each([
+    ['neither version', compared(unplayed, unplayed)],
+    ['only the new version', compared(unplayed, main)],
+    ['only the old version', compared(main, unplayed)],
+    ['no version, because main has none', changed({}, { baseline: null }, compared(version(), unplayed))],
+  ])('exits with 6 and prints the benchmark if it ran for %s', (_, document) => {
+    const { answer } = againstPage(changed({ traffic }, {}, document));
+    expect([document.exitCode, ...answer]).toEqual([
+      6,
+      'Reason: your traffic was not replayed, because it is too large.',
+      'Replay it in a benchmark instead: lockbench --load requests.csv',
+    ]);
+  });
+});
+
+it.each([
+  [null, []],
+  ['they use different servers', ['whether both versions exclude each other, because they use different servers']],
+])('says so if the versions were not tested together: %s', (whyUntested, texts) => {
+  const page = againstPage(changed({}, { mixedVersions: { whyUntested } }));
+  expect(linesLabelled(page, 'Skipped').map(({ text }) => text)).toEqual(texts);
+  expect(String(page.suites[0].properties['leftOut']).includes('mixed versions')).toBe(whyUntested !== null);
+});
