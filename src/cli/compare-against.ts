@@ -5,21 +5,13 @@ import { commandLine } from '../base/command-line.js';
 import { omit } from '../base/omit.js';
 import { hideSecrets } from '../base/passwords.js';
 import { shellQuoted } from '../base/shell-text.js';
-import {
-  LockbenchError,
-  costKinds,
-  costNames,
-  isReplayCost,
-  replayCostNames,
-  type StrategyPlan,
-  type ThresholdPlan,
-} from '../contract/index.js';
+import { LockbenchError, costKinds, isReplayCost, type StrategyPlan, type ThresholdPlan } from '../contract/index.js';
 import { catalogueFor, type Catalogue } from '../plan/catalogue.js';
 import { Problems } from '../plan/problems.js';
 import { readOptions } from '../plan/read-options.js';
 import { resolvePlan } from '../plan/resolve.js';
 import type { RawOptions } from '../plan/options.js';
-import { resolveCostThresholds, resolveThresholds } from '../plan/resolve-thresholds.js';
+import { resolveCostThresholds } from '../plan/resolve-thresholds.js';
 import { changedLines } from '../plan/revisions/changed-lines.js';
 import { isCommand, isPath, parseStrategies, strategyText, type StrategyText } from '../plan/strategy-text.js';
 import { againstPage } from '../reports/comparison/against-page.js';
@@ -35,7 +27,7 @@ import { givenOptions } from './make-plan.js';
 import type { PrepareCommand } from './step.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 import { isCallsFile } from '../user-code/calls-file.js';
-import { growthKinds, growthNames } from '../contract/growth.js';
+import { growthKinds } from '../contract/growth.js';
 
 const example = (): string => `Example: ${commandLine('compare ./our-lock.mjs --against main --env REDIS_URL')}`;
 const usualBudgetMs = 30_000;
@@ -56,7 +48,7 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
   const locks = omit(catalogue, 'trafficFile');
   const plan = resolvePlan(raw, locks, 0);
   const replay = replayOf(withTraffic, catalogue);
-  const thresholds = thresholdsOf(args['threshold'], plan.strategies[0]!, replay !== null);
+  const thresholds = thresholdsOf(args['threshold'], replay !== null);
   const limitsFailed = thresholds.some(({ metric }) => metric === 'replay.failed');
   const candidate = { ...plan.strategies[0]!, ...(limitsFailed && { limitsFailed }) };
   const command = isCommand(lock.name) ? lock.name.slice('exec:'.length) : null;
@@ -197,27 +189,14 @@ function replayOf(options: RawOptions, catalogue: Catalogue): Pick<AgainstPlan, 
   return { benchmark, traffic: { replay: benchmark.replay!, benchmark: hideSecrets(commandLine(words.join(' '))) } };
 }
 
-function thresholdsOf(threshold: Args[string], candidate: StrategyPlan, hasReplay: boolean): readonly ThresholdPlan[] {
+function thresholdsOf(threshold: Args[string], hasReplay: boolean): readonly ThresholdPlan[] {
   const problems = new Problems();
   const texts = readOptions({ threshold }, problems).threshold ?? [];
-  const measured = { strategies: [candidate], trials: true, rateHz: 1, extendEveryMs: 1 };
-  const thresholds = resolveThresholds(
-    texts.filter((text) => !isReplayCost(text.trim())),
-    measured,
-    problems,
-  );
-  const names = [...costNames, ...growthNames, ...replayCostNames];
-  for (const { text } of thresholds.filter(({ metric }) => !(metric in costKinds || metric in growthKinds)))
-    problems.refuse('--threshold', text, `compare supports only these metrics: ${names.join(', ')}`);
-  const kinds = Object.fromEntries(replayCostNames.map((name) => [name, costKinds[name]]));
-  const ofReplay = resolveCostThresholds(
-    texts.filter((text) => isReplayCost(text.trim())),
-    kinds,
-    problems,
-  );
-  if (!hasReplay) for (const { text } of ofReplay) problems.refuse('--threshold', text, 'it needs --load FILE');
+  const thresholds = resolveCostThresholds(texts, { ...costKinds, ...growthKinds }, problems);
+  for (const { text, metric } of thresholds)
+    if (isReplayCost(metric) && !hasReplay) problems.refuse('--threshold', text, 'it needs --load FILE');
   problems.throwIfAny();
-  return [...thresholds, ...ofReplay];
+  return thresholds;
 }
 
 /**

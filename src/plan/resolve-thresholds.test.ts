@@ -131,8 +131,7 @@ describe('a threshold for a file of calls', () => {
 describe('a threshold on a cost of calls', () => {
   const costs = { 'cost.hold': { unit: 'us' }, 'cost.rows': { unit: 'count' } } as const;
   const readCosts = (...texts: string[]) => withProblems((problems) => resolveCostThresholds(texts, costs, problems));
-  const knownCosts =
-    'a cost metric of an application test, such as pay:cost.hold<10ms. Available metrics: cost.hold, cost.rows';
+  const knownCosts = 'a limit on one of these metrics: cost.hold, cost.rows';
 
   it('applies to the named call, or to all calls', () => {
     expect(readCosts('pay:cost.hold<10ms', 'cost.rows==3')).toStrictEqual({

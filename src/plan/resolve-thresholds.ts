@@ -33,7 +33,7 @@ export function resolveThresholds(
   return texts.flatMap((text) => resolveThreshold(text, plan, problems) ?? []);
 }
 
-/** Parses thresholds on the costs of calls, such as `pay:cost.hold<10ms`. */
+/** Parses the thresholds of `compare --against`, such as `pay:cost.hold<10ms`. */
 export function resolveCostThresholds(
   texts: readonly string[],
   costs: Readonly<Record<string, { readonly unit: MetricUnit }>>,

@@ -266,7 +266,9 @@ describe('compare --against', { timeout: 360_000 }, () => {
       ['compare ./our-lock.mjs --against mian', /has no git revision mian[^]*Did you mean main\?/],
       ['compare ./our-lock.mjs', /no git revision to compare with/],
       ['compare redlock --against main', /--baseline redlock@git=main/],
-      ['compare ./our-lock.mjs --against main --threshold errors==0', /supports only these metrics: cost\./],
+      ['compare ./our-lock.mjs --against main --threshold errors==0', /one of these metrics: cost\./],
+      ['compare ./our-lock.mjs --against main --threshold replay.failed<1%', /it needs --load FILE/],
+      ['compare ./our-lock.mjs --against main --duration 5s', /takes --duration only with --against and --load FILE/],
     ] as const) {
       const { code, err } = await bench(words.split(' '), { room }).ended;
       expect([code, err], words).toEqual([2, expect.stringMatching(message)]);

@@ -18,7 +18,7 @@ const lostGrowthsOf = (document: AgainstDocument) =>
   ofKind(lockComparison(document).checks, 'lost growth').map(({ id, why }) => [id, why]);
 const figure = (name: GrowthName): GrowthFigure => ({ name, small: 1, large: 2000, grows: true });
 const growth = (name: GrowthName) => ({ baseline: null, candidate: figure(name), isAccepted: false });
-const threshold = (ok: boolean) => ({ ok }) as ThresholdResult;
+const threshold = (ok: boolean) => ({ ok, text: 'cost.bytes<9' }) as ThresholdResult;
 const worse = { baseline: 1, candidate: 9, verdict: 'worse', isAccepted: false } as const;
 const moreTrips: CostChange = { ...worse, name: 'cost.roundTrips' };
 const lost: CostChange = { ...worse, name: 'cost.bytes', candidate: null, verdict: 'unknown' };

@@ -22,6 +22,7 @@ describe('the history of a lock', () => {
       'a: on 2026-03-02, it needs 5 commands per acquire + release instead of 2. The previous run was on 2026-03-01.',
       'a: on 2026-03-04, it needs 3 commands per acquire + release instead of 5. The previous run was on 2026-03-03.',
       expect.stringContaining('it takes 10 comparable runs'),
+      expect.stringContaining('does not judge contended waits'),
     ]);
   });
 

@@ -24,6 +24,7 @@ it('sorts runs by their date, and names the commit that changed a count', () => 
   expect(textsOf(page)).toEqual([
     'lock: at abcdef0 (2026-03-09), it needs 6 commands per acquire + release instead of 2, on 3 servers instead of 1. The previous run was on 2026-03-01.',
     expect.stringContaining('it takes 10 comparable runs'),
+    expect.stringContaining('does not judge contended waits'),
     'These are 3 separate runs, so small differences in speed between them may be noise.',
     'Control run with no lock: 41 % of jobs overlapped, so violations are detectable.',
   ]);
@@ -66,6 +67,7 @@ it('says that no count changes only if two runs have them', () => {
   expect(historyAnswer([first, { ...first }])).toEqual([
     'lock: it takes 10 comparable runs to tell a lasting change from noise in the uncontended wait p50 (600us) and client CPU time (70.0us).',
     'lock: uncontended round trips and commands did not change significantly over 2 runs.',
+    expect.stringContaining('does not judge contended waits'),
   ]);
   expect(historyAnswer([first, stored(run('lock'), '02T08:00')])).toEqual([]);
   expect(pageOf(first, { ...first }).suites[1].name).toBe('lock (2026-03-01, run 2)');
@@ -93,6 +95,7 @@ it('leads with a step or a drift, and gives the range of a timing without one', 
     'lock: the uncontended client CPU time rose from 70.0us to 140us (2.00x) at c5 (2026-01-06), after the run at c4 (2026-01-05).',
     'lock: over 10 runs, no lasting change stands out from the noise in the uncontended wait p50 (600us to 609us).',
     'lock: uncontended round trips and commands did not change significantly over 10 runs.',
+    expect.stringContaining('does not judge contended waits'),
   ]);
   expect(answerFor(Array.from({ length: 15 }, (_, at) => 400 / 1.1 ** at))[0]).toBe(
     'lock: the uncontended client CPU time fell gradually from 331us to 127us (0.39x) between c0 (2026-01-01) and c14 (2026-01-15).',

@@ -157,7 +157,7 @@ export function historyAnswer(results: readonly Result[]): readonly string[] {
   return [
     ...all.flatMap(({ changes }) => changes),
     ...all.flatMap(({ others }) => others),
-    ...(all.length > 0 ? [limit] : []),
+    ...(all.some(({ changes, others }) => changes.length + others.length > 0) ? [limit] : []),
   ];
 }
 

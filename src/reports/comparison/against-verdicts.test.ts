@@ -154,7 +154,7 @@ describe('the page', () => {
   });
 
   it('has one spreadsheet row for each cost without probes', () => {
-    expect(againstPage(changed({})).csvTable.rows).toHaveLength(11);
+    expect(againstPage(changed({})).csvTable.rows).toHaveLength(12);
   });
 
   it('does not compare the costs of a new lock', () => {
