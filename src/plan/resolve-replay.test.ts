@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -119,6 +120,13 @@ it('runs with a column that may be the duration only with --hold, also after a r
     message: expect.stringContaining('may be in the column "exec_ms"'),
     hint: expect.stringContaining('--columns MOMENT=time_ms,key=key,duration=NAME'),
   });
+});
+
+it('does not ask for the duration again when it reads the file of a plan for the first time', async () => {
+  const { replay } = await planOf({ load: write('read.csv', 'time_ms,key,exec_ms\n1,a,70\n'), hold: '5ms' });
+  const text = 'time_ms,key,exec_ms\n1,a,80\n';
+  const unread = { file: write('unread.csv', text), sha256: createHash('sha256').update(text).digest('hex') };
+  expect(replayedRequests({ replay: { ...replay!, ...unread } })).toMatchObject({ keys: { length: 1 }, jobsMs: null });
 });
 
 it.each([

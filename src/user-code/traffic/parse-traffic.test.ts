@@ -279,6 +279,13 @@ describe('a log with waits', () => {
     expect([...jobsMs!]).toEqual([50, expect.toBeOneOf([50, 100]), 100, 100]);
   });
 
+  it('needs no duration, and does not take its column of waits for one', () => {
+    const traffic = parseTraffic('at_ms,key,blocked_ms\n1000,a,0\n1050,b,300', {
+      columns: 'acquired=at_ms,key=key,wait=blocked_ms',
+    });
+    expect([[...traffic.atMs], traffic.jobsMs, traffic.gaveUp]).toEqual([[0, 250], null, null]);
+  });
+
   it('draws these lengths from all other rows', () => {
     const rows = Array.from({ length: 300 }, (_, at) => `${at},a,1,${['10', '20', ''][at % 3]}`);
     const { jobsMs } = parseTraffic(['t,k,w,d', ...rows].join('\n'), {
