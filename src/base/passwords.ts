@@ -102,7 +102,8 @@ function hideAll(text: string, secrets: readonly string[]): string {
   return hidePasswords(masked).replace(namedPassword, `$1$2${mask}$2`).replace(unquotedPassword, `$1${mask}`);
 }
 
-const secretField = /pass(word|wd)|secret|token|auth(orization)?$|api_?key|cookie|credential|session/i;
+const secretField =
+  /pass(word|wd)|[-_ ]pass$|pwd|secret|token|auth(orization)?(.?header)?$|(api|access|private).?key|cookie|credential|session/i;
 
 /** Masks the value of a field whose name suggests a secret, such as `apiKey`. Keeps `true`, `false` and `null`. */
 export function maskIfSecret(name: string, json: string): string {

@@ -20,8 +20,9 @@ export class BadCell extends Error {
 export class MissingUnit extends BadCell {}
 
 const mostShownCharacters = 60;
-/** A long run of letters and digits, which may be a token, or the name in an email address. */
-const privateText = /(?=\w*\d)(?=\w*[a-z])\w{16,}|[\w.+-]{1,64}(?=@\w)/gi;
+/** A labelled token, a long run of letters and digits that may be one, or the name in an email address. */
+const privateText =
+  /(?<=bearer |basic |(?:token|api.?key)=)[^\s&]+|(?=\w*\d)(?=\w*[a-z])\w{16,}|[\w.+-]{1,64}(?=@\w)/gi;
 
 /** Quotes a part of a log for a message, without what may be secret. */
 export function quoted(text: string): string {

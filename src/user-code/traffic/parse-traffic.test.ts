@@ -228,6 +228,20 @@ describe('columns', () => {
   });
 
   it.each([
+    ['x-api-key', 'made-up', '***'],
+    ['Private Key', 'made-up', '***'],
+    ['accessKey', 'made-up', '***'],
+    ['db_pass', 'made-up', '***'],
+    ['pwd', 'made-up', '***'],
+    ['auth_header', 'made-up', '***'],
+    ['url', '/pay?token=made-up&api_key=other&page=2', '"/pay?token=***&api_key=***&page=2"'],
+    ['message', 'Bearer made.up or Basic bWFkZQ== failed', '"Bearer *** or Basic *** failed"'],
+    ['lock_key', 'order-17', '"order-17"'],
+  ])('shows the column %s with the sample %s as %s', (header, sample, shown) => {
+    expect(refusalOf(`t,${header}\n08:00:00,${sample}`, { columns: 'requested=t' })).toContain(`${header}  ${shown}\n`);
+  });
+
+  it.each([
     ['Zeit;Schlüssel;Dauer, netto\n5;a;0,5', 'requested=zeit:s, key = Schlüssel,duration=Dauer, netto:s'],
     ['t_s,x,x,held_ms\n5,b,a,0.5', 'requested=t_s,key=3,duration=held_ms:s'],
     ['msec,k,d\n1799138980.123,a,0.5', 'requested=msec:s,key=k,duration=d:s'],
