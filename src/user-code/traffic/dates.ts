@@ -17,7 +17,8 @@ export const isMoment = (text: string): boolean => /\d:\d\d/.test(text) || compa
 export const isTime = (text: string): boolean => partsOf(text).length > 0;
 export const isTimeOfDay = (text: string): boolean => /^\d\d?:\d\d/.test(text);
 export const isDate = (text: string): boolean =>
-  /^(\d{4}([-/.]\d\d?){2}|(\d\d?[-/.]){2}\d{4}|(\d\d[-/.]){2}\d\d)$/.test(text);
+  /^(\d{4}([-/.]\d\d?){2}|(\d\d?[-/.]){2}\d{4}|(\d\d[-/.]){2}\d\d|(\d\d?\/){2}\d\d)$/.test(text) ||
+  (/^(\d\d?[- ][a-z]+[- ]\d{2,4}|[a-z]+ \d\d?,? \d{4}|20\d{6})$/i.test(text) && !readingsOf(text).every(Number.isNaN));
 export const isZone = (text: string): boolean =>
   /^(Z|UTC|[A-Z]{2,4}T|[A-Z][a-z]+\/[\w/]+|(UTC|GMT)?[+-]\d\d?(:?\d\d)?)$/.test(text);
 /** Returns whether a time says by itself how far it is from UTC. */
@@ -39,7 +40,7 @@ function dayMs(year: string, month: number, day: string): number {
  * a leap year and in another. NaN for an impossible reading.
  */
 function readingsOf(date: string): readonly [number, number] {
-  const numbers = date.match(/\d+/g) ?? [];
+  const numbers = /^(\d{4})(\d\d)(\d\d)\s*$/.exec(date)?.slice(1) ?? date.match(/\d+/g) ?? [];
   const [first = '', second = '', third = ''] = numbers;
   const words = date.toLowerCase().match(/[a-z]{3,}/g) ?? [];
   const month = Math.max(...words.map((word) => months.indexOf(word.slice(0, 3)))) + 1;

@@ -168,8 +168,19 @@ describe('columns', () => {
     expect([...parseTraffic(text).atMs]).toEqual([0, 2000]);
   });
 
-  it('drops no date in a column of another name', () => {
-    const text = 'Tag;time;key\n05.01.2027;08:00:00;a\n06.01.2027;08:00:00;b';
+  it.each(['20991399', '5 items 20', '1.2.27'])('does not take %s for a date', (cell) => {
+    expect(refusalOf(`time,key,id\n08:00:00,a,${cell}`)).toBe('accepted');
+  });
+
+  it.each([
+    ['05.01.2027', '06.01.2027'],
+    ['5 Jan 2027', '6 Jan 2027'],
+    ['05-JAN-27', '06-JAN-27'],
+    ['January 5, 2027', 'January 6, 2027'],
+    ['1/15/27', '1/16/27'],
+    ['20270131', '20270201'],
+  ])('drops no date such as %s in a column of another name', (first, second) => {
+    const text = `Tag;time;key\n${first};08:00:00;a\n${second};08:00:00;b`;
     expect(refusalOf(text)).toMatch(/"Tag" has dates. Name the time "Tag\+time"/);
     expect([...parseTraffic(text, { columns: 'requested=Tag+time,key=key' }).atMs]).toEqual([0, dayMs]);
   });
