@@ -12,7 +12,7 @@ const clearNames: Readonly<Record<Role, RegExp>> = {
   duration: /^(lock )?(dur|elapsed|(hold |job )?duration|(hold|held)( time| for)?|job time)$/,
   wait: /^(lock )?(wait|waited|waiting)( time| duration)?$/,
 };
-const likeWait = /\b(wait\w*|queued?|blocked|acquire|acquisition|contention)\b/;
+const likeWait = /wait|acquire\b|\b(queued?|blocked|acquired (after|in)|acquisition|contention)\b/;
 /** Numbers that are not measured times. */
 const noTime = /\b(id|pid|index|status|code|level|port|bytes|size|count|attempts?|retries|ttl|timeout)$/;
 
