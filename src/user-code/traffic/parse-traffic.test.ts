@@ -156,6 +156,8 @@ describe('columns', () => {
     [',Date,key,status,ttl_ms,user_id\n0,2027-01-05 09:00:00,a,200,5,7', ['Date', 'key']],
     ['Lock requests, production\nExported,2027-01-05 08:00\n\ntime,key,host\n08:00:00,a,b', ['time', 'key']],
     [' time | key \n------+-----\n 08:00:00 | a\n(1 row)', ['time', 'key']],
+    ['+---+---+\n| time | key |\n+---+---+\n| 08:00:00 | a |\n+---+---+\n1 row in set (0.01 sec)', ['time', 'key']],
+    ['time,key\n----,---\n08:00:00,a\n\n(1 rows affected)', ['time', 'key']],
     ['| time | key |\n| --- | --- |\n| 08:00:00 | a |', ['time', 'key']],
     ['time,key,ua\n1799138980,a,"Mozilla/5.0 (Linux; U; Android; en-us; wv)"', ['time', 'key']],
     ['_time,date_second,key,duration_ms\n2027-01-05 09:00:00,10,a,5', ['_time', 'key', 'duration_ms']],

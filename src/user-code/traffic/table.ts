@@ -31,8 +31,8 @@ export interface Table {
   readonly columns: readonly Column[];
 }
 
-/** What psql and Markdown put below a header, and what psql puts below the last row. */
-const decoration = /^(:?---[-+:]*|\(\d+ rows?\))$/;
+/** The rules that SQL clients and Markdown draw in a table, and the count that SQL clients put below the last row. */
+const decoration = /^([:+]?---[-+:]*|\(\d+ rows?( affected)?\)|\d+ rows? in set \(.*\))$/;
 
 /** Calls `visit` for each row that has content. Lines must end in `\n`. */
 export function forEachRow(text: string, delimiter: string, visit: (row: Row) => void): void {
