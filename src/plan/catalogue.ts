@@ -46,7 +46,7 @@ export interface Catalogue {
 
 /** @param takesCalls True if `--strategy` may name a file with the calls of an app */
 export async function openCatalogue(raw: RawOptions = {}, takesCalls = false): Promise<Catalogue> {
-  return loadCatalogue(raw, takesCalls, listPlugins);
+  return loadCatalogue(parseOptions(raw), takesCalls, listPlugins);
 }
 
 /**
@@ -54,14 +54,15 @@ export async function openCatalogue(raw: RawOptions = {}, takesCalls = false): P
  * kind, so that the error message can suggest a similar name.
  */
 export async function catalogueFor(raw: RawOptions, takesCalls = false): Promise<Catalogue> {
-  const options = { ...defaultValues, ...parseOptions(raw) };
+  const own = parseOptions(raw);
+  const options = { ...defaultValues, ...own };
   const strategies = parseStrategies(options.strategy).map(({ name }) => name);
   const names: Partial<Record<PluginKind, readonly string[]>> = {
     strategy: strategies.filter((name) => !isPath(name)),
     workload: [options.workload],
     fault: options.fault.map(parseFault).flatMap((fault) => ('name' in fault ? [fault.name] : [])),
   };
-  return loadCatalogue(raw, takesCalls, (kind) => {
+  return loadCatalogue(own, takesCalls, (kind) => {
     const named = names[kind];
     return named === undefined ? listPlugins(kind) : choosePlugins(kind, named);
   });
@@ -73,11 +74,10 @@ function parseOptions(raw: RawOptions): GivenOptions {
 }
 
 async function loadCatalogue(
-  raw: RawOptions,
+  options: GivenOptions,
   takesCalls: boolean,
   plugins: <T extends Named>(kind: PluginKind) => Promise<T[]>,
 ): Promise<Catalogue> {
-  const options = parseOptions(raw);
   const files = new Map<string, OwnFile>();
   const paths = parseStrategies(options.strategy ?? []).filter(({ name }) => isPath(name));
   const callsFiles = new Set(
@@ -97,7 +97,7 @@ async function loadCatalogue(
   ]);
   const { load = '', columns } = options;
   const isFile = !shapes.some(({ name }) => name === load) && (/[./\\]/.test(load) || existsSync(load));
-  const traffic = isFile && { trafficFile: readTrafficFile(load, { columns, hasHold: raw['hold'] !== undefined }) };
+  const traffic = isFile && { trafficFile: readTrafficFile(load, { columns, hasHold: options.hold !== undefined }) };
   return { strategies, files, callsFiles, workloads, shapes, faults, ...traffic };
 }
 

@@ -16,8 +16,8 @@ export const unitMsOf = (word: string): number | undefined => units.find(([patte
 /** Java writes a duration as `PT0.5S`. */
 const amountPattern = /^(?:\+|PT)?([.,]?\d(?:[\d.,'’\s]*\d)?)(e[+-]?\d+)?\s*([a-zµμ]*)$/i;
 export const isAmount = (text: string): boolean => amountPattern.test(text);
-/** PostgreSQL writes an interval like a time of day. */
-const intervalPattern = /^(\d+):([0-5]\d):([0-5]\d(?:\.\d+)?)$/;
+/** Hours, minutes and seconds, as PostgreSQL, pandas and Go write a duration. */
+const intervalPattern = /^(?:0 days )?(\d+(?=[:h])|(?=\d+m))[:h]?([0-5]?\d)[:m]([0-5]?\d(?:\.\d+)?)s?$/;
 
 /** Returns whether a cell has no value, in one of the ways that exports say so. */
 export const isEmpty = (text: string): boolean => /^(|-|null|\\N|n\/?a|nan|none)$/i.test(text);
@@ -103,6 +103,8 @@ export function refuseRounded(texts: readonly string[]): void {
 export function numericTimesMs(column: AmountColumn): Float64Array {
   const { texts, unitMs } = column;
   refuseRounded(texts);
+  if (/^20\d\d[01]\d[0-3]\d[0-2]\d[0-5]\d[0-5]\d(\d{3})?$/.test(texts[0]))
+    throw new BadCell(0, texts[0], 'looks like a date without separators. Put a T before its hours');
   if (unitMs !== undefined || !/\d$/.test(texts[0])) return amountsMs(column);
   const values = amountsMs({ ...column, unitMs: 1 });
   const unixMs = values.every((value) => unixUnitMsOf(value) === unixUnitMsOf(values[0]))

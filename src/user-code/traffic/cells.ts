@@ -8,6 +8,8 @@ import { forEachRow, hasOnlyNames, headRows, isValue, type Column, type Row, typ
 
 export const mostLines = 2_000_000;
 const mostTitles = 20;
+/** Rows without a key would otherwise make one hot key. */
+const noKey = /^(-|null|\\N)$/i;
 
 /** The duration of a request that gave up is empty. */
 export type Cells = Readonly<Record<Role, string[]>>;
@@ -73,6 +75,7 @@ export function cellsOf(text: string, table: Table, layout: Layout, positions: n
       return cells[index];
     };
     all.time.push((time.date === undefined ? '' : `${cellOf(time.date, 'date')} `) + cellOf(time, 'time'));
+    if (noKey.test(cells[key.index])) throw fail('has no key. Complete the row, or delete it');
     all.key.push(cellOf(key, 'key'));
     if (wait !== undefined) all.wait.push(cellOf(wait, 'wait'));
     if (duration === undefined) return;

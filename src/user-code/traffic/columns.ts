@@ -147,9 +147,14 @@ function refuseDoubt(table: Table): void {
 
 /** Joins a time of day with the column `date`, and refuses to drop any other date. */
 function withDate(time: Chosen, unused: readonly Column[]): Chosen {
+  const half = unused.find(({ sample }) => /^[ap]\.?m\.?$/i.test(sample));
+  if (half !== undefined && isMoment(time.sample))
+    throw new Error(
+      `AM and PM are in a column of their own, ${quotedName(half.name)}. Export the times with a 24-hour clock`,
+    );
   if (time.date !== undefined || !isTimeOfDay(time.sample)) return time;
   const date = unused.find((one) => wordsOf(one) === 'date' && !isMoment(one.sample));
-  const other = unused.find(({ sample }) => isDate(sample));
+  const other = unused.find(({ sample }) => isDate(sample.replace(/[ T]0?0(:00)+[.0]*Z?$/, '')));
   if (date !== undefined || other === undefined) return { ...time, date };
   throw new UnclearColumns(
     `the times have no date, but ${quotedName(other.name)} has dates. Name the time ${quotedName(`${other.name}+${time.name}`)}, or delete that column`,

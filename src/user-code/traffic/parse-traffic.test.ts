@@ -119,6 +119,7 @@ describe('durations', () => {
     ['duration_ms', ['1,250', '0.5', '1 000'], [1250, 0.5, 1000]],
     ['duration', ['20ms', '2 S', '1e3us', '5000000ns'], [20, 2000, 1, 5]],
     ['held', ['00:00:00.034', '01:02:03', 'PT0.5S'], [34, 3_723_000, 500]],
+    ['held', ['1m2.5s', '1h0m1s', '0 days 00:00:00.019'], [62_500, 3_601_000, 19]],
     ['job time (s)', ['2'], [2000]],
   ])('reads the column %s with %j', (header, jobs, ms) => expect(jobsOf(header, ...jobs)).toEqual(ms));
 
@@ -204,6 +205,10 @@ describe('columns', () => {
     ['time,key,timetoacquire,duration_ms\n08:00:00,a,1,2', /has waits in "timetoacquire"/],
     ['time,key,acquired_after_ms,duration_ms\n08:00:00,a,1,2', /has waits in "acquired_after_ms"/],
     ['time_ms,key\n1799138980.123,a', /"time_ms" looks like Unix time in another unit/],
+    ['time,key,half\n08:00:00,a,PM', /AM and PM are in a column of their own/],
+    ['time,key,Tag\n08:00:00,a,1/15/2027 0:00', /"Tag" has dates/],
+    ['time,key\n08:00:00,a\n08:00:01,-', /line 3: the row has no key/],
+    ['time_ms,key\n20270105235950001,a', /date without separators/],
     ['time,key\n', /no requests/],
     ['time key\n08:00:00 a', /no columns that are separated by/],
     ['\n', /is empty/],
