@@ -91,7 +91,6 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/verify/findings/words.ts',
     'src/verify/findings/explanation.ts',
     'src/verify/virtual-time',
-    'src/verify/real-time/postgres-conversation.ts',
   ],
   'src/verify/conform': ['src/servers', 'src/backends', 'src/faults', 'src/verify/own-lock'],
   'src/scorecard': ['src/backends', 'src/faults', 'src/measure', 'src/verify'],

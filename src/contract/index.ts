@@ -33,3 +33,4 @@ export type * from './adapter-strategy.js';
 export type * from './warnings.js';
 export type * from './soak.js';
 export type * from './last-activity.js';
+export type * from './traffic.js';

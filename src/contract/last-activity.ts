@@ -32,6 +32,6 @@ export interface StuckClients {
 export interface LastActivity {
   /** The clients that did the same, the largest group first. */
   readonly clients: readonly StuckClients[];
-  /** A successful write of an acquire that then failed, which no later command undid. Missing if none was seen. */
+  /** A successful write of an acquire that then failed, which no later command undid. Only in stored results. */
   readonly leftWrite?: SeenCommand;
 }

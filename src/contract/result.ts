@@ -38,6 +38,7 @@ import type { FailoverResult } from './failover.js';
 import type { RunAssessment } from './assessment.js';
 import type { ServerLoad, WaitBreakdown } from './wait-breakdown.js';
 import type { Soak } from './soak.js';
+import type { CommandProfile, Excerpt } from './traffic.js';
 import type { LastActivity } from './last-activity.js';
 
 export const resultSchemaVersion = 2;
@@ -299,6 +300,11 @@ export interface RunResult extends Hold {
   readonly cutOff?: CutOffClients;
   /** Only if an outage lasted until the end of a round, or no client acquired the lock in it. */
   readonly lastActivity?: LastActivity;
+  /** Missing unless the lock is a user's, and lockbench can read its commands. */
+  readonly profile?: CommandProfile;
+  readonly excerpts?: readonly Excerpt[];
+  /** The number of jobs, if none ran together with another although the load asked for that on different keys. */
+  readonly serialJobs?: number;
   /** Number of jobs that had to stop because their lease expired. Missing if there were none. */
   readonly cutShortJobs?: number;
   /** Number of jobs that stopped at the end of a lease that lockbench had only assumed. Missing if there were none. */

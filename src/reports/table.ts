@@ -1,6 +1,7 @@
 import { plural } from '../base/words.js';
 import { warningCodeLines } from './shared/assessment.js';
 import { allPrintable, painter, type TextStyle, type Paint } from '../base/terminal-text.js';
+import type { Trace } from './shared/diagnostic-blocks.js';
 import { linesOf } from './shared/diagram.js';
 import { withoutDetails, withWrappedColumn } from './shared/fit-table.js';
 import { inks, layOut } from './shared/grid.js';
@@ -202,6 +203,7 @@ function blockLines(block: Block, width: number, style: ReportStyle): readonly s
       return [paint('bold', block.title), ...factLines(block.facts, width)];
     case 'lanes':
     case 'trace':
+      if (block.kind === 'trace' && block.isLeading === true) return excerptLines(block, width, style);
       return [paint('bold', block.title), ...indented(traceLines(block, width - 2))];
     case 'diagnostic':
       return diagnosticLines(block, width, style);
@@ -211,6 +213,22 @@ function blockLines(block: Block, width: number, style: ReportStyle): readonly s
     case 'findings':
       return [paint('bold', block.title), ...block.findings.flatMap((one) => findingLines(one, width, paint))];
   }
+}
+
+const mostExcerptLines = 15;
+
+/** The short report leaves out events of a long excerpt, but not its last three. */
+function excerptLines(trace: Trace, width: number, style: ReportStyle): readonly string[] {
+  const { title, events } = trace;
+  const draw = (shown: Trace['events']): readonly string[] => [
+    ...titleLines(title, width, painter(style.colour)),
+    ...indented(traceLines({ ...trace, events: shown }, width - 2)),
+  ];
+  const gap = { time: '', text: '… more with --verbose, and in the HTML report', place: '' };
+  let lines = draw(events);
+  for (let kept = events.length - 4; style.brief && lines.length > mostExcerptLines && kept >= 0; kept -= 1)
+    lines = draw([...events.slice(0, kept), gap, ...events.slice(-3)]);
+  return lines;
 }
 
 function titleLines(title: string | undefined, width: number, paint: Paint): readonly string[] {

@@ -95,3 +95,11 @@ export function valueText(value: string): string {
   if (value === '\0' || value === '\u0001') return value === '\0' ? 'f' : 't';
   return Array.from(value).some((one) => one < '\t') ? `0x${Buffer.from(value, 'latin1').toString('hex')}` : value;
 }
+
+const failing = 'SELECT "an error that lockbench causes on purpose"';
+
+/** Returns a request that fails, in place of the one with these bytes. */
+export function failingRequest(bytes: string): string {
+  const last = messagesIn(bytes).at(-1);
+  return last?.type === 'Q' ? wireMessage('Q', `${failing}\0`) : wireMessage('P', `\0${failing}\0\0\0`) + last?.bytes;
+}

@@ -48,3 +48,19 @@ export function endOfReply(buffer: string, start: number): number {
   }
   return at;
 }
+
+/** Returns the value of a complete reply: a text, null, or an array. A map becomes an array of keys and values. */
+export function valueOfReply(buffer: string, start = 0): unknown {
+  const type = buffer[start];
+  const next = buffer.indexOf(lineEnd, start) + 2;
+  const count = numberAt(buffer, start);
+  if ('+-:#,('.includes(type)) return buffer.slice(start + 1, next - 2);
+  if (type === '_' || count < 0) return null;
+  if ('$!='.includes(type)) return buffer.slice(next, next + count);
+  let at = next;
+  return Array.from({ length: type === '%' ? 2 * count : count }, () => {
+    const from = at;
+    at = endOfReply(buffer, from);
+    return valueOfReply(buffer, from);
+  });
+}

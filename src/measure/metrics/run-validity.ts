@@ -1,4 +1,5 @@
 /** Finds reasons why the result of a run is invalid, for example because the measured load was lower than planned. */
+import { hasOutageExcerpt } from './symptoms.js';
 import type { CountName, Evidence, FailureCode, NodeFailure, RunResult } from '../../contract/index.js';
 import { standstillEvidence } from '../../verify/checks/assumptions.js';
 import { isInvalid, missedFaults } from '../../verify/checks/shared/run-checks.js';
@@ -208,7 +209,8 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
   ];
   // Requests of the warm-up can take all acquires of a short measurement.
   const servedOnlyWarmup = grants === 0 && grantsInWindow > 0 && faults.length === 0;
-  return wasTooShort(run) || endedWhileBlocked(run) || servedOnlyWarmup
+  const isStuck = faults.length === 0 && hasOutageExcerpt(run);
+  return !isStuck && (wasTooShort(run) || endedWhileBlocked(run) || servedOnlyWarmup)
     ? reasons.map((one) => ('what' in one && one.what === 'nothing-granted' ? because('too-short') : one))
     : reasons;
 }

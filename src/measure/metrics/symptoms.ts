@@ -31,6 +31,10 @@ function clientsText({ count, call, traffic }: StuckClients): string {
   return `${who} ${silence}, and ${call.kind === 'refused' ? `${what} by the lock's own code` : what}`;
 }
 
+/** An excerpt of an outage shows more than a sentence can, and a longer run would only repeat it. */
+export const hasOutageExcerpt = ({ excerpts = [] }: RunResult): boolean =>
+  excerpts.some(({ kind }) => kind === 'outage');
+
 /** Returns one sentence for each finding, without a full stop. Empty if the lock made progress until the end. */
 export function lastActivityTexts({ lastActivity }: RunResult): readonly string[] {
   if (lastActivity === undefined) return [];

@@ -29,6 +29,8 @@ import { BlockedKeys, withBlockedKeys } from './outages/blocked-keys.js';
 import { GrantGaps } from './outages/grant-gaps.js';
 import { exactMaxNs, sampleCount } from '../record/histogram.js';
 import { trafficBetween } from '../record/traffic.js';
+import { JobOverlaps } from './job-overlaps.js';
+import { trafficOfRound } from './seen-traffic.js';
 import { WaitSplitter } from './wait-breakdown.js';
 import { subjectOf } from '../../rules/subject.js';
 import { Overtaking } from './fairness.js';
@@ -89,12 +91,10 @@ export function collect(finished: MeasuredRound, afterRun: ServersAfterRun): Col
     interrupted: spec.signal.aborted,
   };
   const withGaps = withOutages(round, { spec, measured }, scanned.gaps, histograms, scanned.workerGaps.all);
+  const { recordsHolders } = subjectOf(spec.strategy);
+  const withKeys = withBlockedKeys(withGaps, recordsHolders ? scanned.blockedKeys.result() : [], spec.plan.keys);
   return {
-    round: withBlockedKeys(
-      withGaps,
-      subjectOf(spec.strategy).recordsHolders ? scanned.blockedKeys.result() : [],
-      spec.plan.keys,
-    ),
+    round: { ...withKeys, ...(recordsHolders && trafficOfRound(withKeys, finished, scanned.overlaps)) },
     folder: basename(historyFolder),
     history: { ...read, faults },
     kept: reports.flatMap((report) => report.kept),
@@ -167,6 +167,7 @@ function scanRows(finished: MeasuredRound, history: History) {
     unheld: new WorstKeyGaps(history, { ttlMs: plan.ttlMs, retryMaxMs: strategy.retry.maxMs }),
     series: new ViolationSeries(rows.keys, series, openNs),
     splitter: new WaitSplitter(rows, clients),
+    overlaps: new JobOverlaps(rows.keys),
     overtaking: new Overtaking(rows.keys, shared.workers.length * plan.contenders, windowNs),
     // A fault may stall or cut off some clients on purpose, so only the time before it shows starvation.
     streaks: new LosingStreaks(

@@ -35,6 +35,7 @@ import { worstFailover } from './failover/recovery-verdict.js';
 import { errorTableOf } from './error-table.js';
 import { hottestKeysOf } from './hottest-keys.js';
 import { incompleteWaits, waitsOf } from './waits.js';
+import { trafficOfRun } from './seen-traffic.js';
 import { combineBreakdowns } from './wait-breakdown.js';
 import { fairnessOf, localHandoffsOf } from './fairness.js';
 import { allRoundsOf, type EvaluatedRound, type LockRounds } from './lock-rounds.js';
@@ -71,7 +72,7 @@ export function summarise(
   const combined = combineRounds(rounds.map(({ round }) => round));
   const timed = rounds.map(({ round }) => round);
   const requests = totalRequests(rounds);
-  const account = accountOf(timed);
+  const account = { ...accountOf(timed), ...trafficOfRun(timed) };
   const waits = waitsOf(plan, timed, histograms);
   const allKeys = { ...account, requests, histograms, incompleteWaits: incompleteWaits(timed, waits.waitCheck) };
   const faults = rounds.flatMap(({ round }) => round.history.faults);

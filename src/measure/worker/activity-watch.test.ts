@@ -1,21 +1,23 @@
+import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { conversations } from '../../backends/conversations.js';
 import { wireMessage } from '../../backends/postgres/postgres-wire.js';
 import { nowNs } from '../../base/clock.js';
 import type { BackendName } from '../../contract/index.js';
 import { request } from '../../verify/virtual-time/resp.js';
-import { windowIndex } from '../record/shared.js';
+import { controlIndex, windowIndex } from '../record/shared.js';
 import { ActivityWatch } from './activity-watch.js';
+import { noteScripts } from './exchange-text.js';
 import { Exchanges } from './exchanges.js';
-
-const endless = (): Float64Array => new Float64Array(2).fill(Infinity);
 
 /** Returns a worker with two clients and one connection. The lock's name is `p:0`. */
 function workerOn(backend: BackendName = 'redis') {
-  const window = endless();
-  const connection = new Exchanges(backend, () => watch);
+  const window = Float64Array.of(0, Infinity);
+  const control = { window, words: new Int32Array(64) };
+  const connection = new Exchanges(backend, conversations[backend]?.(), () => watch, noteScripts);
   const traffic = { commands: 1, sentNs: nowNs(), connections: new Set([connection]) };
-  const watch: ActivityWatch = new ActivityWatch(window, 'p:', traffic);
-  const [client, other] = [watch.addClient(), watch.addClient()];
+  const watch: ActivityWatch = new ActivityWatch(control, 'p:', traffic);
+  const [client, other] = [watch.addClient(0), watch.addClient(1)];
   const read = (bytes: string): void => connection.read(Buffer.from(bytes, 'latin1'));
   const send = (command: string, reply?: string): void => {
     connection.wrote(backend === 'redis' ? request(...command.split(' ')) : wireMessage('Q', `${command}\0`));
@@ -29,7 +31,7 @@ function workerOn(backend: BackendName = 'redis') {
   };
   /** Returns the result of a measurement that ends after `ms`. */
   const endAfter = (ms: number) => watch.stateAt(nowNs() + ms * 1e6);
-  return { watch, window, traffic, connection, client, other, read, send, attempt, endAfter };
+  return { watch, window, control, traffic, connection, client, other, read, send, attempt, endAfter };
 }
 
 describe('the last call of a client', () => {
@@ -71,7 +73,7 @@ describe('the last call of a client', () => {
     for (const command of ['get p:0', 'eval script 1 p:0', 'ping']) send(command);
     for (const part of ['>1\r\n+push\r\n$1\r', '\na\r\n']) read(part);
     expect(endAfter(2000).clients).toMatchObject([
-      { call: { kind: 'releasing' }, traffic: { kind: 'unanswered', command: 'EVAL … 1 KEY' } },
+      { call: { kind: 'releasing' }, traffic: { kind: 'unanswered', command: 'EVAL script KEY' } },
     ]);
   });
 
@@ -91,79 +93,81 @@ describe('the last call of a client', () => {
   });
 });
 
-describe('a write of a failed acquire', () => {
-  const taken = 'set lock:p:0 a NX → +OK';
-  const named = ({ endAfter }: ReturnType<typeof workerOn>): string[] =>
-    endAfter(2000).leftWrites.map(({ command }) => command);
+describe('the traffic that a worker reports', () => {
+  const ended = (worker: ReturnType<typeof workerOn>) => {
+    worker.control.window[windowIndex.closeNs] = nowNs();
+    return worker.watch.result()!;
+  };
+  const commandsOf = (worker: ReturnType<typeof workerOn>): string[] =>
+    ended(worker).events!.flatMap(({ client, text, reply }) => (client === null ? `${text} → ${reply}` : []));
+  const job = (worker: ReturnType<typeof workerOn>, name = 'p:0'): void => {
+    const { watch, client, send } = worker;
+    watch.enters(client, 'acquiring');
+    send('sadd jobs x', ':1');
+    send(`set ${name} a NX`, '+OK');
+    watch.enters(client, 'holding');
+    watch.enters(client, 'releasing');
+    send(`del ${name}`, ':0');
+    watch.enters(client, 'idle');
+  };
 
-  it.each<[string[], string?]>([
-    [[taken, 'wait 1 50 → :0', 'set lock:p:0 b NX → $-1', 'del lock:p:1 → :1'], 'SET lock:KEY a NX'],
-    [['setnx p:0 1 → :1', 'expire p:0 x → -ERR no', 'get p:0 → $1\r\n1'], 'SETNX KEY 1'],
-    [['set p:0 a NX GET → _'], 'SET KEY a NX GET'],
-    [['rpush p:0 a → :1', 'rpush p:0 b → :2', 'lrem p:0 1 b → :1'], 'RPUSH KEY a'],
-    [['incr p:0 → :1', 'incr p:0 → :2', 'decr p:0 → :1'], 'INCR KEY'],
-    [['eval take 1 p:0 a → :1', 'eval take 1 p:0 b → :0'], 'EVAL … 1 KEY a'],
-    [['eval other 1 p:0 a → :1', 'eval take 1 p:0 b → :0']],
-    [['incr p:0 → :1', 'decr p:0 → :0']],
-    [['incr p:0:fence → :1']],
-    [['setnx p:0 1 → :0']],
-    [['setnx p:0 1 → -OOM full']],
-    [['setnx p:0 1']],
-    [['setnx p:own-1 1 → :1']],
-    [[taken, 'del other lock:p:0 → :1']],
-    [[taken, 'eval free 1 lock:p:0 a → :1']],
-    [[taken, 'flushall → +OK']],
-    [['subscribe a → >1\r\n+a', 'setnx p:0 1 → :1']],
-  ])('is found in %j: %s', (steps, expected) => {
+  it('names scripts by their commands, masks tokens, and has notifications and open commands', () => {
     const worker = workerOn();
-    worker.attempt(...steps);
-    expect(named(worker)).toEqual(expected === undefined ? [] : [expected]);
+    const script = "redis.call('get',KEYS[1])redis.pcall('del',KEYS[1])";
+    worker.send(`script load ${script}`, '+OK');
+    worker.send(`evalsha ${createHash('sha1').update(script).digest('hex')} 1 p:7 0a1b2c3d4e5f`, '-NOSCRIPT no');
+    worker.send('auth secret', '+OK');
+    worker.send('subscribe a b', '*3\r\n$9\r\nsubscribe\r\n$1\r\na\r\n:1\r\n*3\r\n$9\r\nsubscribe\r\n$1\r\nb\r\n:2');
+    worker.send('ping');
+    worker.read(request('message', 'a', 'p:7'));
+    expect(commandsOf(worker).slice(1)).toEqual([
+      'script(GET, DEL) KEY TOKEN → error: NOSCRIPT no',
+      'AUTH → OK',
+      'SUBSCRIBE a b → a list of 3',
+      ' → message a KEY',
+      'PING → no reply',
+    ]);
+    expect(worker.watch.result()!.events![1].key).toBe(7);
   });
 
-  it('is still known in the next round, but not after an acquire', () => {
-    const worker = workerOn();
-    worker.attempt(taken);
-    worker.watch.nextRound(endless());
-    expect(named(worker)).toHaveLength(1);
-    worker.watch.enters(worker.other, 'holding');
-    expect(named(worker)).toEqual([]);
-  });
-
-  it('is not one of a running attempt, a release or background code', () => {
-    const [running, releasing, background] = [workerOn(), workerOn(), workerOn()];
-    running.watch.enters(running.other, 'acquiring');
-    running.attempt(taken);
-    releasing.watch.enters(releasing.other, 'releasing');
-    releasing.attempt('rpush p:0:wake 1 → :1');
-    background.send('setnx p:0 1', ':1');
-    expect([running, releasing, background].flatMap(named)).toEqual([]);
-  });
-
-  it('may have been undone by a command whose reply was lost', () => {
-    const worker = workerOn();
-    worker.attempt(taken, 'del lock:p:0');
-    worker.connection.closed();
-    expect(named(worker)).toEqual([]);
-  });
-
-  const done = (tag: string, status = 'I'): string => wireMessage('C', `${tag}\0`) + wireMessage('Z', status);
-  const cell = (value: string): string => wireMessage('D', `\0\u0001\0\0\0\u0001${value}`) + done('SELECT 1');
-  const insert = "insert into locks values ('p:0')";
-  const tryLock = "select pg_try_advisory_lock(hashtext('p:0'))";
-
-  it.each<[string, string[], number]>([
-    ['an insert', [`${insert} → ${done('INSERT 0 1')}`, `${insert} → ${done('INSERT 0 0')}`], 1],
-    ['an insert without a commit', [`${insert} → ${done('INSERT 0 1', 'T')}`], 0],
-    ['a deleted row', [`${insert} → ${done('INSERT 0 1')}`, `delete from locks → ${done('DELETE 1')}`], 0],
-    ['an advisory lock', [`${tryLock} → ${cell('t')}`, `${tryLock} → ${cell('f')}`], 1],
-    ['a busy advisory lock', [`${tryLock} → ${cell('f')}`], 0],
-    ['an unlock', [`${tryLock} → ${cell('t')}`, `select pg_advisory_unlock(hashtext('p:0')) → ${cell('t')}`], 0],
-  ])('is looked for in PostgreSQL after %s', (_, steps, count) => {
+  it('has every statement that precedes one Sync of PostgreSQL', () => {
     const worker = workerOn('postgres');
-    for (const bytes of ['N', wireMessage('Z', 'I')]) worker.read(bytes);
-    worker.attempt(...steps);
-    expect(named(worker)).toHaveLength(count);
-    worker.connection.closed();
-    expect(named(worker)).toHaveLength(steps[0].startsWith(tryLock) ? 0 : count);
+    const bound = (sql: string): string => wireMessage('P', `\0${sql}\0\0\0`) + wireMessage('B', '\0\0\0\0\0\0\0\0');
+    worker.connection.wrote(`\0\0\0\t\0\u0003\0\0\0${bound('insert 1')}${bound("select 'a'")}${wireMessage('S', '')}`);
+    worker.read(wireMessage('Z', 'I') + wireMessage('C', 'SELECT 0\0') + wireMessage('Z', 'I'));
+    expect(commandsOf(worker)).toEqual(["insert 1; select 'a' → 0 rows"]);
+    expect(worker.watch.result()!.profile!.kinds).toMatchObject([{ command: 'insert ?; select ?', refused: 1 }]);
+  });
+
+  it('estimates the commands of many jobs within 2 %, and finds the key that they share', () => {
+    const worker = workerOn();
+    for (let at = 0; at < 20_000; at += 1) job(worker, `p:${at}`);
+    const { jobs, kinds } = ended(worker).profile!;
+    const perJob = (count = 0): number => Math.round((25 * count) / jobs) / 25;
+    expect(kinds.map((one) => [one.command, perJob(one.count), perJob(one.refused), one.commonKey?.key])).toEqual([
+      ['SADD', 1, 0, 'jobs'],
+      ['SET', 1, 0, undefined],
+      ['DEL', 1, 1, undefined],
+    ]);
+  });
+
+  it('counts nothing from the warm-up', () => {
+    const worker = workerOn();
+    worker.control.window[windowIndex.openNs] = Infinity;
+    job(worker);
+    expect(ended(worker).profile).toEqual({ jobs: 0, kinds: [] });
+  });
+
+  it.each([
+    [1, true],
+    [0, false],
+  ])('keeps a command from the middle of a round only before an overlap: %i', (conflicts, isKept) => {
+    const worker = workerOn();
+    for (let at = 0; at < 600; at += 1) {
+      if (at === 300) worker.send('get marked', '$-1');
+      if (at === 301) worker.control.words[controlIndex.conflictCount] = conflicts;
+      job(worker);
+    }
+    expect(commandsOf(worker).includes('GET marked → nil')).toBe(isKept);
   });
 });

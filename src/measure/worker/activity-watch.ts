@@ -1,17 +1,19 @@
 /**
- * Follows the calls of a worker's clients, and notes what each one was doing when the measurement ended. Later events
- * are left out, because lockbench then ends the faults and cancels the requests. One watch follows all rounds with the
- * same keys, because a write that an acquire left in one round blocks the next ones.
+ * Follows the calls of a worker's clients and the commands of their lock, and notes what each client was doing when the
+ * measurement ended. Later events are left out, because lockbench then ends the faults and cancels the requests. One
+ * watch follows all rounds with the same keys, because a write that an acquire left in one round blocks the next ones.
  */
 import { nowNs } from '../../base/clock.js';
-import type { LastCall, LastTraffic, SeenCommand, StuckClients } from '../../contract/index.js';
+import type { CommandProfile, LastCall, LastTraffic, SeenCommand, StuckClients } from '../../contract/index.js';
 import { shortestOutageMs } from '../../rules/outages.js';
 import { redactor } from '../record/error-kinds.js';
-import { windowIndex } from '../record/shared.js';
+import { controlIndex, windowIndex, type Control } from '../record/shared.js';
+import { CommandCounts } from './command-counts.js';
 import { textOf } from './error-log.js';
-import { commandText, replyText, type Exchange, type ExchangeObserver } from './exchanges.js';
-import { LeftWrites } from './left-writes.js';
+import { commandText, replyText } from './exchange-text.js';
+import type { Exchange, ExchangeObserver } from './exchanges.js';
 import type { LockTraffic } from './lock-traffic.js';
+import { TrafficLog, type Step, type TrafficEvent } from './traffic-log.js';
 
 /** A client whose attempts fail counts as waiting only if its current attempt has taken this many ms. */
 const hangingMs = 1000;
@@ -23,54 +25,61 @@ export interface WorkerActivity {
   readonly acquiredAgoMs: number | null;
   /** Leaves out the clients that were in a job, between two jobs, or had only just begun a call. */
   readonly clients: readonly Omit<StuckClients, 'count'>[];
-  readonly leftWrites: readonly (SeenCommand & { readonly key: string; readonly agoMs: number })[];
-  /** See `LeftWrites.changes`. */
-  readonly changes: readonly { readonly key: string; readonly agoMs: number }[];
+  /** Missing if lockbench does not see the lock's commands. */
+  readonly events?: readonly TrafficEvent[];
+  readonly profile?: CommandProfile;
 }
 
 export interface ClientState {
+  readonly id: number;
   stage: 'idle' | 'acquiring' | 'between attempts' | 'holding' | 'releasing';
   sinceNs: number;
-  /** The earliest time at which the current attempt can have sent a command. A retry is reported after it has begun. */
-  earliestNs: number;
+  /** The lock of the current request. */
+  key: number;
+  step: Step | null;
   /** The latest attempt since the client's last acquire that ended without the lock. A refusal has no error. */
   failed: { readonly startNs: number; readonly failure: { readonly error: unknown } | null } | null;
 }
+
+const steps: Partial<Record<ClientState['stage'], Step['step']>> = {
+  acquiring: 'acquire',
+  holding: 'job',
+  releasing: 'release',
+};
 
 export type WatchedTraffic = Pick<LockTraffic, 'commands' | 'sentNs' | 'connections'>;
 
 export class ActivityWatch implements ExchangeObserver {
   #clients: ClientState[] = [];
-  /** The clients of earlier rounds whose call has never returned. */
-  #hung: ClientState[] = [];
-  readonly #writes: LeftWrites;
   readonly #redact: (text: string) => string;
-  #requests = 0;
+  readonly #log = new TrafficLog();
+  #counts: CommandCounts;
+  #jobs = 0;
+  #hasSeenOverlap = false;
   #acquiredNs = -Infinity;
-  #releasedNs = -Infinity;
   #lastAnswered: Exchange | null = null;
   #atEnd: WorkerActivity | null = null;
 
   /** @param traffic Null if the lock uses lockbench's own client. */
   constructor(
-    private window: Float64Array,
+    private control: Pick<Control, 'window' | 'words'>,
     readonly keyPrefix: string,
     private readonly traffic: WatchedTraffic | null,
   ) {
-    this.#writes = new LeftWrites(keyPrefix);
+    this.#counts = new CommandCounts(keyPrefix);
     this.#redact = redactor(keyPrefix);
   }
 
-  nextRound(window: Float64Array): this {
-    this.window = window;
-    this.#hung = [...this.#hung, ...this.#clients].filter(({ stage }) => stage !== 'idle');
-    this.#clients = [];
-    this.#atEnd = null;
+  nextRound(control: Pick<Control, 'window' | 'words'>): this {
+    this.control = control;
+    this.#log.nextRound();
+    this.#counts = new CommandCounts(this.keyPrefix);
+    [this.#clients, this.#jobs, this.#hasSeenOverlap, this.#atEnd] = [[], 0, false, null];
     return this;
   }
 
-  addClient(): ClientState {
-    const client: ClientState = { stage: 'idle', sinceNs: 0, earliestNs: 0, failed: null };
+  addClient(id: number): ClientState {
+    const client: ClientState = { id, stage: 'idle', sinceNs: 0, key: 0, step: null, failed: null };
     this.#clients.push(client);
     return client;
   }
@@ -78,17 +87,34 @@ export class ActivityWatch implements ExchangeObserver {
   /** Records that a client begins a stage. Use `failed` for the end of an attempt without the lock. */
   enters(client: ClientState, stage: ClientState['stage']): void {
     const ns = this.beforeChange();
-    const previous = client.stage;
-    const isRequesting = (one: string): number => Number(one === 'acquiring' || one === 'between attempts');
-    this.#requests += isRequesting(stage) - isRequesting(previous);
-    client.earliestNs = previous === 'between attempts' ? client.sinceNs : ns;
     client.stage = stage;
     client.sinceNs = ns;
-    if (previous === 'releasing') this.#releasedNs = ns;
+    if (this.traffic !== null && this.#atEnd === null) this.#logStep(client, ns);
     if (stage !== 'holding') return;
     client.failed = null;
     this.#acquiredNs = ns;
-    this.#writes.clear();
+  }
+
+  #logStep(client: ClientState, ns: number): void {
+    if (client.step !== null) {
+      client.step.endNs = ns;
+      this.#log.add(client.step);
+    }
+    const step = steps[client.stage];
+    client.step =
+      step === undefined ? null : { step, client: client.id, key: client.key, startNs: ns, endNs: Infinity };
+    if (!this.#hasSeenOverlap && this.control.words[controlIndex.conflictCount] > 0) {
+      this.#hasSeenOverlap = true;
+      this.#keepLatest();
+    }
+    if (client.step?.step !== 'job') return;
+    this.#log.granted(ns - this.#acquiredNs, client.step);
+    if (ns >= this.control.window[windowIndex.openNs]) this.#jobs += 1;
+  }
+
+  #keepLatest(): void {
+    const pending = [...(this.traffic?.connections ?? [])].flatMap((connection) => connection.pending.slice(0, 100));
+    this.#log.keep([...pending, ...this.#clients.flatMap(({ step }) => step ?? [])]);
   }
 
   /** @param failure Null if the lock was busy. */
@@ -96,29 +122,35 @@ export class ActivityWatch implements ExchangeObserver {
     const startNs = client.sinceNs;
     this.enters(client, willRetry ? 'between attempts' : 'idle');
     client.failed = { startNs, failure };
-  }
-
-  get isAcquiring(): boolean {
-    return this.#requests > 0;
+    if (this.traffic === null || this.#atEnd !== null) return;
+    const { id, key, sinceNs: ns } = client;
+    this.#log.add({ step: failure ? 'error' : 'busy', client: id, key, startNs: ns, endNs: ns, error: failure?.error });
   }
 
   ended(exchange: Exchange): void {
-    if (exchange.reply !== null) this.#lastAnswered = exchange;
-    this.#writes.add(exchange);
+    if (exchange.reply !== null && exchange.request !== null) this.#lastAnswered = exchange;
+    if (this.#atEnd !== null) return;
+    this.#log.add(exchange);
+    if (exchange.endNs >= this.control.window[windowIndex.openNs]) this.#counts.add(exchange);
   }
 
   /** Notes the state if the measurement has just ended. Returns the current time, in ns. */
   beforeChange(): number {
     const ns = nowNs();
-    const closeNs = this.window[windowIndex.closeNs];
-    if (this.#atEnd === null && ns >= closeNs) this.#atEnd = this.stateAt(closeNs);
+    const closeNs = this.control.window[windowIndex.closeNs];
+    if (this.#atEnd === null && ns >= closeNs) {
+      this.#atEnd = this.stateAt(closeNs);
+      this.#keepLatest();
+    }
     return ns;
   }
 
   /** Returns null if the measurement has not ended, as in a worker that crashes. */
   result(): WorkerActivity | null {
     this.beforeChange();
-    return this.#atEnd;
+    if (this.#atEnd === null || this.traffic === null || this.traffic.commands === 0) return this.#atEnd;
+    const profile = { jobs: this.#jobs, kinds: this.#counts.list(this.#redact) };
+    return { ...this.#atEnd, profile, events: this.#log.list(this.keyPrefix, this.#redact) };
   }
 
   stateAt(endNs: number): WorkerActivity {
@@ -132,14 +164,7 @@ export class ActivityWatch implements ExchangeObserver {
       );
       return { call, ...(traffic && { traffic }) };
     });
-    return {
-      acquiredAgoMs: this.#acquiredNs === -Infinity ? null : agoMs(this.#acquiredNs),
-      clients,
-      leftWrites: this.#writesOfFailedAcquires()
-        .map(({ key, exchange }) => ({ key, agoMs: agoMs(exchange.endedNs), ...this.#seen(exchange) }))
-        .filter((write) => write.agoMs >= shortestOutageMs),
-      changes: [...this.#writes.changes()].map(([key, ns]) => ({ key, agoMs: agoMs(ns) })),
-    };
+    return { acquiredAgoMs: this.#acquiredNs === -Infinity ? null : agoMs(this.#acquiredNs), clients };
   }
 
   #lastCallOf({ stage, failed }: ClientState, ms: number): LastCall | null {
@@ -156,26 +181,15 @@ export class ActivityWatch implements ExchangeObserver {
     if (this.traffic === null || this.traffic.commands === 0) return null;
     const { connections, sentNs } = this.traffic;
     const pending = [...connections].flatMap((connection) => connection.pending.at(0) ?? []);
-    const oldest = pending.sort((one, other) => one.sentNs - other.sentNs).at(0);
-    if (oldest !== undefined && agoMs(oldest.sentNs) >= shortestOutageMs)
-      return { kind: 'unanswered', ms: agoMs(oldest.sentNs), command: this.#seen(oldest).command };
+    const oldest = pending.sort((one, other) => one.startNs - other.startNs).at(0);
+    if (oldest !== undefined && agoMs(oldest.startNs) >= shortestOutageMs)
+      return { kind: 'unanswered', ms: agoMs(oldest.startNs), command: this.#seen(oldest).command };
     if (agoMs(sentNs) >= shortestOutageMs && attemptNs - sentNs >= shortestOutageMs * 1e6)
       return { kind: 'none', ms: agoMs(sentNs), isConnected: connections.size > 0 };
     const last = this.#lastAnswered;
-    return last === null || (last.endedNs < attemptNs && attemptNs < Infinity)
+    return last === null || (last.endNs < attemptNs && attemptNs < Infinity)
       ? null
       : { kind: 'answered', ...this.#seen(last) };
-  }
-
-  /** Returns the writes that belong neither to a holder nor to an attempt that is still running. */
-  #writesOfFailedAcquires() {
-    const clients = [...this.#hung, ...this.#clients];
-    const attempts = clients.filter(({ stage }) => stage === 'acquiring');
-    const hasHolder = clients.some(({ stage }) => stage === 'holding' || stage === 'releasing');
-    return this.#writes.list(attempts.length).filter(({ exchange: { sentNs, isDuringAcquire }, needsFreeKey }) => {
-      const mayBeOfHolder = sentNs < this.#acquiredNs || (!needsFreeKey && (hasHolder || sentNs < this.#releasedNs));
-      return isDuringAcquire && !mayBeOfHolder && attempts.every(({ earliestNs }) => earliestNs > sentNs);
-    });
   }
 
   #seen(exchange: Exchange): SeenCommand {

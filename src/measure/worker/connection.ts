@@ -134,9 +134,11 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
     watchActivity({ shared, measurement, plan: { keyPrefix } }) {
       // Without commands to follow, a watch would only slow down the uncontended phase.
       if (traffic === null && measurement === 'free') return undefined;
-      const { window } = controlOf(shared);
+      const control = controlOf(shared);
       activity =
-        activity?.keyPrefix === keyPrefix ? activity.nextRound(window) : new ActivityWatch(window, keyPrefix, traffic);
+        activity?.keyPrefix === keyPrefix
+          ? activity.nextRound(control)
+          : new ActivityWatch(control, keyPrefix, traffic);
       if (traffic !== null) traffic.observer = activity;
       return activity;
     },

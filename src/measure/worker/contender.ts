@@ -74,7 +74,7 @@ export class Contender {
     this.#log = new ContenderLog(context, id, schedule.open, isGuarded, context.resource.visit !== null);
     this.#resource = context.resource.use(id);
     const { holdMs, warmupMs } = context.plan;
-    this.#state = context.activity?.addClient();
+    this.#state = context.activity?.addClient(id);
     const onRetry = (): void => {
       this.#enters('acquiring');
       if (context.triggers.active) this.#sent(true);
@@ -219,6 +219,7 @@ export class Contender {
 
   #acquire(intendedNs: number, key: number): Promise<AcquireOutcome> {
     const { session, nameOf, triggers } = this.context;
+    if (this.#state) this.#state.key = key;
     this.#enters('acquiring');
     this.#log.begins(key, intendedNs);
     const outcome = session.acquire(nameOf(key), this.#request);

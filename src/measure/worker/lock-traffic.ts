@@ -14,6 +14,8 @@ import { addressOf, socketsOfLockbench, watchConnections } from '../../user-code
 import { nowNs } from '../../base/clock.js';
 import { hideSecrets } from '../../base/passwords.js';
 import { redisRejections } from './error-causes.js';
+import { conversations } from '../../backends/conversations.js';
+import { noteScripts } from './exchange-text.js';
 import { Exchanges, type ExchangeObserver } from './exchanges.js';
 import { nonAscii } from '../../backends/redis/client/resp.js';
 
@@ -139,7 +141,7 @@ export class LockTraffic implements Meter {
     const [push, write] = [socket.push.bind(socket), socket._write.bind(socket)];
     const writeParts = socket._writev?.bind(socket);
     const isCounted = (): boolean => !this.#isStopped && !socketsOfLockbench.has(socket);
-    const exchanges = new Exchanges(this.backend, () => this.observer);
+    const exchanges = new Exchanges(this.backend, conversations[this.backend]?.(), () => this.observer, noteScripts);
     const wrote = (text: string): void => {
       this.observer?.beforeChange();
       this.#wrote(text, node);
@@ -162,7 +164,7 @@ export class LockTraffic implements Meter {
     });
     socket.once('close', () => {
       this.observer?.beforeChange();
-      exchanges.closed();
+      exchanges.stop();
       this.connections.delete(exchanges);
     });
     socket._write = (chunk: Buffer | string, encoding, done) => {

@@ -35,7 +35,8 @@ import { waitNotes } from './waits.js';
 import { shareZones, zoneSettingTexts } from './zones.js';
 import { assumedLeaseAnswer, outlastedAnswer } from './long-jobs.js';
 import { soakAnswer, soakNotes } from './soak.js';
-import { lastActivityTexts } from '../../measure/metrics/symptoms.js';
+import { serialAnswer } from './traffic.js';
+import { hasOutageExcerpt, lastActivityTexts } from '../../measure/metrics/symptoms.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 
 /**
@@ -48,12 +49,20 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
   const simulated = simulatedLocks(runs, isSweep);
   const broken = runs.filter(hasFailed);
   const sound = runs.filter((run) => !broken.includes(run));
-  const stuck = runs.filter((run) => run.lastActivity !== undefined && longestOutage(run)?.untilMs === null);
+  const stuck = runs.filter(
+    (run) =>
+      (run.lastActivity !== undefined && longestOutage(run)?.untilMs === null) ||
+      (run.faults.length === 0 && hasOutageExcerpt(run)),
+  );
   const others = runs.filter((run) => !stuck.includes(run));
   const answer = [
     ...failureAnswer(broken.filter((run) => !runsWithoutLock(run))),
     ...troubleAnswer(stuck),
-    ...sentencesOf(runs, lastActivityTexts),
+    ...sentencesOf(
+      runs.filter((run) => !hasOutageExcerpt(run)),
+      lastActivityTexts,
+    ),
+    ...runs.flatMap(serialAnswer),
     ...failureAnswer(sound.filter((run) => !isOnlyTooSlow(run))),
     ...partialAnswer(result),
     ...runs.flatMap(soakAnswer),

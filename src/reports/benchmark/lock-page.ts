@@ -34,6 +34,7 @@ import { warningsOf } from './warnings.js';
 import { ratioTables } from './compared.js';
 import { flawsOf } from './flaws.js';
 import { waitBarsOf } from './wait-comparison.js';
+import { profileTables } from './traffic.js';
 import { soakTrends } from './soak.js';
 
 export const lockReport: SubjectReport = {
@@ -67,6 +68,7 @@ export function mainTables(result: Result): readonly Table[] {
     ...troubleTables(runs),
     ...hottestKeyTables(runs),
     ...contentionTables(runs),
+    ...profileTables(runs),
     ...(baseline ? [] : costTables(runs)),
     ...ratioTables(result),
   ];

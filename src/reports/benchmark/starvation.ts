@@ -3,6 +3,7 @@ import { formatSettingMs, formatUs } from '../../base/units.js';
 import { inWords, rangeText } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { hasUnderstatedWaits, stillWaitingText } from '../../measure/metrics/open-requests.js';
+import { hasOutageExcerpt } from '../../measure/metrics/symptoms.js';
 import { shortNamesOf } from './run-facts.js';
 
 /**
@@ -17,7 +18,7 @@ function impliedMeanUs(run: RunResult): number | null {
 
 /** Says how long to run, in a sentence without its full stop. Empty if a longer run would not help. */
 export function durationAdvice(all: readonly RunResult[]): readonly string[] {
-  const runs = all.filter(({ lastActivity }) => lastActivity === undefined);
+  const runs = all.filter((run) => run.lastActivity === undefined && !hasOutageExcerpt(run));
   if (runs.some((run) => hasUnderstatedWaits(run) && run.operations !== null)) return ['Use more --operations'];
   const durationMs = Math.max(0, ...runs.map(({ waitCheck }) => waitCheck?.suggestedDurationMs ?? 0));
   if (durationMs === 0) return [];

@@ -33,6 +33,8 @@ export interface Trace extends AnyBlock {
   readonly title: string;
   /** `place` is the line of the user's code, or empty if unknown. */
   readonly events: readonly { readonly time: string; readonly text: string; readonly place: string }[];
+  /** True for the excerpt that a report shows above its tables. The short report shortens it. Default: false */
+  readonly isLeading?: boolean;
   /** An animation of the events, for the HTML report. */
   readonly scene?: Scene;
 }

@@ -22,6 +22,8 @@ export interface FirstScreen {
 }
 
 const leadingKinds: ReadonlySet<Block['kind']> = new Set(['table', 'diagnostic', 'lines']);
+const isLeading = (block: Block): boolean =>
+  leadingKinds.has(block.kind) || (block.kind === 'trace' && block.isLeading === true);
 
 /** Matches the first of several sentences. A full stop in double quotes ends no sentence. */
 const firstSentence = /^(?:[^"]|"[^"]*")*?\.(?= [A-Z])/;
@@ -34,7 +36,7 @@ export function firstScreenOf({ verdict, answer, notes, blocks, gaps }: Page): F
   const [text = '', ...others] = lines;
   const conclusion = gaps ? text : (firstSentence.exec(text)?.[0] ?? text);
   const reasons = text.slice(conclusion.length).trim();
-  const tables = blocks.filter((block) => leadingKinds.has(block.kind) && block.isDetail !== true);
+  const tables = blocks.filter((block) => isLeading(block) && block.isDetail !== true);
   return {
     top: [conclusion, reasons, ...others].filter((one) => one !== ''),
     tables,

@@ -9,8 +9,9 @@ import type { BackendName } from '../../contract/index.js';
 import { KnownScripts } from '../virtual-time/known-scripts.js';
 import type { Request } from '../test-cases/history.js';
 import type { StageListener } from '../test-cases/stage.js';
-import { RedisConversation, type Conversation, type Sent } from './conversation.js';
-import { PostgresConversation } from './postgres-conversation.js';
+import { conversations } from '../../backends/conversations.js';
+import type { Conversation, WireReply, WireRequest } from '../../backends/shared/conversation.js';
+import { postgresAnswer, postgresSent, redisSent, type Sent } from './proxied-requests.js';
 import { loadSqlParser } from '../../base/sql/parse-sql.js';
 import { CommandPlaces } from './command-places.js';
 
@@ -25,10 +26,15 @@ export interface Role {
 /** Looks up the test case for a request. `words` is the text of the request, or null for a new connection. */
 type RoleIn = (words: string | null) => Role | undefined;
 
-/** Protocol parsers for the server types that the proxy supports. */
-export const conversations: Partial<Readonly<Record<BackendName, (proxy: ProtocolProxy) => Conversation>>> = {
-  redis: (proxy) => new RedisConversation(() => proxy.scripts),
-  postgres: () => new PostgresConversation(),
+interface Protocol {
+  sent(requests: readonly WireRequest[], proxy: ProtocolProxy): readonly Sent[];
+  answer(reply: WireReply): string;
+}
+
+/** The server types into whose requests the proxy can inject faults. */
+export const protocols: Partial<Readonly<Record<BackendName, Protocol>>> = {
+  redis: { sent: (requests, proxy) => redisSent(requests, () => proxy.scripts), answer: ({ bytes }) => bytes },
+  postgres: { sent: (requests) => requests.map(postgresSent), answer: postgresAnswer },
 };
 
 /** Forwards data in order, and holds it back until the time `untilMs`. */
@@ -62,6 +68,7 @@ class Link {
     private readonly upstream: Socket,
     private readonly relay: ProtocolProxy,
     private readonly conversation: Conversation,
+    private readonly protocol: Protocol,
   ) {
     for (const socket of [client, upstream])
       socket
@@ -69,7 +76,7 @@ class Link {
         .setEncoding('latin1')
         .on('error', () => {});
     client.on('data', (bytes: string) => {
-      for (const sent of conversation.sent(bytes)) if (!client.destroyed) this.#request(sent);
+      for (const sent of protocol.sent(conversation.sent(bytes), relay)) if (!client.destroyed) this.#request(sent);
     });
     upstream.on('data', (bytes: string) => this.#answer(bytes));
     // Close the server connection only after all delayed commands have been forwarded.
@@ -116,8 +123,9 @@ class Link {
 
   #answer(bytes: string): void {
     const isLost = this.#open.some((request) => request?.fate === 'lose-answer');
-    for (const { text, isInTransaction } of this.conversation.answered(bytes, this.#open.length)) {
-      const request = this.#open.shift();
+    for (const reply of this.conversation.answered(bytes)) {
+      if (reply.isNotification || this.#open.length === 0) continue;
+      const [request, text, { isInTransaction }] = [this.#open.shift(), this.protocol.answer(reply), reply];
       if (request != null)
         Object.assign(request, { answers: [...request.answers, text], executedMs: nowMs(), isInTransaction });
       else this.relay.roleIn(null)?.listener.greeted?.(text);
@@ -148,7 +156,8 @@ export class ProtocolProxy {
       this.isUsed = true;
       if (role?.listener.connects(role.process, server) === false)
         return void client.on('error', () => {}).resetAndDestroy();
-      const link = new Link(client, connect(upstream.port, upstream.host), this, conversations[backend]!(this));
+      const socket = connect(upstream.port, upstream.host);
+      const link = new Link(client, socket, this, conversations[backend]!(), protocols[backend]!);
       this.#links.add(link);
       client.on('close', () => this.#links.delete(link));
     });

@@ -27,7 +27,7 @@ import { ClientProcess, type ClientSetup } from './client-process.js';
 import type { Opened } from './protocol.js';
 import { RealStage } from './real-stage.js';
 import type { StoredLocks } from './stored-locks.js';
-import { conversations } from './protocol-proxy.js';
+import { protocols } from './protocol-proxy.js';
 import { backends } from '../../backends/registry.js';
 
 export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints'> {
@@ -85,7 +85,7 @@ export class RealRunner implements Runner {
     const { strategy, endpoints, signal } = setup;
     // Proxies do not work with Sentinel or Cluster, whose clients bypass them. They also cannot read TLS traffic.
     this.#hasProxies =
-      strategy.backend in conversations &&
+      strategy.backend in protocols &&
       ['single', 'quorum'].includes(strategy.topology.kind) &&
       endpoints.every(({ tls }) => !tls);
     signal.addEventListener('abort', this.#stop);

@@ -3,7 +3,7 @@
  * byte, because short strings are much faster than buffers.
  */
 import { notSimulated } from './refusal.js';
-import { endOfReply, lineEnd, numberAt, readRequest } from '../../backends/redis/redis-wire.js';
+import { endOfReply, readRequest } from '../../backends/redis/redis-wire.js';
 
 /** A list of Redis commands. Each command is its name followed by its arguments. */
 export type Commands = readonly (readonly string[])[];
@@ -26,22 +26,6 @@ export function readRequests(buffer: string): Requests {
     at = request.end;
   }
   return { commands, bytes: at };
-}
-
-/** Returns the value of a complete reply: a text, null, or an array. A map becomes an array of keys and values. */
-export function valueOfReply(buffer: string, start = 0): unknown {
-  const type = buffer[start]!;
-  const next = buffer.indexOf(lineEnd, start) + 2;
-  const count = numberAt(buffer, start);
-  if ('+-:#,('.includes(type)) return buffer.slice(start + 1, next - 2);
-  if (type === '_' || count < 0) return null;
-  if ('$!='.includes(type)) return buffer.slice(next, next + count);
-  let at = next;
-  return Array.from({ length: type === '%' ? 2 * count : count }, () => {
-    const from = at;
-    at = endOfReply(buffer, from);
-    return valueOfReply(buffer, from);
-  });
 }
 
 /** Splits the server's output into individual replies and RESP3 push messages. */

@@ -7,10 +7,9 @@ const refused = {
   call: { kind: 'refused' },
   traffic: { kind: 'answered', command: 'SETNX KEY 1', reply: '0' },
 } as const;
-const leftWrite = { command: 'SETNX KEY 1', reply: '1' };
 
 function worker(changes: Partial<WorkerActivity> = {}): WorkerActivity {
-  return { acquiredAgoMs: 4000, clients: [refused], leftWrites: [], changes: [], ...changes };
+  return { acquiredAgoMs: 4000, clients: [refused], ...changes };
 }
 
 it('needs an outage of all keys until the end, or a round without acquires', () => {
@@ -29,16 +28,4 @@ it('groups the clients of the stuck workers, with the shortest of their times', 
     { count: 3, call: { kind: 'acquiring', ms: 2000 } },
     { count: 1, ...refused },
   ]);
-});
-
-it.each<[Partial<WorkerActivity>, boolean]>([
-  [{}, true],
-  [{ acquiredAgoMs: 3000 }, false],
-  [{ changes: [{ key: 'a', agoMs: 3000 }] }, false],
-  [{ changes: [{ key: '*', agoMs: 3000 }] }, false],
-  [{ changes: [{ key: 'a', agoMs: 3950 }] }, true],
-  [{ changes: [{ key: 'b', agoMs: 3000 }] }, true],
-])('names a left write next to a worker with %j: %s', (other, isNamed) => {
-  const writer = worker({ leftWrites: [{ ...leftWrite, key: 'a', agoMs: 3900 }] });
-  expect(lastActivityOf([writer, worker(other)], [outage], 9)?.leftWrite).toEqual(isNamed ? leftWrite : undefined);
 });

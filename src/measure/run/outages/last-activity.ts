@@ -1,9 +1,8 @@
 /** Combines what the workers were doing at the end of a round in which the lock had stopped making progress. */
 import { patternOf } from '../../../base/message-patterns.js';
-import type { LastActivity, MeasuredOutage, SeenCommand, StuckClients } from '../../../contract/index.js';
+import type { LastActivity, MeasuredOutage, StuckClients } from '../../../contract/index.js';
 import { lengthOf } from '../../../rules/outages.js';
 import type { WorkerActivity } from '../../worker/activity-watch.js';
-import { anyKey } from '../../worker/left-writes.js';
 
 type Client = WorkerActivity['clients'][number];
 
@@ -29,20 +28,6 @@ function grouped(clients: readonly Client[]): StuckClients[] {
   return [...groups.values()].sort((one, other) => other.count - one.count);
 }
 
-/** Returns the oldest write after which no worker acquired a lock or changed the key. */
-function leftWriteOf(workers: readonly WorkerActivity[]): SeenCommand | undefined {
-  const lasting = workers.flatMap((writer) =>
-    writer.leftWrites.filter(({ key, agoMs }) => {
-      const others = workers.filter((worker) => worker !== writer);
-      const changes = others.flatMap((worker) => worker.changes).filter((one) => [key, anyKey].includes(one.key));
-      const isAfterAcquires = others.every(({ acquiredAgoMs }) => acquiredAgoMs === null || acquiredAgoMs > agoMs);
-      return isAfterAcquires && changes.every((change) => change.agoMs > agoMs);
-    }),
-  );
-  const oldest = lasting.sort((one, other) => other.agoMs - one.agoMs).at(0);
-  return oldest && { command: oldest.command, reply: oldest.reply };
-}
-
 /**
  * Returns what the stuck clients last did. Null unless an outage lasted until the end, or no client ever acquired the lock.
  * @param acquires Includes those of the warm-up and the drain.
@@ -59,9 +44,5 @@ export function lastActivityOf(
   const leastIdleMs = unended === undefined ? 0 : lengthOf(unended) / 2;
   const stuck = workers.filter(({ acquiredAgoMs }) => (acquiredAgoMs ?? Infinity) >= leastIdleMs);
   const clients = grouped(stuck.flatMap((worker) => worker.clients));
-  if (clients.length === 0) return null;
-  // A write explains nothing if no command reaches its key any more.
-  const reachesServer = clients.some(({ call, traffic }) => traffic?.kind === 'answered' || call.kind === 'acquiring');
-  const leftWrite = reachesServer ? leftWriteOf(workers) : undefined;
-  return { clients, ...(leftWrite && { leftWrite }) };
+  return clients.length === 0 ? null : { clients };
 }

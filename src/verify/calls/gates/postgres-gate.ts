@@ -4,9 +4,10 @@
  */
 import { connect, type Socket } from 'node:net';
 import { foreignServerError } from '../../../backends/postgres/foreign-servers.js';
+import { PostgresConversation } from '../../../backends/postgres/postgres-conversation.js';
 import type { PostgresSnapshot } from '../../../backends/postgres/snapshot/postgres-snapshot.js';
 import {
-  commandsIn,
+  failingRequest,
   integerAt,
   messagesIn,
   serverErrorOf,
@@ -16,7 +17,6 @@ import {
 import { after, nowMs } from '../../../base/clock.js';
 import { LockbenchError } from '../../../contract/index.js';
 import type { NodeEndpoint } from '../../../servers/endpoint.js';
-import { failingRequest } from '../../real-time/postgres-conversation.js';
 import {
   anything,
   joinedAccess,
@@ -33,7 +33,6 @@ import { sqlAccess, statementsOf, tableWithPolicies } from './sql-access.js';
 import { endsTransaction } from '../../../base/sql/read-sql.js';
 import { withTimeFunctions } from '../../../base/sql/time-keywords.js';
 import { setTransactionClock } from '../../../backends/postgres/snapshot/test-case-clock.js';
-import { sum } from '../../../base/sum.js';
 
 const statementLimitMs = 30_000;
 const releasing = wireMessage('Q', 'rollback; select pg_advisory_unlock_all()\0');
@@ -62,12 +61,10 @@ class PostgresConnection implements Connection {
   isClosed = false;
   isListening = false;
   readonly #socket: Socket;
-  readonly #statements = new Map<string, string>();
+  readonly #conversation = new PostgresConversation();
   /** The last column description for each SQL text. The server sends it only once for a prepared statement. */
   readonly #columns = new Map<string, string>();
   #sql = '';
-  #isStarted = false;
-  #unsent = '';
   #unread = '';
   #output = '';
   /** What is still expected from the server: one byte, ReadyForQuery, a number of other messages, or the close. */
@@ -108,30 +105,10 @@ class PostgresConnection implements Connection {
   }
 
   split(bytes: string): readonly GateRequest[] {
-    this.#unsent += bytes;
-    const requests: GateRequest[] = [];
-    const cut = (length: number, commands: GateRequest['commands']): void => {
-      requests.push({ bytes: this.#unsent.slice(0, length), commands });
-      this.#unsent = this.#unsent.slice(length);
-    };
+    const requests = this.#conversation.sent(bytes);
+    if (requests.some(({ isForeign }) => isForeign)) throw this.gate.wrongProtocol();
     // The first messages of a connection have no type letter.
-    while (!this.#isStarted && this.#unsent.length >= 8) {
-      if (!this.#unsent.startsWith('\0\0')) throw this.gate.wrongProtocol();
-      if (this.#unsent.length < integerAt(this.#unsent, 0, 4)) return requests;
-      this.#isStarted = integerAt(this.#unsent, 4, 2) === 3;
-      this.gate.checkStart(this.#unsent);
-      cut(integerAt(this.#unsent, 0, 4), []);
-    }
-    let batch: ReturnType<typeof messagesIn>[number][] = [];
-    for (const message of this.#isStarted ? messagesIn(this.#unsent) : []) {
-      batch.push(message);
-      if ('PBDECd'.includes(message.type)) continue;
-      cut(
-        sum(batch, (one) => one.bytes.length),
-        commandsIn(batch, this.#statements),
-      );
-      batch = [];
-    }
+    for (const request of requests) if (request.bytes.startsWith('\0')) this.gate.checkStart(request.bytes);
     return requests;
   }
 
@@ -192,8 +169,7 @@ class PostgresConnection implements Connection {
   }
 
   fail({ bytes }: GateRequest): void {
-    const last = messagesIn(bytes).at(-1)!;
-    this.#write(failingRequest(last), last.type === 'H' ? 1 : 'ready');
+    this.#write(failingRequest(bytes), messagesIn(bytes).at(-1)?.type === 'H' ? 1 : 'ready');
   }
 
   #write(bytes: string, awaited: 'byte' | 'ready' | 'close' | number): void {

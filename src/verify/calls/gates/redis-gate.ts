@@ -5,8 +5,9 @@
 import { LockbenchError } from '../../../contract/index.js';
 import { isSetup } from '../../virtual-time/command-kinds.js';
 import { epochMs, Network } from '../../virtual-time/network.js';
-import { endOfReply } from '../../../backends/redis/redis-wire.js';
-import { readRequests, request, valueOfReply, withoutPushes } from '../../virtual-time/resp.js';
+import { RedisConversation } from '../../../backends/redis/redis-conversation.js';
+import { endOfReply, valueOfReply } from '../../../backends/redis/redis-wire.js';
+import { request, withoutPushes } from '../../virtual-time/resp.js';
 import type { ServerLink } from '../../virtual-time/server-link.js';
 import { SimSocket } from '../../virtual-time/sim-socket.js';
 import { SimProcess, VirtualTime } from '../../virtual-time/virtual-time.js';
@@ -45,7 +46,7 @@ class GateSocket extends SimSocket {
 
 class RedisConnection implements Connection {
   readonly isHolding = false;
-  #unsent = '';
+  readonly #conversation = new RedisConversation();
   /** How the last script changed its first key. The reply alone does not show whether it took or released a lock. */
   #change: Result['change'];
   #isOfAllKeys = false;
@@ -67,16 +68,14 @@ class RedisConnection implements Connection {
   }
 
   split(bytes: string): readonly GateRequest[] {
-    this.#unsent += bytes;
-    if (!this.#unsent.startsWith('*') && this.#unsent !== '')
+    const requests = this.#conversation.sent(bytes);
+    if (requests.some(({ isForeign }) => isForeign))
       throw new LockbenchError(
         'BAD_ARGUMENT',
         'the app sends something other than Redis commands to the address of Redis',
         'A variable of --env gets the address of PostgreSQL if its name contains DATABASE, POSTGRES or PG, or with --backend postgres.',
       );
-    const { commands, bytes: used } = readRequests(this.#unsent);
-    this.#unsent = this.#unsent.slice(used);
-    return commands.map((words) => ({ bytes: request(...words), commands: this.#commandsOf(words) }));
+    return requests.map((one) => ({ bytes: one.bytes, commands: this.#commandsOf(one.commands[0]) }));
   }
 
   /** Returns the commands that this request executes. Commands after MULTI are returned only with their EXEC. */

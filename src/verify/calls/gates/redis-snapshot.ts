@@ -3,7 +3,8 @@
  * is put back only when a command names it, so a test case costs nothing for the keys that it does not touch.
  */
 import type { Network } from '../../virtual-time/network.js';
-import { request, valueOfReply, type Commands } from '../../virtual-time/resp.js';
+import { valueOfReply } from '../../../backends/redis/redis-wire.js';
+import { request, type Commands } from '../../virtual-time/resp.js';
 import { farMs } from '../../virtual-time/server-time/lua.js';
 import { NeedsFallback } from '../fallbacks.js';
 

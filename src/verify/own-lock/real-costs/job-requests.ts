@@ -6,8 +6,9 @@ import { addressOf, watchConnections } from '../../../user-code/connections.js';
 import { packagesIn, stackHere } from '../../../user-code/user-code.js';
 import type { BackendName, JobCommand } from '../../../contract/index.js';
 import type { NodeEndpoint } from '../../../servers/endpoint.js';
-import { RedisConversation, type Conversation } from '../../real-time/conversation.js';
-import { PostgresConversation } from '../../real-time/postgres-conversation.js';
+import { conversations } from '../../../backends/conversations.js';
+import type { Conversation } from '../../../backends/shared/conversation.js';
+import { isGreeting } from '../../virtual-time/command-kinds.js';
 import { commandPlaceIn } from '../../../user-code/generic-wrapper.js';
 
 export interface JobRequest extends Omit<JobCommand, 'isRelease'> {
@@ -30,7 +31,7 @@ export class JobRequests {
   /** Number of connections to the servers that were opened so far. */
   connections = 0;
   readonly #requests: JobRequest[] = [];
-  readonly #conversations = new WeakMap<Socket, Conversation>();
+  readonly #conversations = new WeakMap<Socket, Conversation | undefined>();
 
   constructor(
     private readonly backend: BackendName,
@@ -40,8 +41,7 @@ export class JobRequests {
     watchConnections((address, socket) => {
       if (!addresses.includes(address)) return true;
       this.connections += 1;
-      if (backend === 'redis') this.#conversations.set(socket, new RedisConversation(() => null));
-      if (backend === 'postgres') this.#conversations.set(socket, new PostgresConversation());
+      this.#conversations.set(socket, conversations[backend]?.());
       return true;
     });
     watchWrites((stream, data, roundTrip) => {
@@ -68,6 +68,7 @@ export class JobRequests {
     const sent = this.#conversations.get(stream)?.sent(text) ?? [];
     return sent
       .flatMap(({ commands }) => commands)
+      .filter((words) => this.backend !== 'redis' || !isGreeting(words))
       .map((words) => ({
         name: this.backend === 'postgres' ? statementName(words[0]) : words[0].toUpperCase(),
         text: words.join(' '),

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { wireMessage } from '../../backends/postgres/postgres-wire.js';
 import { wallClock } from '../../base/clock.js';
 import { seededRandom } from '../../base/random.js';
-import { PostgresConversation } from './postgres-conversation.js';
+import { PostgresConversation } from '../../backends/postgres/postgres-conversation.js';
+import { postgresAnswer, postgresSent } from './proxied-requests.js';
 import { aged } from './stored-locks.js';
 import { loadSqlParser } from '../../base/sql/parse-sql.js';
 
@@ -34,7 +35,7 @@ describe('a conversation with PostgreSQL', () => {
     };
     for (let round = 0; round < 200; round += 1) {
       const conversation = new PostgresConversation();
-      const sent = chunksOf(fromClient).flatMap((chunk) => conversation.sent(chunk));
+      const sent = chunksOf(fromClient).flatMap((chunk) => conversation.sent(chunk).map(postgresSent));
       expect(sent.map(({ bytes }) => bytes).join('')).toBe(fromClient);
       expect(
         sent.filter(({ replies }) => replies > 0).map(({ commands, refused }) => [commands, refused !== null]),
@@ -44,12 +45,15 @@ describe('a conversation with PostgreSQL', () => {
         [[['SELECT pg_try_advisory_lock($1)', '42']], true],
         [[['commit']], false],
       ]);
-      expect(chunksOf(fromServer).flatMap((chunk) => conversation.answered(chunk))).toEqual([
-        { text: '+OK\r\n', isInTransaction: false },
-        { text: '+OK\r\n', isInTransaction: true },
-        { text: '+f\r\n', isInTransaction: true },
-        { text: '-try again\r\n', isInTransaction: false },
-      ]);
+      const replies = chunksOf(fromServer).flatMap((chunk) => conversation.answered(chunk));
+      expect(replies.map((reply) => ({ text: postgresAnswer(reply), isInTransaction: reply.isInTransaction }))).toEqual(
+        [
+          { text: '+OK\r\n', isInTransaction: false },
+          { text: '+OK\r\n', isInTransaction: true },
+          { text: '+f\r\n', isInTransaction: true },
+          { text: '-try again\r\n', isInTransaction: false },
+        ],
+      );
     }
   });
 
@@ -60,6 +64,7 @@ describe('a conversation with PostgreSQL', () => {
     const conversation = new PostgresConversation();
     conversation.sent('\0\0\0\b\u0004\u00d2\u0016/');
     conversation.answered(answer);
+    if (answer === 'S') conversation.sent('\u0016\u0003\u0001');
     expect(conversation.sent(startup + wireMessage('Q', 'BEGIN\0')).flatMap(({ commands }) => commands)).toHaveLength(
       statements,
     );

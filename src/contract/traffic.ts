@@ -1,0 +1,40 @@
+/** What a user's lock sent to its servers in a benchmark. `KEY` and `TOKEN` stand for lock names and random IDs. */
+
+/** The commands of one kind that were sent during the measurement. Large counts are estimated from a sample. */
+export interface CommandKind {
+  readonly command: string;
+  readonly count: number;
+  /** The replies that were nil, 0, false or no row. */
+  readonly refused: number;
+  /** The commands that got an error, or no reply. */
+  readonly failed: number;
+  /** The sum of the times until the replies, in microseconds. */
+  readonly replyUs: number;
+  /** The key that most of these commands name, unless it belongs to the job's own lock. */
+  readonly commonKey?: { readonly key: string; readonly count: number };
+}
+
+export interface CommandProfile {
+  readonly jobs: number;
+  readonly kinds: readonly CommandKind[];
+}
+
+/** An event, or its repeats. Times are in ms since the start of the measurement. */
+export interface ExcerptLine {
+  readonly atMs: number;
+  /** Clients such as "w0.1", or only their workers, such as "w0". */
+  readonly who: readonly string[];
+  readonly text: string;
+  readonly count: number;
+  readonly lastAtMs: number;
+}
+
+/** The calls and commands that led to two holders, or that belong to an outage. */
+export interface Excerpt {
+  readonly kind: 'overlap' | 'outage';
+  readonly fromMs: number;
+  readonly untilMs: number;
+  readonly lines: readonly ExcerptLine[];
+  /** The lines that are missing before the last three. */
+  readonly omitted: number;
+}

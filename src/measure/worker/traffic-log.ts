@@ -1,0 +1,119 @@
+/**
+ * Keeps the calls and commands of a worker from the times that an excerpt may need: its start, its first overlap, and
+ * its longest times without a grant. All other events are dropped without being decoded.
+ */
+import { shortestOutageMs } from '../../rules/outages.js';
+import { escapeRegExp } from '../record/error-kinds.js';
+import { textOf } from './error-log.js';
+import { commandText, replyText } from './exchange-text.js';
+import type { Exchange } from './exchanges.js';
+
+/** A step of a client. `busy` and `error` are the results of an attempt, and take no time. */
+export interface Step {
+  readonly step: 'acquire' | 'job' | 'release' | 'busy' | 'error';
+  readonly client: number;
+  readonly key: number;
+  readonly startNs: number;
+  endNs: number;
+  readonly error?: unknown;
+}
+
+type Logged = Step | Exchange;
+
+export interface TrafficEvent {
+  readonly kind: Step['step'] | 'command' | 'notification';
+  /** Null for traffic, because the clients of a worker share their connections. */
+  readonly client: number | null;
+  /** The number of the lock. Null if a command names none. */
+  readonly key: number | null;
+  readonly startNs: number;
+  /** Null if it has not ended. */
+  readonly endNs: number | null;
+  /** The command or the error. */
+  readonly text: string;
+  readonly reply: string;
+  /** Equal events that followed within a second, and were only counted. */
+  readonly repeats: number;
+}
+
+const limits = { first: 600, leadIn: 150, uncollapsed: 1000, inGap: 3000, gaps: 8 };
+const isStep = (event: Logged): event is Step => 'step' in event;
+
+/** Tells repeats from other events without decoding their commands. */
+function identityOf(event: Logged): string {
+  const second = Math.floor(event.startNs / 1e9);
+  const isLong = event.endNs - event.startNs >= shortestOutageMs * 1e6;
+  if (isStep(event)) return `${second} ${isLong} ${event.step} ${event.step === 'error' ? textOf(event.error) : ''}`;
+  const bytes = event.request?.bytes ?? '';
+  return `${second} ${isLong} ${bytes.length} ${bytes.slice(0, 24)} ${replyText(event)}`;
+}
+
+export class TrafficLog {
+  #events: Logged[] = [];
+  readonly #firstOfKind = new Map<string, Logged>();
+  readonly #repeats = new WeakMap<Logged, number>();
+  #kept: Logged[] = [];
+  #gaps: { readonly ns: number; readonly events: readonly Logged[] }[] = [];
+  #firstLeft = limits.first;
+
+  /** Forgets what an earlier round has kept, but not the latest events, which can explain the next round. */
+  nextRound(): void {
+    [this.#kept, this.#gaps, this.#firstLeft] = [[], [], limits.first];
+  }
+
+  /** Adds an event that has ended. */
+  add(event: Logged): void {
+    if (this.#firstLeft > 0) this.#firstLeft = limits.first - this.#kept.push(event);
+    if (this.#events.length >= limits.uncollapsed && this.#countsAsRepeat(event)) return;
+    if (this.#events.push(event) > limits.inGap) this.#events.splice(limits.uncollapsed, limits.uncollapsed);
+  }
+
+  #countsAsRepeat(event: Logged): boolean {
+    const identity = identityOf(event);
+    const first = this.#firstOfKind.get(identity);
+    if (first !== undefined) this.#repeats.set(first, (this.#repeats.get(first) ?? 0) + 1);
+    else if (this.#firstOfKind.set(identity, event).size > limits.inGap) this.#firstOfKind.clear();
+    return first !== undefined;
+  }
+
+  /** Ends a time of `ns` without a grant. */
+  granted(ns: number, job: Step): void {
+    if (ns >= shortestOutageMs * 1e6)
+      this.#gaps = [...this.#gaps, { ns, events: [...this.#events, job] }]
+        .sort((a, b) => b.ns - a.ns)
+        .slice(0, limits.gaps);
+    if (this.#events.length < 2 * limits.leadIn) return;
+    this.#events = this.#events.slice(-limits.leadIn);
+    this.#firstOfKind.clear();
+  }
+
+  /** Keeps the latest events, and those that are still running. */
+  keep(running: readonly Logged[]): void {
+    this.#kept.push(...this.#events, ...running);
+  }
+
+  list(keyPrefix: string, redact: (text: string) => string): readonly TrafficEvent[] {
+    const lockName = new RegExp(`${escapeRegExp(keyPrefix)}(\\d+)`);
+    const all = new Set([...this.#kept, ...this.#gaps.flatMap(({ events }) => events)]);
+    return [...all].flatMap((event): TrafficEvent | [] => {
+      const { startNs, endNs } = event;
+      const common = { startNs, endNs: endNs === Infinity ? null : endNs, repeats: this.#repeats.get(event) ?? 0 };
+      if (isStep(event)) {
+        const text = event.step === 'error' ? redact(textOf(event.error)) : '';
+        return { ...common, kind: event.step, client: event.client, key: event.key, text, reply: '' };
+      }
+      const [text, reply] = [commandText(event), replyText(event)];
+      if (text === '' && event.request !== null) return [];
+      const key = lockName.exec(text || reply)?.[1];
+      const kind = event.request === null ? 'notification' : 'command';
+      return {
+        ...common,
+        kind,
+        client: null,
+        key: key === undefined ? null : Number(key),
+        text: redact(text),
+        reply: redact(reply),
+      };
+    });
+  }
+}

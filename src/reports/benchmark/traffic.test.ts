@@ -1,0 +1,63 @@
+import { expect, it } from 'vitest';
+import type { CommandKind, Excerpt } from '../../contract/index.js';
+import { trafficOfRun } from '../../measure/run/seen-traffic.js';
+import table from '../table.js';
+import { runPage } from './page.js';
+import { failed, result, run, type RunChanges } from './testing.js';
+
+const textOf = (changes: RunChanges, brief = true): string =>
+  table.render(runPage(result([run('ours', changes)])), { brief, colour: false, columns: 100 });
+const kind = (command: string, count: number, more: Partial<CommandKind> = {}): CommandKind => ({
+  command,
+  count,
+  refused: 0,
+  failed: 0,
+  replyUs: 500 * count,
+  ...more,
+});
+
+it('shows the commands that matter for each job, over all rounds, and the key that nearly all jobs use', () => {
+  const kinds = [
+    kind('SET', 400, { refused: 300, failed: 4 }),
+    kind('PING', 1),
+    kind('INCR', 100, { commonKey: { key: 'stats', count: 95 } }),
+  ];
+  const seen = trafficOfRun([{ profile: { jobs: 100, kinds } }, { profile: { jobs: 100, kinds } }]);
+  const text = textOf({ ...seen, keys: 50 });
+  expect(text).toMatch(/SET +4 +75 % +1.0 % +500us\n +INCR +1 +0 % +0 % +500us\n/);
+  expect(text).toContain('ours: nearly every job uses "stats"');
+  expect([text.includes('PING'), textOf({ ...seen, keys: 1 }).includes('nearly every')]).toEqual([false, false]);
+});
+
+it('says that jobs ran one after the other only if they did in every round', () => {
+  expect(textOf(trafficOfRun([{ serialJobs: 40 }, { serialJobs: 60 }]))).toMatch(
+    /^ours: jobs on different keys never ran[^]*All 100\s+jobs/,
+  );
+  expect(trafficOfRun([{ serialJobs: 40 }, {}])).toEqual({});
+});
+
+function excerpt(kindOfTrouble: Excerpt['kind'], untilMs: number): Excerpt {
+  const lines = Array.from({ length: 40 }, (_, at) => ({
+    atMs: at,
+    who: ['w0'],
+    text: `step ${at}${' and more'.repeat(at === 2 ? 20 : 0)}.`,
+    count: 1,
+    lastAtMs: at,
+  }));
+  return { kind: kindOfTrouble, fromMs: 0, untilMs, lines, omitted: 0 };
+}
+
+it('prints at most 15 lines of the longest outage above the tables, and all with --verbose', () => {
+  const seen = trafficOfRun([{ excerpts: [excerpt('outage', 1000)] }, { excerpts: [excerpt('outage', 3000)] }]);
+  const blocks = textOf(seen).split('\n\n');
+  const at = blocks.findIndex((block) => block.startsWith('ours: no job started for 3.00s'));
+  expect([blocks[at].split('\n').length, blocks[at + 1].includes('throughput')]).toEqual([15, true]);
+  expect(blocks[at]).toMatch(/step 0\.[^]*more with --verbose[^]*step 39\.$/);
+  expect(textOf(seen, false)).toContain('step 20.');
+});
+
+it('shows an overlap only if it is a violation', () => {
+  const excerpts = [excerpt('overlap', 0)];
+  const shows = (changes: RunChanges): boolean => textOf({ excerpts, ...changes }).includes('led to two holders');
+  expect([shows({}), shows({ verdicts: [failed('mutual-exclusion', 1)] })]).toEqual([false, true]);
+});

@@ -1,0 +1,120 @@
+/** Shows what a user's lock sent: its commands by kind, and an excerpt where something went wrong. */
+import { sum } from '../../base/sum.js';
+import { formatCount, formatMs, formatNumber, formatPercent, formatUs } from '../../base/units.js';
+import { countOf } from '../../base/words.js';
+import type { CommandKind, CommandProfile, Excerpt, ExcerptLine, RunResult } from '../../contract/index.js';
+import { isExclusion, isViolation } from '../../verify/checks/shared/run-checks.js';
+import { shortNumber } from '../shared/changes.js';
+import type { Trace } from '../shared/diagnostic-blocks.js';
+import { numberCell, type Column, type Table } from '../shared/page.js';
+
+const mostRows = 5;
+/** A kind has a row if it has at least this share of all commands, or of the time until their replies. */
+const leastShare = 0.05;
+/** A key is named if at least this share of the jobs use it. */
+const commonShare = 0.9;
+const longestCommand = 56;
+
+const cut = (text: string, length: number): string => (text.length > length ? `${text.slice(0, length - 1)}…` : text);
+
+function shownKinds({ kinds }: CommandProfile): readonly CommandKind[] {
+  const matters = (kind: CommandKind, field: 'count' | 'replyUs'): boolean =>
+    kind[field] >= leastShare * sum(kinds, (one) => one[field]);
+  return kinds.filter((kind) => matters(kind, 'count') || matters(kind, 'replyUs')).slice(0, mostRows);
+}
+
+function commonKeyTexts({ strategy, keys, profile }: RunResult): readonly string[] {
+  if (profile === undefined || keys < 2 || profile.jobs < 10) return [];
+  const common = profile.kinds
+    .flatMap(({ commonKey }) => commonKey ?? [])
+    .filter(({ count }) => count >= commonShare * profile.jobs);
+  return [
+    ...new Set(
+      common.map(
+        ({ key }) => `${strategy}: nearly every job uses "${cut(key, longestCommand)}", whichever key it locks.`,
+      ),
+    ),
+  ];
+}
+
+export function profileTables(runs: readonly RunResult[]): readonly Table[] {
+  const rows = runs.flatMap(({ strategy, profile }) =>
+    profile ? shownKinds(profile).map((kind) => ({ ...kind, strategy, jobs: profile.jobs })) : [],
+  );
+  if (rows.length === 0) return [];
+  const columnOf = (
+    title: string,
+    of: (row: (typeof rows)[number]) => number | null,
+    format: (value: number | null) => string,
+  ): Column => ({
+    title,
+    cells: rows.map((row) => numberCell(of(row), format)),
+  });
+  const percent = (share: number | null): string => formatPercent(share, 2);
+  const columns = [
+    rows.every(({ jobs }) => jobs > 0)
+      ? columnOf(
+          'per job',
+          ({ count, jobs }) => count / jobs,
+          (value) => shortNumber(value ?? 0),
+        )
+      : columnOf('in all', ({ count }) => count, formatNumber),
+    columnOf('refused', ({ refused, count }) => refused / count, percent),
+    columnOf('failed', ({ failed, count }) => failed / count, percent),
+    columnOf('mean reply', ({ replyUs, count }) => replyUs / count, formatUs),
+  ];
+  return [
+    {
+      kind: 'table',
+      label: 'command',
+      rows: rows.map(({ command, strategy }) => ({
+        label: cut(command, longestCommand),
+        heading: `commands of ${strategy} under load`,
+      })),
+      columns,
+      remarks: [
+        'refused: the reply was nil, 0, false or no row. mean reply: for one command.',
+        ...runs.flatMap(commonKeyTexts),
+      ],
+    },
+  ];
+}
+
+export function serialAnswer({ strategy, serialJobs }: RunResult): readonly string[] {
+  if (serialJobs === undefined) return [];
+  return [
+    `${strategy}: jobs on different keys never ran at the same time, although the load asks for that. All ${countOf(serialJobs, 'job')} ran one after the other.`,
+  ];
+}
+
+const mostNames = 3;
+
+const secondsText = (ms: number, digits = 4): string => `${(ms / 1000).toFixed(digits)}s`;
+
+function eventOf({ atMs, who, text, count, lastAtMs }: ExcerptLine): Trace['events'][number] {
+  const names =
+    who.length > mostNames
+      ? `${who.slice(0, mostNames - 1).join(', ')} and ${who.length - mostNames + 1} more`
+      : who.join(', ');
+  const repeats = count === 1 ? '' : ` (${formatCount(count)} times, until ${secondsText(lastAtMs, 2)})`;
+  return { time: secondsText(atMs), text: `${names}: ${text}${repeats}`, place: '' };
+}
+
+function traceOf(strategy: string, { kind, fromMs, untilMs, lines, omitted }: Excerpt): Trace {
+  const what =
+    kind === 'overlap'
+      ? 'the calls that led to two holders'
+      : `no job started for ${formatMs(untilMs - fromMs)}, from ${secondsText(fromMs, 2)}`;
+  const gap = omitted === 0 ? [] : [{ time: '', text: `… ${countOf(omitted, 'more line')}`, place: '' }];
+  const events = lines.map(eventOf).toSpliced(-3, 0, ...gap);
+  return { kind: 'trace', title: `${strategy}: ${what} (w0.1: a client of worker w0)`, events };
+}
+
+/** The short report has only the first excerpt. An overlap that broke no guarantee has none. */
+export function excerptTraces(runs: readonly RunResult[]): readonly Trace[] {
+  const traces = runs.flatMap(({ strategy, excerpts = [], verdicts }) => {
+    const hasTwoHolders = verdicts.filter(isExclusion).some(isViolation);
+    return excerpts.filter(({ kind }) => kind !== 'overlap' || hasTwoHolders).map((one) => traceOf(strategy, one));
+  });
+  return traces.map((trace, at) => ({ ...trace, ...(at === 0 ? { isLeading: true } : { isDetail: true }) }));
+}
