@@ -34,6 +34,13 @@ async function report(options: RawOptions, ...rounds: WrittenRound[]) {
   return { result, screen, cells, run: result.runs[0], exitCode: result.exitCode };
 }
 
+/** Adds a request that waits for its key, so that the load tests mutual exclusion. */
+const contended = (written: WrittenRound, lock: number): WrittenRound => ({
+  ...written,
+  lock,
+  requests: [...written.requests, { worker: 1, at: 9910, wait: 45, hold: 5 }],
+});
+
 const cases = {
   clean: [round(), 'passed', 'held', 0],
   'two holders': [overlapping, 'failed', 'BROKEN', 5],
@@ -47,7 +54,7 @@ it.each(Object.entries(cases))(
   async (_, [written, outcome, cell, code]) => {
     for (const lock of [0, 1]) {
       const options = { strategy: 'single,single-fenced', threshold: 'violations==0' };
-      const { result, cells, exitCode } = await report(options, { ...written, lock }, { ...round(), lock: 1 - lock });
+      const { result, cells, exitCode } = await report(options, contended(written, lock), contended(round(), 1 - lock));
       const verdicts = result.runs.map((run, at) => [run.assessment?.outcome, cells[at], run.thresholds[0].ok]);
       expect(verdicts[lock]).toEqual([outcome, cell, code === 0]);
       expect(verdicts[1 - lock]).toEqual(['passed', 'held', true]);

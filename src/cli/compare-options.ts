@@ -197,7 +197,7 @@ async function applicable(strategy: string, resolving: Resolving): Promise<RawOp
   };
   const applies = (isSupported: (design: StrategyDescription) => boolean): boolean =>
     (ownDesign !== null && isSupported(ownDesign)) || otherDesign === null || !isSupported(otherDesign);
-  if (ownDesign?.usesAllServers === true) delete supports['nodes'];
+  if (ownDesign?.spread !== undefined) delete supports['nodes'];
   return Object.fromEntries(
     Object.entries(raw).filter(([key]) => supports[key] === undefined || applies(supports[key])),
   );

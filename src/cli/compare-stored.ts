@@ -102,7 +102,7 @@ function serversOf({ file, topology: { kind, nodes, replicas } }: RunResult): Ra
 async function oneServerOf(candidate: string, { topology }: RunResult, args: Args): Promise<RawOptions> {
   if (topology.kind !== 'single' || args['topology'] !== undefined) return {};
   const design = await designOf(candidate, { raw: givenOptions(args), catalogue: undefined });
-  return design?.usesAllServers === true ? { nodes: 1 } : {};
+  return design?.spread !== undefined ? { nodes: 1 } : {};
 }
 
 function retryOf({ retry }: RunResult): RawOptions {

@@ -4,6 +4,7 @@ import type { ServerPermission } from '../user-code/permission.js';
 import { unseenText } from '../user-code/server-use.js';
 import { LockbenchError, type StrategyPlan } from '../contract/index.js';
 import type { RawOptions } from '../plan/options.js';
+import { listHint } from '../verify/own-lock/env-hint.js';
 import { lookAtLock } from '../verify/own-lock/first-look.js';
 import { requireSentinels } from '../verify/own-lock/sentinel-hint.js';
 import { agrees } from './consent.js';
@@ -31,8 +32,10 @@ export async function permissionFor(
   const own = [...new Map(files.map((lock) => [`${lock.backend} ${lock.file}`, lock])).values()];
   const looks = await Promise.all(own.map(async (lock) => ({ lock, ...(await lookAtLock(lock)) })));
   await Promise.all(own.map(requireSentinels));
-  for (const { lock, speaks } of looks) {
+  for (const { lock, speaks, servers } of looks) {
     const { label, backend, env } = lock;
+    if (servers.some(({ address }) => address.includes(',')))
+      throw new LockbenchError('BAD_PLUGIN', `${label} takes a list of addresses for one host`, listHint(lock) ?? '');
     if (speaks !== null && speaks !== backend)
       throw new LockbenchError(
         'BAD_ARGUMENT',

@@ -1,5 +1,5 @@
 /** `lockbench simulate`: searches for bugs in a lock, or in the calls of an app, with simulated test runs. */
-import { LockbenchError, type Simulation } from '../contract/index.js';
+import { layoutOf, LockbenchError, type Simulation } from '../contract/index.js';
 import { isCallsFile } from '../user-code/calls-file.js';
 import { commandLine } from '../base/command-line.js';
 import { nowMs } from '../base/clock.js';
@@ -52,7 +52,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
       progress.end();
       const exitCode = exitCodeOf(simulation, interruption);
       const wayOut =
-        strategy.env === undefined || plan.asked != null ? [] : codeHint(strategy.backend, strategy.topology.kind);
+        strategy.env === undefined || plan.asked != null ? [] : codeHint(strategy.backend, layoutOf(strategy));
       const page = simulationPage(
         simulation,
         exitCode,

@@ -17,6 +17,8 @@ export interface AdapterEnv extends StrategyEnv {
   readonly leaseKey?: readonly [before: string, after: string] | null;
   /** True if a user's lock has no TTL and is released when the holder's connection closes. Missing otherwise. */
   readonly hasNoLease?: true;
+  /** See `Claims.isSharded`. */
+  readonly isSharded?: boolean | undefined;
 }
 
 export interface AdapterSession extends LockSession {

@@ -42,7 +42,7 @@ export interface Topology {
  */
 export const sentinelCount = 3;
 
-/** Number of servers for an adapter that locks on all its servers. It is the smallest quorum that can lose one. */
+/** Number of servers for an adapter that uses all its servers. It is the smallest quorum that can lose one. */
 export const defaultQuorumSize = 3;
 
 /** The lease duration that the servers really grant for a requested TTL. */
@@ -87,6 +87,13 @@ export interface Claims {
   readonly needsNoSession?: boolean;
   /** `acquire` waits for a busy lock as long as requested, and stops when it is cancelled. Default: true */
   readonly honoursWaitTime?: boolean;
+  /** True if an adapter was seen to store each lock on only one of its independent servers. Default: false */
+  readonly isSharded?: boolean;
+}
+
+/** Returns the arrangement of the servers that store one lock. For a sharded lock, that is a single server. */
+export function layoutOf({ topology, claims }: { readonly topology: Topology; readonly claims: Claims }): TopologyKind {
+  return claims.isSharded === true ? 'single' : topology.kind;
 }
 
 /** The arguments of the Redis command WAIT in an acquire. */

@@ -365,8 +365,10 @@ export interface ThresholdResult extends Omit<ThresholdPlan, 'strategy'> {
   readonly ok: boolean;
   /** The reason why there is no measured value. Empty if there is one. */
   readonly why: string;
-  /** True if the measured value meets the limit, but the requests that were still waiting could exceed it. */
+  /** True if the measured value meets the limit, but open requests could exceed it, or no violation could show. */
   readonly isUnconfirmed?: true;
+  /** True if the load could not have shown a violation, so that only the simulation has tested the limit. */
+  readonly isSimulated?: true;
   /** True if `observed` is the maximum, because the percentile has too few samples. */
   readonly isUpperBound?: true;
   /** Set if the percentile has too few samples, and `observed` is this lower one, which already exceeds the limit. */

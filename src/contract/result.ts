@@ -400,6 +400,8 @@ export interface RunResult extends Hold {
    * benchmark settings cannot detect a broken lock. Null if there was no control run.
    */
   readonly detectionPower: { readonly grants: number; readonly violationsPer1000: number } | null;
+  /** True if any request found its key held. Null if the records do not tell. */
+  readonly wasContended: boolean | null;
   readonly faults: readonly FaultRecord[];
   /** The worst round under the fault `failover`. Missing without that fault. */
   readonly failover?: FailoverResult;

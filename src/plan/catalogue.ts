@@ -87,7 +87,7 @@ async function loadCatalogue(
   const texts = paths.filter(({ name }) => !callsFiles.has(name));
   for (const key of new Set(texts.map(fileKey))) {
     const same = texts.filter((text) => fileKey(text) === key);
-    files.set(key, await withServerUse(await withProtocol(await describe(same, options), options), options));
+    files.set(key, await withServerUse(await withProtocol(await describe(same, options), options), same, options));
   }
   const [strategies, workloads, shapes, faults] = await Promise.all([
     plugins<AdapterStrategy>('strategy'),
@@ -136,16 +136,16 @@ async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile>
   return own;
 }
 
-async function withServerUse(own: OwnFile, given: GivenOptions): Promise<OwnFile> {
-  const { env = [], envValues, nodes = 1, topology = 'single' } = given;
+async function withServerUse(own: OwnFile, texts: readonly StrategyText[], given: GivenOptions): Promise<OwnFile> {
   const { file, strategy, speaks } = own;
-  const hasSeveralServers = nodes > 1 || topology !== 'single';
-  if (strategy.isModule !== true || hasSeveralServers || backendOfModule(given, speaks) !== 'redis') return own;
-  const { usesAllServers } = await import('../verify/own-lock/first-look.js');
-  return {
-    ...own,
-    strategy: { ...strategy, usesAllServers: await usesAllServers({ label: strategy.name, file, env, envValues }) },
-  };
+  const options = { ...given, ...parseOptions(Object.fromEntries(texts[0].settings)) };
+  const { env = [], envValues, topology } = options;
+  if (strategy.isModule !== true || backendOfModule(given, speaks) !== 'redis') return own;
+  if (given.topology !== undefined && given.topology !== 'single' && given.topology !== 'quorum') return own;
+  const nodes = options.nodes ?? (topology === 'quorum' ? defaultValues.nodes : 1);
+  const { spreadOf } = await import('../verify/own-lock/first-look.js');
+  const spread = await spreadOf({ label: strategy.name, file, env, envValues }, nodes);
+  return { ...own, strategy: { ...strategy, spread } };
 }
 
 /**

@@ -19,7 +19,10 @@ export function backendOfModule(given: GivenOptions, spoken: BackendName | null 
 }
 
 export function moduleOn(backend: BackendName, module: StrategyDescription): StrategyDescription {
-  const withGuarantees: StrategyDescription = { ...module, guarantees: (_, topology) => adapterGuarantees(topology) };
+  const withGuarantees: StrategyDescription = {
+    ...module,
+    guarantees: (_, topology) => adapterGuarantees(topology, module.spread === 'sharded'),
+  };
   const [topology, ...topologies] = backends[backend].ownLockTopologies ?? [];
   if (topology === undefined) return withGuarantees;
   const { library: _, ...others } = withGuarantees;

@@ -4,7 +4,7 @@ import { lockWords } from '../verify/virtual-time/refusal.js';
 import { catalogueFor, type Catalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 import { resolvePlan } from './resolve.js';
-import { restorePlan } from './stored-plan.js';
+import { storedOptions, restorePlan } from './stored-plan.js';
 
 const pathOf = (name: string): string => fileURLToPath(new URL(`../../../test-data/${name}.mjs`, import.meta.url));
 const quorum = pathOf('locks/correct/quorum-of-reachable-repaired');
@@ -41,4 +41,20 @@ it.each([
   const options = { strategy: pathOf(name), env };
   const [lock] = resolvePlan(options, await catalogueFor(options), 1).strategies;
   expect([lock.topology.nodes, lock.isLimitedToOneServer]).toEqual([nodes, undefined]);
+});
+
+it.each([
+  ['correct/shard-fallback-repaired', {}, 3],
+  ['correct/shards-with-renewal', { nodes: 5 }, 5],
+  ['broken/shard-by-process', {}, 3],
+])('%s with %j is sharded over %i servers, also in its stored plan', { timeout: 30_000 }, async (name, more, nodes) => {
+  const options = { strategy: pathOf(`locks/${name}`), env: 'REDIS_URLS', ...more };
+  const plan = resolvePlan(options, await catalogueFor(options), 1);
+  expect(plan.strategies[0]).toMatchObject({ topology: { nodes }, claims: { isSharded: true, toleratesDown: 0 } });
+  expect(restorePlan(plan, await catalogueFor(storedOptions(plan)))).toEqual(plan);
+});
+
+it('expects a lock on all servers to survive a dead one', () => {
+  const { claims } = planOf({}).strategies[0];
+  expect([claims.isSharded, claims.toleratesDown]).toEqual([undefined, 1]);
 });

@@ -89,14 +89,14 @@ export function resolveStrategies(
   return plans.map((plan) => withFittingTimer(plan, farthestMs));
 }
 
-/** Gives several servers to an adapter that locks on all of them, because one server would hide its quorum bugs. */
+/** Gives several servers to an adapter that uses them all, because one server would hide its quorum or sharding bugs. */
 function withQuorumSize(
   text: StrategyText,
   given: GivenOptions,
   { files }: Catalogue,
   external: Addresses,
 ): GivenOptions {
-  if (files.get(fileKey(text))?.strategy.usesAllServers !== true) return given;
+  if (files.get(fileKey(text))?.strategy.spread === undefined) return given;
   const isChosen = (option: 'nodes' | 'topology'): boolean =>
     given[option] !== undefined || text.settings.some(([key]) => key === option);
   if (isChosen('nodes') || isChosen('topology')) return given;
@@ -251,7 +251,7 @@ function resolveStrategy(
     library: strategy.library ?? null,
     client,
     topology,
-    ...(found?.strategy.usesAllServers === true && topology.kind === 'single' && { isLimitedToOneServer: true }),
+    ...(found?.strategy.spread !== undefined && topology.kind === 'single' && { isLimitedToOneServer: true }),
     retry,
     fencing,
     claims: guarantees.claims,

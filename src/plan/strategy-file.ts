@@ -14,13 +14,14 @@ import { backendOfVariables } from '../backends/registry.js';
 import { RequestChild } from '../user-code/child-process.js';
 import { loadLimitMs, whileLoading } from '../user-code/load-limit.js';
 import { slowLoadHint, ThrownOnImport } from '../user-code/lock-file.js';
+import type { Spread } from '../verify/own-lock/lock-spread.js';
 import type { GivenOptions } from './read-options.js';
 import type { StrategyText } from './strategy-text.js';
 import { compiledFolder } from '../user-code/compiled-folder.js';
 
 export type StrategyDescription = Omit<AdapterStrategy, 'open' | 'scripts'> & {
-  /** True if an adapter takes its lock on all the Redis servers that it is offered. Missing if it was not checked. */
-  readonly usesAllServers?: boolean;
+  /** How an adapter uses the Redis servers that it is offered. Missing if it uses only one, or was not checked. */
+  readonly spread?: Spread | undefined;
 };
 
 export interface DescribeRequest {

@@ -11,7 +11,7 @@ async function reportWithRetried(error: Error, during = 'acquire') {
   const plan = await planOf({ strategy: 'single', workers: 2, contenders: 1, keys: 1, threshold: 'errors==0' });
   const log = new ErrorLog('');
   for (let count = 0; count < 3; count += 1) log.thrown(during, error);
-  const requests = Array.from({ length: 20 }, (_, at) => ({ worker: at % 2, at: 50 * at, wait: 1, hold: 10 }));
+  const requests = Array.from({ length: 20 }, (_, at) => ({ worker: at % 2, at: 45 * at, wait: 15, hold: 35 }));
   const result = await resultOfRecords(plan, [{ ms: 1000, requests, reports: [{ errorTable: log.table() }] }]);
   return { line: thresholdFacts(result)[0].text, exitLine: exitLineIn(runPage(result)) };
 }

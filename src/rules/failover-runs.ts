@@ -18,7 +18,8 @@ export function failoverTimerMs({ kind, timerMs }: Topology): number {
 }
 
 /** Returns false if no other server can go on after the most important one is lost. */
-export const hasSpareServer = ({ nodes, replicas }: Topology): boolean => replicas > 0 || nodes >= 3;
+export const hasSpareServer = ({ topology, claims }: Pick<StrategyPlan, 'topology' | 'claims'>): boolean =>
+  topology.replicas > 0 || (topology.nodes >= 3 && claims.isSharded !== true);
 
 /** Returns whether a new process connects after the switch. It can find another primary than the old processes use. */
 export const startsNewProcess = ({ replicas }: Topology): boolean => replicas > 0;

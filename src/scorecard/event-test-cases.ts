@@ -1,6 +1,6 @@
 /** The test cases of the events that need an exact moment. */
 import { lateMs } from '../verify/test-cases/faults.js';
-import type { LockProfile } from '../verify/test-cases/history.js';
+import { copiesOf, type LockProfile } from '../verify/test-cases/history.js';
 import type { ClientPlan, TestCaseFault, TestCase } from '../verify/test-cases/test-case.js';
 import type { SimulatedEvent } from './event-names.js';
 
@@ -23,11 +23,12 @@ export const trialTestCase = (facts: LockProfile): TestCase => testCaseOf(facts,
 
 /** Delays the answer of each server to the last request before the job. */
 function lateAnswerTestCase(facts: LockProfile, jobStep: number): TestCase {
-  const { followsTtl, endsWithConnection, leaseMs, servers } = facts;
+  const { followsTtl, endsWithConnection, leaseMs } = facts;
+  const copies = copiesOf(facts);
   const isFixed = !followsTtl && endsWithConnection !== true;
   const forMs = Math.min(lateAnswer.forMs, isFixed ? Math.round(0.75 * leaseMs) : Infinity);
-  const first = Math.max(1, jobStep - servers);
-  const faults = Array.from({ length: servers }, (_, at) => ({
+  const first = Math.max(1, jobStep - copies);
+  const faults = Array.from({ length: copies }, (_, at) => ({
     kind: 'slow-answer',
     process: 1,
     step: first + at,

@@ -1,5 +1,5 @@
 /** Lists the rows of the scorecard's tables in order. Each row says how a lock is tested, and where its result is. */
-import type { StrategyPlan } from '../contract/index.js';
+import { layoutOf, type StrategyPlan } from '../contract/index.js';
 import type { ScorecardCell } from './cell.js';
 import type { ScorecardRow } from './row.js';
 import { oneReplica, type RunOptions } from './set-up.js';
@@ -37,7 +37,8 @@ export function faultCell({ cells }: ScorecardRow, ...faults: readonly string[])
 export const deathCellOf = (row: ScorecardRow) => eventCell(row, 'server dies') ?? faultCell(row, 'kill');
 
 const isOwn = ({ env }: StrategyPlan): boolean => env !== undefined;
-export const isQuorum = ({ topology, servers }: ScorecardRow): boolean => topology === 'quorum' && servers > 2;
+export const isQuorum = ({ topology, servers, isSharded }: ScorecardRow): boolean =>
+  topology === 'quorum' && servers > 2 && !isSharded;
 const hasRedisReplicas = ({ backend, topology }: StrategyPlan): boolean => backend === 'redis' && topology.replicas > 0;
 /** Returns true if cutting off some clients is not a whole split for these servers. */
 const needsServerSplit = (row: ScorecardRow): boolean =>
@@ -65,7 +66,7 @@ function ownTestCase(event: SimulatedEvent): Source {
 function onAllServers(event: SimulatedEvent, fault: string): Source {
   return {
     cellOf: (row) => (isQuorum(row) ? eventCell(row, event) : faultCell(row, fault)),
-    story: ({ topology }) => (topology.kind === 'quorum' && topology.nodes > 2 ? event : null),
+    story: (design) => (layoutOf(design) === 'quorum' && design.topology.nodes > 2 ? event : null),
   };
 }
 

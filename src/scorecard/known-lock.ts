@@ -1,15 +1,16 @@
 /** Takes the code of `init --like` through the events of a user's lock, so that a limit of the design shows as one. */
-import type { StrategyPlan } from '../contract/index.js';
+import { layoutOf, type StrategyPlan } from '../contract/index.js';
+import { omit } from '../base/omit.js';
 import { reasonOf } from './cell.js';
 import { FinishedTests } from './finished-tests.js';
 import type { ScorecardRow } from './row.js';
 import { runScorecard, type Scorecard, type ScorecardOptions } from './scorecard.js';
 
 /** Returns null if lockbench has no code for these servers. */
-export function knownDesignFor({ backend, topology, env }: StrategyPlan): string | null {
+export function knownDesignFor({ backend, topology, claims, env }: StrategyPlan): string | null {
   if (env === undefined) return null;
   if (backend !== 'redis') return backend === 'postgres' ? 'postgres-lease' : null;
-  if (topology.kind === 'quorum') return 'redlock';
+  if (layoutOf({ topology, claims }) === 'quorum') return 'redlock';
   return topology.kind === 'sentinel' ? 'failover-sentinel' : 'single';
 }
 
@@ -30,7 +31,9 @@ export async function testKnownLock(
       hasOnlyEvents: true,
       load: null,
       finished: new FinishedTests(null),
-      resolve: (given) => code.resolve({ ...code.options, ...given }),
+      // Shards get no replica in the failover tests, so a lock that got one would not be comparable.
+      resolve: (given) =>
+        code.resolve({ ...code.options, ...(own.isSharded ? omit(given, 'topology', 'replicas') : given) }),
     });
     return { ...rows[0], strategy: `--like ${design}` };
   } catch (error) {

@@ -22,6 +22,8 @@ export interface ScorecardRow {
   readonly missing?: string;
   readonly servers: number;
   readonly topology: TopologyKind;
+  /** True if each key is stored on only one of the servers. Otherwise missing. */
+  readonly isSharded?: true;
   /** The servers of all tests and of `freeLockUs`. Null if they were not recorded. */
   readonly setUp: { readonly nodes: number; readonly replicas: number; readonly hasFsync: boolean } | null;
   readonly cures?: readonly Mitigation[];

@@ -127,6 +127,7 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
       ...(why === undefined ? {} : { missing: why }),
       servers: topology.nodes + topology.replicas,
       topology: topology.kind,
+      ...(claims.isSharded === true && { isSharded: true }),
       setUp: { nodes, replicas, hasFsync: used.persistence === 'always' },
       hasTokens: claims.fences === true,
       hasMistake:

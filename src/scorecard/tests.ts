@@ -5,6 +5,7 @@ import { formatSettingMs, parseDurationMs } from '../base/units.js';
 import { leaseMsOf, withTimeForLease } from '../rules/own-lease.js';
 import {
   defaultTtlMs,
+  layoutOf,
   LockbenchError,
   type Fault,
   type LockTrait,
@@ -38,7 +39,8 @@ export const gatingFaults = new Map([
  * Some tests of quorum locks first disconnect the holder from two of five servers. The holder then has only three, so
  * the loss of one more key breaks the lock.
  */
-export function optionsFor(fault: Fault, { label, backend, topology: { kind }, claims }: StrategyPlan): RunOptions {
+export function optionsFor(fault: Fault, { label, backend, topology, claims }: StrategyPlan): RunOptions {
+  const kind = layoutOf({ topology, claims });
   const { lasts, options } = fault.scorecard;
   const hitsLeader = kind === 'cluster' && fault.hits === 'servers' && fault.needs.ownServers === true;
   const needsBareMajority =
@@ -131,7 +133,7 @@ export function testOf(
 
 function traitsOf({ backend, topology, claims }: StrategyPlan): ReadonlySet<LockTrait> {
   return new Set([
-    topology.kind,
+    layoutOf({ topology, claims }),
     // The predictions for PostgreSQL apply only to locks that depend on a session, such as advisory locks.
     ...(claims.needsNoSession === true ? [] : [backend]),
     ...(claims.fences === true ? (['fences'] as const) : []),

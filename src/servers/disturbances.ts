@@ -12,8 +12,6 @@ const intervalMs = 250;
 /** If a server does not answer for this time in ms, the report mentions it. Shorter delays are normal. */
 const minSilenceMs = 1_000;
 
-export const noDisturbances: Disturbances = { changes: [], doubts: [] };
-
 /**
  * Starts to check the servers for restarts and deleted keys. The returned function stops the checks and returns what
  * they have found.

@@ -13,6 +13,8 @@ export interface Member extends Role {
 }
 
 export class Fleet {
+  /** A sentence for each server process that has exited although lockbench did not end it. */
+  readonly deaths: string[] = [];
   readonly #connections = new Map<Member, Promise<Admin>>();
   readonly #listeners = new Set<(text: string) => void>();
   #isStopping = false;
@@ -187,6 +189,11 @@ export class Fleet {
   /** Call this function before you stop the servers, so that their lost connections are not reported as problems. */
   stopReporting(): void {
     this.#isStopping = true;
+  }
+
+  reportDeath(text: string): void {
+    this.deaths.push(`${text}, although no fault was aimed at it`);
+    this.reportIncident(text);
   }
 
   reportIncident(text: string): void {

@@ -10,7 +10,6 @@ import {
 } from '../contract/index.js';
 import type { Peers } from './backend-servers.js';
 import type { Disturbances } from './admin-commands.js';
-import { noDisturbances } from './disturbances.js';
 import type { Fleet, Member } from './fleet.js';
 import { leaseFor } from './lease-rules.js';
 import type { ShimNeeds } from './preload/preload.js';
@@ -66,9 +65,7 @@ export interface RunningServers {
    * @param under Limits the search to keys that start with lockbench's key prefix plus this text.
    */
   keysLeft(under?: string): Promise<readonly string[]>;
-  /**
-   * Stops watching user-provided servers, and returns the restarts, data losses and outages that were detected on them.
-   */
+  /** Returns the deaths of lockbench's servers. Stops watching a user's, and returns their restarts and outages. */
   disturbances(): Promise<Disturbances>;
   unreachable(): Promise<readonly string[]>;
   /** Returns the names of unresponsive servers. Has a short timeout, so that it can be used during a measurement. */
@@ -91,6 +88,13 @@ export interface Watch {
   readonly role: SentinelRole;
 }
 
+/** A container has no process here whose exit could be seen, so it counts as dead if it does not reply. */
+async function deathsIn(fleet: Fleet, watch: Watch | null): Promise<Disturbances> {
+  const gone = fleet.members.some(({ pid }) => pid === null) ? await fleet.unreachable() : [];
+  const changes = [...fleet.deaths, ...(watch?.fleet.deaths ?? []), ...gone.map((name) => `${name} stopped replying`)];
+  return { changes, doubts: [] };
+}
+
 /**
  * Creates the handle through which a benchmark uses its running servers.
  * @param stop Stops the servers. For user-provided servers, it only deletes the keys that the benchmark has written.
@@ -100,7 +104,7 @@ export async function runningServersOf(
   stop: () => Promise<void>,
   controls: readonly ServerControl[] = fleet.members.map((member, i) => remoteControl(fleet, member, i)),
   watch: Watch | null = null,
-  disturbances: RunningServers['disturbances'] = () => Promise.resolve(noDisturbances),
+  disturbances: RunningServers['disturbances'] = () => deathsIn(fleet, watch),
 ): Promise<RunningServers> {
   const [servers, leaseRules] = await Promise.all([fleet.facts(), fleet.leaseRules()]);
   const connections = new ConnectionCounter(fleet);

@@ -86,6 +86,9 @@ describe('a private server', () => {
     process.kill(killedByFault!.pid!, 'SIGKILL');
     while (incidents.length === 1 && nowMs() < limit) await delay(5);
     expect(incidents).toEqual(['master 2 exited (SIGKILL)', 'master 1 exited (SIGKILL)']);
+    expect((await servers.disturbances()).changes).toEqual(
+      incidents.map((text) => `${text}, although no fault was aimed at it`),
+    );
     await servers.stop();
   });
 

@@ -157,7 +157,7 @@ export class ProcessControl implements ServerControl {
     this.#isRunning = true;
     void server.exited.then((exit) => {
       this.#isRunning = false;
-      if (this.#shouldRun) this.fleet.reportIncident(`${this.name} exited (${exitText(exit)})`);
+      if (this.#shouldRun) this.fleet.reportDeath(`${this.name} exited (${exitText(exit)})`);
       this.#shouldRun = false;
     });
     return server;

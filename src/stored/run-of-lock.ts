@@ -21,7 +21,7 @@ interface StoredVerdict extends Omit<Lacking<Verdict, 'samples'>, 'evidence'> {
 }
 
 export interface StoredRun extends Omit<
-  Lacking<RunResult, 'design' | 'backend' | 'thresholds' | 'requests' | 'outages' | 'errorTable'>,
+  Lacking<RunResult, 'design' | 'backend' | 'thresholds' | 'requests' | 'outages' | 'errorTable' | 'wasContended'>,
   'verdicts' | 'faults' | 'fairness' | 'lateHolders'
 > {
   readonly engine?: Engine;
@@ -34,6 +34,7 @@ export interface StoredRun extends Omit<
 export function currentRun({ engine, ...stored }: StoredRun): RunResult {
   const named = {
     ...withNulls(stored, 'operations', 'unheld', 'refusedOperations', 'waitCheck', 'freeKey', 'freeLockUs'),
+    wasContended: stored.wasContended ?? null,
     design: stored.design ?? stored.strategy.split('@', 1)[0],
     backend: stored.backend ?? backendOf(engine),
     claims: currentClaims(stored.claims),

@@ -168,15 +168,17 @@ export function whyNoLock(lock: unknown, origin = 'the exported function returne
 }
 
 /** Returns the guarantees and the TTL range that lockbench assumes for a user's own lock (a `LockModule`). */
-export function adapterGuarantees({ kind, nodes }: StrategyPlan['topology']): Guarantees {
+export function adapterGuarantees({ kind, nodes }: StrategyPlan['topology'], isSharded = false): Guarantees {
+  const usesMajority = kind === 'cluster' || (kind === 'quorum' && !isSharded);
   return {
     claims: {
       exclusion: true,
       expires: true,
       ownerRelease: true,
-      toleratesDown: kind === 'quorum' || kind === 'cluster' ? Math.ceil(nodes / 2) - 1 : 0,
+      toleratesDown: usesMajority ? Math.ceil(nodes / 2) - 1 : 0,
       toleratesLoss: 0,
       honoursWaitTime: false,
+      ...(kind === 'quorum' && isSharded && { isSharded }),
     },
     ttl: { minMs: 10, maxMs: 86_400_000 },
   };

@@ -72,7 +72,7 @@ function checkedGuarantees(strategy: StrategyDefinition, file: string): LockStra
   };
 }
 
-const isClaimRequired: Readonly<Record<keyof Claims, boolean>> = {
+const isClaimRequired: Readonly<Record<Exclude<keyof Claims, 'isSharded'>, boolean>> = {
   exclusion: true,
   expires: true,
   ownerRelease: true,
@@ -89,7 +89,7 @@ const isClaimRequired: Readonly<Record<keyof Claims, boolean>> = {
 
 /** Rejects a misspelt or missing claim, because the lock would be tested against guarantees that it did not make. */
 function checkedClaims(claims: Claims, file: string): Claims {
-  const names = Object.keys(isClaimRequired) as (keyof Claims)[];
+  const names = Object.keys(isClaimRequired) as (keyof typeof isClaimRequired)[];
   const unknown = Object.keys(claims).find((name) => !Object.hasOwn(isClaimRequired, name));
   if (unknown !== undefined)
     throw new InvalidStrategy(file, `there is no guarantee ${unknown}. Use one of ${names.join(', ')}`);

@@ -58,7 +58,7 @@ export class RenewedLeases {
     // Without the lock's Redis key, the TTL cannot be read. Assumes that the lease has just been renewed.
     if (leaseKey == null) return ttlMs;
     const times = await this.expiresInMs(leaseKey.join(key)).catch(() => []);
-    const majority = Math.floor(times.length / 2);
-    return [...times].sort((a, b) => b - a)[majority] ?? 0;
+    const deciding = this.env.isSharded === true ? 0 : Math.floor(times.length / 2);
+    return [...times].sort((a, b) => b - a)[deciding] ?? 0;
   }
 }

@@ -129,18 +129,18 @@ describe('bench', () => {
     );
   });
 
-  it('continues if one of five servers is killed, and reports it', { tags: ['long'] }, async () => {
+  it('continues if one of five servers is killed, but is not valid', { tags: ['long'] }, async () => {
     const running = bench(['--duration', '1500ms', '--warmup', '200ms', '--format', 'json']);
     await running.says('measuring');
     await delay(700);
     const victim = processesIn(running.room).find((pid) => commandOf(pid).includes('redis-server'));
     process.kill(victim!, 'SIGKILL');
     const ended = await running.ended;
-    expect(ended.code).toBe(0);
+    expect(ended.code).toBe(6);
     const [one] = json(ended).runs;
     expect(one.incidents.join(' ')).toMatch(/exited|killed|SIGKILL/);
     expect(one.grants).toBeGreaterThan(2);
-    expect(one.verdicts.filter(({ verdict }) => verdict === 'fail')).toEqual([]);
+    expect(one.verdicts.filter(({ verdict }) => verdict === 'fail')).toMatchObject([{ check: 'assumptions' }]);
   });
 
   eachCase([['SIGINT', 130], long(['SIGTERM', 143])] as const, 'keeps the results after %s', async (signal, code) => {

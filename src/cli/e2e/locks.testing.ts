@@ -69,6 +69,10 @@ const expected: Readonly<Record<string, LockFindingName | null>> = {
   'renewal-passes-seconds': 'short-lease',
   'renewal-too-rare': 'renewal-too-rare',
   'setnx-then-expire': 'never-expires',
+  'shard-at-random': 'overlap',
+  'shard-by-process': 'overlap',
+  'shard-fallback': 'overlap',
+  'shard-release-elsewhere': 'release-without-effect',
   'short-lease': 'short-lease',
   'stale-renewal-entry': 'renewal-stops',
   'start-clears-locks': 'deletes-lock',
@@ -130,8 +134,9 @@ export function lockFiles(kind: 'broken' | 'correct'): readonly LockFile[] {
     const path = fileURLToPath(new URL(`${kind}/${file}`, folder));
     const source = readFileSync(path, 'utf8');
     const [, nodes] = /--nodes (\d)/.exec(source) ?? [];
+    const [env] = /REDIS_URLS?/.exec(source) ?? [];
     const options = {
-      ...(source.includes('REDIS_URL') ? { env: 'REDIS_URL' } : {}),
+      ...(env === undefined ? {} : { env }),
       ...(nodes === undefined ? {} : { nodes }),
     };
     const name = file.replace('.mjs', '');

@@ -18,6 +18,7 @@ import type { CancelSource } from '../../base/cancel.js';
 import { seededRandom, shuffled } from '../../base/random.js';
 import { targetTextOf } from '../../rules/failover-runs.js';
 import { persistenceOf } from './fault-needs.js';
+import { shardsInUse } from './held-lock.js';
 import { targetOf, type Target } from './targets.js';
 import type { RunningServers } from '../../backends/open-servers.js';
 import type { ServerLinks } from './server-links.js';
@@ -110,14 +111,11 @@ export function openLabs(world: World, faults: readonly Fault[]): PreparedFault[
       plan: fault,
       async createRun(eventTimeoutMs, leftMs) {
         const indices = target.servers === 'leader' ? [await leaderOf(servers, eventTimeoutMs)] : target.servers;
-        return newFaultRun(
-          world,
-          fault,
-          { targets: indices, zone: target.zone, workers, serversOfOtherFaults, disturbs },
-          random,
-          eventTimeoutMs,
-          leftMs,
-        );
+        const scope = { zone: target.zone, workers, serversOfOtherFaults, disturbs };
+        const runOn = (chosen: readonly number[]): FaultRun =>
+          newFaultRun(world, fault, { ...scope, targets: chosen }, random, eventTimeoutMs, leftMs);
+        if (strategy.claims.isSharded !== true || indices.length !== 1 || leftMs === 0) return runOn(indices);
+        return runOn((await shardsInUse(runOn(indices).lab)).map(({ index }) => index));
       },
     };
   });

@@ -43,8 +43,7 @@ const queryTimeoutMs = 200;
 export async function waitForHeldLock(lab: FaultLab): Promise<HeldLockTarget> {
   const startMs = lab.nowMs();
   const isWorthWaiting =
-    lab.topology.kind === 'redis-cluster' ||
-    mastersOf(lab).length - lab.claims.toleratesDown - lab.targets.length <= lab.claims.toleratesDown;
+    hasShards(lab) || mastersOf(lab).length - lab.claims.toleratesDown - lab.targets.length <= lab.claims.toleratesDown;
   for (let rejected = 0; ; rejected += 1) {
     const leftMs = lab.holderTimeoutMs - (lab.nowMs() - startMs);
     const holder = leftMs > 0 ? await keepHolderInside(lab, leftMs) : null;
@@ -116,9 +115,21 @@ export function names(servers: readonly FaultServer[]): string {
   return servers.map(({ name }) => (name === 'primary' ? 'the primary' : name)).join(', ');
 }
 
+/** Returns the servers for a fault on a sharded lock. A random one may store none of the keys that the run uses. */
+export async function shardsInUse(lab: FaultLab): Promise<readonly FaultServer[]> {
+  const holder = await keepHolderInside(lab);
+  if (holder === null) return lab.targets;
+  const knowing = await serversWithLock(lab, holder);
+  holder.letGo();
+  return chooseServers(lab, knowing);
+}
+
+const hasShards = ({ topology, claims }: FaultLab): boolean =>
+  topology.kind === 'redis-cluster' || claims.isSharded === true;
+
 /** Returns the number of servers that can store the same lock. Replicas are not counted. */
 export function copiesOf(lab: FaultLab): number {
-  return lab.topology.kind === 'redis-cluster' ? 1 : mastersOf(lab).length;
+  return hasShards(lab) ? 1 : mastersOf(lab).length;
 }
 
 function mastersOf({ topology, servers }: FaultLab): readonly FaultServer[] {

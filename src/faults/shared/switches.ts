@@ -66,7 +66,7 @@ function majoritySwitch(lab: FaultLab): PrimarySwitch {
     }
     return null;
   }
-  const elects = lab.topology.kind === 'cluster' && hasSpareServer(lab.topology);
+  const elects = lab.topology.kind === 'cluster' && hasSpareServer(lab);
   return { hit, request: noPlannedSwitch, ...(elects && { complete }) };
 }
 

@@ -92,12 +92,14 @@ function whyUncounted(run: RunResult): WhyUntested | null {
  * is no such reason.
  */
 function whyUndetectable(run: RunResult): WhyUntested | null {
-  const { topology, contenders, keyChoice, detectionPower, verdicts, failover } = run;
+  const { topology, contenders, keyChoice, detectionPower, wasContended, verdicts, failover } = run;
   if (subjectOf(run).hasOwnCheck) return null;
   if (topology.kind === 'none') return 'no-lock';
   if (contenders === 1) return 'one-client';
   if (keyChoice === 'own') return 'own-keys';
-  if (detectionPower?.violationsPer1000 === 0) return 'no-contention';
+  // The control run is short, so it can miss the overlaps of a load whose requests did meet.
+  const overlaps = detectionPower?.violationsPer1000 ?? null;
+  if (wasContended === null ? overlaps === 0 : !wasContended && !overlaps) return 'no-contention';
   const seen = verdicts.flatMap(({ verdict, evidence }) => (verdict === 'undecided' ? evidence : []));
   if (seen.some(({ kind }) => kind === 'overlap' || kind === 'stall')) return 'unattributed';
   return failover?.newProcessMs === null && startsNewProcess(topology) ? 'no-new-process' : null;
@@ -142,6 +144,11 @@ export const hasFailed = (run: RunResult): boolean => assess(run).outcome === 'f
 export function isSafetyInconclusive(run: RunResult): boolean {
   const { whyUntested } = assess(run);
   return whyUntested !== null && whyUntested !== 'not-checked';
+}
+
+/** Returns whether no request of the run could have met another, so that even a missing lock shows no violation. */
+export function lacksContention(run: RunResult): boolean {
+  return ['no-lock', 'one-client', 'own-keys', 'no-contention'].includes(assess(run).whyUntested ?? '');
 }
 
 /**

@@ -13,15 +13,16 @@ import { isReportedWarning } from '../../rules/lock-warnings.js';
 import { subjectOf } from '../../rules/subject.js';
 import { assess, exitCodeOf, isSafetyInconclusive } from './assessment.js';
 import { withExportedFields } from './exported.js';
+import { countsViolations } from './thresholds.js';
 import { measurementWarnings } from './warnings/of-measurement.js';
 import { groupedByCode, sentenceOf } from './warnings/sentences.js';
 import { runsWithoutLock, troublesOf } from './warnings/troubles.js';
 
 /** Returns whether a threshold says nothing, because the run could not have shown a violation, or lacked its long jobs. */
-export function isUndecided({ ok, metric, missingJobs }: ThresholdResult, run: RunResult): boolean {
-  if (missingJobs !== undefined) return true;
-  if (metric !== 'violations' && metric !== 'trialsViolated') return false;
-  return isSafetyInconclusive(run) && (ok || assess(run).outcome === 'invalid');
+export function isUndecided(threshold: ThresholdResult, run: RunResult): boolean {
+  if (threshold.missingJobs !== undefined) return true;
+  if (!countsViolations(threshold) || threshold.isSimulated) return false;
+  return isSafetyInconclusive(run) && (threshold.ok || assess(run).outcome === 'invalid');
 }
 
 const assessed = (warning: Warning, affectsStatus = false): AssessedWarning => ({

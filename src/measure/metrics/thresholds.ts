@@ -7,6 +7,7 @@ import { percentileNames } from '../../contract/latency.js';
 import { rareJobsFor } from '../../rules/rare-jobs.js';
 import { omit } from '../../base/omit.js';
 import { formatMs } from '../../base/units.js';
+import { lacksContention } from './assessment.js';
 import { longestOutage } from './outage.js';
 import { metricNamed, neededSamples, valueOrReason } from './metrics.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
@@ -138,6 +139,9 @@ function whyUnbounded({ metric, operator }: ThresholdPlan, run: RunResult): stri
   return `the lock did not recover in the last ${formatMs(outage.ms)} of the run, so this metric has no upper bound`;
 }
 
+export const countsViolations = ({ metric }: Pick<ThresholdPlan, 'metric'>): boolean =>
+  metric === 'violations' || metric === 'trialsViolated';
+
 /** @param all All thresholds of this lock, because a limit on `failed` changes what a limit on a latency requires. */
 export function evaluateThreshold(
   threshold: ThresholdPlan,
@@ -146,6 +150,10 @@ export function evaluateThreshold(
 ): ThresholdResult {
   const evaluated = evaluateMeasured(threshold, run);
   if (!evaluated.ok) return evaluated;
+  if (countsViolations(threshold) && lacksContention(run))
+    return run.lockTest === undefined
+      ? { ...evaluateFigure(threshold, 'this load could not have shown a violation'), isUnconfirmed: true }
+      : { ...evaluated, isSimulated: true };
   const scope = threshold.call === undefined ? run : runOfCall(run, threshold.call);
   const givingUp = scope === null ? null : whyGivingUpHelps(threshold, scope, all);
   if (givingUp !== null) return evaluateFigure(threshold, givingUp);
@@ -203,7 +211,8 @@ export function firstImpossibleThreshold(
 ): ThresholdResult | null {
   for (const threshold of thresholds) {
     const evaluated = evaluateThreshold(threshold, run, thresholds);
-    if (evaluated.ok) continue;
+    // The control run, which comes last, can still confirm a threshold on violations.
+    if (evaluated.ok || (evaluated.isUnconfirmed && countsViolations(threshold))) continue;
     if (last || (evaluated.observed !== null && isPermanentlyCrossed(threshold, evaluated.observed))) return evaluated;
   }
   return null;

@@ -159,6 +159,7 @@ export function summarise(
     resources: combineResources(rounds.map(({ round }) => round.resources)),
     verdicts: combineVerdicts(evaluated.map(({ verdicts }) => verdicts)),
     detectionPower,
+    wasContended: wasContended(timed),
     faults,
     ...worstFailover(rounds.map(({ round }) => round)),
     trials: plan.trials
@@ -243,6 +244,16 @@ function errorTablesOf({ timed, lateRelease }: LockRounds, free: UncontendedResu
   const tableOf = ({ round }: EvaluatedRound): ErrorTable => round.errorTable;
   const replies = lateRelease.flatMap((one) => tableOf(one).kinds.filter(({ source }) => source === 'reply'));
   return [...timed.map(tableOf), { kinds: replies, otherCount: 0 }, ...(free?.errorTables ?? [])];
+}
+
+function wasContended(rounds: readonly Round[]): boolean | null {
+  for (const { history, waitBreakdown: wait, nodeFailures } of rounds) {
+    const { busy, tries, attempts } = history.counters;
+    // A failed server causes retries too.
+    if (busy > 0 || (tries > attempts && nodeFailures.length === 0)) return true;
+    if (wait !== undefined && wait.queuedUs + wait.overtakenUs > 0) return true;
+  }
+  return rounds.length > 0 && rounds.every(({ waitBreakdown }) => waitBreakdown !== undefined) ? false : null;
 }
 
 function contentionOf(rounds: readonly Round[]): Pick<RunResult, 'waitBreakdown' | 'serverLoad'> {

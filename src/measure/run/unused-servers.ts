@@ -5,13 +5,14 @@ import type { CompletedFault } from '../../faults/shared/completed-fault.js';
 /** Marks an injected fault as ineffective if the lock uses none of the affected servers. */
 export function withoutUnusedServers(
   faults: readonly CompletedFault[],
-  { topology }: StrategyPlan,
+  { topology, claims }: StrategyPlan,
   { controls }: Pick<RunningServers, 'controls'>,
   test: LockTest | undefined,
 ): readonly CompletedFault[] {
   const used = test?.usedServers ?? null;
-  // With a cluster or replicas, the client can connect to more servers later. The list `used` may then be incomplete.
-  const isComplete = used?.length === 0 || topology.kind === 'single' || topology.kind === 'quorum';
+  // With shards or replicas, the client can connect to more servers later. The list `used` may then be incomplete.
+  const isComplete =
+    used?.length === 0 || topology.kind === 'single' || (topology.kind === 'quorum' && claims.isSharded !== true);
   if (used === null || !isComplete) return faults;
   const names = used.map((at) => controls[at]!.name);
   return faults.map((fault) => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { exitCodes, type Replay } from '../../contract/index.js';
 import { evaluateThreshold } from '../metrics/thresholds.js';
-import { latency, result, run } from '../../reports/benchmark/testing.js';
+import { failed, latency, result, run } from '../../reports/benchmark/testing.js';
 import { sweepPage } from '../../reports/sweep/page.js';
 import { neededDurationMs, rateRangeOf, rateSearch } from './rate-search.js';
 import { settingsText, type SweepRun } from './runs.js';
@@ -78,6 +78,13 @@ describe('the search with recorded traffic', () => {
   });
 
   it.each([
+    [0.95, exitCodes.threshold],
+    [1.01, exitCodes.ok],
+  ])('exits as a lock that takes %d times the traffic should', async (times, exitCode) => {
+    expect((await searchUpTo(times)).sweep.exitCode).toBe(exitCode);
+  });
+
+  it.each([
     [1000, 60_000, 1875],
     [0, 60_000, 300_000],
     [0, 2000, 20_000],
@@ -97,6 +104,18 @@ describe('the search for the highest rate', () => {
     expect(sweep.exitCode).toBe(exitCodes.ok);
     expect(steps.length).toBeLessThan(14);
     expect(steps.at(-1)!.later).toBe(0);
+  });
+
+  it('ends without a result if a server dies', async () => {
+    const { sweep } = await search({ single: 300 });
+    const planned = rateSearch('test', await planOf({ strategy: 'single', rate: '200' }));
+    const load = { shape: 'rate', targetHz: 400, achievedHz: 400 };
+    const died = run('single', { load, verdicts: [failed('assumptions', 1, ['primary exited'])] });
+    const runs = [sweep.runs[0], { settings: { rate: '400' }, result: result([died]), exitCode: 6, why: '' }];
+    expect(planned.next(new Map(runs.map((one) => [settingsText(one.settings), one])))).toBeNull();
+    const exitCode = planned.exitCode(runs);
+    expect(exitCode).toBe(exitCodes.invalid);
+    expect(sweepPage({ ...sweep, runs, exitCode }).answer[0]).toContain('without a result, because primary exited');
   });
 
   it('measures several locks together as long as they need the same rate', async () => {

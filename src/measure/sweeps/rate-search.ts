@@ -81,6 +81,14 @@ export function rateRangeOf(runs: readonly SweepRun[], strategy: string): RateRa
   };
 }
 
+/** Returns false if a run has no result, or an outside event such as the death of a server has made it invalid. */
+export function isAboutRate({ result }: Pick<SweepRun, 'result'>): boolean {
+  const evidence = result?.runs
+    .flatMap(({ verdicts }) => verdicts.filter(({ check }) => check === 'assumptions'))
+    .flatMap((one) => one.evidence);
+  return evidence?.every(({ kind }) => kind !== 'text') ?? false;
+}
+
 /** The values that a search tries, as multiples of `unitHz`. */
 interface Scale {
   readonly unitHz: number;
@@ -155,8 +163,8 @@ export function rateSearch(id: string, plan: Plan, contendersAt?: (rateHz: numbe
     thresholds: plan.thresholds.map(({ text }) => text),
     next(finished: FinishedRuns) {
       const runs = [...finished.values()];
-      // Stop the search if a run failed without a result, because the next run would fail for the same reason.
-      if (runs.some(({ result }) => result === null)) return null;
+      // Stop the search if a run says nothing about its rate, because it would be mistaken for an overload.
+      if (!runs.every(isAboutRate)) return null;
       const open = labels
         .map((label) => ({ label, range: rateRangeOf(runs, label) }))
         .filter(({ range }) => nextRate(range, plan) !== null);
@@ -184,11 +192,12 @@ export function rateSearch(id: string, plan: Plan, contendersAt?: (rateHz: numbe
     exitCode(runs: readonly SweepRun[]) {
       // The search tries rates that are too high on purpose. The exit codes of such runs do not count as errors.
       const expected: readonly number[] = [exitCodes.threshold, exitCodes.invalid];
-      const isFound = labels.every((label) => rateRangeOf(runs, label).met !== null);
+      const leastHz = withoutRoundingError(plan.replay?.recordedHz ?? 0);
+      const isFound = labels.every((label) => (rateRangeOf(runs, label).met?.rateHz ?? -1) >= leastHz);
       return mostSeriousExitCode([
         isFound ? exitCodes.ok : exitCodes.threshold,
-        ...runs.flatMap(({ result, exitCode }) =>
-          exitCode === null || (result !== null && expected.includes(exitCode)) ? [] : exitCode,
+        ...runs.flatMap((run) =>
+          run.exitCode === null || (isAboutRate(run) && expected.includes(run.exitCode)) ? [] : run.exitCode,
         ),
       ]);
     },

@@ -3,6 +3,7 @@
  * strategy has a time limit, because a faulty strategy may never return.
  */
 import {
+  layoutOf,
   LockbenchError,
   type BackendClients,
   type AdapterSession,
@@ -127,9 +128,9 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
     isFailedCommand: (error) => opened.name === 'library' && opened.client.failureOf(error) !== null,
     hasJustBroken: () => nowMs() < brokenMs + justBrokenMs,
     wasAnsweredSince: (ns) =>
-      traffic?.wasAnsweredSince(ns, strategy.topology.kind === 'quorum') ??
+      traffic?.wasAnsweredSince(ns, layoutOf(strategy) === 'quorum') ??
       (opened.meter.commands > 0 && opened.isUp() && failures().length === 0),
-    hasLostServersSince: (ns) => traffic?.hasLostServersSince(ns, strategy.topology.kind === 'quorum') ?? false,
+    hasLostServersSince: (ns) => traffic?.hasLostServersSince(ns, layoutOf(strategy) === 'quorum') ?? false,
     useFirstServer: () => opened.useFirstServer?.(),
     watchActivity({ shared, measurement, plan: { keyPrefix } }) {
       // Without commands to follow, a watch would only slow down the uncontended phase.

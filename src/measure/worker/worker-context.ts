@@ -209,6 +209,7 @@ export function realEnv(task: WorkerTask): AdapterEnv {
     onFailure: (during, failure) => currentErrors.log.failed(during, failure),
     clients: task.plan.contenders + (task.strategy.failover === undefined ? 0 : 1),
     keyPrefix: task.plan.keyPrefix,
+    isSharded: claims.isSharded,
     ...(leaseKey === undefined ? {} : claims.lease === 'session' ? { hasNoLease: true } : { leaseKey }),
   };
 }

@@ -68,7 +68,7 @@ describe('the sentence about two holders', () => {
     `lock was held by two clients at the same time (${grants} acquires checked).`;
   const without = 'Control run with no lock: 41 % of jobs overlapped, so violations are detectable.';
   const powerless =
-    'Mutual exclusion is inconclusive: at this load, jobs do not overlap even without a lock. Use fewer --keys or a longer --hold.';
+    'Mutual exclusion is inconclusive: at this load, jobs do not overlap even without a lock. Use more load or a longer --hold.';
   const alone = { contenders: 1 };
   const own = { keyChoice: 'own' } as const;
 

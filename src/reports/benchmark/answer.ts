@@ -2,7 +2,7 @@
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatCount, formatPercent, formatSettingMs, formatUs } from '../../base/units.js';
 import { inWords, plural, rangeText } from '../../base/words.js';
-import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
+import { layoutOf, exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { assess, hasFailed, isSafetyInconclusive, type WhyUntested } from '../../measure/metrics/assessment.js';
@@ -85,11 +85,7 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
     ...tableNotes(runs),
     ...noted('always', [
       ...runs.flatMap(soakNotes),
-      ...new Set(
-        runs
-          .filter((run) => bugsOf(run).length > 0)
-          .flatMap(({ backend, topology }) => codeHint(backend, topology.kind)),
-      ),
+      ...new Set(runs.filter((run) => bugsOf(run).length > 0).flatMap((run) => codeHint(run.backend, layoutOf(run)))),
       ...simulated.flatMap(growthAnswer),
       ...(isSweep ? [] : untriedAnswer(runs)),
     ]),
@@ -240,18 +236,18 @@ function processAnswer(runs: readonly RunResult[]): string[] {
   );
 }
 
-const untestedTexts: Partial<Record<WhyUntested, string>> = {
+const untestedTexts = ({ keys }: RunResult): Partial<Record<WhyUntested, string>> => ({
   'one-client': 'one client cannot overlap with another. Use -c 2 or more',
   'own-keys': 'each client has its own key',
-  'no-contention': 'at this load, jobs do not overlap even without a lock. Use fewer --keys or a longer --hold',
-};
+  'no-contention': `at this load, jobs do not overlap even without a lock. Use ${keys > 1 ? 'fewer --keys' : 'more load'} or a longer --hold`,
+});
 
 /** Says whether this load could show a violation at all. */
 export function controlNotes(runs: readonly RunResult[]): readonly Note[] {
   const locks = runs.filter(
     (run) => !runsWithoutLock(run) && !assess(run).hasTwoHolders && assess(run).whyUntested !== 'not-checked',
   );
-  const reasons = groupBy(locks, (run) => untestedTexts[assess(run).whyUntested ?? 'not-checked'] ?? '');
+  const reasons = groupBy(locks, (run) => untestedTexts(run)[assess(run).whyUntested ?? 'not-checked'] ?? '');
   const texts = reasons.flatMap(([reason, of]) => {
     const scope = of.length === locks.length ? '' : ` for ${shortNamesOf(of)}`;
     return reason === '' ? [] : `Mutual exclusion is inconclusive${scope}: ${reason}.`;

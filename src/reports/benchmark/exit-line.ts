@@ -59,7 +59,7 @@ function outageTexts(runs: readonly RunResult[]): readonly string[] {
 
 const inSentences = (texts: readonly string[]): string => `${texts.join('. ')}.`;
 
-/** Returns the end of the line for a run that fails only because open requests could exceed its thresholds. */
+/** Returns the end of the line for a run that fails only because its thresholds cannot be confirmed. */
 function unconfirmedEnding(runs: readonly RunResult[]): string {
   const failed = runs.filter(({ thresholds }) => thresholds.some(({ ok }) => !ok));
   const areUnconfirmed = failed.every(({ thresholds }) => thresholds.every((one) => one.ok || one.isUnconfirmed));

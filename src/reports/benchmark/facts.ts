@@ -248,6 +248,7 @@ export function thresholdText(threshold: ThresholdResult, run?: RunResult): stri
 
 /** Says what the metric of a threshold leaves out. */
 function omittedText(threshold: ThresholdResult, run: RunResult | undefined): string {
+  if (threshold.isSimulated) return ' in the simulation';
   if (run !== undefined && threshold.metric === 'errors') return busyErrorsText(run);
   if (threshold.metric !== 'failed' || run === undefined) return '';
   const open = openShareFor(threshold, run);

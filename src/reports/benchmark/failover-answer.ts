@@ -54,7 +54,7 @@ function recoveryText(runs: Runs): string {
     return `${subjectOf(stuck)} did not recover from ${failoversText(
       stuck,
       runs.filter((run) => stuck.some((one) => one.failover.lock === run.failover.lock)),
-    )}${stuck.every(({ topology }) => hasSpareServer(topology)) ? ', although the servers did' : ''}.`;
+    )}${stuck.every(hasSpareServer) ? ', although the servers did' : ''}.`;
   const open = having('not decided', runs);
   return `Inconclusive: this run cannot tell whether ${subjectOf(open)} can recover from ${failoversText(open, runs)}.`;
 }
@@ -68,7 +68,7 @@ function observationsOf(run: RunInFailover): readonly string[] {
       ...lastActivityTexts(run),
       `the run ended ${formatMs(watchedMs)} after the failover, but a lock gets up to ${formatSettingMs(recoveryLimitMs(run.ttlMs))} to recover once the servers work. Use a longer --duration, or omit it`,
     ];
-  if (!hasSpareServer(run.topology)) return [];
+  if (!hasSpareServer(run)) return [];
   const texts =
     newProcessMs === null && startsNewProcess(run.topology)
       ? ['a newly started process could not acquire the lock']
@@ -93,7 +93,7 @@ function stuckTexts(runs: Runs): readonly string[] {
 
 function limitsOf(run: RunInFailover): readonly string[] {
   const { topology, timerMs = failoverTimerMs(topology), design, file, failover } = run;
-  if (!hasSpareServer(topology)) return [`${failover.lock}: no other server can take over.`];
+  if (!hasSpareServer(run)) return [`${failover.lock}: no other server can take over.`];
   if (topology.kind === 'quorum') return [];
   const described = failureTimerOf(run);
   if (topology.kind === 'cluster' && described !== null) return [`${timerText(described, timerMs)}.`];

@@ -5,7 +5,7 @@ import type { RunResult, FaultRecord } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { failedShare } from '../../measure/metrics/failed.js';
-import { namesOf, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
+import { blockerOf, namesOf, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
 import { hasManyFailures, medianCell } from './waits.js';
 import { failedFromLoad } from './load-warnings.js';
 import { impossibleLoadTexts } from './long-jobs.js';
@@ -94,7 +94,7 @@ const troubles: readonly Trouble[] = [
     of: (run) => outageMs(run, { hasEnded: false, isOfSomeKeys: true }),
     format: formatMs,
     text: (size, runs) =>
-      `did not recover on ${blockedKeysText(runs)}, which a crashed or stalled holder blocked for the last ${size} of the run`,
+      `did not recover on ${blockedKeysText(runs)}, which ${blockerOf(runs)} blocked for the last ${size} of the run`,
   },
   {
     of: (run) => outageMs(run, { hasEnded: true, isOfSomeKeys: false }),
@@ -104,8 +104,7 @@ const troubles: readonly Trouble[] = [
   {
     of: (run) => outageMs(run, { hasEnded: true, isOfSomeKeys: true }),
     format: formatMs,
-    text: (size, runs) =>
-      `had an outage of ${size} on ${blockedKeysText(runs)}, which a crashed or stalled holder blocked`,
+    text: (size, runs) => `had an outage of ${size} on ${blockedKeysText(runs)}, which ${blockerOf(runs)} blocked`,
   },
   {
     of: ({ cutOff, contenders }) => cutOff && cutOff.clients / contenders,

@@ -116,3 +116,10 @@ it('does not take a move to a slower machine for a change', () => {
     expect.stringContaining('the runs form 2 series'),
   ]);
 });
+
+it('names the variable of --env in which two runs differ', () => {
+  const before = stored(counted({}, { envValues: { RETRIES: '0' } }), '01T08:00');
+  const after = stored(counted({ commandsPerGrant: 6 }, { envValues: { RETRIES: '3' } }), '09T08:00');
+  expect(historyAnswer([before, after])[0]).toContain('with --env RETRIES=3 instead of --env RETRIES=0.');
+  expect(pageOf(before, after).suites.map(({ name }) => name)).toEqual(['lock (RETRIES=0)', 'lock (RETRIES=3)']);
+});

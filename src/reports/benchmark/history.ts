@@ -20,6 +20,7 @@ import {
   type TimingName,
 } from '../../measure/compare/history.js';
 import { leastRuns } from '../../measure/compare/lasting-change.js';
+import { envOptionsText } from '../../rules/env-values.js';
 import type { Trend } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { throughputOf } from './run-facts.js';
@@ -63,8 +64,10 @@ const whenText = (point: Point): string =>
 function countStepText({ from, to, isDrift, counts }: CountStep): string {
   const changed = inWords(shownCounts(counts).filter(hasChanged).map(changeText));
   const servers = to.run.nodes === from.run.nodes ? '' : `, on ${to.run.nodes} servers instead of ${from.run.nodes}`;
+  const [now, before] = [to, from].map(({ run }) => envOptionsText({ envValues: run.envValues }) || ' no --env value');
+  const values = now === before ? '' : `, with${now} instead of${before}`;
   const origin = isDrift ? 'The change built up after the run' : 'The previous run was';
-  return `${whenText(to)}, it needs ${changed}${servers}. ${origin} ${whenText(from)}.`;
+  return `${whenText(to)}, it needs ${changed}${servers}${values}. ${origin} ${whenText(from)}.`;
 }
 
 const timingLabels: Readonly<Record<TimingName, string>> = {
@@ -135,7 +138,10 @@ function statementsAbout(label: string, points: readonly Point[]): Statements {
   const all = comparableSeries(points);
   const timed = all.map((series) => {
     const { changes, others } = timingStatements(series);
-    const name = all.length === 1 ? label : `${label}, ${countOf(series.length, 'run')} since ${runName(series[0])}`;
+    const name =
+      all.length === 1
+        ? label
+        : `${label}${envOptionsText({ envValues: series[0].run.envValues })}, ${countOf(series.length, 'run')} since ${runName(series[0])}`;
     return { changes: changes.map((text) => `${name}: ${text}`), others: others.map((text) => `${name}: ${text}`) };
   });
   const steps = countSteps(points).map((step) => `${label}: ${countStepText(step)}`);

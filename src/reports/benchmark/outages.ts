@@ -1,6 +1,6 @@
 /** Says how long no client acquired the lock after a fault, and which timeout or setting that time depends on. */
 import { plural } from '../../base/words.js';
-import { sentinelCount, type RunResult } from '../../contract/index.js';
+import { layoutOf, sentinelCount, type RunResult } from '../../contract/index.js';
 import { failureTimerOf, type FailureTimer } from '../../backends/registry.js';
 import { formatCount, formatMs, formatSettingMs, noFigure } from '../../base/units.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
@@ -9,7 +9,7 @@ import { tooFarServers } from '../../rules/zones.js';
 import { longestOutage, withOutagesOf } from '../../measure/metrics/outage.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
 import { noted } from '../shared/first-screen.js';
-import { hasFaults, sentencesOf, shownFaults, wasHit } from './run-facts.js';
+import { blockerOf, hasFaults, sentencesOf, shownFaults, wasHit } from './run-facts.js';
 
 function outageCell(run: RunResult): Cell {
   if (runsWithoutLock(run)) return { text: noFigure };
@@ -25,7 +25,7 @@ function outageCell(run: RunResult): Cell {
 export function outageColumns(runs: readonly RunResult[]): readonly Column[] {
   const hasOutage = runs.some((run) => !runsWithoutLock(run) && longestOutage(run) !== null);
   const hasBlockedKey = runs.some((run) => longestOutage(run)?.blockedKeys !== undefined);
-  const meaning = `outage: longest time in which clients requested the lock and none acquired it${hasBlockedKey ? ', or in which a crashed or stalled holder blocked a key' : ''}.`;
+  const meaning = `outage: longest time in which clients requested the lock and none acquired it${hasBlockedKey ? `, or in which ${blockerOf(runs)} blocked a key` : ''}.`;
   const columns: Column[] =
     hasOutage || hasFaults(runs) ? [{ title: 'outage', meaning, cells: runs.map(outageCell) }] : [];
   const cells = runs.map(({ cutOff, contenders }): Cell =>
@@ -57,7 +57,7 @@ function whyNoFailover(run: RunResult): string | null {
   const lostSentinels = hit.filter((name) => name.startsWith('sentinel ')).length;
   if (lostSentinels > sentinelCount / 2)
     return `there was no failover, because ${lostSentinels} of the ${sentinelCount} sentinels were lost too`;
-  const needsMajority = topology.kind === 'cluster' || topology.kind === 'quorum';
+  const needsMajority = topology.kind === 'cluster' || layoutOf(run) === 'quorum';
   if (needsMajority && hit.length >= topology.nodes / 2 && longestOutage(run, faults)?.untilMs === null)
     return `${hit.length} of the ${topology.nodes} servers were lost, so the rest had no quorum`;
   return null;
@@ -125,7 +125,7 @@ function blockedKeyTexts(run: RunResult): readonly string[] {
   const blocked = longestOutage(withOutagesOf('blocked keys', run));
   if (blocked === null || run.keys === 1 || longestOutage(run)?.blockedKeys !== undefined) return [];
   return [
-    `a crashed or stalled holder blocked ${formatCount(blocked.blockedKeys ?? 0)} of ${formatCount(run.keys)} keys for ${formatMs(blocked.ms)}`,
+    `${blockerOf([run])} blocked ${formatCount(blocked.blockedKeys ?? 0)} of ${formatCount(run.keys)} keys for ${formatMs(blocked.ms)}`,
   ];
 }
 

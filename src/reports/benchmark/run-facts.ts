@@ -112,3 +112,7 @@ export function detectionPowerOf(runs: readonly RunResult[]): RunResult['detecti
 
 /** Returns the number of violations in the late-release phase. */
 export const lateViolationsOf = ({ lateHolders }: RunResult): number => lateHolders?.violations ?? 0;
+
+/** Names what can block some keys while others work. */
+export const blockerOf = (runs: readonly RunResult[]): string =>
+  runs.some(({ claims }) => claims.isSharded) ? 'a failed shard or holder' : 'a crashed or stalled holder';

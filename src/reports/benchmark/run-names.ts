@@ -1,6 +1,7 @@
 /** Names a lock that is in several stored runs by what differs between them, as in "single (Valkey 8.1.1)". */
 import { countOf } from '../../base/words.js';
 import type { Result, RunResult } from '../../contract/index.js';
+import { assignmentsOf } from '../../rules/env-values.js';
 import { formatRetry } from '../../rules/retry-name.js';
 import { faultNamesOf, loadHeadingWith } from './loads.js';
 import { libraryOf } from './run-facts.js';
@@ -36,6 +37,7 @@ function traitsOf(occurrence: Occurrence): readonly string[] {
     ...loadHeadingWith(run, faultNamesOf(run)).settings,
     `retry ${formatRetry(run.retry)}`,
     ...Object.entries(run.options).map(([name, value]) => `${name} ${value}`),
+    ...assignmentsOf(run.envValues),
     countOf(cores, 'core'),
     countOf(run.workers, 'worker'),
     `Node ${node}`,

@@ -1,5 +1,6 @@
 /** The sentences about requests that waited so long that the measured waits do not show them. */
 import { formatSettingMs, formatUs } from '../../base/units.js';
+import { countsViolations } from '../../measure/metrics/thresholds.js';
 import { inWords, rangeText } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { hasUnderstatedWaits, stillWaitingText } from '../../measure/metrics/open-requests.js';
@@ -39,10 +40,11 @@ export function understatedAnswer(all: readonly RunResult[]): readonly string[] 
   return [`${[...sentences, ...durationAdvice(runs)].join('. ')}.`];
 }
 
-/** Names the thresholds that open requests could still exceed, in a sentence without its full stop. */
+/** Names the thresholds that the run cannot confirm, in a sentence without its full stop. */
 export function unconfirmedText(runs: readonly RunResult[]): string {
-  const texts = runs.flatMap(({ thresholds }) => thresholds.flatMap((one) => (one.isUnconfirmed ? one.text : [])));
-  const reasons = [...new Set(runs.map(stillWaitingText))];
-  const reason = reasons.length === 1 ? reasons[0] : 'requests were still waiting';
-  return `${inWords([...new Set(texts)])} cannot be confirmed, because ${reason}`;
+  const all = runs.flatMap(({ thresholds }) => thresholds.filter(({ isUnconfirmed }) => isUnconfirmed));
+  const waiting =
+    new Set(runs.map(stillWaitingText)).size === 1 ? stillWaitingText(runs[0]) : 'requests were still waiting';
+  const reasons = new Set(all.map((one) => (countsViolations(one) ? one.why : waiting)));
+  return `${inWords([...new Set(all.map(({ text }) => text))])} cannot be confirmed, because ${inWords([...reasons])}`;
 }

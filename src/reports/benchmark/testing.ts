@@ -201,6 +201,7 @@ export function run(strategy: string, { latencyUs, ...changes }: RunChanges = {}
     resources: calm,
     verdicts: [passed('accounting'), passed('mutual-exclusion'), passed('mutual-exclusion-recheck')],
     detectionPower: { grants: 1204, violationsPer1000: 412 },
+    wasContended: null,
     faults: [],
     incidents: [],
     series: [],
@@ -226,6 +227,7 @@ export function control(violations: number): RunResult {
     latencyUs: { acquire: latency(0.3, 1.2, 40), release: latency(0.2, 0.9, 35) },
     verdicts: [failed('mutual-exclusion', violations, [], false)],
     detectionPower: null,
+    wasContended: null,
   });
 }
 

@@ -31,8 +31,8 @@ const headings: Readonly<Record<Kind, Pick<Table, 'label'> & { title: string }>>
 
 export const hasEvents = ({ cells }: ScorecardRow): boolean => cells.some(({ event }) => event);
 
-function setupText({ setUp, servers, topology }: ScorecardRow): string {
-  if (topology === 'quorum') return countOf(servers, 'master');
+function setupText({ setUp, servers, topology, isSharded }: ScorecardRow): string {
+  if (topology === 'quorum') return countOf(servers, isSharded ? 'shard' : 'master');
   if (topology === 'single' || setUp?.nodes === 1)
     return setUp?.replicas ? countOf(setUp.replicas, 'replica') : '1 server';
   return countOf(servers, 'node');
@@ -141,7 +141,11 @@ function remarksOf(rows: readonly ScorecardRow[], kind: Kind, shown: readonly Sc
       `Contention alone can leave a Redlock key on only ${bareMajorityOf(rows) ?? 'a bare majority of its'} servers.`,
     );
   if (kind === 'designs' && rows.some(({ setUp }) => setUp?.replicas)) remarks.push('Replicas are asynchronous.');
-  if (kind !== 'further' && rows.some(({ lockTest, topology }) => lockTest && topology === 'single'))
+  if (
+    kind !== 'further' &&
+    !rows.at(0)?.isSharded &&
+    rows.some(({ lockTest, topology }) => lockTest && topology === 'single')
+  )
     remarks.push('For your lock, the failover tests add a replica, and the restart with data adds persistence.');
   if (kind === 'own' && rows.length > 1)
     remarks.push(`"${rows[1].strategy}" is the lock that lockbench init generates, for comparison.`);

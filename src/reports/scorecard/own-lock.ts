@@ -47,7 +47,10 @@ export function bugBlocks(rows: readonly ScorecardRow[]): readonly Block[] {
       }),
     ),
   );
-  const lines = codeHint(first.backend, first.topology).map((text) => ({ label: 'Hint', text }));
+  const lines = codeHint(first.backend, first.isSharded ? 'single' : first.topology).map((text) => ({
+    label: 'Hint',
+    text,
+  }));
   return lines.length === 0 ? diagnostics : [...diagnostics, { kind: 'lines', lines }];
 }
 

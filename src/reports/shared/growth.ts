@@ -69,7 +69,7 @@ export function growthCauseText({ how, origin, command, keys = [], others }: Gro
     leaves: `${who} leaves ${keys.join(', ')} behind${withCommand}`,
     fills: `${who} adds entries to ${keys.join(', ')}${withCommand}`,
     loads: `${who} sends a new script with each ${command}`,
-    allocates: `the function at ${who} allocates memory that is never freed`,
+    allocates: `the function at ${who} allocates memory that is not freed during the test`,
   }[how];
 }
 

@@ -1,14 +1,16 @@
 /** Writes the sentences of a report that say how many requests per second a lock can handle. */
 import { inWords } from '../../base/words.js';
-import type { RunResult } from '../../contract/index.js';
+import { exitCodes, type RunResult } from '../../contract/index.js';
 import { formatCount, formatNumber } from '../../base/units.js';
+import { assess } from '../../measure/metrics/assessment.js';
 import { overloadOfRun, startedOnTime } from '../../measure/metrics/run-validity.js';
-import { rateRangeOf, type RatedRun } from '../../measure/sweeps/rate-search.js';
+import { isAboutRate, rateRangeOf, type RatedRun } from '../../measure/sweeps/rate-search.js';
 import type { Sweep } from '../../measure/sweeps/sweep.js';
 import { keyLimitOf } from '../../measure/metrics/capacity.js';
 import { overloadTexts, clientLimitText } from '../benchmark/diagnosis.js';
 import { thresholdText } from '../benchmark/facts.js';
-import { measuredLocks } from './measured.js';
+import { sentence } from '../shared/evidence.js';
+import { isValid, measuredLocks } from './measured.js';
 import { speedText } from '../../rules/replay-text.js';
 
 function rateText({ load }: RunResult): string {
@@ -25,6 +27,8 @@ export function searchAnswer(sweep: Sweep): readonly string[] {
     const { run } = (met ?? missed ?? undecided)!;
     const thresholds = run.thresholds.map(({ text }) => text.replace(`${strategy}:`, ''));
     const goal = goalText(thresholds);
+    if (sweep.exitCode === exitCodes.invalid && missed !== null && !isValid(missed.run) && !isAboutRate(missed))
+      return `${strategy}: the search ended without a result, because ${sentence(assess(missed.run).whyInvalid[0])}.`;
     if (met !== null) {
       const next = missed === null ? 'Higher rates were not measured.' : missedText(missed);
       const { replay } = met.run;

@@ -12,7 +12,7 @@ const disappeared = 'a held lock disappeared from the servers, but no other clie
 
 export function verdictOfRun(run: RunResult, test: Pick<Test, 'isInstant' | 'plan'>): Verdict {
   const [outcome, why] = outcomeOf(run, test);
-  const symptom = run.failover === undefined || hasSpareServer(run.topology) ? failoverSymptoms(run).join('; ') : '';
+  const symptom = run.failover === undefined || hasSpareServer(run) ? failoverSymptoms(run).join('; ') : '';
   const rule = brokenRule(assess(run));
   const hasFailedCheck = outcome === 'not decided' && (hasFailed(run) || hasFaultRemovedLock(run));
   return {

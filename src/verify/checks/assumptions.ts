@@ -37,7 +37,7 @@ export default {
       close: () => {
         const missing = recordsMissing(history);
         if (missing !== null) return undecided(this.name, true, missing);
-        if (seen === 0) return undecided(this.name, true, because('nothing-granted'));
+        if (seen === 0 && disturbances.length === 0) return undecided(this.name, true, because('nothing-granted'));
         const counts: [what: CountName, seen: number, expected: number][] = [
           ['records-backwards', backwards, 0],
           ['records-out-of-order', outOfOrder, 0],

@@ -2,7 +2,7 @@
  * Explains a failure by a comparison with a similar test case that passes. Finds the first command whose effect on the
  * lock differs between the two.
  */
-import type { TestCaseHistory, KeyState } from '../test-cases/history.js';
+import { copiesOf, type TestCaseHistory, type KeyState } from '../test-cases/history.js';
 import type { TestCase } from '../test-cases/test-case.js';
 import type { Violation } from '../test-cases/violation.js';
 import { effects, senderOf, sentText } from './words.js';
@@ -47,7 +47,7 @@ const isSameEffect = (one: KeyState, other: KeyState): boolean =>
 
 /** Returns a sentence if no job began after the fault, although one call took the key on a majority of the servers. */
 function refusedMajority({ facts, calls, jobs, writes }: TestCaseHistory, fromMs: number): string | undefined {
-  if (facts.servers < 3 || jobs.some(({ enteredMs }) => enteredMs >= fromMs)) return undefined;
+  if (copiesOf(facts) < 3 || jobs.some(({ enteredMs }) => enteredMs >= fromMs)) return undefined;
   for (const { process, calledMs, returnedMs } of calls.filter((call) => call.calledMs >= fromMs)) {
     const own = writes.filter(
       ({ request, atMs }) => request?.process === process && atMs >= calledMs && atMs <= returnedMs,

@@ -3,6 +3,7 @@ import { hasSqlParser } from '../../base/sql/parse-sql.js';
 import { readSql } from '../../base/sql/read-sql.js';
 import { firstSendOf } from '../test-cases/exclusion.js';
 import {
+  copiesOf,
   hasError,
   hasFailed,
   requestsOf,
@@ -66,7 +67,8 @@ export function bothReadText(history: TestCaseHistory, { rule, clients, atMs }: 
   const [later, earlier] = clients.map((client) =>
     history.jobs.findLast(({ call, enteredMs }) => call.client === client && enteredMs <= atMs),
   );
-  if (rule !== 'overlap' || history.facts.servers > 1 || later === undefined || earlier === undefined) return undefined;
+  if (rule !== 'overlap' || copiesOf(history.facts) > 1 || later === undefined || earlier === undefined)
+    return undefined;
   const first = readAndWrite(history, earlier, []);
   const second = readAndWrite(history, later, first);
   if (first.length === 0 || second.length === 0) return undefined;

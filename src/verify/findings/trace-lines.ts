@@ -6,6 +6,7 @@ import type { Place } from '../../user-code/user-code.js';
 import type { TraceEvent } from '../../contract/index.js';
 import { faultKinds, serversText } from '../test-cases/faults.js';
 import {
+  copiesOf,
   hasFailed,
   takenSpans,
   type TestCaseHistory,
@@ -148,9 +149,9 @@ function requestEvents(
   const { sender, executedMs, atMs, server } = request;
   const change = changes.get(request);
   const isCause = request === violation?.request || request === violation?.lastChange?.request;
-  // With several servers, the client sends each command to all of them. Show only the request that caused the bug.
+  // A quorum lock sends each command to all servers. Show only the request that caused the bug.
   const isSeveral = history.facts.servers > 1;
-  if (isSeveral && !isCause) return [];
+  if (copiesOf(history.facts) > 1 && !isCause) return [];
   const who = senderOf(history, request);
   const text = `${who} ${request.fate === 'hold-command' ? 'has sent' : 'sends'} ${displayText(request)}${isSeveral ? ` on server ${server + 1}` : ''}`;
   const isUsual =

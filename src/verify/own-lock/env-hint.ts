@@ -2,6 +2,7 @@
 import { backendOfVariables, backends } from '../../backends/registry.js';
 import { isEndlessLoop } from '../../user-code/endless-loops.js';
 import { adviceFor } from '../../user-code/server-use.js';
+import { isListVariable, serverVariables } from '../../user-code/server-variables.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
 import { lookAtLock } from './first-look.js';
@@ -19,7 +20,7 @@ const mostTries = 4;
  */
 export async function withEnvHint(error: unknown, lock: LockSource, isVirtual = false): Promise<unknown> {
   const { env, file } = lock;
-  const isOfLock = error instanceof LockbenchError && (error.code === 'BAD_PLUGIN' || error.code === 'OTHER_SERVER');
+  const isOfLock = error instanceof LockbenchError && ['BAD_PLUGIN', 'OTHER_SERVER'].includes(error.code);
   if (!isOfLock || env === undefined || isEndlessLoop(error)) return error;
   const hinted = (hint: string): LockbenchError =>
     new LockbenchError(error.code, error.message, hint, { cause: error });
@@ -33,9 +34,20 @@ export async function withEnvHint(error: unknown, lock: LockSource, isVirtual = 
   if (speaks !== null || (isVirtual && error.code === 'BAD_PLUGIN' && servers.length > 0)) return error;
   const fix = await provenFix(lock);
   if (fix !== null) return hinted(fix);
+  const forList = listHint(lock);
+  if (forList !== null) return hinted(`${forList}\n${error.hint}`.trim());
   if (servers.length > 0) return hinted(`${adviceFor(servers)}.`);
   const isProgram = file!.startsWith('exec:');
   return env.length === 0 && (isFailing || isProgram) ? hinted(`${error.hint}\n${adviceFor([])}.`.trim()) : error;
+}
+
+/** Names a variable that holds several addresses although its name suggests one. Null if there is none. */
+export function listHint({ env = [], topology }: LockSource): string | null {
+  const urls = Array.from({ length: topology.nodes }, (_, at) => `redis://host:${at + 1}`);
+  const name = env.find((one) => !isListVariable(one) && serverVariables(env, topology, { urls })[one].includes(','));
+  return name === undefined
+    ? null
+    : `${name} holds the addresses of all servers, separated by commas. If your client takes an array, pass it process.env.${name}.split(',').`;
 }
 
 /**

@@ -7,8 +7,8 @@ import { answerRequests, failOnEndlessLoop, failRequest } from '../../user-code/
 import { after, delay } from '../../base/clock.js';
 import { addressOf, protocolOf, watchUnseenCode } from '../../user-code/connections.js';
 import { standInPackages } from '../../user-code/import-file.js';
-import { loadLockModule } from '../../user-code/lock-file.js';
-import { serverVariables } from '../../user-code/server-variables.js';
+import { loadLockModule, lockModuleIn } from '../../user-code/lock-file.js';
+import { isListVariable, serverVariables } from '../../user-code/server-variables.js';
 import { standInMasterName, startStandInServer } from '../../user-code/stand-in-server.js';
 import { isUserCode, replaceExit } from '../../user-code/user-code.js';
 import { sentinelCount, type BackendName, type ModuleLock, type StrategyPlan } from '../../contract/index.js';
@@ -28,21 +28,39 @@ const key = 'first-look';
 /** Limit of the acquires that show which servers a lock uses, and the pause in ms between them. */
 const mostAcquires = 5;
 const acquirePauseMs = 100;
+/** Names that show whether the server depends on the lock's name. A hash puts them all on one of three in 2 of a million cases. */
+const otherNames = Array.from({ length: 12 }, (_, at) => `${at.toString(36).repeat(at % 4)}${key}:${at}`);
+/** Number of further processes that are imitated, to show whether the server depends on the process. */
+const otherProcesses = 6;
 
-async function useOnce(lock: ModuleLock): Promise<unknown> {
-  if ('withLock' in lock) return lock.withLock(key, ttlMs, () => Promise.resolve());
-  const held = await lock.acquire(key, ttlMs, 0);
+async function useOnce(lock: ModuleLock, name = key, onAcquired = (): void => {}): Promise<unknown> {
+  if ('withLock' in lock) return lock.withLock(name, ttlMs, () => Promise.resolve(onAcquired()));
+  const held = await lock.acquire(name, ttlMs, 0);
+  onAcquired();
   return held ? lock.release(held) : null;
 }
 
+const briefly = (uses: readonly Promise<unknown>[]) => Promise.race([Promise.allSettled(uses), delay(patienceMs)]);
+
 /** Repeats the acquire, because a client without an offline queue skips the servers that it is still connecting to. */
 async function useUntilSettled(lock: ModuleLock, spread: LockSpread): Promise<void> {
-  spread.start();
   for (let acquires = 0; acquires < mostAcquires && !spread.isSettled; acquires += 1) {
     if (acquires > 0) await delay(acquirePauseMs);
-    await Promise.race([useOnce(lock).catch(() => {}), delay(patienceMs)]);
+    spread.start();
+    await briefly([useOnce(lock, key, () => void (spread.isAcquiring = false))]);
     await delay(settleMs);
   }
+  spread.isAcquiring = false;
+}
+
+/** Uses a lock that has written to one server with other names, and then as other processes would. */
+async function useElsewhere(lock: ModuleLock, spread: LockSpread, reopen: () => Promise<ModuleLock>): Promise<void> {
+  const uses = otherNames.map((name) => useOnce(lock, name));
+  for (let count = 0; count < otherProcesses && spread.kind === undefined; count += 1) {
+    Object.defineProperty(process, 'pid', { value: process.pid + 1 });
+    uses.push(useOnce(await reopen()));
+  }
+  await briefly(uses);
 }
 
 /** Records which environment variables are read from now on. Returns a function that lists their names. */
@@ -132,7 +150,7 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
       unseen ??= what;
       if (isLoaded) throw new Error('lockbench must tell the user about this first');
     });
-    const use = async (): Promise<void> => {
+    const use = async (): Promise<unknown> => {
       const module = await loadLockModule(file!);
       after(offer === undefined ? patienceMs : (mostAcquires + 1) * (patienceMs + acquirePauseMs), done);
       // Skip the call if some connections cannot be intercepted, for example those from worker threads.
@@ -141,7 +159,11 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
       const opens = module ?? (backend === 'redis' ? await moduleOfDesign(strategy as StrategyPlan) : null);
       if (opens === null) return;
       const lock = await opens(servers);
-      await (offer === undefined ? useOnce(lock) : useUntilSettled(lock, spread));
+      if (offer === undefined) return useOnce(lock);
+      await useUntilSettled(lock, spread);
+      // Loading the file again can take long, and only a list in a variable lets it choose a server at that time.
+      const reopens = env.some(isListVariable) ? lockModuleIn(file!, [], topology) : opens;
+      if (spread.hasOneCopy) await useElsewhere(lock, spread, async () => reopens(servers));
     };
     // Ignore errors of the lock here. The real tests report them later.
     void use()
@@ -158,7 +180,7 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
     variables: variablesRead(),
     namedInScripts: listsVariables && isLoaded ? variablesInScripts(Object.keys(strategy.envValues ?? {})) : null,
     isFailing,
-    isOnAllServers: spread.isOnAll,
+    spread: spread.kind,
   };
 }
 

@@ -7,6 +7,7 @@ import { defaultQuorumSize, type BackendName } from '../../contract/index.js';
 import { consentWords } from '../../user-code/permission.js';
 import { isListVariable } from '../../user-code/server-variables.js';
 import type { LockSource } from '../real-time/protocol.js';
+import type { Spread } from './lock-spread.js';
 
 export interface FirstLook {
   /** Servers other than the test servers that the lock tries to connect to. */
@@ -25,8 +26,8 @@ export interface FirstLook {
   readonly namedInScripts: readonly string[] | null;
   /** True if the lock threw an error. After a connection, the fake server can be the cause. */
   readonly isFailing: boolean;
-  /** True if the lock was taken on each server. Only a request with `offer` checks that. */
-  readonly isOnAllServers: boolean;
+  /** Missing if the lock used only one server. Only a request with `offer` checks that. */
+  readonly spread?: Spread | undefined;
 }
 
 export interface LookRequest {
@@ -49,7 +50,6 @@ const nothingSeen: FirstLook = {
   variables: [],
   namedInScripts: null,
   isFailing: false,
-  isOnAllServers: false,
 };
 
 /** Cache of results by lock file and server settings, because one command may ask several times. */
@@ -60,15 +60,22 @@ export function lookAtLock(strategy: LockSource, listsVariables = false): Promis
   return lookOnce({ kind: 'look', strategy, listsVariables });
 }
 
-/** Returns whether a Redis lock takes its lock on all the servers that it is offered, as a Redlock does. */
-export async function usesAllServers(lock: Pick<LockSource, 'label' | 'file' | 'env' | 'envValues'>): Promise<boolean> {
-  const topology = { kind: 'quorum', nodes: defaultQuorumSize, replicas: 0 } as const;
+/**
+ * Returns how a Redis lock uses several independent servers. Undefined if it uses only one of them.
+ * @param chosenNodes The number of servers that the user has asked for, or 1
+ */
+export async function spreadOf(
+  lock: Pick<LockSource, 'label' | 'file' | 'env' | 'envValues'>,
+  chosenNodes: number,
+): Promise<Spread | undefined> {
+  const topology = { kind: 'quorum', nodes: chosenNodes > 1 ? chosenNodes : defaultQuorumSize, replicas: 0 } as const;
   const strategy = { ...lock, backend: 'redis', topology } as const;
-  const lookWith = (offer: 'lists' | 'as-in-run') => lookOnce({ kind: 'look', strategy, listsVariables: false, offer });
-  if (!(await lookWith('lists')).isOnAllServers) return false;
-  if ((lock.env ?? []).every(isListVariable)) return true;
+  const lookWith = async (offer: 'lists' | 'as-in-run') =>
+    (await lookOnce({ kind: 'look', strategy, listsVariables: false, offer })).spread;
   // In a run on several servers, a variable such as REDIS_HOST gets a list too, which may break the lock.
-  return (await lookWith('as-in-run')).isOnAllServers;
+  const mayGetOtherLists = chosenNodes === 1 && !(lock.env ?? []).every(isListVariable);
+  if (mayGetOtherLists && (await lookWith('lists')) === undefined) return undefined;
+  return lookWith('as-in-run');
 }
 
 function lookOnce(request: LookRequest): Promise<FirstLook> {

@@ -13,21 +13,37 @@ function spreadOf(sent: readonly (readonly string[])[], hasStarted = true): Lock
 const set = 'SET lock:the-key';
 
 it.each([
-  ['all servers', [[set], ['EVALSHA the-key'], [set]], true, true],
-  ['all servers, with a hashed key', [['SET 9f'], ['SET 9f'], ['SET 9f']], true, true],
-  ['the first server', [[set]], false, true],
-  ['no server yet', [['INFO']], false, false],
-  ['two servers', [[set], [set], ['INFO']], false, false],
-  ['one shard', [['INFO'], [set], ['INFO']], false, false],
-  ['one shard, with reads of the others', [['GET the-key'], [set], ['SUBSCRIBE the-key']], false, false],
-  ['one shard, with other writes', [['SET health'], ['SET health', set], ['SET health']], false, false],
-])('a lock on %s', (_, sent, isOnAll, isSettled) => {
+  ['all servers', [[set], ['EVALSHA the-key'], [set]], 'all', true],
+  ['all servers, with a hashed key', [['SET 9f'], ['SET 9f'], ['SET 9f']], 'all', true],
+  ['the first server', [[set]], undefined, true],
+  ['no server yet', [['INFO']], undefined, false],
+  ['two servers', [[set], [set], ['INFO']], undefined, false],
+  ['one shard', [['INFO'], [set], ['INFO']], undefined, false],
+  ['one shard, with reads of the others', [['GET the-key'], [set], ['SUBSCRIBE the-key']], undefined, false],
+  ['one shard, with other writes', [['SET health'], ['SET health', set], ['SET health']], undefined, false],
+])('a lock on %s', (_, sent, kind, isSettled) => {
   const spread = spreadOf(sent);
-  expect([spread.isOnAll, spread.isSettled]).toEqual([isOnAll, isSettled]);
+  expect([spread.kind, spread.isSettled]).toEqual([kind, isSettled]);
 });
 
 it('ignores writes before the acquire', () => {
-  expect(spreadOf([[set], [set], [set]], false).isOnAll).toBe(false);
+  expect(spreadOf([[set], [set], [set]], false).kind).toBeUndefined();
+});
+
+it('is sharded if the next acquires use other servers', () => {
+  const spread = spreadOf([[set]]);
+  for (const server of [1, 2]) {
+    spread.start();
+    spread.record(server, ['SET'], set);
+  }
+  expect(spread.kind).toBe('sharded');
+});
+
+it('is sharded if only the release goes to all servers', () => {
+  const spread = spreadOf([[set]]);
+  spread.isAcquiring = false;
+  for (const server of [0, 1, 2]) spread.record(server, ['EVAL'], 'EVAL the-key');
+  expect(spread.kind).toBe('sharded');
 });
 
 it('offers several servers only in variables that are named like a list', () => {

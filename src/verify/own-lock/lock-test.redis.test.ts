@@ -51,7 +51,15 @@ async function test(source: string): Promise<LockTest> {
   writeFileSync(file, source);
   const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
   const env: readonly string[] = [];
-  const strategy = { file, env, backend: 'redis', library: 'ioredis', client: 'ioredis', topology } as StrategyPlan;
+  const strategy = {
+    file,
+    env,
+    backend: 'redis',
+    library: 'ioredis',
+    client: 'ioredis',
+    topology,
+    claims: {},
+  } as StrategyPlan;
   const { endpoint } = server;
   const result = await testLock({
     strategy,

@@ -269,8 +269,8 @@ function withServerNotes(
 ): LockTest {
   const { usedServers: used } = test;
   const unused = endpoints.filter((_, at) => used?.includes(at) === false).map(addressOf);
-  // With a cluster or replicas, unused servers are normal, because the client may connect to them later.
-  const isPlain = ['single', 'quorum'].includes(strategy.topology.kind);
+  // With shards or replicas, unused servers are normal, because the client may connect to them later.
+  const isPlain = ['single', 'quorum'].includes(strategy.topology.kind) && strategy.claims.isSharded !== true;
   const note: LockFinding | null =
     used?.length === 0
       ? { name: 'other-servers', isMistake: false, servers: others, ...(server === undefined ? {} : { server }) }

@@ -113,6 +113,7 @@ export class RealRunner implements Runner {
       {
         servers,
         mayBeDown,
+        isSharded: claims.isSharded,
         runsJobs,
         canExtend: canExtend && !isProgram,
         isProgram,

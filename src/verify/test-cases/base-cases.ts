@@ -4,7 +4,7 @@
  */
 import type { Random } from '../../base/random.js';
 import { faultKinds, lastMomentMs, lateMs, longMs } from './faults.js';
-import type { LockProfile } from './history.js';
+import { copiesOf, type LockProfile } from './history.js';
 import type { ClientPlan, TestCaseFault, TestCase } from './test-case.js';
 
 export interface BaseCase {
@@ -101,7 +101,7 @@ export function baseCasesFor(facts: LockProfile): readonly BaseCase[] {
     ),
     baseCase('waiter', [1, 2], [holder, waiter]),
     ...onlyIf(
-      servers > 2,
+      copiesOf(facts) > 2,
       baseCase('bare-majority', [1], [client(1, 0, 2 * jobMs)], [2, 3], fault('bare-majority', 0, 3 * leaseMs)),
     ),
     ...onlyIf(
@@ -190,7 +190,7 @@ export function baseCasesFor(facts: LockProfile): readonly BaseCase[] {
       [],
       [client(1, 0, 50), client(1, 200)],
       [2, 3],
-      fault('outage', servers + 1, longMs(facts)),
+      fault('outage', copiesOf(facts) + 1, longMs(facts)),
     ),
     baseCase(
       'long-wait',
@@ -217,7 +217,7 @@ export function baseCasesFor(facts: LockProfile): readonly BaseCase[] {
  * @param kinds Names of the faults to choose from.
  */
 export function randomTestCase(facts: LockProfile, kinds: readonly string[], random: Random): TestCase {
-  const { leaseMs, servers } = facts;
+  const { leaseMs } = facts;
   const below = (count: number): number => Math.floor(random() * count);
   /** Returns a random time from 10 to `ms`, on a logarithmic scale so that short times are common too. */
   const upTo = (ms: number): number => Math.round(10 * (ms / 10) ** random());
@@ -245,7 +245,7 @@ export function randomTestCase(facts: LockProfile, kinds: readonly string[], ran
     return {
       kind,
       process: clients[below(clients.length)]!.process,
-      step: at.includes('load') ? 0 : 1 + below(6 * servers),
+      step: at.includes('load') ? 0 : 1 + below(6 * copiesOf(facts)),
       forMs,
     };
   });

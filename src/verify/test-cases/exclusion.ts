@@ -5,6 +5,7 @@
  */
 import type { LockFindingName } from '../../contract/index.js';
 import {
+  copiesOf,
   hasFailed,
   impairmentsOf,
   knowsWriters,
@@ -116,7 +117,7 @@ function causeInKeys(
   for (const job of [second, first]) {
     const { length } = takesOf(job);
     const isShort = length === 0 || (lost?.state.atMs ?? 0) < job.enteredMs;
-    if (length < majorityOf(history.facts.servers) && isShort)
+    if (length < majorityOf(copiesOf(history.facts)) && isShort)
       return notTaken(history, job, takesOf(job === first ? second : first), length);
   }
   return lost === undefined ? null : changeOf(history, lost.job, lost.state);
@@ -226,7 +227,7 @@ function earlyExpiry({ keys, ttlMs }: TestCaseHistory, job: Job, atMs: number): 
 /** Looks for the cause of an overlap if the key does not show who holds the lock, or if its writers are unknown. */
 function causeInRequests(history: TestCaseHistory, first: Job, second: Job): Explained | null {
   const atMs = second.enteredMs;
-  const isSingle = history.facts.servers === 1;
+  const isSingle = copiesOf(history.facts) === 1;
   for (const job of [second, first]) {
     const request = requestsOf(history, job.call.process, job.call.calledMs, job.enteredMs).at(-1);
     const isRefused = history.isVirtual ? request?.fate === 'refuse' : request?.fate != null && hasFailed(request);

@@ -72,6 +72,7 @@ export type LockShape = Pick<
   LockProfile,
   | 'servers'
   | 'mayBeDown'
+  | 'isSharded'
   | 'canExtend'
   | 'runsJobs'
   | 'serverName'
@@ -300,7 +301,8 @@ async function leaseOf(prober: Prober, guess: LockProfile, ttlMs: number, known?
     : held;
   const lifeOf = ({ expiresInMs }: StoredKey): number => expiresInMs ?? Infinity;
   const isOnMost = ({ name }: StoredKey): boolean =>
-    held.filter((keys) => keys.some((one) => one.name === name)).length >= majorityOf(held.length);
+    held.filter((keys) => keys.some((one) => one.name === name)).length >=
+    (guess.isSharded === true ? 1 : majorityOf(held.length));
   const stays = ({ name }: StoredKey): number => Number(left.flat().some((one) => one.name === name));
   const distanceMs = (key: StoredKey): number => Math.min(Math.abs(lifeOf(key) - ttlMs), Number.MAX_SAFE_INTEGER);
   // The lock key is most likely the one that disappears on release and has about the requested TTL.

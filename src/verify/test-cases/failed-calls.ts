@@ -3,6 +3,7 @@
  * since the server granted or renewed the lease. The other half is a margin for locks that give up a little early.
  */
 import {
+  copiesOf,
   impairmentsOf,
   knowsWriters,
   majorityOf,
@@ -113,7 +114,7 @@ function causeOf(job: Job, loss: KeyState): Cause {
 function grantedMs(history: TestCaseHistory, { call, enteredMs, extensions }: Job, tenures: readonly Tenure[]): number {
   const { facts } = history;
   const times = tenures.map(({ grants }) => grants.at(-1)?.atMs ?? -Infinity).toSorted((a, b) => b - a);
-  const seenMs = times[majorityOf(facts.servers) - 1];
+  const seenMs = times[majorityOf(copiesOf(facts)) - 1];
   if (knowsWriters(history, call.lock) && seenMs > -Infinity) return seenMs;
   // The key does not show the lease, or was only polled. The lease then counts from the request that asked for it.
   const askedMs = requestsOf(history, call.process, call.calledMs, enteredMs).at(-1)?.atMs ?? call.calledMs;
@@ -132,7 +133,7 @@ function provenLoss(
   const key = facts.keys[job.call.lock];
   const loss = tenures.findLast((one) => one.loss?.request != null)?.loss;
   const held = tenures.filter((one) => one.grants.length > 0 && one.loss === undefined).length;
-  if (loss === undefined || held >= majorityOf(facts.servers)) return undefined;
+  if (loss === undefined || held >= majorityOf(copiesOf(facts))) return undefined;
   const words = requests.flatMap(({ commands }) => commands.flat());
   const hasEffect = writes.some(
     ({ request, server }) => server === loss.server && requests.some((one) => one === request),

@@ -118,7 +118,9 @@ export class FaultRunner {
     const { facts } = history;
     const kind = faultKinds[plan.kind]!;
     // Default to the middle server, such as the third of five. Both sides of a `bare-majority` partition can reach it.
-    const server = at ?? majorityOf(facts.servers) - 1;
+    const middle = majorityOf(facts.servers) - 1;
+    const shard = facts.isSharded && history.requests.findLast(({ process }) => process === plan.process);
+    const server = at ?? (shard ? shard.server : middle);
     const fault: RunningFault = { plan, kind, fromMs: stage.nowMs(), ends: [], isMinor: false };
     history.faults.push({ atMs: fault.fromMs, kind: plan.kind, process: plan.process, server, forMs: plan.forMs });
     this.#running.add(fault);

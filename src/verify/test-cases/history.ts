@@ -43,6 +43,8 @@ export interface LockProfile {
   /** Number of independent servers that store the lock. `mayBeDown` of them may fail without blocking it. */
   readonly servers: number;
   readonly mayBeDown: number;
+  /** True if each lock is stored on only one of the servers. Default: false */
+  readonly isSharded?: boolean | undefined;
   /** Name of the server product in reports, such as "PostgreSQL". Default: Redis */
   readonly serverName?: string;
   /** True if the lock is free as soon as the connection of its holder has ended. Default: false */
@@ -231,12 +233,15 @@ export function majorityOf(servers: number): number {
   return Math.floor(servers / 2) + 1;
 }
 
+/** Returns the number of servers to which one acquire writes. */
+export const copiesOf = ({ servers, isSharded }: LockProfile): number => (isSharded === true ? 1 : servers);
+
 /**
- * Returns the time at which the lock key has expired on a majority of the servers.
+ * Returns the time at which the lock key has expired on a majority of the servers, or on all shards.
  * @param ends The expiry time of the key on each server.
  */
-export function freeMsOf(ends: readonly number[]): number {
-  return ends.length === 1 ? ends[0]! : ends.toSorted((a, b) => a - b)[majorityOf(ends.length) - 1]!;
+export function freeMsOf(ends: readonly number[], isSharded = false): number {
+  return isSharded ? Math.max(...ends) : ends.toSorted((a, b) => a - b)[majorityOf(ends.length) - 1]!;
 }
 
 /** Returns whether the test run recorded which process made each change to the lock's key. */
@@ -262,7 +267,7 @@ export function takenSpans({ keys, facts }: TestCaseHistory, lock: number): read
   for (const state of keys) {
     if (state.lock !== lock) continue;
     ends[state.server] = state.endMs;
-    const untilMs = Math.max(state.atMs, freeMsOf(ends));
+    const untilMs = Math.max(state.atMs, freeMsOf(ends, facts.isSharded));
     const last = spans.at(-1);
     if (last !== undefined && last.untilMs > state.atMs)
       Object.assign(last, { untilMs, endedBy: untilMs === state.atMs ? state : null });

@@ -3,6 +3,7 @@
  * correct lock is never reported as broken.
  */
 import {
+  copiesOf,
   impairmentsOf,
   knowsWriters,
   majorityOf,
@@ -53,7 +54,11 @@ export function leaseOf(history: TestCaseHistory, job: Job): Lease {
   const kept = lastWrites.map((write, server) =>
     write === null || isRemoved(states[server]!, write, job) ? null : write,
   );
-  const takes = kept.some((write) => write !== null) ? kept : lastWrites;
+  const held = kept.some((write) => write !== null) ? kept : lastWrites;
+  // A job locks one shard, so a key of its process on another one belongs to another job.
+  const isOwn = ({ request }: KeyState): number => Number(request?.sender.client === call.client);
+  const [onShard] = held.filter((write) => write !== null).sort((a, b) => isOwn(b) - isOwn(a) || b.atMs - a.atMs);
+  const takes = held.map((write) => (facts.isSharded === true && write !== onShard ? null : write));
   const renewals = takes.map((take, server) => (take === null ? [] : keptStates(states[server]!, take, job)));
   const endOf = (startMs: number, reportedMs: number): number =>
     reportedMs === Infinity ? startMs + promisedShare * ttlMs : Math.min(startMs + ttlMs, reportedMs) - 3;
@@ -66,7 +71,7 @@ export function leaseOf(history: TestCaseHistory, job: Job): Lease {
       ? -Infinity
       : Math.min(last.endMs, last.request!.atMs + ttlMs) - (1 - promisedShare) * ttlMs;
   });
-  const renewedMs = renewedEnds.toSorted((a, b) => b - a)[majorityOf(facts.servers) - 1] ?? -Infinity;
+  const renewedMs = renewedEnds.toSorted((a, b) => b - a)[majorityOf(copiesOf(facts)) - 1] ?? -Infinity;
   const spans = [
     { fromMs: enteredMs, untilMs: Math.max(endOf(startOf(history, job, writes, takes), job.reportedMs), renewedMs) },
     ...job.extensions.map((one) => ({ fromMs: one.returnedMs, untilMs: endOf(one.calledMs, one.reportedMs) })),

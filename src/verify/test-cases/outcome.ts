@@ -2,7 +2,7 @@
 import { isBugName } from '../../contract/finding-names.js';
 import type { LockFindingName, LockRule } from '../../contract/index.js';
 import type { KeyLife } from './faults.js';
-import { freeMsOf, majorityOf, roleOf, statesOn, type TestCaseHistory, type Job } from './history.js';
+import { copiesOf, freeMsOf, majorityOf, roleOf, statesOn, type TestCaseHistory, type Job } from './history.js';
 import { evaluate, type StrictRules } from './evaluate.js';
 import { jobAfterLongWait } from './long-wait.js';
 import type { TestCase } from './test-case.js';
@@ -106,7 +106,11 @@ function stepsOf(history: TestCaseHistory): readonly OpenStep[] {
   const { facts, faults } = history;
   const states = statesOn(history, 0);
   const leftMs = (atMs: number): number => {
-    const ms = freeMsOf(states.map((one) => one.findLast((state) => state.atMs <= atMs)?.endMs ?? -Infinity)) - atMs;
+    const ms =
+      freeMsOf(
+        states.map((one) => one.findLast((state) => state.atMs <= atMs)?.endMs ?? -Infinity),
+        facts.isSharded,
+      ) - atMs;
     return ms > 0 && ms < 3 * facts.leaseMs ? Math.round(ms) : facts.leaseMs;
   };
   const counts = new Map<string, number>();
@@ -118,11 +122,11 @@ function stepsOf(history: TestCaseHistory): readonly OpenStep[] {
   return history.steps.flatMap(({ process, number, atMs, request, situation }) => {
     if (atMs <= (faults.at(-1)?.atMs ?? -Infinity) || (faults.length === 0 && atMs >= lastCallMs)) return [];
     const answer = /^(?:[-+*$]|:0|:-?)/.exec(request?.answers.at(-1)?.replace(/^[$*]-1/, '_') ?? '')?.[0] ?? '_';
-    const kind = `${request?.signature ?? 'job'} ${answer} ${situation} ${facts.servers === 1 && situation.includes('asks') ? signatures.get(`${process}.${number + 1}`) : ''}`;
+    const kind = `${request?.signature ?? 'job'} ${answer} ${situation} ${copiesOf(facts) === 1 && situation.includes('asks') ? signatures.get(`${process}.${number + 1}`) : ''}`;
     const count = (counts.get(`${process} ${kind}`) ?? 0) + 1;
     counts.set(`${process} ${kind}`, count);
     // The same command goes to every server. Test only its first copy, and the copy that completes the majority.
-    if (count !== 1 && (request === null || count !== majorityOf(facts.servers))) return [];
+    if (count !== 1 && (request === null || count !== majorityOf(copiesOf(facts)))) return [];
     const afterMs = leftMs(atMs + (history.isVirtual ? 0 : 60));
     return {
       process,

@@ -1,6 +1,6 @@
 /** Identifies the requests of a lock, and records the changes of its Redis keys during a test run. */
 import { createHash } from 'node:crypto';
-import { freeMsOf, type TestCaseHistory, type KeyState, type Request } from './history.js';
+import { copiesOf, freeMsOf, type TestCaseHistory, type KeyState, type Request } from './history.js';
 
 /** Cache of SHA-1 hashes by Lua script text, because a lock sends the same few scripts hundreds of times. */
 const hashes = new Map<string, string>();
@@ -63,7 +63,10 @@ export class KeyRecorder {
 
   /** Returns the time at which the lock's key has expired on a majority of the servers. */
   freeMs(lock: number): number {
-    return freeMsOf(this.#last[lock]?.map(({ state }) => state?.endMs ?? -Infinity) ?? [-Infinity]);
+    return freeMsOf(
+      this.#last[lock]?.map(({ state }) => state?.endMs ?? -Infinity) ?? [-Infinity],
+      this.history.facts.isSharded,
+    );
   }
 
   /** Returns the process that owns the lock's key on a server. Null if there is no key, or if the owner is unknown. */
@@ -122,7 +125,7 @@ export class KeyRecorder {
     if (change !== 'extended' && change !== 'shortened') {
       // Decides whether the sender owns the key. If the value has no token from the request, the sender may have handed
       // the lock over to another client. With several servers, such a hand-over can even create the key.
-      const isCertain = tokens.length > 0 ? !isShared : change === 'taken' && this.history.facts.servers === 1;
+      const isCertain = tokens.length > 0 ? !isShared : change === 'taken' && copiesOf(this.history.facts) === 1;
       last.take = isCertain && request !== null ? last.state : null;
     } else if (value !== oldValue && !hasToken) last.take = null;
     this.history.writes.push(last.state);

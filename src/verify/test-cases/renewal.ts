@@ -1,6 +1,7 @@
 /** Checks locks that renew their own lease. As long as the server answers, a running job must keep its lock. */
 import { overlapAt } from './exclusion.js';
 import {
+  copiesOf,
   hasError,
   hasFailed,
   impairmentsOf,
@@ -31,7 +32,7 @@ function expiryOf({ keys, facts }: TestCaseHistory, { call, enteredMs }: Job, { 
         ? Infinity
         : last.endMs;
   });
-  const endMs = ends.toSorted((a, b) => b - a)[majorityOf(facts.servers) - 1] ?? -Infinity;
+  const endMs = ends.toSorted((a, b) => b - a)[majorityOf(copiesOf(facts)) - 1] ?? -Infinity;
   return endMs > enteredMs ? endMs + 2 : Infinity;
 }
 

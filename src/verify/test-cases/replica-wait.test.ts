@@ -10,6 +10,8 @@ const acquiring = (...commands: string[]): Written =>
 it.each([
   ['the WAIT of an acquire', acquiring('wait 2 100'), { replicas: 2, timeoutMs: 100 }],
   ['the most demanding one', acquiring('WAIT 1 50', 'WAIT 3 0', 'WAIT 2 50'), { replicas: 3, timeoutMs: 0 }],
+  ['none inside MULTI', acquiring('multi', 'WAIT 2 50', 'EXEC'), { replicas: 0, timeoutMs: 0 }],
+  ['one after EXEC', acquiring('MULTI', 'exec', 'WAIT 2 50'), { replicas: 2, timeoutMs: 50 }],
   ['none from a release', acquiring().sends('A', 101, 'WAIT 2 100', ':2'), { replicas: 0, timeoutMs: 0 }],
   ['nothing without traffic', new Written().works('A', 12, 100), undefined],
   ['nothing from PostgreSQL', new Written({ serverName: 'PostgreSQL' }).holds('A', 10, 100), undefined],

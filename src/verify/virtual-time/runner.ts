@@ -151,7 +151,8 @@ export class TestCaseRunner {
     const lock = first.stage.lockOf(1);
     const usedServers = [...first.stage.used].toSorted((a, b) => a - b);
     const isQuorum = topology.kind === 'quorum' && usedServers.length === topology.nodes;
-    const database = this.options.servers[0]!.database;
+    const shard = claims.isSharded === true ? first.history.requests.at(0)?.server : undefined;
+    const database = this.options.servers[shard ?? 0]!.database;
     for (const link of this.options.servers) link.watchedDatabase = database;
     const learned = await learn(
       {
@@ -164,6 +165,7 @@ export class TestCaseRunner {
       {
         servers: topology.nodes,
         mayBeDown: isQuorum ? claims.toleratesDown : 0,
+        isSharded: claims.isSharded,
         runsJobs: lock !== undefined && 'withLock' in lock,
         canExtend: lock !== undefined && !('withLock' in lock) && lock.extend !== undefined,
         isLeaderElection: lock?.isLeaderElection === true,

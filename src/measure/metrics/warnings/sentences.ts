@@ -184,7 +184,7 @@ export const wordings: { readonly [Code in WarningCode]: Wording<WarningValues[C
       `requests started ${range(all, 'p50Us', formatUs)} behind schedule (p50), because all clients were busy or a timer fired late`,
   },
   'server-unreachable': {
-    meaning: 'a server did not reply at the end of a run without faults',
+    meaning: 'one of your servers did not reply at the end of a run without faults',
     text: (all) => `${inWords(distinct(all.flatMap(({ servers }) => servers)))} did not reply at the end of the run`,
   },
   'exclusion-untested': {

@@ -85,7 +85,7 @@ export function evaluateFailover(
     ...facts.run,
     recovery,
     ...(wasStarved && { recovery: 'not decided', wasStarved }),
-    serversReadyMs: readyMs > closeMs || !hasSpareServer(facts.strategy.topology) ? null : readyMs - startMs,
+    serversReadyMs: readyMs > closeMs || !hasSpareServer(facts.strategy) ? null : readyMs - startMs,
     worksMs: recovery === 'recovered' ? Math.max(0, ...outages.map(({ untilMs }) => untilMs - startMs)) : null,
     watchedMs: closeMs - startMs,
     newProcessMs: newProcessMs === null ? null : newProcessMs - startMs,

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { rowFlags, type Claims, type KeyChoice, type StrategyPlan, type Wait } from '../../../contract/index.js';
 import type { CompletedFault } from '../../../faults/shared/completed-fault.js';
+import { fault } from '../../../reports/benchmark/testing.js';
 import { historyOf, type Step } from '../../../verify/checks/testing.js';
 import { BlockedKeys, withBlockedKeys } from './blocked-keys.js';
 
@@ -38,7 +39,7 @@ function outagesOf(
     topology: { kind: 'single' },
   } as StrategyPlan;
   const setup = { plan: { contenders: 2, keyChoice, ttlMs: 6000 }, strategy };
-  const keys = new BlockedKeys(windowNs, setup, [{ record: { lost }, ...(stall && { stall }) }], waits);
+  const keys = new BlockedKeys(windowNs, setup, [{ record: fault({ lost }), ...(stall && { stall }) }], waits);
   for (const block of rows.blocks()) keys.rows(block);
   return keys.result().map((one) => `${one.blockedKeys}: ${one.fromMs}..${one.hasEnded ? one.untilMs : ''}`);
 }
@@ -98,7 +99,7 @@ describe('a holder that crashes at 1000 ms', () => {
     const keys = new BlockedKeys(
       windowNs,
       { plan: { contenders: 2, keyChoice: 'uniform', ttlMs: 6000 }, strategy },
-      [{ record: { lost: [] } }],
+      [{ record: fault({ lost: [] }) }],
       [],
     );
     for (const block of rows.blocks()) keys.rows({ ...block, acquireUs: Uint32Array.of(0, 4_000_000) });
@@ -134,4 +135,23 @@ it.each([
   const round = { round: 1, outages: [{ round: 1, fromMs, untilMs: 2500, hasEnded: true }] };
   const blocked = { fromMs: 1000, untilMs: 2000, hasEnded: true, blockedKeys: 1 };
   expect(withBlockedKeys(round, [blocked], keys).outages.map((one) => one.fromMs)).toEqual(starts);
+});
+
+it('a dead shard blocks the keys whose requests fail or wait until it returns, even if each client has its own', () => {
+  const { rows, windowNs } = historyOf([job(1600, { key: 1 }), job(4100, { key: 3 })]);
+  const strategy = {
+    claims: { isSharded: true, toleratesDown: 0 },
+    retry: { maxMs: 500 },
+    topology: { kind: 'quorum' },
+  } as StrategyPlan;
+  const record = fault({ name: 'kill', servers: ['master 1'], startedMs: 1000, healedMs: 4000 });
+  const waits = [waitOf(0, 1200, 1210), waitOf(1, 1500, 1600), waitOf(2, 100, 900)];
+  const keys = new BlockedKeys(
+    windowNs,
+    { plan: { contenders: 2, keyChoice: 'own', ttlMs: 6000 }, strategy },
+    [{ record }],
+    waits,
+  );
+  for (const block of rows.blocks()) keys.rows({ ...block, acquireUs: Uint32Array.of(0, 2_000_000) });
+  expect(keys.result()).toEqual([{ fromMs: 1200, untilMs: 4000, hasEnded: true, blockedKeys: 2 }]);
 });

@@ -1,5 +1,5 @@
 /**
- * Finds the keys that a crashed or stalled holder blocked. That is an outage even while other keys work, and whether or
+ * Finds the keys that a crashed or stalled holder, or a failed shard, blocked. That is an outage even while other keys work, and whether or
  * not a client happened to ask for the key in that time.
  */
 import {
@@ -13,7 +13,7 @@ import {
 import type { CompletedFault } from '../../../faults/shared/completed-fault.js';
 import { lengthOf, longestFirst, overlapOf, shortestOutageMs, type Span } from '../../../rules/outages.js';
 import type { Round } from '../../record/round.js';
-import { withSilentServers } from './find-outages.js';
+import { downTimeOf, withSilentServers } from './find-outages.js';
 
 type KeyOutage = Required<Omit<MeasuredOutage, 'round'>>;
 
@@ -22,9 +22,7 @@ interface Setup {
   readonly strategy: Pick<StrategyPlan, 'claims' | 'retry' | 'topology'>;
 }
 
-interface Fault extends Pick<CompletedFault, 'stall'> {
-  readonly record: Pick<CompletedFault['record'], 'lost'>;
-}
+type Fault = Pick<CompletedFault, 'stall' | 'record'>;
 
 interface Block {
   readonly key: number;
@@ -35,12 +33,16 @@ interface Block {
   readonly isCertain: boolean;
   /** The wait that ended with the next grant. Null until that grant. */
   nextWait: Span | null;
+  readonly isOfShard?: true;
 }
 
 export class BlockedKeys {
   readonly #blocks: Block[] = [];
   readonly #stalls: readonly NonNullable<Fault['stall']>[];
   readonly #hasLostLocks: boolean;
+  readonly #shardsDown: readonly Span[];
+  /** The end of the latest job on each key. Only for a sharded lock. */
+  readonly #leftMs = new Map<number, number>();
 
   /** @param waits The longest waits that began with a failed request. */
   constructor(
@@ -56,6 +58,9 @@ export class BlockedKeys {
     const leaseMs = expires && lease !== 'session' ? setup.plan.ttlMs : Infinity;
     for (const { key, fromMs, untilMs, isAcquiring } of this.#stalls)
       if (isAcquiring) this.#add(key, fromMs, Math.min(untilMs, fromMs + leaseMs), lease !== 'session');
+    const { strategy } = setup;
+    this.#shardsDown = strategy.claims.isSharded ? faults.flatMap(({ record }) => downTimeOf(record, strategy)) : [];
+    for (const { key, sinceNs, untilNs } of waits) this.#addShardWait(key, this.#msOf(sinceNs), this.#msOf(untilNs));
   }
 
   rows(rows: GrantRows): void {
@@ -66,8 +71,9 @@ export class BlockedKeys {
   /** Returns one outage for all keys that were blocked at the same time. */
   result(): readonly KeyOutage[] {
     const { plan, strategy } = this.setup;
-    if (plan.keyChoice === 'own' || strategy.topology.kind === 'none') return [];
-    const spans = this.#blocks.flatMap((block) => this.#provenSpanOf(block) ?? []);
+    if (strategy.topology.kind === 'none') return [];
+    const blocks = this.#blocks.filter(({ isOfShard }) => isOfShard === true || plan.keyChoice !== 'own');
+    const spans = blocks.flatMap((block) => this.#provenSpanOf(block) ?? []);
     const groups: (typeof spans)[] = [];
     for (const span of spans.sort((one, other) => one.fromMs - other.fromMs)) {
       const group = groups.at(-1);
@@ -89,6 +95,13 @@ export class BlockedKeys {
   #row(rows: GrantRows, row: number): void {
     const key = rows.key[row];
     const enterMs = this.#msOf(rows.enterNs[row]);
+    if (this.#shardsDown.length > 0) {
+      // A request that is retried can outlast the fault, and never fail.
+      const freeMs = Math.max(enterMs - rows.acquireUs[row] / 1000, this.#leftMs.get(key) ?? 0);
+      if (enterMs - freeMs > shortestOutageMs + this.setup.strategy.retry.maxMs)
+        this.#addShardWait(key, freeMs, enterMs);
+      this.#leftMs.set(key, this.#msOf(rows.leaveNs[row]));
+    }
     for (const block of this.#blocks) {
       if (block.key !== key || block.nextWait !== null || enterMs <= block.fromMs) continue;
       block.untilMs = Math.min(block.untilMs, enterMs);
@@ -104,6 +117,14 @@ export class BlockedKeys {
     for (const { contender, fromMs, untilMs } of this.#stalls)
       if (enterMs <= fromMs && fromMs < leftMs && this.#workerOf(contender) === this.#workerOf(rows.contender[row]))
         this.#add(key, fromMs, Math.min(untilMs, leaseEndMs), true);
+  }
+
+  /** Blocks a key for which a request has waited in vain while a shard was down, until its next grant at most. */
+  #addShardWait(key: number, fromMs: number, untilMs: number): void {
+    for (const down of this.#shardsDown.filter((span) => lengthOf(overlapOf(span, { fromMs, untilMs })) > 0)) {
+      const span = overlapOf(down, { fromMs, untilMs: Infinity });
+      this.#blocks.push({ key, ...span, isCertain: true, nextWait: null, isOfShard: true });
+    }
   }
 
   #add(key: number, fromMs: number, untilMs: number, isCertain: boolean): void {

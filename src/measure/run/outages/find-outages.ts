@@ -9,7 +9,14 @@ import {
   type GrantGap,
   type Span,
 } from '../../../rules/outages.js';
-import type { FaultRecord, MeasuredOutage, Outage, StrategyPlan } from '../../../contract/index.js';
+import {
+  layoutOf,
+  type FaultRecord,
+  type MeasuredOutage,
+  type Outage,
+  type StrategyPlan,
+} from '../../../contract/index.js';
+import type { FaultRecordBase } from '../../../faults/shared/completed-fault.js';
 import { takesDown } from '../../../verify/checks/shared/servers-down.js';
 
 export interface RoundFacts {
@@ -28,12 +35,12 @@ const mostOutages = 50;
 const overlaps = (one: Span, other: Span): boolean => lengthOf(overlapOf(one, other)) >= 0;
 
 /** Returns the time in which a fault has left too few servers for the lock. */
-function downTimeOf(fault: FaultRecord, { claims, topology }: RoundFacts['strategy']): Span[] {
+export function downTimeOf(fault: FaultRecordBase, { claims, topology }: RoundFacts['strategy']): Span[] {
   const { name, startedMs, healedMs, restartedMs, steps, servers, keptInside } = fault;
   const lastStep = steps.at(-1);
   if (startedMs === null) return [];
   // The steps of a failover begin with the loss of the primary, and end with the promotion.
-  if (name === 'failover' && topology.kind === 'quorum') return [];
+  if (name === 'failover' && layoutOf({ topology, claims }) === 'quorum') return [];
   const firstStep = steps.find(({ isPreparation }) => isPreparation !== true);
   if (firstStep !== undefined && lastStep !== undefined) return [{ fromMs: firstStep.atMs, untilMs: lastStep.atMs }];
   const hitsOnlyCopy = topology.kind === 'redis-cluster' && keptInside !== null;
@@ -61,7 +68,7 @@ export function findOutages(gaps: readonly GrantGap[], facts: RoundFacts): Measu
   const waitBeforeMs = longestBefore === undefined ? 0 : lengthOf(longestBefore);
   // A majority of independent servers needs no failover, so the likelier cause of a short gap is a retry delay.
   const hitsServers = faults.length > 0 && faults.every(({ servers }) => servers.length > 0);
-  const keepsMajority = strategy.topology.kind === 'quorum' && hitsServers && serversDown.length === 0;
+  const keepsMajority = layoutOf(strategy) === 'quorum' && hitsServers && serversDown.length === 0;
   const retryMs = keepsMajority ? strategy.retry.maxMs + 2 * usualMs : 0;
   const unusualMs = leastOutageMs(true, Math.max(usualMs, waitBeforeMs), 0);
   const atFaultMs = Math.min(laterMs, Math.max(retryMs, unusualMs));

@@ -48,7 +48,8 @@ class CostCounter {
     const lister = itemListers[strategy.backend];
     await this.#countInNewProcess(async (run) => {
       if (lister === undefined) return;
-      const stores = endpoints.slice(0, strategy.topology.kind === 'redis-cluster' ? strategy.topology.nodes : 1);
+      const hasShards = strategy.topology.kind === 'redis-cluster' || strategy.claims.isSharded === true;
+      const stores = endpoints.slice(0, hasShards ? strategy.topology.nodes : 1);
       this.#leaks = await findLeftovers(
         {
           runJobs: (count, ttlMs) => run('run', count, ttlMs),

@@ -102,7 +102,7 @@ export async function measureStalls(setup: CostSetup): Promise<Stalls> {
   // The simulated processes of such a lock would share a connection, so its waits would mean nothing.
   if (setup.keepsConnection === true) return { values };
   const scripts = new Map<CostName, Script>([['cost.longWaitHandoff', handoffAfterLongWait]]);
-  if (setup.facts.servers > 1) scripts.set('cost.splitVote', splitVote);
+  if (setup.facts.servers > 1 && setup.facts.isSharded !== true) scripts.set('cost.splitVote', splitVote);
   let wakeUp: Pick<Stalls, 'sleepsThroughRelease'> = {};
   for (const [cost, script] of scripts) {
     const stalls = await sample(setup, script);
