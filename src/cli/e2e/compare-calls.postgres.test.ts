@@ -27,6 +27,21 @@ const newColumn: readonly Edit[] = [
   ['set balance', 'set version = version + 1, balance'],
 ];
 
+const ledger: Edit = [/$/, 'create table ledger (id serial primary key, amount int);', 'schema.sql'];
+const update = /'(update accounts set balance.*)', id/;
+const oneWrite: readonly Edit[] = [ledger, [update, "'with a as ($1) insert into ledger (amount) values (8)', id"]];
+const twoWrites: readonly Edit[] = [ledger, beforeWrite("await rowsOf('insert into ledger (amount) values (8)');")];
+const failsOpen: Edit = ["'NX')", "'NX').catch(() => true)"];
+const noLock: Edit = [/ {2}while .*\n.*\n/, '  return job();\n'];
+const renewal: Edit = [
+  'return job().finally(',
+  'const timer = setInterval(() => redis.expire(key, 60).catch(() => {}), 20);\nreturn job().finally(() => clearInterval(timer)).finally(',
+];
+const countedRows: readonly Edit[] = [
+  [/$/, 'alter table ledger add attempt int;', 'schema.sql'],
+  ['(amount) values (8)', "(amount, attempt) values (8, ' + (await redis.incr('attempts')) + ')"],
+];
+
 function shopWith(onMain: readonly Edit[], now: readonly Edit[]): string {
   const shop = new Repository(makeTempFolder());
   const write = (edits: readonly Edit[]): void => {
@@ -73,6 +88,15 @@ describe.skipIf(!runsPostgres)('a pull request', () => {
         ],
       ]),
       ['adds a race beside an old one', 5, ['accounts.balance'], [lostVisit, readBefore], [lostVisit]],
+      long(['splits one write into two', 5, ['accounts.balance', 'ledger'], twoWrites, oneWrite]),
+      long(['carries on without its lock', 5, ['accounts.balance'], [failsOpen]]),
+      long(['edits a call that already carried on without its lock', 0, [], [failsOpen, ...newColumn], [failsOpen]]),
+      long(['adds a lock', 0, [], oneWrite, [...oneWrite, noLock]]),
+      long(['adds a renewal', 0, [], [...oneWrite, renewal], oneWrite]),
+      long(['adds a mail', 0, [], [...oneWrite, ['await charge();', 'await charge(); await charge();']], oneWrite]),
+      long(['adds a counter, and stores it in each new row', 0, [], [...oneWrite, ...countedRows], oneWrite]),
+      long(['adds a second write, to a new table', 0, [], twoWrites]),
+      long(['swaps two independent reads', 0, [], [...twoWrites, [/(.*select balance.*\n)(.*\n)/, '$2$1']], twoWrites]),
       long([
         'renames a function and the lock',
         0,
@@ -120,6 +144,17 @@ describe.skipIf(!runsPostgres)('a pull request', () => {
       ]).toEqual(found);
     },
   );
+
+  it('that loses protection prints a replay that fails, and passes with the --accept that it suggests', async () => {
+    const room = shopWith(oneWrite, twoWrites);
+    const { code, out } = await bench(words, { room }).ended;
+    const [replay, accept] = [/simulate .*--story \S+/, /--accept half-done\S+/].map(
+      (one) => one.exec(out)?.[0].split(' ') ?? [],
+    );
+    const replayed = await bench(replay, { room }).ended;
+    const accepted = await bench([...words, ...accept], { room }).ended;
+    expect([code, replayed.code, accepted.code], out).toEqual([5, 5, 0]);
+  }, 240_000);
 
   it('that adds the application test fails for a race', async () => {
     const shop = new Repository(makeTempFolder());

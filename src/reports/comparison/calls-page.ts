@@ -21,6 +21,12 @@ const bugLabel = ({ name, calls = [], job }: LockFinding): string =>
 const skippedOrders = ([run, all]: CallsAgainstDocument['orders']): string =>
   `${formatCount(all - run)} of ${countOf(all, 'interleaving')}`;
 
+/** Selects the fault of a new bug for its replay, because `simulate` would otherwise only warn. */
+function faultOption({ story }: LockFinding): string {
+  if (story?.trouble === 'dead-process') return ' --fault crash-holder';
+  return story?.trouble === 'server-errors' ? ' --fault error' : '';
+}
+
 function namesOnlyIn(calls: readonly CallCosts[], others: readonly CallCosts[]): readonly string[] {
   const names = calls.flatMap(({ name }) => (others.some((one) => one.name === name) ? [] : name));
   return names.length === 0 ? [] : [inWords(names)];
@@ -70,7 +76,9 @@ export function callsAgainstPage(document: CallsAgainstDocument): Page {
     ],
     changes,
     diagnostics: [
-      ...newMistakes.map((one) => diagnosticOf(one, { command, label: failingBugNoun(hasBaseline) })),
+      ...newMistakes.map((one) =>
+        diagnosticOf(one, { command: command + faultOption(one), label: failingBugNoun(hasBaseline) }),
+      ),
       ...regressionDiagnostics(changes),
       ...unclearMistakes.map((one) => diagnosticOf(one, { command, label: 'possibly new bug', trace: 'detail' })),
     ],

@@ -69,6 +69,8 @@ const faultEndings: Partial<Readonly<Record<CallFault, string>>> = {
 };
 
 function triggerOf({ testCase: { fault, arrivesMs }, run, suspicion }: Confirmed, at: string): readonly Sentence[] {
+  if (fault !== null && run.switchedAt.length > 0)
+    return [`${faultText(fault.kind, run)}${at}, but A carries on, and B overlaps with it`];
   if (fault !== null) return [`${faultText(fault.kind, run)}${at}${faultEndings[fault.kind] ?? ''}`];
   const noFault = 'No fault was injected';
   if (arrivesMs !== undefined) return [arrivalText(run, arrivesMs), noFault];

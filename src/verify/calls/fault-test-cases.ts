@@ -1,5 +1,6 @@
+import { conflicts } from './forks.js';
 import type { Pair } from './pair.js';
-import type { Run } from './record.js';
+import { failureOf, type Run } from './record.js';
 import type { CallFault, AppTestCase } from './test-case.js';
 
 interface FaultTask {
@@ -12,7 +13,7 @@ export function faultTestCases(
   pairs: readonly Pair[],
   alone: ReadonlyMap<string, Run>,
   faults: readonly CallFault[],
-): readonly FaultTask[] {
+): FaultTask[] {
   const tasks = pairs.flatMap((pair) => {
     const [first, second] = pair.testCase.calls.map(({ name }) => name);
     const { steps } = alone.get(first!)!;
@@ -34,4 +35,13 @@ export function faultTestCases(
     });
   });
   return tasks.sort((a, b) => a.rank - b.rank);
+}
+
+/** Returns the test cases in which B overlaps with A, if A has carried on after an error in `run`, and has succeeded. */
+export function overlapTestCases<T extends AppTestCase>(testCase: T, { fault, steps, answers }: Run): readonly T[] {
+  const hasSucceeded = answers[0] != null && failureOf(answers[0]) === null;
+  if (fault?.kind !== 'error' || testCase.switches.length > 0 || !hasSucceeded) return [];
+  const own = steps.filter(({ caller }) => caller === 0);
+  const points = [...own.keys()].filter((step) => step > fault.at && conflicts(own[step - 1], own));
+  return points.map((step) => ({ ...testCase, switches: [{ caller: 0, step }] }));
 }

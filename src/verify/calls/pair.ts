@@ -105,6 +105,13 @@ export class Pair {
     return deservesRetry(run, this.noise, () => this.inOrder([0]));
   }
 
+  /** Returns whether A alone has its usual outcome in spite of the fault. If not, any overlap would look like a race. */
+  async toleratesFault(testCase: AppTestCase): Promise<boolean> {
+    const run = await this.appRunner.runTestCase({ ...testCase, calls: testCase.calls.slice(0, 1) });
+    const usual = this.noise.outcomeOf(await this.inOrder([0]));
+    return sizeOf(differenceOf(this.noise.outcomeOf(run).items, usual.items)) === 0;
+  }
+
   async #afterwards(testCase: AppTestCase, of: Run, options: TestCaseOptions): Promise<Run> {
     const order = [...this.#orders.values()].find(({ run }) => run === of)?.options;
     if (order !== undefined) return this.inOrder(order.order!, { ...order, ...options });

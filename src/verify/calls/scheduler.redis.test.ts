@@ -17,8 +17,9 @@ const appRunner = appRunnerOf(
     await redis.del('lock');
   }
   const slow = async () => (await redis.set('lock', 1, 'PX', 5000, 'NX')) && new Promise((go) => setTimeout(go, 8000)).then(add);
+  const careless = () => redis.set('lock', 1, 'PX', 5000, 'NX').catch(() => {}).then(add).then(() => redis.del('lock'));
   const jobs = { double: async () => redis.set('n', 2 * (await redis.get('n'))) };
-  export default { setup: () => redis.set('n', 10), jobs, calls: { add, locked, long: () => locked(0, () => new Promise((go) => setTimeout(go, 8000))), slow, hang: () => new Promise(() => {}) } };`,
+  export default { setup: () => redis.set('n', 10), jobs, calls: { add, locked, careless, long: () => locked(0, () => new Promise((go) => setTimeout(go, 8000))), slow, hang: () => new Promise(() => {}) } };`,
 );
 
 it.each([
@@ -27,6 +28,8 @@ it.each([
   ['add:1,add:1,switch@A.1,switch@B.1', 'ABAB', '11'],
   ['add:1,add:1,together', 'ABAB', '11'],
   ['add:1,add:1,error@A.1', 'AABB', '11'],
+  ['careless:1,careless:1,error@A.0', 'AAAABBBB', '12'],
+  ['careless:1,careless:1,switch@A.2,error@A.0', 'AABBBBAA', '11'],
   ['add:1,add:1,tick@1,before@A', 'AAAABB', '22'],
   ['add:1,add:1,tick@1,before@B,switch@A.1', 'ABBBBA', '11'],
   ['add:1x3', 'ABCABC', '11'],

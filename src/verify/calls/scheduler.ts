@@ -94,7 +94,7 @@ export class Scheduler {
       this.#noteEnds();
       this.#retry();
       if (await this.#injectFault()) continue;
-      const next = isMany ? this.#oldest() : this.#choose();
+      const next = isMany ? this.#oldest() : (this.#startOverlap() ?? this.#choose());
       if (next !== null) await this.#move(next);
       else if (this.#resume()) await stage.flow();
       else if (this.#lanes.open.length === 0 && this.#lanes.nextStartMs < Infinity) stage.skip(this.#lanes.nextStartMs);
@@ -120,13 +120,11 @@ export class Scheduler {
     return this.stage.fire(timer);
   }
 
-  /** After the fault `error`, B repeats A. */
+  /** After the fault `error`, B repeats A, unless a switch has started B earlier. */
   #hasArrived({ caller }: Running): boolean {
     const { arrivesMs = 0, fault } = this.testCase;
-    return (
-      caller !== 1 ||
-      (this.stage.testCaseMs >= arrivesMs && (fault?.kind !== 'error' || this.#calls[0]!.isEnded || this.#isDead))
-    );
+    const mayStart = fault?.kind !== 'error' || this.#calls[0]!.isEnded || this.#isDead || this.switchedAt.length > 0;
+    return caller !== 1 || (this.stage.testCaseMs >= arrivesMs && mayStart);
   }
 
   #isSpinning({ repeats }: Running): boolean {
@@ -159,6 +157,14 @@ export class Scheduler {
 
   #nextExpiryMs(): number {
     return Math.min(...(this.stage.servers.redis?.keys() ?? []).map(({ expiresInMs }) => expiresInMs ?? Infinity));
+  }
+
+  /** Switches to B if A has carried on after its error up to the step of the switch. Otherwise returns null. */
+  #startOverlap(): Running | null {
+    const wanted = this.testCase.switches[this.switchedAt.length];
+    if (this.fault?.kind !== 'error' || wanted?.caller !== 0 || wanted.step !== this.#calls[0]!.steps) return null;
+    this.switchedAt.push(this.stage.steps.length);
+    return this.#calls[1]!;
   }
 
   #choose(): Running | null {
@@ -210,7 +216,7 @@ export class Scheduler {
     }
     if (this.#lanes.isCallNext(call)) {
       // A sender waits before it tries again.
-      if (this.fault?.kind === 'error') stage.skip(await this.#leaseMs(Math.max));
+      if (this.fault?.kind === 'error' && this.switchedAt.length === 0) stage.skip(await this.#leaseMs(Math.max));
       if (this.fault?.kind === 'error' || this.testCase.arrivesMs !== undefined)
         this.#wait = { ...this.#wait, fromMs: stage.testCaseMs, state: null, expired: null };
       this.#mover = call.owner = await stage.start(

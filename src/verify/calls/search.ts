@@ -12,7 +12,8 @@ import { callBurstSizes, tryCallBurst } from './call-burst.js';
 import { mostHeldMs } from './scheduler.js';
 import { arrivalsIn, lastWakingIn } from './leases.js';
 import { tryTick } from './ticks.js';
-import { faultTestCases } from './fault-test-cases.js';
+import { surveyFault, type FaultSurvey } from './fault-survey.js';
+import { faultTestCases, overlapTestCases } from './fault-test-cases.js';
 import { conflicts, rankOf } from './forks.js';
 import { Undecided, Untestable } from './gates/gate.js';
 import { Pair, type Confirmed } from './pair.js';
@@ -53,10 +54,12 @@ export interface SearchOptions {
   readonly stories?: number;
   /** Limits the time of the whole search. Only the replays that confirm a bug can take longer. */
   readonly forMs?: number;
-  /** True for a comparison of two versions: a bug shortens no search, and no fault is tried. Default: false */
+  /** True for a comparison of two versions: a bug shortens no search, and only `survey` injects faults. Default: false */
   readonly isCompared?: boolean;
   /** Searches only the pairs of these calls, in all orders with up to this number of switches. Default: no such limit */
   readonly only?: { readonly calls: readonly string[]; readonly mostSwitches: number };
+  /** Compares only these parts of an outcome, as `partsOf` names them. Default: all */
+  readonly parts?: readonly string[];
   onNote?(text: string): void;
   onProgress?(finished: number, leftMs: number): void;
 }
@@ -115,7 +118,7 @@ export class CallSearch {
     private readonly appRunner: AppRunner,
     private readonly options: SearchOptions,
   ) {
-    this.#noise = new Noise(appRunner.loaded.ignore);
+    this.#noise = new Noise(appRunner.loaded.ignore, options.parts);
     this.#untested = new Untested(appRunner, this.#alone);
     this.findings = new CallFindings(options.accepted, options.faults, options.isCompared === true);
   }
@@ -223,6 +226,15 @@ export class CallSearch {
       later.sort((a, b) => isWriting(a) - isWriting(b)),
       (ignoredDifference) => this.findings.excuse(ignoredDifference),
     );
+  }
+
+  /** Returns what a fault does to the data of one call, or null if a test case has no result. It adds no finding. */
+  survey(name: string, fault: CallFault): Promise<FaultSurvey | null> {
+    return this.#counted(fault, async () => {
+      if (!this.#alone.has(name)) await this.#warmUp([name]);
+      const pair = this.#pairOf({ calls: [0, 1].map(() => ({ name, id: ids[0] })), isOneProcess: false });
+      return surveyFault(this.appRunner, this.#noise, pair, fault);
+    });
   }
 
   /** Runs one given test case. */
@@ -581,7 +593,8 @@ export class CallSearch {
     const untilWork = this.#work + (faults.length > 0 ? orderWork : faultWork);
     const costly = new Set<CallFault>();
     this.faultTestCases = tasks.length;
-    for (const { pair, testCase } of tasks.slice(0, faults.length > 0 ? Infinity : this.options.stories)) {
+    for (const [at, { pair, testCase }] of tasks.entries()) {
+      if (faults.length === 0 && at === this.options.stories) break;
       // Notes about faults are of no use while calls fail without one.
       const isBroken = faults.length === 0 ? this.#hasBug : this.findings.bugsOf(testCase).length > 0;
       if (isBroken || this.#work > untilWork || costly.has(testCase.fault.kind)) continue;
@@ -594,6 +607,10 @@ export class CallSearch {
       // If a fault forces a restart of the app, skips further faults of its kind, unless the user has asked for them. A
       // restart can take many seconds, which is too long for findings that do not count as bugs.
       if (this.appRunner.isSpoiled && faults.length === 0) costly.add(testCase.fault.kind);
+      const overlaps = run?.hanging === null ? overlapTestCases(testCase, run) : [];
+      if (overlaps.length === 0 || !(await pair.toleratesFault(testCase))) continue;
+      tasks.push(...overlaps.map((overlap) => ({ pair, testCase: overlap })));
+      this.faultTestCases += overlaps.length;
     }
   }
 

@@ -5,6 +5,8 @@ import { LockbenchError, type LockFinding, type ThresholdPlan, type ThresholdRes
 import { isAcceptedBy } from '../../../verify/calls/call-findings.js';
 import { Undecided } from '../../../verify/calls/gates/gate.js';
 import type { AppRunner } from '../../../verify/calls/app-runner.js';
+import type { FaultSurvey } from '../../../verify/calls/fault-survey.js';
+import { CallSearch } from '../../../verify/calls/search.js';
 import { checkNames, searchWith, withAppRunner, type CallsRequest } from '../../../verify/calls/simulate-calls.js';
 import { callsOf, parseAppTestCase } from '../../../verify/calls/test-case.js';
 import { evaluateFigure } from '../../metrics/thresholds.js';
@@ -13,11 +15,13 @@ import type { AgainstOptions } from '../against.js';
 import { countCosts } from './costs.js';
 import { callCosts, callsAgainstFile, type CallCosts, type CallsAgainstDocument, type Regression } from './document.js';
 import { ageBeforeBaseline, ageOf, harmsLike, hasTwoIds, type Searched } from './bug-age.js';
+import { confirmLosses, damagesIn, lossesIn, type Loss } from './lost-protection.js';
 import { acceptTarget, regressionsOf } from './regressions.js';
 import { accepts, splitSize } from '../../../rules/limits.js';
 import { callsComparison } from '../checks/of-calls.js';
 
 type Settings = Omit<CallsRequest, 'signal'>;
+type Tested = Searched & { readonly damages: readonly FaultSurvey[] };
 type Found = Omit<
   CallsAgainstDocument,
   keyof CallsAgainstPlan['facts'] | 'schemaVersion' | 'kind' | 'startedAt' | 'folder' | 'partial' | 'exitCode'
@@ -50,7 +54,7 @@ async function testWorkTree(
   request: CallsRequest,
   { facts, thresholds, baseline }: CallsAgainstPlan,
   found: Found,
-): Promise<Searched> {
+): Promise<Tested> {
   const named = thresholds.flatMap(({ call }) =>
     call === undefined ? [] : `:${callsOf({ calls: [{ name: call }] })}`,
   );
@@ -60,8 +64,9 @@ async function testWorkTree(
     candidate.map(({ name }) => name),
   );
   Object.assign(found, { candidate });
-  if (facts.isIdentical) return { mistakes: [], changed: new Set(), isComplete: true };
-  const { findings, changed, undecided, coverage } = await searchWith(appRunner, request);
+  if (facts.isIdentical) return { mistakes: [], changed: new Set(), isComplete: true, damages: [] };
+  const search = await searchWith(appRunner, request);
+  const { findings, changed, undecided, coverage } = search;
   const mistakes = findings.all.filter(({ isMistake }) => isMistake);
   Object.assign(found, {
     orders: coverage.orders,
@@ -73,7 +78,8 @@ async function testWorkTree(
     notes: findings.all.filter(({ isMistake }) => !isMistake),
     ...ageBeforeBaseline(mistakes, baseline !== null),
   });
-  return { mistakes, changed, isComplete: undecided.length === 0 };
+  const damages = baseline === null || undecided.length > 0 ? [] : await damagesIn(search, appRunner.loaded.names);
+  return { mistakes, changed, isComplete: undecided.length === 0, damages };
 }
 
 /** Says which part of a bug is new, if the baseline has a similar one. */
@@ -86,8 +92,8 @@ function withNewHarms(bug: LockFinding, harms: readonly string[]): LockFinding {
   return { ...bug, text: `${bug.text}. New is the harm to ${harms.join(', ')}`, ...(explanation && { explanation }) };
 }
 
-/** Searches the baseline only for the calls that have a bug or a regression in the work tree. */
-async function testBaseline(appRunner: AppRunner, request: CallsRequest, now: Searched, found: Found): Promise<void> {
+/** Searches the baseline only for the calls that show a problem in the work tree. Returns the damage that is new. */
+async function testBaseline(appRunner: AppRunner, request: CallsRequest, now: Tested, found: Found): Promise<Loss[]> {
   const baseline = await countCosts(appRunner, folderInRevision(request.file) ?? '');
   const { names } = appRunner.loaded;
   const gone = names.filter((name) => found.candidate.every((one) => one.name !== name));
@@ -158,6 +164,10 @@ async function testBaseline(appRunner: AppRunner, request: CallsRequest, now: Se
   });
   if (failing !== undefined)
     Object.assign(found, { whyUndecided: `${failing.name} now fails even if it runs alone: ${failing.failure}` });
+  const ofOldCalls = now.damages.filter(({ call }) => names.includes(call));
+  return lossesIn(ofOldCalls, new CallSearch(appRunner, request), async (call) =>
+    [...now.mistakes, ...(await search([call], 2)).mistakes].filter((one) => isOfCalls(one, [call])),
+  );
 }
 
 /** Keeps one bug for each set of calls and harms. A test case that harms less tells more. */
@@ -244,7 +254,7 @@ export async function compareCalls(
   if (facts.isIdentical) Object.assign(found, { baseline: found.candidate });
   else if (baseline !== null && now !== null && !signal.aborted) {
     observer.phase(`${facts.strategy}: comparing with ${facts.revision.name}`);
-    await withAppRunner(requestOf(baseline), (appRunner, request) =>
+    const losses = await withAppRunner(requestOf(baseline), (appRunner, request) =>
       testBaseline(appRunner, request, now, found),
     ).catch((error: unknown) => {
       if (!(error instanceof LockbenchError)) return giveUp(error);
@@ -252,6 +262,10 @@ export async function compareCalls(
       if (error.code !== 'BAD_PLUGIN' && error.code !== 'BAD_PLAN') throw explained;
       return giveUp(new Undecided(`${explained.message}. ${explained.hint}`.replace(/[. ]+$/, '')));
     });
+    if (losses?.length)
+      await withAppRunner(requestOf(plan.candidate), (appRunner, request) => confirmLosses(appRunner, request, losses))
+        .then((bugs) => Object.assign(found, { newMistakes: [...found.newMistakes, ...bugs] }))
+        .catch(giveUp);
   }
   const evaluated = withAccepted(
     { ...found, thresholds: plan.thresholds.map((one) => thresholdOf(one, found.candidate)) },

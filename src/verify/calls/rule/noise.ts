@@ -5,6 +5,7 @@
 import type { Run } from '../record.js';
 import { isNumber, isPresentTime, isSameValue, itemText, sizeOf, timeValue, unmatched } from './difference.js';
 import { rowLink, answerItem, effectItem, generalPath, itemsOf, type Item } from './items.js';
+import { withParts } from './parts.js';
 
 /** The results of a run, without the values that differ from run to run. */
 export interface Outcome {
@@ -64,7 +65,10 @@ export class Noise {
   readonly #targets = new Map<string, Set<string>>();
   readonly #ignored: readonly RegExp[];
 
-  constructor(private readonly ignore: readonly string[]) {
+  constructor(
+    private readonly ignore: readonly string[],
+    private readonly parts?: readonly string[],
+  ) {
     this.#ignored = ignore.map(patternOf);
   }
 
@@ -144,7 +148,7 @@ export class Noise {
     );
     return {
       run,
-      items: masked(items),
+      items: this.parts === undefined ? masked(items) : withParts(masked(items), this.parts),
       answers: run.answers.map(
         (answer, caller) =>
           answer && (this.#mask(answerItem(run.calls[caller]!.name, answer), run, labels, stored) as Item),

@@ -58,7 +58,8 @@ async function raceOf(context: Context, gaps: readonly Ruled[]): Promise<Suspici
     ...contrast,
     ...(isStale && (await laterSuspicion(actual, allowed, evidence))),
   };
-  if (actual.run.fault === null || actual.run.fault.kind === 'pause-holder' || found.name !== 'race') return found;
+  const { fault, switchedAt } = actual.run;
+  if (fault === null || fault.kind === 'pause-holder' || switchedAt.length > 0 || found.name !== 'race') return found;
   // The interrupted call may be rolled back, except for its effects.
   const [kept, ...more] = gaps.filter(({ rule, order }) => rule === undefined && order === allowed[2]);
   const isKept = kept?.item.kind === 'effect' && more.length === 0 && found.harm !== 'effects';
@@ -116,7 +117,7 @@ export function checkSuspicion({ failedCheck }: Run): Suspicion | null {
 /** Returns the problems of a run of two calls, the gravest one first. */
 export async function evaluatePair(run: Run, evidence: Evidence): Promise<readonly Suspicion[]> {
   const actual = evidence.noise.outcomeOf(run);
-  if (run.fault?.kind === 'error' && run.hanging === null) {
+  if (run.fault?.kind === 'error' && run.switchedAt.length === 0 && run.hanging === null) {
     // A sender repeats only a call that has failed.
     if (run.answers[0] != null && failureOf(run.answers[0]) === null) return [];
     const lost = lostWork(actual, await evidence.inOrder([1]), evidence);
