@@ -88,7 +88,7 @@ describe.skipIf(!runsPostgres)('a pull request', () => {
         ],
       ]),
       ['adds a race beside an old one', 5, ['accounts.balance'], [lostVisit, readBefore], [lostVisit]],
-      long(['splits one write into two', 5, ['accounts.balance', 'ledger'], twoWrites, oneWrite]),
+      long(['splits one write into two', 5, ['accounts.balance'], twoWrites, oneWrite]),
       long(['carries on without its lock', 5, ['accounts.balance'], [failsOpen]]),
       long(['edits a call that already carried on without its lock', 0, [], [failsOpen, ...newColumn], [failsOpen]]),
       long(['adds a lock', 0, [], oneWrite, [...oneWrite, noLock]]),

@@ -2,9 +2,9 @@
 import type { AppRunner } from './app-runner.js';
 import { faultTestCases, overlapTestCases } from './fault-test-cases.js';
 import type { Pair } from './pair.js';
-import type { Run } from './record.js';
-import type { Noise } from './rule/noise.js';
+import type { Noise, Outcome } from './rule/noise.js';
 import { differingParts, partsOf } from './rule/parts.js';
+import { isRefused } from './rule/refusals.js';
 import { bothOrders } from './rule/rule.js';
 import type { AppTestCase, CallFault } from './test-case.js';
 
@@ -22,11 +22,11 @@ export interface FaultSurvey {
 const mostRequests = 3000;
 
 export async function surveyFault(app: AppRunner, noise: Noise, pair: Pair, fault: CallFault): Promise<FaultSurvey> {
-  const dataOf = (run: Run) => noise.outcomeOf(run).items.filter(({ kind }) => kind !== 'effect');
+  const dataOf = ({ items }: Outcome) => items.filter(({ kind }) => kind !== 'effect');
   const alone = await pair.inOrder([0]);
   const call = alone.calls[0].name;
-  const usual = [];
-  for (const order of [...bothOrders, [0], [1]]) usual.push(dataOf(await pair.inOrder(order)));
+  const usual: Outcome[] = [];
+  for (const order of [...bothOrders, [0], [1]]) usual.push(noise.outcomeOf(await pair.inOrder(order)));
   const testCases = faultTestCases([pair], new Map([[call, alone]]), [fault]).map((one) => one.testCase);
   const untilRequests = app.stage.requests + mostRequests;
   const results = [];
@@ -34,8 +34,11 @@ export async function surveyFault(app: AppRunner, noise: Noise, pair: Pair, faul
     const run = await app.runTestCase(testCase);
     if (run.hanging !== null || app.stage.requests > untilRequests) break;
     testCases.push(...overlapTestCases(testCase, run));
-    results.push({ testCase, mismatches: usual.map((items) => differingParts(dataOf(run), items)) });
+    const actual = noise.outcomeOf(run);
+    // A lost update matches the run of a single call, so that run counts only if a call has failed or was refused.
+    const allowed = [0, 1].some((caller) => isRefused(actual, caller, usual)) ? usual : usual.slice(0, 2);
+    results.push({ testCase, mismatches: allowed.map((one) => differingParts(dataOf(actual), dataOf(one))) });
   }
-  const writes = [...new Set(dataOf(alone).flatMap(partsOf))];
+  const writes = [...new Set(dataOf(noise.outcomeOf(alone)).flatMap(partsOf))];
   return { call, fault, writes, results, isComplete: results.length === testCases.length };
 }

@@ -21,6 +21,7 @@ const appRunner = appRunnerOf(
     }
   };
   const debit = () => redis.hincrby('account', 'balance', -100);
+  const deposit = async () => redis.hset('account', 'balance', Number(await redis.hget('account', 'balance')) + 1);
   const book = () => redis.rpush('ledger', 100);
   const both = () => redis.eval("redis.call('hincrby', KEYS[1], 'balance', -100) redis.call('rpush', KEYS[2], 100)", 2, 'account', 'ledger');
   export default {
@@ -32,6 +33,8 @@ const appRunner = appRunnerOf(
       swapped: withdraw(() => book().then(debit)),
       failsOpen: withdraw(both, () => acquire().catch(() => true)),
       lockedForGood: withdraw(both, () => redis.setnx('lock', 1)),
+      deposit: withdraw(deposit),
+      depositFailsOpen: withdraw(deposit, () => acquire().catch(() => true)),
       mails: withdraw(({ effect }) => both().then(() => effect('mail'))),
       counts: withdraw(() => both().then(() => redis.hincrby('account', 'withdrawals', 1))),
       bestEffort: withdraw(() => book().catch(() => {}).then(() => redis.get('lock')).then(debit)),
@@ -43,10 +46,16 @@ const appRunner = appRunnerOf(
   };`,
 );
 
+/** Hides the other calls from a search, which would run each of them after every suspicious test case. */
+function keepOnly(name: string): void {
+  appRunner.loaded = { ...appRunner.loaded, names: [name] };
+}
+
 const { signal } = new AbortController();
 const request = { faults: [], accepted: [], seed: 1, isCompared: true, signal } as unknown as CallsRequest;
 
 async function lossesOf(before: string, now: string, bugs: readonly Partial<LockFinding>[] = []) {
+  keepOnly(now);
   const search = new CallSearch(appRunner, request);
   return lossesIn(await damagesIn(search, [now]), { survey: (_, fault) => search.survey(before, fault) }, () =>
     Promise.resolve(bugs as LockFinding[]),
@@ -56,6 +65,7 @@ async function lossesOf(before: string, now: string, bugs: readonly Partial<Lock
 it.each([
   ['atomic', 'split', 'half-done', 'split:1,split:1,crash-holder@A.3', 'ledger'],
   ['atomic', 'failsOpen', 'race', 'failsOpen:1,failsOpen:1,switch@A.2,error@A.0', 'account'],
+  ['deposit', 'depositFailsOpen', 'race', 'depositFailsOpen:1,depositFailsOpen:1,switch@A.3,error@A.0', 'account'],
 ])('from %s to %s, the new bug is %s', async (before, now, name, text, key) => {
   const bugs = await confirmLosses(appRunner, request, await lossesOf(before, now));
   expect(bugs).toMatchObject([{ name, isMistake: true, story: { text } }]);
@@ -96,13 +106,12 @@ it.each([
   ['atomic', []],
   ['bestEffort', []],
 ])('simulate overlaps %s after an error, and finds %j', async (name, triggers) => {
-  const only = { calls: [name], mostSwitches: 0 };
+  keepOnly(name);
   const { findings } = await searchWith(appRunner, {
     ...request,
     isCompared: false,
     faults: ['error'],
     stories: 1,
-    only,
   });
   const races = findings.all.filter((one) => one.isMistake && one.name === 'race');
   expect(races.map(({ explanation }) => explanation?.trigger?.replace(/ at \S+,/, ','))).toEqual(triggers);
