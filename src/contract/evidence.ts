@@ -148,6 +148,7 @@ export type ReasonName =
   | 'records-missing'
   | 'nothing-granted'
   | 'too-short'
+  | 'blocked'
   | 'nothing-written'
   | 'nothing-released'
   | 'no-tokens'

@@ -207,12 +207,19 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
     ...missedFaults(faults),
     ...missingLongJobs(run),
   ];
+  const cause = whyNothingMeasured(run);
+  return cause === null
+    ? reasons
+    : reasons.map((one) => ('what' in one && one.what === 'nothing-granted' ? because(cause) : one));
+}
+
+/** Explains a measurement without an acquire of its own. Null if the lock was simply not granted. */
+function whyNothingMeasured(run: RunResult): 'too-short' | 'blocked' | null {
+  const { grants, grantsInWindow, faults } = run;
+  if (faults.length === 0 && hasOutageExcerpt(run)) return grantsInWindow > 0 ? 'blocked' : null;
   // Requests of the warm-up can take all acquires of a short measurement.
   const servedOnlyWarmup = grants === 0 && grantsInWindow > 0 && faults.length === 0;
-  const isStuck = faults.length === 0 && hasOutageExcerpt(run);
-  return !isStuck && (wasTooShort(run) || endedWhileBlocked(run) || servedOnlyWarmup)
-    ? reasons.map((one) => ('what' in one && one.what === 'nothing-granted' ? because('too-short') : one))
-    : reasons;
+  return wasTooShort(run) || endedWhileBlocked(run) || servedOnlyWarmup ? 'too-short' : null;
 }
 
 /** If a measurement is shorter than this time in ms, it is normal that no client gets a contended lock. */

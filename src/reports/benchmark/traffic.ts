@@ -96,7 +96,7 @@ function eventOf({ atMs, who, text, count, lastAtMs }: ExcerptLine): Trace['even
     who.length > mostNames
       ? `${who.slice(0, mostNames - 1).join(', ')} and ${who.length - mostNames + 1} more`
       : who.join(', ');
-  const repeats = count === 1 ? '' : ` (${formatCount(count)} times, until ${secondsText(lastAtMs, 2)})`;
+  const repeats = count === 1 ? '' : ` (${formatCount(count)} times, until ${secondsText(lastAtMs)})`;
   return { time: secondsText(atMs), text: `${names}: ${text}${repeats}`, place: '' };
 }
 

@@ -230,6 +230,7 @@ const reasons: Readonly<Record<ReasonName, (names: readonly string[], text: stri
     rounds.length === 0
       ? 'no client acquired the lock'
       : `no client acquired the lock in ${plural(rounds.length, 'round')} ${inWords(rounds)}`,
+  blocked: () => 'the lock was blocked for so long that no acquire both started and finished within the measurement',
   'too-short': () =>
     'the measurement was too short for this load, so no acquire both started and finished within it. Use a longer --duration',
   'nothing-written': () => 'no client wrote to the protected data, so there was nothing to check',
