@@ -5,13 +5,15 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openServers, type ServerHost } from '../../backends/open-servers.js';
 import { startServer, type TestServer } from '../../backends/redis/client/testing.js';
 import { makeTempFolder, removeTempFolders } from '../testing.js';
+import { guarantees } from './code-guarantees.testing.js';
 
 const modules = fileURLToPath(new URL('../../../../node_modules/', import.meta.url));
 const lockbench = fileURLToPath(new URL('../../../../src/bin.mjs', import.meta.url));
+const app = fileURLToPath(new URL('./code-guarantees.testing.js', import.meta.url));
 const tscOptions = '--strict --noUncheckedIndexedAccess --skipLibCheck --module nodenext --target es2021 --types node';
 const designs = ['single', 'redlock', 'failover-sentinel'];
 let servers: TestServer[];
@@ -49,25 +51,36 @@ function makeProject(alias: string): string {
 }
 
 // The option types of node-redis 5.0 differ from those of both 4 and 6.
-it.each(['ioredis-v4', 'ioredis', 'redis-v4', 'redis-v5', 'redis'])('compiles and locks with %s', async (alias) => {
-  const urls = servers.map(({ endpoint }) => `redis://127.0.0.1:${endpoint.port}`);
-  const options = {
-    cwd: makeProject(alias),
-    env: { ...process.env, ...sentinelEnv, REDIS_URL: urls[0], REDIS_URLS: urls.join() },
-  };
-  const run = (program: string, words: string[]) =>
-    promisify(execFile)(program, words, options).catch((error: Error & { stdout: string }) =>
-      expect.fail(error.message + error.stdout),
+describe.each(['ioredis-v4', 'ioredis', 'redis-v4', 'redis-v5', 'redis'])('with %s', (alias) => {
+  let cwd: string;
+
+  async function run(program: string, words: string[]): Promise<string> {
+    const urls = servers.map(({ endpoint }) => `redis://127.0.0.1:${endpoint.port}`);
+    const env = { ...process.env, ...sentinelEnv, REDIS_URL: urls[0], REDIS_URLS: urls.join() };
+    const { stdout } = await promisify(execFile)(program, words, { cwd, env, timeout: 60_000 }).catch(
+      (error: Error & { stdout: string }) => expect.fail(error.message + error.stdout),
     );
+    return stdout;
+  }
 
-  for (const design of designs) await run(process.execPath, [lockbench, 'init', `${design}.ts`, '--like', design]);
-  await run(join(modules, '.bin', 'tsc'), [...tscOptions.split(' '), ...designs.map((design) => `${design}.ts`)]);
+  beforeAll(async () => {
+    cwd = makeProject(alias);
+    for (const design of designs) await run(process.execPath, [lockbench, 'init', `${design}.ts`, '--like', design]);
+    await run(join(modules, '.bin', 'tsc'), [...tscOptions.split(' '), ...designs.map((design) => `${design}.ts`)]);
+  });
 
-  const script = `for (const design of ${JSON.stringify(designs)}) {
-    const { withLock, close } = await import('./' + design + '.js');
-    await withLock('${alias}' + design, 60_000, async () => console.log(design), 30_000);
-    await close();
-  }`;
-  const { stdout } = await run(process.execPath, ['--input-type=module', '-e', script]);
-  expect(stdout).toBe('single\nredlock\nfailover-sentinel\n');
+  it('each design locks', async () => {
+    const script = `for (const design of ${JSON.stringify(designs)}) {
+      const { withLock, close } = await import('./' + design + '.js');
+      await withLock('${alias}' + design, 60_000, async () => console.log(design), 30_000);
+      await close();
+    }`;
+    expect(await run(process.execPath, ['--input-type=module', '-e', script])).toBe(`${designs.join('\n')}\n`);
+  });
+
+  describe.each(designs.filter((design) => design !== 'failover-sentinel'))('%s', { concurrent: true }, (design) => {
+    it.for(Object.keys(guarantees))('%s', async (guarantee, { expect }) => {
+      expect(await run(process.execPath, [app, `${design}.js`, guarantee])).toBe('kept\n');
+    });
+  });
 });
