@@ -1,17 +1,26 @@
 /**
- * Finds the condition that a bug needs if its test case has no fault, such as a long job. A condition counts only if
- * the test case passes without it. Two clients that ask at the same moment must pass too, because the condition may
- * only have made them meet.
+ * Finds what a bug needs: an injected fault, or a condition such as a long job. Either counts only if the test case
+ * passes without it on the simulated clock, because a pass on the wall clock may be luck. Two clients that ask at the
+ * same moment must pass too, because the fault or condition may only have made them meet.
  */
 import { isBugName } from '../../contract/finding-names.js';
 import { meetingTestCases } from '../test-cases/enumerate.js';
-import type { TestCaseHistory } from '../test-cases/history.js';
+import type { LockProfile, TestCaseHistory } from '../test-cases/history.js';
 import { evaluate, type StrictRules } from '../test-cases/evaluate.js';
 import { hasNoResult } from '../test-cases/outcome.js';
-import type { TestCase } from '../test-cases/test-case.js';
+import type { ClientPlan, TestCase } from '../test-cases/test-case.js';
 import type { Violation } from '../test-cases/violation.js';
+import { faultText, whoIn } from './words.js';
 
 export type Condition = 'failed-job' | 'long-job' | 'one-process';
+
+export interface Replayer {
+  readonly strict: StrictRules;
+  /** The value of `--ttl`. Missing if the user gave none. */
+  readonly userTtlMs?: number | undefined;
+  /** @param facts Default: the facts that were learned about the lock */
+  readonly runTestCase: (testCase: TestCase, facts?: LockProfile) => Promise<TestCaseHistory>;
+}
 
 const isInOneProcess = ({ clients }: TestCase): boolean => clients[0].process === clients[1].process;
 
@@ -47,23 +56,53 @@ export function passesWithout(violation: Violation, replay: TestCaseHistory, str
   return !hasNoResult(replay) && !violations.some(({ rule, name }) => rule === violation.rule || isBugName(name));
 }
 
-/** @param runTestCase Runs a test case in virtual time. A test case that passes in real time may only have been lucky. */
+async function allPass(testCases: readonly TestCase[], violation: Violation, replayer: Replayer): Promise<boolean> {
+  for (const one of testCases)
+    if (!passesWithout(violation, await replayer.runTestCase(one), replayer.strict)) return false;
+  return true;
+}
+
+export interface InjectedFault {
+  readonly text: string;
+  /** The same test case without this fault. */
+  readonly without: TestCase;
+  /** True if replays have shown that the violation needs this fault. Default: false */
+  readonly isNeeded?: boolean;
+}
+
+/** Returns the faults before a violation, including the planned crashes of clients. */
+export function faultsBefore(testCase: TestCase, history: TestCaseHistory, { atMs }: Violation): InjectedFault[] {
+  const found: InjectedFault[] = [];
+  for (const fault of history.faults.filter((one) => one.atMs <= atMs)) {
+    const { kind, process, step } = fault;
+    const faults = testCase.faults.filter((one) => one.kind !== kind || one.process !== process || one.step !== step);
+    found.push({ text: faultText(history, fault), without: { ...testCase, faults } });
+  }
+  for (const { process } of history.deaths.filter((one) => one.error === null && one.atMs <= atMs)) {
+    const dies = (client: ClientPlan): boolean => client.process === process && client.end === 'dies';
+    const clients = testCase.clients.map((client) => (dies(client) ? { ...client, end: undefined } : client));
+    if (testCase.clients.some(dies))
+      found.push({ text: `${whoIn(history, process)}'s process crashes`, without: { ...testCase, clients } });
+  }
+  return found;
+}
+
+export async function isNeeded({ without }: InjectedFault, violation: Violation, replayer: Replayer): Promise<boolean> {
+  const meetings = violation.rule === 'overlap' ? meetingTestCases(without) : [];
+  return allPass([without, ...meetings], violation, replayer);
+}
+
 export async function provenCondition(
   testCase: TestCase,
   history: TestCaseHistory,
   violation: Violation,
-  runTestCase: (testCase: TestCase) => Promise<TestCaseHistory>,
-  strict: StrictRules,
+  replayer: Replayer,
 ): Promise<Condition | undefined> {
   if (history.faults.some(({ atMs }) => atMs <= violation.atMs)) return undefined;
-  const allPass = async (testCases: readonly TestCase[]): Promise<boolean> => {
-    for (const one of testCases) if (!passesWithout(violation, await runTestCase(one), strict)) return false;
-    return true;
-  };
   const meetings = isBugName(violation.name) ? meetingTestCases(testCase) : [];
   for (const [condition, without] of candidates(testCase, history, violation)) {
     const others = meetings.filter((one) => condition !== 'one-process' || !isInOneProcess(one));
-    if (await allPass([without, ...others])) return condition;
+    if (await allPass([without, ...others], violation, replayer)) return condition;
   }
   return undefined;
 }

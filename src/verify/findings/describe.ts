@@ -8,8 +8,8 @@ import { localPredecessorOf, sentNothing } from '../test-cases/local-handoff.js'
 import { lockNames, type TestCase } from '../test-cases/test-case.js';
 import { isFailedCall, type Cause, type Violation } from '../test-cases/violation.js';
 import { commonToken, differentKeys, usesUnwatchedKey } from './identity.js';
-import { effects, faultText, senderOf, sentByText, sentText, shortTokens, whoIn } from './words.js';
-import type { Condition } from './condition.js';
+import { effects, senderOf, sentByText, sentText, shortTokens } from './words.js';
+import type { Condition, InjectedFault } from './condition.js';
 import { bothReadText, ranTwiceText } from './request-order.js';
 import { describeFailedCall, describeThrowAfterExpiry } from './failed-call-text.js';
 import { crashAdvice, crashFacts } from './crash-text.js';
@@ -18,6 +18,7 @@ import { explained, type Explained, type Sentence } from './explanation.js';
 
 /** The results of replays with similar test cases. */
 export interface Replayed {
+  readonly faults: readonly InjectedFault[];
   /** A sentence that compares the test case with a similar one that passes. See `contrast.ts`. */
   readonly contrast?: string | undefined;
   readonly condition?: Condition | undefined;
@@ -36,7 +37,7 @@ export function describe(
   plan: TestCase,
   history: TestCaseHistory,
   violation: Violation,
-  { contrast, condition, longWait }: Replayed,
+  { faults, contrast, condition, longWait }: Replayed,
 ): Explained {
   const { rule, job, ms } = violation;
   const conditionText = longWait ? longWaitTrigger(longWait, plan.ttlMs) : condition && conditionTexts[condition];
@@ -48,14 +49,18 @@ export function describe(
       ? keptFacts(history, job!, ms!)
       : ([ruleTexts[rule], ...factsOf(history, violation)] as const);
   const causes = provesCause(violation) ? 1 : 0;
-  const faults = faultsBefore(plan, history, violation);
+  const needed = faults.filter(({ isNeeded }) => isNeeded).map(({ text }) => text);
+  const unproven = faults.flatMap(({ isNeeded, text }) =>
+    isNeeded ? [] : `Injected, but not shown to be needed: ${text}`,
+  );
   const withoutFault = rule === 'kept-after-job' ? [] : [conditionText, 'No fault was injected'];
   const mayBeElection = rule === 'renewal-goes-on' && history.facts.isLeaderElection !== true;
   return explained(summary, {
     cause: facts.slice(0, causes),
     observed: [...facts.slice(causes), bothReadText(history, violation), ranTwiceText(history, violation), contrast],
-    trigger: faults.length > 0 ? [...faults, conditionText] : withoutFault,
+    trigger: faults.length > 0 ? [...needed, conditionText] : withoutFault,
     note: [
+      ...unproven,
       ttlNote,
       faults.length === 0 && longWait === undefined && scopeNote(history, violation, condition),
       mayBeElection && `A leader election may renew between jobs if its adapter declares it. See ${electionRecipe}`,
@@ -306,17 +311,6 @@ function keptFacts(history: TestCaseHistory, job: Job, ms: number): readonly [su
       take !== undefined &&
       `This command uses the key ${other}, but the lock was acquired with the key ${key}: ${sentText(take)}`,
   ];
-}
-
-function faultsBefore({ clients }: TestCase, history: TestCaseHistory, { atMs }: Violation): readonly string[] {
-  const faults = history.faults.filter((fault) => fault.atMs <= atMs).map((fault) => faultText(history, fault));
-  const deaths = history.deaths
-    .filter(
-      ({ process, atMs: diedMs, error }) =>
-        error === null && diedMs <= atMs && clients.some((one) => one.process === process && one.end === 'dies'),
-    )
-    .map(({ process }) => `${whoIn(history, process)}'s process crashes`);
-  return [...faults, ...deaths];
 }
 
 /** Points out that two holders may be intended, because the code may not be a mutex. */

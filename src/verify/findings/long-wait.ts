@@ -4,25 +4,17 @@
  */
 import { formatMs, formatSettingMs } from '../../base/units.js';
 import { isBugName } from '../../contract/finding-names.js';
-import { evaluate, type StrictRules } from '../test-cases/evaluate.js';
+import { evaluate } from '../test-cases/evaluate.js';
 import type { Job, LockProfile, TestCaseHistory } from '../test-cases/history.js';
 import { jobAfterLongWait, longestWaitMs, waitMsOf, wholeTtlShare } from '../test-cases/long-wait.js';
 import type { TestCase } from '../test-cases/test-case.js';
 import type { Violation } from '../test-cases/violation.js';
-import { passesWithout } from './condition.js';
+import { passesWithout, type Replayer } from './condition.js';
 
 export interface LongWait {
   readonly waitMs: number;
   /** The result of the replays with the user's TTL. Missing if there were none, or if they explain nothing. */
   readonly withUserTtl?: { readonly ttlMs: number; readonly longestWaitMs: number; readonly isReachable: boolean };
-}
-
-export interface Replayer {
-  readonly strict: StrictRules;
-  /** The value of `--ttl`. Missing if the user gave none. */
-  readonly userTtlMs?: number | undefined;
-  /** @param facts Default: the facts that were learned about the lock */
-  readonly runTestCase: (testCase: TestCase, facts?: LockProfile) => Promise<TestCaseHistory>;
 }
 
 /** A wait of this share of the TTL stays below the TTL, even if one more retry delay is added. */

@@ -9,12 +9,12 @@ import { evaluate } from '../test-cases/evaluate.js';
 import { hasNoResult, suspectOf, type Suspect } from '../test-cases/outcome.js';
 import { testCaseText, type TestCase } from '../test-cases/test-case.js';
 import { isFailedCall, type Violation } from '../test-cases/violation.js';
-import { provenCondition } from './condition.js';
+import { faultsBefore, isNeeded, provenCondition, type InjectedFault, type Replayer } from './condition.js';
 import { contrastOf, nearTestCases } from './contrast.js';
 import { fixFor, type FixPlan } from './fix.js';
 import { describe, needsContrast, type Replayed } from './describe.js';
 import { drawingOf } from './drawing.js';
-import { provenLongWait, type Replayer } from './long-wait.js';
+import { provenLongWait } from './long-wait.js';
 import { eventsOf } from './trace-lines.js';
 import { placeText, requestText } from './words.js';
 import { timesOf, type TestCaseTimes } from '../test-cases/test-case-times.js';
@@ -44,7 +44,7 @@ export interface TracedRun {
 export interface TraceSetup extends Omit<Replayer, 'runTestCase'> {
   /** The user's lock file. Source locations in this file are shown without the file name. */
   readonly lockFile: string | null;
-  /** Runs a similar test case, to explain a finding by the difference. Default: no such comparison */
+  /** Runs a similar test case on the simulated clock, to explain a finding by the difference. Default: no replays */
   readonly runTestCase?: Replayer['runTestCase'];
 }
 
@@ -130,13 +130,17 @@ async function replay(
   violation: Violation,
   setup: TraceSetup,
 ): Promise<Replayed> {
-  const { runTestCase, strict } = setup;
-  if (runTestCase === undefined) return {};
+  const { runTestCase } = setup;
+  const injected = faultsBefore(plan, history, violation);
+  if (runTestCase === undefined) return { faults: injected };
+  const replayer = { ...setup, runTestCase };
+  const faults: InjectedFault[] = [];
+  for (const fault of injected) faults.push({ ...fault, isNeeded: await isNeeded(fault, violation, replayer) });
   const contrast = await contrastFor(plan, history, violation, setup);
   // The long wait comes first, because a long job of another client may only have caused that wait.
-  const longWait = await provenLongWait(plan, history, violation, { ...setup, runTestCase });
-  if (longWait !== undefined) return { contrast, longWait };
-  return { contrast, condition: await provenCondition(plan, history, violation, runTestCase, strict) };
+  const longWait = await provenLongWait(plan, history, violation, replayer);
+  if (longWait !== undefined) return { faults, contrast, longWait };
+  return { faults, contrast, condition: await provenCondition(plan, history, violation, replayer) };
 }
 
 async function contrastFor(

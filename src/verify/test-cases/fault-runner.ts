@@ -122,7 +122,7 @@ export class FaultRunner {
     const shard = facts.isSharded && history.requests.findLast(({ process }) => process === plan.process);
     const server = at ?? (shard ? shard.server : middle);
     const fault: RunningFault = { plan, kind, fromMs: stage.nowMs(), ends: [], isMinor: false };
-    history.faults.push({ atMs: fault.fromMs, kind: plan.kind, process: plan.process, server, forMs: plan.forMs });
+    history.faults.push({ ...plan, atMs: fault.fromMs, server });
     this.#running.add(fault);
     const fate = kind.begin(this.#hitOf(fault, server)) ?? null;
     // Clock faults need no timer, because their `forMs` is a clock offset and not a duration.

@@ -4,6 +4,7 @@
  */
 import type { LockError, Place } from '../../user-code/user-code.js';
 import type { Crash } from './crash.js';
+import type { TestCaseFault } from './test-case.js';
 
 export interface StoredKey {
   readonly name: string;
@@ -219,13 +220,7 @@ export interface TestCaseHistory {
   /** The keys on the first server at the end. Only listed in virtual time, when a test case is recorded in detail. */
   leftKeys: readonly StoredKey[];
   /** The injected faults. The checks mostly use `impairments` instead. This list mainly serves to explain a failure. */
-  readonly faults: {
-    readonly atMs: number;
-    readonly kind: string;
-    readonly process: number;
-    readonly server: number;
-    readonly forMs: number;
-  }[];
+  readonly faults: (TestCaseFault & { readonly atMs: number; readonly server: number })[];
 }
 
 /** Returns the smallest number of servers that is more than half of them. */

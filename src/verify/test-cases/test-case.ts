@@ -13,7 +13,7 @@ export interface ClientPlan {
   /** Selects the lock, as an index into `lockNames`. Default: 0 */
   readonly lock?: number;
   /** How the job ends. `fails`: it throws an error. `dies`: its process is killed. Default: it succeeds */
-  readonly end?: 'fails' | 'dies';
+  readonly end?: 'fails' | 'dies' | undefined;
   /** When the job calls `extend`: early in each lease, or just before the lease expires. Default: never */
   readonly extends?: 'early' | 'late';
   /** Interval in ms at which the job calls `extend`. Only for trial runs, because `testCaseText` omits it. */
