@@ -28,8 +28,9 @@ interface Traced extends Omit<TraceEvent, 'line' | 'file'> {
   readonly place?: Place | null;
   /** True if the event must be kept when a long list of events is shortened. */
   readonly isKey?: boolean;
-  /** Key for merging repeats. Consecutive events with the same key are shown once, with a count. */
+  /** Key for merging repeats. Consecutive events with the same key and reply are shown once, with a count. */
   readonly sameAs?: string;
+  readonly reply?: string;
 }
 
 /**
@@ -71,23 +72,24 @@ export function eventsOf(
   );
 }
 
-/** Merges each run of repeated events into one event with a count, such as "(3 times)". */
+/** Merges each run of repeated events into its first event, with a count such as "(3 times)". */
 function withoutRepeats(events: readonly Traced[]): readonly Traced[] {
-  const kept: Traced[] = [];
-  let row = new Map<string, { readonly at: number; count: number }>();
+  const runs: Traced[][] = [];
+  const open = new Map<string | undefined, Traced[]>();
   for (const event of events) {
-    const seen = event.sameAs === undefined ? undefined : row.get(event.sameAs);
-    if (event.sameAs === undefined) row = new Map();
-    else if (seen === undefined) row.set(event.sameAs, { at: kept.length, count: 1 });
-    if (seen === undefined) kept.push(event);
-    else
-      kept[seen.at] = {
-        ...kept[seen.at]!,
-        text: `${event.text} (${(seen.count += 1)} times)`,
-        isKey: event.isKey === true || kept[seen.at]!.isKey === true,
-      };
+    if (event.sameAs === undefined) open.clear();
+    let run = open.get(event.sameAs);
+    if (run === undefined || run[0].reply !== event.reply) {
+      run = [];
+      runs.push(run);
+      open.set(event.sameAs, run);
+    }
+    run.push(event);
   }
-  return kept;
+  return runs.map((run) => {
+    const text = run.length === 1 ? run[0].text : `${run[0].text} (${run.length} times)`;
+    return { ...run[0], text, isKey: run.some(({ isKey }) => isKey) };
+  });
 }
 
 function sharedProcesses(history: TestCaseHistory, untilMs: number): readonly Traced[] {
@@ -159,15 +161,13 @@ function requestEvents(
     change?.change === 'extended' ||
     request.answers.length === 0 ||
     request.answers[0]!.startsWith('-');
-  // Keeps nil and 0 apart from other answers of their type, because they usually mean a refusal.
-  const answerKind = /^([$*]-1|:0|.)/.exec(request.answers.at(-1) ?? '')?.[0];
   const sent: Traced = {
     kind: 'command',
     atMs: executedMs === Infinity ? atMs + 2e-6 : executedMs,
     text,
     place: sender.place,
     isKey: isCause,
-    ...(isUsual ? { sameAs: `${who} ${request.signature} ${answerKind} ${change?.change}` } : {}),
+    ...(isUsual ? { sameAs: `${who} ${request.signature} ${change?.change}`, reply: request.answers.join() } : {}),
   };
   const cause = violation?.cause;
   if (cause?.kind !== 'changed' || cause.state.request !== request) return [sent];
