@@ -38,7 +38,7 @@ export interface FindingExplanation {
   readonly cause?: string;
   /** Recorded facts that may help to find the cause. */
   readonly observed?: string;
-  /** The fault or condition under which it happened. */
+  /** The fault or condition that the failure was shown to need. */
   readonly trigger?: string;
   /** A limit of the test that affects how to read the finding. */
   readonly note?: string;

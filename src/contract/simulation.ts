@@ -77,7 +77,7 @@ export type Trouble = (typeof troubles | typeof severeTroubles)[number] | 'serve
  * - never-granted: a client waited forever, although the lock was free and no connection broke
  * - never-returns: a call went on forever after its job, although the server replied
  * - locked-out: all later calls of a process were refused, although the lock was free
- * - blocks-itself: failed attempts left their keys on so many servers that nobody acquired the lock until they expired
+ * - blocks-itself: failed attempts left their keys behind, so that nobody acquired the lock until they expired
  * - wrong-unit: the lock uses the TTL as seconds
  * - lost-script: nobody acquires the lock any more after a server has forgotten its scripts
  * - never-expires: the lock stays forever, although nobody holds it

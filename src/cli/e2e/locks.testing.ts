@@ -76,6 +76,7 @@ const expected: Readonly<Record<string, LockFindingName | null>> = {
   'short-lease': 'short-lease',
   'stale-renewal-entry': 'renewal-stops',
   'start-clears-locks': 'deletes-lock',
+  'timed-out-acquire': 'blocks-itself',
   'timestamp-as-owner': 'shared-token',
   'token-on-shared-object': 'late-release',
   'token-per-process': 'late-release',

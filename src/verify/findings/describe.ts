@@ -83,7 +83,7 @@ export function needsContrast({ rule, cause, request, job, ms }: Violation): boo
 }
 
 function factsOf(history: TestCaseHistory, violation: Violation): readonly Sentence[] {
-  const { rule, clients, request, job, ms, error } = violation;
+  const { rule, clients, request, job, ms, error, timedOut } = violation;
   const [client = 'A client', other] = clients;
   const time = formatMs(ms ?? 0);
   const last = request && `The last command: ${sentByText(history, request)}`;
@@ -139,7 +139,11 @@ function factsOf(history: TestCaseHistory, violation: Violation): readonly Sente
       return [`${client} did not acquire the lock until ${time} after it became available`, last];
     case 'no-signal':
     case 'blocks-itself':
-      return [request && sentByText(history, request)];
+      return [
+        request && sentByText(history, request),
+        timedOut &&
+          `The acquire timed out after ${formatMs(timedOut.returnedMs - timedOut.calledMs)}, and the lock never tried to remove that key`,
+      ];
     default:
       return [];
   }

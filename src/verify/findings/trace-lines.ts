@@ -49,7 +49,7 @@ export function eventsOf(
     ...faultEvents(history),
     ...history.requests.flatMap((request) => requestEvents(history, request, changes, violation)),
     ...history.jobs.flatMap((job) => jobEvents(history, job, violation)),
-    ...otherEvents(history),
+    ...otherEvents(history, violation),
     ...(history.isVirtual ? expiryEvents(history) : []),
     ...refusals.map(([late, newer]): Traced => {
       const text = `the storage rejects ${late.call.client}'s write, because token ${late.fence} is older than token ${newer.fence}`;
@@ -118,7 +118,7 @@ function expiryEvents(history: TestCaseHistory): readonly Traced[] {
   );
 }
 
-function otherEvents(history: TestCaseHistory): readonly Traced[] {
+function otherEvents(history: TestCaseHistory, violation: Violation | null): readonly Traced[] {
   const { deaths, calls } = history;
   return [
     ...deaths.map(({ process, atMs, error }): Traced => {
@@ -135,7 +135,12 @@ function otherEvents(history: TestCaseHistory): readonly Traced[] {
       const text = `lockbench ages the lock's row in the table ${row?.table} by four years`;
       return row === null ? [] : [{ kind: 'trouble', atMs, text, isKey: true }];
     }),
-    ...calls.flatMap(({ client, error, returnedMs }): Traced[] => {
+    ...calls.flatMap((call): Traced[] => {
+      const { client, error, returnedMs } = call;
+      if (call === violation?.timedOut) {
+        const text = `${client}'s acquire gives up without a reply${error === null ? '' : `: ${error.text}`}`;
+        return [{ kind: 'client', atMs: returnedMs, text, isKey: true }];
+      }
       const text = `${client} gets an error: ${error?.text}`;
       return error === null ? [] : [{ kind: 'client', atMs: returnedMs, text, sameAs: text }];
     }),

@@ -1,7 +1,7 @@
 /** Tells small written histories. The sentences of findings are pinned here. */
 import { describe, expect, it } from 'vitest';
 import { faultKinds } from '../test-cases/faults.js';
-import type { Job } from '../test-cases/history.js';
+import type { Job, TestCaseHistory } from '../test-cases/history.js';
 import { parseTestCase, testCaseText, type TestCase } from '../test-cases/test-case.js';
 import { failed, Written } from '../test-cases/written.testing.js';
 import { nearTestCases } from './contrast.js';
@@ -103,6 +103,89 @@ describe('a long job as the condition of a bug', () => {
 
   it('is not named without a replay', async () => {
     expect((await traced(lateRelease()))[0].finding.explanation?.trigger).toBe('No fault was injected');
+  });
+});
+
+describe('a fault as the trigger of a bug', () => {
+  const plan = planOf('p1@0+1250,p2@rival,p3@0+50:dies,error@p1.1,error@p1.2,pause-holder@p2.9+100');
+  const error = "The server replies to one of A's commands with an error";
+  const crash = "C's process crashes";
+  const passing = new Written().holds('A', 10, 100).deletes('A', 101).history;
+  const { history } = lateRelease();
+  history.faults.push(...plan.faults.map((fault, at) => ({ ...fault, atMs: [5, 6, 4000][at], server: 0 })));
+  history.deaths.push({ process: 3, atMs: 7, error: null });
+  const explanationWith = async (replay?: (text: string) => TestCaseHistory) => {
+    const runTestCase = replay && ((one: TestCase) => Promise.resolve(replay(testCaseText(one))));
+    const setup = { strict: {}, lockFile: null, ...(runTestCase && { runTestCase }) };
+    return (await tracedRunOf(plan, history, setup)).findings[0].finding.explanation;
+  };
+
+  it.each([
+    ['error@p1.2', error],
+    [':dies', crash],
+  ])('is named if the test case fails only with %s', async (part, trigger) => {
+    const explanation = await explanationWith((text) => (text.includes(part) ? history : passing));
+    expect(explanation?.trigger).toBe(trigger);
+    expect(explanation?.note?.match(/Injected, but not shown to be needed/g)).toHaveLength(2);
+  });
+
+  it.each<[string, ((text: string) => TestCaseHistory) | undefined]>([
+    ['without a replay, as on the wall clock', undefined],
+    ['if the test case fails without it', (text) => (text.includes('rival') ? history : passing)],
+    ['if two clients that meet fail too', (text) => (text.includes('rival') ? passing : history)],
+    ['if the replay has no result', () => ({ ...passing, isCutShort: true })],
+  ])('is only called injected %s', async (_, replay) => {
+    const explanation = await explanationWith(replay);
+    expect(explanation?.trigger).toBeUndefined();
+    expect(explanation?.note).toContain(`Injected, but not shown to be needed: ${crash}`);
+  });
+});
+
+it('merges repeated commands in a trace only while their reply stays the same', async () => {
+  const written = new Written();
+  for (const [at, reply] of ['no row', 'no row', '7', '8', 'no row'].entries())
+    written.sends('A', at, `GET runs-${at}`, `+${reply}`);
+  written.sends('A', 5, 'INCR runs', ':1').sends('A', 6, 'GET runs-6', '+9');
+  const { story } = await tracedRunOf(planOf('p1@0+400'), written.history, { strict: {}, lockFile: null });
+  expect(story.events.map(({ atMs, text }) => `${atMs} ${text}`)).toEqual([
+    '0 A sends GET runs-0 → no row (2 times)',
+    '2 A sends GET runs-2 → 7',
+    '3 A sends GET runs-3 → 8',
+    '4 A sends GET runs-4 → no row',
+    '5 A sends INCR runs → 1',
+    '6 A sends GET runs-6 → 9',
+  ]);
+});
+
+describe('an acquire whose reply is delayed', () => {
+  const delayed = (returnedMs = 30, delayMs = 1250): Written => {
+    const written = new Written().takes('A', 10).impaired('A', 'slow', 10, 10 + delayMs);
+    const { requests, calls } = written.history;
+    requests[0].fate = 'hold-answer';
+    const call = { client: 'A', process: 1, lock: 0, isLast: false, hasJob: false, error: null };
+    calls.push({ ...call, calledMs: 9, returnedMs });
+    return written;
+  };
+
+  it('gets a warning if it times out, and the lock only tries to acquire again', async () => {
+    const [{ finding }] = await traced(delayed().sends('A', 300, 'SET the-lock token-2', '$-1'));
+    expect(finding).toMatchObject({ name: 'blocks-itself', isMistake: false, place: 'lock.mjs:3' });
+    expect(finding.text).toContain('The acquire timed out after 21.0ms, and the lock never tried to remove that key');
+    expect(finding.story?.events).toContainEqual(
+      expect.objectContaining({ atMs: 30, text: "A's acquire gives up without a reply" }),
+    );
+  });
+
+  it.each([
+    ['waits for the reply', delayed(1261)],
+    ['returns after the reply', delayed(200, 100)],
+    ['gives up only when the key has expired', delayed(1100)],
+    ['removes the key', delayed().deletes('A', 31)],
+    ['fails to remove the key', delayed().sends('A', 31, 'DEL the-lock', '-ERR')],
+    ['tries to remove the key after the reply', delayed().sends('A', 1261, 'EVAL script 1 the-lock token-A', ':0')],
+    ['also loses its connection', delayed().impaired('A', 'connection', 20, 2000)],
+  ])('gets no warning if it %s', async (_, written) => {
+    expect(await traced(written)).toEqual([]);
   });
 });
 

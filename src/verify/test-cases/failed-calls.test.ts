@@ -101,7 +101,7 @@ describe('a failed call', () => {
 
   it.each<[string, Partial<TestCaseHistory>, string[]]>([
     ['is only a warning on the wall clock', { isVirtual: false }, ['call-fails-on-wall-clock']],
-    ['is none after a fault', { faults: [{ atMs: 20, kind: 'error', process: 2, server: 0, forMs: 0 }] }, []],
+    ['is none after a fault', { faults: [{ atMs: 20, kind: 'error', process: 2, server: 0, step: 1, forMs: 0 }] }, []],
     ['is none after an injected crash', { deaths: [{ atMs: 20, process: 2, error: null }] }, []],
   ])('%s', (_, more, names) => expect(namesIn({ ...releaseFails(400).history, ...more })).toEqual(names));
 

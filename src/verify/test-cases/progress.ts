@@ -294,18 +294,51 @@ function keptAfter(history: TestCaseHistory, job: Job): Violation | null {
 /** Finds keys that failed acquire attempts left behind, and that block the lock although nobody holds it. */
 function blockedWithoutHolder(history: TestCaseHistory): readonly Violation[] {
   const { jobs, keys, facts } = history;
-  if (history.impairments.length + history.deaths.length > 0 || facts.keptMs > 0 || !knowsWriters(history, 0))
-    return [];
+  if (history.deaths.length > 0 || facts.keptMs > 0 || !knowsWriters(history, 0)) return [];
   const spans = takenSpans(history, 0);
-  return keys.flatMap(({ atMs: fromMs, change, lock, server, request }, at): Violation[] => {
+  return keys.flatMap((state, at): Violation[] => {
+    const { atMs: fromMs, change, lock, server, request } = state;
     const atMs = fromMs + 2 * delayMs;
     if (change !== 'taken' || lock !== 0 || atMs > history.endMs) return [];
+    // After a fault, even a careful lock can leave a key behind, so only a lock that does not try to remove it counts.
+    const timedOut = timedOutCall(history, state, atMs);
+    if (history.impairments.length > 0 && (timedOut === undefined || mayHaveTriedToRemove(history, state))) return [];
     if (jobs.some(({ enteredMs, leftMs }) => enteredMs <= atMs && leftMs >= fromMs - 10)) return [];
     const stays = !keys.slice(at + 1).some((one) => one.server === server && one.lock === 0 && one.atMs <= atMs);
     const isBlocked = spans.some((span) => span.fromMs <= fromMs && span.untilMs > atMs);
     return stays && isBlocked
-      ? [{ rule: 'blocks-itself', name: 'blocks-itself', atMs, clients: [], request: request ?? undefined }]
+      ? [{ rule: 'blocks-itself', name: 'blocks-itself', atMs, clients: [], request: request ?? undefined, timedOut }]
       : [];
+  });
+}
+
+/**
+ * Returns the acquire that wrote a key, if it gave up by `untilMs` while its command or the reply was delayed. The
+ * delay must be the only fault, because another one could keep a cleanup from being recorded.
+ */
+function timedOutCall(
+  { calls, impairments }: TestCaseHistory,
+  { request }: KeyState,
+  untilMs: number,
+): Call | undefined {
+  const delay = impairments.at(0);
+  if (delay === undefined || impairments.length > 1 || !request?.fate?.startsWith('hold')) return undefined;
+  const senders = calls.filter(
+    (call) => call.process === request.process && call.calledMs <= request.atMs && call.returnedMs >= request.atMs,
+  );
+  const hasGivenUp = (call: Call): boolean => !call.hasJob && call.returnedMs < Math.min(delay.untilMs, untilMs);
+  return senders.length === 1 ? senders.find(hasGivenUp) : undefined;
+}
+
+/** Returns whether the writer of a key later sent another kind of command for it, or anything else with its token. */
+function mayHaveTriedToRemove(history: TestCaseHistory, { request, tokens, endMs }: KeyState): boolean {
+  if (request === null) return true;
+  return requestsOf(history, request.process, request.atMs, Infinity).some(({ commands, signature, atMs }) => {
+    const text = commands.join();
+    if (text !== request.commands.join() && tokens.some((token) => text.includes(token))) return true;
+    return (
+      signature !== request.signature && atMs < endMs && commands.flat().some((word) => word === history.facts.keys[0])
+    );
   });
 }
 

@@ -1,6 +1,6 @@
 import type { LockError } from '../../user-code/user-code.js';
 import type { LockFindingName, LockRule } from '../../contract/index.js';
-import type { Job, KeyState, Request } from './history.js';
+import type { Call, Job, KeyState, Request } from './history.js';
 
 /**
  * The recorded reason why `job` did not have the lock for itself.
@@ -38,6 +38,8 @@ export interface Violation {
   readonly error?: LockError | null;
   /** For a failed call, the last change of the lock's key before that call or by it. */
   readonly lastChange?: KeyState | undefined;
+  /** The acquire that sent `request`, and gave up before the reply. */
+  readonly timedOut?: Call | undefined;
 }
 
 /** Returns whether a violation is about the failed call of its job, `job.failure`. */
