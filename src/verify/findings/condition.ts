@@ -56,8 +56,8 @@ export function passesWithout(violation: Violation, replay: TestCaseHistory, str
   return !hasNoResult(replay) && !violations.some(({ rule, name }) => rule === violation.rule || isBugName(name));
 }
 
-async function allPass(testCases: readonly TestCase[], violation: Violation, replayer: Replayer): Promise<boolean> {
-  for (const one of testCases)
+export async function allPass(cases: readonly TestCase[], violation: Violation, replayer: Replayer): Promise<boolean> {
+  for (const one of cases)
     if (!passesWithout(violation, await replayer.runTestCase(one), replayer.strict)) return false;
   return true;
 }
@@ -67,7 +67,7 @@ export interface InjectedFault {
   /** The same test case without this fault. */
   readonly without: TestCase;
   /** True if replays have shown that the violation needs this fault. Default: false */
-  readonly isNeeded?: boolean;
+  isNeeded?: boolean;
 }
 
 /** Returns the faults before a violation, including the planned crashes of clients. */
@@ -85,11 +85,6 @@ export function faultsBefore(testCase: TestCase, history: TestCaseHistory, { atM
       found.push({ text: `${whoIn(history, process)}'s process crashes`, without: { ...testCase, clients } });
   }
   return found;
-}
-
-export async function isNeeded({ without }: InjectedFault, violation: Violation, replayer: Replayer): Promise<boolean> {
-  const meetings = violation.rule === 'overlap' ? meetingTestCases(without) : [];
-  return allPass([without, ...meetings], violation, replayer);
 }
 
 export async function provenCondition(

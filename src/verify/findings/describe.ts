@@ -50,9 +50,6 @@ export function describe(
       : ([ruleTexts[rule], ...factsOf(history, violation)] as const);
   const causes = provesCause(violation) ? 1 : 0;
   const needed = faults.filter(({ isNeeded }) => isNeeded).map(({ text }) => text);
-  const unproven = faults.flatMap(({ isNeeded, text }) =>
-    isNeeded ? [] : `Injected, but not shown to be needed: ${text}`,
-  );
   const withoutFault = rule === 'kept-after-job' ? [] : [conditionText, 'No fault was injected'];
   const mayBeElection = rule === 'renewal-goes-on' && history.facts.isLeaderElection !== true;
   return explained(summary, {
@@ -60,7 +57,7 @@ export function describe(
     observed: [...facts.slice(causes), bothReadText(history, violation), ranTwiceText(history, violation), contrast],
     trigger: faults.length > 0 ? [...needed, conditionText] : withoutFault,
     note: [
-      ...unproven,
+      ...faults.map(({ isNeeded, text }) => !isNeeded && `Injected, but not shown to be needed: ${text}`),
       ttlNote,
       faults.length === 0 && longWait === undefined && scopeNote(history, violation, condition),
       mayBeElection && `A leader election may renew between jobs if its adapter declares it. See ${electionRecipe}`,

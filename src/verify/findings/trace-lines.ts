@@ -78,13 +78,11 @@ function withoutRepeats(events: readonly Traced[]): readonly Traced[] {
   const open = new Map<string | undefined, Traced[]>();
   for (const event of events) {
     if (event.sameAs === undefined) open.clear();
-    let run = open.get(event.sameAs);
-    if (run === undefined || run[0].reply !== event.reply) {
-      run = [];
-      runs.push(run);
-      open.set(event.sameAs, run);
-    }
+    const last = open.get(event.sameAs);
+    const run = last !== undefined && last[0].reply === event.reply ? last : [];
+    if (run.length === 0) runs.push(run);
     run.push(event);
+    open.set(event.sameAs, run);
   }
   return runs.map((run) => {
     const text = run.length === 1 ? run[0].text : `${run[0].text} (${run.length} times)`;
@@ -137,12 +135,9 @@ function otherEvents(history: TestCaseHistory, violation: Violation | null): rea
     }),
     ...calls.flatMap((call): Traced[] => {
       const { client, error, returnedMs } = call;
-      if (call === violation?.timedOut) {
-        const text = `${client}'s acquire gives up without a reply${error === null ? '' : `: ${error.text}`}`;
-        return [{ kind: 'client', atMs: returnedMs, text, isKey: true }];
-      }
-      const text = `${client} gets an error: ${error?.text}`;
-      return error === null ? [] : [{ kind: 'client', atMs: returnedMs, text, sameAs: text }];
+      const isKey = call === violation?.timedOut;
+      const text = error === null ? `${client}'s acquire gives up` : `${client} gets an error: ${error.text}`;
+      return error !== null || isKey ? [{ kind: 'client', atMs: returnedMs, text, sameAs: text, isKey }] : [];
     }),
   ];
 }

@@ -171,9 +171,7 @@ describe('an acquire whose reply is delayed', () => {
     const [{ finding }] = await traced(delayed().sends('A', 300, 'SET the-lock token-2', '$-1'));
     expect(finding).toMatchObject({ name: 'blocks-itself', isMistake: false, place: 'lock.mjs:3' });
     expect(finding.text).toContain('The acquire timed out after 21.0ms, and the lock never tried to remove that key');
-    expect(finding.story?.events).toContainEqual(
-      expect.objectContaining({ atMs: 30, text: "A's acquire gives up without a reply" }),
-    );
+    expect(finding.story?.events).toContainEqual(expect.objectContaining({ atMs: 30, text: "A's acquire gives up" }));
   });
 
   it.each([

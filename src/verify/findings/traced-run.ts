@@ -3,13 +3,14 @@ import { relative } from 'node:path';
 import { isBugName, bugRules } from '../../contract/finding-names.js';
 import type { LockFinding, LockFindingName, TestCaseTrace, Trouble } from '../../contract/index.js';
 import type { Place } from '../../user-code/user-code.js';
+import { meetingTestCases } from '../test-cases/enumerate.js';
 import { faultKinds } from '../test-cases/faults.js';
 import type { TestCaseHistory } from '../test-cases/history.js';
 import { evaluate } from '../test-cases/evaluate.js';
 import { hasNoResult, suspectOf, type Suspect } from '../test-cases/outcome.js';
 import { testCaseText, type TestCase } from '../test-cases/test-case.js';
 import { isFailedCall, type Violation } from '../test-cases/violation.js';
-import { faultsBefore, isNeeded, provenCondition, type InjectedFault, type Replayer } from './condition.js';
+import { allPass, faultsBefore, passesWithout, provenCondition, type Replayer } from './condition.js';
 import { contrastOf, nearTestCases } from './contrast.js';
 import { fixFor, type FixPlan } from './fix.js';
 import { describe, needsContrast, type Replayed } from './describe.js';
@@ -128,15 +129,14 @@ async function replay(
   plan: TestCase,
   history: TestCaseHistory,
   violation: Violation,
-  setup: TraceSetup,
+  { runTestCase, ...setup }: TraceSetup,
 ): Promise<Replayed> {
-  const { runTestCase } = setup;
-  const injected = faultsBefore(plan, history, violation);
-  if (runTestCase === undefined) return { faults: injected };
+  const faults = faultsBefore(plan, history, violation);
+  if (runTestCase === undefined) return { faults };
   const replayer = { ...setup, runTestCase };
-  const faults: InjectedFault[] = [];
-  for (const fault of injected) faults.push({ ...fault, isNeeded: await isNeeded(fault, violation, replayer) });
-  const contrast = await contrastFor(plan, history, violation, setup);
+  const meetings = violation.rule === 'overlap' ? meetingTestCases(plan) : [];
+  for (const fault of faults) fault.isNeeded = await allPass([fault.without, ...meetings], violation, replayer);
+  const contrast = await contrastFor(plan, history, violation, replayer);
   // The long wait comes first, because a long job of another client may only have caused that wait.
   const longWait = await provenLongWait(plan, history, violation, replayer);
   if (longWait !== undefined) return { faults, contrast, longWait };
@@ -147,15 +147,12 @@ async function contrastFor(
   plan: TestCase,
   history: TestCaseHistory,
   violation: Violation,
-  { runTestCase, strict }: TraceSetup,
+  { runTestCase, strict }: Replayer,
 ): Promise<string | undefined> {
-  if (runTestCase === undefined || !needsContrast(violation)) return undefined;
+  if (!needsContrast(violation)) return undefined;
   for (const { testCase, without } of nearTestCases(plan)) {
     const other = await runTestCase(testCase);
-    const passes = !evaluate(other, strict).violations.some(
-      ({ rule, name }) => rule === violation.rule || isBugName(name),
-    );
-    const text = passes ? contrastOf(history, other, violation, without) : undefined;
+    const text = passesWithout(violation, other, strict) ? contrastOf(history, other, violation, without) : undefined;
     if (text !== undefined) return text;
   }
   return undefined;

@@ -300,9 +300,8 @@ function blockedWithoutHolder(history: TestCaseHistory): readonly Violation[] {
     const { atMs: fromMs, change, lock, server, request } = state;
     const atMs = fromMs + 2 * delayMs;
     if (change !== 'taken' || lock !== 0 || atMs > history.endMs) return [];
-    // After a fault, even a careful lock can leave a key behind, so only a lock that does not try to remove it counts.
     const timedOut = timedOutCall(history, state, atMs);
-    if (history.impairments.length > 0 && (timedOut === undefined || mayHaveTriedToRemove(history, state))) return [];
+    if (history.impairments.length > 0 && timedOut === undefined) return [];
     if (jobs.some(({ enteredMs, leftMs }) => enteredMs <= atMs && leftMs >= fromMs - 10)) return [];
     const stays = !keys.slice(at + 1).some((one) => one.server === server && one.lock === 0 && one.atMs <= atMs);
     const isBlocked = spans.some((span) => span.fromMs <= fromMs && span.untilMs > atMs);
@@ -313,33 +312,22 @@ function blockedWithoutHolder(history: TestCaseHistory): readonly Violation[] {
 }
 
 /**
- * Returns the acquire that wrote a key, if it gave up by `untilMs` while its command or the reply was delayed. The
- * delay must be the only fault, because another one could keep a cleanup from being recorded.
+ * Returns the acquire that wrote a key, if it gave up by `untilMs` while its command or reply was delayed, and nothing
+ * tried to remove the key. The delay must be the only fault, because another one could hide a cleanup.
  */
-function timedOutCall(
-  { calls, impairments }: TestCaseHistory,
-  { request }: KeyState,
-  untilMs: number,
-): Call | undefined {
-  const delay = impairments.at(0);
-  if (delay === undefined || impairments.length > 1 || !request?.fate?.startsWith('hold')) return undefined;
-  const senders = calls.filter(
-    (call) => call.process === request.process && call.calledMs <= request.atMs && call.returnedMs >= request.atMs,
-  );
-  const hasGivenUp = (call: Call): boolean => !call.hasJob && call.returnedMs < Math.min(delay.untilMs, untilMs);
-  return senders.length === 1 ? senders.find(hasGivenUp) : undefined;
-}
-
-/** Returns whether the writer of a key later sent another kind of command for it, or anything else with its token. */
-function mayHaveTriedToRemove(history: TestCaseHistory, { request, tokens, endMs }: KeyState): boolean {
-  if (request === null) return true;
-  return requestsOf(history, request.process, request.atMs, Infinity).some(({ commands, signature, atMs }) => {
-    const text = commands.join();
+function timedOutCall(history: TestCaseHistory, state: KeyState, untilMs: number): Call | undefined {
+  const { calls, impairments, facts } = history;
+  const { request, tokens, endMs } = state;
+  if (impairments.length !== 1 || !request?.fate?.startsWith('hold')) return undefined;
+  const { process, atMs } = request;
+  const mayRemove = (one: Request): boolean => {
+    const text = one.commands.join();
     if (text !== request.commands.join() && tokens.some((token) => text.includes(token))) return true;
-    return (
-      signature !== request.signature && atMs < endMs && commands.flat().some((word) => word === history.facts.keys[0])
-    );
-  });
+    return one.signature !== request.signature && one.atMs < endMs && text.includes(facts.keys[0] ?? '');
+  };
+  const senders = calls.filter((one) => one.process === process && one.calledMs <= atMs && one.returnedMs >= atMs);
+  if (senders.length > 1 || requestsOf(history, process, atMs, Infinity).some(mayRemove)) return undefined;
+  return senders.find(({ hasJob, returnedMs }) => !hasJob && returnedMs < Math.min(impairments[0].untilMs, untilMs));
 }
 
 /** Detects a waiting client that got the lock only long after it became free. */
