@@ -17,7 +17,7 @@ export interface WireRequest {
 
 export type Reply =
   | { readonly kind: 'error'; readonly code: string; readonly message: string }
-  | { readonly kind: 'nil' }
+  | { readonly kind: 'nil'; readonly reason?: string }
   | { readonly kind: 'value'; readonly value: string }
   | { readonly kind: 'list'; readonly length: number }
   /** `count` is null for a statement such as BEGIN. `cells` belong to the last row. */

@@ -61,3 +61,7 @@ export function groupFailure(failures: readonly (Failure | null)[]): Failure | n
   if (first === null || failures.every((failure) => failure?.fate === 'not-executed')) return first;
   return { ...first, fate: 'maybe-executed' };
 }
+
+/** The replies of a Redis that cannot serve the command. A lock's own script may use `ERR` or `BUSY` for a busy key. */
+export const redisRejections =
+  /^(READONLY|LOADING|OOM|MISCONF|NOREPLICAS|NOPERM|NOAUTH|WRONGPASS|CLUSTERDOWN|MASTERDOWN|CROSSSLOT) |^ERR (wrong number of arguments|unknown command|syntax error|invalid expire time)/;

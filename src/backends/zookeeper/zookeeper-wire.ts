@@ -88,7 +88,7 @@ export function readHandshake(frame: Buffer): SessionCredentials & { readonly ti
   return { timeoutMs: frame.readInt32BE(4), id: frame.subarray(8, 16), password: readBytes(frame, 16) };
 }
 
-function readBytes(frame: Buffer, offset: number): Buffer {
+export function readBytes(frame: Buffer, offset: number): Buffer {
   const start = offset + 4;
   const end = start + Math.max(0, frame.readInt32BE(offset));
   if (end > frame.length) throw new RangeError('received a truncated message from ZooKeeper');
@@ -101,7 +101,7 @@ export interface ReplyHead {
   readonly error: number;
 }
 
-const headBytes = 16;
+export const headBytes = 16;
 
 export function readHead(frame: Buffer): ReplyHead {
   return { xid: frame.readInt32BE(0), zxid: frame.subarray(4, 12), error: frame.readInt32BE(12) };

@@ -7,8 +7,8 @@ import type { BackendName } from '../../contract/index.js';
 import { request } from '../../verify/virtual-time/resp.js';
 import { controlIndex, windowIndex } from '../record/shared.js';
 import { ActivityWatch } from './activity-watch.js';
-import { noteScripts } from './exchange-text.js';
-import { Exchanges } from './exchanges.js';
+import { noteScripts } from '../../backends/shared/exchange-text.js';
+import { Exchanges } from '../../backends/shared/exchanges.js';
 
 /** Returns a worker with two clients and one connection. The lock's name is `p:0`. */
 function workerOn(backend: BackendName = 'redis') {

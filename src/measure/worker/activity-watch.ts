@@ -10,9 +10,9 @@ import { redactor } from '../record/error-kinds.js';
 import { controlIndex, windowIndex, type Control } from '../record/shared.js';
 import { CommandCounts } from './command-counts.js';
 import { textOf } from './error-log.js';
-import { commandText, replyText } from './exchange-text.js';
-import type { Exchange, ExchangeObserver } from './exchanges.js';
-import type { LockTraffic } from './lock-traffic.js';
+import { commandText, replyText } from '../../backends/shared/exchange-text.js';
+import type { Exchange, ExchangeObserver } from '../../backends/shared/exchanges.js';
+import type { LockTraffic } from '../../backends/lock-traffic.js';
 import { TrafficLog, type Step, type TrafficEvent } from './traffic-log.js';
 
 /** A client whose attempts fail counts as waiting only if its current attempt has taken this many ms. */

@@ -1,7 +1,7 @@
 /** Counts the commands of a user's lock by kind. After the first ones, it decodes only a sample. */
 import type { CommandKind } from '../../contract/index.js';
-import { isRefusal, keysOf, kindText } from './exchange-text.js';
-import type { Exchange } from './exchanges.js';
+import { isRefusal, keysOf, kindText } from '../../backends/shared/exchange-text.js';
+import type { Exchange } from '../../backends/shared/exchanges.js';
 
 /** A sample is a block of consecutive commands, which contains each step of a job equally often. */
 const sampling = { first: 2048, block: 32, every: 1024 };

@@ -26,7 +26,7 @@ import type { CallsTally } from '../calls/session.js';
 import { serverUrl } from '../../backends/registry.js';
 import { currentErrors } from './error-log.js';
 import { logInto } from './lock-log.js';
-import { LockTraffic } from './lock-traffic.js';
+import { LockTraffic } from '../../backends/lock-traffic.js';
 import { TraceRecorder } from './trace-recorder.js';
 import type { WorkerReport, WorkerTask } from './protocol.js';
 import { randomOf, realEnv } from './worker-context.js';

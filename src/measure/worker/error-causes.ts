@@ -1,4 +1,5 @@
 /** Recognises the errors of a user's lock that never mean "the key is busy". */
+import { redisRejections } from '../../backends/shared/failures.js';
 import { chainOf } from '../../user-code/app-errors.js';
 
 export const programmingErrors = ['TypeError', 'ReferenceError'] as const;
@@ -6,10 +7,6 @@ export const programmingErrors = ['TypeError', 'ReferenceError'] as const;
 /** The errors of Node.js, ioredis, node-redis and pg for a connection that failed or is unresponsive. */
 const connectionTexts =
   /\bE(CONNREFUSED|CONNRESET|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH|NOTFOUND)\b|Connection (is closed|terminated)|Command timed out|Stream isn't writeable|max retries per request|Socket closed unexpectedly|The client is (closed|offline)/;
-
-/** The replies of a Redis that cannot serve the command. A lock's own script may use `ERR` or `BUSY` for a busy key. */
-export const redisRejections =
-  /^(READONLY|LOADING|OOM|MISCONF|NOREPLICAS|NOPERM|NOAUTH|WRONGPASS|CLUSTERDOWN|MASTERDOWN|CROSSSLOT) |^ERR (wrong number of arguments|unknown command|syntax error|invalid expire time)/;
 
 /** PostgreSQL's codes for a lost connection, a read-only server, a denied login, invalid SQL and exhausted resources. */
 const postgresRejections = /^(08...|25006|28...|42...|53...|57P0.)$/;

@@ -5,8 +5,8 @@
 import { shortestOutageMs } from '../../rules/outages.js';
 import { escapeRegExp } from '../record/error-kinds.js';
 import { textOf } from './error-log.js';
-import { commandText, replyText } from './exchange-text.js';
-import type { Exchange } from './exchanges.js';
+import { commandText, replyText } from '../../backends/shared/exchange-text.js';
+import type { Exchange } from '../../backends/shared/exchanges.js';
 
 /** A step of a client. `busy` and `error` are the results of an attempt, and take no time. */
 export interface Step {

@@ -73,7 +73,7 @@ export function profileTables(runs: readonly RunResult[]): readonly Table[] {
       })),
       columns,
       remarks: [
-        'refused: the reply was nil, 0, false or no row. mean reply: for one command.',
+        'refused: the reply said no, such as nil, 0, false or no row. mean reply: for one command.',
         ...runs.flatMap(commonKeyTexts),
       ],
     },

@@ -20,7 +20,7 @@ import type { Violation } from '../test-cases/violation.js';
 import { failureText } from './failed-call-text.js';
 import { usesUnwatchedKey } from './identity.js';
 import { localPredecessorOf, sentNothing } from '../test-cases/local-handoff.js';
-import { effects, faultText, namesIn, displayText, senderOf, whoIn } from './words.js';
+import { effects, faultText, namesIn, displayText, senderOf, shortTokens, whoIn } from './words.js';
 
 const mostEvents = 16;
 
@@ -128,6 +128,10 @@ function otherEvents(history: TestCaseHistory, violation: Violation | null): rea
         place: error?.place ?? null,
         isKey: true,
       };
+    }),
+    ...history.observed.map((one): Traced => {
+      const text = `${senderOf(history, one)} ${shortTokens(hideSecrets(one.text))}`;
+      return { kind: 'command', atMs: one.atMs, text, sameAs: text };
     }),
     ...history.agings.flatMap(({ atMs, row }): Traced[] => {
       const text = `lockbench ages the lock's row in the table ${row?.table} by four years`;

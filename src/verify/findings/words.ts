@@ -89,7 +89,8 @@ export function whoIn(history: TestCaseHistory, process: number): string {
   return namesIn(history, process)[0] ?? 'another client';
 }
 
-export function senderOf(history: TestCaseHistory, { process, sender, atMs }: Request): string {
+export function senderOf(history: TestCaseHistory, sent: Pick<Request, 'process' | 'atMs'> & Partial<Request>): string {
+  const { process, atMs, sender = { client: null, place: null } } = sent;
   const open = history.calls.filter((one) => one.process === process && one.calledMs <= atMs && one.returnedMs >= atMs);
   // A running call proves nothing if the process has other clients, because their callbacks can outlive their calls.
   // On the simulated clock, a request with a line but no client comes from outside of the calls, such as a timer.

@@ -1,4 +1,7 @@
 /** Entry point of a child process that runs a user's lock. A separate process lets tests pause and kill the clients. */
+import { LockTraffic } from '../../backends/lock-traffic.js';
+import { commandText, replyText } from '../../backends/shared/exchange-text.js';
+import type { Exchange } from '../../backends/shared/exchanges.js';
 import { exitWithParent, sendToParentNow } from '../../user-code/child-process.js';
 import { interceptWallClock, stepWallClock } from '../../base/client-clock.js';
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
@@ -32,9 +35,16 @@ function report(message: FromClient): void {
   sendToParentNow(message);
 }
 
-async function open({ strategy, servers, warmUpName, clients }: OpenRequest): Promise<void> {
+function reportExchange(one: Exchange): void {
+  const action = one.request === null ? 'is notified:' : `sends ${commandText(one)} →`;
+  report({ kind: 'exchanged', atMs: nowMs(), text: `${action} ${replyText(one)}` });
+}
+
+async function open({ strategy, servers, endpoints, warmUpName, clients }: OpenRequest): Promise<void> {
   const connected = nameServers(strategy, servers, (error) => report({ kind: 'refused', error: errorData(error) }));
   const endRecording = recordSentCommands();
+  if (['zookeeper', 'etcd'].includes(strategy.backend))
+    new LockTraffic(endpoints, strategy.backend).observer = { beforeChange() {}, ended: reportExchange };
   const opened = await (await loadLockModule(strategy.file!))!(servers);
   const wrong = whyNoLock(opened);
   if (wrong !== null) return report({ kind: 'crashed', error: { text: wrong, place: null } });

@@ -70,21 +70,24 @@ export class ClientProcess {
     return this.clients > 1;
   }
 
+  /** Matches requests to test cases by lock name, because timers from a finished test case can still send requests. */
+  readonly #partIn = (words: string | null): Part | undefined =>
+    [...this.parts].find(
+      ({ name }) => words?.includes(name) || (!this.isShared && !words?.includes(this.setup.namePrefix)),
+    );
+
   async #open(warmUpName: string): Promise<Opened> {
-    const { strategy, endpoints, hasProxies, namePrefix } = this.setup;
-    // Match requests to test cases by lock name, because timers from a finished test case can still send requests.
-    const roleIn = (words: string | null): Role | undefined =>
-      [...this.parts].find(({ name }) => words?.includes(name) || (!this.isShared && !words?.includes(namePrefix)));
+    const { strategy, endpoints, hasProxies } = this.setup;
     const result = new Promise<Opened | LockError>((resolve) => (this.#onOpened = resolve));
     if (hasProxies)
       this.proxies = await Promise.all(
-        endpoints.map((endpoint, server) => ProtocolProxy.open(strategy.backend, endpoint, server, roleIn)),
+        endpoints.map((endpoint, server) => ProtocolProxy.open(strategy.backend, endpoint, server, this.#partIn)),
       );
     const servers = lockServersAt(
       hasProxies ? this.proxies.map(({ endpoint }) => endpoint) : endpoints,
       strategy.backend,
     );
-    this.#child.send({ kind: 'open', strategy, servers, warmUpName, clients: this.clients });
+    this.#child.send({ kind: 'open', strategy, servers, endpoints, warmUpName, clients: this.clients });
     const openLimitMs = loadLimitMs() + warmUpLimitMs;
     const stop = after(openLimitMs, () =>
       this.#onOpened({
@@ -144,6 +147,10 @@ export class ClientProcess {
       case 'sends':
         for (const { places } of this.proxies) places.add(message.command, message.place);
         return;
+      case 'exchanged': {
+        const part = this.#partIn(message.text);
+        return part?.listener.observed?.(part.process, message.atMs, message.text.replaceAll(part.name, ''));
+      }
       case 'stalled':
         for (const { listener, process } of this.parts) listener.stalled(process, message.fromMs, message.untilMs);
     }

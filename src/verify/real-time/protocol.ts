@@ -1,4 +1,5 @@
 /** Messages between the real-time test runner and the child processes that run a user's lock. */
+import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { LockError, Place } from '../../user-code/user-code.js';
 import type { ErrorData, LockServers, StrategyPlan, ReplicaWait } from '../../contract/index.js';
 import type { CallEvent, CallOrder } from '../test-cases/call.js';
@@ -9,6 +10,7 @@ export interface OpenRequest {
   readonly kind: 'open';
   readonly strategy: LockSource;
   readonly servers: LockServers;
+  readonly endpoints: readonly NodeEndpoint[];
   /** A unique lock name. The process acquires this lock once at startup, to open its connections. */
   readonly warmUpName: string;
   /** Maximum number of concurrent clients. For an `exec:` lock, each client gets its own external program. */
@@ -44,4 +46,5 @@ export type FromClient =
   | { readonly kind: 'refused'; readonly error: ErrorData }
   | { readonly kind: 'event'; readonly id: number; readonly event: CallEvent }
   | { readonly kind: 'sends'; readonly command: string; readonly place: Place }
+  | { readonly kind: 'exchanged'; readonly atMs: number; readonly text: string }
   | { readonly kind: 'stalled'; readonly fromMs: number; readonly untilMs: number };

@@ -84,6 +84,7 @@ export class TestCaseDriver implements StageListener {
       calls: [],
       jobs: [],
       requests: [],
+      observed: [],
       keys: [],
       writes: [],
       seenTakenMs: [],
@@ -195,6 +196,10 @@ export class TestCaseDriver implements StageListener {
 
   stalled(process: number, fromMs: number, untilMs: number): void {
     if (!this.isOver) this.history.impairments.push({ process, fromMs, untilMs, kind: 'pause' });
+  }
+
+  observed(process: number, atMs: number, text: string): void {
+    if (!this.isOver) this.history.observed.push({ process, atMs, text });
   }
 
   arrives(

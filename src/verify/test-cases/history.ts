@@ -202,6 +202,8 @@ export interface TestCaseHistory {
   readonly calls: Call[];
   readonly jobs: Job[];
   readonly requests: Request[];
+  /** The traffic with ZooKeeper or etcd in words, at the time of each reply. Only a trace reads it, and no rule. */
+  readonly observed: { readonly process: number; readonly atMs: number; readonly text: string }[];
   /** All changes of the lock keys. Empty if `facts.showsLease` is false. */
   readonly keys: KeyState[];
   /** Like `keys`, but also recorded if `facts.showsLease` is false. Used only to explain failures. */

@@ -63,6 +63,8 @@ export interface StageListener {
   ): { readonly request: Request; readonly forMs: number };
   /** Reports the reply to a command that only sets up a connection, such as AUTH. These commands are no requests. */
   greeted?(reply: string): void;
+  /** Reports traffic that no proxy has seen, for the trace. */
+  observed?(process: number, atMs: number, text: string): void;
   /**
    * Reports the current value and expiry time of a lock's key.
    * @param value Null if the key does not exist.

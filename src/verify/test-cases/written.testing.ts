@@ -35,6 +35,7 @@ export class Written {
       calls: [],
       jobs: [],
       requests: [],
+      observed: [],
       keys: [],
       writes: [],
       seenTakenMs: [],

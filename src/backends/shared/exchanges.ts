@@ -1,5 +1,5 @@
 /** Pairs the requests on one connection of the user's lock with their replies. */
-import type { Conversation, WireReply, WireRequest } from '../../backends/shared/conversation.js';
+import type { Conversation, WireReply, WireRequest } from './conversation.js';
 import { nowNs } from '../../base/clock.js';
 import type { BackendName } from '../../contract/index.js';
 
@@ -37,14 +37,18 @@ export class Exchanges {
     private readonly onEarlyRequest: (request: WireRequest) => void = () => {},
   ) {}
 
-  wrote(bytes: string): void {
+  /** Returns the number of requests that are complete now. */
+  wrote(bytes: string): number {
+    const before = this.#sent;
     for (const request of this.conversation?.sent(bytes) ?? []) {
-      if (request.isForeign) return this.stop();
+      if (request.isForeign) this.stop();
+      if (this.conversation === undefined) break;
       if (this.#sent++ < firstRequests) this.onEarlyRequest(request);
       if (request.hasReply)
         this.pending.push({ backend: this.backend, startNs: nowNs(), request, reply: null, endNs: Infinity });
     }
     if (this.pending.length > mostBuffered || Number(this.conversation?.buffered) > mostBuffered) this.stop();
+    return this.#sent - before;
   }
 
   read(chunk: Buffer): void {
@@ -57,10 +61,10 @@ export class Exchanges {
     if (Number(conversation?.buffered) > mostBuffered) this.stop();
   }
 
-  /** Ends the open requests without a reply, and follows the connection no further. */
-  stop(): void {
+  /** Ends the open requests with `reply` or without any, and follows the connection no further. */
+  stop(reply: WireReply | null = null): void {
     this.conversation = undefined;
-    for (const exchange of this.pending.splice(0)) this.#end(exchange, null);
+    for (const exchange of this.pending.splice(0)) this.#end(exchange, reply);
   }
 
   #end(exchange: Exchange | undefined, reply: WireReply | null): void {

@@ -1,6 +1,6 @@
 /** Puts the commands of a user's lock and their replies into words. The caller masks what may be secret. */
 import { createHash } from 'node:crypto';
-import type { Command, Reply, WireRequest } from '../../backends/shared/conversation.js';
+import type { Command, Reply, WireRequest } from './conversation.js';
 import type { BackendName } from '../../contract/index.js';
 import type { Exchange } from './exchanges.js';
 
@@ -69,7 +69,7 @@ export function replyText({ reply }: Exchange): string {
     case 'error':
       return `error: ${oneLine(content.message)}`;
     case 'nil':
-      return 'nil';
+      return content.reason ?? 'nil';
     case 'value':
       return oneLine(content.value);
     case 'list':

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { connect, createServer, Socket, type AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { nowNs } from '../../base/clock.js';
-import type { NodeEndpoint } from '../../servers/endpoint.js';
-import { atMs } from './contender.testing.js';
+import { nowNs } from '../base/clock.js';
+import type { NodeEndpoint } from '../servers/endpoint.js';
+import { atMs } from '../measure/worker/contender.testing.js';
 import { LockTraffic } from './lock-traffic.js';
 
 /** Starts a server that sends every request back, unless the request is empty. */

@@ -4,20 +4,21 @@
  */
 import { errorMonitor, type EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
-import type { BackendName, NodeFailure } from '../../contract/index.js';
-import type { Meter } from '../../backends/shared/client.js';
-import type { NodeEndpoint } from '../../servers/endpoint.js';
-import { errorsIn, statementsIn } from '../../backends/postgres/postgres-wire.js';
-import { FailureCounts } from '../../backends/shared/failure-counts.js';
-import { serverFailure } from '../../backends/shared/failures.js';
-import { addressOf, socketsOfLockbench, watchConnections } from '../../user-code/connections.js';
-import { nowNs } from '../../base/clock.js';
-import { hideSecrets } from '../../base/passwords.js';
-import { redisRejections } from './error-causes.js';
-import { conversations } from '../../backends/conversations.js';
-import { noteScripts } from './exchange-text.js';
-import { Exchanges, type ExchangeObserver } from './exchanges.js';
-import { nonAscii } from '../../backends/redis/client/resp.js';
+import type { Duplex } from 'node:stream';
+import type { BackendName, NodeFailure } from '../contract/index.js';
+import type { Meter } from './shared/client.js';
+import type { NodeEndpoint } from '../servers/endpoint.js';
+import { errorsIn, statementsIn } from './postgres/postgres-wire.js';
+import { FailureCounts } from './shared/failure-counts.js';
+import { redisRejections, serverFailure } from './shared/failures.js';
+import { addressOf, socketsOfLockbench, watchConnections } from '../user-code/connections.js';
+import { nowNs } from '../base/clock.js';
+import { hideSecrets } from '../base/passwords.js';
+import { conversations } from './conversations.js';
+import { noteScripts } from './shared/exchange-text.js';
+import { Exchanges, type ExchangeObserver } from './shared/exchanges.js';
+import { nonAscii } from './redis/client/resp.js';
+import { watchEtcdCalls } from './etcd/etcd-conversation.js';
 
 /** An error reply is a line such as `-ERR syntax error`. */
 const errorReply = /(?:^|\r\n)-([A-Z]{3,} [^\r]*)/g;
@@ -54,12 +55,32 @@ function latin1Of(chunk: Buffer | string, encoding: BufferEncoding): string {
   return (typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk).toString('latin1');
 }
 
+/** Observes a stream. Wraps `push`, because a `data` listener would consume data that the client has not read yet. */
+function tap(stream: Duplex, onWrite: (bytes: string) => void, onRead: (chunk: Buffer | null) => void): void {
+  const [push, write] = [stream.push.bind(stream), stream._write.bind(stream)];
+  const writeParts = stream._writev?.bind(stream);
+  stream.push = (chunk: unknown, encoding) => {
+    if (chunk === null || Buffer.isBuffer(chunk)) onRead(chunk);
+    return push(chunk, encoding);
+  };
+  stream._write = (chunk: Buffer | string, encoding, done) => {
+    onWrite(latin1Of(chunk, encoding));
+    write(chunk, encoding, done);
+  };
+  stream._writev = (parts, done) => {
+    onWrite(parts.map((part) => latin1Of(part.chunk as Buffer | string, part.encoding)).join(''));
+    writeParts?.(parts, done);
+  };
+}
+
 export class LockTraffic implements Meter {
   commands = 0;
   /**
    * Number of round trips. Each socket write counts as one, but the same data sent to several servers counts only once.
    */
   roundTrips = 0;
+  /** Time of the lock's latest write to any server, in ns. */
+  sentNs = 0;
   /** Called if a server or the network has ended a connection. */
   onBreak = (): void => {};
   /** Receives each command with its reply. */
@@ -90,16 +111,16 @@ export class LockTraffic implements Meter {
       if (addresses.includes(address)) this.#watch(socket, addresses.indexOf(address));
       return true;
     });
+    if (backend === 'etcd')
+      watchEtcdCalls(
+        () => this.observer,
+        (stream, exchanges) => this.#watchCall(stream, exchanges),
+      );
   }
 
   /** Stops counting, which costs some time for each request. */
   stop(): void {
     this.#isStopped = true;
-  }
-
-  /** Time of the lock's latest write to any server, in ns. */
-  get sentNs(): number {
-    return Math.max(...this.#times.map(({ sentNs }) => sentNs));
   }
 
   failures(): readonly NodeFailure[] {
@@ -133,50 +154,53 @@ export class LockTraffic implements Meter {
     this.onBreak();
   }
 
-  /**
-   * Observes the traffic of a socket. Wraps `socket.push`, because a `data` listener would consume data that the client
-   * has not read yet.
-   */
   #watch(socket: Socket, node: number): void {
-    const [push, write] = [socket.push.bind(socket), socket._write.bind(socket)];
-    const writeParts = socket._writev?.bind(socket);
     const isCounted = (): boolean => !this.#isStopped && !socketsOfLockbench.has(socket);
     const exchanges = new Exchanges(this.backend, conversations[this.backend]?.(), () => this.observer, noteScripts);
-    const wrote = (text: string): void => {
-      this.observer?.beforeChange();
-      this.#wrote(text, node);
-      exchanges.wrote(text);
-    };
     let isReplyDue = false;
-    socket.push = (chunk: unknown, encoding) => {
+    const onWrite = (text: string): void => {
+      isReplyDue = true;
+      if (!isCounted()) return;
+      this.#wrote(text, node, exchanges);
+      const times = this.#times[node];
+      times.sentNs = this.sentNs;
+      times.unansweredNs = Math.min(times.unansweredNs, times.sentNs);
+    };
+    tap(socket, onWrite, (chunk) => {
       this.observer?.beforeChange();
       this.#last = null;
       if (chunk === null && !socket.writableEnded) this.#onBroken(node, isReplyDue);
       isReplyDue = false;
-      if (Buffer.isBuffer(chunk) && !this.#isStopped) this.#read(chunk, node);
-      if (Buffer.isBuffer(chunk) && isCounted()) exchanges.read(chunk);
-      return push(chunk, encoding);
-    };
+      if (chunk !== null && !this.#isStopped) this.#read(chunk, node);
+      if (chunk !== null && isCounted()) exchanges.read(chunk);
+    });
     (socket as EventEmitter).once(errorMonitor, () => this.#onBroken(node));
     socket.once('connect', () => {
       this.observer?.beforeChange();
       if (isCounted()) this.connections.add(exchanges);
     });
-    socket.once('close', () => {
-      this.observer?.beforeChange();
-      exchanges.stop();
-      this.connections.delete(exchanges);
-    });
-    socket._write = (chunk: Buffer | string, encoding, done) => {
-      if (isCounted()) wrote(latin1Of(chunk, encoding));
-      isReplyDue = true;
-      write(chunk, encoding, done);
-    };
-    socket._writev = (parts, done) => {
-      if (isCounted()) wrote(parts.map((part) => latin1Of(part.chunk as Buffer | string, part.encoding)).join(''));
-      isReplyDue = true;
-      writeParts?.(parts, done);
-    };
+    socket.once('close', () => this.#closed(exchanges));
+  }
+
+  /** Observes a gRPC call. Its socket shows no data, because Node's HTTP/2 reads and writes it in native code. */
+  #watchCall(stream: Duplex, exchanges: Exchanges): void {
+    if (this.#isStopped) return;
+    this.connections.add(exchanges);
+    tap(
+      stream,
+      (text) => this.#wrote(text, 0, exchanges),
+      (chunk) => {
+        this.observer?.beforeChange();
+        if (chunk !== null) exchanges.read(chunk);
+      },
+    );
+    stream.once('close', () => this.#closed(exchanges));
+  }
+
+  #closed(exchanges: Exchanges): void {
+    this.observer?.beforeChange();
+    exchanges.stop();
+    this.connections.delete(exchanges);
   }
 
   /**
@@ -200,12 +224,13 @@ export class LockTraffic implements Meter {
       else if (!busyCodes.test(code)) add(`ERR ${message}`);
   }
 
-  #wrote(text: string, node: number): void {
-    const count = this.backend === 'postgres' ? statementsIn(text) : (text.match(commandStart)?.length ?? 0);
+  #wrote(text: string, node: number, exchanges: Exchanges): void {
+    this.observer?.beforeChange();
+    let count = exchanges.wrote(text);
+    if (this.backend === 'postgres') count = statementsIn(text);
+    if (this.backend === 'redis') count = text.match(commandStart)?.length ?? 0;
     this.commands += count;
-    const times = this.#times[node];
-    times.sentNs = nowNs();
-    times.unansweredNs = Math.min(times.unansweredNs, times.sentNs);
+    this.sentNs = nowNs();
     if (count > 0 && (this.#last?.text !== text || this.#last.node === node)) this.roundTrips += 1;
     this.#last = { text, node };
   }

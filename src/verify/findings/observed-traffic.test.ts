@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest';
+import type { TestCaseVerdict } from '../test-cases/evaluate.js';
+import { Written } from '../test-cases/written.testing.js';
+import { eventsOf } from './trace-lines.js';
+
+it('puts the traffic with ZooKeeper or etcd into a trace, with its sender, and merges repeats', () => {
+  const { history } = new Written().works('A', 10, 20, { calledMs: 0 });
+  history.observed.push(
+    { process: 1, atMs: 1, text: 'sends exists /a → OK' },
+    { process: 1, atMs: 2, text: 'sends exists /a → OK' },
+    { process: 1, atMs: 3, text: 'sends exists /a → no-node' },
+  );
+  const events = eventsOf(history, null, { refusals: [] } as unknown as TestCaseVerdict, null);
+  expect(events.slice(0, 2)).toMatchObject([
+    { kind: 'command', atMs: 1, text: 'A sends exists /a → OK (2 times)' },
+    { kind: 'command', atMs: 3, text: 'A sends exists /a → no-node' },
+  ]);
+});
