@@ -1,4 +1,4 @@
-// Joins a queue on ZooKeeper and lists it, but does not wait for its turn.
+// Joins a queue on ZooKeeper, but does not wait for its turn.
 import { openZookeeperAdmin } from '../../dist/src/backends/zookeeper/zookeeper-admin.js';
 
 export default async ({ urls }) => {
@@ -7,7 +7,6 @@ export default async ({ urls }) => {
   return {
     async acquire(key) {
       const path = await zookeeper.call('CREATE', `/${encodeURIComponent(key)}-`);
-      await zookeeper.call('CHILDREN', '/');
       return { path };
     },
     release() {},

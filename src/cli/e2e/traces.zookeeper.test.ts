@@ -9,7 +9,7 @@ afterAll(removeTempFolders);
 
 describe.runIf(runsZookeeper)(`simulate on ZooKeeper${skipped}`, { timeout: 120_000 }, () => {
   it('shows the requests of two holders in the trace', async () => {
-    const args = ['--backend', 'zookeeper', '--nodes', '1', '--story', 'ttl=1000,p1@0+800,p2@300+50'];
+    const args = ['--backend', 'zookeeper', '--nodes', '1', '--story', 'ttl=1000,p1@0+2000,p2@300+2000'];
     const { code, out, err } = await bench(['simulate', file, ...args]).ended;
     expect(code, err).toBe(5);
     for (const line of [/A sends create \/the-lock- → the-lock-\d+/, /B sends create \/the-lock- → the-lock-\d+/])
