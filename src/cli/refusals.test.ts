@@ -1,6 +1,8 @@
 /** Wrong command lines, in the process of the test. refusals.redis.test.ts shows how the program prints a refusal. */
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { errorCodes, type LockbenchError } from '../contract/index.js';
+import { root } from '../package.testing.js';
 import { prepareComparison } from './compare.js';
 import { parseArguments } from './parse.js';
 import { prepareRun } from './run.js';
@@ -66,4 +68,10 @@ it.each([
   ['--hold 10ms..1s --duration 3s', 3000],
 ])('chooses the length of the runs of --rate max %s', async (words, durationMs) => {
   expect(await planOf(`--strategy single --rate max ${words}`.split(' '))).toMatchObject({ firstRun: { durationMs } });
+});
+
+it('refuses a threshold on the replay without a file of traffic', async () => {
+  const lock = join(root, 'test-data/locks/loading/leader-of-a-process.mjs');
+  const words = ['compare', lock, '--against', 'no-such-revision', '--env', 'REDIS_URL'];
+  await expect(planOf([...words, '--threshold', 'replay.wait.p99<1s'])).rejects.toThrow('it needs --load FILE');
 });

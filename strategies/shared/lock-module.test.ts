@@ -33,3 +33,12 @@ it('runs a withLock that begins its job before its first await', async () => {
   const outcome = await session.acquire('key', { ttlMs: minuteMs, waitMs: 0, cancel: noCancel });
   expect(outcome.kind === 'granted' && (await session.release(outcome.grant))).toEqual({ kind: 'released' });
 });
+
+it('passes the given TTL to a lock with another lease, also when it is extended', async () => {
+  const ttlsMs: number[] = [];
+  const record = (_: unknown, ttlMs: number) => Promise.resolve(ttlsMs.push(ttlMs));
+  const session = new ModuleSession({ acquire: record, extend: record, release: () => Promise.resolve() }, env);
+  const outcome = await session.acquire('key', { ttlMs: minuteMs, givenTtlMs: 2000, waitMs: 0, cancel: noCancel });
+  if (outcome.kind === 'granted') await session.extend?.(outcome.grant, minuteMs);
+  expect(ttlsMs).toEqual([2000, 2000]);
+});

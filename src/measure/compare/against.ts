@@ -193,7 +193,7 @@ async function withAllCosts(locks: readonly Tested[], plan: AgainstPlan, options
   return counted.map((lock, at) => ({ ...lock, costs: costs[at] }));
 }
 
-async function comparedVersions(
+export async function comparedVersions(
   before: Tested | null,
   now: Tested,
   overlaps: Awaited<ReturnType<typeof mixVersions>> | null,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ThresholdResult, TimeBlock } from '../../contract/index.js';
 import { round, run } from '../../reports/benchmark/testing.js';
-import { closeCallsOf } from './close-calls.js';
+import { closeCallsOf, isTie } from './close-calls.js';
 
 const block = (failed: number, p99: number): TimeBlock => ({
   throughputHz: p99,
@@ -42,4 +42,11 @@ it('trusts a maximum that meets the limit of a percentile', () => {
 it('needs four times as long to halve the margin', () => {
   const [{ high }] = callsOf(bursty, 'wait.p99', 600, 900);
   expect(callsOf(bursty, 'wait.p99', 600, (600 + high) / 2)[0].neededMs).toBeCloseTo(120_000);
+});
+
+it('tells steady runs apart by a small difference only if they were measured at the same time', () => {
+  const separate = run('a', { repeats: [{ ...round(1, 1), blocks: clean }] });
+  const concurrent = { ...separate, isConcurrent: true } as const;
+  const ties = [separate, concurrent].map((one) => isTie('wait.p99', { run: one, us: 600 }, { run: one, us: 900 }));
+  expect(ties).toEqual([true, false]);
 });

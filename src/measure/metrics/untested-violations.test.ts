@@ -1,6 +1,6 @@
 /** From the records of a run to the verdict of a threshold on `violations`. */
 import { expect, it } from 'vitest';
-import type { LockTest } from '../../contract/index.js';
+import type { LockTest, NodeFailure } from '../../contract/index.js';
 import { controlNotes } from '../../reports/benchmark/answer.js';
 import { runPage } from '../../reports/benchmark/page.js';
 import { result, run, type RunChanges } from '../../reports/benchmark/testing.js';
@@ -22,6 +22,15 @@ it.each<[string, WrittenRequest, number, string]>([
   const measured = await resultOfRecords(plan, [{ ms: 5000, requests: [first, second] }]);
   const junit = runPage(measured).suites[0].cases.find(({ name }) => name === threshold.text);
   expect([measured.exitCode, junit?.outcome]).toEqual([exitCode, outcome]);
+});
+
+it.each<[string, NodeFailure[], boolean]>([
+  ['no server has failed', [], true],
+  ['a server has failed', [{ node: 0, code: 'TIMEOUT', count: 3 }], false],
+])('decides whether retries show contention if %s', async (_, nodeFailures, wasContended) => {
+  const retried = { worker: 1, at: 300, wait: 5, refusal: 'unreachable' } as const;
+  const written = { ms: 5000, requests: [first, retried], reports: [{}, { nodeFailures }] };
+  expect((await resultOfRecords(plan, [written])).runs[0].wasContended).toBe(wasContended);
 });
 
 const controlWith = (violationsPer1000: number) => ({ detectionPower: { grants: 90, violationsPer1000 } });

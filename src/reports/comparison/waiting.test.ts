@@ -1,7 +1,9 @@
 /** Requests that gave up, and the replay of the user's traffic, from their counts to the report. */
 import { describe, expect, it } from 'vitest';
+import type { StoredBaseline } from '../../contract/baseline.js';
 import { replayCostNames, type Costs } from '../../contract/index.js';
-import { recordedReplay } from '../benchmark/testing.js';
+import { storedComparison } from '../../measure/compare/checks/of-stored-run.js';
+import { recordedReplay, result, run } from '../benchmark/testing.js';
 import { againstPage } from './against-page.js';
 import {
   acceptOf,
@@ -38,6 +40,11 @@ describe('requests that gave up', () => {
       { 'cost.gaveUp': 'better' },
     ]);
     expect(compared(impatient, version({ 'cost.commands': [3] })).exitCode).toBe(4);
+  });
+
+  it('are weighed in the same way against a stored run', () => {
+    const baseline = { counts: [], costs: compared(impatient, patient).exact.costs } as unknown as StoredBaseline;
+    expect(storedComparison(result([run('a')]), [baseline], false).exitCode).toBe(0);
   });
 });
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { mixedVerdict } from './mixed-versions.js';
+import type { Client } from './client.js';
+import { mixedVerdict, overlapsOf } from './mixed-versions.js';
 
 const keyed = (prefix: string) => ({ keyParts: [prefix, ''] as const });
 const renamed = [keyed('lock:'), keyed('locks:')] as const;
@@ -29,4 +30,30 @@ it('does not count an overlap that the end of a lease can explain', () => {
     bugs: [],
     whyUntested: expect.stringContaining('lease') as string,
   });
+});
+
+type Version = 'old' | 'new';
+
+/** Returns two old processes and a new one. `sees` lists the versions whose locks each version respects. */
+function processesOf(sees: Record<Version, readonly Version[]>): readonly Client[] {
+  let holder: Version | null = null;
+  const processOf = (version: Version) => (step: string) => {
+    if (step === 'getsHeld') return Promise.resolve(holder === null || !sees[version].includes(holder));
+    holder = step === 'hold' ? version : null;
+    return Promise.resolve();
+  };
+  return [processOf('old'), processOf('old'), processOf('new')] as Client[];
+}
+
+it.each<[Record<Version, Version[]>, Version[]]>([
+  [{ old: ['old', 'new'], new: ['old', 'new'] }, []],
+  [{ old: ['old', 'new'], new: ['new'] }, ['old']],
+  [{ old: ['old'], new: ['old', 'new'] }, ['new']],
+  [{ old: ['old'], new: ['new'] }, ['new', 'old']],
+])('if the versions respect the locks of %j, the overlapped holders are %j', async (sees, holders) => {
+  expect((await overlapsOf(processesOf(sees), 2)).map(({ holder }) => holder)).toEqual(holders);
+});
+
+it('tests nothing if two old processes do not exclude each other', async () => {
+  await expect(overlapsOf(processesOf({ old: [], new: ['new'] }), 1)).rejects.toThrow('two processes of the old');
 });

@@ -31,7 +31,7 @@ async function overlapMs(holder: Client, asker: Client, lockName: string): Promi
   return afterMs;
 }
 
-async function overlapsOf([old, otherOld, now]: readonly Client[], names: number): Promise<readonly Overlap[]> {
+export async function overlapsOf([old, otherOld, now]: readonly Client[], names: number): Promise<readonly Overlap[]> {
   if ((await overlapMs(old, otherOld, 'lockbench:both-old')) !== null)
     throw cannotFinish('two processes of the old version do not exclude each other');
   const overlaps: Overlap[] = [];
