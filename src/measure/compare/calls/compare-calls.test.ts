@@ -28,11 +28,11 @@ function versionOf(label: string, calls: string): CallsAgainstPlan['candidate'] 
 it('reports lost protection together with the other new bugs', async () => {
   const baseline = versionOf(
     'old',
-    `pay: () => redis.eval("redis.call('incr', 'paid') redis.call('incr', 'booked')", 0)`,
+    `pay: async () => (await redis.get('paid')) ?? redis.mset('paid', 1, 'booked', 1),`,
   );
   const candidate = versionOf(
     'new',
-    `pay: () => redis.incr('paid').then(() => redis.incr('booked')).then(() => null),
+    `pay: async () => (await redis.get('paid')) ?? redis.set('paid', 1).then(() => redis.set('booked', 1)),
     count: async () => redis.set('count', Number(await redis.get('count')) + 1)`,
   );
   const facts = { strategy: 'app', accepted: [], isIdentical: false, revision: { name: 'main' } };
