@@ -28,7 +28,10 @@ const [sampleMs, graceMs, answerLimitMs] = [20, 500, 30_000];
 /** The default of `withLock`. */
 const waitMs = 5_000;
 
-const redisVariants = ['single-ioredis', 'single-node-redis', 'redlock-ioredis', 'redlock-node-redis'];
+const redisVariants = ['single', 'single-fair', 'redlock'].flatMap((design) => [
+  `${design}-ioredis`,
+  `${design}-node-redis`,
+]);
 const variants = [...redisVariants, 'postgres-lease', 'unique-key'];
 
 /** The documented exports of the written files. Each variant has only some of them. */

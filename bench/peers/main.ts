@@ -31,7 +31,7 @@ const library = (name: string, client = ''): string[] =>
   ['default', 'pipelined'].map((profile) => `${name}@${client}profile=${profile}`);
 
 /** Returns the lock of `lockbench init --like` on both clients, as values for `--strategy`. */
-const codeOf = (design: 'single' | 'redlock'): string[] =>
+const codeOf = (design: 'single' | 'single-fair' | 'redlock'): string[] =>
   (['ioredis', 'node-redis'] as const).map(
     (client) => codeFile(design, client) + (design === 'redlock' ? '@nodes=5' : ''),
   );
@@ -42,6 +42,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
     'single-fair@client=pipelined',
     'single-notify',
     ...codeOf('single'),
+    ...codeOf('single-fair'),
     ...['redis-semaphore', 'simple-redis-mutex'].flatMap((name) => library(name)),
     `${raw('raw')}@client=ioredis,profile=pipelined`,
     `${raw('raw')}@client=node-redis,profile=pipelined`,
@@ -74,6 +75,12 @@ interface Part {
   readonly load: RawOptions;
 }
 
+/** Returns the benchmark of the generated locks and the libraries of a group, with 64 clients. */
+function withManyClients(title: string): Part {
+  const strategy = groups[title].filter((text) => /like-(single|redlock)-on|^[\w-]+@.*profile=/.test(text));
+  return { title: `${title}, 64 uncontended clients`, strategy, load: { ...loads['free'], contenders: '64' } };
+}
+
 /**
  * Returns the benchmarks to run.
  * @param words The values of `--only`. Each is a workload name or a substring of a lock name.
@@ -88,7 +95,8 @@ function chooseParts(words: readonly string[]): readonly Part[] {
   return Object.entries(groups).flatMap(([title, all]) => {
     const strategy = all.filter((text) => names.length === 0 || names.some((name) => text.includes(name)));
     if (strategy.length === 0) return [];
-    if (cases.length === 0) return [{ title, strategy, load: {} }];
+    if (cases.length === 0)
+      return [{ title, strategy, load: {} }, ...(names.length === 0 ? [withManyClients(title)] : [])];
     return cases
       .filter(({ group = title }) => group === title)
       .map(({ load }) => ({ title: `${title}, ${load}`, strategy, load: loads[load] }));
@@ -137,12 +145,12 @@ async function main(): Promise<number> {
   for (const { title, strategy, load } of chooseParts(words)) {
     if (interruption.signal.aborted) continue;
     const options: RawOptions = {
+      contenders: values.contenders,
       ...load,
       strategy,
       seed,
       env: title.startsWith('One') ? 'REDIS_URL' : 'REDIS_URLS',
       workers: '1',
-      contenders: values.contenders,
       duration: values.quick ? '3s' : '10s',
     };
     const plan = resolvePlan(options, await openCatalogue(options), 0);

@@ -39,7 +39,23 @@ export function speedSummary(title: string, result: Result): string {
   return lines.length === 0 ? '' : `${title}:\n\n${lines.join('\n')}\n`;
 }
 
+function markdownTable(title: string, head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const lines = [head, head.map((_, at) => (at === 0 ? ':--' : '--:')), ...rows].map((row) => `| ${row.join(' | ')} |`);
+  return [`## ${title}`, '', ...lines, ''].join('\n');
+}
+
+function oneLoadTable(title: string, result: Result): string {
+  const rows = fastestFirst(result).map((run) => [
+    `\`${run.strategy}\``,
+    formatUs(run.waitUs.p50),
+    formatRate(run.throughputHz),
+    slowdown(result, 'chosen', run),
+  ]);
+  return markdownTable(title, ['lock', 'wait p50', 'throughput', 'best ÷ throughput'], rows);
+}
+
 export function speedTable(title: string, result: Result): string {
+  if (result.runs.every(({ freeKey }) => !freeKey)) return oneLoadTable(title, result);
   const rows = fastestFirst(result).map((run) => [
     `\`${run.strategy}\``,
     formatUs(run.freeKey?.acquireUs.p50 ?? null),
@@ -56,24 +72,21 @@ export function speedTable(title: string, result: Result): string {
     'contended throughput',
     'best ÷ contended throughput',
   ];
-  const lines = [head, head.map((_, at) => (at === 0 ? ':--' : '--:')), ...rows].map((row) => `| ${row.join(' | ')} |`);
-  return [`## ${title}`, '', ...lines, ''].join('\n');
+  return markdownTable(title, head, rows);
 }
 
 /** @param runs The fastest first. */
 function codeAgainstLibraries(runs: readonly RunResult[]): readonly string[] {
   return runs.flatMap((code) => {
     const client = /^like-\w+-on-(ioredis|node-redis)/.exec(code.strategy)?.[1];
-    const library = runs.find(
-      (run) =>
-        run.file === undefined &&
-        run.strategy.includes('profile=') &&
-        !run.strategy.startsWith('raw') &&
-        run.client === client,
+    const libraries = runs.filter(
+      (run) => run.file === undefined && run.strategy.includes('profile=') && run.client === client,
     );
-    if (client === undefined || library === undefined) return [];
-    const times = (speedHz(code) / speedHz(library)).toFixed(2);
-    return `- On ${client}, the generated lock has ${times} times the uncontended throughput of the fastest library, \`${library.strategy}\`.`;
+    if (client === undefined || libraries.length === 0) return [];
+    const [best] = libraries;
+    const isAlone = libraries.every(({ design }) => design === best.design);
+    const times = (speedHz(code) / speedHz(best)).toFixed(2);
+    return `- On ${client}, the generated lock has ${times} times the uncontended throughput of the ${isAlone ? 'only' : 'fastest'} library tested, \`${best.strategy}\`.`;
   });
 }
 
@@ -112,7 +125,7 @@ export function speedLegend(contenders: string): string {
 - The columns with **÷** say how many times slower a lock is than the best one in its table, with the 95 % confidence interval in brackets. 2.0 means twice the wait, or half the throughput. If the interval includes 1.0, the run shows no difference.
 - \`single\` and \`redlock\`, with their \`-fair\` and \`-notify\` variants, are the built-in locks. \`client=pipelined\` is lockbench's own Redis client, which sends several commands in one write.
 - \`profile=default\` is a library with the default settings of its Redis client. With \`profile=pipelined\`, it gets [the settings of the built-in locks](../../docs/strategies.md#published-libraries), and its client pipelines commands.
-- \`like-…\` is a lock that \`init --like\` generates. It is compiled beforehand, like the libraries, and also sets up the renewal of each lease.
+- \`like-…\` is a lock that \`init --like\` generates. It is compiled beforehand, like the libraries, and also sets up the renewal of each lease. It creates an abort signal only for a job that reads it, and these jobs do not.
 - \`raw\` and \`raw-fanout\` are a few lines of code without a library.
 `;
 }

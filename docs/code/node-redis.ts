@@ -14,10 +14,22 @@ export function connect(url: string, onError: (error: Error) => void) {
   const disconnect = async () => redis.disconnect();
   return {
     ready: redis.on('error', onError).connect(),
+    // not for single-fair
     setIfFree: (key: string, value: string, ttlMs: number) =>
       redis.sendCommand(['SET', key, value, 'PX', String(ttlMs), 'NX']),
-    run: (script: string, key: string, ...values: string[]) => redis.sendCommand(['EVAL', script, '1', key, ...values]),
-    call: (command: string, values: string[]) => redis.sendCommand([command, ...values]), // Sentinel only
+    run: (script: string, keys: string[], ...values: string[]) =>
+      redis.sendCommand(['EVAL', script, String(keys.length), ...keys, ...values]),
+    // only for failover-sentinel
+    call: (command: string, values: string[]) => redis.sendCommand([command, ...values]),
+    // only for single-fair
+    async listen(channel: string, onMessage: (text: string) => void) {
+      await redis.subscribe(channel, onMessage);
+      // A repeated subscription sends nothing, so it would not notice a silent connection.
+      await redis.ping();
+    },
+    // The client already sends the commands of one tick in one write.
+    cork() {},
+    uncork() {},
     destroy() {
       end.abort();
       // Removes the client from the metrics of node-redis. Older versions throw if it is already closed.

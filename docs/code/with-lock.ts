@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { store } from './single.js';
 
 /** Mean delay between two attempts to acquire. With a shorter delay, waiting clients send more commands. */
-const retryMs = 20;
+export const retryMs = 20;
 /** Mean delay after an error. It is longer, so that a struggling server can recover. */
 const backoffMs = 500;
 /** Fraction of the TTL that the client relies on. The rest allows for a server clock that runs fast. */
@@ -26,7 +26,9 @@ async function release(name: string, owner: string, retries = 3): Promise<void> 
   }
 }
 
-async function acquire(name: string, ttlMs: number, waitMs: number) {
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+export async function acquire(name: string, ttlMs: number, waitMs: number, take = store.take, pause = sleep) {
   const deadline = performance.now() + waitMs;
   for (;;) {
     // Each attempt has its own owner, so that a late release cannot remove the lock of a later attempt.
@@ -35,7 +37,7 @@ async function acquire(name: string, ttlMs: number, waitMs: number) {
     const askedAt = performance.now();
     let cause: unknown;
     try {
-      const grant = await store.take(name, owner, ttlMs);
+      const grant = await take(name, owner, ttlMs);
       if (grant !== null && performance.now() - askedAt < ttlMs / 2) return { grant, owner, askedAt };
       if (grant !== null) throw new Error(`the reply took more than half of the TTL of ${ttlMs} ms`);
     } catch (error) {
@@ -48,8 +50,21 @@ async function acquire(name: string, ttlMs: number, waitMs: number) {
     const why = cause === undefined ? 'it is already held' : (cause as Error).message;
     if (leftMs <= 0) throw new LockTimeout(`could not acquire ${name} within ${waitMs} ms: ${why}`, { cause });
     const pauseMs = (cause === undefined ? retryMs : backoffMs) * (0.5 + Math.random());
-    await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, leftMs)));
+    await pause(Math.min(pauseMs, leftMs));
   }
+}
+
+/** After a stall, the job resumes before any timer fires, so every read of the signal must check the clock. */
+function controllerWith(checkClock: () => unknown): AbortController {
+  const controller = new AbortController();
+  for (const key of ['aborted', 'reason', 'throwIfAborted'])
+    Object.defineProperty(controller.signal, key, {
+      get(): unknown {
+        checkClock();
+        return Reflect.get(AbortSignal.prototype, key, controller.signal);
+      },
+    });
+  return controller;
 }
 
 /**
@@ -77,21 +92,16 @@ export async function withLock<T>(
   ttlMs = Math.ceil(ttlMs);
   const { grant, owner, askedAt } = await acquire(name, ttlMs, waitMs);
   const holdUntil = performance.now() + maxHoldMs;
-  const lost = new AbortController();
+  let lost: AbortController | undefined;
   let expiry: NodeJS.Timeout | undefined, renewal: NodeJS.Timeout | undefined, cause: unknown;
   let isWorking = true;
-  const lose = (why: string) => lost.abort(new Error(`the lock ${name} is lost: ${why}`, { cause }));
+  const lose = (why: string) => controller().abort(new Error(`the lock ${name} is lost: ${why}`, { cause }));
   let endsAt = Infinity;
   const expire = () =>
     lose(endsAt < holdUntil ? 'it was not renewed in time' : `the job took more than ${maxHoldMs} ms`);
-  // After a stall, the job resumes before any timer fires, so every read of the signal checks the clock.
-  for (const key of ['aborted', 'reason', 'throwIfAborted'])
-    Object.defineProperty(lost.signal, key, {
-      get(): unknown {
-        if (isWorking && performance.now() >= endsAt) expire();
-        return Reflect.get(AbortSignal.prototype, key, lost.signal);
-      },
-    });
+  const checkClock = () => isWorking && performance.now() >= endsAt && expire();
+  // A signal is slow to create, so a job that never reads it gets none.
+  const controller = (): AbortController => (lost ??= controllerWith(checkClock));
   const startLease = (from: number) => {
     endsAt = Math.min(from + trusted * ttlMs, holdUntil);
     cause = undefined;
@@ -101,17 +111,25 @@ export async function withLock<T>(
     renewal = setTimeout(() => void renew(), Math.max(0, from + ttlMs / 3 - performance.now()));
   };
   const renew = async () => {
-    if (lost.signal.aborted) return;
+    if (controller().signal.aborted) return;
     const from = performance.now();
     const isExtended = await store.extend(name, owner, ttlMs).catch((error: unknown) => void (cause = error));
-    if (!isWorking || lost.signal.aborted) return;
+    if (!isWorking || controller().signal.aborted) return;
     if (isExtended === undefined) renewal = setTimeout(() => void renew(), Math.min(backoffMs, ttlMs / 20));
     else if (isExtended) startLease(from);
     else lose('the server no longer has it');
   };
   startLease(askedAt);
   try {
-    return await job({ ...grant, signal: lost.signal });
+    return await job({
+      ...grant,
+      get signal() {
+        return controller().signal;
+      },
+      set signal(value) {
+        Object.defineProperty(this, 'signal', { value, writable: true });
+      },
+    });
   } finally {
     isWorking = false;
     clearTimeout(expiry);

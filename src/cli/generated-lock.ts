@@ -5,6 +5,7 @@ import { basename } from 'node:path';
 /** Options for testing each generated lock with lockbench. `unique-key` has none, because it uses no lock. */
 const testOptions = {
   single: { env: 'REDIS_URL' },
+  'single-fair': { env: 'REDIS_URL' },
   'failover-sentinel': { env: 'REDIS_SENTINELS,REDIS_MASTER_NAME', topology: 'sentinel' },
   redlock: { env: 'REDIS_URLS', nodes: 3 },
   'postgres-lease': { env: 'DATABASE_URL' },
@@ -27,6 +28,9 @@ export interface CodeSettings {
   readonly waitMs?: number | undefined;
 }
 
+/** Notifications do the handoff in `single-fair`, so its retries only keep a waiter's place. */
+const fairRetryMs = 100;
+
 const read = (part: string): string => readFileSync(new URL(`../../../docs/code/${part}.ts`, import.meta.url), 'utf8');
 const readCompiled = (part: string): string =>
   readFileSync(new URL(`../../docs/code/${part}.js`, import.meta.url), 'utf8').replace(
@@ -34,13 +38,23 @@ const readCompiled = (part: string): string =>
     '',
   );
 
-/** Ends a line of a shared part that the other designs do not get. */
-const sentinelMark = ' // Sentinel only';
+/** A comment in a shared part that says which designs get the next statement or property, and that code. */
+const marked = /^( *)\/\/ (only|not) for ([\w-]+)\n(.*\n(?:\1(?: .*|\},)\n)*)/gm;
 
 function linesFor(design: Design, code: string): readonly string[] {
-  const lines = code.split(/\r?\n/);
-  if (design === 'failover-sentinel') return lines.map((line) => line.replace(sentinelMark, ''));
-  return lines.filter((line) => !line.endsWith(sentinelMark));
+  return code
+    .replaceAll('\r\n', '\n')
+    .replace(marked, (_, _indent, word, name, text: string) => ((word === 'only') === (name === design) ? text : ''))
+    .split('\n');
+}
+
+/** Returns the code of a design and `withLock`, in the order in which they need each other. */
+function joined(design: Design, main: string, withLock: string): readonly string[] {
+  if (design !== 'single-fair') return [main, withLock];
+  const inOrder = withLock
+    .replace('await acquire(', 'await acquireInOrder(')
+    .replace('neither reentrant nor fair', 'not reentrant');
+  return [inOrder, main];
 }
 
 export const isDesign = (name: string): name is Design => Object.hasOwn(testOptions, name);
@@ -58,25 +72,26 @@ export function codeLike(
   const readPart = file.endsWith('js') ? readCompiled : read;
   const options = testOptions[design];
   const hasVitest = installed.has('vitest');
-  const isRedis = design === 'single' || design === 'redlock' || design === 'failover-sentinel';
+  const isRedis = design !== 'postgres-lease' && design !== 'unique-key';
   const client = !isRedis ? 'pg' : installed.has('redis') && !installed.has('ioredis') ? 'redis' : 'ioredis';
   const [, title, main] = /^((?:\/\/.*\n)*)([^]*)$/.exec(readPart(design).replaceAll('\r\n', '\n'))!;
   const parts = [
     readPart(client === 'redis' ? 'node-redis' : client),
     ...(isRedis ? [readPart('redis-server')] : []),
-    main!,
-    ...(options === null ? [] : [readPart('with-lock')]),
+    ...joined(design, main!, options === null ? '' : readPart('with-lock')),
   ];
   const lines = linesFor(design, parts.join('\n'));
   const isImport = (line: string): boolean => line.startsWith('import ');
-  const imports = lines.filter((line) => isImport(line) && !line.includes("'./"));
+  const imports = [...new Set(lines.filter((line) => isImport(line) && !line.includes("'./")))];
   const body = lines
     .filter((line) => !isImport(line) && !line.startsWith('export {'))
     .join('\n')
-    .replace(/(?<=^const retryMs = )\d+/m, (usual) => String(retryMs ?? usual))
-    .replace(/(?<=\bwaitMs = )[\d_]+/, (usual) => String(waitMs ?? usual))
     // The parts are now one file, so their internal helpers no longer need `export`.
-    .replace(/^export (?=function (connect|serverAt)|class PermanentError|const (store|pool)\b)/gm, '');
+    .replace(/^export (?=[a-z ]+ (connect|serverAt|acquire\w*|PermanentError|store|pool|keyPrefix|retryMs)\b)/gm, '')
+    .replace(/(?<=^const retryMs = )\d+/m, (usual) =>
+      String(retryMs ?? (design === 'single-fair' ? fairRetryMs : usual)),
+    )
+    .replace(/(?<=\bwaitMs = )[\d_]+/, (usual) => String(waitMs ?? usual));
   return {
     // The reference declares `cause` of errors for projects whose target is older than ES2022.
     lock: `${title}/// <reference lib="es2022.error" />\n${imports.join('\n')}\n\n${body}`.replace(/\n{3,}/g, '\n\n'),

@@ -774,7 +774,7 @@ export const otherOptions: Readonly<Record<string, Option>> = group('Run and out
   like: {
     kind: 'choice',
     default: 'single',
-    choices: ['single', 'failover-sentinel', 'redlock', 'postgres-lease', 'unique-key'],
+    choices: ['single', 'single-fair', 'failover-sentinel', 'redlock', 'postgres-lease', 'unique-key'],
     help: 'generate a TypeScript lock of this design for your app, with tests',
     defaultText: 'a small example adapter',
     commands: ['init'],

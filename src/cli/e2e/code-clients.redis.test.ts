@@ -15,7 +15,7 @@ const modules = fileURLToPath(new URL('../../../../node_modules/', import.meta.u
 const lockbench = fileURLToPath(new URL('../../../../src/bin.mjs', import.meta.url));
 const app = fileURLToPath(new URL('./code-guarantees.testing.js', import.meta.url));
 const tscOptions = '--strict --noUncheckedIndexedAccess --skipLibCheck --module nodenext --target es2021 --types node';
-const designs = ['single', 'redlock', 'failover-sentinel'];
+const designs = ['single', 'single-fair', 'redlock', 'failover-sentinel'];
 let servers: TestServer[];
 let host: ServerHost;
 let sentinelEnv: NodeJS.ProcessEnv;

@@ -26,7 +26,7 @@ interface Lock {
 }
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
-const variants = (['single', 'redlock'] as const).flatMap((design) =>
+const variants = (['single', 'single-fair', 'redlock'] as const).flatMap((design) =>
   ['ioredis', 'redis'].map((client) => ({ design, client, id: `${design}-${client}` })),
 );
 const secret = 'right-secret';
@@ -133,8 +133,8 @@ describe('the written Redis locks', () => {
   });
 
   describe.each(variants)('$id', { concurrent: true }, ({ design, id }) => {
-    const count = design === 'single' ? 1 : 3;
-    const variable = design === 'single' ? 'REDIS_URL' : 'REDIS_URLS';
+    const count = design === 'redlock' ? 3 : 1;
+    const variable = design === 'redlock' ? 'REDIS_URLS' : 'REDIS_URL';
     const direct = (password = secret): string[] => ports.slice(0, count).map((port) => urlOf(port, password));
     const startProxies = () => Promise.all(ports.slice(0, count).map(startProxy));
 
@@ -209,7 +209,7 @@ describe('the written Redis locks', () => {
     it('refuses missing and wrong addresses', async ({ expect }) => {
       const [first, ...rest] = direct();
       const wrong = [first.slice('redis://'.length), `"${first}"`, `${first}/x`, first.replace(secret, 'secret%')];
-      const tooFew = design === 'single' ? [] : [[first], rest, [first, first, rest[0]]];
+      const tooFew = design !== 'redlock' ? [] : [[first], rest, [first, first, rest[0]]];
       for (const urls of [[], ...wrong.map((url) => [url, ...rest]), ...tooFew]) {
         const { message } = await errorOf((await load(urls)).withLock('report', longMs, done, longMs));
         expect(message).toMatch(new RegExp(`^${variable} must`));
@@ -292,7 +292,7 @@ describe('the written Redis locks', () => {
       expect(await use(lock, name)).toBe('done');
     });
 
-    if (design === 'single') return;
+    if (design !== 'redlock') return;
 
     it('keeps working if one server rejects the password, and warns once without showing it', async ({ expect }) => {
       const lock = await load([...direct().slice(0, 2), urlOf(ports[2], 'wrong-secret')]);
