@@ -6,8 +6,9 @@ import { shellQuoted } from '../base/shell-text.js';
 import { readTextFile } from '../base/small-file.js';
 import { printable } from '../base/terminal-text.js';
 import { parseDurationMs } from '../base/units.js';
+import { sourceTexts } from '../rules/lock-sources.js';
 import { parsedOption, type Args } from './args.js';
-import { codeLike, forIoredis4, type CodeSettings, type Design } from './generated-lock.js';
+import { codeLike, forIoredis4, isDesign, type CodeSettings, type Design } from './generated-lock.js';
 import { writeNewFile } from './new-file.js';
 import { print } from './terminal.js';
 
@@ -17,6 +18,7 @@ const callsExample = 'payments.calls.mjs';
 
 export async function initCommand(args: Args): Promise<number> {
   const file = args._[1] ?? '';
+  refuseWithoutCode(String(args['like']));
   const design = parsedOption(args, 'like') as Design | null;
   const backend = String(parsedOption(args, 'backend') ?? 'redis');
   const hasCalls = parsedOption(args, 'calls') === true || (design === null && /\.calls\.m?js$/.test(file));
@@ -31,6 +33,11 @@ export async function initCommand(args: Args): Promise<number> {
         : writeCode(file, design, settings),
   );
   return exitCodes.ok;
+}
+
+function refuseWithoutCode(like: string): void {
+  const hint = isDesign(like) ? undefined : sourceTexts(like).at(0);
+  if (hint !== undefined) throw new LockbenchError('BAD_ARGUMENT', `--like has no code for ${like}`, hint);
 }
 
 function settingsOf(args: Args, design: Design | null): CodeSettings {

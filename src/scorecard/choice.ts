@@ -1,5 +1,6 @@
 /** Chooses the locks that a scorecard recommends. The rules are in README.md. */
 import type { LockFindingName } from '../contract/index.js';
+import { generatedLocks } from '../rules/lock-sources.js';
 import { isOpen, isSafe, type ScorecardCell } from './cell.js';
 import type { ScorecardRow } from './row.js';
 import { deathCellOf, events, faultCell, fullTitleOf, titleOf } from './events.js';
@@ -20,7 +21,7 @@ export const mostNamed = 3;
 
 /** Returns the first lock for which `init --like` has code. */
 export function withCode(rows: readonly ScorecardRow[]): ScorecardRow | undefined {
-  return rows.find(({ strategy }) => ['single', 'failover-sentinel', 'redlock', 'postgres-lease'].includes(strategy));
+  return rows.find(({ strategy }) => generatedLocks.some((design) => design === strategy));
 }
 
 /** Returns the names of the events that can happen to this lock but have no test result. */

@@ -1,6 +1,7 @@
 /** Takes the code of `init --like` through the events of a user's lock, so that a limit of the design shows as one. */
 import { layoutOf, type StrategyPlan } from '../contract/index.js';
 import { omit } from '../base/omit.js';
+import { generatedFor } from '../rules/lock-sources.js';
 import { reasonOf } from './cell.js';
 import { FinishedTests } from './finished-tests.js';
 import type { ScorecardRow } from './row.js';
@@ -8,10 +9,7 @@ import { runScorecard, type Scorecard, type ScorecardOptions } from './scorecard
 
 /** Returns null if lockbench has no code for these servers. */
 export function knownDesignFor({ backend, topology, claims, env }: StrategyPlan): string | null {
-  if (env === undefined) return null;
-  if (backend !== 'redis') return backend === 'postgres' ? 'postgres-lease' : null;
-  if (layoutOf({ topology, claims }) === 'quorum') return 'redlock';
-  return topology.kind === 'sentinel' ? 'failover-sentinel' : 'single';
+  return env === undefined ? null : generatedFor(backend, layoutOf({ topology, claims }));
 }
 
 /** Returns undefined if there is nothing to compare, or if the known lock cannot run in this project. */

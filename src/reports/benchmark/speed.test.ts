@@ -140,3 +140,45 @@ it('gives the acquire times of the fastest and the slowest lock, and puts the ra
   ]);
   expect(remarks).toEqual(['?: this run cannot confirm a difference.']);
 });
+
+describe('the line that leads to the code', () => {
+  const lead = (measurement: Comparison['measurement'], fastest: string, other: string, low = 1.5): Comparison => ({
+    ...against(other, low, 2, 3),
+    measurement,
+    fastest,
+  });
+  const linesOf = (runs: readonly RunResult[], ...comparisons: Comparison[]): readonly string[] =>
+    speedFindings(result(runs, { comparisons })).caveats.filter((text) => text.includes('your app'));
+  const fairLine = [expect.stringMatching(/^To use single-fair in your app: .* --like single-fair$/)];
+  const single = run('single', { throughputHz: 1560 });
+
+  it('names the lock that leads, and none if the run cannot confirm a lead', () => {
+    expect(linesOf([single, run('single-fair')], lead('chosen', 'single-fair', 'single'))).toEqual(fairLine);
+    expect(linesOf([single, run('single-fair')], lead('chosen', 'single-fair', 'single', 0.9))).toEqual([]);
+  });
+
+  it('prefers the lead under contention to the uncontended one', () => {
+    const runs = [single, run('single-fair')].map((one) => ({ ...one, freeKey: freeKey() }));
+    expect(linesOf(runs, lead('free', 'single', 'single-fair'), lead('hot', 'single-fair', 'single'))).toEqual(
+      fairLine,
+    );
+  });
+
+  it('names the lock with the clearly shortest worst wait, if the jobs are long', () => {
+    const waiting = (name: string, maxUs: number): RunResult =>
+      run(name, { holdMs: 200, waitMs: 0, waitUs: { ...latency(1, null, maxUs), mean: 1000 } });
+    const runs = [waiting('single', 900_000), waiting('single-fair', 90_000)];
+    expect(linesOf(runs, lead('chosen', 'single', 'single-fair', 0.9))).toEqual(fairLine);
+  });
+
+  it.each<[string, RunChanges]>([
+    ['is a file of the user', { file: './single-fair.mjs' }],
+    ['has failed a check', { verdicts: [failed('overlap', 1)] }],
+    [
+      'has missed a threshold',
+      { thresholds: [{ text: 'wait.p99<1ms', metric: 'wait.p99', ok: false, observed: 2 }] as never },
+    ],
+  ])('is left out if that lock %s', (_, changes) => {
+    expect(linesOf([single, run('single-fair', changes)], lead('chosen', 'single-fair', 'single'))).toEqual([]);
+  });
+});

@@ -2,9 +2,11 @@
 import { formatRate, formatUs } from '../../base/units.js';
 import { plural, rangeText } from '../../base/words.js';
 import type { Comparison, Result, RunResult } from '../../contract/index.js';
+import { hasFailed } from '../../measure/metrics/assessment.js';
 import { ceilingOf } from '../../measure/metrics/capacity.js';
 import { rankedTails, whyTailUnranked } from '../../measure/metrics/tail.js';
 import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
+import { sourceTexts } from '../../rules/lock-sources.js';
 import { groupBy } from '../shared/text.js';
 import { comparedIn, type Compared } from './compared.js';
 import { ceilingWords } from './diagnosis.js';
@@ -12,7 +14,7 @@ import { nameWithFlaw } from './flaws.js';
 import { isApart } from './ratios.js';
 import { hasFaults, namesOf, throughputOf } from './run-facts.js';
 import { tieOf, type Tie } from './ties.js';
-import { waitConclusions } from './wait-comparison.js';
+import { waitConclusions, waitLeaders } from './wait-comparison.js';
 import { comparableRuns } from '../../measure/metrics/ranked-apps.js';
 import { mostConclusions } from './load-test-verdict.js';
 
@@ -124,6 +126,18 @@ function loadClauses(runs: readonly RunResult[], compared: Compared, tie: Tie | 
   return [...clauseOf(tail, tailMeasure, 'tail'), ...clauseOf(throughput, throughputMeasure, 'throughput')];
 }
 
+/** Says how to get the lock that leads. The waits under load count first, and an uncontended acquire last. */
+function winnerTexts({ runs, comparisons }: Result, { tail, throughput, uncontended }: Compared): readonly string[] {
+  const rankings = [tail, throughput, uncontended].map((one) => rankingOf(runs, one));
+  const winner = waitLeaders(runs).at(0) ?? rankings.find((one) => one?.behind.length)?.best;
+  if (comparisons.length === 0 || winner === undefined || winner.file !== undefined) return [];
+  const failed = runs.filter((run) => hasFailed(run) || run.thresholds.some(({ ok }) => !ok));
+  return sourceTexts(
+    winner.strategy,
+    failed.map(({ strategy }) => strategy),
+  );
+}
+
 export interface SpeedFindings {
   readonly conclusions: readonly string[];
   readonly caveats: readonly string[];
@@ -146,6 +160,7 @@ export function speedFindings(result: Result): SpeedFindings {
     conclusions: statements.slice(0, mostConclusions),
     caveats: [
       ...statements.slice(mostConclusions),
+      ...winnerTexts(result, compared),
       ...unrankedTailTexts(result),
       ...(free === null && throughput.length > 0 ? ceilingTexts(runs, throughput[0]) : []),
       ...([...uncontended, ...throughput].some(isApart) ? sharedCoresTexts(result) : []),

@@ -129,6 +129,10 @@ function comparisonText(runs: readonly RunResult[]): string {
   return runs.map(textOf).join(' ');
 }
 
+/** Returns the locks whose worst wait is clearly the shortest, with a load of long jobs. */
+export const waitLeaders = (runs: readonly RunResult[]): readonly RunResult[] =>
+  leadersOf(measuredLocks(runs).filter((run) => whyLeftOut(run) === null));
+
 /** Returns the conclusion about the waits of a load with long jobs. Empty unless two locks can be compared. */
 export function waitConclusions({ runs, comparisons }: Result): readonly string[] {
   const locks = measuredLocks(runs);

@@ -214,3 +214,19 @@ describe('the bug check of two locks', () => {
     expect(cases.map(({ outcome }) => outcome)).toEqual(outcomes);
   });
 });
+
+it('says how to get the faster of two built-in locks', () => {
+  const named = {
+    ...plan,
+    baseline: { ...plan.baseline, label: 'single' },
+    candidate: { ...plan.candidate, label: 'redlock' },
+  };
+  const linesOf = (effect: number, changes: Partial<CompareDocument> = {}): readonly string[] =>
+    comparisonPage({
+      ...documentOf(world(effect, 1), { plan: named, ...(effect > 0 && { confirming: world(effect, 2) }) }),
+      ...changes,
+    }).answer.flatMap((text) => text.split('--like ').slice(1));
+  expect([linesOf(slower), linesOf(-slower), linesOf(0)]).toEqual([['single'], ['redlock'], []]);
+  expect(linesOf(slower, { plan: { ...named, baseline: { ...named.baseline, file: 'single.mjs' } } })).toEqual([]);
+  expect(linesOf(slower, { exact: violated('baseline').exact })).toEqual([]);
+});

@@ -7,6 +7,7 @@ import { twoLocksComparison, type TwoLocksCheck } from '../../measure/compare/ch
 import type { CompareDocument } from '../../measure/compare/document.js';
 import type { Metric } from '../../measure/compare/evaluate.js';
 import { sides } from '../../measure/compare/plan.js';
+import { sourceTexts } from '../../rules/lock-sources.js';
 import { caseOf, summaryText } from '../shared/gate-words.js';
 import { type Block, type ChartPoint, type Page, type JunitCase } from '../shared/page.js';
 import { diagnosticOf } from '../shared/diagnostic.js';
@@ -54,6 +55,14 @@ function blocksOf(document: CompareDocument, comparison: Comparison<TwoLocksChec
   ];
 }
 
+/** Says how to get the faster of two locks, if it is a built-in one. */
+function winnerTexts({ verdict, plan, exact }: CompareDocument): readonly string[] {
+  if (verdict !== 'improvement' && verdict !== 'regression') return [];
+  const side = verdict === 'improvement' ? 'candidate' : 'baseline';
+  const failed = sides.flatMap((one) => (exact[one].violations > 0 ? plan[one].label : []));
+  return plan[side].file === null ? sourceTexts(plan[side].label, failed) : [];
+}
+
 export function comparisonPage(document: CompareDocument): Page {
   const { kind, plan, verdict, exitCode, folder, environment } = document;
   const { cores, cpu, os, node } = environment;
@@ -61,7 +70,7 @@ export function comparisonPage(document: CompareDocument): Page {
   const status = twoLocksStatus(document, comparison);
   const why = document.bugs?.whyUndecided ?? null;
   const untested = why === null ? [] : [`The bug check is inconclusive: ${why}`];
-  const answer = [...untested, speedSentence(document)].map(withFullStop);
+  const answer = [...[...untested, speedSentence(document)].map(withFullStop), ...winnerTexts(document)];
   const blocks = blocksOf(document, comparison);
   const counts = countRows(document).map(({ label, before, now }) => `${label}: baseline ${before}, candidate ${now}`);
   return {

@@ -135,8 +135,15 @@ describe('the recommendation', () => {
       expect(sharedData(withCells(lease, ...cells, ...more))[2]).toContain('none of these');
   });
 
-  it('generates the code of single for failover', () => {
-    expect(duplicateWork(row('failover'))[1]).toMatch(/--like single$/);
+  it('says how to get a package, or the nearest lock unless that has a bug', () => {
+    expect(duplicateWork(row('redis-semaphore'))[1]).toMatch(/^install .* npm install redis-semaphore$/);
+    expect(recommendationOf([row('failover')]).lines[1]).toMatchObject({
+      text: expect.stringMatching(/^single, which follows/),
+      code: expect.stringMatching(/--like single$/),
+    });
+    expect(duplicateWork(row('failover'), { ...row('single'), hasMistake: true }).join()).not.toContain(
+      '--like single',
+    );
   });
 
   it.each<[string, Partial<LockTest>]>([

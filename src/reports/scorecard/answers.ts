@@ -3,7 +3,8 @@ import { backends } from '../../backends/registry.js';
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { documentPath } from '../../base/documents.js';
 import { inWords } from '../../base/words.js';
-import { choose, isBrokenByReplica, mostNamed, untestedOf, withCode } from '../../scorecard/choice.js';
+import { initCommandFor, sourceOf } from '../../rules/lock-sources.js';
+import { choose, isBrokenByReplica, mostNamed, untestedOf } from '../../scorecard/choice.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { fencingAdvice, postgresCondition, postgresConditionDocs } from '../shared/advice.js';
 import type { LabelledLine, LabelledLines } from '../shared/diagnostic-blocks.js';
@@ -34,11 +35,15 @@ function named(rows: readonly ScorecardRow[]): string {
   return inWords(names, 'or');
 }
 
-function codeLines(row: ScorecardRow): readonly LabelledLine[] {
-  // The code for one Redis also follows an address that moves to a replica.
-  const design = row.strategy === 'failover' ? 'single' : withCode([row])?.strategy;
-  const code = row.confirmation?.code ?? (design && commandLine(`init lock.ts --like ${design}`));
-  return code === undefined ? [] : [{ label: 'generate', code }];
+/** @param judged The locks that are no substitute for another one, because their own results decide about them. */
+function codeLines(row: ScorecardRow, judged: readonly ScorecardRow[]): readonly LabelledLine[] {
+  const source = row.lockTest === undefined ? sourceOf(row.strategy) : null;
+  if (source === null) return [];
+  const { command, isPackage, substitute } = source;
+  const code = row.confirmation?.code ?? command;
+  if (substitute === undefined) return [{ label: isPackage ? 'install' : 'generate', code }];
+  if (judged.some(({ strategy }) => strategy === substitute.design)) return [];
+  return [{ label: 'nearest', text: `${substitute.text}:`, code }];
 }
 
 function untestedLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
@@ -51,11 +56,14 @@ function untestedLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
 }
 
 function duplicateWorkLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
-  const { simplest, available } = choose(rows);
+  const { simplest, fast, available } = choose(rows);
   if (simplest === undefined) return [{ label: 'use', text: 'none of these locks' }];
   const lines: LabelledLine[] = [
     { label: 'use', text: `${named([simplest])}: ${aboutLock(simplest)}` },
-    ...codeLines(simplest),
+    ...codeLines(
+      simplest,
+      rows.filter((row) => !fast.includes(row)),
+    ),
   ];
   // A user's lock may have survived only because its test added a replica.
   const others = available.filter(({ lockTest }) => lockTest === undefined).slice(0, mostNamed);
@@ -101,7 +109,10 @@ function fencedLockLines(rows: readonly ScorecardRow[]): readonly LabelledLine[]
   const conditional = candidates.filter((row) => !clean.includes(row));
   const lines: LabelledLine[] = [];
   const offer = (text: string, locks: readonly ScorecardRow[]): void =>
-    void lines.push({ label: lines.length === 0 ? 'otherwise' : 'or', text }, ...locks.flatMap(codeLines));
+    void lines.push(
+      { label: lines.length === 0 ? 'otherwise' : 'or', text },
+      ...locks.flatMap((row) => codeLines(row, rows)),
+    );
   if (clean.length > 0) offer(`${named(clean)}, which showed no violation`, clean);
   for (const row of conditional) offer(conditionalText(row), [row]);
   lines.push({ label: 'requires', text: fencingAdvice });
@@ -121,7 +132,7 @@ function paymentLines(): readonly LabelledLine[] {
       label: 'use',
       text: "a unique constraint in the same transaction, and the payment provider's idempotency key. A balance also needs a row lock or a conditional UPDATE",
     },
-    { label: 'generate', code: commandLine('init lock.ts --like unique-key') },
+    { label: 'generate', code: initCommandFor('unique-key') },
     durabilityLine('In the database'),
     {
       label: 'caution',

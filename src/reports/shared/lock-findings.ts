@@ -8,6 +8,7 @@ import { formatCount, formatLease } from '../../base/units.js';
 import { serverUseText } from '../../user-code/server-use.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import type { BackendName, TopologyKind } from '../../contract/index.js';
+import { generatedFor, initCommandFor } from '../../rules/lock-sources.js';
 import { postgresCondition, postgresConditionDocs } from './advice.js';
 import { coverageText } from './coverage.js';
 
@@ -85,13 +86,10 @@ export function bugText(finding: LockFinding): string {
 
 /** Returns the `lockbench init` command that generates a lock for these servers. Empty if there is none. */
 export function codeHint(backend: BackendName, topology: TopologyKind): readonly string[] {
-  const onRedis: Partial<Record<TopologyKind, string>> = { quorum: 'redlock', sentinel: 'failover-sentinel' };
-  const design = backend === 'postgres' ? 'postgres-lease' : (onRedis[topology] ?? 'single');
-  const hasCode = backend === 'postgres' || (backend === 'redis' && topology !== 'redis-cluster');
+  const design = generatedFor(backend, topology);
+  if (design === null || topology === 'redis-cluster') return [];
   const condition = backend === 'postgres' ? ` (${postgresCondition}, see ${postgresConditionDocs()})` : '';
-  return hasCode
-    ? [`To generate a lock for your app${condition}: ${commandLine(`init lock.ts --like ${design}`)}`]
-    : [];
+  return [`To generate a lock for your app${condition}: ${initCommandFor(design)}`];
 }
 
 const parts: Readonly<Record<LockTestPart, string>> = {
