@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import { hideSecrets } from '../../base/passwords.js';
 import { formatMs } from '../../base/units.js';
+import { countOf } from '../../base/words.js';
 import type { LockError, Place } from '../../user-code/user-code.js';
 import { faultKinds } from '../test-cases/faults.js';
 import type { TestCaseHistory, Request } from '../test-cases/history.js';
@@ -23,9 +24,12 @@ export function errorText({ text, place }: LockError): string {
 /** Formats a request and its reply, for example as "del the-lock → 1". */
 export function requestText({ commands, answers, fate }: Request): string {
   const text = shortTokens(commands.map(commandText).join('; ')).replaceAll(/\s+/g, ' ').trimEnd();
-  const answer =
-    fate === 'refuse' ? 'an error' : answerText(answers.find((one) => one.startsWith('-')) ?? answers.at(-1) ?? '');
-  return `${shortened(text, /\s/.test(commands[0]?.[0] ?? '') ? maxStatementLength : maxCommandLength)} → ${answer}`;
+  const isSql = /\s/.test(commands[0]?.[0] ?? '');
+  const reply = answers.find((one) => one.startsWith('-')) ?? answers.at(-1) ?? '';
+  let answer = fate === 'refuse' ? 'an error' : answerText(reply);
+  // Without its unit, the row count of `INSERT … RETURNING id` would look like the id.
+  if (isSql && fate !== 'refuse' && reply.startsWith(':')) answer = countOf(Number(answer), 'row');
+  return `${shortened(text, isSql ? maxStatementLength : maxCommandLength)} → ${answer}`;
 }
 
 /** Like `requestText`, but with Redis command names in capitals, so that they stand out in a sentence. */
