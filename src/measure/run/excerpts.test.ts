@@ -75,6 +75,13 @@ it('shows a reply that came after an acquire had failed, and collapses only equa
   ]);
 });
 
+it('does not link a slow reply to an acquire that failed on another key', () => {
+  const events = [sent('SET KEY', 'OK', 30, 94), event('error', 1, 50, 50, { text: 'timed out', key: 9 })];
+  expect(textsOf(outageExcerpt({ fromMs: 0, untilMs: 2000 }, trafficOf(events)))?.[0]).toBe(
+    'w0 SET KEY → OK after 94.0ms ×1',
+  );
+});
+
 it.each([
   [[], 'which has not returned after 4.90s. Its worker sends nothing for 4.90s'],
   [

@@ -1,0 +1,38 @@
+import { expect, it } from 'vitest';
+import type { TrafficEvent } from '../worker/traffic-log.js';
+import { collect } from './collect.js';
+import { JobOverlaps } from './job-overlaps.js';
+import { measuredRoundOf } from './records.testing.js';
+import { trafficOfRound } from './seen-traffic.js';
+import { planOf } from './testing.js';
+
+it('cuts the excerpt of a round from its longest outage', async () => {
+  const plan = await planOf({ strategy: 'single', workers: '1', contenders: '2', duration: '4s' });
+  const events: TrafficEvent[] = [
+    { kind: 'command', client: null, key: 0, startNs: 3e9, endNs: 3e9, text: 'GET KEY', reply: 'nil', repeats: 0 },
+  ];
+  const measured = await measuredRoundOf(
+    { ...plan, resource: 'none' },
+    {
+      ms: 4000,
+      requests: [{ worker: 0, at: 10, wait: 1 }],
+      reports: [{ activity: { acquiredAgoMs: null, clients: [], events } }],
+    },
+  );
+  const { round } = collect(measured, {
+    keysLeft: [],
+    hasWaiters: false,
+    unreachable: [],
+    disturbances: [],
+    doubts: [],
+  });
+  const spans = [
+    { fromMs: 100, untilMs: 500 },
+    { fromMs: 1000, untilMs: 3000 },
+    { fromMs: 3200, untilMs: 3800 },
+  ];
+  const outages = spans.map((span) => ({ ...span, silentServers: [] })) as unknown as typeof round.outages;
+  expect(trafficOfRound({ ...round, outages }, measured, new JobOverlaps(1)).excerpts).toMatchObject([
+    { kind: 'outage', fromMs: 1000, untilMs: 3000, lines: [{ atMs: 2000, text: 'GET KEY → nil' }] },
+  ]);
+});
