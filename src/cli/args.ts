@@ -1,4 +1,4 @@
-import type { OptionField, OptionValue } from '../contract/index.js';
+import { LockbenchError, type OptionField, type OptionValue } from '../contract/index.js';
 import { allOptions } from '../plan/command-options.js';
 import { runOptions, type RawOptions } from '../plan/options.js';
 import { Problems } from '../plan/problems.js';
@@ -22,4 +22,24 @@ export function parsedOption(args: RawOptions, name: string): OptionValue | null
   problems.add(`--${name}`, String(given), parsed.expected);
   problems.throwIfAny();
   return null;
+}
+
+/** Returns the number of test cases for a simulation. Null if the user did not set `--stories`. */
+export function storiesOf(args: RawOptions): number | null {
+  const stories = parsedOption(args, 'stories') as number | null;
+  if (stories !== 0) return stories;
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    '--stories: got 0, expected 1 or more',
+    'Only a benchmark can skip the search.',
+  );
+}
+
+/** Returns whether a benchmark searches the user's lock for bugs, or runs only the base cases. */
+export function searchesOf(args: RawOptions): true | 'never' {
+  const stories = parsedOption(args, 'stories');
+  if (stories === null) return true;
+  if (stories === 0) return 'never';
+  const hint = 'To choose the number of test cases, use lockbench simulate.';
+  throw new LockbenchError('BAD_ARGUMENT', `--stories: got ${stories}, but a benchmark takes only 0`, hint);
 }

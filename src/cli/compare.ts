@@ -47,7 +47,7 @@ async function prepare(
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `lockbench ${kind} does not support --${misplaced ?? 'against'} with these arguments`,
-      `It applies only when comparing with a git revision: ${commandLine('compare ./our-lock.mjs --against main')}`,
+      `It needs a stored run as --baseline, or a git revision: ${commandLine('compare ./our-lock.mjs --against main')}`,
     );
   const reports = await chooseReports(args, false);
   const revisions = new Revisions();

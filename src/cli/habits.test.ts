@@ -8,6 +8,7 @@ const planOf = async (line: string): Promise<Plan> =>
 
 it.each([
   ['-d 3s --threads=3 -c12', { durationMs: 3000, workers: 3, contenders: 4 }],
+  ['setnx', { strategies: [{ name: 'setnx' }] }],
   ['-c 7 -n 500 --json', { workers: 1, contenders: 7, operations: 500 }],
   [
     '--strategy master-replica,single-instance,SETNX',
@@ -32,7 +33,6 @@ it.each([
   ['--reporter junit', '--format junit'],
   ['--percentiles 50,99', '--format hgrm'],
   ['--threshold p(99)<50', 'wait.p99<50ms'],
-  ['setnx', '--strategy setnx'],
   ['--strategy failover-sentinel --redis 127.0.0.1:1/3', 'only database 0'],
 ])('answers %s with %s', async (line, text) => {
   expect(await planOf(line).catch(({ message, hint }: LockbenchError) => message + hint)).toContain(text);

@@ -49,9 +49,7 @@ export function optionHint(name: string, args: Readonly<Record<string, unknown>>
   return option === undefined ? null : `Did you mean ${`--${option} ${valueOf(text(name))}`.trim()}?`;
 }
 
-/** Returns a hint for a word in place of a command. Null unless it is an address, a lock or a file. */
-export function wordHint(word: string, locks: readonly string[]): string | null {
-  if (/:\/\/|:\d+$/.test(word)) return addressHint(word);
-  const isLock = locks.includes(word.split(/[,@]/)[0]!) || /\.[cm]?[jt]s$/i.test(word);
-  return isLock ? `To measure this lock, use --strategy: ${commandLine(`--strategy ${word}`)}` : null;
+/** Returns a hint for a word in place of a command. Null unless it is an address. */
+export function wordHint(word: string): string | null {
+  return /:\/\/|:\d+$/.test(word) && !word.startsWith('exec:') ? addressHint(word) : null;
 }

@@ -18,23 +18,24 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
     help: 'benchmark locks, and check that they preserve mutual exclusion',
     examples: [
       ['--strategy redlock --nodes 5', 'benchmark Redlock on five local Redis servers'],
+      ['./our-lock.mjs --env REDIS_URL', 'search your own lock for bugs, and benchmark it'],
       [
-        '--strategy single,redlock,redlock@fanout=sequential',
+        'single redlock redlock@fanout=sequential',
         'compare a single-server lock, Redlock with parallel requests, and Redlock contacting one server at a time',
       ],
       [
-        '--strategy failover --fault promote-lagging@1s',
+        'failover --fault promote-lagging@1s',
         'fail over to a lagging replica after 1 second, and check for two holders',
       ],
       [
-        '--strategy ./payments.calls.mjs --rate 200',
+        './payments.calls.mjs --env DATABASE_URL,REDIS_URL --rate 200',
         'load-test your application, and show where each call spends its time',
       ],
       ['--contenders 1,16,64 --ttl 200ms,2s', 'run a parameter sweep over all combinations of these values'],
     ],
   },
   scorecard: {
-    words: 'scorecard [FILE]',
+    words: 'scorecard [LOCK]',
     help: 'test several locks against the same faults, and recommend one',
     examples: [
       ['scorecard', 'test the most common locks'],
@@ -42,7 +43,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
         'scorecard --clients 50 --hold 20ms --rate 300 --keys 20 --latency 1ms',
         'also find out which lock sustains your load, and with which settings',
       ],
-      ['scorecard ./our-lock.mjs', 'test your own lock against each fault, alongside a built-in lock'],
+      ['scorecard ./our-lock.mjs --env REDIS_URL', 'test your own lock against each fault, alongside a built-in lock'],
       ['scorecard --explain redlock:clock-jump', "show what happens to Redlock when a server's clock jumps"],
     ],
   },
@@ -50,46 +51,52 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
     words: 'simulate LOCK',
     help: 'inject faults to find bugs in a lock, or race conditions in an application',
     examples: [
-      ['simulate ./our-lock.mjs', 'inject every fault at every injection point of your lock'],
+      ['simulate ./our-lock.mjs --env REDIS_URL', 'inject every fault at every injection point of your lock'],
       [
-        'simulate ./payments.calls.mjs',
+        'simulate ./payments.calls.mjs --env DATABASE_URL,REDIS_URL',
         "run your application's calls concurrently, with their requests interleaved in different orders",
       ],
-      ['simulate ./our-lock.mjs --for 10m', 'run test cases for ten minutes, on all cores'],
-      ['simulate ./our-lock.mjs --pairs all', 'also try all pairs of faults, which can take an hour'],
+      ['simulate ./our-lock.mjs --env REDIS_URL --for 10m', 'run test cases for ten minutes, on all cores'],
+      ['simulate ./our-lock.mjs --env REDIS_URL --pairs all', 'also try all pairs of faults, which can take an hour'],
       ['simulate redlock --fault clock-jump', 'inject a server clock jump into each test case'],
     ],
   },
   compare: {
-    words: 'compare [FILE]',
+    words: 'compare [LOCK...]',
     help: 'check a new version of a lock for performance regressions and new bugs',
     examples: [
-      ['compare ./our-lock.mjs --against main', 'compare your own lock with its version on the git branch main'],
+      [
+        'compare ./our-lock.mjs --env REDIS_URL --against main',
+        'compare your own lock with its version on the git branch main',
+      ],
       [
         'compare --baseline redlock@git=main --candidate redlock',
         'compare redlock in your working tree with redlock on the git branch main',
       ],
       [
-        'compare --baseline single --candidate ./my-lock.js --budget 20s',
+        'compare single ./our-lock.mjs --env REDIS_URL --budget 20s',
         'compare your own lock with single, in 20 seconds',
       ],
       ['compare --baseline results/RUN-1 --candidate results/RUN-2', 'compare two stored runs'],
     ],
   },
   calibrate: {
-    words: 'calibrate',
+    words: 'calibrate [LOCK]',
     help: 'find the smallest performance difference that this machine can detect',
     examples: [
-      ['calibrate', 'run this once per machine, before using compare'],
-      ['calibrate --strategy single --budget 5m', 'measure for 5 minutes, to detect smaller differences'],
+      [
+        'calibrate ./our-lock.mjs --env REDIS_URL',
+        'compare your own lock with itself, to see how noisy this machine is',
+      ],
+      ['calibrate single --budget 5m', 'measure for 5 minutes, to detect smaller differences'],
     ],
   },
   conform: {
-    words: 'conform',
+    words: 'conform [LOCK...]',
     help: 'run conformance tests against the guarantees that a lock claims',
     examples: [
-      ['conform --strategy ./my-lock.js', 'test your own lock'],
-      ['conform --strategy peers', 'test all lock libraries that are installed'],
+      ['conform ./our-lock.mjs --env REDIS_URL', 'test your own lock'],
+      ['conform peers', 'test all lock libraries that are installed'],
     ],
   },
   ci: {
@@ -133,7 +140,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   list: {
     words: 'list [KIND]',
-    help: 'list strategies (locks), workloads, loads, faults, checks, metrics, reporters or scenarios',
+    help: 'list strategies, workloads, loads, faults, checks, metrics, reporters or scenarios',
     examples: [
       ['list strategies', 'list all locks with their options'],
       ['list faults', 'list all faults that lockbench can inject'],
@@ -147,7 +154,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
       ['init our-lock.mjs --backend postgres', 'create an example adapter for a lock in a PostgreSQL table'],
       ['init payments.calls.mjs --calls', 'create an example application test'],
       ['init lock.ts --like single', 'generate a complete lock for your app, with lease renewal and tests'],
-      ['--strategy ./our-lock.mjs', 'benchmark and test the lock behind this adapter'],
+      ['./our-lock.mjs', 'benchmark and test the lock behind this adapter'],
     ],
   },
   debate: {
@@ -209,8 +216,8 @@ const exitCodeHelp: readonly Entry[] = [
 ];
 
 function usageOf(command: Command, columns: number): readonly string[] {
-  if (command !== 'run') return wrap(`lockbench ${command}: ${commandHelp[command].help}.`, columns);
-  return [`Usage: ${commandLine('[COMMAND] [options]')}`, '', ...list(Object.values(commandHelp), columns)];
+  if (command !== 'run') return wrap(`lockbench ${commandHelp[command].words}: ${commandHelp[command].help}.`, columns);
+  return [`Usage: ${commandLine('[COMMAND] [LOCK] [options]')}`, '', ...list(Object.values(commandHelp), columns)];
 }
 
 const joined = (sections: readonly (readonly string[])[]): string =>
@@ -262,7 +269,7 @@ function list(entries: readonly Entry[], columns: number): readonly string[] {
 }
 
 function entryOf([name, field]: readonly [string, Option]): Entry {
-  const choices = field.kind === 'choice' ? `${field.choices.join(' | ')}: ` : '';
+  const choices = field.kind === 'choice' && field.choices.length > 1 ? `${field.choices.join(' | ')}: ` : '';
   const usual = field.kind === 'boolean' ? '' : defaultOf(field);
   return { words: `--${name}`, help: `${choices}${field.help}${usual === '' ? '' : ` [default: ${usual}]`}` };
 }

@@ -86,7 +86,7 @@ function writeExample(file: string, backend: string): string {
     readFileSync(new URL(`../../../docs/${example}`, import.meta.url), 'utf8').replace(example, () => printable(file)),
   );
   const path = shellQuoted(pathOf(file));
-  return `Wrote ${printable(file)}. Try it:\n\n  ${commandLine(`--strategy ${path}`)}\n  ${commandLine(`conform --strategy ${path}`)}\n`;
+  return `Wrote ${printable(file)}. Try it:\n\n  ${commandLine(path)}\n  ${commandLine(`conform ${path}`)}\n`;
 }
 
 function writeCalls(file: string): string {
@@ -130,7 +130,7 @@ function writeCode(file: string, design: Design, settings: CodeSettings): string
       ? [`npm install --save-dev ${missing.filter((name) => name !== packages[0]).join(' ')}`]
       : []),
     `${options === null ? 'DATABASE_URL=postgres://localhost/test ' : ''}npx ${installed.has('vitest') ? 'vitest run' : 'tsx --test'} ${shellQuoted(testFile)}`,
-    ...(options === null ? [] : [commandLine(`--strategy ${shellQuoted(pathOf(file))} ${words.join(' ')}`)]),
+    ...(options === null ? [] : [commandLine(`${shellQuoted(pathOf(file))} ${words.join(' ')}`)]),
   ];
   const note =
     options !== null

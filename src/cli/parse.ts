@@ -1,13 +1,14 @@
 import yargs from 'yargs';
 import { LockbenchError } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
-import { listPlugins, nearest } from '../user-code/plugins.js';
+import { nearest } from '../user-code/plugins.js';
 import { allOptions } from '../plan/command-options.js';
 import { configSections } from '../plan/config.js';
 import { infoOptions, type Command, type Option } from '../plan/options.js';
 import { isBlank } from '../plan/read-options.js';
 import type { Args } from './args.js';
 import { formatNamed, formatOfFile, unusedPath } from './report-files.js';
+import { withLocksInPlace } from './lock-argument.js';
 import { optionHint, withoutAliases, wordHint } from './habits.js';
 
 export async function parseArguments(words: readonly string[], commands: readonly string[]): Promise<Args> {
@@ -33,9 +34,11 @@ export async function parseArguments(words: readonly string[], commands: readonl
   for (const name of Object.keys(infoOptions)) cli.option(name, { type: 'boolean' });
   for (const [name, { kind }] of Object.entries(allOptions))
     cli.option(name, kind === 'boolean' ? { type: 'boolean' } : { type: 'string', requiresArg: true });
-  const args = (await cli.parseAsync()) as Args;
-  refuseEmpty(args, words);
-  await refuseUnknown(args, commands);
+  const typed = (await cli.parseAsync()) as Args;
+  refuseEmpty(typed, words);
+  refuseUnknownOptions(typed);
+  const args = await withLocksInPlace(typed, commands);
+  refuseWrongWords(args, commands);
   return args;
 }
 
@@ -61,7 +64,7 @@ function withPlainFlags(words: readonly string[]): string[] {
   });
 }
 
-async function refuseUnknown(args: Args, commands: readonly string[]): Promise<void> {
+function refuseUnknownOptions(args: Args): void {
   const known = [...Object.keys(allOptions), ...Object.keys(infoOptions)];
   for (const name of Object.keys(args)) {
     if (known.includes(name) || ['_', '$0'].includes(name)) continue;
@@ -77,7 +80,6 @@ async function refuseUnknown(args: Args, commands: readonly string[]): Promise<v
         (near.length > 0 ? `Did you mean --${near.join(' or --')}?` : `To see all options: ${commandLine('--help')}`),
     );
   }
-  const [command = 'run', ...rest] = args._;
   const format = [args['report'] ?? []].flat().find((text) => /^[\w-]+$/.test(String(text)));
   const file = args._.find((word) => formatOfFile(word) !== null);
   if (format !== undefined && file !== undefined)
@@ -86,16 +88,19 @@ async function refuseUnknown(args: Args, commands: readonly string[]): Promise<v
       `--report: got ${JSON.stringify(format)}, but expected FORMAT=PATH`,
       `Did you mean --report ${String(format)}=${unusedPath(file)}?`,
     );
+}
+
+function refuseWrongWords(args: Args, commands: readonly string[]): void {
+  const [command = 'run', ...rest] = args._;
   if (!commands.includes(command)) {
     const near = nearest(command, commands);
-    const locks = (await listPlugins('strategy')).map(({ name }) => name);
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `there is no command ${JSON.stringify(command)}`,
-      wordHint(command, locks) ??
+      wordHint(command) ??
         (near.length > 0
           ? `Did you mean ${near.join(' or ')}?`
-          : `The commands are ${commands.join(', ')}. To choose a lock, use --strategy: ${commandLine('--strategy redlock')}`),
+          : `The commands are ${commands.join(', ')}. To benchmark a lock, give its name or its path: ${commandLine('./our-lock.mjs')}`),
     );
   }
   refuseMisplaced(args, command as Command);
@@ -155,21 +160,18 @@ function refuseMisplaced(args: Args, command: Command): void {
     ([name, option]) => args[name] !== undefined && !accepts(command, option),
   );
   if (misplaced.length === 0) return;
-  const [[first, { commands, whyNot, instead }]] = misplaced as [[string, Option]];
+  const [[first, { commands, whyNot }]] = misplaced as [[string, Option]];
   const options = misplaced
     .filter(([, one]) => String(one.commands) === String(commands) && one.whyNot === whyNot)
     .map(([name]) => `--${name}`)
     .join(' and ');
   const reason = whyNot?.[command];
-  const example = instead?.[command];
   throw new LockbenchError(
     'BAD_ARGUMENT',
-    args._.length === 0
+    command === 'run'
       ? `${options} works only with a command such as lockbench ${commands[0]}`
       : `lockbench ${command} does not support ${options}${reason === undefined ? '' : `, because ${reason}`}`,
-    example === undefined
-      ? (fileHint(args[first]) ??
-          `Use one of these commands: ${commands.join(', ')}. To see the options of a command, run it with --help.`)
-      : `Pass the value directly after the command. Example: ${commandLine(`${command} ${example}`)}`,
+    fileHint(args[first]) ??
+      `Use one of these commands: ${commands.join(', ')}. To see the options of a command, run it with --help.`,
   );
 }

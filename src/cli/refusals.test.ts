@@ -5,6 +5,7 @@ import { errorCodes, type LockbenchError } from '../contract/index.js';
 import { root } from '../package.testing.js';
 import { prepareComparison } from './compare.js';
 import { parseArguments } from './parse.js';
+import { planSimulation } from './simulate-options.js';
 import { prepareRun } from './run.js';
 
 async function planOf(words: readonly string[]): Promise<unknown> {
@@ -31,7 +32,11 @@ it.each([
   [['--durration', '3s'], 'Did you mean --duration'],
   [['--ttl'], 'ttl'],
   [['--ttl', '1s', '--ttl', '2s'], 'set 2 times'],
-  [['redlock'], 'there is no command "redlock"'],
+  [['redlok'], 'there is no command "redlok"'],
+  [['./nowhere.mjs'], 'nowhere.mjs'],
+  [['single', '--stories', '50'], 'a benchmark takes only 0'],
+  [['single', '--ttl', '1s,2s', '--stories', '50'], 'a benchmark takes only 0'],
+  [['compare', 'single', 'redlock', '--stories', '0'], 'compare does not support --stories'],
 
   [['compare', '--baseline', 'single'], 'compare needs one --baseline and one --candidate'],
   [
@@ -43,7 +48,7 @@ it.each([
   [['compare', '--baseline', 'single', '--candidate', 'single', '--budget', '3s'], '--budget 3s is too short'],
   [['compare', '--baseline', 'single', '--candidate', 'single', '--keys', '1'], 'a shorter --retry'],
   [['compare', '--baseline', 'single', '--candidate', 'single', '--inconclusive', 'no'], 'expected one of pass, fail'],
-  [['compare', '--strategy', './a.js'], 'after the command. Example: npx lockbench compare ./our-lock.mjs'],
+  [['compare', '--strategy', './a.js'], 'no git revision to compare with'],
   [['--baseline', 'single'], '--baseline works only with a command such as lockbench compare'],
   [['--contenders', '1,many'], '--contenders: got "many", expected a whole number'],
   [['--ttl', '1s', '--ttl', '2s'], '--ttl is set 2 times'],
@@ -74,4 +79,8 @@ it('refuses a threshold on the replay without a file of traffic', async () => {
   const lock = join(root, 'test-data/locks/loading/leader-of-a-process.mjs');
   const words = ['compare', lock, '--against', 'no-such-revision', '--env', 'REDIS_URL'];
   await expect(planOf([...words, '--threshold', 'replay.wait.p99<1s'])).rejects.toThrow('it needs --load FILE');
+});
+
+it('refuses a simulation without test cases', async () => {
+  await expect(planSimulation('single', { stories: '0' })).rejects.toThrow('expected 1 or more');
 });

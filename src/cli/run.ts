@@ -4,7 +4,7 @@ import { runBenchmark, type BenchmarkOptions } from '../measure/run/benchmark.js
 import { estimateLines } from './progress.js';
 import { expectedTime } from '../measure/run/expected-time.js';
 import type { LogLines } from '../reports/benchmark/errors.js';
-import { textOption, type Args } from './args.js';
+import { searchesOf, textOption, type Args } from './args.js';
 import { withMachines } from './machines.js';
 import { createPlan } from './make-plan.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
@@ -20,6 +20,7 @@ export async function prepareBenchmark(
   args: Args,
   comparison: Pick<BenchmarkOptions, 'amend' | 'countsCosts'> = {},
 ): Promise<PreparedCommand> {
+  const searches = searchesOf(args);
   const planned = await createPlan(args);
   const { plan, external } = planned;
   const warnings = [...planned.warnings, ...planned.unused];
@@ -31,7 +32,7 @@ export async function prepareBenchmark(
     dispose: () => {},
     async run(progress, interruption, onReport) {
       const note = (text: string): void => progress.note(text);
-      progress.header([...describePlan(plan), ...estimateLines(expectedTime([plan]))]);
+      progress.header([...describePlan(plan), ...estimateLines(expectedTime([plan], searches === 'never'))]);
       warnings.forEach(note);
       let logLines: LogLines | undefined;
       const result = await withMachines(args, { plan, external }, progress, interruption, (machines) =>
@@ -41,6 +42,7 @@ export async function prepareBenchmark(
           signal: interruption.signal,
           external,
           machines,
+          searches,
           ...comparison,
           onLogLines: (lines) => void (logLines = lines),
           warnings: planned.unused,

@@ -12,7 +12,7 @@ import { allRuns, runSweep, type PlannedSweep, type Sweep, timeLeftOf } from '..
 import { isInUse } from '../measure/sweeps/in-use.js';
 import { findUnfinished, withFaultTextsOfRuns } from '../stored/sweep.js';
 import { codeHash } from '../user-code/code-hash.js';
-import { textOption, type Args } from './args.js';
+import { searchesOf, textOption, type Args } from './args.js';
 import { estimateLines } from './progress.js';
 import { withMachines } from './machines.js';
 import { createPlan, type PlannedRun } from './make-plan.js';
@@ -100,6 +100,7 @@ function identify(
   // The seed is part of the ID only if the user chose it. Otherwise, a restarted command would get a new ID.
   const identity = args['seed'] === undefined ? plans.map((plan) => ({ ...plan, seed: null })) : plans;
   const id = createHash('sha256')
+    .update(searchesOf(args) === true ? '' : 'base cases')
     .update(kind + JSON.stringify(identity) + codeHash(plans.flatMap(({ strategies }) => strategies)))
     .digest('hex')
     .slice(0, 16);
@@ -139,6 +140,7 @@ async function prepare(
       if (unfinished !== null) note(`resuming the interrupted parameter sweep in ${unfinished.folder}`);
       const result = await withMachines(args, planned[0], progress, interruption, (machines) =>
         runSweep(sweep, unfinished, {
+          searches: searchesOf(args),
           out: textOption(args, 'out'),
           observer: progress,
           signal: interruption.signal,

@@ -151,6 +151,8 @@ export interface LockTest {
   readonly leases?: readonly OwnLease[];
   /** True if only the base cases ran, and no fault was injected into them. */
   readonly isUnsearched?: true;
+  /** True if the user has asked for that, with `--stories 0`. */
+  readonly isSearchSkipped?: true;
   /** How the costs grow. Missing if it was not counted. */
   readonly growth?: Growth;
   /**

@@ -57,8 +57,6 @@ type Entry = (OptionField | TextField) & {
   >;
   /** Reasons why some commands cannot use this option, for the error message. */
   readonly whyNot?: Readonly<Partial<Record<Command, string>>>;
-  /** Example arguments for commands that take the value without this option, for the error message. */
-  readonly instead?: Readonly<Partial<Record<Command, string>>>;
   /**
    * Commands such as `list` normally ignore benchmark options, so that scripts can pass the same options to every
    * command. If true, these commands reject this option instead.
@@ -104,6 +102,8 @@ const text = { kind: 'text', default: '' } as const;
 const comparing = ['run', 'compare', 'calibrate'] as const;
 const comparable = { commands: comparing, severalValues: 'commas' } as const;
 const testing = [...comparing, 'scorecard', 'simulate', 'conform'] as const;
+const asArgument = { help: 'the same as naming the lock as an argument. See "list strategies"' } as const;
+const thinkInComparison = { help: "think time between a client's release and its next acquire", default: 0 } as const;
 const oneLockEach = { defaultText: 'one key per client' } as const;
 const ownServers = {
   ...text,
@@ -125,11 +125,12 @@ const table = {
     strategy: {
       kind: 'texts',
       default: 'redlock',
-      help: 'up to 32 locks to test, such as single,redlock@quorum=all or ./my-lock.js, or application tests, such as ./a.calls.mjs,./b.calls.mjs. Options for one lock follow its name after @. See "list strategies" for all locks and their options',
+      help: 'up to 32 locks to test, such as single,redlock@quorum=all or ./my-lock.js, or application tests, such as ./a.calls.mjs,./b.calls.mjs. The same as naming them as arguments. Options for one lock follow its name after @. See "list strategies" for all locks and their options',
       commands: ['run', 'scorecard', 'calibrate', 'conform', 'worker'],
-      instead: { compare: './our-lock.mjs --against main', simulate: './our-lock.mjs' },
       byCommand: {
-        scorecard: { defaultText: 'the most common locks' },
+        scorecard: { help: 'the locks to test, next to the one in the argument', defaultText: 'the most common locks' },
+        conform: asArgument,
+        calibrate: asArgument,
         worker: {
           help: 'adapters that a run may execute on this machine, such as ./my-lock.js. Built-in locks are always allowed',
           defaultText: 'none',
@@ -173,6 +174,7 @@ const table = {
       help: 'server topology for your own lock or a library: single (one server), quorum (independent servers), replicated (a primary with replicas), sentinel (a primary with replicas and sentinels) or redis-cluster (a Redis Cluster)',
       defaultText: 'single, or quorum if the lock gets more than one server',
       commands: ['run', 'scorecard', 'simulate'],
+      whyNot: { compare: 'it belongs to each lock. Write it as in ./our-lock.mjs@topology=sentinel' },
       severalValues: 'commas',
     },
     nodes: {
@@ -314,6 +316,7 @@ const table = {
       min: 1,
       max: 4096,
       help: 'number of clients per worker. The total is this number times --workers',
+      byCommand: { compare: { help: 'number of clients' }, calibrate: { help: 'number of clients' } },
       ...comparable,
     },
     keys: {
@@ -430,8 +433,8 @@ const table = {
       default: 10,
       help: "think time between a client's release and its next acquire. With --load bursts: the interval between bursts, 1s by default",
       byCommand: {
-        compare: { default: 0 },
-        calibrate: { default: 0 },
+        compare: thinkInComparison,
+        calibrate: thinkInComparison,
         scorecard: { help: 'with --load bursts: the interval between bursts', default: 1000 },
       },
       ...comparable,
@@ -522,7 +525,7 @@ const table = {
       default: '',
       // Splits at spaces, except before a unit, as in `kill@2s+500 ms`.
       separator: /\s+(?!(?:us|ms)\b)(?=[a-z][a-z-])/,
-      help: 'fault to inject during the run. Example: cut:2@1s+500ms disconnects one client from 2 servers after 1s, for 500ms. Repeatable. See "list faults"',
+      help: 'fault to inject during the run. Example: cut:2@1s+500ms disconnects one worker from 2 servers after 1s, for 500ms. Repeatable. See "list faults"',
       commands: ['run', 'simulate'],
       byCommand: {
         simulate: {
@@ -640,7 +643,7 @@ export const runOptions: Readonly<Record<string, Option>> = table;
 
 export const configFile = 'bench.config.json';
 
-export const comparisonOptions: Readonly<Record<string, Option>> = group('Comparing two locks', {
+export const comparisonOptions: Readonly<Record<string, Option>> = group('Comparing versions or locks', {
   against: {
     ...text,
     help: "git revision to compare your lock or application with, such as main. lockbench uses that revision's files and dependencies",
@@ -719,11 +722,20 @@ export const otherOptions: Readonly<Record<string, Option>> = group('Run and out
   stories: {
     kind: 'integer',
     default: 0,
-    min: 1,
+    min: 0,
     max: 1e9,
-    help: 'run exactly this many test cases, starting with those most likely to find a bug',
+    help: 'run exactly this many test cases, starting with those most likely to find a bug. Before a benchmark, 0 runs only the base cases',
     defaultText: 'every fault at every injection point, plus a sample of fault pairs and random test cases',
-    commands: ['simulate'],
+    commands: ['run', 'simulate'],
+    byCommand: {
+      run: {
+        help: '0 tests your lock only with the base cases before it is measured, and injects no faults into them',
+        defaultText: 'the whole search for bugs',
+      },
+      simulate: { help: 'run exactly this many test cases, starting with those most likely to find a bug' },
+    },
+    whyNot: { compare: 'it must search both versions for bugs' },
+    isNeverIgnored: true,
   },
   pairs: {
     kind: 'choice',

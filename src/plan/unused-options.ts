@@ -102,6 +102,11 @@ const rules: readonly Rule[] = [
     reason: 'it is only for your own code, such as --strategy ./our-lock.mjs',
     applies: ({ strategies }) => strategies.every(({ file }) => file === null),
   },
+  {
+    options: ['stories'],
+    reason: 'it is only for an adapter, such as ./our-lock.mjs',
+    applies: ({ strategies }) => strategies.every(({ env, calls }) => env === undefined || calls !== undefined),
+  },
   ...lockOptions.map((option): Rule => ({
     options: [option],
     reason: 'each lock in --strategy sets its own value',

@@ -5,7 +5,7 @@ import { ProcessControl, type ServerSlot } from './process-control.js';
 import type { Exit, ServerProcess } from './server-process.js';
 
 function fakeServer() {
-  let exit = (_: Exit): void => {};
+  let exit: (how: Exit) => void = () => {};
   const exited = new Promise<Exit>((resolve) => (exit = resolve));
   const die = async (): Promise<void> => {
     exit({ code: null, signal: 'SIGKILL' });

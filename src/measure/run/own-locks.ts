@@ -19,10 +19,13 @@ import { testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
 import { growthKinds } from '../../contract/growth.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 import { hasOnlyOwnRetries } from '../../rules/retry-name.js';
+import type { BenchmarkOptions } from './run-options.js';
 import type { LockUnderTest } from './servers-in-use.js';
 
 /** Results of the correctness tests, by lock name. A lock has no entry if its file exports a full `LockStrategy`. */
 export type LockTests = ReadonlyMap<string, LockTest>;
+
+const skipHint = ' (--stories 0 skips the faults)';
 
 export async function testOwnLocks(
   plan: Plan,
@@ -30,27 +33,27 @@ export async function testOwnLocks(
   known: LockTests,
   observer: Observer,
   signal: AbortSignal,
-  {
-    countsCosts = false,
-    searches = true,
-  }: { readonly countsCosts?: boolean; readonly searches?: boolean | 'later' } = {},
+  { countsCosts = false, searches = true }: Pick<BenchmarkOptions, 'countsCosts' | 'searches'> = {},
 ): Promise<LockTests> {
   const own = locksUnderTest.filter(({ strategy }) => strategy.env !== undefined && !known.has(lockLabelOf(strategy)));
   if (own.length === 0) return known;
+  // Only `compare` counts costs, and it always searches.
+  const hint = searches === true && !countsCosts ? skipHint : '';
   const tested = await Promise.all(
     own.map(async ({ strategy, servers, keyPrefix }) => {
       const label = lockLabelOf(strategy);
-      const test = await testLock({
+      const found = await testLock({
         strategy: { ...strategy, label },
         endpoints: servers.endpoints,
         keyPrefix: `${plan.keyPrefix}${keyPrefix}`,
         signal,
         isExternal: plan.external[strategy.backend] !== undefined,
         hasCosts: countsCosts || plan.thresholds.some(({ metric }) => metric in costKinds || metric in growthKinds),
-        hasGrowth: searches !== 'later' && countsGrowth(plan, strategy),
-        isUnsearched: searches === 'later',
-        onPhase: (text) => observer.phase(`${label}: ${text}`),
+        hasGrowth: searches !== 'later' && countsGrowth(plan, strategy, searches === true),
+        isUnsearched: searches !== true,
+        onPhase: (text) => observer.phase(`${label}: ${text}${hint}`),
       });
+      const test: LockTest = searches === 'never' ? { ...found, isSearchSkipped: true } : found;
       for (const text of test.findings.map(serverUseText)) if (text !== null) observer.note(`${label}: ${text}`);
       const isOnOwnPostgres = strategy.backend === 'postgres' && plan.external.postgres !== undefined;
       return [label, isOnOwnPostgres ? withOwnServer(test, servers.endpoints[0]) : test] as const;
@@ -60,9 +63,9 @@ export async function testOwnLocks(
 }
 
 /** The tests of lockbench set `BENCH_SKIPS_GROWTH`, because counting takes longer than the rest of a short run. */
-function countsGrowth({ thresholds }: Plan, { failover }: StrategyPlan): boolean {
+function countsGrowth({ thresholds }: Plan, { failover }: StrategyPlan, searches: boolean): boolean {
   if (thresholds.some(({ metric }) => metric in growthKinds)) return true;
-  return failover === undefined && process.env['BENCH_SKIPS_GROWTH'] !== '1';
+  return searches && failover === undefined && process.env['BENCH_SKIPS_GROWTH'] !== '1';
 }
 
 /** Adds the user's server to the replay commands, because a finding can need it, as with a pooler. */
@@ -127,7 +130,7 @@ export function searchLock(plan: Plan, observer: Observer, signal: AbortSignal):
   const [strategy] = plan.strategies;
   return withHeartbeat(observer, ({ phase }) =>
     withOwnServers(strategy, plan, (setup) =>
-      testLock({ ...setup, signal, onPhase: (text) => phase(`${strategy.label}: ${text}`) }),
+      testLock({ ...setup, signal, onPhase: (text) => phase(`${strategy.label}: ${text}${skipHint}`) }),
     ),
   );
 }

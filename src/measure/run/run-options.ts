@@ -35,8 +35,11 @@ export interface BenchmarkOptions extends RunOptions {
    * broken lock. Default: true
    */
   readonly control?: boolean;
-  /** Whether to search an adapter for bugs before it is measured. 'later' runs only the base cases. Default: true */
-  readonly searches?: boolean | 'later';
+  /**
+   * Whether to search an adapter for bugs before it is measured. 'later' and 'never' run only the base cases, and only
+   * 'never' lets the result stand without a search. Default: true
+   */
+  readonly searches?: boolean | 'later' | 'never';
   /** Default: the long round starts when this benchmark is ready */
   readonly inLongRound?: InLongRound;
   /** Whether to count all simulated costs of an adapter, even if no threshold needs them. Default: false */

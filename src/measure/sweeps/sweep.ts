@@ -7,7 +7,7 @@ import { exitCodes, mostSeriousExitCode, type Plan, type VariedOption } from '..
 import { seededRandom, shuffled } from '../../base/random.js';
 import { variableOf } from '../../rules/env-values.js';
 import { RunStore } from '../record/run-folder.js';
-import { runBenchmark, testAdapters, type RunOptions } from '../run/benchmark.js';
+import { runBenchmark, testAdapters, type BenchmarkOptions, type RunOptions } from '../run/benchmark.js';
 import { expectedTime } from '../run/expected-time.js';
 import { searchLock } from '../run/own-locks.js';
 import { Batches, type SweepTools } from './batch.js';
@@ -127,7 +127,9 @@ export async function runSweep(
     machines,
     interruptedExitCode,
     startedAt,
-  }: Required<Omit<RunOptions, 'lockTests' | 'appTests'>> & { readonly startedAt: Date },
+    searches: asked = true,
+  }: Required<Omit<RunOptions, 'lockTests' | 'appTests'>> &
+    Pick<BenchmarkOptions, 'searches'> & { readonly startedAt: Date },
   tools: SweepTools & { readonly search: typeof searchLock } = {
     benchmark: runBenchmark,
     testAdapters,
@@ -159,7 +161,7 @@ export async function runSweep(
       ...(thresholds === undefined ? {} : { thresholds }),
     };
   };
-  const searches = planned.tuned === undefined ? true : 'later';
+  const searches = planned.tuned !== undefined && asked === true ? 'later' : asked;
   const common = { out: store.where, warnings, signal, external, machines, interruptedExitCode, searches } as const;
   const batches = new Batches(
     tools,

@@ -91,8 +91,9 @@ export function rankedSettings(all: readonly AssessedSetting[]): {
   return { metric, ranked, tied: ranked.slice(1).filter((one) => isTie(metric, measured(ranked[0]), measured(one))) };
 }
 
+/** Returns whether a setting has had all the simulation that the user has asked for. */
 export const isSimulated = ({ lockTest }: RunResult): boolean =>
-  lockTest !== undefined && lockTest.isUnsearched !== true;
+  lockTest !== undefined && (lockTest.isUnsearched !== true || lockTest.isSearchSkipped === true);
 
 /** Like any sweep, it passes only if all its settings do. A limit that was met, but lies within an interval, is no pass. */
 export function tuningExitCode(runs: readonly SweepRun[]): number {

@@ -42,7 +42,11 @@ const benchmark: typeof runBenchmark = async (plan, { searches, amend = (same) =
     failed: 0,
     waitUs: { mean: 1, p50: 1, p90: 1, p99: p99 * factor, max: p99 },
   }));
-  const lockTest: LockTest = searches === 'later' ? { ...flawless, isUnsearched: true } : flawless;
+  const lockTest: LockTest = {
+    ...flawless,
+    ...(searches !== true && { isUnsearched: true }),
+    ...(searches === 'never' && { isSearchSkipped: true }),
+  };
   const waitUs = { ...latency(1, p99, 2 * p99), p99, max: 2 * p99 };
   const measured = run('lock', {
     env: [],
@@ -60,6 +64,7 @@ async function tune(
   values: readonly string[],
   tests: Readonly<Record<string, LockTest | null>> = {},
   onSearch = (_out: string, _stop: AbortController): void => {},
+  searches: true | 'never' = true,
 ) {
   const stop = new AbortController();
   const out = mkdtempSync(join(tmpdir(), 'tuning-'));
@@ -82,7 +87,7 @@ async function tune(
   const sweep = await runSweep(
     planned,
     null,
-    { ...common, interruptedExitCode: () => 130 },
+    { ...common, searches, interruptedExitCode: () => 130 },
     { benchmark, search, testAdapters: async () => new Map() },
   );
   const text = table.render(sweepPage(sweep), { brief: true, colour: false, columns: 100 });
@@ -98,6 +103,12 @@ it('simulates and recommends only the best setting', async () => {
   expect(words).toContain(
     'Recommended: P99=300. 2 of 3 settings meet wait.p99<1s, and this one has the lowest wait.p99 (300ms). Its simulation found no bug. Failed: P99=2000.',
   );
+});
+
+it('recommends a setting without a search if the user has skipped it, and says so', async () => {
+  const { searched, sweep, words } = await tune(['500', '300'], {}, undefined, 'never');
+  expect([searched, sweep.exitCode]).toEqual([[], 0]);
+  expect(words).toMatch(/Recommended: P99=300\..* Its base cases passed, but no faults were injected\./);
 });
 
 it('ranks by the latency that a threshold limits', () => {

@@ -133,8 +133,11 @@ function answerOf(all: readonly AssessedSetting[]): readonly string[] {
   const failed = all.filter(
     ({ outcome, run }) => outcome === 'fails' || (outcome === 'unsafe' && bugsOf(run).length === 0),
   );
+  const safety = best.run.lockTest?.isUnsearched
+    ? 'Its base cases passed, but no faults were injected'
+    : 'Its simulation found no bug';
   return [
-    `Recommended: ${settingText(best.settings)}. ${reason}. Its simulation found no bug.`,
+    `Recommended: ${settingText(best.settings)}. ${reason}. ${safety}.`,
     ...bugs,
     ...(failed.length === 0 ? [] : [`Failed: ${namesOf(failed)}.`]),
   ];
