@@ -7,6 +7,7 @@ const engine = await MockEngine.start(findRedis()!);
 for (const [name, value] of Object.entries(engine.env)) vi.stubEnv(name, value);
 
 afterAll(() => engine.close());
+afterAll(() => void vi.unstubAllEnvs());
 
 test('servers give their network back when they stop, so a long run needs only one', async () => {
   engine.networkLimit = 1;
