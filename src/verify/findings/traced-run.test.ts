@@ -174,6 +174,12 @@ describe('an acquire whose reply is delayed', () => {
     expect(finding.story?.events).toContainEqual(expect.objectContaining({ atMs: 30, text: "A's acquire gives up" }));
   });
 
+  it('gets a warning if the lock cleans up only after a later attempt', async () => {
+    const written = delayed().sends('A', 300, 'SET the-lock token-2', '$-1');
+    const [{ finding }] = await traced(written.sends('A', 301, 'EVAL script 1 the-lock token-2', ':0'));
+    expect(finding.name).toBe('blocks-itself');
+  });
+
   it.each([
     ['waits for the reply', delayed(1261)],
     ['returns after the reply', delayed(200, 100)],

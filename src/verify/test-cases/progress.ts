@@ -320,13 +320,19 @@ function timedOutCall(history: TestCaseHistory, state: KeyState, untilMs: number
   const { request, tokens, endMs } = state;
   if (impairments.length !== 1 || !request?.fate?.startsWith('hold')) return undefined;
   const { process, atMs } = request;
+  const sent = requestsOf(history, process, atMs, Infinity);
+  const laterTokens = sent
+    .flatMap((one) => (one.signature === request.signature ? one.commands.flat() : []))
+    .filter((word) => !request.commands.flat().includes(word));
   const mayRemove = (one: Request): boolean => {
     const text = one.commands.join();
     if (text !== request.commands.join() && tokens.some((token) => text.includes(token))) return true;
+    // The cleanup of another attempt cannot remove this key.
+    if (one.commands.flat().some((word) => laterTokens.includes(word))) return false;
     return one.signature !== request.signature && one.atMs < endMs && text.includes(facts.keys[0] ?? '');
   };
   const senders = calls.filter((one) => one.process === process && one.calledMs <= atMs && one.returnedMs >= atMs);
-  if (senders.length > 1 || requestsOf(history, process, atMs, Infinity).some(mayRemove)) return undefined;
+  if (senders.length > 1 || sent.some(mayRemove)) return undefined;
   return senders.find(({ hasJob, returnedMs }) => !hasJob && returnedMs < Math.min(impairments[0].untilMs, untilMs));
 }
 
