@@ -64,7 +64,8 @@ export function bugAnswer(run: RunResult): string[] {
 export function simulationCaveats(run: SimulatedLock): readonly string[] {
   const { strategy, lockTest } = run;
   if (lockTest === undefined || bugsOf(run).length > 0) return [];
-  if (lockTest.isUnsearched) return [`${strategy}: no faults were injected in its simulation.`];
+  if (lockTest.isUnsearched)
+    return [`${strategy}: only the base cases ran before the benchmark, and no faults were injected into them.`];
   const serious = graveNotes(lockTest.findings).length;
   const texts = serious === 0 ? [] : [`${strategy}: the simulation found ${countOf(serious, 'serious warning')}.`];
   if (lockTest.untested.length > 0)
@@ -102,7 +103,7 @@ function trailingBlocks(run: SimulatedLock): readonly Block[] {
     ...warnings.map((one) => diagnosticOf(one, { ...common, isDetail: hasBugs && !affectsResults(one) })),
     ...accepted.map((one) => diagnosticOf(one, { ...common, isDetail: true })),
   ];
-  if (!coverage || hasBugs) return blocks;
+  if (!coverage || hasBugs || lockTest.isUnsearched) return blocks;
   const title = `Simulation of ${strategy}: no ${accepted.length > 0 ? 'unaccepted ' : ''}bugs found`;
   const servers = backend && topology ? [{ label: 'Servers', text: describeServers({ backend, topology }) }] : [];
   return [...blocks, { kind: 'lines', title, lines: [...servers, ...coverageLines(coverage)] }];

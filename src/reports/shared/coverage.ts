@@ -16,6 +16,7 @@ export function clockText(time: Coverage['time']): string {
 }
 
 function testedText({ steps, faults, singles, pairs, randomStories, played, time }: Coverage): string {
+  if (singles[1] === 0 && steps > 0) return `${clockText(time)}: only the base cases`;
   const names = Object.keys(played).filter((name) => name in faultKinds);
   const types = faults === 1 && names.length === 1 ? `only the fault ${names[0]}` : countOf(faults, 'fault type');
   const points = countOf(steps, 'injection point');
