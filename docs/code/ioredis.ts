@@ -17,7 +17,7 @@ export function connect(url: string, onError: (error: Error) => void) {
       if (redis.listenerCount('message') === 0) redis.on('message', (_, text) => onMessage(text));
       return redis.subscribe(channel);
     },
-    // Unlike `enableAutoPipelining`, corking works while a test fakes `setImmediate`. A mock may have no stream.
+    // A mock may have no stream.
     cork: () => stream()?.cork(),
     uncork: () => stream()?.uncork(),
     destroy: () => redis.disconnect(),

@@ -15,10 +15,11 @@ const permanent = /WRONGPASS|NOAUTH|NOPERM|password|certificate|DB index|unknown
 
 type Command = (client: ReturnType<typeof connect>) => Promise<unknown>;
 
-/** Opens one connection. The commands that start in the same tick share one write to the socket, and one timeout. */
+/** Opens one connection. Commands that start together share one write to the socket, and one timeout. */
 function open(url: string, errorOf: (error: Error) => Error) {
-  let broken: Error | undefined, batch: ReturnType<typeof startBatch> | undefined;
+  let broken: Error | undefined, batch: ReturnType<typeof startBatch> | undefined, turn: NodeJS.Immediate | undefined;
   let isReady = false;
+  let latest = new Set<(error: unknown) => void>();
   const fail = (error: Error) => {
     if (broken) return;
     broken = errorOf(error);
@@ -26,13 +27,17 @@ function open(url: string, errorOf: (error: Error) => Error) {
   };
   const client = connect(url, fail);
   client.ready.then(() => (isReady = true), fail);
+  const flush = () => {
+    clearImmediate(turn);
+    batch = undefined;
+    client.uncork();
+  };
   const startBatch = () => {
     client.cork();
-    void Promise.resolve().then(() => {
-      batch = undefined;
-      client.uncork();
-    });
-    const pending = new Set<(error: unknown) => void>();
+    // Collect for a whole turn of the event loop only while a reply is due. That flushes too, if a test fakes timers.
+    if (latest.size > 0) turn = setImmediate(flush);
+    else void Promise.resolve().then(flush);
+    const pending: typeof latest = (latest = new Set());
     // An unresponsive connection can stay open for many minutes, so close it on timeout. Count ten ticks, because a
     // single timer would also fire when this process was merely too busy to read the reply.
     let ticks = 0;
@@ -52,6 +57,7 @@ function open(url: string, errorOf: (error: Error) => Error) {
       const finish = (settle: (result: unknown) => void, result: unknown) => {
         pending.delete(reject);
         if (pending.size === 0) clearInterval(timer);
+        flush();
         settle(result);
       };
       (isReady ? command(client) : client.ready.then(() => command(client))).then(

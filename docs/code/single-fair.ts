@@ -65,7 +65,8 @@ const leaveScript = `${queueScript}
 if redis.call('get', KEYS[1]) == owner then redis.call('del', KEYS[1]) end
 if place ~= '' then remove(place) end
 local turn = first()
-if turn and redis.call('exists', KEYS[1]) == 0 then redis.pcall('publish', string.match(turn, '(.*)/'), turn) end`;
+if turn and redis.call('exists', KEYS[1]) == 0 then redis.pcall('publish', string.match(turn, '(.*)/'), turn) end
+return 1`;
 
 let connections: Record<'commands' | 'notifications', ReturnType<typeof serverAt>> | undefined;
 let isClosed = false;

@@ -159,3 +159,64 @@ it('the Sentinel lock does not trust a WAIT that is older than its write', async
   });
   expect(ends).toEqual(['11 granted', '21 refused', '21 refused']);
 });
+
+describe('the commands of one connection', () => {
+  interface Server {
+    take(name: string, owner: string, ttlMs: number): Promise<boolean>;
+  }
+  const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+  /** Returns a server whose replies the test sends, and the keys of each write to its socket. */
+  async function connected(scope: object = {}) {
+    const writes: string[] = [];
+    const replies: ((reply: string) => void)[] = [];
+    let corked = '';
+    const client = {
+      ready: Promise.resolve(),
+      cork() {},
+      uncork() {
+        if (corked !== '') writes.push(corked);
+        corked = '';
+      },
+      setIfFree(key: string) {
+        corked += key.slice(-1);
+        return new Promise((resolve) => replies.push(resolve));
+      },
+    };
+    const serverAt = load<(url: string) => Server>('redis-server', 'serverAt', { connect: () => client, ...scope });
+    const server = serverAt('redis://127.0.0.1');
+    const take = (name: string) => server.take(name, 'owner', 1000);
+    const replyToAll = (): void => replies.splice(0).forEach((reply) => reply('OK'));
+    const first = take('0');
+    await turn();
+    replyToAll();
+    await first;
+    writes.length = 0;
+    return { take, writes, replyToAll };
+  }
+
+  it('go out without delay, unless a reply is due. Then they share a write', async () => {
+    const { take, writes, replyToAll } = await connected();
+    const calls = [take('a'), take('b')];
+    await Promise.resolve();
+    for (const name of ['c', 'd']) {
+      calls.push(take(name));
+      await Promise.resolve();
+    }
+    expect(writes).toEqual(['ab']);
+    await turn();
+    expect(writes).toEqual(['ab', 'cd']);
+    replyToAll();
+    await Promise.all(calls);
+  });
+
+  it('go out with the next reply if setImmediate is fake', async () => {
+    const { take, writes, replyToAll } = await connected({ setImmediate: () => undefined });
+    const first = take('a');
+    await turn();
+    const second = take('b');
+    replyToAll();
+    await Promise.all([first, second]);
+    expect(writes).toEqual(['a', 'b']);
+  });
+});
