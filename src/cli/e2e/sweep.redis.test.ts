@@ -36,7 +36,8 @@ describe('several values for an option', () => {
     ]);
     const [folder, ...others] = runFolders(room);
     expect(others).toEqual([]);
-    expect(JSON.parse(readFileSync(join(folder, 'study.json'), 'utf8'))).toEqual(after);
+    // Only the printed JSON has the assessment of the whole sweep.
+    expect(JSON.parse(readFileSync(join(folder, 'study.json'), 'utf8'))).toEqual({ ...after, assessment: undefined });
     expect(existsSync(join(folder, 'report.html'))).toBe(true);
     const report = (await bench(['report', folder], { room }).ended).out;
     const rowsOfOnePhase = ['1, 1s', '1, 2s', '2, 1s', '2, 2s'];
