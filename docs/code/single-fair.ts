@@ -26,7 +26,7 @@ import { keyPrefix, PermanentError, serverAt } from './redis-server.js';
 import { acquire, retryMs } from './with-lock.js';
 
 /** A waiter loses its place if the server has not heard from it for this long. */
-const placeMs = 300 + 2 * retryMs;
+const placeMs = 300 + Math.ceil(2 * retryMs);
 /** Interval for checking the connection that receives notifications, while the lock is in use. */
 const listenMs = 1_000;
 
@@ -50,7 +50,7 @@ local function first()
   remove(one)
   return first()
 end`;
-// Only SET NX grants the lock. The queue merely decides who may try.
+// Only SET NX grants the lock. The queue merely decides who may try. The hash of attempts must not outlive the list.
 const takeScript = `${queueScript}
 local turn = first()
 if (not turn or turn == place) and redis.call('set', KEYS[1], owner, 'PX', ARGV[3], 'NX') then
@@ -58,8 +58,8 @@ if (not turn or turn == place) and redis.call('set', KEYS[1], owner, 'PX', ARGV[
   return 1
 end
 if redis.call('hset', KEYS[3], place, now) == 1 then redis.call('rpush', KEYS[2], place) end
-redis.call('pexpire', KEYS[2], ${placeMs})
-redis.call('pexpire', KEYS[3], ${placeMs})`;
+redis.call('pexpire', KEYS[3], ${placeMs})
+redis.call('pexpire', KEYS[2], ${placeMs})`;
 // Gives up the lock or a place, and notifies the first waiter if the lock is free.
 const leaveScript = `${queueScript}
 if redis.call('get', KEYS[1]) == owner then redis.call('del', KEYS[1]) end

@@ -92,6 +92,12 @@ describe.each(['ioredis', 'redis'])('with %s', (client) => {
     expect(await app.withLock(name, longMs, giveUp)).toEqual([`lock:${name}`]);
   });
 
+  it('queues a waiter if the retry delay is no whole number', async () => {
+    const [name, app] = [randomUUID(), await load({ retryMs: 20.3 })];
+    const nested = app.withLock(name, longMs, () => app.withLock(name, longMs, done, 0), longMs);
+    await expect(nested).rejects.toThrow('it is already held');
+  });
+
   it('skips a waiter that has crashed', async () => {
     const [name, app, crashing] = [randomUUID(), await load(), await load()];
     let next: Promise<string> | undefined;
@@ -119,6 +125,11 @@ describe.each(['ioredis', 'redis'])('with %s', (client) => {
       await expect(nested).rejects.toThrow('it is already held');
     }
   });
+});
+
+it('retries less often than the lock without notifications', () => {
+  const retryOf = (design: Design) => /^const retryMs = (\d+)/m.exec(codeLike(design, 'lock.ts', new Set()).lock)?.[1];
+  expect([retryOf('single-fair'), retryOf('single')]).toEqual(['100', '20']);
 });
 
 function aclOfHeader(): readonly string[] {
