@@ -85,6 +85,72 @@ it.each<[string, number, Answers, string]>([
   ],
 ])('withLock %s', async (_, jobMs, answers, expected) => expect(await eventsOf(jobMs, answers)).toBe(expected));
 
+it.each<[string, (signal: AbortSignal) => unknown]>([
+  ['aborted', (signal) => signal.aborted],
+  ['reason', (signal) => signal.reason as unknown],
+  [
+    'throwIfAborted',
+    (signal) =>
+      Promise.resolve()
+        .then(() => signal.throwIfAborted())
+        .catch(Boolean),
+  ],
+])('after a stall beyond the lease, %s shows the loss before any timer has fired', async (_, read) => {
+  let clockMs = 0;
+  const store = { take: async () => ({}), release: async () => 1 };
+  const scope = { store, randomUUID: () => 1, performance: { now: () => clockMs } };
+  const job: Job = async ({ signal }) => {
+    const before = await read(signal);
+    clockMs = 60_000;
+    return [before, await read(signal)].map(Boolean);
+  };
+  expect(await load<WithLock>('with-lock', 'withLock', scope)('a', 60_000, job, 0, Infinity)).toEqual([false, true]);
+});
+
+it('the commands of one tick share a write, and one without a reply times out although another has its reply', async () => {
+  const calls: string[] = [];
+  const client = {
+    ready: Promise.resolve(),
+    setIfFree: (key: string) => (key === 'lock:answered' ? Promise.resolve('OK') : new Promise(() => {})),
+    ...Object.fromEntries(['cork', 'uncork', 'destroy'].map((name) => [name, () => calls.push(name)])),
+  };
+  const timers = new Set<() => void>();
+  const scope = {
+    connect: () => client,
+    setInterval: (tick: () => void) => timers.add(tick) && tick,
+    clearInterval: (tick: () => void) => timers.delete(tick),
+  };
+  type ServerAt = (url: string, variable: string) => { take(name: string): Promise<boolean> };
+  const server = load<ServerAt>('redis-server', 'serverAt', scope)('redis://127.0.0.1:1', 'REDIS_URL');
+  const [answered, silent] = [server.take('answered'), server.take('silent')];
+  expect(await answered).toBe(true);
+  for (let ticks = 0; ticks < 10; ticks += 1) for (const tick of timers) tick();
+  expect(calls).toEqual(['cork', 'uncork', 'destroy']);
+  await expect(silent).rejects.toThrow('no reply within 1000 ms');
+  expect(timers.size).toBe(0);
+});
+
+it('a repeated subscription with node-redis, which sends nothing, still notices a broken connection', async () => {
+  const redis = { on: () => redis, connect: async () => {}, subscribe: async () => {}, ping: broken };
+  type Connect = () => { listen(): Promise<void> };
+  const connect = load<Connect>('node-redis', 'connect', { createClient: () => ({ duplicate: () => redis }) });
+  await expect(connect().listen()).rejects.toThrow('broken');
+});
+
+it('the fair lock closes both of its connections', async () => {
+  let open = 0;
+  const serverAt = () => {
+    open += 1;
+    return { run: async () => 1, listen: async () => {}, close: () => (open -= 1) };
+  };
+  const scope = { serverAt, keyPrefix: 'lock:', retryMs: 100, randomUUID: () => 'id' };
+  const store = load<{ take(name: string): Promise<unknown>; close(): void }>('single-fair', 'store', scope);
+  await store.take('a');
+  expect(open).toBe(2);
+  store.close();
+  expect(open).toBe(0);
+});
+
 describe('Redlock', () => {
   const answers: Record<string, () => Promise<boolean>> = {
     yes: async () => true,

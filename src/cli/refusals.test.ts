@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { errorCodes, type LockbenchError } from '../contract/index.js';
 import { root } from '../package.testing.js';
 import { prepareComparison } from './compare.js';
+import { initCommand } from './init.js';
 import { parseArguments } from './parse.js';
 import { planSimulation } from './simulate-options.js';
 import { prepareRun } from './run.js';
@@ -83,4 +84,14 @@ it('refuses a threshold on the replay without a file of traffic', async () => {
 
 it('refuses a simulation without test cases', async () => {
   await expect(planSimulation('single', { stories: '0' })).rejects.toThrow('expected 1 or more');
+});
+
+it.each([
+  ['single-notify', '--like has no code for single-notify', 'init lock.ts --like single-fair'],
+  ['single-fair', 'already exists', 'Choose another name'],
+])('init --like %s with an existing file is refused because of "%s"', async (design, message, hint) => {
+  const args = await parseArguments(['init', join(root, 'src/index.ts'), '--like', design], ['init']);
+  const refusal = (await initCommand(args).catch((error: unknown) => error)) as LockbenchError;
+  expect(refusal.message).toContain(message);
+  expect(refusal.hint).toContain(hint);
 });
