@@ -17,7 +17,7 @@ import {
   type ThresholdPlan,
 } from '../../contract/index.js';
 import { testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
-import { countAtRealServer } from '../../verify/own-lock/real-costs/real-costs.js';
+import { countAtRealServer } from './real-costs/real-costs.js';
 import { RunStore } from '../record/run-folder.js';
 import { withoutVariants } from '../../verify/virtual-time/old-bugs.js';
 import {

@@ -10,7 +10,7 @@ import {
   type ThresholdPlan,
 } from '../../contract/index.js';
 import { lookAtLock } from '../../verify/own-lock/first-look.js';
-import { countAtRealServer } from '../../verify/own-lock/real-costs/real-costs.js';
+import { countAtRealServer } from './real-costs/real-costs.js';
 import { simulate } from '../../verify/virtual-time/simulate.js';
 import { countedOrReason } from '../metrics/metrics.js';
 import { evaluateFigure } from '../metrics/thresholds.js';

@@ -1,12 +1,13 @@
-/** Entry point of a child process that does the steps of a probe with a user's lock. */
+/** Entry point of a child process that does the steps of a probe with a user's lock, or counts its costs. */
 import { lockServersAt } from '../../../backends/registry.js';
 import { every, nowMs } from '../../../base/clock.js';
 import { loadSqlParser } from '../../../base/sql/parse-sql.js';
 import { LockbenchError, type ModuleLock } from '../../../contract/index.js';
 import { probeSizes } from '../../../contract/probes.js';
 import { nameServers } from '../../../verify/own-lock/named-servers.js';
-import { JobRequests } from '../../../verify/own-lock/real-costs/job-requests.js';
-import { acquire, tryLock, type Release } from '../../../verify/own-lock/real-costs/take-lock.js';
+import { countJobs, forward } from '../real-costs/count-jobs.js';
+import { JobRequests } from '../real-costs/job-requests.js';
+import { acquire, tryLock, type Release } from '../real-costs/take-lock.js';
 import type { LockSource } from '../../../verify/real-time/protocol.js';
 import { countWaits } from '../../../rules/server-waits.js';
 import type { NodeEndpoint } from '../../../servers/endpoint.js';
@@ -28,8 +29,8 @@ let usage = process.cpuUsage();
 
 const newName = (): string => `lockbench:probe-${process.pid}-${(names += 1)}-lock`;
 
-async function job(): Promise<void> {
-  const release = await acquire(lock, newName(), ttlMs);
+async function job(name = newName(), leaseMs = ttlMs): Promise<void> {
+  const release = await acquire(lock, name, leaseMs);
   await release();
 }
 
@@ -59,12 +60,21 @@ function fail(error: Error): void {
   });
 }
 
+export interface OpenOptions {
+  /** True to read each request of the lock, which costs CPU time. */
+  readonly readsRequests?: boolean;
+  /** True to lead the lock's connections through this process, because another program or thread opens them. */
+  readonly isForwarded?: boolean;
+}
+
 const steps = {
-  /** @param readsRequests True to read each request of the lock, which costs CPU time. */
-  async open(strategy: LockSource, endpoints: readonly NodeEndpoint[], readsRequests: boolean) {
+  async open(strategy: LockSource, endpoints: readonly NodeEndpoint[], { readsRequests, isForwarded }: OpenOptions) {
     if (readsRequests && strategy.backend === 'postgres') await loadSqlParser();
-    const servers = lockServersAt(endpoints, strategy.backend);
-    nameServers(strategy, servers, fail);
+    const servers = lockServersAt(
+      isForwarded ? await Promise.all(endpoints.map(forward)) : endpoints,
+      strategy.backend,
+    );
+    nameServers(strategy, servers, fail, endpoints);
     if (readsRequests) requests = new JobRequests(strategy.backend, endpoints);
     const module = await loadLockModule(strategy.file ?? '');
     if (module === null) throw new Error('the file exports a full strategy');
@@ -79,6 +89,13 @@ const steps = {
     usage = process.cpuUsage();
     return { user: usage.user - before.user, system: usage.system - before.system };
   },
+
+  async jobsOn(all: readonly string[], leaseMs: number) {
+    for (const name of all) await job(name, leaseMs);
+  },
+
+  countJobs: async (all: readonly string[], leaseMs: number) =>
+    requests ? countJobs(lock, requests, all, leaseMs) : [],
 
   profile: (count: number) => profileOf(() => repeat(job, count, probeSizes.callers)),
 

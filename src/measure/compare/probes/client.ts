@@ -3,20 +3,19 @@ import { LockbenchError } from '../../../contract/index.js';
 import type { RealSetup } from '../../../verify/real-time/real-runner.js';
 import { RequestChild } from '../../../user-code/child-process.js';
 import { loadLimitMs } from '../../../user-code/load-limit.js';
-import type { StepRequest, Steps } from './client-main.js';
+import type { OpenOptions, StepRequest, Steps } from './client-main.js';
 
 export type Client = <Kind extends keyof Steps>(
   kind: Kind,
   ...values: Parameters<Steps[Kind]>
 ) => Promise<Awaited<ReturnType<Steps[Kind]>>>;
 
-interface ClientOptions {
-  readonly readsRequests?: boolean;
+interface ClientOptions extends OpenOptions {
+  /** Time limit of each step, in ms. Default: 12 s */
+  readonly stepLimitMs?: number;
   /** Flags for Node.js. */
   readonly flags?: readonly string[];
 }
-
-const stepLimitMs = 12_000;
 
 export const cannotFinish = (why: string): Error => new LockbenchError('BAD_PLUGIN', why);
 
@@ -29,7 +28,7 @@ export function reasonOf(error: unknown): string {
 /** Runs `use` with a new process for each setup, and then kills them. */
 export async function withClients<T>(
   setups: readonly RealSetup[],
-  { readsRequests = false, flags = [] }: ClientOptions,
+  { stepLimitMs = 12_000, flags = [], ...opening }: ClientOptions,
   use: (...clients: readonly Client[]) => Promise<T>,
 ): Promise<T> {
   const [{ signal }] = setups;
@@ -51,9 +50,7 @@ export async function withClients<T>(
   const stop = (): void => void kill();
   signal.addEventListener('abort', stop);
   try {
-    await Promise.all(
-      setups.map(({ strategy, endpoints }, at) => clients[at]('open', strategy, endpoints, readsRequests)),
-    );
+    await Promise.all(setups.map(({ strategy, endpoints }, at) => clients[at]('open', strategy, endpoints, opening)));
     return await use(...clients);
   } catch (error) {
     throw signal.aborted ? cannotFinish('the comparison was interrupted') : error;

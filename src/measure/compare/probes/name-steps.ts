@@ -1,7 +1,7 @@
 /** The steps of a client process that hold several lock names at the same time. */
 import { delay, nowMs } from '../../../base/clock.js';
 import type { ModuleLock } from '../../../contract/index.js';
-import { acquire, tryLock, type Release } from '../../../verify/own-lock/real-costs/take-lock.js';
+import { acquire, tryLock, type Release } from '../real-costs/take-lock.js';
 import { probeSizes } from '../../../contract/probes.js';
 
 export type TwoNames = readonly [held: string, asked: string];

@@ -1,5 +1,5 @@
 import type { BackendName, Costs } from '../../../contract/index.js';
-import { planOf } from '../../../measure/run/testing.js';
+import { planOf } from '../../run/testing.js';
 import { countAtRealServer } from './real-costs.js';
 
 export async function costsOfFile(name: string, backend: BackendName): Promise<Costs> {

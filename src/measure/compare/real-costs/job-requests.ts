@@ -8,7 +8,7 @@ import type { BackendName, JobCommand } from '../../../contract/index.js';
 import type { NodeEndpoint } from '../../../servers/endpoint.js';
 import { conversations } from '../../../backends/conversations.js';
 import type { Conversation } from '../../../backends/shared/conversation.js';
-import { isGreeting } from '../../virtual-time/command-kinds.js';
+import { isGreeting } from '../../../verify/virtual-time/command-kinds.js';
 import { commandPlaceIn } from '../../../user-code/generic-wrapper.js';
 
 export interface JobRequest extends Omit<JobCommand, 'isRelease'> {

@@ -1,10 +1,10 @@
 /** Counts the costs of a free lock at lockbench's own servers, for a lock file that cannot run in virtual time. */
-import { RequestChild } from '../../../user-code/child-process.js';
 import { loadLimitMs } from '../../../user-code/load-limit.js';
-import { LockbenchError, type Costs, type Leak, type Plan, type StrategyPlan } from '../../../contract/index.js';
-import type { RealSetup } from '../../real-time/real-runner.js';
-import { withOwnServers } from '../lock-test.js';
-import type { CountedJob, JobsAnswer, JobsRequest } from './jobs-main.js';
+import type { Costs, Leak, Plan, StrategyPlan } from '../../../contract/index.js';
+import type { RealSetup } from '../../../verify/real-time/real-runner.js';
+import { withOwnServers } from '../../../verify/own-lock/lock-test.js';
+import { reasonOf, withClients, type Client } from '../probes/client.js';
+import type { CountedJob } from './count-jobs.js';
 import { findLeftovers } from './leftovers.js';
 import { itemListers } from './server-items.js';
 import { sum } from '../../../base/sum.js';
@@ -18,7 +18,6 @@ const usualTtlMs = 10_000;
 const answerLimitMs = 60_000;
 
 type Jobs = readonly CountedJob[];
-type RunJobs = (kind: 'run' | 'count', count: number, ttlMs: number) => Promise<Jobs>;
 
 const isSeen = (jobs: Jobs): boolean => jobs.some(({ acquireWaits }) => acquireWaits > 0);
 
@@ -46,13 +45,13 @@ class CostCounter {
       await this.#countInNewProcess();
     }
     const lister = itemListers[strategy.backend];
-    await this.#countInNewProcess(async (run) => {
+    await this.#countInNewProcess(async (client) => {
       if (lister === undefined) return;
       const hasShards = strategy.topology.kind === 'redis-cluster' || strategy.claims.isSharded === true;
       const stores = endpoints.slice(0, hasShards ? strategy.topology.nodes : 1);
       this.#leaks = await findLeftovers(
         {
-          runJobs: (count, ttlMs) => run('run', count, ttlMs),
+          runJobs: (count, ttlMs) => client('jobsOn', this.#newNames(count), ttlMs),
           list: async () => (await Promise.all(stores.map(lister))).flat(),
         },
         signal,
@@ -90,35 +89,18 @@ class CostCounter {
     };
   }
 
-  async #countInNewProcess(afterwards?: (run: RunJobs) => Promise<void>): Promise<void> {
-    const { strategy, endpoints, keyPrefix, signal } = this.setup;
-    signal.throwIfAborted();
-    const main = new URL('./jobs-main.js', import.meta.url);
-    const child = new RequestChild<JobsRequest, JobsAnswer>(strategy.label, main, {
-      env: process.env,
-      extraEnv: strategy.envValues,
-      quiet: true,
-      isApp: true,
-      lostError: (reason) => new LockbenchError('BAD_PLUGIN', `the lock failed at the real server: ${reason}`),
-    });
-    const ask = (request: JobsRequest): Promise<JobsAnswer> =>
-      child.ask(request, loadLimitMs() + answerLimitMs, 'done');
-    const run: RunJobs = async (kind, count, ttlMs) => {
-      const names = Array.from({ length: count }, () => `${keyPrefix}job-${(this.#names += 1)}-lock`);
-      return (await ask({ kind, names, ttlMs })).jobs;
-    };
-    const stop = (): void => void child.kill();
-    signal.addEventListener('abort', stop);
-    try {
-      await ask({ kind: 'open', strategy, endpoints, isForwarded: this.#isForwarded });
-      await run('run', warmUpJobs, usualTtlMs);
-      const jobs = await run('count', countedJobs, usualTtlMs);
+  #newNames(count: number): readonly string[] {
+    return Array.from({ length: count }, () => `${this.setup.keyPrefix}job-${(this.#names += 1)}-lock`);
+  }
+
+  #countInNewProcess(afterwards?: (client: Client) => Promise<void>): Promise<void> {
+    const options = { readsRequests: true, isForwarded: this.#isForwarded, stepLimitMs: loadLimitMs() + answerLimitMs };
+    return withClients([this.setup], options, async (client) => {
+      await client('jobsOn', this.#newNames(warmUpJobs), usualTtlMs);
+      const jobs = await client('countJobs', this.#newNames(countedJobs), usualTtlMs);
       if (isSeen(jobs)) this.#counted.push(jobs);
-      await afterwards?.(run);
-    } finally {
-      signal.removeEventListener('abort', stop);
-      await child.kill();
-    }
+      await afterwards?.(client);
+    });
   }
 }
 
@@ -135,8 +117,7 @@ export function countAtRealServer(
       return counter.costs();
     } catch (error) {
       signal.throwIfAborted();
-      if (!(error instanceof LockbenchError) || error.code === 'INTERNAL') throw error;
-      return counter.costs(error.message);
+      return counter.costs(reasonOf(error));
     }
   });
 }
