@@ -2,11 +2,11 @@
  * A ZooKeeper lock, which the client keeps as long as its session is alive. The client extends the session regularly.
  */
 import type { Grant } from '../../src/contract/index.js';
+import { CancelSource } from '../../src/base/cancel.js';
 
 export class SessionLease implements Grant {
   #endedMs: number | null = null;
-  #lost = false;
-  readonly #listeners = new Set<() => void>();
+  readonly #loss = new CancelSource();
 
   constructor(
     readonly key: string,
@@ -21,12 +21,7 @@ export class SessionLease implements Grant {
   }
 
   onLost(listener: () => void): () => void {
-    if (this.#lost) {
-      listener();
-      return () => {};
-    }
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    return this.#loss.onCancel(listener);
   }
 
   /**
@@ -35,7 +30,6 @@ export class SessionLease implements Grant {
    */
   end(): void {
     this.#endedMs ??= this.session.validUntilMs;
-    this.#listeners.clear();
   }
 
   /**
@@ -43,10 +37,8 @@ export class SessionLease implements Grant {
    * become valid again.
    */
   lose(): void {
-    if (this.#lost || this.#endedMs !== null) return;
+    if (this.#endedMs !== null) return;
     this.#endedMs = this.session.validUntilMs;
-    this.#lost = true;
-    for (const listener of this.#listeners) listener();
-    this.#listeners.clear();
+    this.#loss.cancel();
   }
 }

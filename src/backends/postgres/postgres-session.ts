@@ -10,6 +10,7 @@ import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Meter } from '../shared/client.js';
 import { applySettings, backendIdOf, closeConnection, openConnection, unreachable } from './postgres-connection.js';
 import { serverSettings, valueParsers } from './postgres-options.js';
+import { CancelSource } from '../../base/cancel.js';
 
 export interface SqlCounters {
   readonly meter: Meter;
@@ -60,7 +61,7 @@ export class PgSession implements SqlSession {
   #waiting = 0;
   #lossReason: string | null = null;
   #failCurrent: ((failure: SqlFailure) => void) | null = null;
-  readonly #listeners = new Set<() => void>();
+  readonly #loss = new CancelSource();
   readonly #prepared = new Map<string, string>();
 
   constructor(
@@ -107,12 +108,7 @@ export class PgSession implements SqlSession {
   }
 
   onLost(listener: () => void): () => void {
-    if (this.lost) {
-      listener();
-      return () => {};
-    }
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    return this.#loss.onCancel(listener);
   }
 
   end(): void {
@@ -197,8 +193,7 @@ export class PgSession implements SqlSession {
       });
     }
     closeConnection(this.client);
-    for (const listener of this.#listeners) listener();
-    this.#listeners.clear();
+    this.#loss.cancel();
   }
 }
 
