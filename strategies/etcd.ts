@@ -113,17 +113,8 @@ export class EtcdSession implements LockSession {
     if (lease.extensions >= this.options.maxExtensions) return { kind: 'refused' };
     lease.extensions += 1;
     const seen = await lease.place.look();
-    const nowMs = this.env.nowMs();
-    if (seen.kind === 'first') {
-      const validUntilMs = seen.sinceMs + Math.min(ttlMs, lease.place.leaseMs);
-      if (nowMs < Math.min(lease.validUntilMs, validUntilMs)) {
-        lease.validUntilMs = validUntilMs;
-        return { kind: 'extended', validUntilMs };
-      }
-    }
-    if (seen.kind === 'failed' && nowMs < lease.validUntilMs) return { kind: 'unknown' };
-    lease.lose();
-    return { kind: 'lost' };
+    const untilMs = seen.kind === 'first' ? seen.sinceMs + Math.min(ttlMs, lease.place.leaseMs) : lease.validUntilMs;
+    return lease.settleExtension(this.env.nowMs(), untilMs, seen.kind === 'first', seen.kind === 'failed');
   }
 
   quiesce = (): Promise<void> => this.#releases.quiesce();

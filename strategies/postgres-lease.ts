@@ -105,17 +105,8 @@ class LeaseSession implements LockSession {
     lease.extensions += 1;
     const startMs = this.env.nowMs();
     const { failure, rows } = await this.#query(this.#sql.prolong, [lease.key, lease.token, ttlMs]);
-    const nowMs = this.env.nowMs();
-    if (failure === null && rows.length > 0 && nowMs < Math.min(lease.validUntilMs, startMs + ttlMs)) {
-      lease.validUntilMs = startMs + ttlMs;
-      return { kind: 'extended', validUntilMs: lease.validUntilMs };
-    }
-    if (failure !== null && nowMs < lease.validUntilMs) {
-      lease.shorten(startMs + ttlMs);
-      return { kind: 'unknown' };
-    }
-    lease.lose();
-    return { kind: 'lost' };
+    const isConfirmed = failure === null && rows.length > 0;
+    return lease.settleExtension(this.env.nowMs(), startMs + ttlMs, isConfirmed, failure !== null);
   }
 
   /**

@@ -124,16 +124,8 @@ export class RedlockSession implements LockSession {
     const startMs = this.env.nowMs();
     const tally = await this.vote(this.owner.extend(lease.key, lease.token, ttlMs), isOwned);
     const validUntilMs = startMs + ttlMs - this.driftMs(ttlMs);
-    if (tally.yes >= this.quorum && this.env.nowMs() < Math.min(lease.validUntilMs, validUntilMs)) {
-      lease.validUntilMs = validUntilMs;
-      return { kind: 'extended', validUntilMs };
-    }
-    if (tally.yes + tally.failed >= this.quorum && this.env.nowMs() < lease.validUntilMs) {
-      lease.shorten(validUntilMs);
-      return { kind: 'unknown' };
-    }
-    lease.lose();
-    return { kind: 'lost' };
+    const mayHaveQuorum = tally.yes + tally.failed >= this.quorum;
+    return lease.settleExtension(this.env.nowMs(), validUntilMs, tally.yes >= this.quorum, mayHaveQuorum);
   }
 
   protected vote(command: Command, isYes: (reply: Reply) => boolean): Promise<Tally> {

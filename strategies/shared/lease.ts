@@ -1,4 +1,4 @@
-import type { Grant } from '../../src/contract/index.js';
+import type { ExtendOutcome, Grant } from '../../src/contract/index.js';
 
 export class Lease implements Grant {
   extensions = 0;
@@ -25,6 +25,23 @@ export class Lease implements Grant {
    */
   shorten(validUntilMs: number): void {
     this.validUntilMs = Math.min(this.validUntilMs, validUntilMs);
+  }
+
+  /**
+   * Applies the answer to a request that extends the lease to `validUntilMs`. An answer after either end is too late.
+   * @param isUnclear True if the servers may have extended the lease, although they have not confirmed that in time.
+   */
+  settleExtension(nowMs: number, validUntilMs: number, isConfirmed: boolean, isUnclear: boolean): ExtendOutcome {
+    if (isConfirmed && nowMs < Math.min(this.validUntilMs, validUntilMs)) {
+      this.validUntilMs = validUntilMs;
+      return { kind: 'extended', validUntilMs };
+    }
+    if (isUnclear && nowMs < this.validUntilMs) {
+      this.shorten(validUntilMs);
+      return { kind: 'unknown' };
+    }
+    this.lose();
+    return { kind: 'lost' };
   }
 
   /**

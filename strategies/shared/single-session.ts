@@ -122,17 +122,8 @@ export class SingleSession implements LockSession {
     const startMs = this.env.nowMs();
     const command = this.variation.extendCommand(lease.key, lease.token, ttlMs);
     const { failure, reply } = await this.variation.prolong(command);
-    const nowMs = this.env.nowMs();
-    if (failure === null && isOwned(reply) && nowMs < Math.min(lease.validUntilMs, startMs + ttlMs)) {
-      lease.validUntilMs = startMs + ttlMs;
-      return { kind: 'extended', validUntilMs: lease.validUntilMs };
-    }
-    if (failure !== null && nowMs < lease.validUntilMs) {
-      lease.shorten(startMs + ttlMs);
-      return { kind: 'unknown' };
-    }
-    lease.lose();
-    return { kind: 'lost' };
+    const isConfirmed = failure === null && isOwned(reply);
+    return lease.settleExtension(this.env.nowMs(), startMs + ttlMs, isConfirmed, failure !== null);
   }
 
   /**
