@@ -32,6 +32,13 @@ const catchUpLimitMs = 3000;
 const pollMs = 5;
 const offsetPollMs = 1;
 
+export interface Attempt {
+  /** The client that got a lock while the replica had no connection. Null if there was none. */
+  readonly holder: AffectedContender | null;
+  /** True if the lock waited for the replica. */
+  readonly isBlocked: boolean;
+}
+
 export interface CutOff {
   readonly atMs: number;
   /** Contender that got a lock while the replica was disconnected. Null if there was none. */
@@ -42,26 +49,40 @@ export interface CutOff {
 
 /**
  * Disconnects a replica from the primary, and waits until a client gets a lock. The replica must not have a key for
- * this lock. If it cannot lose the key of a previous holder, this function reconnects the replica and retries.
+ * this lock, because after the failover it would block other clients, and the test would show nothing. If the replica
+ * cannot lose the key of a previous holder, this function reconnects it and retries.
  */
-export async function cutOff(lab: FaultLab, replica: FaultServer): Promise<CutOff> {
+export async function cutOffUntilHit<Seen extends Attempt>(
+  lab: FaultLab,
+  replica: FaultServer,
+  nextHolder: (untilMs: number) => Promise<Seen>,
+  leastPauseMs = 0,
+): Promise<Seen & { readonly atMs: number }> {
   const link = lab.replicationLink(replica);
   const untilMs = lab.nowMs() + lab.eventTimeoutMs;
   for (let rejected = 0; ; rejected += 1) {
     const atMs = lab.nowMs();
     await link.set({ requests: 'hold', replies: 'hold' });
-    const watch = watchGrants(lab, lab.servers[0]);
-    const holder = await keepHolderInside(lab, untilMs - lab.nowMs());
-    const tried = watch();
-    // A lock that waits for its replicas keeps trying on the primary, but no client acquires it.
-    const isHit = holder === null ? tried > 0 : await lagBehind(lab, holder, link, [replica]);
-    if (isHit) return { atMs, holder, grantsOnPrimary: tried };
+    const seen = await nextHolder(untilMs);
+    const { holder } = seen;
+    const isHit = holder === null ? seen.isBlocked : await lagBehind(lab, holder, link, [replica]);
+    if (isHit) return { ...seen, atMs };
     holder?.letGo();
     await link.set({ requests: 'pass', replies: 'pass' });
     if (holder === null && rejected === 0) throw eventTimeout('granted', lab.eventTimeoutMs);
     if (holder === null || lab.nowMs() > untilMs) throw keyNeverFree(rejected + Number(holder !== null));
-    await lab.sleep(maxCatchUpMs * lab.random());
+    await lab.sleep(leastPauseMs + maxCatchUpMs * lab.random());
   }
+}
+
+export function cutOff(lab: FaultLab, replica: FaultServer): Promise<CutOff> {
+  return cutOffUntilHit(lab, replica, async (untilMs) => {
+    const watch = watchGrants(lab, lab.servers[0]);
+    const holder = await keepHolderInside(lab, untilMs - lab.nowMs());
+    const grantsOnPrimary = watch();
+    // A lock that waits for its replicas keeps trying on the primary, but no client acquires it.
+    return { holder, grantsOnPrimary, isBlocked: grantsOnPrimary > 0 };
+  });
 }
 
 /**
