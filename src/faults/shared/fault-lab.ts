@@ -24,6 +24,7 @@ import type { RunningServers } from '../../backends/open-servers.js';
 import type { ServerLinks } from './server-links.js';
 import { longestJobMs } from '../../rules/hold.js';
 import type { RoundPlan } from '../../rules/round-plan.js';
+import { errorText } from '../../base/error-text.js';
 
 export interface World {
   readonly plan: RoundPlan;
@@ -272,10 +273,6 @@ async function attempt(step: () => Promise<unknown>): Promise<readonly string[] 
     await step();
     return null;
   } catch (error) {
-    return [reason(error)];
+    return [errorText(error)];
   }
-}
-
-export function reason(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -2,12 +2,13 @@
 import type { Fault, FaultPlan, FaultRecord, FaultServer, InjectedFault } from '../../contract/index.js';
 import { delay, backgroundDelay, nowMs, sleep } from '../../base/clock.js';
 import { patienceMs } from '../../rules/fault-times.js';
-import { openLabs, type PreparedFault, type FaultRun, type World, reason } from './fault-lab.js';
+import { openLabs, type PreparedFault, type FaultRun, type World } from './fault-lab.js';
 import { whyTooLateToAsk } from './lost-lock.js';
 import { whyMissed } from './missed-event.js';
 import { stallOf, stallResultOf, whyNoTakeover } from './pause.js';
 import type { Observer } from '../../base/observer.js';
 import type { CompletedFault, FaultRecordBase } from './completed-fault.js';
+import { errorText } from '../../base/error-text.js';
 
 /** A fault may always wait for its trigger event for this share of the remaining time. The rest shows its effect. */
 const patienceShare = 0.5;
@@ -110,7 +111,7 @@ export class FaultSchedule {
     if (ending.cancelled) return { record: empty, preparationStartMs: plan.startMs };
     const { eventTimeoutMs, neededMs } = this.#timeLimits(plan, closeMs - nowMs());
     const preparationStartMs = nowMs() - openMs;
-    const opened = await createRun(eventTimeoutMs, closeMs - nowMs()).catch(reason);
+    const opened = await createRun(eventTimeoutMs, closeMs - nowMs()).catch(errorText);
     if (typeof opened === 'string')
       return { record: { ...empty, whyNoEffect: failedBecause(opened) }, preparationStartMs };
     const { lab, undo } = opened;
@@ -122,7 +123,7 @@ export class FaultSchedule {
       this.#announce(plan, strike);
       if (fault.instant !== true) await this.#waitForEnd(strike, plan);
       const whyNoEffect = await this.#withinRun(() => strike.probe()).catch(
-        (error: unknown) => `lockbench could not check whether the fault had an effect: ${reason(error)}`,
+        (error: unknown) => `lockbench could not check whether the fault had an effect: ${errorText(error)}`,
       );
       const whyNotHealed = await undo.run();
       const healedMs = nowMs() - openMs;
@@ -148,7 +149,7 @@ export class FaultSchedule {
       const stalls = record.effective ? await this.#stallsOf(record, strike, plan, openMs) : { record };
       return { ...stalls, preparationStartMs, whyUntested: whyTooLateToAsk(strike, limits) };
     } catch (error) {
-      const whyNoEffect = failedBecause(whyMissed(error, { ...this.world.plan, neededMs }) ?? reason(error));
+      const whyNoEffect = failedBecause(whyMissed(error, { ...this.world.plan, neededMs }) ?? errorText(error));
       const whyNotHealed = await undo.run();
       return {
         record: { ...base, whyNoEffect, whyNotHealed, unhealthy: await this.#unhealthyServers(fault) },

@@ -4,6 +4,7 @@
 import { writeSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { Chunk, type Row } from './chunks.js';
+import { errorText } from '../../base/error-text.js';
 
 /** Size limits for the recorded data. Further records are dropped, which makes the correctness checks inconclusive. */
 export interface WriterLimits {
@@ -50,7 +51,7 @@ export class HistoryWriter {
       return new HistoryWriter(await open(path, 'w', 0o600), worker, lowestOpenNs, limits);
     } catch (cause) {
       const writer = new HistoryWriter(null, worker, lowestOpenNs, limits);
-      writer.#problem = reason(cause);
+      writer.#problem = errorText(cause);
       return writer;
     }
   }
@@ -68,7 +69,7 @@ export class HistoryWriter {
   async close(): Promise<WriterEnd> {
     if (this.#chunk.count > 0) this.#flush();
     await this.#tail;
-    await this.file?.close().catch((cause: unknown) => (this.#problem ??= reason(cause)));
+    await this.file?.close().catch((cause: unknown) => (this.#problem ??= errorText(cause)));
     return { kept: this.#kept, problem: this.#problem, droppedRows: this.#droppedRows };
   }
 
@@ -85,7 +86,7 @@ export class HistoryWriter {
           done += writeSync(this.file.fd, bytes, done, bytes.length - done, this.#wholeBytes + done);
         this.#wholeBytes += bytes.length;
       } catch (cause) {
-        this.#problem ??= reason(cause);
+        this.#problem ??= errorText(cause);
         this.#kept.push(bytes);
       }
     }
@@ -114,15 +115,11 @@ export class HistoryWriter {
         this.#unwritten.delete(bytes);
         return;
       } catch (cause) {
-        this.#problem = reason(cause);
+        this.#problem = errorText(cause);
         await this.file.truncate(this.#wholeBytes).catch(() => {});
       }
     }
     this.#unwritten.delete(bytes);
     this.#kept.push(bytes);
   }
-}
-
-function reason(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause);
 }

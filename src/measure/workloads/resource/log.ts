@@ -1,6 +1,7 @@
 /** Logs all reads and writes of the test data to a file, in the background. Counts the entries that are dropped. */
 import { open, type FileHandle } from 'node:fs/promises';
 import { ResourceChunk, type ResourceRow } from '../../record/resource-rows.js';
+import { errorText } from '../../../base/error-text.js';
 
 /** Maximum size of the log file. Further entries are dropped, and lockbench reports that the log is incomplete. */
 const defaultLimitBytes = 2 ** 30;
@@ -22,7 +23,7 @@ export class ResourceLog {
       return new ResourceLog(await open(path, 'w', 0o600), limitBytes);
     } catch (cause) {
       const log = new ResourceLog(null, limitBytes);
-      log.#problem = reason(cause);
+      log.#problem = errorText(cause);
       return log;
     }
   }
@@ -44,7 +45,7 @@ export class ResourceLog {
     this.#flush(true);
     await this.#tail;
     await this.file?.sync().catch(() => {});
-    await this.file?.close().catch((cause: unknown) => (this.#problem ??= reason(cause)));
+    await this.file?.close().catch((cause: unknown) => (this.#problem ??= errorText(cause)));
     return this.#problem === null ? null : `lockbench could not save the log of all reads and writes: ${this.#problem}`;
   }
 
@@ -58,16 +59,9 @@ export class ResourceLog {
   async #append(bytes: Uint8Array): Promise<void> {
     if (this.file === null || this.#problem !== null) return;
     try {
-      for (let written = 0; written < bytes.length;) {
-        const { bytesWritten } = await this.file.write(bytes, written);
-        written += bytesWritten;
-      }
+      await this.file.writeFile(bytes);
     } catch (cause) {
-      this.#problem = reason(cause);
+      this.#problem = errorText(cause);
     }
   }
-}
-
-function reason(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause);
 }
