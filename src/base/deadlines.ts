@@ -13,6 +13,18 @@ export interface Expiring {
 /** The longest delay that setTimeout supports. With a longer delay, the timer would fire immediately. */
 const maxTimerMs = 2 ** 31 - 1;
 
+/**
+ * Calls `check` at `dueMs`, but only after Node.js has read the sockets. Otherwise, after a stall of this process, a
+ * request could time out although its reply has arrived. Returns a function that stops the timer.
+ */
+export function atDeadline(dueMs: number, check: (firedMs: number) => void): () => void {
+  const waitMs = Math.min(maxTimerMs, Math.max(1, Math.ceil(dueMs - nowMs())));
+  return after(waitMs, () => {
+    const firedMs = nowMs();
+    atTurnEnd(() => check(firedMs));
+  });
+}
+
 export class Deadlines {
   readonly #queues = new Map<number, Fifo<Expiring>>();
   /** Caches the queue for the most recent timeout value, because most requests have the same timeout. */
@@ -53,13 +65,7 @@ export class Deadlines {
   #arm(dueMs: number): void {
     this.#stopTimer?.();
     this.#timerDueMs = dueMs;
-    const waitMs = Math.min(maxTimerMs, Math.max(1, Math.ceil(dueMs - nowMs())));
-    // After a pause of this process, the timer may fire while replies are still unread. Node.js must read these replies
-    // first, so the timeouts are checked at the end of the event loop turn.
-    this.#stopTimer = after(waitMs, () => {
-      const firedMs = nowMs();
-      atTurnEnd(() => this.#expire(firedMs));
-    });
+    this.#stopTimer = atDeadline(dueMs, (firedMs) => this.#expire(firedMs));
   }
 
   #expire(firedMs: number): void {

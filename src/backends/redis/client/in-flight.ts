@@ -2,14 +2,12 @@
  * The queue of unanswered commands on one connection. It uses parallel arrays instead of one object per command, to
  * reduce garbage collection. A single timer handles all timeouts.
  */
-import { after, nowMs } from '../../../base/clock.js';
-import { atTurnEnd } from '../../../base/event-loop-turn.js';
+import { nowMs } from '../../../base/clock.js';
 import type { OnReply } from '../../../contract/index.js';
+import { atDeadline } from '../../../base/deadlines.js';
 
 /** Initial length of the arrays. Must be a power of two, because the indexes are calculated with a bit mask. */
 const initialCapacity = 16;
-/** The longest delay that setTimeout supports. With a longer delay, the timer would fire immediately. */
-const maxTimerMs = 2 ** 31 - 1;
 
 interface Columns {
   /** The callback of each command. Null if the callback was already called. */
@@ -135,13 +133,7 @@ export class UnansweredCommands {
   #setTimer(dueMs: number): void {
     this.#stopTimer();
     this.#timerDueMs = dueMs;
-    const waitMs = Math.min(maxTimerMs, Math.max(1, Math.ceil(dueMs - nowMs())));
-    // Checks the timeouts only after Node has read the sockets. Otherwise, a command could time out although its reply
-    // is already waiting in the socket.
-    this.#stopTimer = after(waitMs, () => {
-      const firedMs = nowMs();
-      atTurnEnd(() => this.#checkDeadlines(firedMs));
-    });
+    this.#stopTimer = atDeadline(dueMs, (firedMs) => this.#checkDeadlines(firedMs));
   }
 
   #checkDeadlines(firedMs: number): void {
