@@ -1,20 +1,11 @@
 /** Splits the traffic of one PostgreSQL connection into requests and replies. A request ends with a query or a Sync. */
 import type { Conversation, Reply, WireReply, WireRequest } from '../shared/conversation.js';
-import { commandsIn, integerAt, messagesIn, serverErrorOf, valueText, type WireMessage } from './postgres-wire.js';
+import { commandsIn, integerAt, messagesIn, serverErrorOf, valuesAt, type WireMessage } from './postgres-wire.js';
 
 /** The first message of a session has the major version of the protocol where a request for encryption has 1234. */
 const protocolVersion = 3;
 /** The length of a request for encryption. */
 const encryptionBytes = 8;
-
-function cellsOf(row: string): readonly string[] {
-  let at = 2;
-  return Array.from({ length: integerAt(row, 0, 2) }, () => {
-    const length = integerAt(row, at, 4);
-    at += 4 + Math.max(0, length);
-    return length < 0 ? 'NULL' : valueText(row.slice(at - length, at));
-  });
-}
 
 class PostgresReply implements WireReply {
   constructor(
@@ -33,7 +24,8 @@ class PostgresReply implements WireReply {
     if (this.isNotification) return { kind: 'notification', words: messages[0].body.slice(4).split('\0', 2) };
     if (error !== undefined) return { kind: 'error', ...serverErrorOf(error) };
     const [, command = '', count] = /^([A-Z ]*[A-Z])(?:(?: \d+)? (\d+))?\0/.exec(tag) ?? [];
-    return { kind: 'rows', command, count: count === undefined ? null : Number(count), cells: row ? cellsOf(row) : [] };
+    const cells = row ? valuesAt(row, 0) : [];
+    return { kind: 'rows', command, count: count === undefined ? null : Number(count), cells };
   }
 }
 

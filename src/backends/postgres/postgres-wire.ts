@@ -80,10 +80,13 @@ export function commandsIn(batch: readonly WireMessage[], statements: Map<string
  * @param start Offset in `body` just after the portal name and the statement name.
  */
 function parametersOf(body: string, start: number): readonly string[] {
-  let at = start + 2 + 2 * integerAt(body, start, 2);
-  const count = integerAt(body, at, 2);
-  at += 2;
-  return Array.from({ length: count }, () => {
+  return valuesAt(body, start + 2 + 2 * integerAt(body, start, 2));
+}
+
+/** Reads a count, and that many values with their lengths, as in a row or in a list of parameters. */
+export function valuesAt(body: string, start: number): readonly string[] {
+  let at = start + 2;
+  return Array.from({ length: integerAt(body, start, 2) }, () => {
     const length = integerAt(body, at, 4);
     at += 4 + Math.max(0, length);
     return length < 0 ? 'NULL' : valueText(body.slice(at - length, at));
