@@ -2,7 +2,7 @@ import { after, delay, nowMs } from '../../base/clock.js';
 import type { AcquireOutcome, Grant } from '../../contract/index.js';
 import { limits } from './limits.js';
 import type { Client, Contention, Interval, CaseContext } from './types.js';
-import { ensure, shown, forHowLong } from './verify.js';
+import { ensure, shown, forHowLong, ensureKind } from './verify.js';
 
 const pollMs = 2;
 
@@ -69,10 +69,7 @@ export async function ensureNothingLeft(world: CaseContext, clients: readonly Cl
 
 export async function release(client: Client, grant: Grant): Promise<void> {
   const outcome = await client.release(grant);
-  ensure(
-    outcome.kind === 'released',
-    `the holder released its lock, but release() returned ${shown(outcome)} instead of "released"`,
-  );
+  ensureKind(outcome, 'released', 'the holder released its lock, but release()');
 }
 
 const contendWaitMs = 10_000;

@@ -19,6 +19,18 @@ export function ensure(condition: boolean, evidence: string | (() => string)): a
   if (!condition) throw new Violation(typeof evidence === 'string' ? evidence : evidence());
 }
 
+/**
+ * Asserts the kind of a call's result.
+ * @param call Begins the message "... returned X instead of Y", such as "no server replied, but release()".
+ */
+export function ensureKind<Outcome extends { readonly kind: string }, Kind extends Outcome['kind']>(
+  outcome: Outcome,
+  kind: Kind,
+  call: string,
+): asserts outcome is Extract<Outcome, { readonly kind: Kind }> {
+  ensure(outcome.kind === kind, `${call} returned ${shown(outcome)} instead of "${kind}"`);
+}
+
 const longestText = 300;
 
 /** Formats any value for a message. Results of a lock call are shortened, for example to `"released"`. */

@@ -2,7 +2,7 @@ import { CancelSource } from '../../../base/cancel.js';
 import { delay, nowMs } from '../../../base/clock.js';
 import { ensureNothingLeft, release } from '../steps.js';
 import type { CaseGroup } from '../types.js';
-import { ensure, shown } from '../verify.js';
+import { ensure, shown, ensureKind } from '../verify.js';
 
 const promptMs = 1_000;
 const longMs = 20_000;
@@ -28,10 +28,7 @@ export default {
         cancel.cancel();
         const outcome = await waiting;
         const tookMs = nowMs() - startMs;
-        ensure(
-          outcome.kind === 'cancelled',
-          `acquire() was cancelled, but returned ${shown(outcome)} instead of "cancelled"`,
-        );
+        ensureKind(outcome, 'cancelled', 'acquire() was cancelled, but');
         ensure(
           tookMs <= promptMs,
           `acquire() returned too late: ${tookMs.toFixed(0)} ms after it was cancelled (limit: ${promptMs} ms)`,
@@ -52,10 +49,7 @@ export default {
         cancel.cancel();
         const commands = one.commands();
         const outcome = await one.acquire(world.freshKey(), { waitMs: longMs, cancel });
-        ensure(
-          outcome.kind === 'cancelled',
-          `acquire() was cancelled before it started, but returned ${shown(outcome)} instead of "cancelled"`,
-        );
+        ensureKind(outcome, 'cancelled', 'acquire() was cancelled before it started, but');
         ensure(
           one.commands() === commands,
           `acquire() was cancelled before it started, but still sent commands (${one.commands() - commands}) to the servers`,
@@ -79,10 +73,7 @@ export default {
           cancel.cancel();
         }
         for (const outcome of await Promise.all(waiting)) {
-          ensure(
-            outcome.kind === 'cancelled',
-            `acquire() was cancelled, but returned ${shown(outcome)} instead of "cancelled"`,
-          );
+          ensureKind(outcome, 'cancelled', 'acquire() was cancelled, but');
         }
         await other.quiesce();
         const { pending } = other.backlog();

@@ -9,6 +9,16 @@ const slackMs = 1_500;
 /** Time in ms that a client waits after the end of a lease. It exceeds `slackMs`, so that a report can name the delay. */
 const waitMs = 2_000;
 
+/** Asserts that the next client has just acquired the lock, soon after the previous lease ended. */
+function ensureOnTime(validUntilMs: number): void {
+  const lateMs = nowMs() - validUntilMs;
+  ensure(lateMs >= 0, `another client acquired the lock ${(-lateMs).toFixed(1)} ms before the holder's lease expired`);
+  ensure(
+    lateMs <= slackMs,
+    `the next client acquired the lock too late: ${lateMs.toFixed(0)} ms after the lease had expired (limit: ${slackMs} ms)`,
+  );
+}
+
 export default {
   name: 'expiry',
   help: 'a lease expires after its TTL, even if the holder does not release the lock',
@@ -26,15 +36,7 @@ export default {
         const ttlMs = world.ttl(150);
         const abandoned = await one.hold(key, { ttlMs });
         await other.hold(key, { waitMs: ttlMs + waitMs });
-        const lateMs = nowMs() - abandoned.validUntilMs;
-        ensure(
-          lateMs >= 0,
-          `another client acquired the lock ${(-lateMs).toFixed(1)} ms before the holder's lease expired`,
-        );
-        ensure(
-          lateMs <= slackMs,
-          `the next client acquired the lock too late: ${lateMs.toFixed(0)} ms after the lease had expired (limit: ${slackMs} ms)`,
-        );
+        ensureOnTime(abandoned.validUntilMs);
       },
     },
     {
@@ -126,15 +128,7 @@ export default {
         const validUntilMs = await holder.hold(key, ttlMs);
         await holder.kill();
         const next = await other.hold(key, { waitMs: ttlMs + waitMs });
-        const lateMs = nowMs() - validUntilMs;
-        ensure(
-          lateMs >= 0,
-          `another client acquired the lock ${(-lateMs).toFixed(1)} ms before the holder's lease expired`,
-        );
-        ensure(
-          lateMs <= slackMs,
-          `the next client acquired the lock too late: ${lateMs.toFixed(0)} ms after the lease had expired (limit: ${slackMs} ms)`,
-        );
+        ensureOnTime(validUntilMs);
         ensure(
           next.validUntilMs > nowMs(),
           'when acquire() returned the lock to the next client, its new lease had already expired',

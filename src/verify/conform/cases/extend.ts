@@ -2,7 +2,7 @@ import { delay, nowMs } from '../../../base/clock.js';
 import { delayUntil, ensureBusy, ensureNothingLeft, release } from '../steps.js';
 import { limits } from '../limits.js';
 import type { CaseGroup } from '../types.js';
-import { ensure, shown } from '../verify.js';
+import { ensure, shown, ensureKind } from '../verify.js';
 
 /** Time in ms that a client waits after the end of a lease. Some servers free an expired lock with a delay. */
 const waitMs = 1_500;
@@ -24,7 +24,7 @@ export default {
         const beforeMs = grant.validUntilMs;
         const ttlMs = world.ttl(20_000);
         const result = await one.extend(grant, ttlMs);
-        ensure(result.kind === 'extended', `extend() returned ${shown(result)} instead of "extended"`);
+        ensureKind(result, 'extended', 'extend()');
         ensure(grant.validUntilMs > beforeMs, 'extend() returned "extended", but the holder\'s lease is not longer');
         ensure(
           grant.validUntilMs === result.validUntilMs,
@@ -59,7 +59,7 @@ export default {
               'the machine is too slow for this test: the lease expired before the client could renew it',
             );
           const result = await one.extend(grant, ttlMs);
-          ensure(result.kind === 'extended', `extend() returned ${shown(result)} instead of "extended"`);
+          ensureKind(result, 'extended', 'extend()');
           ensure(
             grant.validUntilMs === result.validUntilMs,
             'the grant and the result of extend() must have the same value of "validUntilMs", but the values differ',
@@ -89,10 +89,7 @@ export default {
         await delayUntil(grant.validUntilMs);
         await world.remove(key);
         const result = await one.extend(grant, limits.leaseMs);
-        ensure(
-          result.kind === 'lost',
-          `the lease had expired, but extend() returned ${shown(result)} instead of "lost"`,
-        );
+        ensureKind(result, 'lost', 'the lease had expired, but extend()');
         ensure(losses === 1, `the holder lost its lock and must be notified once, but it was notified ${losses} times`);
         ensure(grant.validUntilMs <= nowMs(), 'the lease had expired, but it became valid again after extend()');
       },
@@ -111,10 +108,7 @@ export default {
         const next = await other.hold(key, { waitMs, ttlMs: limits.leaseMs });
         await other.quiesce();
         const result = await one.extend(stale, 60_000);
-        ensure(
-          result.kind === 'lost',
-          `the lease had expired, but extend() returned ${shown(result)} instead of "lost"`,
-        );
+        ensureKind(result, 'lost', 'the lease had expired, but extend()');
         await one.quiesce();
         const ttls = await world.ttlsOf(key);
         ensure(

@@ -3,7 +3,7 @@ import { contend, delayUntil, ensureApart, ensureBusy, ensureNothingLeft, releas
 import { limits } from '../limits.js';
 import type { CaseGroup, CaseContext } from '../types.js';
 import type { Grant } from '../../../contract/index.js';
-import { ensure, NotApplicable, shown } from '../verify.js';
+import { ensure, NotApplicable, shown, ensureKind } from '../verify.js';
 
 const long = 'x'.repeat(10_000);
 export const oddNames: readonly string[] = [
@@ -108,10 +108,7 @@ export default {
         const grant = await one.hold(world.freshKey());
         await world.flushScripts();
         const result = await one.extend(grant, limits.leaseMs);
-        ensure(
-          result.kind === 'extended',
-          `the Lua scripts were deleted from Redis, and extend() returned ${shown(result)} instead of "extended"`,
-        );
+        ensureKind(result, 'extended', 'the Lua scripts were deleted from Redis, and extend()');
         await release(one, grant);
       },
     },

@@ -2,7 +2,7 @@ import { nowMs } from '../../../base/clock.js';
 import { ensureApart, ensureNothingLeft, isGranted, release } from '../steps.js';
 import { limits } from '../limits.js';
 import type { CaseGroup, Client, ControlledServer, Interval, CaseContext } from '../types.js';
-import { ensure, NotApplicable, shown } from '../verify.js';
+import { ensure, NotApplicable, shown, ensureKind } from '../verify.js';
 
 const maxNodes = 5;
 /**
@@ -157,10 +157,7 @@ export default {
           const startMs = nowMs();
           const outcome = await client.acquire(key);
           const tookMs = nowMs() - startMs;
-          ensure(
-            outcome.kind === 'refused',
-            `${nodes / 2} of ${nodes} servers refused the lock, but acquire() returned ${shown(outcome)} instead of "refused"`,
-          );
+          ensureKind(outcome, 'refused', `${nodes / 2} of ${nodes} servers refused the lock, but acquire()`);
           ensure(
             tookMs <= client.boundMs,
             `half of the servers refused the lock, and acquire() took too long: ${tookMs.toFixed(0)} ms (limit: ${client.boundMs.toFixed(0)} ms)`,

@@ -2,7 +2,7 @@ import { nowMs } from '../../../base/clock.js';
 import type { Grant } from '../../../contract/index.js';
 import { delayUntil, ensureBusy, ensureNothingLeft, release } from '../steps.js';
 import type { CaseGroup, Client, CaseContext } from '../types.js';
-import { ensure, NotApplicable, shown } from '../verify.js';
+import { ensure, NotApplicable, shown, ensureKind } from '../verify.js';
 
 const waitMs = 1_500;
 /** A TTL in ms that is long enough never to expire during a test. */
@@ -78,10 +78,7 @@ export default {
         const next = await other.hold(key, { waitMs });
         const result = await one.release(stale);
         await ensureStillHeld(one, third, key, 'The previous holder had called release() after its lease had expired');
-        ensure(
-          result.kind === 'lost',
-          `the lease had expired, but release() returned ${shown(result)} instead of "lost"`,
-        );
+        ensureKind(result, 'lost', 'the lease had expired, but release()');
         await release(other, next);
       },
     },
@@ -118,10 +115,7 @@ export default {
         const grant = await holdUntilExpired(world, one, key);
         await world.remove(key);
         const result = await one.release(grant);
-        ensure(
-          result.kind === 'lost',
-          `the lease had expired, but release() returned ${shown(result)} instead of "lost"`,
-        );
+        ensureKind(result, 'lost', 'the lease had expired, but release()');
       },
     },
     {
@@ -205,10 +199,7 @@ export default {
         const result = await one.release(grant);
         const tookMs = nowMs() - startMs;
         for (const server of world.masters) server.thaw();
-        ensure(
-          result.kind === 'unknown',
-          `no server replied, but release() returned ${shown(result)} instead of "unknown"`,
-        );
+        ensureKind(result, 'unknown', 'no server replied, but release()');
         ensure(
           tookMs <= one.boundMs,
           `no server replied, and release() took too long: ${tookMs.toFixed(0)} ms (limit: ${one.boundMs.toFixed(0)} ms)`,

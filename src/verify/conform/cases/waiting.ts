@@ -4,7 +4,7 @@ import { retryPolicy } from '../../../base/retry.js';
 import { ensureNothingLeft, isGranted, release } from '../steps.js';
 import { limits } from '../limits.js';
 import type { CaseGroup, Client } from '../types.js';
-import { ensure, shown } from '../verify.js';
+import { ensure, ensureKind } from '../verify.js';
 import type { AcquireOutcome, Cancel } from '../../../contract/index.js';
 
 /** Maximum time in ms from the release of a lock until a waiting client gets it. */
@@ -13,10 +13,7 @@ const longMs = 20_000;
 const retriesMs = 1_000;
 
 function ensureRefused(outcome: AcquireOutcome): number {
-  ensure(
-    outcome.kind === 'refused',
-    `another client held the lock, but acquire() returned ${shown(outcome)} instead of "refused"`,
-  );
+  ensureKind(outcome, 'refused', 'another client held the lock, but acquire()');
   return outcome.tries;
 }
 
@@ -176,10 +173,7 @@ export default {
         // Some locks never expire by themselves. Release such a lock, so that the waiting client can get it.
         if (world.claims.lease !== undefined) await one.release(grant);
         const outcome = await waiting;
-        ensure(
-          outcome.kind === 'granted',
-          `a server restarted while a client waited for the lock, and acquire() returned ${shown(outcome)} instead of "granted"`,
-        );
+        ensureKind(outcome, 'granted', 'a server restarted while a client waited for the lock, and acquire()');
       },
     },
   ],
