@@ -37,8 +37,6 @@ export interface Harm {
 export interface Workload {
   readonly name: string;
   readonly help: string;
-  /** The rule that the lock protects, such as "no unit is sold twice". */
-  readonly invariant: string;
   /** The damage that a broken lock causes. Null if the workload changes no data. */
   readonly harm: Harm | null;
   /**

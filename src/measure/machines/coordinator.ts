@@ -118,10 +118,6 @@ export class Coordinator {
     return this.sender.llen(list);
   }
 
-  async remove(list: string): Promise<void> {
-    await this.sender.del(list);
-  }
-
   /**
    * Subscribes to a channel to show other machines that this process is alive. The subscription ends when this process
    * exits.

@@ -13,7 +13,6 @@ export interface Group {
   readonly places: readonly RowRange[];
   readonly count: number;
   readonly firstEnterNs: number;
-  readonly lastEnterNs: number;
   readonly lastLeaveNs: number;
   /** Start of this group's time range, in ns. Earlier rows are sorted separately, in `LateRows`. */
   readonly floorNs: number;
@@ -59,7 +58,7 @@ export function scanGroups(
     onRows(end / rowWords, lastKey);
     const openNs = part.at(-1)!.openNs;
     const watermarkNs = at === parts.length - 1 ? Infinity : Math.max(floorNs, highestNs, openNs);
-    const found = { firstEnterNs, lastEnterNs, lastLeaveNs, floorNs, watermarkNs };
+    const found = { firstEnterNs, lastLeaveNs, floorNs, watermarkNs };
     floorNs = watermarkNs;
     highestNs = Math.max(highestNs, lastEnterNs);
     return { places: part, count: end / rowWords, ...found };

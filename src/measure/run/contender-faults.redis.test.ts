@@ -4,10 +4,10 @@ import { rowFlags, type GrantRows, type Isolate } from '../../contract/index.js'
 import { delay } from '../../base/clock.js';
 import accounting from '../../verify/checks/accounting.js';
 import { historyOf, verdictOf } from '../../verify/checks/testing.js';
-import { grantsInMemory } from '../record/grant-columns.js';
 import type { RawOptions } from '../../plan/options.js';
 import { startRun, type Ended, type TestRun } from './testing.js';
 import { eachCase, long } from '../../base/cases.testing.js';
+import { grantsInMemory } from '../record/testing.js';
 
 const eventTimeoutMs = 30_000;
 const ttlMs = 200;

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import accounting from '../../verify/checks/accounting.js';
 import { historyOf, verdictOf } from '../../verify/checks/testing.js';
-import { grantsInMemory } from '../record/grant-columns.js';
 import { delay } from '../../base/clock.js';
 import type { WorkerReport } from '../worker/protocol.js';
 import { startRun } from './testing.js';
+import { grantsInMemory } from '../record/testing.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lockbench-hung-'));
 const file = join(folder, 'hangs.mjs');

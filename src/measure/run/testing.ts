@@ -16,7 +16,7 @@ import { readTrace, traceFile } from '../record/trace.js';
 import { ServerHosts, type RunningServers } from '../../backends/open-servers.js';
 import type { WorkerReport } from '../worker/protocol.js';
 import { WorkerPool } from '../worker/worker-pool.js';
-import { startWorkers } from '../worker/start-workers.js';
+import { killWorkers, startWorkers } from '../worker/start-workers.js';
 import { noServers } from './servers-in-use.js';
 import { contenderFaults } from './contender-faults.js';
 import { wholeRoundOf, workerPlanOf } from '../../rules/round-plan.js';
@@ -71,9 +71,10 @@ export async function startRun(raw: RawOptions): Promise<TestRun> {
     round: 1,
   }));
   const incidents: string[] = [];
-  const workerPool = new WorkerPool(tasks, startWorkers(plan, strategy), (text) => incidents.push(text));
+  const started = startWorkers(plan, strategy);
+  const workerPool = new WorkerPool(tasks, started, (text) => incidents.push(text));
   const close = async (): Promise<void> => {
-    await workerPool.killWorkers();
+    await killWorkers(started);
     await servers.stop();
     await hosts.close();
     rmSync(folder, { recursive: true, force: true });

@@ -132,10 +132,6 @@ export class WorkerPool {
     return reports;
   }
 
-  async killWorkers(): Promise<void> {
-    await Promise.all(this.#workers.map((running) => running.member.kill()));
-  }
-
   /** Divides the requests of a killed worker among the other workers. */
   #distribute(unsent: UnsentRequests): void {
     const alive = this.#workers.filter(({ finished }) => !finished);

@@ -10,7 +10,6 @@ const generationMs = 50;
 export default {
   name: 'cache-fill',
   help: 'recomputes stale cache entries; a duplicate computation only wastes time',
-  invariant: 'no cache entry is computed by two clients',
   harm: { one: 'entry computed twice', many: 'entries computed twice', costOnly: true },
   oneItem: false,
   async section(resource, guard, { holdMs, nowMs }) {

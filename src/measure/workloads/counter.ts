@@ -4,7 +4,6 @@ import type { Workload } from '../../contract/index.js';
 export default {
   name: 'counter',
   help: 'reads a number, waits for the time given by --hold, and writes the number plus one',
-  invariant: 'no update is lost',
   harm: { one: 'update lost', many: 'updates lost', costOnly: false },
   oneItem: true,
   async section(resource, guard, { holdMs }) {

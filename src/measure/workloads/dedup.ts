@@ -7,7 +7,6 @@ import type { Workload } from '../../contract/index.js';
 export default {
   name: 'dedup',
   help: 'consumes a queue that redelivers each message until it is marked as handled',
-  invariant: 'no message is handled twice',
   harm: { one: 'message handled twice', many: 'messages handled twice', costOnly: false },
   oneItem: true,
   async section(resource, guard, { holdMs }) {

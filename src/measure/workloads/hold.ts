@@ -4,7 +4,6 @@ import type { Workload } from '../../contract/index.js';
 export default {
   name: 'hold',
   help: 'holds the lock for the time given by --hold, and does no work',
-  invariant: 'only one client holds the lock at a time',
   harm: null,
   oneItem: true,
   async section(_resource, guard, { holdMs }) {

@@ -10,7 +10,6 @@ const largestOrder = 3;
 export default {
   name: 'inventory',
   help: 'sells one to three items from a stock, which is refilled when it is empty',
-  invariant: 'no item is sold twice',
   harm: { one: 'item sold twice', many: 'items sold twice', costOnly: false },
   oneItem: true,
   async section(resource, guard, { holdMs }) {

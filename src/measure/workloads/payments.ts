@@ -7,7 +7,6 @@ import type { Workload } from '../../contract/index.js';
 export default {
   name: 'payments',
   help: 'charges the oldest invoice that is not paid yet',
-  invariant: 'no invoice is charged twice',
   harm: { one: 'invoice charged twice', many: 'invoices charged twice', costOnly: false },
   oneItem: true,
   async section(resource, guard, { holdMs }) {

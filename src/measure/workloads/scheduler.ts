@@ -9,7 +9,6 @@ const jobEveryMs = 20;
 export default {
   name: 'scheduler',
   help: 'runs the oldest job that is due and has not run yet',
-  invariant: 'no job runs twice',
   harm: { one: 'job run twice', many: 'jobs run twice', costOnly: false },
   oneItem: true,
   async section(resource, guard, { holdMs, nowMs, startMs }) {

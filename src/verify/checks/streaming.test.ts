@@ -10,10 +10,9 @@ import {
   type History,
   type Wait,
 } from '../../contract/index.js';
-import { grantsInMemory } from '../../measure/record/grant-columns.js';
 import { openGrants } from '../../measure/record/grant-files.js';
 import { Chunk, type Row } from '../../measure/record/chunks.js';
-import { allRows } from '../../measure/record/testing.js';
+import { allRows, grantsInMemory } from '../../measure/record/testing.js';
 import { evaluateHistory } from './shared/run-checks.js';
 import { OverlapSweep } from './shared/overlaps.js';
 import { bruteForceGap, bruteForceOverlaps } from './brute-force.testing.js';

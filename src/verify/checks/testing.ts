@@ -11,10 +11,10 @@ import {
   type Verdict,
 } from '../../contract/index.js';
 import { noCounts } from '../../measure/record/counters.js';
-import { grantsInMemory } from '../../measure/record/grant-columns.js';
 import { linesOf } from '../../reports/shared/diagram.js';
 import { evidenceItemsOf } from '../../reports/shared/evidence.js';
 import { evaluateHistory } from './shared/run-checks.js';
+import { grantsInMemory } from '../../measure/record/testing.js';
 
 export interface Step {
   readonly contender: number;

@@ -417,7 +417,3 @@ export class Network implements SocketNetwork {
       this.#nextExpiry = this.time.schedule(Math.max(1, ms / this.clockRate), null, () => this.deliverMessages());
   }
 }
-
-export function keysOn(servers: readonly Network[]): readonly StoredKey[] {
-  return servers.flatMap((server) => server.keys());
-}

@@ -3,7 +3,7 @@ import { leftoverKeys } from '../../base/run-keys.js';
 import type { AcquireOutcome, Grant, LockSession } from '../../contract/index.js';
 import { allocateShared } from '../../measure/record/shared.js';
 import { connect } from '../../measure/worker/connection.js';
-import { keysOn, type Network } from './network.js';
+import type { Network } from './network.js';
 import { taskOf, type Planned } from './virtual-run.testing.js';
 import { SimProcess } from './virtual-time.js';
 import type { World } from './world.js';
@@ -88,7 +88,7 @@ export class VirtualClients {
 
   /** Returns the keys that should have been deleted. */
   keysLeft(): readonly string[] {
-    const names = keysOn(this.servers).map(({ name }) => name);
+    const names = this.servers.flatMap((server) => server.keys()).map(({ name }) => name);
     return leftoverKeys(names, this.planned.design.redisKeys ?? {});
   }
 

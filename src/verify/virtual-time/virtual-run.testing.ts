@@ -22,7 +22,6 @@ import { connect, type Connection } from '../../measure/worker/connection.js';
 import type { FromWorker, Port, WorkerReport, WorkerTask } from '../../measure/worker/protocol.js';
 import { WorkerRound } from '../../measure/worker/work.js';
 import type { Conditions } from './conditions.testing.js';
-import { keysOn } from './network.js';
 import { SimProcess } from './virtual-time.js';
 import { virtualUrls, type World } from './world.js';
 import { createTicket } from '../../measure/worker/ticket.js';
@@ -114,7 +113,10 @@ export class VirtualRun {
       this.#trace({ kind: 'stop' });
     });
     const hasEnded = await this.#until(() => this.#reports.length === plan.workers);
-    const keys = keysOn(world.servers.slice(0, this.planned.strategy.topology.nodes)).map(({ name }) => name);
+    const keys = world.servers
+      .slice(0, this.planned.strategy.topology.nodes)
+      .flatMap((server) => server.keys())
+      .map(({ name }) => name);
     await world.end();
     const history = this.#history(
       this.conditions.deathAtGrant === undefined ? leftoverKeys(keys, design.redisKeys ?? {}) : [],

@@ -14,7 +14,6 @@ export interface Relation {
   /** The quoted names of the columns that an INSERT can set, separated by commas. */
   readonly stored: string | null;
   readonly primaryKey: readonly string[];
-  readonly foreignKeys: readonly string[];
   /** The other tables that this table references with a foreign key, or that reference this table. */
   readonly neighbours: readonly string[];
   /** True if a statement on this relation can touch any other table, as with views, triggers and partitions. */
@@ -34,9 +33,6 @@ export interface Relation {
 const ofApp = (catalog: string, schema: string): string =>
   `(select nspname from pg_namespace where oid = ${schema}) !~ '^pg_|^(information_schema|${logSchema})$'
    and not exists (select from pg_depend where classid = '${catalog}'::regclass and objid = c.oid and deptype = 'e')`;
-const keyColumns = (type: string): string =>
-  `array(select attname::text from pg_constraint k join pg_attribute on attrelid = c.oid and attnum = any(conkey)
-     where conrelid = c.oid and contype = '${type}' order by attnum)`;
 const appTriggers = `pg_trigger where tgrelid = c.oid and not tgisinternal and tgname <> '${logTrigger}'`;
 const hasPolicies = 'relrowsecurity and exists (select from pg_policy where polrelid = c.oid)';
 const relationsQuery = `select c.oid, relname as name, format('%s.%I', relnamespace::regnamespace, relname) as path,
@@ -44,7 +40,8 @@ const relationsQuery = `select c.oid, relname as name, format('%s.%I', relnamesp
     array(select attname::text from pg_attribute where attrelid = c.oid and attnum > 0 order by attnum) as columns,
     (select string_agg(quote_ident(attname), ', ' order by attnum) from pg_attribute
       where attrelid = c.oid and attnum > 0 and not attisdropped and attgenerated = '') as stored,
-    ${keyColumns('p')} as "primaryKey", ${keyColumns('f')} as "foreignKeys",
+    array(select attname::text from pg_constraint k join pg_attribute on attrelid = c.oid and attnum = any(conkey)
+      where conrelid = c.oid and contype = 'p' order by attnum) as "primaryKey",
     array(select o.relname::text from pg_constraint k join pg_class o on o.oid in (conrelid, confrelid)
       where contype = 'f' and c.oid in (conrelid, confrelid) and o.oid <> c.oid) as neighbours,
     relkind <> 'r' or relispartition or relhassubclass or relhasrules or exists (select from ${appTriggers}) as "isOpaque",
