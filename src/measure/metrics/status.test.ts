@@ -3,6 +3,7 @@ import type { LockFinding, RunResult, ThresholdResult } from '../../contract/ind
 import { control, failing, fault, result, run, type RunChanges } from '../../reports/benchmark/testing.js';
 import { currentResult } from '../../stored/run.js';
 import { omit } from '../../base/omit.js';
+import { callsLoad } from './call-figures.testing.js';
 import { assessAlone, assessResult, exportedResult } from './status.js';
 
 const threshold = (metric: string, ok = true): ThresholdResult =>
@@ -27,6 +28,18 @@ describe('the status', () => {
     [['INCONCLUSIVE', 'exclusion-untested!'], { contenders: 1, thresholds: [threshold('violations')] }],
     [['WARN', 'requests-failed!', 'exclusion-untested!'], { ...failing(3000), contenders: 1, faults: [fault()] }],
   ])('is %j in case %#', (expected, changes) => expect(summaryOf([run('a', changes)])).toEqual(expected));
+
+  it('of an application under a fault is inconclusive if nothing has checked its data', () => {
+    const app = { calls: callsLoad(), verdicts: [] };
+    expect(summaryOf([run('a', app)])).toEqual(['PASS', 'data-unchecked']);
+    expect(summaryOf([run('a', { ...app, faults: [fault()] })])).toEqual(['INCONCLUSIVE', 'data-unchecked!']);
+  });
+
+  it('warns of failed requests if a threshold allows them only for one call', () => {
+    const thresholds = [{ ...threshold('failed'), call: 'pay' }];
+    const app = run('a', { ...failing(3000), calls: callsLoad(), verdicts: [], thresholds });
+    expect(summaryOf([app])).toEqual(['WARN', 'requests-failed!', 'data-unchecked']);
+  });
 
   it.each([
     [4, 'FAIL'],

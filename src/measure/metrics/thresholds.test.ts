@@ -291,7 +291,8 @@ describe('the metrics', () => {
     expect(new Set(metrics.map(({ name }) => name)).size).toBe(metrics.length);
     for (const metric of metrics) {
       const figure = metric.of(run('a'));
-      expect(typeof figure === 'string' ? figure.length : figure).toBeGreaterThanOrEqual(0);
+      if (typeof figure === 'string') expect(figure, metric.name).toMatch(/\w/);
+      else expect(figure, metric.name).toBeGreaterThanOrEqual(0);
     }
   });
 });

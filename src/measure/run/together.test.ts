@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import type { ServerHosts } from '../../backends/open-servers.js';
 import { silent, type Tick } from '../../base/observer.js';
@@ -10,7 +11,8 @@ import { loadSpec } from '../worker/worker-context.js';
 import { allocateShared } from '../record/shared.js';
 import { comparisonsOf } from './ranking.js';
 import { noServers, placeLocks, provisionAll } from './servers-in-use.js';
-import { sharedObservers } from './together.js';
+import { measureTogether, sharedObservers } from './together.js';
+import type { WorkerSet } from './worker-set.js';
 
 const plan = resolvePlan({ strategy: 'single,setnx' }, await openCatalogue(), 1);
 const serversAt = (port: number) => ({ ...noServers, endpoints: [{ host: '127.0.0.1', port, tls: false }] });
@@ -50,6 +52,29 @@ it('shows the totals of all locks in one line of progress', () => {
   second.tick({ ...tick, violations: 1 });
   first.tick(tick);
   expect(ticks).toEqual([{ ...tick, label: 'all 2 locks', grants: 6, rateHz: 8, p99Us: null, violations: 1 }]);
+});
+
+it('throws the error of the first round that fails, after the other rounds have ended', async () => {
+  const ended: string[] = [];
+  const beginTurn = async (label: string): Promise<never> => {
+    if (label === 'single') await setImmediate();
+    ended.push(label);
+    throw new Error(`${label} failed`);
+  };
+  const servers = { connections: { beginTurn } };
+  const set = {
+    plan,
+    repeat: 1,
+    index: 0,
+    phases: plan.measurements,
+    locks: plan.strategies.map((strategy) => ({ strategy, keyPrefix: '', servers })),
+    workers: [[], []],
+    store: { historyFolder: () => null },
+    clock: { observe: () => silent, finished() {} },
+    signal: new AbortController().signal,
+  } as unknown as WorkerSet;
+  await expect(measureTogether(set, plan.measurements[0]).next()).rejects.toThrow('setnx failed');
+  expect(ended).toEqual(['setnx', 'single']);
 });
 
 it('takes the interval of one long round from its blocks', () => {
