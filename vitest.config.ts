@@ -104,7 +104,8 @@ export default defineConfig({
       // A benchmark of a lock file counts how its costs grow only in the tests that are about that.
       BENCH_SKIPS_GROWTH: '1',
     },
-    server: { deps: { external: [/\/dist\/(?!.*\.test\.js$)/] } },
+    // Node imports the compiled files itself, which is faster than Vite's transform. So `vi.mock` has no effect.
+    server: { deps: { external: [/\/dist\//] } },
     reporters: [isQuick ? 'minimal' : 'default', closingLine],
     tags: [
       { name: 'long', description: 'A whole search, or a further case of something that CI covers.', timeout: 600_000 },

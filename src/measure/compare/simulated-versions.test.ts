@@ -1,5 +1,6 @@
 /** Follows the versions of a small lock from the simulated clock into their comparison. */
 import { afterAll, expect, it } from 'vitest';
+import type { Costs } from '../../contract/index.js';
 import { simulate, withRunner } from '../../verify/virtual-time/simulate.js';
 import { lockFiles } from '../run/lock-files.testing.js';
 import { planOf } from '../run/testing.js';
@@ -57,6 +58,7 @@ it.each([
   ['no version waits by itself, so that lockbench retries', {}, [0, 0, 0]],
   ['the other version waits by itself, so that nobody retries', { waitsByItself: true }, [0.5, 0.5, 0.5]],
 ] as const)('replays the requests if %s', async (_, other, failed) => {
-  const [costs] = await costsWithReplay(plan, [{ strategy }, { strategy, ...other }], signal);
+  const notReplayed = { strategy, costs: { isAtRealServer: true } as Costs, ...other };
+  const [costs] = await costsWithReplay(plan, [{ strategy }, notReplayed], signal);
   expect(costs.values['replay.failed']).toEqual(failed);
 });

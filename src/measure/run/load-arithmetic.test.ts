@@ -30,7 +30,9 @@ describe('an open load', () => {
     'of 600/s for 0.4 s has 240 requests, evenly spaced in each worker: %j',
     async (options) => {
       const { workers } = options;
-      const { run, grants } = await runScripted({ rate: 600, contenders: 2, ...options });
+      // The other tests load a user's file only in threads.
+      const script = options.isolate === 'process' ? 'grants' : undefined;
+      const { run, grants } = await runScripted({ rate: 600, contenders: 2, ...options }, script);
       expect(run.requests).toEqual(ended({ asked: 240, succeeded: 240 }));
       expect([run.attempts, run.grants, run.waitUs.count]).toEqual([240, 240, 240]);
       expect(ascending(new Set(grants.map(({ client }) => client)))).toEqual(upTo(2 * workers));
@@ -175,7 +177,7 @@ describe('the keys', () => {
     const firstKeys = async (seed: number): Promise<string[]> => {
       const { grants } = await runScripted(
         { rate: 200, load: 'bursts', think: '400ms', contenders: 2 },
-        'grants',
+        undefined,
         seed,
       );
       return upTo(4).map((client) =>

@@ -1,7 +1,9 @@
 /** Whose retries a run measures: from the options to the workers, the heading and a stored plan. */
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { openCatalogue } from '../../plan/catalogue.js';
 import type { RawOptions } from '../../plan/options.js';
+import { resolvePlan } from '../../plan/resolve.js';
 import { storedOptions } from '../../plan/stored-plan.js';
 import { defaultRetry, type LockTest, type RetryPlan, type StrategyPlan } from '../../contract/index.js';
 import { retryHeading } from '../../reports/benchmark/loads.js';
@@ -9,7 +11,6 @@ import { run } from '../../reports/benchmark/testing.js';
 import { optionChanges } from '../compare/option-changes.js';
 import { realEnv } from '../worker/worker-context.js';
 import { withTest } from './own-locks.js';
-import { planOf } from './testing.js';
 
 const usual: RetryPlan = { ...defaultRetry, onlyIfSingleAttempt: true };
 const testOf = (waits: boolean) => ({ findings: [], ...(waits && { waitsByItself: true }) }) as unknown as LockTest;
@@ -38,8 +39,9 @@ it('a comparison says that only one version has the retries of lockbench', () =>
   ]);
 });
 
-describe('the plan of an adapter', () => {
+describe('the plan of an adapter', async () => {
   const strategy = fileURLToPath(new URL('../../../../docs/our-lock.mjs', import.meta.url));
+  const catalogue = await openCatalogue({ strategy });
 
   it.each<[RawOptions, true | undefined]>([
     [{ strategy }, true],
@@ -49,9 +51,9 @@ describe('the plan of an adapter', () => {
     [{ strategy: 'single' }, undefined],
   ])(
     '%# leaves the retries to the lock only without --retry and --retries, also when it is repeated',
-    async (options, leaves) => {
-      const plan = await planOf(options);
-      const repeated = await planOf(storedOptions(plan));
+    (options, leaves) => {
+      const plan = resolvePlan(options, catalogue, 7);
+      const repeated = resolvePlan(storedOptions(plan), catalogue, 7);
       expect([plan, repeated].map(({ strategies }) => strategies[0].retry.onlyIfSingleAttempt)).toEqual([
         leaves,
         leaves,

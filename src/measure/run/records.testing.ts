@@ -2,10 +2,12 @@
  * Turns written requests into records, and records into a result, with the code of a real run. It needs no server,
  * thread or clock. All times are in ms since the start of the measurement.
  */
+import childProcess from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
+import { onTestFinished, vi } from 'vitest';
 import { Lease } from '../../../strategies/shared/lease.js';
 import type { AcquireOutcome, LoadShape, Plan, Result, Workload } from '../../contract/index.js';
 import { loadPlugin } from '../../user-code/plugins.js';
@@ -216,6 +218,18 @@ export async function measuredRoundOf(plan: Plan, written: WrittenRound): Promis
   return record({ plan, shape, signal: new AbortController().signal } as BenchmarkContext, written, 1);
 }
 
+/** Runs `action` as on a machine without git. Asking git for the commit takes longer than the rest of a result. */
+async function withoutGit<T>(action: () => T | Promise<T>): Promise<T> {
+  const programs = vi.spyOn(childProcess, 'execFileSync').mockThrow(new Error('git is not installed'));
+  syncBuiltinESMExports();
+  try {
+    return await action();
+  } finally {
+    programs.mockRestore();
+    syncBuiltinESMExports();
+  }
+}
+
 export interface Circumstances {
   readonly servers?: Partial<ServersAfterRun>;
   readonly ending?: Partial<Ending>;
@@ -271,5 +285,5 @@ export async function resultOfRecords(
     control: false,
     interruptedExitCode: 130,
   };
-  return conclude(context, all, { ...usual, ...ending });
+  return withoutGit(() => conclude(context, all, { ...usual, ...ending }));
 }

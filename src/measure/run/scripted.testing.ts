@@ -13,14 +13,18 @@ const file = fileURLToPath(new URL('../../../../test-data/scripted-lock.mjs', im
 const scripts = ['grants', 'slow', 'silent', 'times-out', 'busy-on-odd', 'down-on-odd', 'throws-on-odd'];
 const catalogue = await openCatalogue({ strategy: scripts.map((script) => `${file}@script=${script}`).join() });
 
-export function scriptedPlan(options: RawOptions, script = 'grants', seed = 7): Plan {
-  return resolvePlan({ ...options, strategy: `${file}@script=${script}` }, catalogue, seed);
+export function scriptedPlan(options: RawOptions): Plan {
+  return resolvePlan({ ...options, strategy: `${file}@script=grants` }, catalogue, 7);
 }
 
-/** Also returns the stored grants of the measurement. Their times are in ms since its start. */
-export async function runScripted(options: RawOptions, script?: string, seed?: number) {
+/**
+ * Also returns the stored grants of the measurement. Their times are in ms since its start.
+ * @param script Default: the lock `none`. It replies like the script `grants`, but its workers start faster
+ */
+export async function runScripted(options: RawOptions, script?: string, seed = 7) {
   const usual = { workers: 2, keys: 1000, hold: '0', warmup: '0', duration: '400ms' };
-  const plan = scriptedPlan({ ...usual, ...options }, script, seed);
+  const strategy = script === undefined ? 'none' : `${file}@script=${script}`;
+  const plan = resolvePlan({ ...usual, ...options, strategy }, catalogue, seed);
   const { runs, folder, exitCode } = await runBenchmark(plan, { out: makeTempFolder(), control: false });
   const history = readRounds(folder ?? '')[0].history(() => {});
   const rows = allRows(history.rows);

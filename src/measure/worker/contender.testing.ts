@@ -65,13 +65,14 @@ export function granted(grant: Grant): Extract<AcquireOutcome, { kind: 'granted'
   return { kind: 'granted', grant, tries: 1, roundMs: 2, decidedMs: nowMs() };
 }
 
-/** Calls `action` while the clock shows `ms`. */
+/** Calls `action` while the clock shows `ms`. A spy would be too slow, because this runs for each step of a record. */
 export function atMs<T>(ms: number, action: () => T): T {
-  const clock = vi.spyOn(process, 'hrtime').mockReturnValue([0, ms * 1e6]);
+  const { hrtime } = process;
+  process.hrtime = Object.assign((): [number, number] => [0, ms * 1e6], { bigint: () => hrtime.bigint() });
   try {
     return action();
   } finally {
-    clock.mockRestore();
+    process.hrtime = hrtime;
   }
 }
 
