@@ -22,7 +22,8 @@ export function scriptedPlan(options: RawOptions): Plan {
  * @param script Default: the lock `none`. It replies like the script `grants`, but its workers start faster
  */
 export async function runScripted(options: RawOptions, script?: string, seed = 7) {
-  const usual = { workers: 2, keys: 1000, hold: '0', warmup: '0', duration: '400ms' };
+  // The lock sends no command. With the default client, each worker would still load ioredis, which is slow.
+  const usual = { client: 'pipelined', workers: 2, keys: 1000, hold: '0', warmup: '0', duration: '400ms' };
   const strategy = script === undefined ? 'none' : `${file}@script=${script}`;
   const plan = resolvePlan({ ...usual, ...options, strategy }, catalogue, seed);
   const { runs, folder, exitCode } = await runBenchmark(plan, { out: makeTempFolder(), control: false });

@@ -52,6 +52,9 @@ function randomRows(random: Random): Row[] {
   });
 }
 
+/** Serves for all blocks, because allocating thousands of them keeps the garbage collector busy. */
+const chunk = new Chunk();
+
 /** `sizeOf` returns the number of rows in each block. */
 function encode(rows: readonly Row[], sizeOf: () => number, groupRows: number): GrantHistory {
   const sources = Array.from({ length: workers }, (_, worker) => {
@@ -60,15 +63,11 @@ function encode(rows: readonly Row[], sizeOf: () => number, groupRows: number): 
     const parts: Uint8Array[] = [];
     for (let at = 0; at < own.length;) {
       const size = sizeOf();
-      const chunk = new Chunk();
+      chunk.count = 0;
       for (const row of own.slice(at, at + size)) chunk.add(row);
       at += size;
-      parts.push(
-        chunk.seal(
-          worker,
-          own.slice(at).reduce((ns, { enterNs }) => Math.min(ns, enterNs), 2 ** 50),
-        ),
-      );
+      const lowestLaterNs = own.slice(at).reduce((ns, { enterNs }) => Math.min(ns, enterNs), 2 ** 50);
+      parts.push(chunk.seal(worker, lowestLaterNs).slice());
     }
     return { name: `worker ${worker}`, from: new Uint8Array(Buffer.concat(parts)) };
   });
