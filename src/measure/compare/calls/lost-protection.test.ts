@@ -95,10 +95,14 @@ it('leaves data alone that a race corrupts without a fault', async () => {
 });
 
 it('counts only a fault that the old version was tested with at every step', async () => {
-  expect(await new CallSearch(appRunner, request).survey('neverExpires', 'crash-holder')).toMatchObject({
-    isComplete: false,
-  });
-  expect(await lossesOf('neverExpires', 'split')).toEqual([]);
+  keepOnly('split');
+  const search = new CallSearch(appRunner, request);
+  const old = await search.survey('neverExpires', 'crash-holder');
+  expect(old.isComplete).toBe(false);
+  const damages = (await damagesIn(search, ['split'])).filter(({ fault }) => fault === 'crash-holder');
+  const lossesAfter = (survey: typeof old) => lossesIn(damages, { survey: async () => survey }, async () => []);
+  expect(await lossesAfter(old)).toEqual([]);
+  expect(await lossesAfter({ ...old, isComplete: true })).not.toEqual([]);
 });
 
 it.each([
