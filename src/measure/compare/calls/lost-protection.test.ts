@@ -98,11 +98,11 @@ it('counts only a fault that the old version was tested with at every step', asy
   keepOnly('split');
   const search = new CallSearch(appRunner, request);
   const old = await search.survey('neverExpires', 'crash-holder');
-  expect(old.isComplete).toBe(false);
+  expect(old?.isComplete).toBe(false);
   const damages = (await damagesIn(search, ['split'])).filter(({ fault }) => fault === 'crash-holder');
   const lossesAfter = (survey: typeof old) => lossesIn(damages, { survey: async () => survey }, async () => []);
   expect(await lossesAfter(old)).toEqual([]);
-  expect(await lossesAfter({ ...old, isComplete: true })).not.toEqual([]);
+  expect(await lossesAfter(old && { ...old, isComplete: true })).not.toEqual([]);
 });
 
 it.each([
