@@ -32,6 +32,8 @@ const acquirePauseMs = 100;
 const otherNames = Array.from({ length: 12 }, (_, at) => `${at.toString(36).repeat(at % 4)}${key}:${at}`);
 /** Number of further processes that are imitated, to show whether the server depends on the process. */
 const otherProcesses = 6;
+/** Limit for imitating them. It is long, because a lock whose shards are missed on a busy machine gets only one server. */
+const elsewhereLimitMs = 20_000;
 
 async function useOnce(lock: ModuleLock, name = key, onAcquired = (): void => {}): Promise<unknown> {
   if ('withLock' in lock) return lock.withLock(name, ttlMs, () => Promise.resolve(onAcquired()));
@@ -152,7 +154,10 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
     });
     const use = async (): Promise<unknown> => {
       const module = await loadLockModule(file!);
-      after(offer === undefined ? patienceMs : (mostAcquires + 1) * (patienceMs + acquirePauseMs), done);
+      const cancelLimit = after(
+        offer === undefined ? patienceMs : (mostAcquires + 1) * (patienceMs + acquirePauseMs),
+        done,
+      );
       // Skip the call if some connections cannot be intercepted, for example those from worker threads.
       if (unseen !== null) return;
       isLoaded = true;
@@ -163,7 +168,10 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
       await useUntilSettled(lock, spread);
       // Loading the file again can take long, and only a list in a variable lets it choose a server at that time.
       const reopens = env.some(isListVariable) ? lockModuleIn(file!, [], topology) : opens;
-      if (spread.hasOneCopy) await useElsewhere(lock, spread, async () => reopens(servers));
+      if (!spread.hasOneCopy) return;
+      cancelLimit();
+      after(elsewhereLimitMs, done);
+      await useElsewhere(lock, spread, async () => reopens(servers));
     };
     // Ignore errors of the lock here. The real tests report them later.
     void use()
