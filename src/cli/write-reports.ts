@@ -18,7 +18,7 @@ import { isStoredResult, whyKept } from './kept-files.js';
 import { formatNamed, formatOfFile, reportHint, splitReport, unusedPath } from './report-files.js';
 import { terminalStyle, print, write } from './terminal.js';
 import { readSource } from '../reports/shared/code-frame.js';
-import { statusLine } from '../reports/shared/status.js';
+import { statusLines } from '../reports/shared/status.js';
 import { withBlocked } from '../reports/shared/blocked.js';
 import { blockedTexts, forgetBlocked } from '../user-code/warnings.js';
 
@@ -121,7 +121,7 @@ export async function publish(
   // The format `github` consists of commands for GitHub Actions, which must not be escaped.
   await (printed.name === 'github' ? write(text) : print(text));
   const conclusion = page.answer.slice(0, 1);
-  if (page.verdict.kind === 'status') conclusion.unshift(statusLine(page.verdict.status));
+  if (page.verdict.kind === 'status') conclusion.unshift(...statusLines(page.verdict.status));
   // Standard output often goes to a file or a program. The log of a failed job must still show the reason.
   if (exitCode !== exitCodes.ok && !formatsForPeople.has(printed.name)) for (const line of conclusion) onNote(line);
   return exitCode;

@@ -7,6 +7,7 @@ import { relative } from 'node:path';
 import { visible } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import type { JunitCase, Page, Reporter } from './shared/page.js';
+import { skippedLines } from './shared/status.js';
 import { groupBy } from './shared/text.js';
 
 /** The labels for test cases whose names are fixed by JUnit, by group and name. */
@@ -52,7 +53,9 @@ function statusAnnotations(page: Page): readonly string[] {
   const lines = warnings.map(
     ({ code, lock, message }) => `warning [${code}]${lock === null ? '' : ` in ${lock}`}: ${message}`,
   );
-  const text = [statusIn(page)?.text ?? '', ...lines].filter((line) => line !== '').join('\n');
+  const headline = statusIn(page);
+  const opening = headline === null ? [] : [headline.text, ...skippedLines(headline)];
+  const text = [...opening, ...lines].filter((line) => line !== '').join('\n');
   return status === null && warnings.length === 0
     ? []
     : [annotation(level, `lockbench: ${status ?? 'warnings'}`, text)];

@@ -12,6 +12,7 @@ import {
   type Reporter,
   type Table,
 } from './shared/page.js';
+import { verdictText } from './shared/status.js';
 import { type Diagnostic, type LabelledLine } from './shared/diagnostic-blocks.js';
 import { traceLines } from './shared/diagnostic-text.js';
 import { drawTimeline } from './shared/timeline.js';
@@ -61,7 +62,7 @@ export default {
 function overviewLines({ title, status, conclusions, more, caveats }: Overview): readonly (readonly string[])[] {
   return [
     [`## ${escaped(title)}`],
-    [`**${status.verdict}** ${escaped(status.text)}`],
+    [`**${verdictText(status)}** ${escaped(status.text)}`],
     [...conclusions, ...more].map((text) => `- ${escaped(text)}`),
     caveats.map((text) => `${escaped(text)}  `),
   ];

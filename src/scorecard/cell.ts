@@ -4,6 +4,11 @@ import { LockbenchError, type BackendName, type FaultOutcome, type Prediction } 
 import { explainSystemError } from '../base/system-errors.js';
 import type { EventName } from './event-names.js';
 
+/** What a test case can show beyond its outcome. `src/reports/scorecard/vocabulary.ts` explains each term. */
+export type TestCaseTerm = WaiterTerm | LostLockTerm | 'down' | 'still down' | 'down until TTL' | 'no timeout';
+type WaiterTerm = 'handoff' | 'does not wait';
+type LostLockTerm = 'aborted' | 'ABORTED LATE' | 'NOT ABORTED' | 'extend fails' | 'process exits';
+
 export interface ScorecardCell {
   readonly fault: string;
   /** Marks the cell of an event. It never changes the exit code. */
@@ -27,10 +32,12 @@ export interface ScorecardCell {
   readonly trials: number;
   /** Number of benchmark runs with each result. Missing for simulated tests, which stop at the first failure. */
   readonly outcomes?: Readonly<Partial<Record<FaultOutcome, number>>>;
-  /** Refines the outcome, such as "told after 0.9s". Programs read this value, so reports map it to a label. */
-  readonly words?: string;
-  /** The figure in `words`, in ms. */
+  /** Refines the outcome of a test case. */
+  readonly term?: TestCaseTerm;
+  /** The time that belongs to `term`, in ms. */
   readonly ms?: number;
+  /** `term` and `ms` as text, such as "told after 0.9s". Only users' programs read it. */
+  readonly words?: string;
   /** Says what the clients last did if the lock did not recover. */
   readonly symptom?: string;
   /** Explains why there is no clear result. Otherwise empty. */

@@ -231,7 +231,7 @@ export async function tryLoad(strategy: string, options: LoadOptions): Promise<L
 async function inRealTime(strategy: string, options: LoadOptions, settings: LockSettings): Promise<LoadResult> {
   const { load, resolve, out, signal, lockTests } = options;
   const empty = emptyResult(strategy, options, settings);
-  if (load.holdMs > longestRealJobMs) return { ...empty, why: 'jobs of this length need a longer run in real time' };
+  if (load.holdMs > longestRealJobMs) return { ...empty, why: 'jobs of this length need a longer benchmark' };
   const usual = { strategy, warmup: '500ms', ...runOptionsOf(resolve({ strategy }).strategies[0], load, settings) };
   const run = async (more: Record<string, string>): Promise<RunResult | undefined> =>
     signal.aborted

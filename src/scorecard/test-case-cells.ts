@@ -67,7 +67,7 @@ async function run(
   plan: TestCase,
 ): Promise<ScorecardCell> {
   const cell = testCaseCell(event, design, runner.time === 'real', testCaseText(plan));
-  if (!runner.canRun(plan)) return { ...cell, why: 'this story cannot be played with this lock in real time' };
+  if (!runner.canRun(plan)) return { ...cell, why: 'this test case needs the simulated clock' };
   const { story, times, findings } = await runner.trace(plan, {});
   const mistake = findings.at(0)?.finding.story?.mistake ?? null;
   const verdict = verdictOf({ event, plan, facts: runner.facts, times, mistake });
@@ -103,7 +103,7 @@ export async function runEvents(
       cells.push(finished.toSorted(slowestFirst)[0]);
     }
   };
-  let why = 'no job began in a trial story';
+  let why = 'no job started, even without a fault';
   try {
     signal.throwIfAborted();
     if (names.length > 0)

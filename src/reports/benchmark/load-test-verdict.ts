@@ -2,7 +2,6 @@
 import type { Page } from '../shared/page.js';
 import type { Result, ResultAssessment } from '../../contract/index.js';
 import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
-import { verdictText } from '../shared/status.js';
 import { exitLineOf, troubleText } from './exit-line.js';
 import { isLoadWarning } from './load-warnings.js';
 import { outcomeOf, type LoadTestVerdict, type Overview } from '../shared/verdict.js';
@@ -64,7 +63,7 @@ export function loadTestVerdict(
   if (loadWarning !== null) others.splice(mostConclusions - 1, 0, `Warning about the load: ${loadWarning}.`);
   const overview = {
     title,
-    status: { verdict: verdictText(assessment.status, exitCode), text },
+    status: { verdict: assessment.status, exitCode, text },
     conclusions: others.slice(0, mostConclusions),
     caveats: [...caveats, ...warningTexts(blocks, text)],
     more: others.slice(mostConclusions),

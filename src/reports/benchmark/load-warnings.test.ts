@@ -28,7 +28,7 @@ it.each([
   [starved, '1 of 16 clients starved while others kept acquiring the lock'],
 ])("a fault's result keeps the headline from a warning about the load", (changes, warning) => {
   const { status, conclusions } = overviewIn(runPage(result([run('a', changes)])));
-  expect(status.verdict).toBe('WARN (exit 0)');
+  expect(status.verdict).toBe('WARN');
   expect(status.text).toMatch(/^a had an outage of 1\.00s\. No violations in [\d,]+ acquires\.$/);
   expect(conclusions).toContain(`Warning about the load: ${warning}.`);
 });

@@ -1,4 +1,3 @@
-import { verdictText } from '../shared/status.js';
 import { namesOf } from './run-facts.js';
 import { assessResult } from '../../measure/metrics/status.js';
 import { omit } from '../../base/omit.js';
@@ -47,7 +46,8 @@ export function checkedPage(result: Result, histograms: () => readonly StoredHis
   const findings = [...result.runs.flatMap(harmFindings), ...invalid, ...missing, ...undecidedFindings(result)];
   const page = runPage(omit(result, 'baseline'), histograms);
   const status = {
-    verdict: verdictText(assessResult(result).status, result.exitCode),
+    verdict: assessResult(result).status,
+    exitCode: result.exitCode,
     text: `${namesOf(result.runs) || 'No lock'}: the records were checked again`,
   };
   return {

@@ -26,7 +26,7 @@ it('shows a query in a loop in each format', () => {
   expect(page).toMatchObject({
     verdict: {
       outcome: 'failed',
-      status: { verdict: 'FAIL', text: 'shop against main: 1 regression. Skipped: hold times of the new call list.' },
+      status: { verdict: 'FAIL', text: 'shop against main: 1 regression', skipped: ['hold times of the new call list'] },
     },
     isForReview: true,
     partial: null,
@@ -114,7 +114,7 @@ const notes = [
 ];
 
 it.each<[Partial<CallsAgainstDocument>, string, string, string, ...string[]]>([
-  [{ isIdentical: true }, 'skipped', 'PASS', 'all files and packages are identical. Skipped: bug check, performance.'],
+  [{ isIdentical: true }, 'skipped', 'PASS', 'all files and packages are identical\nSkipped: bug check, performance.'],
   [
     { whyUndecided: 'setup fails', exitCode: 6, notTested: ['pay'] },
     'error',
@@ -125,12 +125,12 @@ it.each<[Partial<CallsAgainstDocument>, string, string, string, ...string[]]>([
   [
     { baseline: null, whyNoBaseline: 'main lacks it' },
     'passed',
-    'INCONCLUSIVE (exit 0)',
+    'INCONCLUSIVE',
     'nothing was compared. Inconclusive: bug comparison, hold time comparison.',
     'Reason: main lacks it.',
   ],
   [{ notTested: ['ship'] }, 'passed', 'PASS', 'no regression in what was compared. Inconclusive: ship.'],
-  [{ orders: [12, 40] }, 'passed', 'PASS', 'no regression. Skipped: 28 of 40 interleavings.'],
+  [{ orders: [12, 40] }, 'passed', 'PASS', 'no regression\nSkipped: 28 of 40 interleavings.'],
   [
     { thresholds, exitCode: 4 },
     'passed',
@@ -145,9 +145,11 @@ it.each<[Partial<CallsAgainstDocument>, string, string, string, ...string[]]>([
     'PASS',
     'no regression in what was compared, 1 possibly new bug, 1 accepted finding, 1 open question, 1 warning. Inconclusive: bug check.',
   ],
-])('names the limit %# of a comparison in its first line', (more, search, verdict, text, ...answer) => {
+])('names the limit %# of a comparison in its first lines', (more, search, verdict, text, ...answer) => {
   const page = pageOf([pay], [pay], more);
-  expect(page).toMatchObject({ verdict: { status: { verdict, text: `shop against main: ${text}` } }, answer });
+  const status = statusIn(page);
+  expect([status.verdict, page.answer]).toEqual([verdict, answer]);
+  expect([status.text, ...skippedLines(status)].join('\n')).toBe(`shop against main: ${text}`);
   expect(page.suites[0].cases[0].outcome).toBe(search);
 });
 

@@ -176,7 +176,7 @@ it('tells the other verdicts apart', () => {
     'The candidate is faster: throughput +30.0 %',
   );
   expect(comparisonPage(documentOf(sets()))).toMatchObject({
-    verdict: { outcome: 'undecided', status: { verdict: 'INCONCLUSIVE (exit 0)' } },
+    verdict: { outcome: 'undecided', status: { verdict: 'INCONCLUSIVE' } },
   });
   const failed = comparisonPage(documentOf(sets(), { kind: 'calibrate', failure: 'it was killed', interrupted: true }));
   expect(failed).toMatchObject({

@@ -9,6 +9,7 @@ import markdown from '../markdown.js';
 import table from '../table.js';
 import { againstPage } from './against-page.js';
 import { changed, compared, version } from './against.testing.js';
+import { statusLines } from '../shared/status.js';
 import { printed, statusIn } from '../shared/testing.js';
 import { costChanges } from '../../measure/compare/cost-changes.js';
 
@@ -31,7 +32,7 @@ it.each<[string, string, string, string, AgainstDocument]>([
   ['not compared', 'PASS', 'probes', 'real-server probes', changed({ probes: [stuck] })],
   [
     'not compared',
-    'INCONCLUSIVE (exit 0)',
+    'INCONCLUSIVE',
     'speed',
     'performance',
     changed({ whyNoBaseline: 'it is new' }, noBaseline),
@@ -40,10 +41,10 @@ it.each<[string, string, string, string, AgainstDocument]>([
   ['worse', 'FAIL', 'probes', 'real-server probes', slower],
 ])('answers "%s" with %s, and names %s in every format (case %#)', (answer, verdict, part, label, document) => {
   const page = againstPage(document);
-  const { text } = statusIn(page);
+  const text = statusLines(statusIn(page)).join('\n');
   expect([lockComparison(document).answer.verdict, statusIn(page).verdict]).toEqual([answer, verdict]);
   expect(text).toContain(label);
-  expect(/no regression[.,]/.test(text)).toBe(answer === 'no worse');
+  expect(/no regression([.,]|$)/m.test(text)).toBe(answer === 'no worse');
   for (const format of [table, markdown, html, github, junit]) {
     const [unfolded] = printed(format, page).replace(/\s+/g, ' ').split('<summary>Details');
     expect([unfolded.includes(verdict), unfolded.includes(label)], format.name).toEqual([true, true]);

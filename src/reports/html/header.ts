@@ -1,14 +1,14 @@
 /** The top of the HTML report, which gives the result. */
 import { firstScreenOf } from '../shared/first-screen.js';
 import type { Page } from '../shared/page.js';
-import type { Status } from '../shared/status.js';
+import { verdictText, type Status } from '../shared/status.js';
 import { shownOutcomeOf, type Overview } from '../shared/verdict.js';
 import { html, nothing, prose, type Markup } from './markup.js';
 
 const looks = { passed: 'good', failed: 'violation', 'not valid': 'warning', undecided: 'warning' };
 
 function statusMarkup(page: Page, status: Status): Markup {
-  return html`<b class="pill ${looks[shownOutcomeOf(page.verdict)]}">${status.verdict}</b> ${prose(status.text)}`;
+  return html`<b class="pill ${looks[shownOutcomeOf(page.verdict)]}">${verdictText(status)}</b> ${prose(status.text)}`;
 }
 
 /** Sets the topic before a colon in bold. */

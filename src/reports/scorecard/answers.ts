@@ -9,7 +9,6 @@ import type { ScorecardRow } from '../../scorecard/row.js';
 import { fencingAdvice, postgresCondition, postgresConditionDocs } from '../shared/advice.js';
 import type { LabelledLine, LabelledLines } from '../shared/diagnostic-blocks.js';
 import { unsafeCount } from './first-sentence.js';
-import { reasonText } from './stored-texts.js';
 
 /** The sources of fencing tokens to suggest if none of the tested locks has reliable ones. */
 const tokenSources = ['etcd', 'postgres-lease'];
@@ -185,7 +184,7 @@ export function notesOf(rows: readonly ScorecardRow[], tuned: string | undefined
   return rows.flatMap(({ strategy, missing, breaksWithoutFault, confirmation }) => {
     const notes: string[] = [];
     if (confirmation?.carries === null && strategy !== tuned)
-      notes.push(`The final load test of ${strategy} was inconclusive, because ${reasonText(confirmation.why)}`);
+      notes.push(`The final load test of ${strategy} was inconclusive, because ${confirmation.why}`);
     if (missing !== undefined) notes.push(`${strategy} was not tested: ${missing.replace(/\.$/, '')}`);
     if (breaksWithoutFault !== undefined)
       notes.push(

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ScorecardCell } from '../../scorecard/cell.js';
 import { events } from '../../scorecard/events.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
+import { currentCell } from '../../stored/scorecard-words.js';
 import { fencingAdvice } from '../shared/advice.js';
 import { cell, cleanSearch, event, row } from './cards.testing.js';
 import { cellFor, missedPrediction, resultOf } from './cells.js';
@@ -52,21 +53,21 @@ it.each<[string, ScorecardCell]>([
   ['no recovery', event('server dies', 'no lock')],
 ])('has the cell "%s" (case %#)', (text, given) => expect(shown(given).text).toBe(text));
 
-it.each<[string, ScorecardCell['outcome'], string]>([
-  ['after 12.0ms', 'held', '12.0ms'],
+it.each<[string, ScorecardCell['outcome'], string, number?]>([
+  ['after 12.0ms', 'held', '12.0ms', 12],
   ['does not wait', 'held', 'does not wait'],
-  ['told after 0.9s', 'held', 'aborted 0.9s'],
-  ['told late, after 1.4s', 'late write', 'ABORTED LATE 1.4s'],
+  ['told after 0.9s', 'held', 'aborted 0.9s', 910],
+  ['told late, after 1.4s', 'late write', 'ABORTED LATE 1.4s', 1390],
   ['no signal', 'late write', 'NOT ABORTED'],
   ['extend fails', 'held', 'extend fails'],
   ['process ends', 'no lock', 'process exits'],
-  ['locked up to 0.3s', 'held', 'down 0.3s'],
-  ['locked for over 12s', 'no lock', 'down >12s'],
-  ['locked until TTL', 'no lock', 'down until TTL'],
-  ['no timeout in 12s', 'no lock', 'no timeout'],
+  ['locked up to 0.3s', 'held', 'down 0.3s', 310],
+  ['locked for over 12s', 'no lock', 'down >12s', 12_900],
+  ['locked until TTL', 'no lock', 'down until TTL', 30_000],
+  ['no timeout in 12s', 'no lock', 'no timeout', 12_000],
   ['of a later version', 'late write', 'STALE WRITE'],
-])('labels the stored words "%s"', (words, outcome, text) =>
-  expect(shown(cell('story', outcome, { words })).text).toBe(text),
+])('labels the stored words "%s"', (words, outcome, text, ms) =>
+  expect(shown(currentCell(cell('story', outcome, { words, ...(ms !== undefined && { ms }) }))).text).toBe(text),
 );
 
 it.each(['BROKEN', 'late write', 'no lock', 'not decided', 'not tested'] as const)(
@@ -121,7 +122,7 @@ describe('the explanation of a cell', () => {
     [cell('story', 'late write'), fencingAdvice],
     [cell('story', 'no lock', { symptom: 'it hung' }), /it hung/],
     [cell('kill', 'not tested', { ...predicted('no lock'), why: 'no server' }), /^Reason: no server\.$/],
-    [cell('kill', 'not tested', { why: 'no job began in a trial story' }), /no job started/],
+    [currentCell(cell('kill', 'not tested', { why: 'no job began in a trial story' })), /no job started/],
     [cell('kill', 'no lock', predicted('no lock')), /^It has one server\.$/, /1 trial on the wall clock\.$/],
     [cell('kill', 'held', { trials: 9 }), /9 trials .* by chance/],
     [cell('kill', 'held', { trials: 10 }), /10 trials on the wall clock\.$/],

@@ -1,5 +1,6 @@
 /** Chooses the term for each cell of the scorecard, and builds the explanation that a click on the cell shows. */
 import { withFullStop } from '../../base/command-line.js';
+import { formatMs } from '../../base/units.js';
 import { countOf } from '../../base/words.js';
 import { ruleTexts } from '../../contract/finding-names.js';
 import type { FaultOutcome } from '../../contract/index.js';
@@ -9,7 +10,6 @@ import { eventOf, fullTitleOf, type ScorecardEvent } from '../../scorecard/event
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { fencingAdvice } from '../shared/advice.js';
 import type { Cell } from '../shared/page.js';
-import { reasonText, resultOfWords } from './stored-texts.js';
 import { cellOf, definitionOf, outcomeLabels, type Result, type Term } from './vocabulary.js';
 
 /** Returns the outcome that was predicted instead of this cell's. Undefined if the result is no surprise. */
@@ -37,6 +37,18 @@ const heldTerms: Readonly<Partial<Record<RowName, Term>>> = {
   'one clock jumps': 'ok*',
 };
 
+const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)}s`;
+const wholeSeconds = (ms: number): string => `${Math.floor(ms / 1000)}s`;
+
+/** The terms of a test case that show a time, and its format. */
+const timeFormats: Readonly<Partial<Record<Term, (ms: number) => string>>> = {
+  handoff: formatMs,
+  aborted: seconds,
+  'ABORTED LATE': seconds,
+  down: seconds,
+  'still down': wholeSeconds,
+};
+
 function heldResult(row: ScorecardRow, cell: ScorecardCell): Result {
   const endsWithSession = row.lockTest === undefined ? row.endsWithSession : row.lockTest.endsWithConnection;
   if (endsWithSession && endsSessions.test(cell.fault)) return { term: 'UNSAFE UNLESS ABORTED' };
@@ -45,7 +57,7 @@ function heldResult(row: ScorecardRow, cell: ScorecardCell): Result {
   if (term !== undefined) return { term };
   if (cell.outageMs === null) return { term: 'ok*' };
   if (cell.outageMs === 0) return { term: 'ok' };
-  return { term: 'down', time: cell.outageMs < 100 ? '<0.1s' : `${(cell.outageMs / 1000).toFixed(1)}s` };
+  return { term: 'down', time: cell.outageMs < 100 ? '<0.1s' : seconds(cell.outageMs) };
 }
 
 function unavailableResult({ event, outageMs, prediction }: ScorecardCell): Result {
@@ -53,10 +65,12 @@ function unavailableResult({ event, outageMs, prediction }: ScorecardCell): Resu
   if (event === 'job throws') return { term: 'not released' };
   // Only the design tells whether an outage is permanent. Any other one may end after the test.
   if (prediction?.outcome === 'no lock') return { term: event === 'holder crashes' ? 'not released' : 'blocked' };
-  return outageMs ? { term: 'still down', time: `${Math.floor(outageMs / 1000)}s` } : { term: 'no recovery' };
+  return outageMs ? { term: 'still down', time: wholeSeconds(outageMs) } : { term: 'no recovery' };
 }
 
 function resultOfOutcome(row: ScorecardRow, cell: ScorecardCell): Result {
+  const { term, ms } = cell;
+  if (term !== undefined) return { term, time: ms === undefined ? undefined : timeFormats[term]?.(ms) };
   switch (cell.outcome) {
     case 'BROKEN':
       return { term: termsOfRules[cell.rule ?? 'overlap'] ?? 'BROKEN' };
@@ -77,7 +91,7 @@ function resultOfOutcome(row: ScorecardRow, cell: ScorecardCell): Result {
 
 /** @param trials The value of `--trials`. With more than one, a failure says how many trials it affected. */
 export function resultOf(row: ScorecardRow, cell: ScorecardCell, trials = 1): Result {
-  const result = resultOfWords(cell.words) ?? resultOfOutcome(row, cell);
+  const result = resultOfOutcome(row, cell);
   if (trials === 1) return result;
   if (!isGood(cell)) {
     const failed = cell.outcomes?.[cell.outcome as FaultOutcome];
@@ -112,8 +126,8 @@ function explanationOf(cell: ScorecardCell, result: Result): readonly string[] {
   const texts = [`Result: ${meaningOf(result, rule)}`];
   if (prediction?.outcome === outcome) texts.push(prediction.why);
   if (result.term === 'STALE WRITE') texts.push(fencingAdvice);
-  if (symptom !== undefined) texts.push(`Observed: ${reasonText(symptom)}.`);
-  if (why !== '') texts.push(withFullStop(`Reason: ${reasonText(why)}`));
+  if (symptom !== undefined) texts.push(`Observed: ${symptom}.`);
+  if (why !== '') texts.push(withFullStop(`Reason: ${why}`));
   return [...texts, ...methodOf(cell)];
 }
 

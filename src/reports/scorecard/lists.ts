@@ -6,7 +6,6 @@ import type { Block, Fact } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { missedPrediction, resultOf } from './cells.js';
 import { mitigationCommands } from './mitigations.js';
-import { reasonText } from './stored-texts.js';
 import { cellOf, definitionOf, outcomeLabels, terms, type Result } from './vocabulary.js';
 
 function faultText(fault: string, { time, trials }: Result): string {
@@ -53,7 +52,7 @@ function reasons(row: ScorecardRow): readonly Fact[] {
   if (missing !== undefined) return [];
   const groups = groupBy(
     cells.filter(isOpen),
-    ({ outcome, why }) => `${outcomeLabels[outcome]}. Reason: ${reasonText(why)}`,
+    ({ outcome, why }) => `${outcomeLabels[outcome]}. Reason: ${why}`,
   );
   return groups.map(([text, some]) => ({
     labels: [strategy],

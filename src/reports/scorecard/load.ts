@@ -9,7 +9,6 @@ import { usualWaitMs, type LoadResult, type Tuning } from '../../scorecard/load.
 import type { ScorecardRow } from '../../scorecard/row.js';
 import type { LabelledLine } from '../shared/diagnostic-blocks.js';
 import { numberCell, type Block, type Cell, type Table } from '../shared/page.js';
-import { reasonText } from './stored-texts.js';
 
 /** With a longer TTL than this in ms, a crash blocks a key for so long that renewal is better. */
 const longTtlMs = 30_000;
@@ -97,7 +96,7 @@ function crashText({ rateHz, keys, clients, keyChoice = 'uniform' }: Load, { ttl
 }
 
 function loadTestText({ carries, waitUs, why, code, jobs }: Tuning['inRealTime']): string {
-  if (carries !== true) return `${carries === null ? 'inconclusive' : 'failed'}, because ${reasonText(why)}`;
+  if (carries !== true) return `${carries === null ? 'inconclusive' : 'failed'}, because ${why}`;
   const failures = jobs === undefined ? 'no job failed' : `0 of ${formatCount(jobs[0])} jobs failed`;
   const wait = waitUs.p99 === null ? '' : `, wait p99 ${formatUs(waitUs.p99)}`;
   return `passed on the wall clock${code === undefined ? '' : ' with the generated lock'}: ${failures}${wait}`;
@@ -130,7 +129,7 @@ function carriesCell(strategy: string, result: LoadResult): Cell {
     time === 'virtual'
       ? 'Tested on a simulated clock, where servers reply instantly. The result is the same on every machine.'
       : 'Tested on the wall clock, with clients and servers on this machine. Your servers may be faster.',
-    ...(why === '' ? [] : [`Inconclusive, because ${reasonText(why)}.`]),
+    ...(why === '' ? [] : [`Inconclusive, because ${why}.`]),
   ];
   const detail = { title: `${strategy}: your load`, texts, command };
   if (isTooSlowHere(result)) return { ...tooSlowHere.cell, detail };

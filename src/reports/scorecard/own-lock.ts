@@ -13,7 +13,6 @@ import { codeHint, explainsTtl, graveNotes, warningsOf } from '../shared/lock-fi
 import type { Block } from '../shared/page.js';
 import { resultOf } from './cells.js';
 import { hasEvents } from './events.js';
-import { reasonText } from './stored-texts.js';
 import { cellOf } from './vocabulary.js';
 import { capitalised } from '../shared/text.js';
 
@@ -122,7 +121,7 @@ export function problemsOf(own: ScorecardRow, { known, rows }: Pick<Scorecard, '
 
 function problemLines(own: ScorecardRow, { cell }: Problem, trials: number): readonly LabelledLine[] {
   const heading = `${capitalised(titleOf(own, cell))}: ${cellOf(resultOf(own, cell, trials)).text}`;
-  const observed = cell.symptom === undefined ? [] : [{ heading, label: 'Observed', text: reasonText(cell.symptom) }];
+  const observed = cell.symptom === undefined ? [] : [{ heading, label: 'Observed', text: cell.symptom }];
   return [...observed, { heading, label: 'Reproduce', code: cell.command }];
 }
 

@@ -84,14 +84,14 @@ describe('the status line', () => {
   ] as const)('for the result %s, where the built-in lock has %s, warns: %s', (ours, theirs, isWarning) => {
     const known = row('known', [event('planned switch', theirs)]);
     const status = statusIn(pageOf([own([held, event('planned switch', ours)])], { known }));
-    expect(status.verdict).toBe(isWarning ? 'WARN (exit 0)' : 'PASS');
+    expect(status.verdict).toBe(isWarning ? 'WARN' : 'PASS');
     expect(status.text.startsWith('own: worse than the built-in lock under 1 fault,')).toBe(isWarning);
   });
 
   it.each([
     [{ ttlMs: 1000, ms: 300_000 }, 'PASS'],
     [{ ttlMs: 1000, ms: 3000, isAtLeast: true }, 'PASS'],
-    [{ ttlMs: 1000, ms: 3000 }, 'WARN (exit 0)'],
+    [{ ttlMs: 1000, ms: 3000 }, 'WARN'],
   ] as const)('for an outage of 5 s that did not end, with the lease %j, is %s', (lease, verdict) => {
     const lock = own([held, { ...event('holder crashes', 'no lock'), outageMs: 5000 }]);
     const leased = { ...lock, lockTest: { ...lock.lockTest!, leases: [lease] } };

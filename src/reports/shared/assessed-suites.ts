@@ -1,4 +1,5 @@
 /** Adds the status and the warnings of a report to its JUnit test suites. */
+import { exitCodes } from '../../contract/index.js';
 import { assessmentOf, codesOf, statusIn } from './assessment.js';
 import type { JunitCase, Page, PageWarning, TestSuite } from './page.js';
 
@@ -21,7 +22,7 @@ function unexplainedFailure(page: Page): readonly TestSuite[] {
   const isShown = page.suites.some(({ cases }) =>
     cases.some(({ outcome }) => outcome === 'failure' || outcome === 'error'),
   );
-  if (isShown || (status?.verdict !== 'FAIL' && status?.verdict !== 'INCONCLUSIVE')) return [];
+  if (isShown || status === null || status.exitCode === exitCodes.ok) return [];
   const message = page.partial ?? status.text;
   const outcome = status.verdict === 'FAIL' ? 'failure' : 'error';
   const cases: JunitCase[] = [{ name: 'status', group: 'status', outcome, message }];

@@ -9,14 +9,6 @@ export interface PageAssessment {
   readonly warnings: readonly PageWarning[];
 }
 
-const statuses: Readonly<Record<Status['verdict'], RunStatus>> = {
-  PASS: 'PASS',
-  'WARN (exit 0)': 'WARN',
-  FAIL: 'FAIL',
-  INCONCLUSIVE: 'INCONCLUSIVE',
-  'INCONCLUSIVE (exit 0)': 'INCONCLUSIVE',
-};
-
 /** Returns the status line of a report. Null if it has none. */
 export function statusIn({ verdict }: Pick<Page, 'verdict'>): Status | null {
   if (verdict.kind === 'plain') return null;
@@ -33,8 +25,7 @@ function diagnosticWarnings({ blocks }: Page): readonly PageWarning[] {
 }
 
 export function assessmentOf(page: Page): PageAssessment {
-  const status = statusIn(page);
-  return { status: status && statuses[status.verdict], warnings: page.warnings ?? diagnosticWarnings(page) };
+  return { status: statusIn(page)?.verdict ?? null, warnings: page.warnings ?? diagnosticWarnings(page) };
 }
 
 export const codesOf = (warnings: readonly PageWarning[]): string[] => [...new Set(warnings.map(({ code }) => code))];
@@ -48,7 +39,7 @@ export function warningCodeLines({ warnings = [] }: Page): readonly string[] {
 export function withUnwrittenReport(page: Page): Page {
   const { verdict, document } = page;
   const [exitCode, why] = [exitCodes.environment, 'A report could not be written.'];
-  const changed = ({ text }: Status): Status => ({ verdict: 'INCONCLUSIVE', text: `${why} ${text}` });
+  const changed = (one: Status): Status => ({ ...one, verdict: 'INCONCLUSIVE', exitCode, text: `${why} ${one.text}` });
   const outcome = 'not valid';
   const hasExitCode = typeof document === 'object' && document !== null && 'exitCode' in document;
   const failed = { ...page, document: hasExitCode ? { ...document, exitCode } : document };

@@ -10,7 +10,7 @@ import table from '../table.js';
 import { codeFrame, readSource } from './code-frame.js';
 import { diagnosticOf } from './diagnostic.js';
 import type { Block, Reporter } from './page.js';
-import { statusOf } from './status.js';
+import { statusOf, verdictText } from './status.js';
 
 const failed = recordOf<Simulation>('simulate-bug');
 const [bug] = failed.findings;
@@ -26,7 +26,7 @@ it.each([
   [6, true, 'INCONCLUSIVE'],
   [130, true, 'INCONCLUSIVE'],
 ])('exit code %i, conclusive %s, is %s', (exitCode, isConclusive, verdict) => {
-  expect(statusOf({ exitCode, isConclusive, subject: 'lock' }).verdict).toBe(verdict);
+  expect(verdictText(statusOf({ exitCode, isConclusive, subject: 'lock' }))).toBe(verdict);
 });
 
 it.each([
@@ -35,7 +35,7 @@ it.each([
   [4, true, 'FAIL'],
   [6, true, 'INCONCLUSIVE'],
 ])('exit code %i with a warning, conclusive %s, is %s', (exitCode, isConclusive, verdict) => {
-  expect(statusOf({ exitCode, isConclusive, hasWarning: true, subject: 'lock' }).verdict).toBe(verdict);
+  expect(verdictText(statusOf({ exitCode, isConclusive, hasWarning: true, subject: 'lock' }))).toBe(verdict);
 });
 
 it('shows a warning in the colour of an inconclusive result', () => {
@@ -46,12 +46,13 @@ it('shows a warning in the colour of an inconclusive result', () => {
   expect(markdown.render(page)).toContain('**WARN (exit 0)');
 });
 
-it('names the accepted bugs and the gaps of a pass on its first line', () => {
+it('names the accepted bugs of a pass in its headline, and what was skipped below it', () => {
   const findings = [{ ...bug, isMistake: false, isAccepted: true as const }];
   const coverage = { ...failed.coverage, singles: [10, 30] as const, undecided: 2, isRenewalUnseen: true as const };
-  expect(table.render(simulationPage({ ...failed, findings, coverage }, 0, ''), style).split('\n')[0]).toBe(
-    'PASS  our-lock: no unaccepted bugs found, 1 accepted bug. Skipped: 20 of 30 single-fault test cases, renewal. Inconclusive: 2 test cases.',
-  );
+  expect(table.render(simulationPage({ ...failed, findings, coverage }, 0, ''), style).split('\n', 2)).toEqual([
+    'PASS  our-lock: no unaccepted bugs found, 1 accepted bug. Inconclusive: 2 test cases.',
+    'Skipped: 20 of 30 single-fault test cases, renewal.',
+  ]);
 });
 
 it.each([table, markdown, html])('$name has all labels, and source code only in a terminal', (reporter) => {

@@ -1,6 +1,6 @@
 /** Puts a report in the order of its first screen: the answer, the tables, and then the notes. */
 import type { Block, Note, Page } from './page.js';
-import { statusLine } from './status.js';
+import { statusLines } from './status.js';
 
 export const noted = (shown: Note['shown'], texts: readonly string[]): Note[] => texts.map((text) => ({ text, shown }));
 
@@ -31,7 +31,7 @@ const firstSentence = /^(?:[^"]|"[^"]*")*?\.(?= [A-Z])/;
 export function firstScreenOf({ verdict, answer, notes, blocks, gaps }: Page): FirstScreen {
   const lines = [...answer, ...(gaps ?? [])];
   if (verdict.kind === 'status')
-    return { top: [statusLine(verdict.status), ...lines], tables: blocks, notes: notes ?? [], rest: [] };
+    return { top: [...statusLines(verdict.status), ...lines], tables: blocks, notes: notes ?? [], rest: [] };
   if (notes === undefined) return { top: lines, tables: [], notes: [], rest: blocks };
   const [text = '', ...others] = lines;
   const conclusion = gaps ? text : (firstSentence.exec(text)?.[0] ?? text);

@@ -4,7 +4,7 @@ import { growthKinds } from '../../contract/growth.js';
 import { exitCodes } from '../../contract/index.js';
 import { isCompared, type Check, type Comparison, type Decided } from '../../measure/compare/checks/checks.js';
 import type { Block, Page, JunitCase } from './page.js';
-import { statusLine, statusOf, type Status, type StatusParts } from './status.js';
+import { skippedLines, statusLines, statusOf, type Status, type StatusParts } from './status.js';
 import type { StatusVerdict } from './verdict.js';
 
 /** The labels for the parts of a `GateAnswer`, whose names are fixed by JSON and CSV. Others keep their names. */
@@ -97,7 +97,7 @@ export function summaryText(status: Status, sentences: readonly string[], blocks
     if (block.kind !== 'lines') return [];
     return block.lines.map(({ label, text, code }) => [`${label}:`, text, code].filter(Boolean).join(' '));
   });
-  return [statusLine(status), ...sentences, ...lines].join('\n');
+  return [...statusLines(status), ...sentences, ...lines].join('\n');
 }
 
 export interface GatePage extends Page {
@@ -108,10 +108,9 @@ export interface GatePage extends Page {
 export function withGateAnswer(page: GatePage, answer: GateAnswer, position = page.csvTable.columns.length): Page {
   const { verdict, notDecided, leftOut } = answer;
   const fields = { answer: verdict, notDecided: notDecided.join('; '), leftOut: leftOut.join('; ') };
+  const message = [page.verdict.status.text, ...skippedLines(page.verdict.status)].join('\n');
   const skipped: JunitCase[] =
-    verdict === 'not compared'
-      ? [{ name: verdict, group: 'answer', outcome: 'skipped', message: page.verdict.status.text }]
-      : [];
+    verdict === 'not compared' ? [{ name: verdict, group: 'answer', outcome: 'skipped', message }] : [];
   const { columns, rows } = page.csvTable;
   const isUncomparedPass = page.verdict.outcome === 'passed' && verdict === 'not compared';
   return {

@@ -5,12 +5,14 @@ import { statusOfExitCode } from '../../measure/metrics/status.js';
 import { formatCount } from '../../base/units.js';
 
 export interface Status {
-  readonly verdict: 'PASS' | 'WARN (exit 0)' | 'FAIL' | 'INCONCLUSIVE' | 'INCONCLUSIVE (exit 0)';
+  readonly verdict: RunStatus;
+  readonly exitCode: number;
   readonly text: string;
+  /** Names of the parts that did not run. They stand below the headline. Default: none */
+  readonly skipped?: readonly string[];
 }
 
-export interface StatusParts {
-  readonly exitCode: number;
+export interface StatusParts extends Pick<Status, 'exitCode' | 'skipped'> {
   /** False if nothing was tested or compared. Exit code 0 is then not a pass. Default: true */
   readonly isConclusive?: boolean;
   /** True if something went wrong that does not change the exit code. A pass then becomes a warning. Default: false */
@@ -21,8 +23,6 @@ export interface StatusParts {
   readonly result?: string | undefined;
   /** Counts by singular noun, such as `{ 'new bug': 1, warning: 2 }`. Zeros are omitted. */
   readonly counts?: Readonly<Record<string, number>>;
-  /** Names of the parts that did not run. */
-  readonly skipped?: readonly string[];
   /** Names of the parts that ran without a result. */
   readonly inconclusive?: readonly string[];
   /** Closing sentences, without full stops. */
@@ -30,29 +30,33 @@ export interface StatusParts {
 }
 
 /** Returns a status as reports print it. An exit code of 0 is named, unless the status is PASS. */
-export function verdictText(status: RunStatus, exitCode: number): Status['verdict'] {
-  if (status === 'WARN') return 'WARN (exit 0)';
-  return status === 'INCONCLUSIVE' && exitCode === exitCodes.ok ? 'INCONCLUSIVE (exit 0)' : status;
+export function verdictText({ verdict, exitCode }: Pick<Status, 'verdict' | 'exitCode'>): string {
+  return verdict !== 'PASS' && exitCode === exitCodes.ok ? `${verdict} (exit 0)` : verdict;
 }
 
-function verdictOf({ exitCode, isConclusive = true, hasWarning = false }: StatusParts): Status['verdict'] {
-  if (exitCode !== exitCodes.ok) return verdictText(statusOfExitCode(exitCode), exitCode);
-  if (!isConclusive) return 'INCONCLUSIVE (exit 0)';
-  return hasWarning ? 'WARN (exit 0)' : 'PASS';
+function verdictOf({ exitCode, isConclusive = true, hasWarning = false }: StatusParts): RunStatus {
+  if (exitCode !== exitCodes.ok) return statusOfExitCode(exitCode);
+  if (!isConclusive) return 'INCONCLUSIVE';
+  return hasWarning ? 'WARN' : 'PASS';
 }
 
 export function statusOf(parts: StatusParts): Status {
-  const { subject, result, counts = {}, skipped = [], inconclusive = [], remarks = [] } = parts;
+  const { exitCode, subject, result, counts = {}, skipped = [], inconclusive = [], remarks = [] } = parts;
   const results = result === undefined ? [] : [result];
   for (const [noun, count] of Object.entries(counts))
     if (count > 0) results.push(`${formatCount(count)} ${plural(count, noun)}`);
   const sentences = [results.length === 0 ? subject : `${subject}: ${results.join(', ')}`];
-  if (skipped.length > 0) sentences.push(`Skipped: ${skipped.join(', ')}`);
   if (inconclusive.length > 0) sentences.push(`Inconclusive: ${inconclusive.join(', ')}`);
   sentences.push(...remarks);
-  return { verdict: verdictOf(parts), text: sentences.join('. ') + (sentences.length > 1 ? '.' : '') };
+  const text = sentences.join('. ') + (sentences.length > 1 ? '.' : '');
+  return { verdict: verdictOf(parts), exitCode, text, skipped };
 }
 
-export function statusLine({ verdict, text }: Status): string {
-  return `${verdict}  ${text}`;
+export function skippedLines({ skipped = [] }: Status): readonly string[] {
+  return skipped.length === 0 ? [] : [`Skipped: ${skipped.join(', ')}.`];
+}
+
+/** Returns the headline, and the line below it if something was skipped. */
+export function statusLines(status: Status): readonly string[] {
+  return [`${verdictText(status)}  ${status.text}`, ...skippedLines(status)];
 }

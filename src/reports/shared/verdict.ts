@@ -69,7 +69,7 @@ export function statusVerdict(status: Status, exitCode: number, isDecided: boole
 
 /** Returns the outcome whose colour the verdict gets. A warning looks like an inconclusive result, never like a pass. */
 export function shownOutcomeOf(verdict: PageVerdict): Outcome {
-  if (verdict.kind === 'status' && verdict.status.verdict === 'WARN (exit 0)') return 'undecided';
+  if (verdict.kind === 'status' && verdict.status.verdict === 'WARN') return 'undecided';
   if (verdict.kind === 'load-test' && verdict.warning !== null) return 'undecided';
   return verdict.outcome;
 }

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
 import type { JobTimes, TestCaseTimes } from '../../verify/test-cases/test-case-times.js';
 import { parseTestCase } from '../../verify/test-cases/test-case.js';
+import { currentCell } from '../../stored/scorecard-words.js';
+import { emptyCell } from '../cell.js';
 import { verdictOf } from './verdict.js';
 import type { SimulatedEvent } from '../event-names.js';
 
@@ -43,6 +45,9 @@ it.each<[SimulatedEvent, string, Partial<TestCaseTimes>]>([
     copies: null,
     ...given,
   };
-  const { outcome, words } = verdictOf({ event, plan, times, facts: { servers: 5, leaseMs: 1000 }, mistake: null });
+  const { outcome, term, words } = verdictOf({ event, plan, times, facts: { servers: 5, leaseMs: 1000 }, mistake: null });
   expect([outcome, words ?? []].flat().join(': ')).toBe(text);
+  // A result that has only the words must show the same term.
+  const stored = emptyCell({ fault: 'story', prediction: null, command: '' }, '');
+  expect(currentCell({ ...stored, ...(words !== undefined && { words }) }).term).toBe(term);
 });

@@ -20,11 +20,11 @@ const noticeMs = 100;
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)}s`;
 
 function waiterVerdict(holder: JobTimes, next: JobTimes | undefined): Verdict {
-  if (next === undefined) return notDecided('the waiter did not get the lock in this story');
+  if (next === undefined) return notDecided('the waiter never acquired the lock');
   if (next.askedMs > holder.leftMs) return notDecided('the waiter came after the release');
-  if (next.wasRefused) return { outcome: 'held', words: 'does not wait' };
+  if (next.wasRefused) return { outcome: 'held', term: 'does not wait', words: 'does not wait' };
   const ms = Math.max(1, Math.round(next.enteredMs - holder.leftMs));
-  return { outcome: 'held', words: `after ${formatMs(ms)}`, ms };
+  return { outcome: 'held', term: 'handoff', words: `after ${formatMs(ms)}`, ms };
 }
 
 function lostLockVerdict(
@@ -35,15 +35,15 @@ function lostLockVerdict(
   const ms = Math.max(0, holder.leftMs - times.faultsMs[0]);
   // The waiter may sleep while the lock is free, so its start is only the latest time of the loss.
   const lostMs = Math.min(times.freeMs ?? Infinity, next?.enteredMs ?? Infinity, times.faultsMs[0] + facts.leaseMs);
-  const isLate = holder.leftMs > lostMs + noticeMs;
-  const outcome = isLate ? 'late write' : 'held';
-  if (times.deadProcesses.includes(holder.process)) return { outcome: 'no lock', words: 'process ends' };
-  if (holder.isAborted) return { outcome, words: `told ${isLate ? 'late, ' : ''}after ${seconds(ms)}`, ms };
+  if (times.deadProcesses.includes(holder.process)) return { outcome: 'no lock', term: 'process exits', words: 'process ends' };
+  if (holder.isAborted && holder.leftMs > lostMs + noticeMs)
+    return { outcome: 'late write', term: 'ABORTED LATE', words: `told late, after ${seconds(ms)}`, ms };
+  if (holder.isAborted) return { outcome: 'held', term: 'aborted', words: `told after ${seconds(ms)}`, ms };
   const [client] = plan.clients;
   if (client.extends && holder.leftMs < holder.enteredMs + client.jobMs - noticeMs)
-    return { outcome: 'held', words: 'extend fails' };
+    return { outcome: 'held', term: 'extend fails', words: 'extend fails' };
   if (next === undefined || next.enteredMs > holder.leftMs) return notDecided('no other client took the lock');
-  return { outcome: 'late write', words: 'no signal' };
+  return { outcome: 'late write', term: 'NOT ABORTED', words: 'no signal' };
 }
 
 function lateAnswerVerdict({ plan, times, facts }: FinishedTestCase): Verdict {
@@ -53,12 +53,12 @@ function lateAnswerVerdict({ plan, times, facts }: FinishedTestCase): Verdict {
   const ms = untilMs - fromMs;
   if (ms < 0) return notDecided('the job began before the fault');
   if (untilMs === times.watchedUntilMs)
-    return { outcome: 'no lock', words: `locked for over ${Math.floor(ms / 1000)}s`, ms };
-  if (ms > 0.9 * Math.max(plan.ttlMs, facts.leaseMs)) return { outcome: 'no lock', words: 'locked until TTL', ms };
+    return { outcome: 'no lock', term: 'still down', words: `locked for over ${Math.floor(ms / 1000)}s`, ms };
+  if (ms > 0.9 * Math.max(plan.ttlMs, facts.leaseMs)) return { outcome: 'no lock', term: 'down until TTL', words: 'locked until TTL', ms };
   const [{ forMs }] = plan.faults;
   if (first?.process === 1 && first.enteredMs === untilMs && ms > forMs - noticeMs)
-    return { outcome: 'no lock', words: `no timeout in ${formatSettingMs(forMs)}`, ms };
-  return { outcome: 'held', words: `locked up to ${seconds(ms)}`, ms };
+    return { outcome: 'no lock', term: 'no timeout', words: `no timeout in ${formatSettingMs(forMs)}`, ms };
+  return { outcome: 'held', term: 'down', words: `locked up to ${seconds(ms)}`, ms };
 }
 
 function quorumVerdict(
