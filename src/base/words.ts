@@ -7,6 +7,11 @@ export function inWords(items: readonly string[], conjunction: 'and' | 'or' = 'a
   return `${items.slice(0, -1).join(', ')} ${conjunction} ${items[items.length - 1]}`;
 }
 
+/** Returns the first items, followed by the number of the others, such as `3 more`. */
+export function firstFew(items: readonly string[], most = 5): readonly string[] {
+  return items.length > most ? [...items.slice(0, most), `${items.length - most} more`] : items;
+}
+
 export function plural(count: number, one: string, many = `${one}s`): string {
   return count === 1 ? one : many;
 }

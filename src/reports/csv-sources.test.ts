@@ -183,7 +183,7 @@ it('fills the columns of a comparison of application tests', () => {
 });
 
 it('inserts the answer of a comparison without moving values to other columns', () => {
-  const verdict = statusVerdict({ verdict: 'FAIL', text: 'lock' }, 4, true);
+  const verdict = statusVerdict({ verdict: 'FAIL', exitCode: 4, text: 'lock' }, true);
   const page = { ...conformancePage(conformance), verdict, csvTable: { columns: ['a', 'b'], rows: [[1, 2]] } };
   const answer = { verdict: 'worse', compared: ['mistakes'], notDecided: ['CPU time'], leftOut: ['probes'] } as const;
   expect(withGateAnswer(page, answer, 1).csvTable).toEqual({

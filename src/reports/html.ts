@@ -4,23 +4,25 @@ import { warningCodeLines } from './shared/assessment.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { browserScript, policyFor } from './html/browser-script.js';
-import { breakdownSections, isFindingTable, leadingIncident, orderedCharts, overTimeSection } from './html/charts.js';
+import { breakdownSections, isFindingTable, leadingIncident, orderedCharts, overTimeSection, thresholdCharts } from './html/charts.js';
+import { exitCodes } from '../contract/index.js';
 import { diagnosticCard, labelledList, traceMarkup } from './html/diagnostic.js';
 import { headerOf } from './html/header.js';
 import { drawOperations } from './html/lanes.js';
 import { html, Markup, nothing, prose, type Markup as Part } from './html/markup.js';
 import { playerStyle } from './html/player-style.js';
 import { script } from './html/script.js';
-import { folded, foldedList, listOf, section } from './html/sections.js';
+import { foldable, folded, foldedList, listOf, section } from './html/sections.js';
 import { style } from './html/style.js';
 import { everyFigure, filterOf, isLong, matrixOf, mostColumns, tableOf } from './html/tables.js';
-import { notesAfterOverview } from './shared/first-screen.js';
+import { notesAfterOverview, withLoadOnce } from './shared/first-screen.js';
 import type { Block, Finding, Note, Page, Reporter, Table } from './shared/page.js';
 
 export default {
   name: 'html',
   help: 'an HTML report with charts',
-  render(page) {
+  render(given) {
+    const page = withLoadOnce(given);
     const { title, blocks, repeat, folder, suites, csvTable } = page;
     const labels = suites.map(({ name }) => name);
     const hasAnimations = blocks.some(hasScene);
@@ -119,6 +121,8 @@ function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
     const finding = findingBlockOf(page);
     const tables = partsOf(blocks.filter((block) => block !== finding));
     const lead = finding === undefined ? [chart, more] : [...partsOf([finding]), more, chart];
+    // A violation matters more than any threshold.
+    lead.splice(overview.status.exitCode === exitCodes.violation ? 1 : 0, 0, ...thresholdCharts(page));
     return [...lead, ...tables, notes, ...breakdownSections(page), ...charts, ...rest];
   }
   return [
@@ -136,23 +140,17 @@ function introOf(page: Page): Part {
   return page.verdict.kind === 'load-test' ? foldedList(title, page.intro) : section(title, listOf(page.intro));
 }
 
+function moreNotes(count: number, list: Part): Part {
+  const summary = html`<summary>${count} more ${plural(count, 'note')}</summary>`;
+  return count === 0 ? nothing : html`<details class="notes">${summary}${list}</details>`;
+}
+
 function notesOf(notes: readonly Note[]): Part {
-  if (notes.length === 0) return nothing;
-  const textsOf = (some: readonly Note[]): Part => listOf(some.map(({ text }) => text));
-  const details = notes.filter(({ shown, isMethod }) => isMethod || shown === 'in full report');
-  const main = notes.filter((note) => !details.includes(note));
-  if (main.length === 0)
-    return foldedList(
-      'Notes',
-      details.map(({ text }) => text),
-    );
-  if (details.length === 0) return section('Notes', textsOf(notes));
-  const summary = html`<summary>${details.length} more ${plural(details.length, 'note')}</summary>`;
-  return section(
-    'Notes',
-    html`${textsOf(main)}
-      <details class="notes">${summary}${textsOf(details)}</details>`,
-  );
+  const isDetail = ({ shown, isMethod }: Note): boolean => isMethod === true || shown === 'in full report';
+  const details = notes.filter(isDetail).map(({ text }) => text);
+  const main = notes.filter((note) => !isDetail(note)).map(({ text }) => text);
+  if (main.length === 0) return foldedList('Notes', details);
+  return section('Notes', html`${listOf(main)} ${moreNotes(details.length, listOf(details))}`);
 }
 
 function legendOf(legend: NonNullable<Table['legend']>): Part {
@@ -173,8 +171,8 @@ function tableSection(table: Table, labels: readonly string[]): Part {
       legend,
     ]);
   }
-  return html`${table.title === undefined ? nothing : html`<h2>${prose(table.title)}</h2>`}
-    <div class="card ${isLong(table) ? 'long' : ''}" tabindex="0" role="group" aria-label="${table.title ?? 'Results'}">
+  return html`${table.title ? html`<h2>${prose(table.title)}</h2>` : nothing}
+    <div class="card ${isLong(table) ? 'long' : ''}" tabindex="0" role="group" aria-label="${table.title || 'Results'}">
       ${isLong(table) ? filterOf('Filter the results') : nothing} ${tableOf(table, labels)}
     </div>
     ${legend} ${table.remarks.map((remark) => html`<p class="hint">${remark}</p>`)}`;
@@ -203,12 +201,8 @@ function blockOf(block: Block, labels: readonly string[], isDrawnAbove: boolean)
             html`<li>${of.length === 0 ? nothing : html`<b>${of.join(', ')}</b> `}${prose(text)}</li>`,
         )}
       </ul>`;
-      return block.isDetail === false
-        ? section(block.title, facts)
-        : html`<details>
-            <summary><h2>${block.title}</h2></summary>
-            <div class="card">${facts}</div>
-          </details>`;
+      if (block.isDetail === false) return section(block.title, facts);
+      return folded(block.title, [html`<div class="card">${facts}</div>`]);
     }
     case 'findings':
       return section(block.title, findingsOf(block.findings));
@@ -220,28 +214,19 @@ function findingsOf(findings: readonly Finding[]): Part {
   const important = findings.filter(({ level }) => level !== 'note');
   const shown = important.length > 0 ? important : findings;
   const notes = findings.filter((finding) => !shown.includes(finding));
-  return html`<ul>
-      ${shown.map((finding, at) => findingOf(finding, at === 0))}
-    </ul>
-    ${
-      notes.length === 0
-        ? nothing
-        : html`<details class="notes">
-            <summary>${notes.length} more ${plural(notes.length, 'note')}</summary>
-            <ul>
-              ${notes.map((finding) => findingOf(finding, false))}
-            </ul>
-          </details>`
-    }`;
+  const listWith = (some: readonly Finding[]): Part =>
+    html`<ul>
+      ${some.map((finding) => findingOf(finding, finding === shown[0]))}
+    </ul>`;
+  return html`${listWith(shown)} ${moreNotes(notes.length, listWith(notes))}`;
 }
 
 function findingOf({ level, labels, text, evidence }: Finding, isOpen: boolean): Part {
-  const title = { violation: 'violation', protected: 'protected', warning: 'warning', note: 'note' }[level];
-  const line = html`<b class="pill ${level}">${title}</b
+  const line = html`<b class="pill ${level}">${level}</b
     >${labels.length === 0 ? nothing : html`<b>${labels.join(', ')}</b>: `}${prose(text)}`;
   if (evidence.length === 0) return html`<li>${line}</li>`;
   const items = evidence.map((one) =>
     typeof one === 'string' ? html`<p class="evidence">${one}</p>` : drawOperations(one),
   );
-  return html`<li><details${isOpen ? html` open` : nothing}><summary>${line}</summary>${items}</details></li>`;
+  return html`<li>${foldable(line, items, isOpen)}</li>`;
 }

@@ -16,7 +16,7 @@ import { verdictText } from './shared/status.js';
 import { type Diagnostic, type LabelledLine } from './shared/diagnostic-blocks.js';
 import { traceLines } from './shared/diagnostic-text.js';
 import { drawTimeline } from './shared/timeline.js';
-import { firstScreenOf, notesAfterOverview } from './shared/first-screen.js';
+import { firstScreenOf, notesAfterOverview, withLoadOnce } from './shared/first-screen.js';
 import type { Overview } from './shared/verdict.js';
 
 /** Maximum width of the timeline in characters. GitHub shows this width without scrolling. */
@@ -25,7 +25,8 @@ const timelineWidth = 90;
 export default {
   name: 'markdown',
   help: 'Markdown text, for a pull request or a document',
-  render(page) {
+  render(given) {
+    const page = withLoadOnce(given);
     const { title, verdict, intro, environment, repeat, folder } = page;
     const { top, tables, rest } = firstScreenOf(page);
     const isFolded = page.isForReview === true;
@@ -59,12 +60,14 @@ export default {
   },
 } satisfies Reporter;
 
-function overviewLines({ title, status, conclusions, more, caveats }: Overview): readonly (readonly string[])[] {
+function overviewLines(overview: Overview): readonly (readonly string[])[] {
+  const { title, status, conclusions, more, risks, load, caveats } = overview;
   return [
     [`## ${escaped(title)}`],
     [`**${verdictText(status)}** ${escaped(status.text)}`],
     [...conclusions, ...more].map((text) => `- ${escaped(text)}`),
-    caveats.map((text) => `${escaped(text)}  `),
+    risks.map((text) => `**Warning:** ${escaped(text)}  `),
+    [...load, ...caveats].map((text) => `${escaped(text)}  `),
   ];
 }
 
@@ -106,7 +109,7 @@ function blockLines(block: Block): readonly string[] {
 }
 
 function titleLines(title: string | undefined): readonly string[] {
-  return title === undefined ? [] : [`### ${escaped(title)}`, ''];
+  return title ? [`### ${escaped(title)}`, ''] : [];
 }
 
 function labelledItem({ label, text, code: copied }: LabelledLine): string {

@@ -1,4 +1,4 @@
-import { plural } from '../base/words.js';
+import { firstFew, plural } from '../base/words.js';
 import { warningCodeLines } from './shared/assessment.js';
 import { allPrintable, painter, type TextStyle, type Paint } from '../base/terminal-text.js';
 import type { Trace } from './shared/diagnostic-blocks.js';
@@ -62,7 +62,7 @@ export default {
     const paint = painter(style.colour);
     const { verdict, repeat, folder, htmlFile } = page;
     const { top, tables, notes, rest } = firstScreenOf(page);
-    // Colours only the first sentence. Later sentences may contain good news, which should not be red.
+    // Colours only the first statement. Later ones may contain good news, which should not be red.
     const answer = top.map((text, at) => {
       if (at > 0) return wrap(text, width);
       // The PASS or FAIL line is never wrapped, so that `head` and `grep` show all of it.
@@ -180,8 +180,7 @@ const mostLabels = 6;
 /** Formats a finding without its evidence. Returns nothing for a mere note, or if the summary already states it. */
 function briefLines({ level, labels, text, isInAnswer }: Finding, width: number, paint: Paint): readonly string[] {
   if (level === 'note' || isInAnswer === true) return [];
-  const names =
-    labels.length > mostLabels ? [...labels.slice(0, mostLabels), `${labels.length - mostLabels} more`] : labels;
+  const names = firstFew(labels, mostLabels);
   const title = levelNames[level];
   const [first, ...others] = wrap(`${title}${names.length > 0 ? ` (${names.join(', ')})` : ''}: ${text}`, width, '', 2);
   return [paint(inks[level] ?? 'dim', title) + first.slice(title.length), ...others];

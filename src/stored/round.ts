@@ -5,7 +5,7 @@ import type { History, TraceStep } from '../contract/index.js';
 import { readHistory } from '../measure/record/read-history.js';
 import type { Round } from '../measure/record/round.js';
 import { readStored } from './file.js';
-import { currentFault, type StoredFault } from './version-1-names.js';
+import { currentFault, currentStepText, type StoredFault } from './version-1-names.js';
 
 /** The part of a round that the checks need. Its measured values are read from `summary.json`. */
 export type RecordedRound = Pick<
@@ -60,5 +60,5 @@ export function currentRound(stored: RoundFile): RecordedRound {
 
 /** Removes the client's name from a step of version 1, such as "w0.3 granted", because the diagrams add it. */
 function currentStep(step: TraceStep): TraceStep {
-  return { ...step, what: step.what.replace(/^w\d+\.\d+ /, '') };
+  return { ...step, what: currentStepText(step.what.replace(/^w\d+\.\d+ /, '')) };
 }

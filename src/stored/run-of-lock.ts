@@ -11,7 +11,7 @@ import type {
 import { errorTableOf, estimatedOutagesOf, lateViolationsOf, requestsOf } from './derived.js';
 import { withNulls, type Lacking } from './lacking.js';
 import { currentFinding, currentLockTest } from './lock-test.js';
-import { backendOf, currentClaims, currentFault, type Engine, type StoredFault } from './version-1-names.js';
+import { backendOf, currentClaims, currentFault, currentStepText, type Engine, type StoredFault } from './version-1-names.js';
 
 interface StoredVerdict extends Omit<Lacking<Verdict, 'samples'>, 'evidence'> {
   /** 3 / `samples` if the check passed, which is the statistical "rule of three". Otherwise null. */
@@ -138,5 +138,9 @@ function currentVerdicts(stored: readonly StoredVerdict[]): readonly Verdict[] {
 
 function currentEvidence(evidence: Evidence | string): Evidence {
   if (typeof evidence === 'string') return { kind: 'text', text: evidence };
+  if ('diagram' in evidence && evidence.diagram !== null) {
+    const moments = evidence.diagram.moments.map((one) => ({ ...one, text: currentStepText(one.text) }));
+    return { ...evidence, diagram: { ...evidence.diagram, moments } };
+  }
   return 'finding' in evidence ? { ...evidence, finding: currentFinding(evidence.finding) } : evidence;
 }

@@ -164,3 +164,9 @@ describe('a stored simulation', () => {
     expect(currentLockTest({ ...stored, findings }).handOverMs).toBe(70);
   });
 });
+
+it('a stall in a stored diagram gets its current name', () => {
+  const diagram = { moments: [{ event: 'step', text: 'is paused' }] };
+  const verdicts = [{ ...failed('mutual-exclusion', 1), evidence: [{ kind: 'overlap', diagram }] }];
+  expect(opened({ verdicts }).verdicts[0].evidence).toMatchObject([{ diagram: { moments: [{ text: 'stalls' }] } }]);
+});

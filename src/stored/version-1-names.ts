@@ -55,3 +55,6 @@ export function currentFault({ target = '', ...fault }: StoredFault): FaultRecor
     steps: fault.steps.map((step) => ({ ...step, server: null })),
   };
 }
+
+/** Returns today's text for a step of a trace or a diagram. */
+export const currentStepText = (stored: string): string => stored.replace(/\bis paused$/, 'stalls');

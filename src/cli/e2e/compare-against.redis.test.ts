@@ -103,7 +103,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     const app = appWith();
     const same = await compare(app, '--budget', '30s');
     expect(same.code, same.out + same.err).toBe(0);
-    expect(openingOf(same.out)).toMatch(/^PASS .* identical\. Skipped: /);
+    expect(openingOf(same.out)).toMatch(/^PASS .* identical\s+Skipped: /);
     const { out, code } = await compare(app, '--threshold', 'cost.roundTrips<1', '--format', 'json');
     const document = JSON.parse(out) as AgainstDocument;
     expectSchema(document);

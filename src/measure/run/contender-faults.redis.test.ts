@@ -41,9 +41,9 @@ describe.each(['thread', 'process'] as const)('in a %s', (isolate) => {
     expect(caught!.token).toMatch(/^[0-9a-f]{32}$/);
     const ended = await run.end();
     expectSums(ended);
-    const steps = ended.trace.filter(({ what }) => what === 'is paused' || what === 'continues');
+    const steps = ended.trace.filter(({ what }) => what === 'stalls' || what === 'continues');
     expect(steps.map(({ what, token }) => [what, token])).toEqual([
-      ['is paused', caught!.token],
+      ['stalls', caught!.token],
       ['continues', caught!.token],
     ]);
     const granted = ended.trace.find(({ what, token }) => what === 'granted' && token === caught!.token)!;
@@ -122,7 +122,7 @@ describe.each(['thread', 'process'] as const)('in a %s', (isolate) => {
     const paused = outcomes.filter((one) => one !== null);
     await Promise.all(paused.map(({ over }) => over));
     const { trace } = await run.end();
-    expect(trace.filter(({ what }) => what.endsWith('is paused'))).toHaveLength(others.length + paused.length);
+    expect(trace.filter(({ what }) => what.endsWith('stalls'))).toHaveLength(others.length + paused.length);
   });
 
   it('the wall clock of every worker is moved, and moved back', async () => {
@@ -155,7 +155,7 @@ describe.each(['ioredis', 'node-redis'] as const)('on %s', (client) => {
       // The servers granted the lock in time, but the client read the answers after the lease had ended.
       expect(['too-late', 'unknown']).toContain(outcome);
       const { trace } = await run.end();
-      const still = trace.findIndex(({ what }) => what.endsWith('is paused'));
+      const still = trace.findIndex(({ what }) => what.endsWith('stalls'));
       const sets = trace.slice(0, still).filter(({ what }) => what === 'SET');
       expect(sets.at(-1)!.answer).toBeNull();
       const late = trace.slice(still).filter(({ token, answer }) => token === sets.at(-1)!.token && answer !== null);

@@ -254,7 +254,7 @@ const needsFreeKey = (action: ContenderAction): boolean =>
   action.kind === 'stand-still' && action.needsFreeKey === true;
 
 const traceWords: Readonly<Record<ContenderAction['kind'], string>> = {
-  'stand-still': 'is paused',
+  'stand-still': 'stalls',
   crash: 'is killed',
   'keep-inside': 'must keep the lock for this test',
 };

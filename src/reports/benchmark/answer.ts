@@ -44,7 +44,7 @@ import { longestOutage } from '../../measure/metrics/outage.js';
  * trusted. It is empty if nothing went wrong.
  * @param isSweep True if the runs repeat the same locks with other settings.
  */
-export function summaryOfRun(result: Result, isSweep = false): Summary {
+export function summaryOfRun(result: Result, { isSweep = false, omitsFailedShare = false } = {}): Summary {
   const { runs } = result;
   const simulated = simulatedLocks(runs, isSweep);
   const broken = runs.filter(hasFailed);
@@ -73,7 +73,7 @@ export function summaryOfRun(result: Result, isSweep = false): Summary {
     ...runs.flatMap(uniqueKeyAnswer),
     ...runs.flatMap(refusalAnswer),
     ...simulated.flatMap(simulationCaveats),
-    ...troubleAnswer(others.filter((run) => sound.includes(run) || run.faults.length > 0)),
+    ...troubleAnswer(others.filter((run) => sound.includes(run) || run.faults.length > 0), omitsFailedShare),
     ...assumedLeaseAnswer(runs),
     ...understatedAnswer(runs.filter((run) => !wasOnlyRejected(run))),
     ...runs.flatMap(lateAnswer),
@@ -198,7 +198,8 @@ export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   const [{ run, threshold }] = failed;
   const value = failed.length === 1 && threshold.observed !== null ? ` (measured ${measuredText(threshold, run)})` : '';
   const which = texts.length > 2 ? '' : `: ${inWords(texts)}${value}`;
-  return [`${failed.length} of ${all.length} ${plural(all.length, 'threshold')} failed${which}.`];
+  const locks = runs.length > 1 ? ` for ${shortNamesOf([...new Set(failed.map((one) => one.run))])}` : '';
+  return [`${failed.length} of ${all.length} ${plural(all.length, 'threshold')} failed${locks}${which}.`];
 }
 
 /** Explains why no client acquired the lock. Quotes the server's error, and warns if the TTL may be the cause. */

@@ -99,12 +99,8 @@ function overviewOfSeveral(page: PageContent, result: Result): OverviewParts {
   return {
     title: titleOf('Comparison of', runs),
     statements: conclusions,
-    caveats: [
-      ...pacingTexts(runs),
-      ...simulationTexts(runs),
-      `Load: ${headingText(appHeading(runs[0]))}.`,
-      orderText(runs),
-    ],
+    load: [`Load: ${headingText(appHeading(runs[0]))}.`],
+    caveats: [...pacingTexts(runs), ...simulationTexts(runs), orderText(runs)],
   };
 }
 

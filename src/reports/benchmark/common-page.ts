@@ -30,6 +30,7 @@ import { failoverBars, failoverRuns } from './failover-table.js';
 import { faultFacts } from './faults.js';
 import { pointsOf, suiteOf, type SuiteTexts } from './for-ci.js';
 import { simulatedLocks, withDiagnostics } from './simulated.js';
+import { thresholdBarsOf } from './threshold-bars.js';
 import { excerptTraces } from './traffic.js';
 import { withViolations } from './violations.js';
 import { exactWaitsUpTo } from './waits.js';
@@ -79,6 +80,7 @@ export function commonPage(
     suites: runs.map((run) => suiteOf(run, result, texts)),
     csvTable: csvTableOf(result),
     points: runs.filter((run) => !runsWithoutLock(run)).flatMap((run) => pointsOf(run, result)),
+    ...thresholdBarsOf(runs.map((run) => ({ run }))),
     exactWaitsUpTo: exactWaitsUpTo(runs),
     overTime: runs.filter((run) => !isEventful(run) && run.series.length > 0).map(timelineOf),
     ...(shareZones(runs) && { zones: zoneMapOf(runs) }),

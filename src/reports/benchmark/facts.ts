@@ -1,4 +1,4 @@
-import { plural } from '../../base/words.js';
+import { countOf, plural } from '../../base/words.js';
 import { isUndecided } from '../../measure/metrics/status.js';
 import {
   sentinelCount,
@@ -21,7 +21,7 @@ import { isInvalid, isViolation, isExclusion } from '../../verify/checks/shared/
 import { failedShare, sharesText } from '../../measure/metrics/failed.js';
 import type { Fact } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
-import { libraryOf, roundsWord, timesText } from './run-facts.js';
+import { libraryOf, roundsWord } from './run-facts.js';
 import { headingText, shortLoadHeading } from './loads.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { openShareFor } from '../../measure/metrics/thresholds.js';
@@ -193,7 +193,7 @@ function checkText(verdict: Verdict, run: RunResult): string {
   if (verdict.verdict !== 'fail') return verdict.check;
   const blame = isViolation(verdict) || isInvalid(verdict) ? '' : ', not guaranteed by this lock';
   const { violations } = (isExclusion(verdict) && assess(run).failures.find(isExclusion)) || verdict;
-  return `${verdict.check} (${timesText(violations)}${blame})`;
+  return `${verdict.check} (${countOf(violations, 'time')}${blame})`;
 }
 
 /**
@@ -215,7 +215,7 @@ export function thresholdFacts({ runs }: Result): readonly Fact[] {
   const facts = runs.flatMap((run) =>
     run.thresholds.map((threshold) => ({
       labels: [run.strategy],
-      text: `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}${loadOfThreshold(threshold, run)}: ${thresholdText(threshold, run)}`,
+      text: `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}${loadOfThreshold(threshold, run, run.freeKey ? ' (contended)' : '')}: ${thresholdText(threshold, run)}`,
     })),
   );
   return groupBy(facts, ({ text }) => text).map(([text, of]) => ({ text, labels: of.flatMap(({ labels }) => labels) }));
@@ -267,10 +267,13 @@ function sharedFacts(runs: readonly RunResult[], textOf: (run: RunResult) => str
   return groupBy(runs, textOf).map(([text, of]) => ({ labels: of.map(({ strategy }) => strategy), text }));
 }
 
-/** Returns the name of the load that a threshold has evaluated, in brackets. Calls have only one load. */
-export function loadOfThreshold({ metric }: ThresholdResult, run: RunResult): string {
+/**
+ * Returns the name of the load that a threshold has evaluated, in brackets. Calls have only one load.
+ * @param main The name of the main load. Default: its settings
+ */
+export function loadOfThreshold({ metric }: ThresholdResult, run: RunResult, main?: string): string {
   if (run.calls !== undefined) return '';
   if (metric === 'errors' && run.lockTest !== undefined && run.freeKey !== null) return ' (both loads)';
   if (/^(cost|growth)\./.test(metric)) return ' (on the simulated clock)';
-  return metric.startsWith('uncontended.') ? ' (uncontended)' : ` (${headingText(shortLoadHeading(run))})`;
+  return metric.startsWith('uncontended.') ? ' (uncontended)' : (main ?? ` (${headingText(shortLoadHeading(run))})`);
 }

@@ -1,11 +1,11 @@
 /** Says in plain words what a failed check saw, and what it counts. */
 import { formatCount, formatMs } from '../../base/units.js';
-import { countOf, plural } from '../../base/words.js';
+import { countOf, countOf, plural } from '../../base/words.js';
 import type { RunResult, Verdict } from '../../contract/index.js';
 import { isExclusion, isInvalid } from '../../verify/checks/shared/run-checks.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { reasonOf, sentence } from '../shared/evidence.js';
-import { damageOf, timesText } from './run-facts.js';
+import { damageOf } from './run-facts.js';
 import { hasBlockedRenewal, hasKeptExclusion, kindOf, type Incident } from './incidents.js';
 import { simulationCheck } from './simulated.js';
 import { subjectOf } from '../../rules/subject.js';
@@ -88,7 +88,7 @@ export function extentText({ check, violations, evidence }: Verdict, count = vio
   if (check === 'keys-left') return countOf(count, 'key');
   // One late job overlaps with every acquire that follows while it runs.
   if (check === 'overstay') return countOf(count, 'overlapping acquire');
-  return timesText(count);
+  return countOf(count, 'time');
 }
 
 export const checkText = (run: RunResult, verdict: Verdict): string => wordingOf(run, verdict).text;
@@ -102,12 +102,12 @@ export function failureText(run: RunResult, verdict: Verdict): string {
   if (!isExclusion(verdict)) return `${checkText(run, verdict)} (${extentText(verdict)})`;
   const { failures, checkedAcquires } = assess(run);
   const count = failures.find(isExclusion)?.violations ?? violations;
-  return `${checkText(run, verdict)} (${timesText(count)} in ${formatCount(checkedAcquires)} checked acquires)`;
+  return `${checkText(run, verdict)} (${countOf(count, 'time')} in ${formatCount(checkedAcquires)} checked acquires)`;
 }
 
 /** The harm counts only the stale writes. The check also counts the values that later holders repeated after them. */
 function repeatedWritesText({ harm }: RunResult, repeated: number): string {
-  if (harm === null) return `two clients read the same value, and both changed it (${timesText(repeated)})`;
+  if (harm === null) return `two clients read the same value, and both changed it (${countOf(repeated, 'time')})`;
   const { count, words } = harm;
   const cause = 'because two clients read the same value and both changed it';
   if (count === 0 || count >= repeated) return `${formatCount(repeated)} ${words}, ${cause}`;

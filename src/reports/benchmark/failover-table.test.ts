@@ -36,9 +36,10 @@ it('has a row and two bars for each kind of failover', () => {
     'ours (silent) | 3.00s | not within 15s [warning]',
     'ours (planned) | immediately | no outage',
   ]);
-  expect(page.failovers?.slice(0, 2)).toMatchObject([
-    { servers: { ms: 3000, hasEnded: true }, lock: { ms: 3400, hasEnded: true } },
-    { label: 'primary is unresponsive', lock: { ms: 15_900, hasEnded: false } },
+  expect(page.failovers?.labels[1]).toBe('primary is unresponsive');
+  expect(page.failovers?.columns.map(({ cells, full }) => [full, ...cells.map(({ value }) => value)])).toEqual([
+    [15_900, 3000, 3000, 0],
+    [15_900, 3400, 15_900, 0],
   ]);
 });
 
@@ -53,11 +54,8 @@ it('names its rows by the failover only for different failovers of one lock', ()
 });
 
 it('draws the bar of servers that were never ready to the end of the watched time', () => {
-  expect(failoverBars([switched({ serversReadyMs: null })])).toEqual([
-    {
-      label: 'primary crashes',
-      servers: { ms: 15_900, text: '-', hasEnded: false },
-      lock: { ms: 3400, text: '3.40s', hasEnded: true },
-    },
+  expect(failoverBars([switched({ serversReadyMs: null })]).columns.map(({ cells }) => cells)).toEqual([
+    [{ value: 15_900, text: '-', level: 'violation' }],
+    [{ value: 3400, text: '3.40s' }],
   ]);
 });

@@ -3,7 +3,7 @@ import { formatMs, noFigure } from '../../base/units.js';
 import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { RunResult } from '../../contract/index.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
-import { numberCell, type Cell, type FailoverBars, type Column } from '../shared/page.js';
+import { highestOf, numberCell, type Bars, type Cell, type Column } from '../shared/page.js';
 
 export type RunInFailover = RunResult & { readonly failover: FailoverResult };
 
@@ -24,10 +24,6 @@ export function failoverRuns(runs: readonly RunResult[]): readonly RunInFailover
 export function isOneLock(runs: readonly RunInFailover[]): boolean {
   const kinds = new Set(runs.map(({ failover }) => failover.how));
   return kinds.size === runs.length && runs.every(({ failover }) => failover.lock === runs[0].failover.lock);
-}
-
-function labelsOf(runs: readonly RunInFailover[]): string[] {
-  return runs.map(({ strategy, failover }) => (isOneLock(runs) ? failoverTitles[failover.how] : strategy));
 }
 
 function readyCell({ failover: { serversReadyMs } }: RunInFailover): Cell {
@@ -61,13 +57,19 @@ export function failoverColumns(runs: readonly RunResult[]): readonly Column[] {
   ];
 }
 
-export function failoverBars(runs: readonly RunInFailover[]): readonly FailoverBars[] {
-  return labelsOf(runs).map((label, at) => {
-    const { serversReadyMs, worksMs, watchedMs } = runs[at].failover;
-    return {
-      label,
-      servers: { ms: serversReadyMs ?? watchedMs, text: readyCell(runs[at]).text, hasEnded: serversReadyMs !== null },
-      lock: { ms: worksMs ?? watchedMs, text: worksCell(runs[at]).text, hasEnded: worksMs !== null },
-    };
-  });
+export function failoverBars(runs: readonly RunInFailover[]): Bars {
+  // A bar that has not ended is as long as the run has watched.
+  const barsOf = (of: (run: RunInFailover) => Cell): readonly Cell[] =>
+    runs.map((run) => (of(run).value === undefined ? { ...of(run), value: run.failover.watchedMs, level: 'violation' } : of(run)));
+  const [ready, works] = [barsOf(readyCell), barsOf(worksCell)];
+  const full = highestOf([...ready, ...works]);
+  return {
+    title: 'Time to recover',
+    hint: 'Time from the start of the failover until the servers were ready, and until every existing client process could acquire the lock again.',
+    labels: runs.map(({ strategy, failover }) => (isOneLock(runs) ? failoverTitles[failover.how] : strategy)),
+    columns: [
+      { title: 'servers ready', cells: ready, full },
+      { title: 'lock works again', cells: works, full },
+    ],
+  };
 }

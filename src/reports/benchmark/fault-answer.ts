@@ -57,7 +57,7 @@ interface Trouble {
   format(value: number | null): string;
   /** Returns the words after the names of the locks. */
   text(size: string, runs: readonly RunResult[]): string;
-  /** Returns sentences that explain the trouble. Default: none */
+  /** Returns sentences that explain the trouble. Only failed requests have them. */
   reasons?(runs: readonly RunResult[]): readonly string[];
 }
 
@@ -139,18 +139,8 @@ function subjectText(affected: readonly RunResult[], locks: readonly RunResult[]
   return `All ${names}`.replace(/^All 2 /, 'Both ');
 }
 
-function troubleSentence(trouble: Trouble, affected: readonly RunResult[], locks: readonly RunResult[]): string {
-  const size = rangeText(affected.map(trouble.of), trouble.format);
-  return `${subjectText(affected, locks)} ${trouble.text(size, affected)}.`;
-}
-
-/** Returns the statement of `troubleAnswer` that gives only the share of failed requests, without a reason. */
-export function bareFailureText(runs: readonly RunResult[]): string {
-  const locks = runs.filter((run) => !runsWithoutLock(run));
-  return troubleSentence(failures({ isFromLoad: false }), locks.filter(hasManyFailures), locks);
-}
-
-export function troubleAnswer(runs: readonly RunResult[]): readonly string[] {
+/** @param omitsFailedShare True leaves out a share of failed requests that has no explanation. */
+export function troubleAnswer(runs: readonly RunResult[], omitsFailedShare = false): readonly string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));
   const troubleTexts = troubles.flatMap((trouble) => {
     // A trouble with a cause of its own is named even next to a worse one, which it could be mistaken for.
@@ -160,7 +150,10 @@ export function troubleAnswer(runs: readonly RunResult[]): readonly string[] {
         (trouble.of(run) != null && Boolean(trouble.reasons?.([run]).length)),
     );
     if (affected.length === 0) return [];
-    return [troubleSentence(trouble, affected, locks), ...(trouble.reasons?.(affected) ?? [])].join(' ');
+    const reasons = trouble.reasons?.(affected);
+    if (omitsFailedShare && reasons?.length === 0) return [];
+    const size = rangeText(affected.map(trouble.of), trouble.format);
+    return [`${subjectText(affected, locks)} ${trouble.text(size, affected)}.`, ...(reasons ?? [])].join(' ');
   });
   // The first sentence is the headline, so a lock that did not recover must come before good news.
   const outlasted = sentencesOf(locks, outlastedTexts);

@@ -1,5 +1,9 @@
 /** Builds the verdict of a benchmark, a sweep or several stored runs. */
-import type { Page } from '../shared/page.js';
+import { withFullStop } from '../../base/command-line.js';
+import { firstFew } from '../../base/words.js';
+import { causesWarn } from '../../measure/metrics/status.js';
+import { codesOf } from '../shared/assessment.js';
+import type { Finding, Page } from '../shared/page.js';
 import type { Result, ResultAssessment } from '../../contract/index.js';
 import { isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 import { exitLineOf, troubleText } from './exit-line.js';
@@ -10,7 +14,7 @@ export const mostConclusions = 3;
 /** A first statement with up to this many characters follows the warning on the verdict's line. */
 const longestJoined = 80;
 
-export interface OverviewParts extends Pick<Overview, 'title' | 'caveats'> {
+export interface OverviewParts extends Pick<Overview, 'title' | 'caveats'>, Partial<Pick<Overview, 'risks' | 'load'>> {
   /** The most important first. The first one explains the verdict. */
   readonly statements: readonly string[];
   /** True if the first statement already says what the warning is about. Default: false */
@@ -21,30 +25,37 @@ export interface OverviewParts extends Pick<Overview, 'title' | 'caveats'> {
 
 export interface VerdictParts extends Pick<Result, 'exitCode' | 'runs'>, Pick<Page, 'blocks'> {
   readonly assessment: ResultAssessment;
+  /** True if a statement says that the results are incomplete. Default: false */
+  readonly partial?: boolean;
   /** The sentences before the last line of a terminal. Null for a report without that line. */
   readonly conclusions: readonly string[] | null;
 }
 
-/** Names the first warning among the blocks, and counts the others. */
-function warningTexts(blocks: Page['blocks'], verdict: string): readonly string[] {
-  const [first, ...others] = blocks.flatMap((block) => {
-    if (block.kind === 'diagnostic') return block.level === 'warning' ? [block.summary] : [];
-    if (block.kind !== 'findings' || block.isDetail === true) return [];
-    return block.findings.filter(({ level }) => level === 'warning').map(({ text }) => text);
+/** The warnings that a process has crashed, or that a crash blocks the lock. */
+const crashCodes = new Set(['incident', 'crashes', 'kept-after-death', 'long-lease']);
+const mostCrashWarnings = 2;
+
+/** Returns the warnings among the blocks that the overview does not have yet. Each one starts with its locks. */
+function warningsIn({ blocks, assessment }: VerdictParts): readonly { text: string; isCrash: boolean }[] {
+  const inVerdict = assessment.status === 'WARN' ? codesOf(assessment.warnings.filter(causesWarn)) : [];
+  const all = blocks.flatMap((block): readonly Omit<Finding, 'evidence'>[] => {
+    if (block.kind !== 'diagnostic') return block.kind === 'findings' && !block.isDetail ? block.findings : [];
+    const { level, subject, summary, warningCodes: [code = ''] = [] } = block;
+    return [{ level, labels: subject ? [subject] : [], text: summary, code }];
   });
-  if (first === undefined || (others.length === 0 && verdict.includes(first))) return [];
-  const [summary] = first.split(/\.$|\. (?=[A-Z])/);
-  return [
-    others.length === 0
-      ? `Warning, see below: ${summary}.`
-      : `${others.length + 1} warnings below, such as: ${summary}.`,
-  ];
+  return all
+    .filter(({ level, isInAnswer, code = '' }) => level === 'warning' && !isInAnswer && !inVerdict.includes(code))
+    .map(({ labels, text, code = '' }) => ({
+      text: withFullStop(labels.length === 0 ? text : `${firstFew(labels).join(', ')}: ${text}`),
+      isCrash: crashCodes.has(code),
+    }));
 }
 
 export function loadTestVerdict(
-  { title, caveats, statements, coversWarning = false, faultResult }: OverviewParts,
-  { assessment, exitCode, runs, conclusions, blocks }: VerdictParts,
+  { title, caveats, statements, coversWarning = false, faultResult, risks = [], load = [] }: OverviewParts,
+  parts: VerdictParts,
 ): LoadTestVerdict {
+  const { assessment, exitCode, runs, conclusions, partial = false } = parts;
   const warning = assessment.status === 'WARN' ? troubleText(assessment, runs) : null;
   const isDecided = assessment.status !== 'INCONCLUSIVE' && !runs.some(isSafetyInconclusive);
   const ending = conclusions && { conclusions, exitLine: exitLineOf(assessment, exitCode, runs) };
@@ -61,12 +72,20 @@ export function loadTestVerdict(
   const others = isJoined ? rest : [first, ...rest];
   // The warning explains the status, so it must be among the conclusions of the first screen.
   if (loadWarning !== null) others.splice(mostConclusions - 1, 0, `Warning about the load: ${loadWarning}.`);
+  const outcome = outcomeOf(exitCode, isDecided);
+  const listed = warningsIn(parts);
+  const crashes = listed.filter(({ isCrash }) => isCrash).slice(0, mostCrashWarnings);
+  const minor = listed.filter((one) => !crashes.includes(one));
+  const count = minor.length > 1 ? ` (1 of ${minor.length}, see below)` : '';
   const overview = {
     title,
     status: { verdict: assessment.status, exitCode, text },
     conclusions: others.slice(0, mostConclusions),
-    caveats: [...caveats, ...warningTexts(blocks, text)],
+    risks: [...crashes.map((one) => one.text), ...risks],
+    load,
+    isAboutPartial: partial && outcome === 'not valid',
+    caveats: [...caveats, ...minor.slice(0, 1).map((one) => `Warning${count}: ${one.text}`)],
     more: others.slice(mostConclusions),
   };
-  return { kind: 'load-test', outcome: outcomeOf(exitCode, isDecided), warning, overview, ending };
+  return { kind: 'load-test', outcome, warning, overview, ending };
 }

@@ -1,6 +1,6 @@
 /** Names the loads of a run by their settings. The main table and the thresholds use the same words. */
-import { formatCount, formatSettingMs } from '../../base/units.js';
-import { plural } from '../../base/words.js';
+import { formatSettingMs } from '../../base/units.js';
+import { countOf } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { holdOption } from '../../rules/hold.js';
 import { contendersInZones, zonesThinkMs } from '../../rules/zones.js';
@@ -9,8 +9,6 @@ import { formatRetry, hasOnlyOwnRetries } from '../../rules/retry-name.js';
 import { ownLeaseText } from '../../rules/lease-text.js';
 import { optionTextOf } from '../../measure/record/fault-texts.js';
 import { replayName } from '../../rules/replay-text.js';
-
-const counted = (count: number, noun: string): string => `${formatCount(count)} ${plural(count, noun)}`;
 
 function distancesOf({ zones, latencyMs }: RunResult): readonly string[] {
   if (zones !== undefined) return [`zones ${zones.roundTripsMs.map(formatSettingMs).join()}`];
@@ -33,15 +31,15 @@ export function uncontendedHeading(run: RunResult): Heading {
   const { zones, workers, contenders } = run;
   const clients = zones === undefined ? contenders : Math.min(contenders, workers * contendersInZones);
   const pace = zones === undefined ? ['no hold or think time'] : ['no hold', `think ${formatSettingMs(zonesThinkMs)}`];
-  return { phase: 'uncontended', settings: [counted(clients, 'client'), 'one key each', ...pace, ...distancesOf(run)] };
+  return { phase: 'uncontended', settings: [countOf(clients, 'client'), 'one key each', ...pace, ...distancesOf(run)] };
 }
 
 /** Returns the start of `loadHeading`: the phase, the rate, the clients and the keys. */
 export function shortLoadHeading({ load, contenders, keys, keyChoice, replay }: RunResult): Heading {
   const choice = keys > 1 && keyChoice !== 'uniform' && replay === undefined ? ` (${keyChoice})` : '';
   const settings = [
-    counted(contenders, 'client'),
-    keyChoice === 'own' ? 'one key each' : counted(keys, 'key') + choice,
+    countOf(contenders, 'client'),
+    keyChoice === 'own' ? 'one key each' : countOf(keys, 'key') + choice,
   ];
   if (load.targetHz === null) return { phase: contenders > 1 && keyChoice !== 'own' ? 'contended' : null, settings };
   const rates = [load.targetHz, load.rampToHz ?? []].flat().map((hz) => hz.toLocaleString('en-US'));

@@ -50,7 +50,7 @@ export const lockReport: SubjectReport = {
   }),
   overview: lockOverview,
   verdict: verdictTexts,
-  sweepSummary: (all) => summaryOfRun(all, true),
+  sweepSummary: (all) => summaryOfRun(all, { isSweep: true }),
   sweepTables,
   findings: findingsOf,
 };

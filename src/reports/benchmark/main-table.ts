@@ -2,13 +2,14 @@
  * The first table of every run. Its columns never change, and each one shows the metric of its name. Only `violations`
  * can differ from its metric, because it counts the most serious incident.
  */
+import { omit } from '../../base/omit.js';
 import { formatCount, formatFigure, noFigure } from '../../base/units.js';
 import { countOf, inWords, rangeText } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { endedBeforeMetrics, metricNamed, neededSamples, valueOf } from '../../measure/metrics/metrics.js';
 import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { lateViolationsOf } from './run-facts.js';
+import { keptFixedRate, lateViolationsOf } from './run-facts.js';
 import { countOfIncident, namedCount } from './failed-checks.js';
 import { violationsOf, type Incident } from './incidents.js';
 import {
@@ -28,6 +29,7 @@ import { sum } from '../../base/sum.js';
 interface Load {
   readonly run: RunResult;
   readonly heading: string;
+  readonly shortHeading?: string;
   readonly phase: 'uncontended' | 'main' | 'late';
 }
 
@@ -119,7 +121,8 @@ function loadsOf(phase: Load['phase'], runs: readonly RunResult[], isSweep: bool
   const retryOf = isSweep ? sharedRetryHeading : retryHeading;
   return groups.flatMap(([settings, of]) => {
     const heading = phase === 'main' ? settings + retryOf(of) : settings;
-    return of.map((run) => ({ run, heading, phase }));
+    const shortHeading = of[0].freeKey === null ? '' : 'contended';
+    return of.map((run) => ({ run, heading, phase, ...(phase === 'main' && groups.length === 1 && { shortHeading }) }));
   });
 }
 
@@ -137,7 +140,7 @@ export function mainTable(runs: readonly RunResult[], isSweep = false): Table {
   const violations = loads.map(violationsIn);
   const kinds = new Set(violations.map(({ counts }) => counts));
   const columns: Column[] = [
-    { title: 'throughput', hasBars: true, cells: cellsOf('throughput') },
+    { title: 'throughput', hasBars: !runs.every(keptFixedRate), cells: cellsOf('throughput') },
     ...['mean', ...shownPercentiles, 'max'].map((title) => ({ title, group: 'wait', cells: cellsOf(`wait.${title}`) })),
     { title: 'failed', cells: cellsOf('failed') },
     { title: 'violations', cells: violations.map(({ cell }) => cell) },
@@ -146,7 +149,7 @@ export function mainTable(runs: readonly RunResult[], isSweep = false): Table {
     kind: 'table',
     label: 'strategy',
     isLeading: true,
-    rows: loads.map(({ run, heading }) => ({ label: run.strategy, heading })),
+    rows: loads.map((load) => ({ label: load.run.strategy, ...omit(load, 'run', 'phase') })),
     columns,
     remarks: [
       legendOf(kinds),

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Result, RunResult } from '../../contract/index.js';
+import { flawless } from '../../measure/run/lock-files.testing.js';
 import html from '../html.js';
 import markdown from '../markdown.js';
 import table from '../table.js';
@@ -9,6 +10,7 @@ import {
   failed,
   failing,
   fault,
+  freeKey,
   rendered,
   result,
   round,
@@ -16,6 +18,7 @@ import {
   type RunChanges,
   withSetupWarnings,
 } from './testing.js';
+import { verdictText } from '../shared/status.js';
 import { overviewIn } from '../shared/testing.js';
 
 const overviewOf = (runs: readonly RunResult[], changes: Partial<Result> = {}) =>
@@ -35,8 +38,8 @@ describe('the overview of a benchmark', () => {
     ],
     ['FAIL a: two clients held the lock at the same time (3 times).', 5, broken],
   ])('starts with: %s', (expected, exitCode, changes) => {
-    const { verdict, text } = overviewOf([run('a', changes)], { exitCode }).status;
-    expect(`${verdict} ${text}`).toBe(expected);
+    const { status } = overviewOf([run('a', changes)], { exitCode });
+    expect(`${verdictText(status)} ${status.text}`).toBe(expected);
   });
 
   it('does not blame a lock for the overlaps of the strategy none', () => {
@@ -52,8 +55,7 @@ describe('the overview of a benchmark', () => {
 
   it('warns of a lock that never expires, but not of the strategy none', () => {
     const lasting = run('a', { claims: { ...run('a').claims, expires: false } });
-    const { caveats } = overviewOf([lasting, run('b'), control(5)]);
-    expect(caveats.filter((text) => text.includes('never expires'))).toEqual([
+    expect(overviewOf([lasting, run('b'), control(5)]).risks).toEqual([
       'a: by design, the lock never expires, so a crashed holder blocks it permanently.',
     ]);
   });
@@ -70,15 +72,60 @@ describe('the overview of a benchmark', () => {
 
   it('points to the warnings', () => {
     expect(overviewOf([run('a')], withSetupWarnings('disk full')).caveats.at(-1)).toBe(
-      'Warning, see below: disk full.',
+      'Warning: disk full.',
     );
+  });
+
+  it('names the lock of a warning, and counts the warnings that the verdict does not have', () => {
+    const unsteady = (lock: string) => ({ code: 'setup', lock, values: { text: `disk of ${lock} is full` } }) as const;
+    const starving = { fairness: { jain: 0.9, starved: 1 }, repeats: [round(1, 9), round(2, 9)] };
+    const { caveats } = overviewOf([run('a', starving), run('b')], { recordedWarnings: ['b', 'a'].map(unsteady) });
+    expect(caveats.at(-1)).toBe('Warning (1 of 2, see below): b: disk of b is full.');
+  });
+
+  it.each<[string, RunChanges]>([
+    ['b: worker 1 crashed.', { incidents: ['worker 1 crashed'] }],
+    [
+      'b: the lock crashes its process.',
+      { lockTest: { ...flawless, findings: [{ name: 'crashes', isMistake: false, text: 'the lock crashes its process' }] } },
+    ],
+  ])('keeps a crash out of the small print: %s', (text, changes) => {
+    const given = result([run('a'), run('b', changes)], withSetupWarnings('disk full'));
+    const { risks, caveats } = overviewIn(runPage(given));
+    expect([risks, caveats.at(-1)]).toEqual([[text], 'Warning: disk full.']);
+    expect(rendered(html, given)).toMatch(new RegExp(`<ul class="risks">\\s*<li><b[^>]*>warning</b>${text}`));
+    expect(rendered(markdown, given)).toContain(`**Warning:** ${text}`);
+  });
+
+  it('names the lock that a fault left working, if another had an outage', () => {
+    const hit = (name: string, ...untilMs: number[]): RunResult =>
+      run(name, { faults: [fault()], outages: untilMs.map((ms) => ({ round: 1, fromMs: 3000, untilMs: ms, hasEnded: true })) });
+    expect(overviewOf([hit('a', 5000), hit('b')]).conclusions).toEqual(['a had an outage of 2.00s.', 'b had no outage.']);
+    expect(overviewOf([hit('a'), hit('b')]).conclusions.join()).not.toContain('outage');
+  });
+
+  it.each([html, markdown])('describes the load once in $name', (format) => {
+    const countIn = (runs: readonly RunResult[], words: string): number =>
+      rendered(format, result(runs)).split('<summary>')[0].split(words).length - 1;
+    expect(countIn([run('a')], 'think 10ms')).toBe(1);
+    expect(countIn([run('a', { freeKey: freeKey() })], 'think 10ms')).toBe(1);
+    // Different loads stay in the headings of their rows.
+    expect(countIn([run('a'), run('b', { keys: 7 })], '7 keys')).toBe(1);
+  });
+
+  it.each([
+    [130, 0],
+    [5, 1],
+  ])('with exit code %i, needs %i more lines to say that the results are incomplete', (exitCode, count) => {
+    const page = rendered(html, result([run('a', exitCode === 5 ? broken : {})], { exitCode, partial: true }));
+    expect(page.split('>incomplete</b>')).toHaveLength(count + 1);
   });
 
   it('starts the Markdown report', () => {
     expect(rendered(markdown, result([run('a_b')])).split('\n\n', 3)).toEqual([
       '## Benchmark of a\\_b',
       '**PASS** No violations in 31,204 acquires.',
-      '- Contended (16 clients, 1 key): throughput 3,120/s, wait p50 8.12ms, wait p99 41.2ms.',
+      '- a: throughput 3,120/s, wait p50 8.12ms, wait p99 41.2ms.',
     ]);
   });
 });

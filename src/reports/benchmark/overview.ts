@@ -1,38 +1,35 @@
 /** The first screen of a load test's HTML and Markdown reports: a title, the verdict and up to three conclusions. */
 import { withFullStop } from '../../base/command-line.js';
 import { formatRate } from '../../base/units.js';
-import { countOf, inWords, plural } from '../../base/words.js';
+import { countOf, firstFew, inWords, plural } from '../../base/words.js';
 import { exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
+import { longestOutage } from '../../measure/metrics/outage.js';
 import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import type { PageContent } from '../shared/page.js';
-import { capitalised } from '../shared/text.js';
-import { controlNotes, failureAnswer, partialAnswer, replicaAnswer, thresholdAnswer } from './answer.js';
+import { controlNotes, failureAnswer, partialAnswer, replicaAnswer, summaryOfRun, thresholdAnswer } from './answer.js';
 import { rampDetails } from './diagnosis.js';
 import { untestedTexts } from './exit-line.js';
-import { bareFailureText, troubleAnswer } from './fault-answer.js';
-import { faultTextsOf, loadHeading, retryHeading, sharedHeading, shortLoadHeading } from './loads.js';
+import { troubleAnswer } from './fault-answer.js';
+import { faultTextsOf, loadHeadingWith, retryHeading, sharedHeading } from './loads.js';
 import { metricCell } from './main-table.js';
-import { hasFaults, wasHit } from './run-facts.js';
+import { hasFaults, hasPassed, shortNamesOf, wasHit } from './run-facts.js';
 import { speedFindings } from './speed.js';
 import { waitConclusions, waitsForJobs } from './wait-comparison.js';
 import { subjectOf } from '../../rules/subject.js';
 import { mostConclusions, type OverviewParts } from './load-test-verdict.js';
 import { sum } from '../../base/sum.js';
 
-/** A title counts its further locks after this many. */
-const mostNames = 5;
 const explainingLabels = new Set(['Fault', 'Trigger', 'Cause', 'Design', 'Fix', 'Advice']);
 
 /** Returns a title such as "Benchmark of single and redlock, with the fault kill". */
 export function titleOf(kind: string, runs: readonly RunResult[]): string {
   const all = [...new Set(runs.map(({ strategy, failover }) => failover?.lock ?? strategy))];
   if (all.length === 0) return 'Nothing was measured';
-  const names = all.length > mostNames ? [...all.slice(0, mostNames), `${all.length - mostNames} more`] : all;
   const faults = [...new Set(runs.flatMap(faultTextsOf))];
   const ending = faults.length === 0 ? '' : `, with the ${plural(faults.length, 'fault')} ${inWords(faults)}`;
-  return `${kind} ${inWords(names)}${ending}`;
+  return `${kind} ${inWords(firstFew(all))}${ending}`;
 }
 
 /** Says what a pass means for these locks. */
@@ -84,18 +81,17 @@ export function figureTexts(runs: readonly RunResult[]): readonly string[] {
   if (runs.length > mostConclusions) return [];
   const rows = runs.flatMap((run) => {
     if (isRamp(run)) return [[run.strategy, run.capacityHz ? `capacity ${formatRate(run.capacityHz)}` : '']];
-    if (runs.length > 1) return [[run.strategy, figuresText(run)]];
-    const { phase, settings } = shortLoadHeading(run);
+    if (runs.length > 1 || run.freeKey === null) return [[run.strategy, figuresText(run)]];
     return [
       ['Uncontended', figuresText(run, 'uncontended.')],
-      [capitalised(phase === null ? settings.join(', ') : `${phase} (${settings.join(', ')})`), figuresText(run)],
+      ['Contended', figuresText(run)],
     ];
   });
   return rows.filter(([, figures]) => figures !== '').map(([name, figures]) => `${name}: ${figures}.`);
 }
 
 /** Warns of a lock without an expiry, which is often the fastest in a run without faults. */
-function expiryCaveats(runs: readonly RunResult[]): readonly string[] {
+function expiryRisks(runs: readonly RunResult[]): readonly string[] {
   const lasting = runs.filter((run) => subjectOf(run).recordsHolders && run.claims.exclusion && !run.claims.expires);
   const designs = [...new Set(lasting.map(({ design }) => design))].join(', ');
   return designs === ''
@@ -103,21 +99,31 @@ function expiryCaveats(runs: readonly RunResult[]): readonly string[] {
     : [`${designs}: by design, the lock never expires, so a crashed holder blocks it permanently.`];
 }
 
-export function safetyCaveats(runs: readonly RunResult[]): readonly string[] {
-  const untried =
-    'No faults were injected under load, so these figures do not show what happens when something breaks.';
-  return [...(runs.length === 0 || hasFaults(runs) ? [] : [untried]), ...expiryCaveats(runs), ...replicaAnswer(runs)];
+export const designRisks = (runs: readonly RunResult[]): string[] => [...expiryRisks(runs), ...replicaAnswer(runs)];
+
+export function untriedCaveats(runs: readonly RunResult[]): readonly string[] {
+  if (runs.length === 0 || hasFaults(runs)) return [];
+  return ['No faults were injected under load, so these figures do not show what happens when something breaks.'];
 }
 
+/** Describes the main load. The title has its faults. */
 export function loadTexts(runs: readonly RunResult[], retryOf = retryHeading): readonly string[] {
   if (!runs.some((run) => subjectOf(run).recordsHolders)) return [];
-  return [`Load: ${sharedHeading(runs.map(loadHeading)).settings.join(', ')}${retryOf(runs)}.`];
+  const { settings } = sharedHeading(runs.map((run) => loadHeadingWith(run, [])));
+  return [`${runs.some(({ freeKey }) => freeKey) ? 'Contended load' : 'Load'}: ${settings.join(', ')}${retryOf(runs)}.`];
+}
+
+/** Names the locks that a fault left working, if it caused an outage of others. */
+function unaffectedTexts(hit: readonly RunResult[]): readonly string[] {
+  const working = hit.filter((run) => hasPassed(run) && metricCell('outage', run).value === 0);
+  return working.length > 0 && hit.some(longestOutage) ? [`${shortNamesOf(working)} had no outage.`] : [];
 }
 
 export function lockOverview(page: PageContent, result: Result): OverviewParts {
   const { runs } = result;
+  const { failovers } = page;
   const speed = speedFindings(result);
-  const recoveries = page.failovers?.map(({ label, lock }) => `Time to recover, ${label}: ${lock.text}.`);
+  const recoveries = failovers?.labels.map((label, at) => `Time to recover, ${label}: ${failovers.columns[1].cells[at].text}.`);
   const hasViolation = result.exitCode === exitCodes.violation;
   const comparison = recoveries === undefined ? speed.conclusions : [];
   const figures = recoveries ?? (comparison.length > 0 || hasViolation ? [] : figureTexts(runs));
@@ -125,20 +131,26 @@ export function lockOverview(page: PageContent, result: Result): OverviewParts {
   const verdict = verdictTexts(result);
   // In a run that passes, the comparison of the waits answers the question, so it precedes what went wrong.
   const waits = result.exitCode === exitCodes.ok ? waitConclusions(result) : [];
-  const problems = page.answer.filter((text) => waits.length === 0 || text !== bareFailureText(runs));
-  const answer = [...new Set([...verdict, ...waits, ...problems])];
-  const [faultResult] = troubleAnswer(runs.filter(wasHit));
+  const problems = waits.length === 0 ? page.answer : summaryOfRun(result, { omitsFailedShare: true }).answer;
+  const hit = runs.filter((run) => wasHit(run) && !runsWithoutLock(run));
+  const answer = [...new Set([...verdict, ...waits, ...problems, ...(recoveries ? [] : unaffectedTexts(hit))])];
+  const [faultResult] = troubleAnswer(hit);
   // The diagnostics, tables and notes have these too, so they only fill the places that the answer leaves.
   // The diagram of a violation needs the room of one conclusion.
   const places = mostConclusions + (hasViolation ? 0 : 1) - answer.length;
+  const reasons = [...causeTexts(page), ...whyUntested];
+  // The figures of only some locks would look like a choice.
+  const fitting = runs.length === 1 || reasons.length + figures.length <= places || recoveries ? figures : [];
   return {
     title: titleOf('Benchmark of', runs),
     statements: [
       ...answer,
-      ...[...causeTexts(page), ...whyUntested, ...figures, ...rampDetails(runs)].slice(0, Math.max(0, places)),
+      ...[...reasons, ...fitting, ...rampDetails(runs)].slice(0, Math.max(0, places)),
       ...comparison,
     ],
-    caveats: [...safetyCaveats(runs), ...loadTexts(runs), ...speed.caveats],
+    risks: designRisks(runs),
+    load: loadTexts(runs),
+    caveats: [...untriedCaveats(runs), ...speed.caveats],
     faultResult,
   };
 }

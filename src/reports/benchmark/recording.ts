@@ -24,11 +24,10 @@ export function withRecording(table: Table, runs: readonly RunResult[]): Table {
     if (value === undefined || metric === undefined) return { text: '' };
     return numberCell(value, (one) => formatFigure(one, metric.unit));
   };
-  const { heading } = table.rows[0];
   const pace = runs.some((run) => run.replay?.speed !== 1) ? ', at the recorded rate' : '';
   return {
     ...table,
-    rows: [...table.rows, { label: 'recorded', ...(heading !== undefined && { heading }) }],
+    rows: [...table.rows, { ...table.rows[0], label: 'recorded' }],
     columns: table.columns.map((column) => ({ ...column, cells: [...column.cells, cellOf(column)] })),
     remarks: [...table.remarks, `recorded: what the log says about the same requests${pace}. It changes no verdict.`],
   };

@@ -2,6 +2,7 @@ import { inWords, plural } from '../../base/words.js';
 import { exitCodes, type FaultRecord, type RunResult } from '../../contract/index.js';
 import { isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { metricNamed, valueOf } from '../../measure/metrics/metrics.js';
+import { rateReached } from '../../measure/metrics/run-validity.js';
 import { formatCount } from '../../base/units.js';
 import type { EvidenceItem, Finding, Level } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
@@ -35,6 +36,10 @@ export function sentencesOf(runs: readonly RunResult[], textsOf: (run: RunResult
 export function damageOf({ harm }: RunResult): RunResult['harm'] {
   return harm === null || harm.count === 0 || harm.costOnly ? null : harm;
 }
+
+/** Returns whether the throughput is only the rate that the user has set, so that a chart of it would show nothing. */
+export const keptFixedRate = (run: RunResult): boolean =>
+  run.load.targetHz !== null && run.load.rampToHz === undefined && !hasFaults([run]) && rateReached(run);
 
 export const hasFaults = (runs: readonly RunResult[]): boolean => runs.some(({ faults }) => faults.length > 0);
 export const wasHit = ({ faults }: RunResult): boolean => faults.some(({ effective }) => effective);
@@ -82,9 +87,6 @@ export function faultName({ name, servers }: FaultRecord): string {
 }
 
 /** Returns text such as "1 time" or "1,204 times". */
-export function timesText(count: number): string {
-  return `${formatCount(count)} ${plural(count, 'time')}`;
-}
 
 /** Creates one entry of the report's list of findings. If `text` has several sentences, adds the final full stop. */
 export function createFinding(

@@ -5,7 +5,7 @@ import { omit } from '../../base/omit.js';
 import { noted } from '../shared/first-screen.js';
 import { failureAnswer, partialAnswer, tableNotes } from './answer.js';
 import { historyAnswer, historyTrends } from './history.js';
-import { figureTexts, safetyCaveats, titleOf } from './overview.js';
+import { designRisks, figureTexts, titleOf, untriedCaveats } from './overview.js';
 import { reportFor, runPage } from './page.js';
 import { runTags } from './run-names.js';
 import { hasFailed } from '../../measure/metrics/assessment.js';
@@ -63,7 +63,8 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
       originals.flatMap(({ runs }) => runs),
     ),
     statements: [...reportFor(all.runs).verdict(all), ...answer, ...figureTexts(all.runs)],
-    caveats: [chance, ...safetyCaveats(all.runs)],
+    risks: designRisks(all.runs),
+    caveats: [chance, ...untriedCaveats(all.runs)],
   };
   return {
     ...joint,

@@ -2,6 +2,7 @@
  * Compares the mean wait, the worst wait and the failed requests of locks whose clients mostly wait for jobs. The jobs
  * then set the throughput and the mean wait, and there are too few requests for a p99.
  */
+import { omit } from '../../base/omit.js';
 import { formatPercent, formatSettingMs } from '../../base/units.js';
 import { inWords, plural, rangeText } from '../../base/words.js';
 import type { Result, RunResult } from '../../contract/index.js';
@@ -13,7 +14,8 @@ import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
 import { formatRetry } from '../../rules/retry-name.js';
 import { subjectOf } from '../../rules/subject.js';
 import { leastWaitingJobMs } from '../../rules/waiting-load.js';
-import type { Page, WaitBars } from '../shared/page.js';
+import { highestOf, type Cell, type Page } from '../shared/page.js';
+import { groupBy } from '../shared/text.js';
 import { nameWithFlaw } from './flaws.js';
 import { usesRetryPolicy } from './loads.js';
 import { metricCell } from './main-table.js';
@@ -25,6 +27,8 @@ const mostUnderstatement = 1.1;
 const similarRatio = 1.25;
 /** A worst wait is a single sample, so it sets locks apart only from this ratio. */
 const distinctRatio = 2;
+/** The bars of the shares are scaled to at least this share, so that a few failures do not fill the column. */
+const leastFullShare = 0.25;
 
 const meanUsOf = ({ waitUs }: RunResult): number => waitUs.mean ?? 0;
 const worstUsOf = ({ waitUs }: RunResult): number => waitUs.max ?? 0;
@@ -54,13 +58,25 @@ const verbOf = (runs: readonly RunResult[]): string =>
 export function waitBarsOf(runs: readonly RunResult[]): Pick<Page, 'waitBars'> {
   const locks = measuredLocks(runs);
   if (locks.length === 0) return {};
-  const rows = locks.map((run): WaitBars['rows'][number] => {
-    const whyNotDrawn = whyLeftOut(run);
-    const failed = whyNotDrawn === null ? metricCell('failed', run) : { text: 'unknown' };
-    const cells = [metricCell('wait.mean', run), metricCell('wait.max', run), failed] as const;
-    return { label: run.strategy, cells, whyNotDrawn };
-  });
-  return { waitBars: { failedTitle: verbOf(locks), rows } };
+  const verb = verbOf(locks);
+  const cellsOf = (metric: string): readonly Cell[] =>
+    locks.map((run) => {
+      const cell = metricCell(metric, run);
+      return whyLeftOut(run) === null ? cell : { ...omit(cell, 'value'), ...(metric === 'failed' && { text: 'unknown' }) };
+    });
+  const [means, worst, failed] = ['wait.mean', 'wait.max', 'failed'].map(cellsOf);
+  const hints = [`Shorter is better. The waits include the requests that ${verb}.`];
+  if ([...means, ...worst].some(({ isLowerBound }) => isLowerBound)) hints.push('≥ marks a lower bound.');
+  for (const [why, of] of groupBy(locks, (run) => whyLeftOut(run) ?? ''))
+    if (why !== '') hints.push(`No bars for ${namesOf(of)}: ${why}.`);
+  // Both waits have one scale, which shows how far the worst is above the mean.
+  const columns = [
+    { title: 'mean wait', cells: means, full: highestOf(worst) },
+    { title: 'worst wait', cells: worst, full: highestOf(worst) },
+    { title: verb, cells: failed, full: Math.max(leastFullShare, highestOf(failed)) },
+  ];
+  const labels = locks.map(({ strategy }) => strategy);
+  return { waitBars: { title: 'How long requests waited for the lock', hint: hints.join(' '), labels, columns } };
 }
 
 /** Rounds to two digits, so that timeouts after 5.01 s and 5.02 s do not become a range. */

@@ -24,7 +24,7 @@ function isListed({ code }: Warning): boolean {
 
 function findingOf(same: readonly Warning[], text: string, evidence: readonly string[]): Finding {
   const labels = [...new Set(same.flatMap(({ lock }) => lock ?? []))];
-  return { ...createFinding('warning', null, text, evidence), labels };
+  return { ...createFinding('warning', null, text, evidence), labels, code: same[0].code };
 }
 
 function detailsOf(warning: Warning): string {

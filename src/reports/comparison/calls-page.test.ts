@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { skippedLines } from '../shared/status.js';
 import type { LockFinding, ThresholdResult } from '../../contract/index.js';
 import type { CallsAgainstDocument, Hold } from '../../measure/compare/calls/document.js';
 import { regressionsOf } from '../../measure/compare/calls/regressions.js';
@@ -85,7 +86,7 @@ it.each<[Partial<Hold>, string, string]>([
   expect(diagnosticsOf(there)).toMatchObject([{ summary: expect.stringContaining(text) as string }]);
   expect(rowsOf(there).filter((line) => line.includes('✗'))).toHaveLength(1);
   const back = pageOf([call('pay', change)], [plain]);
-  expect(statusIn(back)).toEqual({ verdict: 'PASS', text: 'shop against main: no regression' });
+  expect(statusIn(back)).toMatchObject({ verdict: 'PASS', text: 'shop against main: no regression' });
   expect(rowsOf(back)).toContain(`${row} | ✓ improved [good]`);
 });
 

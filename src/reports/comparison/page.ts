@@ -75,7 +75,7 @@ export function comparisonPage(document: CompareDocument): Page {
   const counts = countRows(document).map(({ label, before, now }) => `${label}: baseline ${before}, candidate ${now}`);
   return {
     title: kind === 'calibrate' ? 'Calibration' : 'Comparison',
-    verdict: statusVerdict(status, exitCode, status.verdict === 'PASS'),
+    verdict: statusVerdict(status, status.verdict === 'PASS'),
     answer,
     gaps: [serversText(document)],
     intro: sides.map((side) => `${side}: ${labelOf(document, side)}`),

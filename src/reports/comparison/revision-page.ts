@@ -86,7 +86,7 @@ export function revisionPage(
   const properties = { revision: revision.name, commit: revision.commit, exitCode };
   const page = {
     title: 'Comparison',
-    verdict: statusVerdict(status, exitCode, true),
+    verdict: statusVerdict(status, true),
     answer,
     gaps,
     isForReview: true,

@@ -1,6 +1,6 @@
 /** The parts of the report of `compare --against` that locks and application tests share. */
 import { formatFigure } from '../../base/units.js';
-import { countOf, inWords } from '../../base/words.js';
+import { countOf, firstFew, inWords } from '../../base/words.js';
 import type { ThresholdResult } from '../../contract/index.js';
 import type { AgainstDocument } from '../../measure/compare/against-document.js';
 import type { Decided, ThresholdCheck } from '../../measure/compare/checks/checks.js';
@@ -32,9 +32,8 @@ export function revisionLines({ revision, workTree, packages }: Revisions): read
   const changes = packages
     .toSorted((a, b) => isUpdated(b) - isUpdated(a))
     .map((one) => `${one.name} ${one.baseline ?? 'none'} → ${one.candidate ?? 'none'}`);
-  const more = changes.length > shownPackages ? [`${changes.length - shownPackages} more`] : [];
   if (changes.length > 0)
-    lines.push({ label: 'Packages', text: inWords([...changes.slice(0, shownPackages), ...more]) });
+    lines.push({ label: 'Packages', text: inWords(firstFew(changes, shownPackages)) });
   return lines;
 }
 

@@ -191,7 +191,7 @@ function answerOf(result: LockResult): readonly string[] {
   if (first === undefined) return [];
   const tests = `${failed.length} ${plural(failed.length, 'test')}: ${inWords(failed.map((one) => one.case))}`;
   const where = failed.length === 1 ? 'this test' : 'the first one';
-  return [withFullStop(`${lockName(result)} failed ${tests}. In ${where}, ${first.evidence}`)];
+  return [`${lockName(result)} failed ${tests}.`, withFullStop(`In ${where}, ${first.evidence}`)];
 }
 
 const simulationNotes: Partial<Record<CaseVerdict, string>> = {

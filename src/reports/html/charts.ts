@@ -1,21 +1,20 @@
 /** Chooses the charts of the HTML report, and their order. */
 import { timeOfDay } from '../../base/clock.js';
-import { inWords, plural } from '../../base/words.js';
+import { plural } from '../../base/words.js';
 import { lockSubject } from '../../rules/subject.js';
 import type { Diagnostic, DiagramItem } from '../shared/diagnostic-blocks.js';
-import type { Block, Page, Timeline, Trend, ZoneMap } from '../shared/page.js';
+import type { Bars, Block, Page, Timeline, Trend, ZoneMap } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
+import { barChart } from './bars.js';
 import { sharesChart } from './clients.js';
 import { percentileChart, trendChart } from './curves.js';
 import type { ChartSize } from './drawing.js';
-import { failoverChart } from './failover-chart.js';
 import { html, nothing, prose, type Markup } from './markup.js';
 import { timelineChart } from './over-time.js';
 import { folded, section } from './sections.js';
 import { stackedBars } from './stacked-bars.js';
 import { colourOf } from './style.js';
 import { isLong } from './tables.js';
-import { waitBarsChart } from './wait-bars.js';
 import { aroundFaultChart, zonesChart } from './zones.js';
 import { drawOperations } from './lanes.js';
 import { sum } from '../../base/sum.js';
@@ -30,7 +29,7 @@ export function orderedCharts(page: Page, labels: readonly string[]): readonly M
   const eventful = page.blocks.flatMap((block) => (block.kind === 'timeline' ? block.locks : []));
   const showsTrouble =
     zones === undefined && eventful.some(({ faults, outages = [] }) => faults.length + outages.length > 0);
-  const waits = waitCharts(page, labels);
+  const waits = barCharts(page.waitBars, labels);
   const isMainLeading = isLeading && !showsTrouble;
   const [main = nothing, ...others] =
     trends.length > 0
@@ -42,7 +41,7 @@ export function orderedCharts(page: Page, labels: readonly string[]): readonly M
   const timelines = timelineSections(eventful, labels, isLeading && showsTrouble);
   return [
     incident,
-    failoverSection(page),
+    ...withLeadingPair(barCharts(failovers, labels)),
     ...(zones === undefined ? [] : zoneSections(zones, labels)),
     ...(showsTrouble ? [...timelines, main] : [main]),
     ...(zones === undefined ? [] : [folded('Each lock over time', timelines)]),
@@ -92,13 +91,6 @@ export function breakdownSections({ blocks }: Page): readonly Markup[] {
     const chart = section(title, stackedBars(title, block.rows, parts), 'Shorter is better.');
     return [isLong(block) ? folded(title, [chart]) : chart];
   });
-}
-
-function failoverSection({ failovers }: Page): Markup {
-  if (failovers === undefined) return nothing;
-  const hint =
-    'Time from the start of the failover until the servers were ready, and until every existing client process could acquire the lock again.';
-  return section('Time to recover', failoverChart(failovers), hint);
 }
 
 function zoneSections(map: ZoneMap, labels: readonly string[]): readonly Markup[] {
@@ -201,26 +193,15 @@ function trendSections(trends: readonly Trend[], labels: readonly string[], isLe
   const charts = first.map((trend) => chartOf(trend, trend.others));
   return [
     ...(isLeading ? withLeadingPair(charts) : charts.map(sectionOf)),
-    ...groupBy(more, ({ others }) => others).map(
-      ([others, of]) =>
-        html`<details>
-          <summary><h2>With ${prose(others)}</h2></summary>
-          ${of.map((trend) => sectionOf(chartOf(trend)))}
-        </details>`,
-    ),
+    ...groupBy(more, ({ others }) => others).map(([others, of]) => folded(`With ${others}`, of.map((trend) => sectionOf(chartOf(trend))))),
   ];
 }
 
-function waitCharts({ waitBars }: Page, labels: readonly string[]): readonly Chart[] {
-  if (waitBars === undefined) return [];
-  const { rows } = waitBars;
-  const hints = [`Shorter is better. The waits include the requests that ${waitBars.failedTitle}.`];
-  if (rows.some(({ cells }) => cells.some(({ isLowerBound }) => isLowerBound))) hints.push('≥ marks a lower bound.');
-  for (const [why, of] of groupBy(rows, ({ whyNotDrawn }) => whyNotDrawn ?? ''))
-    if (why !== '') hints.push(`No bars for ${inWords(of.map(({ label }) => label))}: ${why}.`);
-  const title = 'How long requests waited for the lock';
-  return [{ title, hint: hints.join(' '), draw: () => waitBarsChart(waitBars, labels) }];
+function barCharts(bars: Bars | undefined, labels: readonly string[]): readonly Chart[] {
+  return bars === undefined ? [] : [{ ...bars, draw: () => barChart(bars, labels) }];
 }
+
+export const thresholdCharts = (page: Page): readonly Markup[] => withLeadingPair(barCharts(page.thresholdBars, []));
 
 function latencySections(page: Page, labels: readonly string[], isLeading: boolean): readonly Markup[] {
   const { histograms, subject = lockSubject } = page;

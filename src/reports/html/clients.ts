@@ -1,6 +1,6 @@
 /** Draws SVG bar charts of each client's number of acquires and waiting time. */
-import { formatCount, formatUs } from '../../base/units.js';
-import { plural } from '../../base/words.js';
+import { formatUs } from '../../base/units.js';
+import { plural, rangeText } from '../../base/words.js';
 import type { ClientShares } from '../shared/page.js';
 import { forBothLayouts, shortened } from './drawing.js';
 import { html, nothing, type Markup } from './markup.js';
@@ -36,7 +36,7 @@ export function sharesChart(shares: readonly ClientShares[], labels: readonly st
         const waits = shown.map((client) => waitUsOf[client] ?? 0);
         return html`<text class="name" x="4" y="${isWide ? floor - 14 : top + 14}"
             >${shortened(label, isWide ? 25 : 44)}</text
-          >${drawBars(locks, start, width, floor, colour, `${rangeOf(grantsOf, formatCount)} ${plural(grantsOf[order[0]], 'acquire')} each`)}${
+          >${drawBars(locks, start, width, floor, colour, `${rangeText(grantsOf)} ${plural(grantsOf[order[0]], 'acquire')} each`)}${
             hasWaits
               ? drawBars(
                   waits,
@@ -44,23 +44,13 @@ export function sharesChart(shares: readonly ClientShares[], labels: readonly st
                   width,
                   floor,
                   colour,
-                  `mean wait ${rangeOf(
-                    waitUsOf.filter((us) => us !== null),
-                    formatUs,
-                  )}`,
+                  `mean wait ${rangeText(waitUsOf, formatUs)}`,
                 )
               : nothing
           }`;
       }),
     };
   });
-}
-
-function rangeOf(values: readonly number[], format: (value: number) => string): string {
-  if (values.length === 0) return 'unknown';
-  const sorted = [...values].sort((a, b) => a - b);
-  const [low, high] = [format(sorted[0]), format(sorted.at(-1)!)];
-  return low === high ? low : `${low} to ${high}`;
 }
 
 /** Draws one bar for each value, with a caption above the bars. */

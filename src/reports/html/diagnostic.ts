@@ -10,6 +10,7 @@ import {
 } from '../shared/diagnostic-blocks.js';
 import { drawOperations } from './lanes.js';
 import { html, nothing, prose, type Markup } from './markup.js';
+import { foldable } from './sections.js';
 
 export function labelledList(all: readonly LabelledLine[]): Markup {
   const itemOf = ({ label, text = '', code }: LabelledLine): Markup =>
@@ -57,23 +58,12 @@ function evidenceMarkup({ heading, items }: EvidencePart): Markup {
     ${items.map((one) => (typeof one === 'string' ? html`<p class="evidence">${one}</p>` : drawOperations(one)))}`;
 }
 
-/** Shows the first part, whose diagram is that of the incident itself, and folds the others. */
-function foldableEvidence({ title, parts: [first, ...others] }: RecordedEvidence, isFolded: boolean): Markup {
-  const more = html`<details>
-    <summary>More evidence</summary>
-    ${others.map(evidenceMarkup)}
-  </details>`;
-  const content = html`<summary>${title}</summary>
-    ${evidenceMarkup(first)}`;
-  return html`${isFolded ? html`<details>${content}</details>` : html`<details open>${content}</details>`}
-  ${others.length === 0 ? nothing : more}`;
-}
-
+/** Evidence shows its first part, whose diagram is that of the incident itself, and folds the others. */
 function foldableTrace(trace: Trace | Lanes | RecordedEvidence, isDrawnAbove: boolean): Markup {
-  if (trace.kind === 'evidence') return foldableEvidence(trace, isDrawnAbove);
-  const content = html`<summary>${trace.title}</summary>
-    ${traceMarkup(trace)}`;
-  return trace.isDetail ? html`<details>${content}</details>` : html`<details open>${content}</details>`;
+  if (trace.kind !== 'evidence') return foldable(trace.title, traceMarkup(trace), !trace.isDetail);
+  const [first, ...others] = trace.parts.map(evidenceMarkup);
+  const more = others.length === 0 ? nothing : foldable('More evidence', others);
+  return html`${foldable(trace.title, first, !isDrawnAbove)} ${more}`;
 }
 
 /** @param isDrawnAbove True if the first chart of the report already shows the evidence. */

@@ -11,50 +11,33 @@ function statusMarkup(page: Page, status: Status): Markup {
   return html`<b class="pill ${looks[shownOutcomeOf(page.verdict)]}">${verdictText(status)}</b> ${prose(status.text)}`;
 }
 
-/** Sets the topic before a colon in bold. */
-function conclusionMarkup(text: string): Markup {
-  const [topic] = /^.{1,45}?:(?= )/.exec(text) ?? [];
-  return html`<li>
-    ${topic === undefined ? nothing : html`<b>${prose(topic)}</b>`}${prose(text.slice(topic?.length))}
-  </li>`;
+function listMarkup(look: string, texts: readonly string[], mark = nothing): Markup {
+  const items = texts.map((text) => html`<li>${mark}${prose(text)}</li>`);
+  return texts.length === 0 ? nothing : html`<ul class="${look}">${items}</ul>`;
 }
 
-function overviewMarkup(page: Page, { title, status, conclusions, caveats }: Overview): Markup {
+function overviewMarkup(page: Page, { title, status, conclusions, risks, load, caveats }: Overview): Markup {
   return html`<h1>${prose(title)}</h1>
     <p class="verdict">${statusMarkup(page, status)}</p>
-    ${
-      conclusions.length === 0
-        ? nothing
-        : html`<ul class="conclusions">
-            ${conclusions.map(conclusionMarkup)}
-          </ul>`
-    }
-    ${
-      caveats.length === 0
-        ? nothing
-        : html`<ul class="caveats">
-            ${caveats.map((text) => html`<li>${prose(text)}</li>`)}
-          </ul>`
-    }`;
+    ${listMarkup('conclusions', conclusions)} ${listMarkup('risks', risks, html`<b class="pill warning">warning</b>`)}
+    ${listMarkup('caveats', [...load, ...caveats])}`;
 }
 
 function answerMarkup(page: Page): Markup {
   const { title, verdict } = page;
   const status = verdict.kind === 'status' ? verdict.status : null;
-  const lines = firstScreenOf(page).top.map((line) => (status ? [line] : line.split(/(?<=\.) (?=[A-Z])/)));
-  const [[headline = title, ...reasons] = [], ...more] = lines;
-  const details = [reasons, ...more].filter((sentences) => sentences.length > 0);
+  const [headline = title, ...details] = firstScreenOf(page).top;
   return html`<h1 class="${verdict.outcome === 'failed' ? 'failed' : ''}">
       ${status ? statusMarkup(page, status) : prose(headline)}
     </h1>
-    ${details.map((sentences) => html`<p class="lead">${prose(sentences.join(' '))}</p>`)}`;
+    ${details.map((text) => html`<p class="lead">${prose(text)}</p>`)}`;
 }
 
 export function headerOf(page: Page): Markup {
   const { verdict, startedAt, environment, partial } = page;
   const overview = verdict.kind === 'load-test' ? verdict.overview : undefined;
   const time = startedAt === null ? '' : `${startedAt.slice(0, 16).replace('T', ' ')} UTC`;
-  const needsPartial = partial !== null && overview?.status.text.includes(partial) !== true;
+  const needsPartial = partial !== null && overview?.isAboutPartial !== true;
   return html`<header>
     <p class="top">${[time, environment].filter((part) => part !== '').join(' · ')}</p>
     ${overview === undefined ? answerMarkup(page) : overviewMarkup(page, overview)}

@@ -6,7 +6,7 @@
  */
 import { inWords, plural } from '../../base/words.js';
 import type { Diagram, Moment } from '../../contract/index.js';
-import { commonPrefix, momentText } from '../shared/diagram.js';
+import { commonPrefix, momentText, shortAnswer } from '../shared/diagram.js';
 import type { DiagramItem } from '../shared/page.js';
 import { groupBy, wrap } from '../shared/text.js';
 import { forBothLayouts, type Layout } from './drawing.js';
@@ -14,8 +14,6 @@ import { html, nothing, type Markup } from './markup.js';
 
 const [firstLane, widestStep, lastLane, rowHeight, firstRow] = [130, 98, 500, 30, 52];
 const serverLimit = 6;
-/** Server replies are cut to this many characters. */
-const answerLimit = 7;
 /** Average width of a letter, for breaking long lines. */
 const letterWidth = 8.2;
 /** Minimum column width for full headings such as "client w0.1". Narrower columns get abbreviated headings. */
@@ -86,7 +84,7 @@ function drawWide({ diagram, caption, isGood }: DiagramItem, { width }: Layout):
             .map(
               (server) => html`<path class="crossed" d="${`M${serverX(server) - 6},${y - 6}l12,12m0,-12l-12,12`}" />`,
             )}${visible.map(({ server, answer }) =>
-            drawAnswer(shortAnswer(answer), serverX(server), y),
+            drawAnswer(shortAnswer(answer, 'none'), serverX(server), y),
           )}${textLines(lines, textAt, y + 4 - (lines.length - 1) * 7, 14, isFault(moment) ? 'name' : '')}`;
       }),
       caption === null
@@ -210,11 +208,6 @@ function isFault({ event }: Moment): boolean {
   return event === 'fault' || event === 'healed';
 }
 
-/** Shortens a server's reply for the diagram. Returns "none" if the server did not reply. */
-function shortAnswer(answer: string | null): string {
-  return answer === null || ['TIMEOUT', 'DOWN', 'RESET'].includes(answer) ? 'none' : answer.slice(0, answerLimit);
-}
-
 function drawAnswer(answer: string, x: number, y: number): Markup {
   const kind = answer === 'none' ? 'silent' : answer === 'refused' ? 'refused' : 'answer';
   const width = answer.length > 5 ? 58 : 44;
@@ -229,6 +222,6 @@ function drawAnswer(answer: string, x: number, y: number): Markup {
 /** Returns text such as ": OK (master 1 and master 2), none (master 3)". */
 function answersOf({ servers }: Diagram, { answers }: Moment): string {
   if (answers.length === 0) return '';
-  const groups = groupBy(answers, ({ answer }) => shortAnswer(answer));
+  const groups = groupBy(answers, ({ answer }) => shortAnswer(answer, 'none'));
   return `: ${groups.map(([answer, of]) => `${answer} (${inWords(of.map(({ server }) => servers[server]))})`).join(', ')}`;
 }

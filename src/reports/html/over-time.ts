@@ -276,7 +276,7 @@ function drawPanel(
   const legend = lines
     .filter(({ name }) => name !== '')
     .map(({ name, look }, at) => {
-      const end = right - 76 * at;
+      const end = right - 92 * at;
       const start = end - name.length * letterWidth - 4;
       return html`<path class="${look}" stroke="${colour}" d="${`M${start - 18},${top - 14}h17`}" /><text
           class="soft"

@@ -7,13 +7,13 @@ export function section(title: string, content: Markup, hint = ''): Markup {
     <div class="card" tabindex="0" role="group" aria-label="${title}">${content}</div>`;
 }
 
+/** Returns content that a click on its summary shows or hides. */
+export function foldable(summary: Markup | string, content: Markup | readonly Markup[], isOpen = false): Markup {
+  return html`<details${isOpen ? html` open` : nothing}><summary>${summary}</summary>${content}</details>`;
+}
+
 export function folded(title: string, parts: readonly Markup[]): Markup {
-  return parts.length === 0
-    ? nothing
-    : html`<details>
-        <summary><h2>${title}</h2></summary>
-        ${parts}
-      </details>`;
+  return parts.length === 0 ? nothing : foldable(html`<h2>${prose(title)}</h2>`, parts);
 }
 
 export function listOf(texts: readonly string[]): Markup {

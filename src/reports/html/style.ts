@@ -37,7 +37,7 @@ main.overview{max-width:1160px;padding-top:18px}
 .overview .top{margin:0}.overview h1{margin:4px 0 8px}
 .overview svg.wide{max-width:900px;margin-inline:auto}.overview header+h2{margin-top:16px}
 header .verdict{color:var(--ink);font-size:19px;line-height:1.4;margin:0 0 8px}.verdict .pill{font-size:1em;border-radius:8px;margin-right:4px}
-.conclusions{list-style:disc;padding-left:20px;line-height:1.4}.conclusions li{border:0;padding:2px 0}
+.conclusions{list-style:disc;padding-left:20px;line-height:1.4}.conclusions li,.risks li{border:0;padding:2px 0}
 .caveats{margin-top:8px;padding-left:12px;border-left:3px solid var(--amber);color:var(--soft);font-size:14px;line-height:1.4}.caveats li{border:0;padding:0}
 .charts{display:grid;grid-auto-flow:column;grid-auto-columns:minmax(0,1fr);gap:12px;margin:14px 0 12px}
 .charts .card{margin:0;padding-block:10px}.charts h2{font-size:16px;margin:0}figcaption{color:var(--soft);font-size:13px;line-height:1.35}

@@ -25,7 +25,7 @@ type Opening = Pick<Page, 'verdict' | 'answer'>;
 /** @param hasCaveat True for a pass that should not be green. */
 function opening(parts: StatusParts, answer: readonly string[], hasCaveat = false): Opening {
   const isDecided = parts.isConclusive !== false && !hasCaveat;
-  return { verdict: statusVerdict(statusOf(parts), parts.exitCode, isDecided), answer };
+  return { verdict: statusVerdict(statusOf(parts), isDecided), answer };
 }
 
 function findingCounts(rows: readonly ScorecardRow[]): Readonly<Record<string, number>> {

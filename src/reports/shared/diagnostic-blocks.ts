@@ -86,6 +86,8 @@ export interface Diagnostic extends AnyBlock {
   readonly label: string;
   /** The name that `--accept` takes, and the affected lock or calls, such as "[race] in pay". */
   readonly name: string;
+  /** The affected lock or calls. Empty or missing if the report has only one subject. */
+  readonly subject?: string;
   /** The codes under which other formats list this warning. Missing for a bug, and for what the user has accepted. */
   readonly warningCodes?: readonly string[];
   readonly summary: string;

@@ -59,7 +59,7 @@ it.each([table, markdown, html])('$name has all labels, and source code only in 
   const text = render(reporter, diagnosticOf(bug));
   expect(text).toMatch(/FAIL.*late-release.*lock\.mjs:11.*Cause.*Trigger.*Fix.*Trace.*Replay.*Docs/s);
   expect(text.includes('privateCode')).toBe(reporter === table);
-  expect(render(reporter, diagnosticOf(bug, { hasFrame: false, trace: 'none' }))).not.toMatch(/privateCode|Trace/);
+  expect(render(reporter, diagnosticOf(bug, { trace: 'none' }))).not.toContain('Trace');
 });
 
 it.each([table, markdown, html])("$name escapes the user's text in a diagnostic", (reporter) => {

@@ -19,8 +19,6 @@ export interface DiagnosticOptions {
   readonly trace?: 'shown' | 'detail' | 'none';
   /** The clock to name above a lock's trace. Default: none */
   readonly time?: Coverage['time'] | undefined;
-  /** False if the file on disk is not the version that was tested. Default: true */
-  readonly hasFrame?: boolean;
   /** True omits the whole diagnostic from the short report. Default: false */
   readonly isDetail?: boolean;
 }
@@ -35,11 +33,12 @@ export function diagnosticOf(finding: LockFinding, options: DiagnosticOptions = 
     level: finding.isMistake ? 'violation' : 'warning',
     label: options.label ?? labelOf(finding),
     name: subject === '' ? `[${name}]` : `[${name}] in ${subject}`,
+    subject,
     ...(!finding.isMistake && !finding.isAccepted && { warningCodes: [name] }),
     summary: explanation?.summary ?? findingSentence(finding),
     // A path outside the project, such as a temporary checkout, would mean nothing to the reader.
     place: source === undefined || source.file.startsWith('..') ? finding.place : `${source.file}:${source.line}`,
-    source: options.hasFrame === false ? undefined : source,
+    source,
     explanation: explanationLines(finding),
     trace: traceOf(finding, options),
     actions: [...replayLines(finding, options.command), ...acceptLines(finding), ...docsLines(finding, name)],

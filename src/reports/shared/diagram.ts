@@ -56,8 +56,7 @@ export function momentText({ contenders, holders }: Diagram, { event, contender,
   if (event === 'fault') return `FAULT ${text}`;
   if (event === 'healed') return `fault ${text} ends`;
   const name = contenders[contender!];
-  // Results store a stall as the step "is paused".
-  if (event === 'step') return `${name} ${text.replace(/\bis paused$/, 'stalls')}`;
+  if (event === 'step') return `${name} ${text}`;
   const holder = holders.find((one) => one.contender === contender && one.fromMs <= atMs && one.untilMs >= atMs);
   const validUntilMs = holder?.validUntilMs ?? null;
   if (event === 'lease-end')
@@ -93,7 +92,7 @@ function serverColumns({ servers, moments }: Diagram, width: number): ServerColu
   if (asked.length === 0) return null;
   const prefix = commonPrefix(asked.map((at) => servers[at]));
   const labels = servers.map((name) => name.slice(prefix.length));
-  const answers = moments.flatMap((one) => one.answers.map(({ answer }) => short(answer)));
+  const answers = moments.flatMap((one) => one.answers.map(({ answer }) => shortAnswer(answer)));
   const size = Math.max(...[...asked.map((at) => labels[at]), ...answers].map((text) => text.length)) + 2;
   const all = Math.floor(width / size);
   const shownServers = all >= asked.length ? all : Math.floor((width - restWidth) / size);
@@ -114,7 +113,7 @@ function serverColumns({ servers, moments }: Diagram, width: number): ServerColu
       shown
         .map((at) => {
           const found = given.find(isOf(at));
-          return (found === undefined ? '' : short(found.answer)).padEnd(size);
+          return (found === undefined ? '' : shortAnswer(found.answer)).padEnd(size);
         })
         .join(''),
   };
@@ -130,8 +129,9 @@ function grantedSeveral(moments: readonly Moment[], server: number): boolean {
   return new Set(granted.map(({ contender }) => contender)).size > 1;
 }
 
-function short(answer: string | null): string {
-  if (answer === null) return '...';
+/** @param ifPending The text for a server that has not replied yet */
+export function shortAnswer(answer: string | null, ifPending = '...'): string {
+  if (answer === null) return ifPending;
   return noAnswer.has(answer) ? 'none' : answer.slice(0, answerLimit);
 }
 

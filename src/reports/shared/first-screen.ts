@@ -25,30 +25,30 @@ const leadingKinds: ReadonlySet<Block['kind']> = new Set(['table', 'diagnostic',
 const isLeading = (block: Block): boolean =>
   leadingKinds.has(block.kind) || (block.kind === 'trace' && block.isLeading === true);
 
-/** Matches the first of several sentences. A full stop in double quotes ends no sentence. */
-const firstSentence = /^(?:[^"]|"[^"]*")*?\.(?= [A-Z])/;
-
 export function firstScreenOf({ verdict, answer, notes, blocks, gaps }: Page): FirstScreen {
   const lines = [...answer, ...(gaps ?? [])];
   if (verdict.kind === 'status')
     return { top: [...statusLines(verdict.status), ...lines], tables: blocks, notes: notes ?? [], rest: [] };
   if (notes === undefined) return { top: lines, tables: [], notes: [], rest: blocks };
-  const [text = '', ...others] = lines;
-  const conclusion = gaps ? text : (firstSentence.exec(text)?.[0] ?? text);
-  const reasons = text.slice(conclusion.length).trim();
   const tables = blocks.filter((block) => isLeading(block) && block.isDetail !== true);
-  return {
-    top: [conclusion, reasons, ...others].filter((one) => one !== ''),
-    tables,
-    notes,
-    rest: blocks.filter((block) => !tables.includes(block)),
-  };
+  return { top: lines, tables, notes, rest: blocks.filter((block) => !tables.includes(block)) };
+}
+
+/** Removes the description of the load from the tables, if the overview has it. */
+export function withLoadOnce(page: Page): Page {
+  if (page.verdict.kind !== 'load-test' || page.verdict.overview.load.length === 0) return page;
+  const blocks = page.blocks.map((block) => {
+    if (block.kind !== 'table') return block;
+    const rows = block.rows.map((row) => ({ ...row, heading: row.shortHeading ?? row.heading ?? '' }));
+    return { ...block, rows, ...(block.shortTitle !== undefined && { title: block.shortTitle }) };
+  });
+  return { ...page, blocks };
 }
 
 /** Returns the notes that the overview does not already show. */
 export function notesAfterOverview({ verdict, notes = [] }: Page): readonly Note[] {
   if (verdict.kind !== 'load-test') return notes;
   const { overview } = verdict;
-  const shown = new Set([overview.status.text, ...overview.conclusions, ...overview.caveats, ...overview.more]);
+  const shown = new Set([overview.status.text, ...overview.conclusions, ...overview.risks, ...overview.caveats, ...overview.more]);
   return notes.filter(({ text }) => !shown.has(text));
 }

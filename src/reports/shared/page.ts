@@ -62,7 +62,9 @@ export interface Page {
   /** The known flaws of the compared locks by name, such as "never expires". A chart's legend shows them. */
   readonly flaws?: ReadonlyMap<string, string>;
   /** Missing unless the clients mostly waited for jobs. Only the HTML report draws them. */
-  readonly waitBars?: WaitBars;
+  readonly waitBars?: Bars;
+  /** Missing without thresholds. Only the HTML report draws them. */
+  readonly thresholdBars?: Bars;
   /** For each lock with unfinished requests, the percentile up to which its waits are exact. 0 if none is. */
   readonly exactWaitsUpTo?: ReadonlyMap<string, number>;
   /** Number of locks that each client got. Missing if the command does not count this. */
@@ -74,34 +76,26 @@ export interface Page {
   /** Missing unless the servers were in zones. Only the HTML report draws them. */
   readonly zones?: ZoneMap;
   /** Missing without the fault `failover`. Only the HTML report draws them. */
-  readonly failovers?: readonly FailoverBars[];
+  readonly failovers?: Bars;
 }
 
 /** A page before its verdict, which can depend on the page's content. */
 export type PageContent = Omit<Page, 'verdict'>;
 
-export interface FailoverBar {
-  readonly ms: number;
-  readonly text: string;
-  /** False if `ms` is only the time for which the run has watched. */
-  readonly hasEnded: boolean;
+/** A bar for each cell that has a value. */
+export interface Bars {
+  readonly title: string;
+  readonly hint: string;
+  /** The name of each row. */
+  readonly labels: readonly string[];
+  readonly columns: readonly BarColumn[];
 }
 
-export interface FailoverBars {
-  readonly label: string;
-  readonly servers: FailoverBar;
-  readonly lock: FailoverBar;
-}
-
-export interface WaitBars {
-  /** "gave up", or "failed" if some requests ended with an error. */
-  readonly failedTitle: string;
-  readonly rows: readonly {
-    readonly label: string;
-    readonly cells: readonly [mean: Cell, worst: Cell, failed: Cell];
-    /** The reason why bars would mislead. Null if they would not. */
-    readonly whyNotDrawn: string | null;
-  }[];
+export interface BarColumn extends Column {
+  /** The value of a bar that fills the column. */
+  readonly full: number;
+  /** The limit of a threshold, which is drawn as a line. */
+  readonly limit?: Cell;
 }
 
 export interface Note {
@@ -193,6 +187,8 @@ export interface Table extends AnyBlock {
   readonly kind: 'table';
   /** Printed above the table. Default: none */
   readonly title?: string;
+  /** Replaces `title` below an overview that describes the load. Default: `title` */
+  readonly shortTitle?: string;
   readonly label: string;
   /** True if the rows are labelled with values, which mean nothing without `label`. Default: false */
   readonly hasValueLabels?: boolean;
@@ -215,6 +211,8 @@ interface Row {
   readonly label: string;
   /** Stands above this row. Neighbouring rows with the same heading share it. */
   readonly heading?: string;
+  /** Replaces `heading` below an overview that describes the load. Default: `heading` */
+  readonly shortHeading?: string;
   /** The result of the whole group, printed next to the heading. Only read from the first row of a group. */
   readonly headingResult?: Cell;
   /** True if two compared versions differ in this row. Default: false */
@@ -325,6 +323,8 @@ export interface Finding extends Fact {
   readonly evidence: readonly EvidenceItem[];
   /** True if the summary at the top of the report already contains this finding. */
   readonly isInAnswer?: boolean;
+  /** The code of a warning of the result's assessment. */
+  readonly code?: string;
 }
 
 export type { DiagramItem, EvidenceItem } from './diagnostic-blocks.js';
@@ -385,6 +385,8 @@ export function numberCell(value: number | null, format: (value: number | null) 
   return value === null ? { text: format(null) } : { text: format(value), value };
 }
 
+export const highestOf = (cells: readonly Cell[]): number => Math.max(0, ...cells.map(({ value = 0 }) => value));
+
 /** Returns the title of a column together with the heading of its group. */
 export function fullTitleOf({ title, group = '' }: Column): string {
   return title.startsWith(group) ? title : `${group}: ${title}`;
@@ -392,5 +394,5 @@ export function fullTitleOf({ title, group = '' }: Column): string {
 
 /** Returns the heading that begins at a row. Undefined if the row continues the one before it, or has none. */
 export function headingAt(rows: Table['rows'], at: number): string | undefined {
-  return rows[at].heading === rows[at - 1]?.heading ? undefined : rows[at].heading;
+  return rows[at].heading === rows[at - 1]?.heading ? undefined : rows[at].heading || undefined;
 }

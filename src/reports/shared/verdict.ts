@@ -38,6 +38,12 @@ export interface Overview {
   readonly status: Status;
   /** At most three. */
   readonly conclusions: readonly string[];
+  /** The warnings about a crash, which are as prominent as the conclusions. */
+  readonly risks: readonly string[];
+  /** One line that describes the load. Empty if only the tables do. */
+  readonly load: readonly string[];
+  /** True if the status says that the results are incomplete. */
+  readonly isAboutPartial: boolean;
   /** The limits of the conclusions. */
   readonly caveats: readonly string[];
   /** The statements after the third conclusion. They follow the first chart, and are never folded. */
@@ -63,8 +69,8 @@ export function outcomeOf(exitCode: number, isDecided: boolean): Outcome {
   }
 }
 
-export function statusVerdict(status: Status, exitCode: number, isDecided: boolean): StatusVerdict {
-  return { kind: 'status', status, outcome: outcomeOf(exitCode, isDecided) };
+export function statusVerdict(status: Status, isDecided: boolean): StatusVerdict {
+  return { kind: 'status', status, outcome: outcomeOf(status.exitCode, isDecided) };
 }
 
 /** Returns the outcome whose colour the verdict gets. A warning looks like an inconclusive result, never like a pass. */

@@ -186,7 +186,6 @@ export function callsPage(simulation: Simulation, exitCode: number, command: str
     title: 'Application test',
     verdict: statusVerdict(
       callsStatus(simulation, calls, exitCode),
-      exitCode,
       question === undefined && worstOf(findings).length === 0,
     ),
     answer: answerOf(calls, exitCode),

@@ -140,7 +140,7 @@ export function simulationPage(
       evidence: bugs.at(0)?.story?.events?.map(({ text }) => text) ?? [],
     }),
     title: 'Simulation',
-    verdict: statusVerdict(lockStatus(simulation, exitCode), exitCode, graveNotes(findings).length === 0),
+    verdict: statusVerdict(lockStatus(simulation, exitCode), graveNotes(findings).length === 0),
     answer: answerOf(simulation, exitCode),
     intro: [
       `Ran ${countOf(stories, 'test case')} ${clockText(coverage.time)} (${versionsText(simulation)}).`,

@@ -1,6 +1,6 @@
 /** The answer of a sweep: the values that passed, or those with the lowest p99 and the highest throughput. */
 import { formatRate, formatUs } from '../../base/units.js';
-import { countOf, inWords } from '../../base/words.js';
+import { countOf, firstFew, inWords } from '../../base/words.js';
 import { exitCodes, type ResultAssessment, type RunResult, type RunStatus } from '../../contract/index.js';
 import { statusOf } from '../../measure/metrics/status.js';
 import { rankedTails } from '../../measure/metrics/tail.js';
@@ -25,11 +25,11 @@ function valuesText<T extends Pick<Measured, 'settings'>>(
   of: readonly T[],
   suffixOf: (one: T) => string = () => '',
 ): string {
-  const texts = of.slice(0, mostValues).map((one, at) => {
+  const texts = of.map((one, at) => {
     const values = Object.values(one.settings);
     return (at > 0 && values.length === 1 ? values[0] : settingsText(one.settings)) + suffixOf(one);
   });
-  return inWords(of.length > mostValues ? [...texts, `${of.length - mostValues} more`] : texts);
+  return inWords(firstFew(texts, mostValues));
 }
 
 /** Names what went wrong in a run that exits with 0, because a reader is likely to choose its value. */

@@ -4,11 +4,11 @@ import type { RunResult } from '../../contract/index.js';
 import { hasUnderstatedWaits, lacksOpenRequests } from '../../measure/metrics/open-requests.js';
 import { settingsText } from '../../measure/sweeps/runs.js';
 import { type Sweep } from '../../measure/sweeps/sweep.js';
-import { hasPassed, throughputOf } from '../benchmark/run-facts.js';
+import { hasPassed, keptFixedRate, throughputOf } from '../benchmark/run-facts.js';
 import type { Trend, TrendCurve } from '../shared/page.js';
 import { groupBy } from '../shared/text.js';
 import { bendFactor, bendOf, highPercentile, loadHz, runsWith } from './load.js';
-import { isValid, measuredLocks, without } from './measured.js';
+import { isValid, measuredLocks, resultsOf, without } from './measured.js';
 import { optionHeading } from '../../rules/env-values.js';
 
 /** Maximum number of curves in one chart. With more, some of them would have the same colour. */
@@ -48,6 +48,7 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
   // Uses the clients as the load axis only if no other option varies. Otherwise, the curves would cross too often.
   const load = names.includes('rate') ? 'rate' : ['contenders', 'clients'].find((one) => one === names.join());
   const percentile = highPercentile(sweep);
+  const isFixedRate = resultsOf(sweep).every(({ result }) => result.runs.every(keptFixedRate));
   const lines = `The thick line is the ${percentile}, and the thin line is the median.`;
   return [
     // --rate needs no charts of its own, because the chart of waiting time by load already shows it.
@@ -78,7 +79,7 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
             hint: 'Higher is better.',
             unit: 'hz',
             xAxis: values,
-            curves: curves.map(({ label, detail, found }) => ({
+            curves: (isFixedRate ? [] : curves).map(({ label, detail, found }) => ({
               label,
               detail,
               ...marksOf(found),

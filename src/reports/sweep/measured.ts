@@ -2,6 +2,8 @@ import { lacksRecords } from '../../measure/metrics/status.js';
 import type { Result, RunResult, Settings } from '../../contract/index.js';
 import { settingsText } from '../../measure/sweeps/runs.js';
 import { type Sweep } from '../../measure/sweeps/sweep.js';
+import { inWords } from '../../base/words.js';
+import { optionHeading, variableOf } from '../../rules/env-values.js';
 import { assess } from '../../measure/metrics/assessment.js';
 
 /** The result of one lock with one combination of option values. */
@@ -35,6 +37,14 @@ export function isValid(run: RunResult): boolean {
 
 export function without(settings: Settings, option: string): Settings {
   return Object.fromEntries(Object.entries(settings).filter(([name]) => name !== option));
+}
+
+/** Returns text such as "DELAY_MS=20 with RETRIES=150". */
+export function settingText(settings: Settings): string {
+  const parts = Object.entries(settings).map(
+    ([name, value]) => optionHeading(name) + (variableOf(name) === null ? ' ' : '=') + value,
+  );
+  return parts.length === 1 ? parts[0] : `${parts[0]} with ${inWords(parts.slice(1))}`;
 }
 
 /** Appends the values to the name of each lock, because the same lock appears in several runs. */

@@ -1,6 +1,8 @@
 /**
  * Builds the report for a sweep. Its table has a row for each combination of option values.
  */
+import { omit } from '../../base/omit.js';
+import type { Settings } from '../../contract/index.js';
 import { inWords, plural } from '../../base/words.js';
 import { assessResult } from '../../measure/metrics/status.js';
 import { commandLine } from '../../base/command-line.js';
@@ -10,11 +12,12 @@ import { settingsText } from '../../measure/sweeps/runs.js';
 import { type Sweep } from '../../measure/sweeps/sweep.js';
 import { isTuning } from '../../measure/sweeps/tuning.js';
 import { csvTableOf } from '../benchmark/columns.js';
+import { factsBlock } from '../benchmark/common-page.js';
 import { sharedRetryHeading } from '../benchmark/loads.js';
-import { loadTexts, safetyCaveats, titleOf } from '../benchmark/overview.js';
+import { designRisks, loadTexts, titleOf, untriedCaveats } from '../benchmark/overview.js';
 import { runPage } from '../benchmark/page.js';
 import { noted } from '../shared/first-screen.js';
-import type { Page } from '../shared/page.js';
+import type { Fact, Page } from '../shared/page.js';
 import { trendsOf } from './curves.js';
 import { measuredLocks, resultsOf, withSettings } from './measured.js';
 import { missingRunSuites } from './missing-runs.js';
@@ -26,13 +29,18 @@ import { optionHeading } from '../../rules/env-values.js';
 
 const noiseRemark = 'Each value was measured in a separate run, so small differences may be noise.';
 
+const factOf = (settings: Settings, text: string): Fact => ({ labels: [settingsText(settings)], text });
+
 export function sweepPage(sweep: Sweep): Page {
   const { options, runs, seed, exitCode, partial, folder, startedAt } = sweep;
   const results = resultsOf(sweep);
   const finished = runs.filter((run) => run.exitCode !== null).length;
   const pages = results.map(({ settings, result }) => runPage(withSettings(result, settings)));
   const csvTables = results.map(({ result }) => csvTableOf(result));
-  const missing = runs.filter(({ exitCode: code, result }) => code !== null && result === null);
+  const missing = runs
+    .filter(({ exitCode: code, result }) => code !== null && result === null)
+    .map(({ settings, why }) => factOf(settings, why));
+  const folders = results.map(({ settings, result }) => factOf(settings, result.folder ?? 'not stored'));
   const usual = reportOfRows(sweep);
   const locks = results.at(0)?.result.runs ?? [];
   const tunes = isTuning(
@@ -46,11 +54,8 @@ export function sweepPage(sweep: Sweep): Page {
   const named = renamed.flatMap((result) => result.runs);
   const recordedWarnings = renamed.flatMap((result) => result.recordedWarnings);
   const assessment = assessResult({ exitCode, runs: named, recordedWarnings }, isSearch);
-  const caveats = [
-    ...(named.some(({ isConcurrent }) => isConcurrent) ? [] : [noiseRemark]),
-    ...safetyCaveats(named),
-    ...loadTexts(named, sharedRetryHeading),
-  ];
+  const caveats = [...(named.some(({ isConcurrent }) => isConcurrent) ? [] : [noiseRemark]), ...untriedCaveats(named)];
+  const [risks, load] = [designRisks(named), loadTexts(named, sharedRetryHeading)];
   const kind = isSearch ? 'Highest rate of' : `Sweep of ${inWords(options.map(({ name }) => optionHeading(name)))} for`;
   const title = titleOf(
     kind,
@@ -60,7 +65,7 @@ export function sweepPage(sweep: Sweep): Page {
   return {
     title: isSearch ? 'Highest rate' : 'Parameter sweep',
     verdict: loadTestVerdict(
-      { title, statements, caveats, coversWarning },
+      { title, statements, risks, load, caveats, coversWarning },
       { assessment, exitCode, runs: named, conclusions, blocks: report.blocks },
     ),
     warnings: assessment.warnings,
@@ -73,24 +78,8 @@ export function sweepPage(sweep: Sweep): Page {
     ],
     blocks: [
       ...report.blocks,
-      ...(missing.length === 0
-        ? []
-        : [
-            {
-              kind: 'facts',
-              title: 'Not measured',
-              facts: missing.map(({ settings, why }) => ({ labels: [settingsText(settings)], text: why })),
-            } as const,
-          ]),
-      {
-        kind: 'facts',
-        title: 'Folder of each run',
-        isDetail: true,
-        facts: results.map(({ settings, result }) => ({
-          labels: [settingsText(settings)],
-          text: result.folder ?? 'not stored',
-        })),
-      },
+      ...factsBlock('Not measured', missing).map((block) => omit(block, 'isDetail')),
+      ...factsBlock('Folder of each run', folders),
     ],
     repeat: null,
     environment: pages[0]?.environment ?? '',

@@ -2,9 +2,9 @@
 import { assessAlone } from '../../measure/metrics/status.js';
 import { type ResultAssessment, type RunResult, type RunStatus } from '../../contract/index.js';
 import { briefTroubleOf } from '../benchmark/exit-line.js';
-import { measuredText } from '../benchmark/facts.js';
 import { metricCell, violationsCell } from '../benchmark/main-table.js';
 import { hasFaults } from '../benchmark/run-facts.js';
+import { thresholdColumns } from '../benchmark/threshold-bars.js';
 import type { Cell, Column, Table } from '../shared/page.js';
 import type { Measured } from './measured.js';
 
@@ -28,17 +28,6 @@ function outageCell(run: RunResult): Cell {
   return cell.value === 0 ? { text: 'none', value: 0 } : cell;
 }
 
-function thresholdColumns(runs: readonly RunResult[]): readonly Column[] {
-  const texts = new Set(runs.flatMap(({ thresholds }) => thresholds.map(({ text }) => text)));
-  const cellOf = (run: RunResult, title: string): Cell => {
-    const threshold = run.thresholds.find(({ text }) => text === title);
-    if (threshold === undefined || threshold.observed === null) return { text: '-' };
-    const cell = { text: measuredText(threshold, run), value: threshold.observed };
-    return threshold.ok ? cell : { ...cell, level: 'violation' };
-  };
-  return [...texts].map((title) => ({ title, cells: runs.map((run) => cellOf(run, title)) }));
-}
-
 /** Returns the table with the result of each value. Its rows are labelled with the names of the runs. */
 export function valueResultsTable(measured: readonly MeasuredRun[]): Table {
   const runs = measured.map(({ run }) => run);
@@ -51,7 +40,7 @@ export function valueResultsTable(measured: readonly MeasuredRun[]): Table {
     ...(runs.some(({ calls }) => calls !== undefined)
       ? []
       : [{ title: 'violations', cells: runs.map(violationsCell) }]),
-    ...thresholdColumns(runs),
+    ...thresholdColumns(measured),
     ...(hasFaults(runs) ? [{ title: 'outage', cells: outages }] : []),
     ...(hasWarnings ? [{ title: 'warning', isLeftAligned: true, cells: warnings }] : []),
   ];

@@ -10,10 +10,11 @@ import { failoverSummary } from '../benchmark/failover-answer.js';
 import { failoverRuns } from '../benchmark/failover-table.js';
 import { reportFor } from '../benchmark/page.js';
 import { withRecording } from '../benchmark/recording.js';
+import { thresholdBarsOf, type ThresholdRow } from '../benchmark/threshold-bars.js';
 import { noted, type Summary } from '../shared/first-screen.js';
 import { type Block, type Page, type Table, numberCell } from '../shared/page.js';
 import { sweepAnswer } from './answer.js';
-import { isValid, resultsOf, withSettings } from './measured.js';
+import { isValid, measuredLocks, resultsOf, settingText, withSettings } from './measured.js';
 import { lacksRecords } from '../../measure/metrics/status.js';
 import { searchAnswer } from './rate-answer.js';
 import { formatCount } from '../../base/units.js';
@@ -60,6 +61,13 @@ function withValueLabels(table: Table, sweep: Sweep, runs: readonly RunResult[])
   return { ...table, rows, label: (isOneLock ? options : [...options, 'strategy']).join(', '), hasValueLabels: true };
 }
 
+function labelledRuns(sweep: Sweep): readonly ThresholdRow[] {
+  const locks = measuredLocks(sweep);
+  return [...locks].flatMap(([name, all]) =>
+    all.map(({ run, settings }) => ({ run, label: (locks.size > 1 ? `${name}, ` : '') + settingText(settings) })),
+  );
+}
+
 /** Adds the number of clients to a table, if lockbench has chosen it for each run. */
 function withClients(table: Table, { options }: Sweep, runs: readonly RunResult[]): Table {
   const isVaried = options.some(({ name }) => ['clients', 'contenders', 'workers'].includes(name));
@@ -86,7 +94,7 @@ function conclusionsOf(sweep: Sweep, all: Result, { answer }: Summary): SweepCon
   };
 }
 
-export interface SweepRows extends Pick<Page, 'answer' | 'notes' | 'blocks'>, SweepConclusions {}
+export interface SweepRows extends Pick<Page, 'answer' | 'notes' | 'blocks' | 'thresholdBars'>, SweepConclusions {}
 
 export function reportOfRows(sweep: Sweep): SweepRows {
   const results = resultsOf(sweep).map(({ settings, result }) => withSettings(result, settings));
@@ -114,5 +122,5 @@ export function reportOfRows(sweep: Sweep): SweepRows {
   if (facts.length > 0) blocks.push({ kind: 'facts', title: 'Thresholds', facts, isDetail });
   blocks.push(...report.findings(all).map((block) => ({ ...block, isDetail })));
   const summary = summaryOfSweep(sweep, all);
-  return { ...summary, ...conclusionsOf(sweep, all, summary), blocks };
+  return { ...summary, ...conclusionsOf(sweep, all, summary), blocks, ...thresholdBarsOf(labelledRuns(sweep)) };
 }

@@ -12,6 +12,7 @@ import { openCatalogue } from '../../plan/catalogue.js';
 import { resolvePlan } from '../../plan/resolve.js';
 import { latency, recordedReplay, result, round, run } from '../benchmark/testing.js';
 import { findUnfinished } from '../../stored/sweep.js';
+import html from '../html.js';
 import table from '../table.js';
 import { sweepPage } from './page.js';
 import { needsDecisiveRound, rankedSettings, type AssessedSetting } from '../../measure/sweeps/tuning.js';
@@ -109,6 +110,13 @@ it('recommends a setting without a search if the user has skipped it, and says s
   const { searched, sweep, words } = await tune(['500', '300'], {}, undefined, 'never');
   expect([searched, sweep.exitCode]).toEqual([[], 0]);
   expect(words).toMatch(/Recommended: P99=300\..* Its base cases passed, but no faults were injected\./);
+});
+
+it('draws each setting against the limit, and describes the load once', async () => {
+  const page = sweepPage((await tune(['300', '990', '2000'])).sweep);
+  expect(page.thresholdBars).toMatchObject({ labels: ['P99=300', 'P99=990', 'P99=2000'] });
+  expect(page.thresholdBars?.columns[0].cells.map(({ level }) => level)).toEqual([undefined, 'warning', 'violation']);
+  expect(html.render(page).split('think 10ms')).toHaveLength(2);
 });
 
 it('ranks by the latency that a threshold limits', () => {

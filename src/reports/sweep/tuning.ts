@@ -2,7 +2,7 @@
 import { formatFigure, formatSettingMs, formatPercent } from '../../base/units.js';
 import { isWholeFile } from '../../rules/replay.js';
 import { countOf, inWords } from '../../base/words.js';
-import type { RunResult, Settings } from '../../contract/index.js';
+import type { RunResult } from '../../contract/index.js';
 import { hasFailed } from '../../measure/metrics/assessment.js';
 import { failedShareOfKey } from '../../measure/metrics/failed.js';
 import { assessAlone } from '../../measure/metrics/status.js';
@@ -11,13 +11,14 @@ import { sentenceOf } from '../../measure/metrics/warnings/sentences.js';
 import type { Sweep } from '../../measure/sweeps/sweep.js';
 import { assessSettings, isSimulated, rankedSettings } from '../../measure/sweeps/tuning.js';
 import type { AssessedSetting, SettingOutcome } from '../../measure/sweeps/tuning.js';
-import { optionHeading, variableOf } from '../../rules/env-values.js';
+import { optionHeading } from '../../rules/env-values.js';
 import { briefTroubleOf } from '../benchmark/exit-line.js';
-import { measuredText } from '../benchmark/facts.js';
 import { metricCell, violationsCell } from '../benchmark/main-table.js';
 import { withRecording } from '../benchmark/recording.js';
 import { bugsOf, withDiagnostics } from '../benchmark/simulated.js';
+import { thresholdBarsOf, thresholdCell } from '../benchmark/threshold-bars.js';
 import { numberCell, type Block, type Cell, type Column, type Table } from '../shared/page.js';
+import { settingText } from './measured.js';
 import type { SweepRows } from './rows.js';
 
 /** A sentence counts the settings if there are more than this many. */
@@ -33,29 +34,17 @@ const outcomeCells: Readonly<Record<SettingOutcome, Cell>> = {
   unsafe: { text: 'FAIL', level: 'violation' },
 };
 
-/** Returns text such as "DELAY_MS=20 with RETRIES=150". */
-function settingText(settings: Settings): string {
-  const parts = Object.entries(settings).map(
-    ([name, value]) => optionHeading(name) + (variableOf(name) === null ? ' ' : '=') + value,
-  );
-  return parts.length === 1 ? parts[0] : `${parts[0]} with ${inWords(parts.slice(1))}`;
-}
-
 const namesOf = (some: readonly AssessedSetting[]): string =>
   some.length > mostNamed
     ? countOf(some.length, 'setting')
     : some.map(({ settings }) => settingText(settings)).join('; ');
 
-/** Shows a threshold's metric, in the colour of its result. A threshold without a value shows the plain metric. */
+/** Shows a threshold's metric, in the colour of its result. Other metrics are plain. */
 function cellOf(metric: string, { run, closeCalls }: AssessedSetting): Cell {
   const threshold = run.thresholds.find((one) => one.metric === metric);
   if (threshold === undefined) return metricCell(metric, run);
-  const { observed, ok } = threshold;
-  const { text, value } =
-    observed === null ? metricCell(metric, run) : { text: measuredText(threshold, run), value: observed };
-  const cell = { text, ...(value !== undefined && { value }) };
-  if (closeCalls.some((one) => one.threshold === threshold)) return { ...cell, text: `${text}?`, level: 'warning' };
-  return ok ? cell : { ...cell, level: 'violation' };
+  const cell = thresholdCell({ run, closeCalls }, threshold.text);
+  return closeCalls.some((one) => one.threshold === threshold) ? { ...cell, text: `${cell.text}?` } : cell;
 }
 
 function hottestCell({ run }: AssessedSetting): Cell {
@@ -90,7 +79,7 @@ function tableOf({ options }: Sweep, all: readonly AssessedSetting[], heading: s
   if (all.some(remarkOf)) columns.push({ ...columnOf('why', (one) => ({ text: remarkOf(one) })), isLeftAligned: true });
   return {
     kind: 'table',
-    ...(heading !== undefined && { title: heading }),
+    ...(heading !== undefined && { title: heading, shortTitle: '' }),
     label: optionHeading(first),
     hasValueLabels: true,
     isFinding: true,
@@ -211,6 +200,7 @@ export function tuningRows(sweep: Sweep, usual: SweepRows): SweepRows {
       ...diagnostics,
       ...usual.blocks.flatMap(asDetails),
     ],
+    ...thresholdBarsOf(all.map((one) => ({ ...one, label: settingText(one.settings) }))),
     conclusions,
     statements: conclusions,
     coversWarning: true,
