@@ -35,7 +35,13 @@ const nothingCompared: StepResult = {
 it('does not count a step that compared nothing as passed', () => {
   const partly: StepResult = {
     exitCode: 0,
-    report: { verdict: { kind: 'status', outcome: 'undecided', status: { verdict: 'PASS', exitCode: 0, text: 'lock', skipped: ['timing'] } } },
+    report: {
+      verdict: {
+        kind: 'status',
+        outcome: 'undecided',
+        status: { verdict: 'PASS', exitCode: 0, text: 'lock', skipped: ['timing'] },
+      },
+    },
   };
   expect(linesOf([{ exitCode: 0 }, nothingCompared, partly])).toEqual([
     'PASS  lockbench ci: 2 of 3 steps passed. Inconclusive: b, parts of c.',
@@ -62,7 +68,9 @@ it('gives a benchmark the verdict of its own last line, and says that safety was
 it('counts a step with a warning as passed, but does not print a bare PASS', () => {
   const warned: StepResult = {
     exitCode: 0,
-    report: { verdict: { kind: 'status', outcome: 'undecided', status: { verdict: 'WARN', exitCode: 0, text: 'lock' } } },
+    report: {
+      verdict: { kind: 'status', outcome: 'undecided', status: { verdict: 'WARN', exitCode: 0, text: 'lock' } },
+    },
   };
   expect(linesOf([{ exitCode: 0 }, warned, { exitCode: 0 }]).slice(0, 3)).toEqual([
     'WARN (exit 0)  lockbench ci: 3 of 3 steps passed. Warnings: b.',

@@ -40,7 +40,11 @@ function stepOf(title: string, result: StepResult | undefined): Step {
     return { title, status: { verdict: 'WARN', exitCode, text: `: ${reported.warning}` }, isPartial: isUndecided };
   // A benchmark that met its thresholds has passed, as its own last line says, even if its clients never competed.
   if (reported?.kind === 'load-test' && isUndecided && reported.overview.status.verdict === 'PASS')
-    return { title, status: { verdict: 'PASS', exitCode, text: ': mutual exclusion is inconclusive' }, isPartial: true };
+    return {
+      title,
+      status: { verdict: 'PASS', exitCode, text: ': mutual exclusion is inconclusive' },
+      isPartial: true,
+    };
   const isConclusive = own === undefined ? !isUndecided : own.verdict !== 'INCONCLUSIVE';
   const { verdict } = statusOf({ exitCode, isConclusive, hasWarning: own?.verdict === 'WARN', subject: title });
   const exit = exitCode === exitCodes.ok ? '' : ` (exit ${exitCode}: ${exitReasons[exitCode]})`;

@@ -11,7 +11,14 @@ import type {
 import { errorTableOf, estimatedOutagesOf, lateViolationsOf, requestsOf } from './derived.js';
 import { withNulls, type Lacking } from './lacking.js';
 import { currentFinding, currentLockTest } from './lock-test.js';
-import { backendOf, currentClaims, currentFault, currentStepText, type Engine, type StoredFault } from './version-1-names.js';
+import {
+  backendOf,
+  currentClaims,
+  currentFault,
+  currentStepText,
+  type Engine,
+  type StoredFault,
+} from './version-1-names.js';
 
 interface StoredVerdict extends Omit<Lacking<Verdict, 'samples'>, 'evidence'> {
   /** 3 / `samples` if the check passed, which is the statistical "rule of three". Otherwise null. */

@@ -29,5 +29,10 @@ export const currentReason = (stored: string): string => reasons.get(stored) ?? 
 export function currentCell(stored: ScorecardCell): ScorecardCell {
   const { words, why, symptom } = stored;
   const term = stored.term ?? Object.entries(terms).find(([start]) => words?.startsWith(start))?.[1];
-  return { ...stored, ...(term && { term }), why: currentReason(why), ...(symptom && { symptom: currentReason(symptom) }) };
+  return {
+    ...stored,
+    ...(term && { term }),
+    why: currentReason(why),
+    ...(symptom && { symptom: currentReason(symptom) }),
+  };
 }

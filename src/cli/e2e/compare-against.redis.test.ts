@@ -103,7 +103,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
     const app = appWith();
     const same = await compare(app, '--budget', '30s');
     expect(same.code, same.out + same.err).toBe(0);
-    expect(openingOf(same.out)).toMatch(/^PASS .* identical\s+Skipped: /);
+    expect(same.out).toMatch(/^PASS .* identical\nSkipped: /);
     const { out, code } = await compare(app, '--threshold', 'cost.roundTrips<1', '--format', 'json');
     const document = JSON.parse(out) as AgainstDocument;
     expectSchema(document);
@@ -257,7 +257,9 @@ describe('compare --against', { timeout: 360_000 }, () => {
     app.git('commit', '--message', 'No lock file');
     const { code, out, err } = await compare(app);
     expect(code, out + err).toBe(0);
-    expect(out).toMatch(/^INCONCLUSIVE \(exit 0\) .*\nReason: main does not have \.\/our-lock\.mjs yet/);
+    expect(out).toMatch(
+      /^INCONCLUSIVE \(exit 0\) .*\n(Skipped: [^]*)?Reason: main does not have \.\/our-lock\.mjs yet/,
+    );
   });
 
   it('refuses wrong arguments', { tags: ['long'] }, async () => {

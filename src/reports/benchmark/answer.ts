@@ -73,7 +73,10 @@ export function summaryOfRun(result: Result, { isSweep = false, omitsFailedShare
     ...runs.flatMap(uniqueKeyAnswer),
     ...runs.flatMap(refusalAnswer),
     ...simulated.flatMap(simulationCaveats),
-    ...troubleAnswer(others.filter((run) => sound.includes(run) || run.faults.length > 0), omitsFailedShare),
+    ...troubleAnswer(
+      others.filter((run) => sound.includes(run) || run.faults.length > 0),
+      omitsFailedShare,
+    ),
     ...assumedLeaseAnswer(runs),
     ...understatedAnswer(runs.filter((run) => !wasOnlyRejected(run))),
     ...runs.flatMap(lateAnswer),

@@ -102,7 +102,11 @@ export function appsTable(given: readonly RunResult[], isSweep = false): Table {
   const failed = cellsOf('failed');
   const errors = runs.map(errorsCell);
   const columns: Column[] = [
-    { title: 'calls/s', hasBars: !runs.every(keptFixedRate), cells: runs.map((run) => numberCell(throughputOf(run), formatNumber)) },
+    {
+      title: 'calls/s',
+      hasBars: !runs.every(keptFixedRate),
+      cells: runs.map((run) => numberCell(throughputOf(run), formatNumber)),
+    },
     ...['mean', 'p50', high].map((title) => ({ title, group: 'call duration', cells: cellsOf(`wait.${title}`) })),
     { title: 'errors', cells: errors },
     ...(failed.some(({ value }) => value) ? [{ title: 'failed', cells: failed }] : []),
@@ -116,7 +120,9 @@ export function appsTable(given: readonly RunResult[], isSweep = false): Table {
     kind: 'table',
     label: 'strategy',
     isLeading: true,
-    rows: groups.flatMap(([heading, of]) => of.map(({ strategy }) => ({ label: strategy, heading, ...(groups.length === 1 && { shortHeading: '' }) }))),
+    rows: groups.flatMap(([heading, of]) =>
+      of.map(({ strategy }) => ({ label: strategy, heading, ...(groups.length === 1 && { shortHeading: '' }) })),
+    ),
     columns,
     remarks: lacksTail ? ['-: too few calls for this percentile. Use a longer --duration.'] : [],
   };

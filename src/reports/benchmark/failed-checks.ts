@@ -1,6 +1,6 @@
 /** Says in plain words what a failed check saw, and what it counts. */
 import { formatCount, formatMs } from '../../base/units.js';
-import { countOf, countOf, plural } from '../../base/words.js';
+import { countOf, plural } from '../../base/words.js';
 import type { RunResult, Verdict } from '../../contract/index.js';
 import { isExclusion, isInvalid } from '../../verify/checks/shared/run-checks.js';
 import { assess } from '../../measure/metrics/assessment.js';

@@ -60,7 +60,9 @@ export function failoverColumns(runs: readonly RunResult[]): readonly Column[] {
 export function failoverBars(runs: readonly RunInFailover[]): Bars {
   // A bar that has not ended is as long as the run has watched.
   const barsOf = (of: (run: RunInFailover) => Cell): readonly Cell[] =>
-    runs.map((run) => (of(run).value === undefined ? { ...of(run), value: run.failover.watchedMs, level: 'violation' } : of(run)));
+    runs.map((run) =>
+      of(run).value === undefined ? { ...of(run), value: run.failover.watchedMs, level: 'violation' } : of(run),
+    );
   const [ready, works] = [barsOf(readyCell), barsOf(worksCell)];
   const full = highestOf([...ready, ...works]);
   return {

@@ -71,9 +71,7 @@ describe('the overview of a benchmark', () => {
   });
 
   it('points to the warnings', () => {
-    expect(overviewOf([run('a')], withSetupWarnings('disk full')).caveats.at(-1)).toBe(
-      'Warning: disk full.',
-    );
+    expect(overviewOf([run('a')], withSetupWarnings('disk full')).caveats.at(-1)).toBe('Warning: disk full.');
   });
 
   it('names the lock of a warning, and counts the warnings that the verdict does not have', () => {
@@ -87,7 +85,12 @@ describe('the overview of a benchmark', () => {
     ['b: worker 1 crashed.', { incidents: ['worker 1 crashed'] }],
     [
       'b: the lock crashes its process.',
-      { lockTest: { ...flawless, findings: [{ name: 'crashes', isMistake: false, text: 'the lock crashes its process' }] } },
+      {
+        lockTest: {
+          ...flawless,
+          findings: [{ name: 'crashes', isMistake: false, text: 'the lock crashes its process' }],
+        },
+      },
     ],
   ])('keeps a crash out of the small print: %s', (text, changes) => {
     const given = result([run('a'), run('b', changes)], withSetupWarnings('disk full'));
@@ -99,8 +102,14 @@ describe('the overview of a benchmark', () => {
 
   it('names the lock that a fault left working, if another had an outage', () => {
     const hit = (name: string, ...untilMs: number[]): RunResult =>
-      run(name, { faults: [fault()], outages: untilMs.map((ms) => ({ round: 1, fromMs: 3000, untilMs: ms, hasEnded: true })) });
-    expect(overviewOf([hit('a', 5000), hit('b')]).conclusions).toEqual(['a had an outage of 2.00s.', 'b had no outage.']);
+      run(name, {
+        faults: [fault()],
+        outages: untilMs.map((ms) => ({ round: 1, fromMs: 3000, untilMs: ms, hasEnded: true })),
+      });
+    expect(overviewOf([hit('a', 5000), hit('b')]).conclusions).toEqual([
+      'a had an outage of 2.00s.',
+      'b had no outage.',
+    ]);
     expect(overviewOf([hit('a'), hit('b')]).conclusions.join()).not.toContain('outage');
   });
 

@@ -110,20 +110,24 @@ export function untriedCaveats(runs: readonly RunResult[]): readonly string[] {
 export function loadTexts(runs: readonly RunResult[], retryOf = retryHeading): readonly string[] {
   if (!runs.some((run) => subjectOf(run).recordsHolders)) return [];
   const { settings } = sharedHeading(runs.map((run) => loadHeadingWith(run, [])));
-  return [`${runs.some(({ freeKey }) => freeKey) ? 'Contended load' : 'Load'}: ${settings.join(', ')}${retryOf(runs)}.`];
+  return [
+    `${runs.some(({ freeKey }) => freeKey) ? 'Contended load' : 'Load'}: ${settings.join(', ')}${retryOf(runs)}.`,
+  ];
 }
 
 /** Names the locks that a fault left working, if it caused an outage of others. */
 function unaffectedTexts(hit: readonly RunResult[]): readonly string[] {
   const working = hit.filter((run) => hasPassed(run) && metricCell('outage', run).value === 0);
-  return working.length > 0 && hit.some(longestOutage) ? [`${shortNamesOf(working)} had no outage.`] : [];
+  return working.length > 0 && hit.some((run) => longestOutage(run) !== null) ? [`${shortNamesOf(working)} had no outage.`] : [];
 }
 
 export function lockOverview(page: PageContent, result: Result): OverviewParts {
   const { runs } = result;
   const { failovers } = page;
   const speed = speedFindings(result);
-  const recoveries = failovers?.labels.map((label, at) => `Time to recover, ${label}: ${failovers.columns[1].cells[at].text}.`);
+  const recoveries = failovers?.labels.map(
+    (label, at) => `Time to recover, ${label}: ${failovers.columns[1].cells[at].text}.`,
+  );
   const hasViolation = result.exitCode === exitCodes.violation;
   const comparison = recoveries === undefined ? speed.conclusions : [];
   const figures = recoveries ?? (comparison.length > 0 || hasViolation ? [] : figureTexts(runs));

@@ -62,7 +62,9 @@ export function waitBarsOf(runs: readonly RunResult[]): Pick<Page, 'waitBars'> {
   const cellsOf = (metric: string): readonly Cell[] =>
     locks.map((run) => {
       const cell = metricCell(metric, run);
-      return whyLeftOut(run) === null ? cell : { ...omit(cell, 'value'), ...(metric === 'failed' && { text: 'unknown' }) };
+      return whyLeftOut(run) === null
+        ? cell
+        : { ...omit(cell, 'value'), ...(metric === 'failed' && { text: 'unknown' }) };
     });
   const [means, worst, failed] = ['wait.mean', 'wait.max', 'failed'].map(cellsOf);
   const hints = [`Shorter is better. The waits include the requests that ${verb}.`];

@@ -27,7 +27,11 @@ it('shows a query in a loop in each format', () => {
   expect(page).toMatchObject({
     verdict: {
       outcome: 'failed',
-      status: { verdict: 'FAIL', text: 'shop against main: 1 regression', skipped: ['hold times of the new call list'] },
+      status: {
+        verdict: 'FAIL',
+        text: 'shop against main: 1 regression',
+        skipped: ['hold times of the new call list'],
+      },
     },
     isForReview: true,
     partial: null,

@@ -32,8 +32,7 @@ export function revisionLines({ revision, workTree, packages }: Revisions): read
   const changes = packages
     .toSorted((a, b) => isUpdated(b) - isUpdated(a))
     .map((one) => `${one.name} ${one.baseline ?? 'none'} → ${one.candidate ?? 'none'}`);
-  if (changes.length > 0)
-    lines.push({ label: 'Packages', text: inWords(firstFew(changes, shownPackages)) });
+  if (changes.length > 0) lines.push({ label: 'Packages', text: inWords(firstFew(changes, shownPackages)) });
   return lines;
 }
 

@@ -30,13 +30,7 @@ it.each<[string, string, string, string, AgainstDocument]>([
   ['no worse', 'PASS', 'real time', 'throughput', changed({})],
   ['not compared', 'INCONCLUSIVE', 'probes', 'real-server probes', { ...changed({ partial: true }), exitCode: 130 }],
   ['not compared', 'PASS', 'probes', 'real-server probes', changed({ probes: [stuck] })],
-  [
-    'not compared',
-    'INCONCLUSIVE',
-    'speed',
-    'performance',
-    changed({ whyNoBaseline: 'it is new' }, noBaseline),
-  ],
+  ['not compared', 'INCONCLUSIVE', 'speed', 'performance', changed({ whyNoBaseline: 'it is new' }, noBaseline)],
   ['worse', 'PASS', 'real time', 'throughput', changed({ jobsAtOnce: fewerJobs })],
   ['worse', 'FAIL', 'probes', 'real-server probes', slower],
 ])('answers "%s" with %s, and names %s in every format (case %#)', (answer, verdict, part, label, document) => {

@@ -193,7 +193,12 @@ function trendSections(trends: readonly Trend[], labels: readonly string[], isLe
   const charts = first.map((trend) => chartOf(trend, trend.others));
   return [
     ...(isLeading ? withLeadingPair(charts) : charts.map(sectionOf)),
-    ...groupBy(more, ({ others }) => others).map(([others, of]) => folded(`With ${others}`, of.map((trend) => sectionOf(chartOf(trend))))),
+    ...groupBy(more, ({ others }) => others).map(([others, of]) =>
+      folded(
+        `With ${others}`,
+        of.map((trend) => sectionOf(chartOf(trend))),
+      ),
+    ),
   ];
 }
 

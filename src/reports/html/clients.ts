@@ -38,14 +38,7 @@ export function sharesChart(shares: readonly ClientShares[], labels: readonly st
             >${shortened(label, isWide ? 25 : 44)}</text
           >${drawBars(locks, start, width, floor, colour, `${rangeText(grantsOf)} ${plural(grantsOf[order[0]], 'acquire')} each`)}${
             hasWaits
-              ? drawBars(
-                  waits,
-                  start + width + gap,
-                  width,
-                  floor,
-                  colour,
-                  `mean wait ${rangeText(waitUsOf, formatUs)}`,
-                )
+              ? drawBars(waits, start + width + gap, width, floor, colour, `mean wait ${rangeText(waitUsOf, formatUs)}`)
               : nothing
           }`;
       }),

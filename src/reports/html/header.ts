@@ -13,7 +13,11 @@ function statusMarkup(page: Page, status: Status): Markup {
 
 function listMarkup(look: string, texts: readonly string[], mark = nothing): Markup {
   const items = texts.map((text) => html`<li>${mark}${prose(text)}</li>`);
-  return texts.length === 0 ? nothing : html`<ul class="${look}">${items}</ul>`;
+  return texts.length === 0
+    ? nothing
+    : html`<ul class="${look}">
+        ${items}
+      </ul>`;
 }
 
 function overviewMarkup(page: Page, { title, status, conclusions, risks, load, caveats }: Overview): Markup {

@@ -50,10 +50,7 @@ function unexpectedResults(row: ScorecardRow): readonly Fact[] {
 function reasons(row: ScorecardRow): readonly Fact[] {
   const { strategy, cells, missing } = row;
   if (missing !== undefined) return [];
-  const groups = groupBy(
-    cells.filter(isOpen),
-    ({ outcome, why }) => `${outcomeLabels[outcome]}. Reason: ${why}`,
-  );
+  const groups = groupBy(cells.filter(isOpen), ({ outcome, why }) => `${outcomeLabels[outcome]}. Reason: ${why}`);
   return groups.map(([text, some]) => ({
     labels: [strategy],
     text: some.length === cells.length ? text : `${some.map((cell) => titleOf(row, cell)).join('; ')}: ${text}`,

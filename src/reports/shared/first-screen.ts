@@ -49,6 +49,12 @@ export function withLoadOnce(page: Page): Page {
 export function notesAfterOverview({ verdict, notes = [] }: Page): readonly Note[] {
   if (verdict.kind !== 'load-test') return notes;
   const { overview } = verdict;
-  const shown = new Set([overview.status.text, ...overview.conclusions, ...overview.risks, ...overview.caveats, ...overview.more]);
+  const shown = new Set([
+    overview.status.text,
+    ...overview.conclusions,
+    ...overview.risks,
+    ...overview.caveats,
+    ...overview.more,
+  ]);
   return notes.filter(({ text }) => !shown.has(text));
 }

@@ -171,7 +171,9 @@ it.each([
 ])('with %s of 100 requests per second, has a chart of the throughput: %s', (achievedHz, isDrawn) => {
   const load = { shape: 'rate', targetHz: achievedHz === null ? null : 100, achievedHz } as const;
   const page = sweepPage(
-    sweepOf({ ttl: ['1s', '2s'] }, ({ ttl }) => [run('a', { load: ttl === '1s' ? { ...load, achievedHz: 100 } : load })]),
+    sweepOf({ ttl: ['1s', '2s'] }, ({ ttl }) => [
+      run('a', { load: ttl === '1s' ? { ...load, achievedHz: 100 } : load }),
+    ]),
   );
   expect(page.trends?.some(({ unit }) => unit === 'hz')).toBe(isDrawn);
   expect(page.blocks.find((block) => block.kind === 'table')?.columns[0].hasBars).toBe(isDrawn);

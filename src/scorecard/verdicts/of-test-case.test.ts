@@ -45,7 +45,13 @@ it.each<[SimulatedEvent, string, Partial<TestCaseTimes>]>([
     copies: null,
     ...given,
   };
-  const { outcome, term, words } = verdictOf({ event, plan, times, facts: { servers: 5, leaseMs: 1000 }, mistake: null });
+  const { outcome, term, words } = verdictOf({
+    event,
+    plan,
+    times,
+    facts: { servers: 5, leaseMs: 1000 },
+    mistake: null,
+  });
   expect([outcome, words ?? []].flat().join(': ')).toBe(text);
   // A result that has only the words must show the same term.
   const stored = emptyCell({ fault: 'story', prediction: null, command: '' }, '');

@@ -35,7 +35,8 @@ function lostLockVerdict(
   const ms = Math.max(0, holder.leftMs - times.faultsMs[0]);
   // The waiter may sleep while the lock is free, so its start is only the latest time of the loss.
   const lostMs = Math.min(times.freeMs ?? Infinity, next?.enteredMs ?? Infinity, times.faultsMs[0] + facts.leaseMs);
-  if (times.deadProcesses.includes(holder.process)) return { outcome: 'no lock', term: 'process exits', words: 'process ends' };
+  if (times.deadProcesses.includes(holder.process))
+    return { outcome: 'no lock', term: 'process exits', words: 'process ends' };
   if (holder.isAborted && holder.leftMs > lostMs + noticeMs)
     return { outcome: 'late write', term: 'ABORTED LATE', words: `told late, after ${seconds(ms)}`, ms };
   if (holder.isAborted) return { outcome: 'held', term: 'aborted', words: `told after ${seconds(ms)}`, ms };
@@ -54,7 +55,8 @@ function lateAnswerVerdict({ plan, times, facts }: FinishedTestCase): Verdict {
   if (ms < 0) return notDecided('the job began before the fault');
   if (untilMs === times.watchedUntilMs)
     return { outcome: 'no lock', term: 'still down', words: `locked for over ${Math.floor(ms / 1000)}s`, ms };
-  if (ms > 0.9 * Math.max(plan.ttlMs, facts.leaseMs)) return { outcome: 'no lock', term: 'down until TTL', words: 'locked until TTL', ms };
+  if (ms > 0.9 * Math.max(plan.ttlMs, facts.leaseMs))
+    return { outcome: 'no lock', term: 'down until TTL', words: 'locked until TTL', ms };
   const [{ forMs }] = plan.faults;
   if (first?.process === 1 && first.enteredMs === untilMs && ms > forMs - noticeMs)
     return { outcome: 'no lock', term: 'no timeout', words: `no timeout in ${formatSettingMs(forMs)}`, ms };
