@@ -9,7 +9,6 @@ import {
   isFindingTable,
   leadingIncident,
   orderedCharts,
-  overTimeSection,
   thresholdCharts,
 } from './html/charts.js';
 import { exitCodes } from '../contract/index.js';
@@ -192,7 +191,8 @@ function blockOf(block: Block, labels: readonly string[], isDrawnAbove: boolean)
     case 'matrix':
       return section('Verdicts', matrixOf(block));
     case 'timeline':
-      return html`${block.locks.map((one) => overTimeSection(one, labels))}`;
+      // `orderedCharts` draws the timelines.
+      return nothing;
     case 'lanes':
     case 'trace':
       return section(block.title, traceMarkup(block));

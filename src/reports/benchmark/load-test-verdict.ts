@@ -1,6 +1,6 @@
 /** Builds the verdict of a benchmark, a sweep or several stored runs. */
 import { withFullStop } from '../../base/command-line.js';
-import { firstFew } from '../../base/words.js';
+import { firstFew, inWords } from '../../base/words.js';
 import { causesWarn } from '../../measure/metrics/status.js';
 import { codesOf } from '../shared/assessment.js';
 import type { Finding, Page } from '../shared/page.js';
@@ -35,20 +35,22 @@ export interface VerdictParts extends Pick<Result, 'exitCode' | 'runs'>, Pick<Pa
 const crashCodes = new Set(['incident', 'crashes', 'kept-after-death', 'long-lease']);
 const mostCrashWarnings = 2;
 
-/** Returns the warnings among the blocks that the overview does not have yet. Each one starts with its locks. */
-function warningsIn({ blocks, assessment }: VerdictParts): readonly { text: string; isCrash: boolean }[] {
+type ListedWarning = Omit<Finding, 'evidence'>;
+
+/** Returns the warnings among the blocks that neither the verdict nor the conclusions have. */
+function warningsIn({ blocks, assessment }: VerdictParts): readonly ListedWarning[] {
   const inVerdict = assessment.status === 'WARN' ? codesOf(assessment.warnings.filter(causesWarn)) : [];
-  const all = blocks.flatMap((block): readonly Omit<Finding, 'evidence'>[] => {
+  const all = blocks.flatMap((block): readonly ListedWarning[] => {
     if (block.kind !== 'diagnostic') return block.kind === 'findings' && !block.isDetail ? block.findings : [];
     const { level, subject, summary, warningCodes: [code = ''] = [] } = block;
     return [{ level, labels: subject ? [subject] : [], text: summary, code }];
   });
-  return all
-    .filter(({ level, isInAnswer, code = '' }) => level === 'warning' && !isInAnswer && !inVerdict.includes(code))
-    .map(({ labels, text, code = '' }) => ({
-      text: withFullStop(labels.length === 0 ? text : `${firstFew(labels).join(', ')}: ${text}`),
-      isCrash: crashCodes.has(code),
-    }));
+  return all.filter(({ level, isInAnswer, code = '' }) => level === 'warning' && !isInAnswer && !inVerdict.includes(code));
+}
+
+function warningSentence({ labels, text }: ListedWarning, lead = ''): string {
+  const about = [lead, inWords(firstFew(labels))].filter(Boolean).join(' for ');
+  return withFullStop([about, text.replace(/\.$/, '')].filter(Boolean).join(': '));
 }
 
 export function loadTestVerdict(
@@ -74,17 +76,17 @@ export function loadTestVerdict(
   if (loadWarning !== null) others.splice(mostConclusions - 1, 0, `Warning about the load: ${loadWarning}.`);
   const outcome = outcomeOf(exitCode, isDecided);
   const listed = warningsIn(parts);
-  const crashes = listed.filter(({ isCrash }) => isCrash).slice(0, mostCrashWarnings);
+  const crashes = listed.filter(({ code = '' }) => crashCodes.has(code)).slice(0, mostCrashWarnings);
   const minor = listed.filter((one) => !crashes.includes(one));
-  const count = minor.length > 1 ? ` (1 of ${minor.length}, see below)` : '';
+  const lead = minor.length > 1 ? `First of ${minor.length} warnings` : 'Warning';
   const overview = {
     title,
     status: { verdict: assessment.status, exitCode, text },
     conclusions: others.slice(0, mostConclusions),
-    risks: [...crashes.map((one) => one.text), ...risks],
+    risks: [...crashes.map((one) => warningSentence(one)), ...risks],
     load,
     isAboutPartial: partial && outcome === 'not valid',
-    caveats: [...caveats, ...minor.slice(0, 1).map((one) => `Warning${count}: ${one.text}`)],
+    caveats: [...caveats, ...minor.slice(0, 1).map((one) => warningSentence(one, lead))],
     more: others.slice(mostConclusions),
   };
   return { kind: 'load-test', outcome, warning, overview, ending };

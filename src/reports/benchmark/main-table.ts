@@ -121,7 +121,7 @@ function loadsOf(phase: Load['phase'], runs: readonly RunResult[], isSweep: bool
   const retryOf = isSweep ? sharedRetryHeading : retryHeading;
   return groups.flatMap(([settings, of]) => {
     const heading = phase === 'main' ? settings + retryOf(of) : settings;
-    const shortHeading = of[0].freeKey === null ? '' : 'contended';
+    const shortHeading = of.some(({ freeKey }) => freeKey !== null) ? 'contended' : '';
     return of.map((run) => ({ run, heading, phase, ...(phase === 'main' && groups.length === 1 && { shortHeading }) }));
   });
 }

@@ -135,7 +135,8 @@ export function lockOverview(page: PageContent, result: Result): OverviewParts {
   const verdict = verdictTexts(result);
   // In a run that passes, the comparison of the waits answers the question, so it precedes what went wrong.
   const waits = result.exitCode === exitCodes.ok ? waitConclusions(result) : [];
-  const problems = waits.length === 0 ? page.answer : summaryOfRun(result, { omitsFailedShare: true }).answer;
+  const omitsFailedShare = !result.partial && !hasViolation && waitConclusions(result).length > 0;
+  const problems = omitsFailedShare ? summaryOfRun(result, { omitsFailedShare }).answer : page.answer;
   const hit = runs.filter((run) => wasHit(run) && !runsWithoutLock(run));
   const answer = [...new Set([...verdict, ...waits, ...problems, ...(recoveries ? [] : unaffectedTexts(hit))])];
   const [faultResult] = troubleAnswer(hit);

@@ -125,9 +125,6 @@ function overTimeChart(one: LockTimeline, labels: readonly string[]): Chart {
   };
 }
 
-export const overTimeSection = (one: LockTimeline, labels: readonly string[]): Markup =>
-  sectionOf(overTimeChart(one, labels));
-
 const outageMsOf = ({ outages = [] }: LockTimeline): number => sum(outages, ({ fromMs, untilMs }) => untilMs - fromMs);
 
 /** On the first screen, shows the lock with the most downtime beside the one with the least. */
@@ -136,7 +133,7 @@ function timelineSections(
   labels: readonly string[],
   isLeading: boolean,
 ): readonly Markup[] {
-  if (!isLeading) return locks.map((one) => overTimeSection(one, labels));
+  if (!isLeading) return locks.map((one) => sectionOf(overTimeChart(one, labels)));
   const [worst, ...others] = locks.toSorted((one, other) => outageMsOf(other) - outageMsOf(one));
   const pair = locks.filter((one) => one === worst || one === others.at(-1));
   const ordered = [...pair, ...locks.filter((one) => !pair.includes(one))];
@@ -145,7 +142,7 @@ function timelineSections(
 
 /** Draws the timelines of runs that had no faults or outages. Only the first is expanded, because they look alike. */
 function calmCharts({ overTime = [], subject = lockSubject }: Page, labels: readonly string[]): readonly Markup[] {
-  const [first, ...more] = overTime.map((one) => overTimeSection(one, labels));
+  const [first, ...more] = overTime.map((one) => sectionOf(overTimeChart(one, labels)));
   const title = `The other ${plural(more.length, subject.words.part)} over time`;
   return [first ?? nothing, folded(title, more)];
 }
