@@ -16,7 +16,7 @@ it.each([
 ])('steps with the exit codes %j end with %i', (codes, expected, verdicts) => {
   const results = codes.map((exitCode) => ({ exitCode }));
   expect(concludeSteps(steps, results).exitCode).toBe(expected);
-  const lines = linesOf(results);
+  const lines = linesOf(results).filter((line) => line !== 'Skipped: c.');
   expect(lines.map((line) => line.trim().split(' ')[0])).toEqual(verdicts);
   for (const [at, code] of codes.entries()) expect(lines[at + 1].includes(`(exit ${code}: `)).toBe(code !== 0);
 });

@@ -128,8 +128,8 @@ describe('markdown', () => {
   it('has a table with the same number of cells in every row', () => {
     const text = rendered(markdown, result([run('single', { repeats: [round(1, 2900), round(2, 3200)] }), run('a|b')]));
     const tables = text.split('\n').filter((line) => line.startsWith('|'));
-    expect(tables).toHaveLength(9);
-    const rows = tables.slice(5);
+    expect(tables).toHaveLength(8);
+    const rows = tables.slice(4);
     expect(new Set(rows.map((line) => line.replaceAll('\\|', '').split('|').length)).size).toBe(1);
     expect(rows[0]).toMatch(/\| handoffs \|.*\| remark \|$/);
     expect(rows[2]).toContain('| 2 rounds: throughput 2,900..3,200/s |');
@@ -145,7 +145,7 @@ describe('markdown', () => {
     expect(text).toContain('\nkey 0: *two* inside\n  +0.1 s  w0.0 enters\n```');
     expect(text).toContain('- `single`: FAILED: mutual-exclusion (3 times)');
     expect(text).toContain(
-      '- `single`: ✗ acquire.p99\\<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, failed',
+      '- `single`: ✗ acquire.p99\\<1ms: 1.93ms without waiting, failed',
     );
   });
 
@@ -372,9 +372,9 @@ describe('formats of HdrHistogram', () => {
 describe('table', () => {
   it('lists thresholds with their measured values', () => {
     const text = rendered(table, result([run('single', { thresholds })]));
-    expect(text).toContain('✓ acquire.p99<5ms (contended: 16 clients, 1 key): 1.93ms without waiting\n');
-    expect(text).toContain('✗ acquire.p99<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, failed');
-    expect(text).toContain('✗ extend.p99<5ms (contended: 16 clients, 1 key): failed, because nothing was recorded');
+    expect(text).toContain('✓ acquire.p99<5ms: 1.93ms without waiting\n');
+    expect(text).toContain('✗ acquire.p99<1ms: 1.93ms without waiting, failed');
+    expect(text).toContain('✗ extend.p99<5ms: failed, because nothing was recorded');
     expect(rendered(table, result([run('single')]))).not.toContain('Thresholds');
   });
 });

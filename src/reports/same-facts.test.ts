@@ -116,6 +116,6 @@ it('gives no tick to violations==0 if the run could not have shown one', () => {
   const page = runPage(
     result([run('single', { thresholds: [threshold], detectionPower: { grants: 900, violationsPer1000: 0 } })]),
   );
-  expect(table.render(page, style)).toMatch(/\? violations==0 \(.*\): inconclusive/);
+  expect(table.render(page, style)).toMatch(/\? violations==0: inconclusive/);
   expect(junit.render(page)).toMatch(/name="violations==0"[^>]*>\s*<skipped/);
 });

@@ -134,8 +134,8 @@ it('the short report shows every threshold with its value', () => {
   const page = runPage(result([run('single', { thresholds, repeats: [round(1, 3000)] })], { exitCode: 4 }));
   const text = table.render(page, { columns: 100, colour: false, brief: true });
   expect(text).toMatch(/^1 of 2 thresholds failed: acquire\.p99<1ms \(measured 1\.93ms/);
-  expect(text).toContain('✓ acquire.p99<20ms (contended: 16 clients, 1 key): 1.93ms');
-  expect(text).toContain('✗ acquire.p99<1ms (contended: 16 clients, 1 key): 1.93ms without waiting, failed');
+  expect(text).toContain('✓ acquire.p99<20ms: 1.93ms');
+  expect(text).toContain('✗ acquire.p99<1ms: 1.93ms without waiting, failed');
   expect(printed(table, page)).toContain('✗ acquire.p99<1ms');
 });
 

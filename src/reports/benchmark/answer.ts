@@ -201,7 +201,9 @@ export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   const [{ run, threshold }] = failed;
   const value = failed.length === 1 && threshold.observed !== null ? ` (measured ${measuredText(threshold, run)})` : '';
   const which = texts.length > 2 ? '' : `: ${inWords(texts)}${value}`;
-  const locks = runs.length > 1 ? ` for ${shortNamesOf([...new Set(failed.map((one) => one.run))])}` : '';
+  const failing = [...new Set(failed.map((one) => one.run))];
+  const isEveryLock = all.every((one) => failing.some(({ strategy }) => strategy === one.run.strategy));
+  const locks = isEveryLock ? '' : ` for ${shortNamesOf(failing)}`;
   return [`${failed.length} of ${all.length} ${plural(all.length, 'threshold')} failed${locks}${which}.`];
 }
 

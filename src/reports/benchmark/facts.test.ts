@@ -114,30 +114,30 @@ it('lists the two checks of mutual exclusion once', () => {
 });
 
 it.each<[string, Partial<ThresholdResult>, RunChanges]>([
-  ['✓ limit (1 client, 1 key): 631us', {}, { contenders: 1 }],
+  ['✓ limit: 631us', {}, { contenders: 1 }],
   [
-    '✗ limit (contended: 16 clients, 1 key): at least 631us, failed',
+    '✗ limit: at least 631us, failed',
     { ok: false },
     { waitUs: { ...latency(1, 1, 1), atLeast: ['max', 'p99'] } },
   ],
   [
-    '✗ limit (contended: 16 clients, 1 key): failed, because it hung',
+    '✗ limit: failed, because it hung',
     { ok: false, observed: null, why: 'it hung' },
     {},
   ],
   [
-    '✓ limit (contended: 16 clients, 1 key): 631us, but 9.00 % of requests failed. To check that, add --threshold failed==0',
+    '✓ limit: 631us, but 9.00 % of requests failed. To check that, add --threshold failed==0',
     {},
     failing(9),
   ],
-  ['✓ limit (contended: 16 clients, 1 key): 631', { metric: 'violations', unit: 'count' }, failing(9)],
+  ['✓ limit: 631', { metric: 'violations', unit: 'count' }, failing(9)],
   [
-    '? limit (1 client, 1 key): inconclusive, because this run could not have shown a violation',
+    '? limit: inconclusive, because this run could not have shown a violation',
     { metric: 'violations' },
     { contenders: 1 },
   ],
   [
-    '? limit (16 clients, one key each): inconclusive, because this run could not have shown a violation',
+    '? limit: inconclusive, because this run could not have shown a violation',
     { metric: 'trialsViolated' },
     { keyChoice: 'own' },
   ],

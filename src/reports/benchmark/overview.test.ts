@@ -134,7 +134,7 @@ describe('the overview of a benchmark', () => {
     expect(rendered(markdown, result([run('a_b')])).split('\n\n', 3)).toEqual([
       '## Benchmark of a\\_b',
       '**PASS** No violations in 31,204 acquires.',
-      '- a: throughput 3,120/s, wait p50 8.12ms, wait p99 41.2ms.',
+      '- a\\_b: throughput 3,120/s, wait p50 8.12ms, wait p99 41.2ms.',
     ]);
   });
 });

@@ -74,3 +74,7 @@ it('does not show a close call as met', () => {
   const close = limited('a', 99_000);
   expect(thresholdCell({ run: close, closeCalls: [{ threshold: close.thresholds[0] }] }, text).level).toBe('warning');
 });
+
+it('comes with a verdict that names the lock that failed', () => {
+  expect(runPage(two()).answer).toContain('1 of 2 thresholds failed for b: wait.p99<100ms (measured 200ms).');
+});

@@ -119,10 +119,10 @@ describe('the charts', () => {
 
   it('start with bars for the mean, the worst wait and the timeouts, but draw none for understated waits', () => {
     const page = htmlOf(polling[0], fair, understated);
-    const chart = chartIn(page, 'The mean wait, the worst wait and the requests that gave up');
+    const chart = chartIn(page, 'How long requests waited for the lock');
     expect(page.indexOf(chart)).toBe(page.indexOf('<svg'));
     const widths = [...chart.matchAll(/<rect[^>]*?width="([\d.]+)"/g)].map(([, width]) => Number(width));
-    expect(widths.map((width) => Math.round((100 * width) / widths[1]))).toEqual([24, 100, 48, 28, 30]);
+    expect(widths.map((width) => Math.round((100 * width) / widths[2]))).toEqual([24, 28, 100, 30, 48]);
     expect(chart).toContain('>unknown<');
     expect(page).toContain('No bars for starving: requests were still waiting.');
   });

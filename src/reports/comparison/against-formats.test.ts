@@ -350,7 +350,7 @@ const examples: Record<string, Example> = {
   'an interruption': { of: () => ({ ...changed({ partial: true }), exitCode: 130 }) },
 };
 
-const verdicts: Readonly<Record<number, RegExp>> = { 0: /^(PASS|INCONCLUSIVE \(exit 0\))$/, 4: /^FAIL$/, 5: /^FAIL$/ };
+const verdicts: Readonly<Record<number, RegExp>> = { 0: /^(PASS|INCONCLUSIVE)$/, 4: /^FAIL$/, 5: /^FAIL$/ };
 
 it.each(Object.entries(examples))('has the right CI cases and verdict for %s', (_, { of, cases = [] }) => {
   const document = of();

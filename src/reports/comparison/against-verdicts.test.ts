@@ -83,7 +83,7 @@ describe('the first line and the diagnostics', () => {
 
   it('count a serious warning apart', () => {
     const page = againstPage(changed({}, { newNotes: [{ name: 'never-reconnects', isMistake: false, text: 'x' }] }));
-    expect(statusIn(page).text).toContain('no regression, 1 serious warning.');
+    expect(statusIn(page).text).toMatch(/no regression, 1 serious warning$/);
   });
 
   it('put a cost with a known cause before those without one', () => {
@@ -101,7 +101,7 @@ describe('the first line and the diagnostics', () => {
   it('count many skipped scaling metrics instead of naming them', () => {
     const missing = Object.fromEntries(growthNames.slice(0, 3).map((name) => [name, 'it hung']));
     const page = againstPage(compared(version({}, { missing }), version({}, { missing })));
-    expect(statusIn(page).text).toContain('3 scaling metrics');
+    expect(statusIn(page).skipped).toContain('3 scaling metrics');
   });
 });
 

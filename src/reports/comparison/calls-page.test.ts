@@ -100,7 +100,7 @@ it.each([
 ] as const)('still shows a regression with the excuse "%s"', (excuse, word, label) => {
   const regressions = regressionsOf([pay], [loop]).map((one) => ({ ...one, excuse }));
   const page = pageOf([pay], [loop], { regressions, exitCode: 0 });
-  expect(statusIn(page)).toEqual({ verdict: 'PASS', text: `shop against main: 1 ${word} regression` });
+  expect(statusIn(page)).toMatchObject({ verdict: 'PASS', text: `shop against main: 1 ${word} regression` });
   expect(linesLabelled(page, label)[0].text).toContain(longer);
   expect(rowsOf(page)).toContain(`pay holds order:* | 3ms | 19ms | ${word}`);
   expect([caseLinesOf(page)[1].split(' ')[0], acceptOf(page)]).toEqual(['passed', undefined]);

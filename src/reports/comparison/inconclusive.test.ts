@@ -99,6 +99,6 @@ describe('--against', () => {
     });
     expect(excessesOf(page)).toEqual(['Change +10.0ms, limit +2.50ms, but it varies too much to confirm.']);
     expect(caseNamesOf(page)).toContain('skipped | cost | cost.wait');
-    expect(statusIn(againstPage(compared(...versions, 'cost.wait'))).text).toContain('no regression.');
+    expect(statusIn(againstPage(compared(...versions, 'cost.wait'))).text).toMatch(/no regression$/);
   });
 });

@@ -146,9 +146,9 @@ describe('the text of a comparison', () => {
       '10 rounds with fresh workers. A round times each lock 20 times for 200ms',
     ],
     [
-      'in its first line that more commands were sent, and that exclusion was not checked',
+      'in its first lines that more commands were sent, and that exclusion was not checked',
       documentOf(counted('candidate', ({ grants }) => ({ commands: 3 * grants }))),
-      /^PASS .* Skipped: mutual exclusion .* Worse, but not a failure: commands per cycle \(2.00 → 3.00\)/,
+      /^PASS .* Worse, but not a failure: commands per cycle \(2.00 → 3.00\)\.\sSkipped: mutual exclusion /,
     ],
     [
       'how much a comparison without violations proves',

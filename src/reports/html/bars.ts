@@ -48,7 +48,7 @@ function drawRows(
       if (cell.value === undefined) return html`<text class="soft" x="${textX}" y="${y + 14}">${cell.text}</text>`;
       const [mark, colour] = lookOf(cell, limit !== undefined, locks.indexOf(labels[row]));
       const bar = html`<rect x="${x}" y="${y}" width="${width}" height="${barHeight}" rx="3" fill="${colour}" />`;
-      return html`${bar}<text x="${textX}" y="${y + 14}">${mark} ${cell.text}</text>`;
+      return html`${width > 0 ? bar : nothing}<text x="${textX}" y="${y + 14}">${mark} ${cell.text}</text>`;
     });
     const line = html`<path class="wanted" d="M${limitX},${headHeight - 4}V${bottom}" />
       <text x="${limitX - 4}" y="${bottom + 14}">limit ${limit?.text ?? ''}</text>`;

@@ -46,7 +46,7 @@ describe('the status line', () => {
     [/^PASS .* Unsafe under 1 fault, unavailable under 1\.$/, [own([lostData, event('server dies', 'no lock')])]],
     [/^PASS .* Unavailable under 1 fault\.$/, [own([event('server dies', 'no lock')])]],
     [
-      /^PASS .* Skipped: 1 test\. Inconclusive: 1 test\.$/,
+      /^PASS .* Inconclusive: 1 test\.\nSkipped: 1 test\.$/,
       [own([cell('cut', 'not tested'), cell('kill', 'not decided')])],
     ],
     [
