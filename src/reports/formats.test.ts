@@ -144,9 +144,7 @@ describe('markdown', () => {
     expect(text).toContain('### violation \\[mutual-exclusion\\]: two clients held the lock at the same time');
     expect(text).toContain('\nkey 0: *two* inside\n  +0.1 s  w0.0 enters\n```');
     expect(text).toContain('- `single`: FAILED: mutual-exclusion (3 times)');
-    expect(text).toContain(
-      '- `single`: ✗ acquire.p99\\<1ms: 1.93ms without waiting, failed',
-    );
+    expect(text).toContain('- `single`: ✗ acquire.p99\\<1ms: 1.93ms without waiting, failed');
   });
 
   it('escapes titles, and keeps a command with | inside its cell', () => {

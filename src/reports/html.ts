@@ -4,13 +4,7 @@ import { warningCodeLines } from './shared/assessment.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { browserScript, policyFor } from './html/browser-script.js';
-import {
-  breakdownSections,
-  isFindingTable,
-  leadingIncident,
-  orderedCharts,
-  thresholdCharts,
-} from './html/charts.js';
+import { breakdownSections, isFindingTable, leadingIncident, orderedCharts, thresholdCharts } from './html/charts.js';
 import { exitCodes } from '../contract/index.js';
 import { diagnosticCard, labelledList, traceMarkup } from './html/diagnostic.js';
 import { headerOf } from './html/header.js';

@@ -115,21 +115,9 @@ it('lists the two checks of mutual exclusion once', () => {
 
 it.each<[string, Partial<ThresholdResult>, RunChanges]>([
   ['✓ limit: 631us', {}, { contenders: 1 }],
-  [
-    '✗ limit: at least 631us, failed',
-    { ok: false },
-    { waitUs: { ...latency(1, 1, 1), atLeast: ['max', 'p99'] } },
-  ],
-  [
-    '✗ limit: failed, because it hung',
-    { ok: false, observed: null, why: 'it hung' },
-    {},
-  ],
-  [
-    '✓ limit: 631us, but 9.00 % of requests failed. To check that, add --threshold failed==0',
-    {},
-    failing(9),
-  ],
+  ['✗ limit: at least 631us, failed', { ok: false }, { waitUs: { ...latency(1, 1, 1), atLeast: ['max', 'p99'] } }],
+  ['✗ limit: failed, because it hung', { ok: false, observed: null, why: 'it hung' }, {}],
+  ['✓ limit: 631us, but 9.00 % of requests failed. To check that, add --threshold failed==0', {}, failing(9)],
   ['✓ limit: 631', { metric: 'violations', unit: 'count' }, failing(9)],
   [
     '? limit: inconclusive, because this run could not have shown a violation',

@@ -45,7 +45,9 @@ function warningsIn({ blocks, assessment }: VerdictParts): readonly ListedWarnin
     const { level, subject, summary, warningCodes: [code = ''] = [] } = block;
     return [{ level, labels: subject ? [subject] : [], text: summary, code }];
   });
-  return all.filter(({ level, isInAnswer, code = '' }) => level === 'warning' && !isInAnswer && !inVerdict.includes(code));
+  return all.filter(
+    ({ level, isInAnswer, code = '' }) => level === 'warning' && !isInAnswer && !inVerdict.includes(code),
+  );
 }
 
 function warningSentence({ labels, text }: ListedWarning, lead = ''): string {

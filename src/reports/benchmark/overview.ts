@@ -118,7 +118,9 @@ export function loadTexts(runs: readonly RunResult[], retryOf = retryHeading): r
 /** Names the locks that a fault left working, if it caused an outage of others. */
 function unaffectedTexts(hit: readonly RunResult[]): readonly string[] {
   const working = hit.filter((run) => hasPassed(run) && metricCell('outage', run).value === 0);
-  return working.length > 0 && hit.some((run) => longestOutage(run) !== null) ? [`${shortNamesOf(working)} had no outage.`] : [];
+  return working.length > 0 && hit.some((run) => longestOutage(run) !== null)
+    ? [`${shortNamesOf(working)} had no outage.`]
+    : [];
 }
 
 export function lockOverview(page: PageContent, result: Result): OverviewParts {

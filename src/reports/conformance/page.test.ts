@@ -40,7 +40,7 @@ describe('the page of conformance', () => {
   it('begins with failed behaviours in a terminal, and explains everything that did not pass', () => {
     const text = printed(table, page, 80);
     expect(text).toMatch(
-      /^redlock@quorum=all on ioredis, 5 masters failed 1 test: broken\. In this test,\s+two\s+<were> "inside"/,
+      /^redlock@quorum=all on ioredis, 5 masters failed 1 test: broken\.\nIn this test,\s+two\s+<were> "inside"/,
     );
     expect(text).toContain('1 passed, 1 failed, 1 not promised, 1 skipped, 1 not tested');
     expect(text).toMatch(/FAIL +broken\n +It behaves\.\n +two <were> "inside"/);

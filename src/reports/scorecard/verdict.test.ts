@@ -46,7 +46,7 @@ describe('the status line', () => {
     [/^PASS .* Unsafe under 1 fault, unavailable under 1\.$/, [own([lostData, event('server dies', 'no lock')])]],
     [/^PASS .* Unavailable under 1 fault\.$/, [own([event('server dies', 'no lock')])]],
     [
-      /^PASS .* Inconclusive: 1 test\.\nSkipped: 1 test\.$/,
+      /^PASS .* no bugs found\. Inconclusive: 1 test\.$/,
       [own([cell('cut', 'not tested'), cell('kill', 'not decided')])],
     ],
     [
@@ -71,6 +71,10 @@ describe('the status line', () => {
     [/^INCONCLUSIVE \(exit 0\) .* unknown whether a/, [loaded({ carries: null })], { load }],
     [/^INCONCLUSIVE \(exit 0\) {2}No lock was tested/, [row('a', [], { hasMistake: true })], { load }],
   ])('is %s', (line, ...given) => expect(topOf(...given)[0]).toMatch(line));
+
+  it('counts the skipped tests below its headline', () => {
+    expect(topOf([own([held, cell('cut', 'not tested')])])[1]).toBe('Skipped: 1 test.');
+  });
 
   it.each([
     ['no lock', 'held', true],
