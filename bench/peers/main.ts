@@ -75,9 +75,9 @@ interface Part {
   readonly load: RawOptions;
 }
 
-/** Returns the benchmark of the generated locks and the libraries of a group, with 64 clients. */
+/** Returns the benchmark of the generated locks and the pipelined libraries of a group, with 64 clients. */
 function withManyClients(title: string): Part {
-  const strategy = groups[title].filter((text) => /like-(single|redlock)-on|^[\w-]+@.*profile=/.test(text));
+  const strategy = groups[title].filter((text) => /like-(single|redlock)-on|^[\w-]+@.*profile=pipelined/.test(text));
   return { title: `${title}, 64 uncontended clients`, strategy, load: { ...loads['free'], contenders: '64' } };
 }
 

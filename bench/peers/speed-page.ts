@@ -125,7 +125,7 @@ export function speedLegend(contenders: string): string {
 - The columns with **÷** say how many times slower a lock is than the best one in its table, with the 95 % confidence interval in brackets. 2.0 means twice the wait, or half the throughput. If the interval includes 1.0, the run shows no difference.
 - \`single\` and \`redlock\`, with their \`-fair\` and \`-notify\` variants, are the built-in locks. \`client=pipelined\` is lockbench's own Redis client, which sends several commands in one write.
 - \`profile=default\` is a library with the default settings of its Redis client. With \`profile=pipelined\`, it gets [the settings of the built-in locks](../../docs/strategies.md#published-libraries), and its client pipelines commands.
-- \`like-…\` is a lock that \`init --like\` generates. It is compiled beforehand, like the libraries, and also sets up the renewal of each lease. It creates an abort signal only for a job that reads it, and these jobs do not.
+- \`like-…\` is a lock that \`init --like\` generates. It is compiled beforehand, like the libraries, and also sets up the renewal of each lease. It creates an abort signal only for a job that reads it, and these jobs do not. It runs as a user's adapter, so lockbench also decodes its traffic, which the libraries are spared.
 - \`raw\` and \`raw-fanout\` are a few lines of code without a library.
 `;
 }
