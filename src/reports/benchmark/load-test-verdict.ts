@@ -1,6 +1,6 @@
 /** Builds the verdict of a benchmark, a sweep or several stored runs. */
 import { withFullStop } from '../../base/command-line.js';
-import { firstFew, inWords } from '../../base/words.js';
+import { countOf, firstFew, inWords } from '../../base/words.js';
 import { causesWarn } from '../../measure/metrics/status.js';
 import { codesOf } from '../shared/assessment.js';
 import type { Finding, Page } from '../shared/page.js';
@@ -80,7 +80,7 @@ export function loadTestVerdict(
   const listed = warningsIn(parts);
   const crashes = listed.filter(({ code = '' }) => crashCodes.has(code)).slice(0, mostCrashWarnings);
   const minor = listed.filter((one) => !crashes.includes(one));
-  const lead = minor.length > 1 ? `First of ${minor.length} warnings` : 'Warning';
+  const more = minor.length > 1 ? ` See ${countOf(minor.length - 1, 'more warning')} below.` : '';
   const overview = {
     title,
     status: { verdict: assessment.status, exitCode, text },
@@ -88,7 +88,7 @@ export function loadTestVerdict(
     risks: [...crashes.map((one) => warningSentence(one)), ...risks],
     load,
     isAboutPartial: partial && outcome === 'not valid',
-    caveats: [...caveats, ...minor.slice(0, 1).map((one) => warningSentence(one, lead))],
+    caveats: [...caveats, ...minor.slice(0, 1).map((one) => warningSentence(one, 'Warning') + more)],
     more: others.slice(mostConclusions),
   };
   return { kind: 'load-test', outcome, warning, overview, ending };

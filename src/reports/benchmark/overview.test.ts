@@ -78,7 +78,7 @@ describe('the overview of a benchmark', () => {
     const unsteady = (lock: string) => ({ code: 'setup', lock, values: { text: `disk of ${lock} is full` } }) as const;
     const starving = { fairness: { jain: 0.9, starved: 1 }, repeats: [round(1, 9), round(2, 9)] };
     const { caveats } = overviewOf([run('a', starving), run('b')], { recordedWarnings: ['b', 'a'].map(unsteady) });
-    expect(caveats.at(-1)).toBe('First of 2 warnings for b: disk of b is full.');
+    expect(caveats.at(-1)).toBe('Warning for b: disk of b is full. See 1 more warning below.');
   });
 
   it.each<[string, RunChanges]>([

@@ -13,6 +13,7 @@ import { resolvePlan } from '../../plan/resolve.js';
 import { latency, recordedReplay, result, round, run } from '../benchmark/testing.js';
 import { findUnfinished } from '../../stored/sweep.js';
 import html from '../html.js';
+import { overviewIn } from '../shared/testing.js';
 import table from '../table.js';
 import { sweepPage } from './page.js';
 import { needsDecisiveRound, rankedSettings, type AssessedSetting } from '../../measure/sweeps/tuning.js';
@@ -116,6 +117,7 @@ it('draws each setting against the limit, and describes the load once', async ()
   const page = sweepPage((await tune(['300', '990', '2000'])).sweep);
   expect(page.thresholdBars).toMatchObject({ labels: ['P99=300', 'P99=990', 'P99=2000'] });
   expect(page.thresholdBars?.columns[0].cells.map(({ level }) => level)).toEqual([undefined, 'warning', 'violation']);
+  expect(overviewIn(page).status.text).toBe('1 of 3 settings failed a threshold.');
   expect(html.render(page).split('think 10ms')).toHaveLength(2);
 });
 

@@ -2,7 +2,7 @@
 import { formatFigure, formatSettingMs, formatPercent } from '../../base/units.js';
 import { isWholeFile } from '../../rules/replay.js';
 import { countOf, inWords } from '../../base/words.js';
-import type { RunResult } from '../../contract/index.js';
+import { exitCodes, type RunResult } from '../../contract/index.js';
 import { hasFailed } from '../../measure/metrics/assessment.js';
 import { failedShareOfKey } from '../../measure/metrics/failed.js';
 import { assessAlone } from '../../measure/metrics/status.js';
@@ -39,10 +39,11 @@ const namesOf = (some: readonly AssessedSetting[]): string =>
     ? countOf(some.length, 'setting')
     : some.map(({ settings }) => settingText(settings)).join('; ');
 
-/** Shows a threshold's metric, in the colour of its result. Other metrics are plain. */
+/** Shows a threshold's metric, in the colour of its result. A threshold without a value shows the plain metric. */
 function cellOf(metric: string, { run, closeCalls }: AssessedSetting): Cell {
   const threshold = run.thresholds.find((one) => one.metric === metric);
   if (threshold === undefined) return metricCell(metric, run);
+  if (threshold.observed === null) return { ...metricCell(metric, run), ...(!threshold.ok && { level: 'violation' }) };
   const cell = thresholdCell({ run, closeCalls }, threshold.text);
   return closeCalls.some((one) => one.threshold === threshold) ? { ...cell, text: `${cell.text}?` } : cell;
 }
@@ -186,6 +187,10 @@ export function tuningRows(sweep: Sweep, usual: SweepRows): SweepRows {
     ...busyTexts(all),
     ...(missing === 0 ? [] : [`Not measured: ${countOf(missing, 'setting')}.`]),
   ];
+  // A FAIL directly before the recommendation would seem to be about that setting.
+  const failed = all.filter(({ outcome }) => outcome === 'fails').length;
+  const isMixed = sweep.exitCode === exitCodes.threshold && failed > 0 && failed < all.length;
+  const reasons = isMixed ? [`${failed} of ${all.length} settings failed a threshold.`] : [];
   return {
     answer: [],
     notes: [...usual.answer.map((text) => ({ text })), ...(usual.notes ?? [])].map((note) => ({
@@ -202,7 +207,7 @@ export function tuningRows(sweep: Sweep, usual: SweepRows): SweepRows {
     ],
     ...thresholdBarsOf(all.map((one) => ({ ...one, label: settingText(one.settings) }))),
     conclusions,
-    statements: conclusions,
+    statements: [...reasons, ...conclusions],
     coversWarning: true,
   };
 }
