@@ -68,7 +68,9 @@ it('goes on after a step that could not run, and lists all steps at the end', as
 it('starts no further step after Ctrl-C, and does not report the error of the interrupted one', async () => {
   const { exitCode, printed, errors } = await ci({ run: [step, step] }, {}, true);
   expect(exitCode).toBe(130);
-  expect(printed).toMatch(/^run 1 of 2\n\nINCONCLUSIVE .*\n.* run 1 of 2 \(exit 130: .*\n +SKIPPED +run 2 of 2\n$/);
+  expect(printed).toMatch(
+    /^run 1 of 2\n\nINCONCLUSIVE .*\nSkipped: .*\n.* run 1 of 2 \(exit 130: .*\n +SKIPPED +run 2 of 2\n$/,
+  );
   expect(errors).toMatch(/^interrupted: stopping the run/);
   expect(errors).not.toContain('cannot write');
 });
