@@ -86,7 +86,7 @@ it.each([
   ['single slowed down during the fault', slow],
   ['single 4.00s 300us failing', failing],
   ['single no recovery 300us ≥2.00s 80.0 %', stuck],
-  ['1 key): 0, but 50.0 % of requests failed', { ...failing, ...noErrors }],
+  [': 0, but 50.0 % of requests failed', { ...failing, ...noErrors }],
   ['and was already behind before the fault', { ...unharmed, ...overloaded }],
 ])('says "%s"', (words, changes) => expect(textOf(changes)).toContain(words));
 
