@@ -129,7 +129,7 @@ const builtIn = (acquireRoundTrips: number, roundTripsPerGrant: number): Result 
 
 it.each<[string, Result, Result, string[], number, RegExp]>([
   ['more waits', waits(1, 4), waits(3, 4), [], 4, /--accept cost.roundTrips=3$/m],
-  ['more writes', waits(1, 2), waits(1, 4), [], 0, /: no regression[.,]/],
+  ['more writes', waits(1, 2), waits(1, 4), [], 0, /: no regression(,|$)/m],
   ['fewer waits', waits(3, 4), waits(1, 4), [], 0, /Only uncontended counts/],
   ['an accepted size', waits(1, 4), waits(3, 4), ['cost.roundTrips=3'], 0, /1 accepted regression/],
   ['too small a size', waits(1, 4), waits(3, 4), ['cost.roundTrips=2'], 4, /: 1 regression/],
