@@ -22,7 +22,7 @@
 #   docker build -f docs/deploy/Dockerfile -t lockbench .
 #   docker compose --profile machines up --scale worker=4 --abort-on-container-exit
 #
-# The last profile runs the clients in containers as well; see docs/servers.md. LOCKBENCH_STRATEGY and LOCKBENCH_MACHINES change the run.
+# The last profile runs the clients in containers as well; see docs/machines.md. LOCKBENCH_STRATEGY and LOCKBENCH_MACHINES change the run.
 #
 # To stop and remove the servers, name their profile again: docker compose --profile quorum down
 #

@@ -127,7 +127,7 @@ publish(
   'calls-load',
   `# Accuracy and overhead of application load tests
 
-When lockbench [load-tests an application](../../docs/load-test.md), it instruments the app's clients to show where each call spends its time. This page measures how accurate that breakdown is, and what the instrumentation costs.
+When lockbench [load-tests an application](../../docs/calls-load.md), it instruments the app's clients to show where each call spends its time. This page measures how accurate that breakdown is, and what the instrumentation costs.
 
 - **Accuracy:** each part of the breakdown is within ${largestErrorMs.toFixed(2)} ms of what the app measured itself.
 - **CPU time:** a call takes ${plain.toFixed(0)} µs without instrumentation, and ${watched.toFixed(0)} µs with it. The median overhead in ${turns} pairs of runs is ${(100 * (ratio - 1)).toFixed(0)} %.

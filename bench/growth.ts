@@ -113,7 +113,7 @@ ${table.join('\n')}
 
 ## How to read the table
 
-Each cell is the cost at the large scale. **Bold** means that it exceeds the cost at the small scale by more than [the tolerance of that metric](../../docs/compare.md#scaling). A cell is empty if the condition does not apply to the lock, and \`?\` if the cost could not be counted. The \`init --like\` rows are [the generated locks](../../docs/code.md).
+Each cell is the cost at the large scale. **Bold** means that it exceeds the cost at the small scale by more than [the tolerance of that metric](../../docs/costs.md#scaling). A cell is empty if the condition does not apply to the lock, and \`?\` if the cost could not be counted. The \`init --like\` rows are [the generated locks](../../docs/code.md).
 
 ## Costs that grow for no lock
 

@@ -51,7 +51,7 @@ function publishFaults(): void {
   const { rows } = json as Scorecard;
   const text = `# Every lock under the other faults
 
-\`lockbench scorecard --full\` on ${servers.join(', ')}. This page omits the faults that [the scorecard](scorecard.md) shows, such as a network partition. [Faults](../../docs/faults.md) describes each fault, and [Known locks](../../docs/known-locks.md) explains the main results.
+\`lockbench scorecard --full\` on ${servers.join(', ')}. This page omits the faults that [the scorecard](scorecard.md) shows, such as a network partition. [Faults](../../docs/all-faults.md) describes each fault, and [Known locks](../../docs/known-locks.md) explains the main results.
 
 A fault that is not listed caused no violation in this run and did not block the lock, or does not apply to it. One run can miss a bug: for example, a delayed restart can make the tokens of \`redlock-fenced\` go backwards. Tests run concurrently and share the cores, which can make a lock look _blocked_.
 
@@ -74,7 +74,7 @@ function publishDesigns(): void {
   const text = `# Which lock is safe under which fault?
 
 \`lockbench scorecard --strategy ${designs}\` on ${servers.join(', ')}.
-[The rules](../../docs/scorecard.md) explain each fault and each cell. The recommendation chooses among these six locks, under these faults. A lock that passes here can still be unsafe under [the other faults](faults.md), which also cover published libraries. [The README](../../README.md) covers four more designs.
+[The rules](../../docs/scorecard-cells.md) explain each fault and each cell. The recommendation chooses among these six locks, under these faults. A lock that passes here can still be unsafe under [the other faults](faults.md), which also cover published libraries. [The README](../../README.md) covers four more designs.
 
 ${linked}`;
   publish('scorecard', text);

@@ -30,7 +30,7 @@ const tables = mainTables(result).map((table) => layOut(table, 120, (_, text) =>
 
 const page = `# Lock designs across zones
 
-What does each design cost when its servers are far apart, and does it survive the loss of a zone? In this run, the round trips from the clients to three [simulated zones](../../docs/failover.md) were ${far.join(', ')} ms. The median uncontended acquire took from ${formatUs(Math.min(...mediansUs))} to ${formatUs(Math.max(...mediansUs))}, depending on the design.
+What does each design cost when its servers are far apart, and does it survive the loss of a zone? In this run, the round trips from the clients to three [simulated zones](../../docs/zones.md) were ${far.join(', ')} ms. The median uncontended acquire took from ${formatUs(Math.min(...mediansUs))} to ${formatUs(Math.max(...mediansUs))}, depending on the design.
 
 Then all servers in the nearest zone were killed, including the primary or leader:
 

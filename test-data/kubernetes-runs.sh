@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the commands of docs/servers.md (secret.sh and run.sh) in an app's folder, inside the cluster of .ci/kubernetes.
+# Runs the commands of docs/machines.md (secret.sh and run.sh) in an app's folder, inside the cluster of .ci/kubernetes.
 # Each run leaves NAME.log and the folder NAME.
 set -eu
 export OUR_REDIS_PASSWORD=only-for-this-test

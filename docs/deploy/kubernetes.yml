@@ -1,4 +1,4 @@
-# Tests a lock from four pods. It needs the Secret "lockbench". docs/servers.md has the commands, and an overlay for
+# Tests a lock from four pods. It needs the Secret "lockbench". docs/machines.md has the commands, and an overlay for
 # your own lock. To apply this file alone, replace the image "lockbench" and the addresses after --redis.
 
 apiVersion: v1

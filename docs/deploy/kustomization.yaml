@@ -1,2 +1,2 @@
-# The base for the overlay in docs/servers.md.
+# The base for the overlay in docs/machines.md.
 resources: [kubernetes.yml]

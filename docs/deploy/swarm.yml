@@ -4,7 +4,7 @@
 #   docker stack deploy -c docs/deploy/swarm.yml lockbench
 #   docker service logs --follow lockbench_bench
 #
-# docs/servers.md explains the run. The services master-1 to master-5 are the servers under test.
+# docs/machines.md explains the run. The services master-1 to master-5 are the servers under test.
 
 version: '3.8'
 

@@ -100,7 +100,16 @@ function optionLines(options: OptionSpec<Options>): string[] {
   );
 }
 
-function faultFacts({ hits, defaultTarget, clients, events, instant, backends, needs, defaults = {} }: Fault): string {
+export function faultFacts({
+  hits,
+  defaultTarget,
+  clients,
+  events,
+  instant,
+  backends,
+  needs,
+  defaults = {},
+}: Fault): string {
   const target = `(default target: ${defaultTarget}${clients === undefined ? '' : `/${clients}, meaning the connections from ${clients === 'all' ? 'all clients' : 'one worker'} to it`})`;
   const needed = [
     ...(needs.ownServers === true ? ['servers that lockbench starts'] : []),

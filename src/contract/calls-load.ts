@@ -1,4 +1,4 @@
-/** The result of running an application test under load. See docs/load-test.md. */
+/** The result of running an application test under load. See docs/calls-load.md. */
 import type { LatencySummary } from './latency.js';
 import type { LockFinding } from './lock-test.js';
 import type { Requests, SeriesPoint } from './requests.js';

@@ -49,7 +49,7 @@ export async function loadCalls(file: string, folder: string): Promise<LoadedCal
   const found: unknown = all.find((one) => Object(one).calls !== undefined) ?? withoutCalls(all[1] ?? all[0] ?? module);
   const problem = problemOf(Object(found) as Record<string, unknown>);
   if (problem === null) return found as LoadedCalls;
-  throw new LockbenchError('BAD_PLUGIN', `${file}: ${problem}`, `See ${documentPath('calls.md')}.`);
+  throw new LockbenchError('BAD_PLUGIN', `${file}: ${problem}`, `See ${documentPath('calls-file.md')}.`);
 }
 
 /** Completes a test of jobs alone. An unknown function or object suggests that `calls` is missing or misspelt. */

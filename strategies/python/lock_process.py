@@ -1,6 +1,6 @@
 """Serves lockbench's lock requests over stdin and stdout, with one line of JSON per message.
 
-The protocol is described in docs/own-lock.md.
+The protocol is described in docs/other-languages.md.
 """
 
 import json

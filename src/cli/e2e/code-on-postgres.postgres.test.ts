@@ -305,7 +305,7 @@ describe.skipIf(!runsPostgres).concurrent(`the written code on PostgreSQL${skipp
 
   it('both examples of the manual keep different payments from overdrawing an account', async ({ expect }) => {
     const { app, sql } = await newDatabase('unique-key');
-    const page = readFileSync(join(modules, '..', 'docs', 'code.md'), 'utf8');
+    const page = readFileSync(join(modules, '..', 'docs', 'code-postgres.md'), 'utf8');
     const examples = page.match(/^await once\([^]*?^\}\);/gm)!;
     await sql.query('CREATE TABLE accounts AS SELECT id, 100 AS balance FROM generate_series(0, 1) AS id');
     for (const [account, example] of examples.entries()) {

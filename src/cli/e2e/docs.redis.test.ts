@@ -1,4 +1,5 @@
 /** Tests the documentation: commands must work, links must be valid, and lists must be up to date. */
+import { faultsPage, metricsPage } from './list-pages.testing.js';
 import { withWarningCodes } from './warnings-page.testing.js';
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { format } from 'prettier';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bugRules, noteNames } from '../../contract/finding-names.js';
-import type { LockStrategy } from '../../contract/index.js';
+import type { Fault, LockStrategy } from '../../contract/index.js';
 import { listPlugins } from '../../user-code/plugins.js';
 import { runOptions, type Option } from '../../plan/options.js';
 import { describeField, showDefault } from '../../plan/read-options.js';
@@ -69,7 +70,7 @@ const prepare: Readonly<Record<string, PrepareCommand>> = {
 /** Creates a folder with the files that the documents show. */
 function roomWithLocks(): string {
   const room = makeTempFolder();
-  const pages = ['own-lock', 'simulate', 'full-strategy', 'api'].map((name) => textOf(`docs/${name}.md`)).join('');
+  const pages = ['own-lock', 'own-lock-postgres', 'full-strategy'].map((name) => textOf(`docs/${name}.md`)).join('');
   for (const [, code, name] of pages.matchAll(/```js\n(\/\/ (\S+)[\s\S]*?)```/g))
     // Two versions of redlock are installed in this repository, so version 5 has another package name.
     writeFileSync(join(room, name), code.replace("'redlock'", "'redlock-v5'"));
@@ -154,13 +155,23 @@ describe('the documents', () => {
     );
   });
 
+  it('docs/metrics.md lists all metrics (update it with npx vitest run dist/src/cli/e2e/docs -u)', async () => {
+    const text = await format(metricsPage(), { parser: 'markdown' });
+    await expect(text).toMatchFileSnapshot(join(root, 'docs/metrics.md'));
+  });
+
+  it('docs/all-faults.md lists all faults (update it with npx vitest run dist/src/cli/e2e/docs -u)', async () => {
+    const text = await format(faultsPage(await listPlugins<Fault>('fault')), { parser: 'markdown' });
+    await expect(text).toMatchFileSnapshot(join(root, 'docs/all-faults.md'));
+  });
+
   it('docs/verdicts.md lists all warning codes (update it with npx vitest run dist/src/cli/e2e/docs -u)', async () => {
     const text = await format(withWarningCodes(textOf('docs/verdicts.md')), { parser: 'markdown' });
     await expect(text).toMatchFileSnapshot(join(root, 'docs/verdicts.md'));
   });
 
-  it('docs/load-test.md lists all options that can have several values', () => {
-    const [, list] = /can have several values: ([^]*?)\.\n/.exec(textOf('docs/load-test.md'))!;
+  it('docs/sweeps.md lists all options that can have several values', () => {
+    const [, list] = /can have several values: ([^]*?)\.\n/.exec(textOf('docs/sweeps.md'))!;
     const names = Object.keys(runOptions).filter((name) => runOptions[name].severalValues === 'commas');
     expect([...list.matchAll(/`--([\w-]+)`/g)].map(([, name]) => name).sort()).toEqual(names.sort());
   });

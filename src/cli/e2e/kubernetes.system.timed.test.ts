@@ -1,4 +1,4 @@
-/** Runs the commands of docs/servers.md on a real cluster of one node, with the packed lockbench in an app's image. */
+/** Runs the commands of docs/machines.md on a real cluster of one node, with the packed lockbench in an app's image. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -23,7 +23,7 @@ export default {
 
 async function makeApp(): Promise<string> {
   const app = makeTempFolder();
-  const [, section] = readFileSync('docs/servers.md', 'utf8').split('## Kubernetes');
+  const [, section] = readFileSync('docs/machines.md', 'utf8').split('## Kubernetes');
   const [overlay, secret, script] = [...section.matchAll(/```\w+\n([^]*?)```/g)].map(([, code]) => code);
   const files = {
     'package.json': '{}',

@@ -7,7 +7,7 @@ import { faultKinds, severeFaults, usualFaults } from '../../verify/test-cases/f
 import { locksFolder } from './locks.testing.js';
 import { planSimulation } from '../simulate-options.js';
 
-const manual = readFileSync(new URL('../../../../docs/simulate.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../../../../docs/simulate-rules.md', import.meta.url), 'utf8');
 const rows = /\n## Faults\n[^]*?\n## /.exec(manual)![0].matchAll(/^\| (`.+?) \|/gm);
 const inTables = [...rows].flatMap(([, cell]) => cell!.match(/(?<=`)[a-z:-]+(?=`)/g)!);
 const plain = `${locksFolder}correct/plain.mjs`;

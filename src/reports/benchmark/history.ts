@@ -159,7 +159,7 @@ function statementsAbout(label: string, points: readonly Point[]): Statements {
 /** Names the changes of all locks first, and then what is inconclusive or has not changed. */
 export function historyAnswer(results: readonly Result[]): readonly string[] {
   const all = seriesOf(results).map(([label, points]) => statementsAbout(label, points));
-  const limit = `This history does not judge contended waits. To find the commit that changed them: ${documentPath('results.md')}#history`;
+  const limit = `This history does not judge contended waits. To find the commit that changed them: ${documentPath('history.md')}`;
   return [
     ...all.flatMap(({ changes }) => changes),
     ...all.flatMap(({ others }) => others),

@@ -20,7 +20,7 @@ export interface Explanation {
 }
 
 const generalDocs = 'results.md#violations';
-const fencingDocs = 'faults.md#what-the-lock-protects';
+const fencingDocs = 'fencing.md#what-the-lock-protects';
 const jobRanTwiceDocs = 'faults.md#why-did-my-job-run-twice';
 
 export function explanationOf(incident: Incident): Explanation {
@@ -70,7 +70,7 @@ function fencingText({ fencing, claims }: RunResult): string {
 function lockFailure(incident: Incident): Explanation {
   const { run, main } = incident;
   if (isExclusion(main)) return twoHolders(incident);
-  if (main.check === 'fencing-order') return { docs: 'faults.md#where-tokens-come-from' };
+  if (main.check === 'fencing-order') return { docs: 'fencing.md#where-tokens-come-from' };
   if (main.evidence.some((one) => one.kind === 'lease' && (one.waitedMs ?? 0) > run.ttlMs))
     return {
       cause: 'The client had waited for longer than the TTL. No lease protects its job, so the job can run twice.',

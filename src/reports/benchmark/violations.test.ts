@@ -269,7 +269,7 @@ describe('the explanation', () => {
     const links = new Set(diagnosticsOf(...runs).map(({ actions }) => actions[0].code!));
     expect(links.size).toBe(7);
     for (const [file, anchor] of [...links].map((link) => link.split('#')))
-      expect(readFileSync(file, 'utf8').toLowerCase()).toContain(`## ${anchor.replaceAll('-', ' ')}`);
+      expect(readFileSync(file, 'utf8').toLowerCase()).toContain(`# ${anchor.replaceAll('-', ' ')}`);
   });
 
   it.each<[RunChanges, string]>([

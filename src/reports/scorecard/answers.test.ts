@@ -108,7 +108,7 @@ describe('the recommendation', () => {
   it('states the condition of PostgreSQL and points to the manual, wherever data depends on it', () => {
     const needsWithCondition = (...rows: ScorecardRow[]): string[] =>
       recommendationOf(rows)
-        .lines.filter(({ text, code }) => text?.includes(postgresCondition) && code?.endsWith('.md#durability'))
+        .lines.filter(({ text, code }) => text?.includes(postgresCondition) && code?.endsWith('durability.md'))
         .map(({ heading }) => /duplicate job|shared data|payment/.exec(heading!)![0]);
     expect(needsWithCondition(fenced('a'))).toEqual(['payment']);
     expect(needsWithCondition(tested('postgres-lease'))).toEqual(['payment']);

@@ -100,7 +100,7 @@ it('states the condition of PostgreSQL with the synchronous replica, and with th
   const replica: Mitigation = { ...fsync, name: 'synchronous replica' };
   expect(requirementsOf(replica)).toEqual([expect.stringContaining(postgresCondition)]);
   expect([requirementsOf(fsync), requirementsOf({ ...replica, with: broken })]).toEqual([[], []]);
-  expect(codeHint('postgres', 'single')[0]).toMatch(new RegExp(`${postgresCondition}.*\\.md#durability`));
+  expect(codeHint('postgres', 'single')[0]).toMatch(new RegExp(`${postgresCondition}.*durability\\.md`));
 });
 
 it.each(['single-fenced', 'redlock-fenced'])('warns that the tokens of %s do not survive a loss of data', (name) => {

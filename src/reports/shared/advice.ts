@@ -12,4 +12,4 @@ export const fencingAdvice =
 export const postgresCondition = 'every acknowledged commit must survive a crash or a failover';
 
 /** Returns the place in the manual that says which settings of PostgreSQL meet `postgresCondition`. */
-export const postgresConditionDocs = (): string => `${documentPath('code.md')}#durability`;
+export const postgresConditionDocs = (): string => documentPath('durability.md');

@@ -102,7 +102,10 @@ function docsLines({ calls, excuse }: LockFinding, name: string): readonly Label
     { label: 'Docs', code: `${documentPath(page)}#${anchor}` },
   ];
   if (excuse !== undefined)
-    return [...link('calls.md', 'how-outcomes-are-compared'), { label: 'Docs', text: `See the rule "${excuse}".` }];
+    return [
+      ...link('calls-rules.md', 'how-outcomes-are-compared'),
+      { label: 'Docs', text: `See the rule "${excuse}".` },
+    ];
   if (calls !== undefined) return link('calls.md', 'findings');
   // Only these names have a section in findings.md.
   return isBugName(name) || noteNames.some((one) => one === name) ? link('findings.md', name) : [];

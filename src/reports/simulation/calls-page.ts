@@ -80,7 +80,7 @@ function coverageLines(simulation: Simulation, calls: CallsCoverage, hasBug: boo
     lines.push({
       label: 'Not tested',
       text: `${listed(notTested)}. To test a worker, add one iteration of it to "jobs" in the test file, which also allows it to change files:`,
-      code: `${documentPath('calls.md')}#jobs`,
+      code: documentPath('calls-jobs.md'),
     });
   const isAsked = ({ ignore }: IgnoredDifference): boolean =>
     simulation.findings.some((one) => one.excuse !== undefined && one.ignore?.join() === ignore?.join());

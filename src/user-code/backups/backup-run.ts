@@ -53,7 +53,7 @@ function stateFolder(): string {
 
 function notify(title: string, lines: readonly string[], isSeen = true): void {
   if (lines.length === 0) return;
-  const advice = `Before you restore one, read ${documentPath('calls.md')}#your-files`;
+  const advice = `Before you restore one, read ${documentPath('guards.md')}#your-files`;
   const text = `lockbench: ${title}\n  ${[...lines, advice].map(printable).join('\n  ')}\n`;
   process.stderr.write(text);
   if (isSeen) return;

@@ -37,7 +37,7 @@ export function variableHint(addresses: readonly GivenAddress[], settings: Guard
   if (overridden !== undefined)
     return `lockbench set ${overridden}, but something overwrote it. Load files such as .env without overriding existing environment variables.`;
   if (names.length === 0)
-    return `Give it the address from a variable listed in --env, as in psql "$DATABASE_URL". See ${documentPath('calls.md')}.`;
+    return `Give it the address from a variable listed in --env, as in psql "$DATABASE_URL". See ${documentPath('guards.md')}.`;
   return `Add ${names.join()} to --env, directly after another variable for the same server. If the test does not need the address, set the variable to an empty string.`;
 }
 

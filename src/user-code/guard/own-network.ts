@@ -47,7 +47,7 @@ function otherServer(address: string, settings: GuardSettings, subject = 'the ap
     given.length > 0
       ? variableHint(given, settings)
       : variable === undefined
-        ? `Replace this request with an effect, such as effect('charge the card', { ok: true }), or with a mock. If this is your app's database, pass its environment variable to --env. See ${documentPath('calls.md')}.`
+        ? `Replace this request with an effect, such as effect('charge the card', { ok: true }), or with a mock. If this is your app's database, pass its environment variable to --env. See ${documentPath('guards.md')}.`
         : `Pass the environment variable that your app reads this address from, such as --env ${variable}.`,
   );
 }

@@ -116,7 +116,7 @@ export class AppRunner {
       throw new LockbenchError(
         'BAD_PLUGIN',
         `${this.plan.label} has no calls, and lockbench found no cron job or timer in it`,
-        `Export calls, as in { calls: { pay: ({ id }) => pay(id) } }, or jobs, as in { jobs: { mailer: () => sendNextMail() } }. See ${documentPath('calls.md')}.`,
+        `Export calls, as in { calls: { pay: ({ id }) => pay(id) } }, or jobs, as in { jobs: { mailer: () => sendNextMail() } }. See ${documentPath('calls-file.md')}.`,
       );
     const snapshot = this.servers.postgres?.snapshot;
     if (snapshot === undefined) return;
@@ -490,6 +490,6 @@ function bypassError(): LockbenchError {
   return new LockbenchError(
     'BAD_PLAN',
     'a call reaches its server through a native add-on or another program, which lockbench cannot control',
-    `Use a client in JavaScript. For Prisma, this is @prisma/adapter-pg. See ${documentPath('calls.md')}.`,
+    `Use a client in JavaScript. For Prisma, this is @prisma/adapter-pg. See ${documentPath('calls-rules.md')}.`,
   );
 }

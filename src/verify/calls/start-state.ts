@@ -8,7 +8,7 @@ import type { Run, Step } from './record.js';
 export class BypassedPolicies extends Untestable {
   constructor(call: string, table: string) {
     super(
-      `${table} has row-level security, but ${call} runs as a superuser, to whom no policy applies. Name the role of your app at the end of setup: alter role current_user set role ROLE. See ${documentPath('calls.md')}#the-servers`,
+      `${table} has row-level security, but ${call} runs as a superuser, to whom no policy applies. Name the role of your app at the end of setup: alter role current_user set role ROLE. See ${documentPath('calls-file.md')}#the-servers`,
     );
   }
 }

@@ -52,7 +52,7 @@ export const lockNames = ['the-lock', 'other-lock', `a "b' \\ {c}[d]*?\r\n$5 鍵
 
 /**
  * Serialises a test case, for example as `ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250`. The format is
- * described in docs/simulate.md.
+ * described in docs/simulate-rules.md.
  */
 export function testCaseText({ ttlMs, seed, clients, rivals, faults }: TestCase): string {
   const clientText = ({ process, atMs, jobMs, lock = 0, end, extends: isExtended, once }: ClientPlan): string =>

@@ -96,7 +96,7 @@ function onProgram(command: string, child: ChildProcess | null): void {
     const place = placeIn(stackHere());
     uncontrolled(
       `${callNames.get(time.current.number) ?? 'work outside the calls'} starts the program ${command}${place === null ? '' : ` (${placeText(place)})`}`,
-      `Replace it with an effect. See ${documentPath('calls.md')}.`,
+      `Replace it with an effect. See ${documentPath('calls-file.md')}.`,
     );
   }
   if (refusal !== null) throw refusal;
