@@ -25,7 +25,7 @@ export function parsedOption(args: RawOptions, name: string): OptionValue | null
 }
 
 /** Returns the number of test cases for a simulation. Null if the user did not set `--stories`. */
-export function storiesOf(args: RawOptions): number | null {
+export function testCaseCountOf(args: RawOptions): number | null {
   const stories = parsedOption(args, 'stories') as number | null;
   if (stories !== 0) return stories;
   throw new LockbenchError(

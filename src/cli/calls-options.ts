@@ -7,7 +7,7 @@ import type { CallsRequest } from '../verify/calls/simulate-calls.js';
 import { callFaults, parseAppTestCase, type CallFault } from '../verify/calls/test-case.js';
 import type { RawOptions } from '../plan/options.js';
 import { labelOfCalls, ownServersError, variablesOf } from '../plan/resolve-calls.js';
-import { parsedOption, storiesOf } from './args.js';
+import { parsedOption, testCaseCountOf } from './args.js';
 import { acceptedIn, checked, wordsOf } from '../plan/accepted-calls.js';
 import { addressTexts, envValuesOf } from '../plan/env-option.js';
 
@@ -44,7 +44,7 @@ export function planCalls(path: string, options: RawOptions, costs: readonly str
   const variables = variablesOf(wordsOf(addressTexts(options['env'])), parsedOption(options, 'backend'), sql !== null);
   const { envValues } = envValuesOf(options['env']);
   const story = options['story'] === undefined ? undefined : parseAppTestCase(String(options['story']));
-  const [stories, forMs] = [storiesOf(options), parsedOption(options, 'for') as number | null];
+  const [stories, forMs] = [testCaseCountOf(options), parsedOption(options, 'for') as number | null];
   const faults = wordsOf(options['fault']).map((name): CallFault => checked('--fault', name, callFaults));
   return {
     file: resolve(path),

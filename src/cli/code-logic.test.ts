@@ -125,7 +125,8 @@ it('the commands of one tick share a write, and one without a reply times out al
   const [answered, silent] = [server.take('answered'), server.take('silent')];
   expect(await answered).toBe(true);
   for (let ticks = 0; ticks < 10; ticks += 1) for (const tick of timers) tick();
-  expect(calls).toEqual(['cork', 'uncork', 'destroy']);
+  // The reply flushes too.
+  expect(calls).toEqual(['cork', 'uncork', 'uncork', 'destroy']);
   await expect(silent).rejects.toThrow('no reply within 1000 ms');
   expect(timers.size).toBe(0);
 });

@@ -15,7 +15,7 @@ import { troublesOfNumber } from '../verify/findings/lock-test.js';
 import { parseTestCase } from '../verify/test-cases/test-case.js';
 import { currentTestCase } from '../stored/test-case.js';
 import { consentWords } from '../user-code/permission.js';
-import { parsedOption, storiesOf } from './args.js';
+import { parsedOption, testCaseCountOf } from './args.js';
 
 export type SimulationPlan = Omit<SimulationRequest, 'signal' | 'onPhase'> & { readonly isRealTime?: true };
 
@@ -29,7 +29,7 @@ export async function runSimulation(request: SimulationPlan & SimulationRequest)
  * @param lock The path of a lock file, or the name of a built-in lock
  */
 export async function planSimulation(lock: string, options: RawOptions): Promise<SimulationPlan> {
-  const stories = storiesOf(options);
+  const stories = testCaseCountOf(options);
   const forMs = parsedOption(options, 'for') as number | null;
   const pairs = parsedOption(options, 'pairs');
   const seed = Number(parsedOption(options, 'seed') ?? 0);

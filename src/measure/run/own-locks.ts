@@ -19,11 +19,13 @@ import { testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
 import { growthKinds } from '../../contract/growth.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 import { hasOnlyOwnRetries } from '../../rules/retry-name.js';
-import type { BenchmarkOptions } from './run-options.js';
 import type { LockUnderTest } from './servers-in-use.js';
 
 /** Results of the correctness tests, by lock name. A lock has no entry if its file exports a full `LockStrategy`. */
 export type LockTests = ReadonlyMap<string, LockTest>;
+
+/** 'later' and 'never' run only the base cases, and only 'never' lets the result stand without a search. */
+export type Searches = boolean | 'later' | 'never';
 
 const skipHint = ' (--stories 0 skips the faults)';
 
@@ -33,7 +35,7 @@ export async function testOwnLocks(
   known: LockTests,
   observer: Observer,
   signal: AbortSignal,
-  { countsCosts = false, searches = true }: Pick<BenchmarkOptions, 'countsCosts' | 'searches'> = {},
+  { countsCosts = false, searches = true }: { readonly countsCosts?: boolean; readonly searches?: Searches } = {},
 ): Promise<LockTests> {
   const own = locksUnderTest.filter(({ strategy }) => strategy.env !== undefined && !known.has(lockLabelOf(strategy)));
   if (own.length === 0) return known;

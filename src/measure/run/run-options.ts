@@ -4,7 +4,7 @@ import type { Addresses, ErrorTable, Result } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Machines } from '../machines/machines.js';
 import type { AppTests } from './app-tests.js';
-import type { LockTests } from './own-locks.js';
+import type { LockTests, Searches } from './own-locks.js';
 
 export interface RunOptions {
   /** Path of the folder in which a new folder for this run is created. */
@@ -35,11 +35,8 @@ export interface BenchmarkOptions extends RunOptions {
    * broken lock. Default: true
    */
   readonly control?: boolean;
-  /**
-   * Whether to search an adapter for bugs before it is measured. 'later' and 'never' run only the base cases, and only
-   * 'never' lets the result stand without a search. Default: true
-   */
-  readonly searches?: boolean | 'later' | 'never';
+  /** Whether to search an adapter for bugs before it is measured. Default: true */
+  readonly searches?: Searches;
   /** Default: the long round starts when this benchmark is ready */
   readonly inLongRound?: InLongRound;
   /** Whether to count all simulated costs of an adapter, even if no threshold needs them. Default: false */
