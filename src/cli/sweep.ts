@@ -129,7 +129,7 @@ async function prepare(
       const note = (text: string): void => progress.note(text);
       // Another copy of the command may have resumed the sweep while this one loaded the user's code.
       const unfinished = found !== null && isInUse(found.folder) ? null : found;
-      const expected = unfinished === null ? timeLeftOf(sweep.next(new Map())) : null;
+      const expected = unfinished === null ? timeLeftOf(sweep.next(new Map()), searchesOf(args) === 'never') : null;
       progress.header([
         `seed ${sweep.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`,
         description,

@@ -180,7 +180,7 @@ export async function runSweep(
         title: batch.length > 1 ? 'at the same time, each on its own servers' : settingsText(step.settings),
         size: batch.length,
         total: later === null ? null : finished.size + 1 + later,
-        timeLeft: timeLeftOf(step, finished.size > 0),
+        timeLeft: timeLeftOf(step, finished.size > 0 || asked === 'never'),
         async run(runObserver) {
           await batches.testAdapters(open, { ...runObserver, phase: observer.phase });
           return batches.measure(batch, runObserver);
