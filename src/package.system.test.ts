@@ -159,7 +159,7 @@ describe('after installation from a packed file', { timeout }, () => {
     const folder = project(skip);
     writeFileSync(join(folder, 'empty.mjs'), '');
     const [, document = 'no document'] = /See (\S+\.md)/.exec(lockbench(folder, '--strategy', './empty.mjs')) ?? [];
-    expect(readFileSync(join(folder, document), 'utf8')).toContain('lockbench --strategy');
+    expect(readFileSync(join(folder, document), 'utf8')).toContain('export default');
   });
 });
 

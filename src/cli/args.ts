@@ -13,10 +13,14 @@ export function textOption(args: RawOptions, name: string): string {
 }
 
 /** Parses and validates a single option, such as `--budget`. Returns null if the user did not set it. */
-export function parsedOption(args: RawOptions, name: string): OptionValue | null {
+export function parsedOption(
+  args: RawOptions,
+  name: string,
+  changes: { readonly min?: number } = {},
+): OptionValue | null {
   const { [name]: given } = args;
   if (given === undefined) return null;
-  const parsed = parseField(allOptions[name] as OptionField, String(given));
+  const parsed = parseField({ ...allOptions[name], ...changes } as OptionField, String(given));
   if ('value' in parsed) return parsed.value;
   const problems = new Problems();
   problems.add(`--${name}`, String(given), parsed.expected);
@@ -26,13 +30,7 @@ export function parsedOption(args: RawOptions, name: string): OptionValue | null
 
 /** Returns the number of test cases for a simulation. Null if the user did not set `--stories`. */
 export function testCaseCountOf(args: RawOptions): number | null {
-  const stories = parsedOption(args, 'stories') as number | null;
-  if (stories !== 0) return stories;
-  throw new LockbenchError(
-    'BAD_ARGUMENT',
-    '--stories: got 0, expected 1 or more',
-    'Only a benchmark can skip the search.',
-  );
+  return parsedOption(args, 'stories', { min: 1 }) as number | null;
 }
 
 /** Returns whether a benchmark searches the user's lock for bugs, or runs only the base cases. */

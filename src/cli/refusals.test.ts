@@ -83,7 +83,7 @@ it('refuses a threshold on the replay without a file of traffic', async () => {
 });
 
 it('refuses a simulation without test cases', async () => {
-  await expect(planSimulation('single', { stories: '0' })).rejects.toThrow('expected 1 or more');
+  await expect(planSimulation('single', { stories: '0' })).rejects.toThrow('expected a whole number from 1');
 });
 
 it.each([
