@@ -76,7 +76,8 @@ function probeAddress(address: string): Promise<DockerEngine> {
 
 function ping(options: RequestOptions, place: string): Promise<DockerEngine> {
   return new Promise((resolve) => {
-    const probe = request({ ...options, path: '/_ping', timeout: answerLimitMs }, (response) => {
+    // Without its own agent, testcontainers would reuse this connection, which the engine may have closed by then.
+    const probe = request({ ...options, path: '/_ping', timeout: answerLimitMs, agent: false }, (response) => {
       response.resume();
       const ok = response.statusCode === 200;
       resolve({
