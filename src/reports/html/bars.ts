@@ -33,7 +33,7 @@ function drawRows(
   const bottom = topOf(labels.length);
   const columnWidth = (layout.width - left) / columns.length;
   const longestText = Math.max(...columns.flatMap(({ cells }) => cells.map(({ text }) => text.length)));
-  const fullWidth = columnWidth - letterWidth * (longestText + 3);
+  const fullWidth = columnWidth - letterWidth * (longestText + 4);
   const names = labels.map((label, row) => {
     const name = shortened(label, Math.floor(layout.width / capitalWidth));
     return html`<text class="name" x="0" y="${topOf(row) + 14}">${name}</text>`;
@@ -50,8 +50,9 @@ function drawRows(
       const bar = html`<rect x="${x}" y="${y}" width="${width}" height="${barHeight}" rx="3" fill="${colour}" />`;
       return html`${width > 0 ? bar : nothing}<text x="${textX}" y="${y + 14}">${mark} ${cell.text}</text>`;
     });
+    const anchor = limitX - x > fullWidth / 2 ? 'end' : 'start';
     const line = html`<path class="wanted" d="M${limitX},${headHeight - 4}V${bottom}" />
-      <text x="${limitX - 4}" y="${bottom + 14}">limit ${limit?.text ?? ''}</text>`;
+      <text x="${limitX}" y="${bottom + 14}" text-anchor="${anchor}">limit ${limit?.text ?? ''}</text>`;
     return html`<text class="soft" x="${x}" y="${labelHeight}">${title}</text>${bars}${limit ? line : nothing}`;
   });
   return { height: bottom + (columns.some(({ limit }) => limit) ? labelHeight + 4 : 0), content: [...names, ...drawn] };
