@@ -61,7 +61,7 @@ function open(url: string, errorOf: (error: Error) => Error) {
         settle(result);
       };
       (isReady ? command(client) : client.ready.then(() => command(client))).then(
-        (reply) => finish(resolve, reply),
+        (reply) => (broken ? finish(reject, broken) : finish(resolve, reply)),
         (error: Error) => {
           // The server has become a replica. A new connection can reach the new primary.
           if (error.message.includes('READONLY')) fail(error);

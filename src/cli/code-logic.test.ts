@@ -230,6 +230,7 @@ it('the Sentinel lock does not trust a WAIT that is older than its write', async
 describe('the commands of one connection', () => {
   interface Server {
     take(name: string, owner: string, ttlMs: number): Promise<boolean>;
+    close(): void;
   }
   const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -241,6 +242,7 @@ describe('the commands of one connection', () => {
     const client = {
       ready: Promise.resolve(),
       cork() {},
+      destroy() {},
       uncork() {
         if (corked !== '') writes.push(corked);
         corked = '';
@@ -259,7 +261,7 @@ describe('the commands of one connection', () => {
     replyToAll();
     await first;
     writes.length = 0;
-    return { take, writes, replyToAll };
+    return { server, take, writes, replyToAll };
   }
 
   it('go out without delay, unless a reply is due. Then they share a write', async () => {
@@ -275,6 +277,14 @@ describe('the commands of one connection', () => {
     expect(writes).toEqual(['ab', 'cd']);
     replyToAll();
     await Promise.all(calls);
+  });
+
+  it('fail if their reply comes after close()', async () => {
+    const { server, take, replyToAll } = await connected();
+    const pending = take('a');
+    server.close();
+    replyToAll();
+    await expect(pending).rejects.toThrow('close() was called');
   });
 
   it('go out with the next reply if setImmediate is fake', async () => {
