@@ -104,7 +104,7 @@ export default defineConfig({
       // A benchmark of a lock file counts how its costs grow only in the tests that are about that.
       BENCH_SKIPS_GROWTH: '1',
     },
-    // Node imports the compiled files itself, which is faster than Vite's transform. So `vi.mock` has no effect.
+    // Node imports the compiled files itself, which is faster than Vite's transform. Modules cannot be replaced.
     server: { deps: { external: [/\/dist\//] } },
     reporters: [isQuick ? 'minimal' : 'default', closingLine],
     tags: [

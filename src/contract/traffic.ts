@@ -1,4 +1,4 @@
-/** What a user's lock sent to its servers in a benchmark. `KEY` and `TOKEN` stand for lock names and random IDs. */
+/** The traffic of a user's lock in a benchmark. `KEY` and `TOKEN` stand for lock names and random IDs. */
 
 /** The commands of one kind that were sent during the measurement. Large counts are estimated from a sample. */
 export interface CommandKind {

@@ -4,7 +4,7 @@ import { LockbenchError, type BackendName, type FaultOutcome, type Prediction } 
 import { explainSystemError } from '../base/system-errors.js';
 import type { EventName } from './event-names.js';
 
-/** What a test case can show beyond its outcome. `src/reports/scorecard/vocabulary.ts` explains each term. */
+/** The results of a test case beyond its outcome. `src/reports/scorecard/vocabulary.ts` explains each term. */
 export type TestCaseTerm = WaiterTerm | LostLockTerm | 'down' | 'still down' | 'down until TTL' | 'no timeout';
 type WaiterTerm = 'handoff' | 'does not wait';
 type LostLockTerm = 'aborted' | 'ABORTED LATE' | 'NOT ABORTED' | 'extend fails' | 'process exits';

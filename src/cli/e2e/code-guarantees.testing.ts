@@ -1,5 +1,5 @@
 /**
- * What a generated Redis lock guarantees, as a small app: `node THIS_FILE LOCK_FILE GUARANTEE`. It throws if the
+ * Checks one guarantee of a generated Redis lock: `node THIS_FILE LOCK_FILE GUARANTEE`. It throws if the
  * guarantee is broken, and never calls `process.exit`, so a timer or connection that is left behind keeps it running.
  */
 import { strict as assert } from 'node:assert';
