@@ -206,6 +206,8 @@ export interface Moment {
   readonly contender: number | null;
   /** Description of the event, such as "SET" or "writes 58". Empty if the event needs no description. */
   readonly text: string;
+  /** Name of the fault that begins. Missing for other events, and if `text` names the fault. */
+  readonly fault?: string;
   /**
    * The replies of the servers, if the event is a command. `server` is an index in `Diagram.servers`. `answer` is null
    * if the server did not reply.

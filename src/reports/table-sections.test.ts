@@ -18,7 +18,7 @@ describe('the full report', () => {
         intro: [words(8)],
         blocks: [{ kind: 'facts', title: 'Checks', facts: [{ labels: [], text: 'fine' }], isDetail: true }, speeds],
         repeat,
-        servers: 'Redis 8',
+        servers: ['Redis 8'],
         folder: 'out',
         htmlFile: 'out/report.html',
       }),
@@ -75,7 +75,7 @@ describe('the full report', () => {
   });
 
   it('shows control characters in the names of servers and files', () => {
-    expect(terminalLines({ servers: 'a\u0007', folder: 'b\u0007', htmlFile: 'c\u0007' })).toEqual([
+    expect(terminalLines({ servers: ['a\u0007'], folder: 'b\u0007', htmlFile: 'c\u0007' })).toEqual([
       'Measured on a\\u0007',
       'Results: b\\u0007',
       'HTML report: c\\u0007',

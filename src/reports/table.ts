@@ -104,8 +104,8 @@ function shownIn({ verdict, answer, notes, intro, blocks, repeat, folder, server
   };
 }
 
-function serversLine({ servers }: Page): readonly string[] {
-  return servers === undefined ? [] : [`Measured on ${servers}`];
+function serversLine({ servers = [] }: Page): readonly string[] {
+  return servers.length === 0 ? [] : [`Measured on ${servers.join(', ')}`];
 }
 
 function exitLines({ verdict }: Page, width: number, paint: Paint): readonly string[] {

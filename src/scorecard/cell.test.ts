@@ -56,7 +56,7 @@ it.each<[string, number | null, RunChanges]>([
 
 it.each<[ErrorCode, hint: string, reason: string]>([
   ['NO_SERVER', 'Do one of these:\n  Debian: a\n  macOS: b', 'no etcd. To see how to get it: npx lockbench doctor'],
-  ['NO_SERVER', 'Install it: brew install etcd', 'no etcd. Install it: brew install etcd'],
+  ['NO_REDIS', 'Install it: brew install redis', 'no etcd. To see how to get it: npx lockbench doctor'],
   ['SERVER_FAILED', 'Its log:\nfull', 'no etcd. Its log:\nfull'],
   ['SERVER_FAILED', '', 'no etcd'],
 ])('gives the reason for %s with the hint %j', (code, hint, reason) => {

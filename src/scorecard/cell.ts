@@ -80,9 +80,9 @@ export function reasonOf(cause: unknown): string {
   const error = explainSystemError(cause);
   if (!(error instanceof LockbenchError)) throw error;
   const message = error.message.replace(/\.$/, '');
-  // The ways to install a server are a table, which does not fit into a sentence.
-  const isInstallTable = ['NO_SERVER', 'NO_REDIS'].includes(error.code) && error.hint.includes('\n');
-  const hint = isInstallTable ? `To see how to get it: ${commandLine('doctor')}` : error.hint;
+  // The ways to install a server can be a table, which does not fit into a sentence.
+  const isMissing = error.code === 'NO_SERVER' || error.code === 'NO_REDIS';
+  const hint = isMissing ? `To see how to get it: ${commandLine('doctor')}` : error.hint;
   return hint === '' ? message : `${message}. ${hint}`;
 }
 

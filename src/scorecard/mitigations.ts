@@ -3,7 +3,7 @@
  * cannot help.
  */
 import type { StrategyPlan } from '../contract/index.js';
-import { interrupted, isSafe, type ScorecardCell } from './cell.js';
+import { isSafe, type ScorecardCell } from './cell.js';
 import { faultCell, serverSplit, type EventRun } from './events.js';
 import type { Mitigation, ScorecardRow } from './row.js';
 import { isSimulated } from './simulated-cell.js';
@@ -146,13 +146,14 @@ export async function tryMitigations(
   row: ScorecardRow,
   design: StrategyPlan,
   toolsFor: ToolsFor,
+  signal: AbortSignal,
 ): Promise<readonly Mitigation[]> {
   const plans = plansFor(row, design, toolsFor).filter(({ name }) => appliesTo(row, name));
-  const mitigations = await Promise.all(plans.map(tryMitigation));
+  const mitigations = (await Promise.all(plans.map(tryMitigation))).filter((mitigation) => mitigation !== null);
   // Half of an interrupted trial would read as a mitigation that does not help, or that has no cost.
-  return mitigations
-    .filter((mitigation) => mitigation !== null)
-    .filter(
-      (mitigation) => ![mitigation.with, mitigation.price, mitigation.limit].some((cell) => cell?.why === interrupted),
-    );
+  return signal.aborted ? mitigations.filter(isComplete) : mitigations;
+}
+
+function isComplete(mitigation: Mitigation): boolean {
+  return [mitigation.with, mitigation.price, mitigation.limit].every((cell) => cell?.outcome !== 'not tested');
 }

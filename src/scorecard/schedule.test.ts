@@ -91,18 +91,23 @@ it('discards the result of an interrupted test, and starts no further one', asyn
 });
 
 it.each([
-  ['BROKEN', false, ['WAIT']],
-  ['held', false, []],
-  ['BROKEN', true, []],
-] as const)('a mitigation waits for its fault, which ends as %s (interrupted: %s)', async (outcome, isCut, names) => {
-  const cells: ScorecardRow['cells'] = [emptyCell(lagging, interrupted)];
-  const row = { strategy: 'failover', backend: 'redis', topology: 'replicated', cells } as ScorecardRow;
-  const measure = async (test: Test) =>
-    isCut && test.fault === 'failover' ? emptyCell(test, interrupted) : cellOf(test, 'held');
-  const tools = { ...planner, measure, measureInRealTime: measure, resultOf: async () => cellOf(lagging, outcome) };
-  const mitigations = await tryMitigations(row, lagging.plan.strategies[0], () => tools);
-  expect(mitigations.map(({ name }) => name)).toEqual(names);
-});
+  ['BROKEN', 'held', false, ['WAIT']],
+  ['held', 'held', false, []],
+  ['BROKEN', 'not tested', true, []],
+  ['BROKEN', 'not tested', false, ['WAIT']],
+  ['BROKEN', 'held', true, ['WAIT']],
+] as const)(
+  'a mitigation waits for its fault, which ends as %s (its price: %s, interrupted: %s)',
+  async (outcome, price, isCut, names) => {
+    const cells: ScorecardRow['cells'] = [emptyCell(lagging, interrupted)];
+    const row = { strategy: 'failover', backend: 'redis', topology: 'replicated', cells } as ScorecardRow;
+    const measure = async (test: Test) => cellOf(test, test.fault === 'failover' ? price : 'held');
+    const tools = { ...planner, measure, measureInRealTime: measure, resultOf: async () => cellOf(lagging, outcome) };
+    const signal = isCut ? AbortSignal.abort() : new AbortController().signal;
+    const mitigations = await tryMitigations(row, lagging.plan.strategies[0], () => tools, signal);
+    expect(mitigations.map(({ name }) => name)).toEqual(names);
+  },
+);
 
 it('repeats the last phase while nothing else is printed', async () => {
   const phases: string[] = [];

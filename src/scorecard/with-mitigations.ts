@@ -28,11 +28,12 @@ export function testMitigations(row: ScorecardRow, options: Options): Promise<re
     return cell;
   };
   const [design] = options.resolve({ strategy: row.strategy }).strategies;
-  return tryMitigations(row, design, (name) => ({
+  const toolsFor = (name: Mitigation['name']): MitigationTools => ({
     ...options,
     measure: (test) => measure(name, test, false),
     measureInRealTime: (test) => measure(name, test, true),
-  }));
+  });
+  return tryMitigations(row, design, toolsFor, options.signal);
 }
 
 const isFsync = (mitigation: Mitigation): boolean => mitigation.name === 'fsync' && hasHelped(mitigation);

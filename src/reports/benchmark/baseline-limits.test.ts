@@ -25,3 +25,10 @@ it.each<[RunChanges, RunChanges, string[], string]>([
     expect(timedCommand(baseline!, runs[0])).toBe(`npx lockbench compare ${words}`);
   },
 );
+
+it('offers no command that compares a built-in lock with itself', () => {
+  const old = result([run('a')]);
+  const given = { path: 'old', result: old, run: old.runs[0], accepted: [], inconclusiveFails: false };
+  const { baseline, runs } = withBaseline(result([run('a')]), given);
+  expect(timedCommand(baseline!, runs[0])).toBeNull();
+});

@@ -15,7 +15,7 @@ function sideOf(lock: string, side: 'baseline' | 'candidate', { optionChanges }:
     .filter((one) => !['none', '1'].includes(one[side]))
     .map((one) => `${one.option.slice(2)}=${one[side]}`);
   const separator = lock.includes('@') ? ',' : '@';
-  return `--${side} ${shellQuoted(settings.length === 0 ? lock : lock + separator + settings.join())}`;
+  return shellQuoted(settings.length === 0 ? lock : lock + separator + settings.join());
 }
 
 /** Returns the command that measures both versions in turns. Null if both sides would be the same lock. */
@@ -24,16 +24,15 @@ export function timedCommand(
   { file, env, envValues, strategy, topology }: RunResult,
 ): string | null {
   const commit = baseline.projectCommit?.replace(/-dirty$/, '') ?? 'main';
-  const words =
-    file !== undefined && file === (baseline.file ?? (baseline.strategy === strategy && file))
-      ? [shellQuoted(file), `--against ${shellQuoted(commit)}`]
-      : [
-          sideOf(baseline.file ?? baseline.strategy, 'baseline', baseline),
-          sideOf(file ?? strategy, 'candidate', baseline),
-        ];
-  if (words[0].replace('--baseline', '--candidate') === words[1]) return null;
+  const isOneFile = file !== undefined && file === (baseline.file ?? (baseline.strategy === strategy && file));
+  const before = sideOf(baseline.file ?? baseline.strategy, 'baseline', baseline);
+  const after = sideOf(file ?? strategy, 'candidate', baseline);
+  if (!isOneFile && before === after) return null;
+  const sides = isOneFile
+    ? `${shellQuoted(file)} --against ${shellQuoted(commit)}`
+    : `--baseline ${before} --candidate ${after}`;
   const nodes = topology.kind === 'quorum' ? ` --nodes ${topology.nodes}` : '';
-  return commandLine(`compare ${words.join(' ')}${envOptionsText({ env, envValues })}${nodes}`);
+  return commandLine(`compare ${sides}${envOptionsText({ env, envValues })}${nodes}`);
 }
 
 export function baselineLimits(baseline: StoredBaseline, run: RunResult): readonly string[] {

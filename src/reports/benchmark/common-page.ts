@@ -64,15 +64,16 @@ export function commonPage(
           command: commandLine(`--plan ${shellQuoted(`${folder}/plan.json`)}`),
         };
   const isElsewhere = runs.length > 0 && runs.every(({ lockTest }) => lockTest?.usedServers?.length === 0);
-  const servers = isElsewhere ? 'servers that lockbench did not provide' : serverProgramsOf(environment).join(', ');
+  const servers = isElsewhere ? ['servers that lockbench did not provide'] : serverProgramsOf(environment);
+  const machine = [`${cores} cores`, cpu, os, `Node ${node}`, ...(commit === null ? [] : [`commit ${commit}`])];
   const failovers = failoverRuns(runs);
   return {
     title: 'lockbench',
     ...(failovers.length > 0 ? failoverSummary(result, failovers) : summary()),
     ...(failovers.length > 0 && { failovers: failoverBars(failovers) }),
     repeat,
-    ...(servers === '' ? {} : { servers }),
-    environment: `${servers === '' ? '' : `${servers}, `}${cores} cores, ${cpu}, ${os}, Node ${node}${commit === null ? '' : `, commit ${commit}`}.`,
+    servers,
+    environment: `${[...servers, ...machine].join(', ')}.`,
     startedAt: result.startedAt,
     partial: result.partial ? partialText(result) : null,
     folder,

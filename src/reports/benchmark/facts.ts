@@ -152,10 +152,11 @@ function durabilityText({ backend, durability, persistence, topology: { nodes } 
     if (durability === 'none') return 'locks are not stored on disk (a restart deletes all locks)';
     if (durability === 'unknown') return 'it is unknown whether the servers write locks to disk';
     const who = nodes === 1 ? 'the server has' : 'most nodes have';
-    const assumed = durability.endsWith('(assumed)') ? ' (assumed, because the servers do not report it)' : '';
-    return durability.replace(' (assumed)', '').endsWith('fsync')
-      ? `an acquire succeeds when ${who} written it to disk${assumed}`
-      : `an acquire succeeds when ${who} confirmed it, even if it is not on disk yet`;
+    const synced = `an acquire succeeds when ${who} written it to disk`;
+    if (['fsync', 'quorum fsync'].includes(durability)) return synced;
+    if (['fsync (assumed)', 'quorum fsync (assumed)'].includes(durability))
+      return `${synced} (assumed, because the servers do not report it)`;
+    return `an acquire succeeds when ${who} confirmed it, even if it is not on disk yet`;
   }
   switch (persistence) {
     case 'none':

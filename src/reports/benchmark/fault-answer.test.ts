@@ -13,6 +13,16 @@ it('says once that the lease outlasted a stall, and claims nothing about a longe
   ]);
 });
 
+it.each([
+  [2, 'Both locks'],
+  [3, 'All 3 locks'],
+])('counts %i locks with long names', (length, subject) => {
+  const outages = [{ round: 1, fromMs: 3000, untilMs: 9000, hasEnded: false }];
+  const names = Array.from({ length }, (_, at) => `a lock with a long name ${at}`);
+  const [first] = troubleAnswer(names.map((name) => run(name, { design: name, faults: [longStall], outages })));
+  expect(first).toMatch(new RegExp(`^${subject} .*did not recover`));
+});
+
 it('puts a lock that did not recover before that good news', () => {
   const outages = [{ round: 1, fromMs: 3000, untilMs: 9000, hasEnded: false }];
   const [first, second] = troubleAnswer([run('a', { faults: [shortStall], outages })]);

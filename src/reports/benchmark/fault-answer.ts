@@ -5,7 +5,7 @@ import type { RunResult, FaultRecord } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { failedShare } from '../../measure/metrics/failed.js';
-import { blockerOf, namesOf, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
+import { blockerOf, namesOf, pluralNounOf, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
 import { hasManyFailures, medianCell } from './waits.js';
 import { failedFromLoad } from './load-warnings.js';
 import { impossibleLoadTexts } from './long-jobs.js';
@@ -136,7 +136,7 @@ function outlastedTexts(run: RunResult): readonly string[] {
 function subjectText(affected: readonly RunResult[], locks: readonly RunResult[]): string {
   const names = shortNamesOf(affected);
   if (affected.length < locks.length || names === namesOf(affected)) return names;
-  return `All ${names}`.replace(/^All 2 /, 'Both ');
+  return affected.length === 2 ? `Both ${pluralNounOf(affected)}` : `All ${names}`;
 }
 
 /** @param omitsFailedShare True leaves out a share of failed requests that has no explanation. */

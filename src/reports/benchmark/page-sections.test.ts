@@ -32,13 +32,14 @@ describe('the frame of a report', () => {
       startedAt: '2026-03-02T10:15:30.000Z',
       partial: null,
       folder: 'my runs',
+      servers: [],
       environment: '8 cores, a processor, linux 6.8, Node 20.20.2.',
       repeat: {
         text: 'To repeat this run with the same seed (4):',
         command: "npx lockbench --plan 'my runs/plan.json'",
       },
     });
-    expect(['servers', 'failovers', 'zones', 'trends'].filter((name) => name in page)).toEqual([]);
+    expect(['failovers', 'zones', 'trends'].filter((name) => name in page)).toEqual([]);
     expect(page.histograms?.()).toEqual([]);
   });
 
@@ -61,7 +62,7 @@ describe('the frame of a report', () => {
     ['servers that lockbench did not provide', using([])],
   ])('says that it measured on %s (case %#)', (text, ...runs) => {
     const servers = [{ name: 'primary', version: 'Redis 7', mode: 'process', settings: {} }];
-    expect(runPage(result(runs, { environment: { ...environment, servers } })).servers).toBe(text);
+    expect(runPage(result(runs, { environment: { ...environment, servers } })).servers).toEqual([text]);
   });
 
   it('has a map only if all locks ran in the same zones', () => {

@@ -154,7 +154,7 @@ it('says where it ran, and how to repeat it', () => {
   });
   expect(
     runPage(result([run('a', { lockTest: { ...cleanSearch, usedServers: [] } })], { environment })).servers,
-  ).toContain('did not provide');
+  ).toEqual(['servers that lockbench did not provide']);
 });
 
 it('says nothing about speed if only the records are checked', () => {

@@ -17,12 +17,15 @@ export function hasPassed(run: RunResult): boolean {
 
 export const namesOf = (runs: readonly RunResult[]): string => inWords(runs.map(({ strategy }) => strategy));
 
-/** A conclusion counts the locks if their names together are longer than this. */
+/** Above this many characters, a summary says "4 locks" instead of listing their names. */
 const longestNames = 40;
+
+export const pluralNounOf = (runs: readonly RunResult[]): string =>
+  runs.every(({ design }) => design === runs[0].design) ? 'runs' : 'locks';
 
 export function shortNamesOf(runs: readonly RunResult[]): string {
   return runs.length > 1 && namesOf(runs).length > longestNames
-    ? `${runs.length} ${runs.every(({ design }) => design === runs[0].design) ? 'runs' : 'locks'}`
+    ? `${runs.length} ${pluralNounOf(runs)}`
     : namesOf(runs);
 }
 

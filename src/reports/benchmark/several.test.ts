@@ -100,7 +100,7 @@ it('names the servers of all runs, and gives each point of a chart the seed of i
     return result([run(name)], { seed, environment: { ...environment, servers } });
   };
   const { servers, points } = pageOf(on('a', 1, 'Redis 7'), on('b', 2, 'etcd 3', 'Redis 7'));
-  expect(servers).toBe('Redis 7, etcd 3');
+  expect(servers).toEqual(['Redis 7', 'etcd 3']);
   const seeds = points.map(({ name, extra }) => `${name.split(':')[0]} ${extra.split(', ').at(-1)}`);
   expect([...new Set(seeds)]).toEqual(['a seed: 1', 'b seed: 2']);
 });

@@ -39,13 +39,15 @@ function evidenceOf(same: readonly Warning[], text: string): readonly string[] {
     .map((warning) => (warning.lock === null ? detailsOf(warning) : `${warning.lock}: ${detailsOf(warning)}`));
 }
 
+const quotedBy = ({ values }: Warning): string => ('text' in values ? values.text : '');
+
 function findingsOf(same: readonly Warning[]): readonly Finding[] {
   const [{ code, values }] = same;
   if (withoutRange.has(code))
     return groupBy(same, (one) => sentenceOf([one])).map(([text, of]) => findingOf(of, text, []));
   if (!('text' in values)) return [findingOf(same, sentenceOf(same), evidenceOf(same, sentenceOf(same)))];
   // Quoted texts that differ only in their numbers, such as the same error in each round, are one finding.
-  return groupBy(same, (one) => sentenceOf([one]).replace(/\d[\d.,]*/g, '')).map(([, similar]) => {
+  return groupBy(same, (one) => quotedBy(one).replace(/\d[\d.,]*/g, '')).map(([, similar]) => {
     const text = sentenceOf(similar);
     const others = evidenceOf(similar, text);
     return findingOf(similar, others.length === 0 ? text : `${text} (and ${others.length} similar)`, others);

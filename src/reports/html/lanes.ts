@@ -77,7 +77,7 @@ function drawWide({ diagram, caption, isGood }: DiagramItem, { width }: Layout):
         const visible = answers.filter(({ server }) => shown.includes(server));
         const ends = [...(contender === null ? [] : [x(contender)]), ...visible.map(({ server }) => serverX(server))];
         const y = rows[row];
-        const lines = linesOf(textOf(diagram, moment));
+        const lines = linesOf(momentText(diagram, moment, timeOf));
         return html`<text class="soft" x="4" y="${y + 4}">${timeOf(atMs)}</text
           >${ends.length < 2 ? nothing : html`<line class="send" x1="${Math.min(...ends)}" x2="${Math.max(...ends)}" y1="${y}" y2="${y}" />`}${hit
             .filter((server) => shown.includes(server))
@@ -87,9 +87,7 @@ function drawWide({ diagram, caption, isGood }: DiagramItem, { width }: Layout):
             drawAnswer(shortAnswer(answer, 'none'), serverX(server), y),
           )}${textLines(lines, textAt, y + 4 - (lines.length - 1) * 7, 14, isFault(moment) ? 'name' : '')}`;
       }),
-      caption === null
-        ? nothing
-        : textLines(linesOf(inShort(caption)), textAt, captionAt, 16, isGood ? 'green' : 'red'),
+      caption === null ? nothing : textLines(linesOf(caption), textAt, captionAt, 16, isGood ? 'green' : 'red'),
     ],
   };
 }
@@ -101,7 +99,10 @@ function drawForPhones({ diagram, caption, isGood }: DiagramItem, { width }: Lay
   const linesOf = (text: string, isBold: boolean): readonly string[] =>
     wrap(text, (width - textAt) / (isBold ? phone.boldLetterWidth : phone.letterWidth));
   const texts = moments.map((moment) =>
-    linesOf(`${timeOf(moment.atMs)} ${textOf(diagram, moment)}${answersOf(diagram, moment)}`, isFault(moment)),
+    linesOf(
+      `${timeOf(moment.atMs)} ${momentText(diagram, moment, timeOf)}${answersOf(diagram, moment)}`,
+      isFault(moment),
+    ),
   );
   const rows: number[] = [];
   let height = 46;
@@ -109,7 +110,7 @@ function drawForPhones({ diagram, caption, isGood }: DiagramItem, { width }: Lay
     rows.push(height);
     height += lines.length * phone.lineHeight + phone.gap;
   }
-  const captionLines = caption === null ? [] : linesOf(inShort(caption), true);
+  const captionLines = caption === null ? [] : linesOf(caption, true);
   const captionAt = height;
   height += captionLines.length * phone.lineHeight;
   return {
@@ -188,20 +189,8 @@ function textLines(lines: readonly string[], x: number, y: number, lineHeight: n
   >`;
 }
 
-/** Shortens the times in a text to whole milliseconds, and keeps each number on the same line as its unit. */
-function inShort(text: string): string {
-  return text
-    .replace(/\+?(\d+\.\d{3})\d{3} s\b/g, '$1 s')
-    .replace(/\d{2,}\.\d{3}(?= ms\b)/g, (ms) => Number(ms).toFixed(0))
-    .replace(/(?<=\d) (?=m?s\b)/g, noBreak);
-}
-
 function timeOf(ms: number): string {
   return `${(ms / 1000).toFixed(3)}${noBreak}s`;
-}
-
-function textOf(diagram: Diagram, moment: Moment): string {
-  return inShort(momentText(diagram, moment)).replace(/^FAULT [\w-]+: /, '');
 }
 
 function isFault({ event }: Moment): boolean {

@@ -2,8 +2,9 @@
  * Draws a sequence diagram of lock operations as text. Time runs downwards, and each client and server has a column.
  * `|` means that a client holds the lock. `:` means that it is still working after its lease has expired.
  */
+import { formatMs } from '../../base/units.js';
 import type { Diagram, Moment } from '../../contract/index.js';
-import { formatMoment, formatExactMs } from './evidence.js';
+import { formatMoment } from './evidence.js';
 import type { EvidenceItem } from './page.js';
 
 /**
@@ -25,7 +26,7 @@ function draw(diagram: Diagram, caption: string | null): string[] {
   const times = moments.map(({ atMs }) => formatMoment(atMs));
   const timeWidth = Math.max(0, ...times.map((time) => time.length)) + 4;
   const step = Math.max(leastColumn, ...contenders.map((name) => name.length + 2));
-  const texts = moments.map((moment) => momentText(diagram, moment));
+  const texts = moments.map((moment) => faultLabel(moment) + momentText(diagram, moment, formatMoment));
   const offsets = moments.map(({ contender }) => step * (contender ?? 0));
   const answered = moments.flatMap(({ answers }, at) => (answers.length > 0 ? offsets[at] + texts[at].length : []));
   const serversAt = Math.max(0, ...answered) + 2;
@@ -51,9 +52,18 @@ function draw(diagram: Diagram, caption: string | null): string[] {
   ];
 }
 
+function faultLabel({ event, fault }: Moment): string {
+  if (event !== 'fault') return '';
+  return fault === undefined ? 'FAULT ' : `FAULT ${fault}: `;
+}
+
 /** Returns a short text for one event, such as `w0.1 acquires the lock`. `w0.1` is client 1 of worker 0. */
-export function momentText({ contenders, holders }: Diagram, { event, contender, atMs, text }: Moment): string {
-  if (event === 'fault') return `FAULT ${text}`;
+export function momentText(
+  { contenders, holders }: Diagram,
+  { event, contender, atMs, text }: Moment,
+  timeOf: (ms: number) => string,
+): string {
+  if (event === 'fault') return text;
   if (event === 'healed') return `fault ${text} ends`;
   const name = contenders[contender!];
   if (event === 'step') return `${name} ${text}`;
@@ -62,9 +72,9 @@ export function momentText({ contenders, holders }: Diagram, { event, contender,
   if (event === 'lease-end')
     return holder!.untilMs > atMs ? `${name}'s lease expires, but ${name} keeps working` : `${name}'s lease expires`;
   if (event === 'enter')
-    return `${name} acquires the lock ${text === '' ? '' : `with ${text} `}${validUntilMs === null ? 'without expiry' : `until ${formatMoment(validUntilMs)}`}`;
+    return `${name} acquires the lock ${text === '' ? '' : `with ${text} `}${validUntilMs === null ? 'without expiry' : `until ${timeOf(validUntilMs)}`}`;
   const isLate = validUntilMs !== null && validUntilMs < atMs;
-  return isLate ? `${name} finishes ${formatExactMs(atMs - validUntilMs)} after its lease expired` : `${name} finishes`;
+  return isLate ? `${name} finishes ${formatMs(atMs - validUntilMs)} after its lease expired` : `${name} finishes`;
 }
 
 /**

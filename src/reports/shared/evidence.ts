@@ -11,7 +11,7 @@ import type {
   StallEvidence,
   Verdict,
 } from '../../contract/index.js';
-import { formatCount } from '../../base/units.js';
+import { formatCount, formatMs } from '../../base/units.js';
 import { bugText, untestedText } from './lock-findings.js';
 import type { EvidenceItem } from './page.js';
 
@@ -113,8 +113,8 @@ function captionOf(evidence: Evidence): string | null {
   const { inside, leaseLeftMs } = evidence;
   if (leaseLeftMs === null) return `two clients hold the lock. ${inside}'s lease never expires`;
   return leaseLeftMs > 0
-    ? `two clients hold the lock. ${inside}'s lease expires in ${formatExactMs(leaseLeftMs)}`
-    : `${inside} still uses the lock, although its lease expired ${formatExactMs(-leaseLeftMs)} ago`;
+    ? `two clients hold the lock. ${inside}'s lease expires in ${formatMs(leaseLeftMs)}`
+    : `${inside} still uses the lock, although its lease expired ${formatMs(-leaseLeftMs)} ago`;
 }
 
 function damageCaption({ what, operation, other, harm }: ResourceEvidence): string | null {

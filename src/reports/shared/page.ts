@@ -40,8 +40,8 @@ export interface Page {
   /** The command that repeats the run, with an introduction. Null if the report does not show a command. */
   readonly repeat: { readonly text: string; readonly command: string } | null;
   readonly environment: string;
-  /** Names and versions of the servers, such as "Redis 8.6.3". Missing if the command has no servers. */
-  readonly servers?: string;
+  /** Names and versions of the servers, such as "Redis 8.6.3". Missing or empty if the command has no servers. */
+  readonly servers?: readonly string[];
   /** Start time in UTC, in ISO 8601 format. Null if unknown. */
   readonly startedAt: string | null;
   /** The reason why results are missing. Null if the results are complete. */

@@ -49,7 +49,7 @@ describe('the report of a sweep', () => {
       const servers = [{ ...environment.servers[0], version: ['Redis 7', 'etcd 3', 'Redis 7'][at] }];
       return { ...one, result: { ...one.result!, environment: { ...environment, servers } } };
     });
-    expect(sweepPage({ ...sweep, runs }).servers).toBe('Redis 7, etcd 3');
+    expect(sweepPage({ ...sweep, runs }).servers).toEqual(['Redis 7', 'etcd 3']);
   });
 
   it('has a row for each combination, also in CSV and Markdown', () => {

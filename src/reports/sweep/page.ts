@@ -61,7 +61,6 @@ export function sweepPage(sweep: Sweep): Page {
     kind,
     results.flatMap(({ result }) => result.runs),
   );
-  const servers = [...new Set(pages.flatMap((page) => page.servers?.split(', ') ?? []))];
   return {
     title: isSearch ? 'Highest rate' : 'Parameter sweep',
     verdict: loadTestVerdict(
@@ -83,7 +82,7 @@ export function sweepPage(sweep: Sweep): Page {
     ],
     repeat: null,
     environment: pages[0]?.environment ?? '',
-    ...(servers.length > 0 && { servers: servers.join(', ') }),
+    servers: [...new Set(pages.flatMap((page) => page.servers ?? []))],
     startedAt,
     partial: partial
       ? `${finished} of ${runs.length} runs are finished. To continue, run the same command again.`

@@ -17,6 +17,7 @@ import { simulate, strictRulesOf, type SimulationRequest } from '../virtual-time
 import { lockTestOf } from '../findings/lock-test.js';
 import { Search, type SearchResult } from '../findings/search.js';
 import { progressShower } from '../findings/search-progress.js';
+import { errorText } from '../findings/words.js';
 import { withEnvHint } from './env-hint.js';
 import { lookAtLock } from './first-look.js';
 import { RealRunner, type RealSetup } from '../real-time/real-runner.js';
@@ -95,9 +96,7 @@ async function searchLock(request: LockTestRequest, stories: number | null): Pro
       if (error.code === 'OLD_SERVER' && request.isExternal !== true) throw error;
       if (error.code === 'NO_REDIS')
         onPhase?.(`a faster test needs Redis on this machine. See: ${commandLine('doctor')}`);
-      // Only the first sentence of the message fits into the note.
-      const [sentence] = error.message.split(/\.(?: (?=[A-Z])|$)/);
-      reason = error.code === 'OLD_SERVER' ? 'the Redis on this machine is too old for this lock' : sentence;
+      reason = error.code === 'OLD_SERVER' ? 'the Redis on this machine is too old for this lock' : lineOf(error);
     }
   onPhase?.(realTimePhase);
   const search = other === undefined && mayBeInDrill(request) ? testOnOwnServers : testInRealTime;
@@ -105,6 +104,8 @@ async function searchLock(request: LockTestRequest, stories: number | null): Pro
   signal.throwIfAborted();
   return { ...test, findings: [...test.findings, { name: 'no-stories', isMistake: false, reason }] };
 }
+
+const lineOf = ({ message }: Error): string => errorText({ text: message, place: null });
 
 function allowsFallback(error: unknown, signal: AbortSignal): error is LockbenchError {
   return error instanceof LockbenchError && error.code !== 'INTERNAL' && !isEndlessLoop(error) && !signal.aborted;
@@ -126,9 +127,8 @@ async function testOnOwnServers(request: LockTestRequest, options: RealOptions):
     );
   } catch (error) {
     if (!allowsFallback(error, signal)) throw error;
-    const [why] = error.message.split('\n');
     request.onPhase?.(
-      `testing for bugs on your servers, so do not start a failover yet. Local servers cannot be used: ${why}`,
+      `testing for bugs on your servers, so do not start a failover yet. Local servers cannot be used: ${lineOf(error)}`,
     );
     return testInRealTime(request, options);
   }

@@ -19,8 +19,8 @@ export function notSimulated(what: string): LockbenchError {
 export function otherServer(address: string): LockbenchError {
   return new LockbenchError(
     'OTHER_SERVER',
-    `a lock that connects to ${address} cannot run on a simulated clock, because lockbench did not provide this server. Nothing was sent there`,
-    `${envAdvice}.`,
+    `a lock that connects to ${address} cannot run on a simulated clock, because lockbench did not provide this server`,
+    `Nothing was sent there. ${envAdvice}.`,
   );
 }
 

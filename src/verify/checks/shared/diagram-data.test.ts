@@ -22,7 +22,9 @@ function drawn(steps: Step[], more: Partial<History> = {}): Diagram {
 }
 
 const linesOf = ({ moments }: Diagram): string[] =>
-  moments.map(({ atMs, event, text }) => `${Math.round(atMs)} ${event} ${text}`.trim());
+  moments.map(({ atMs, event, fault, text }) =>
+    `${Math.round(atMs)} ${event} ${fault ? `${fault}: ` : ''}${text}`.trim(),
+  );
 
 function step(atMs: number, what: string, node: number | null = null, answer: string | null = null): TraceStep {
   return { atNs: ns(atMs), worker: 0, node, key: 'lock:0', token: 'a', what, answer };
@@ -46,7 +48,7 @@ it('has the columns, moments and leases of the chosen clients', () => {
     moments: [
       { ...plain, atMs: 100, event: 'enter', contender: 1 },
       { ...plain, atMs: 150, event: 'step', contender: 1, text: 'SET', answers },
-      { ...plain, atMs: 200, event: 'fault', contender: null, text: 'cut: cut to master 1', hit: [0] },
+      { ...plain, atMs: 200, event: 'fault', contender: null, fault: 'cut', text: 'cut to master 1', hit: [0] },
       { ...plain, atMs: 400, event: 'healed', contender: null, text: 'cut', hit: [0] },
       { ...plain, atMs: 500, event: 'enter', contender: 0 },
     ],

@@ -25,7 +25,7 @@ export function diagramSourceOf(history: History): DiagramSource {
   };
 }
 
-export interface DiagramMoment extends Pick<Moment, 'event' | 'text'> {
+export interface DiagramMoment extends Pick<Moment, 'event' | 'text' | 'fault'> {
   readonly atNs: number;
   /** Number of the contender that caused the event. Null if the event is a fault. */
   readonly contender: number | null;

@@ -80,7 +80,7 @@ describe('the diagram of a double grant', () => {
       '  +2.004000 s  FAULT clock-jump: the clock of master 3 stepped by 3000 ms',
       '  +2.011020 s  |     w1.2 SET  nil   OK    OK    nil   OK',
       '  +2.011800 s  |     w1.2 acquires the lock until +3.989000 s',
-      "                     ^ two clients hold the lock. w0.1's lease expires in 1966.200 ms",
+      "                     ^ two clients hold the lock. w0.1's lease expires in 1.97s",
     ]);
   });
 
@@ -88,7 +88,7 @@ describe('the diagram of a double grant', () => {
     expect(draw(history([]), contextOf(5))).toEqual([
       '  +2.001310 s  w0.1 acquires the lock until +3.978000 s',
       '  +2.011800 s  |     w1.2 acquires the lock until +3.989000 s',
-      "                     ^ two clients hold the lock. w0.1's lease expires in 1966.200 ms",
+      "                     ^ two clients hold the lock. w0.1's lease expires in 1.97s",
     ]);
   });
 
@@ -207,7 +207,7 @@ describe('a long diagram', () => {
       '  +2.012000 s  fault cut ends',
       '  +2.015000 s  :     w1.2 acquires the lock until +3.000000 s',
       '  +2.018000 s  :     w1.2 finishes',
-      '  +2.020000 s  w0.1 finishes 10.000 ms after its lease expired',
+      '  +2.020000 s  w0.1 finishes 10.0ms after its lease expired',
     ]);
   });
 });
@@ -283,8 +283,8 @@ describe('the moments of a diagram', () => {
     expect(servers).toEqual(['master 1', 'master 2']);
     expect(moments.filter(({ text }) => text !== '')).toMatchObject([
       { answers: [{ server: 0 }], hit: [] },
-      { text: 'switch: killed', contender: null, answers: [], hit: [0] },
-      { text: 'switch: promoted', hit: [] },
+      { fault: 'switch', text: 'killed', contender: null, answers: [], hit: [0] },
+      { fault: 'switch', text: 'promoted', hit: [] },
       { contender: 1, answers: [{ server: 1 }] },
     ]);
   });

@@ -81,11 +81,10 @@ export function diagramOf(
   return {
     contenders: scene.contenders.map(context.contenderNames),
     servers,
-    moments: moments.map(({ atNs, event, contender, text, answers, hit }) => ({
+    moments: moments.map(({ atNs, contender, answers, hit, ...moment }) => ({
+      ...moment,
       atMs: sinceOpeningMs(source, atNs),
-      event,
       contender: contender === null ? null : scene.contenders.indexOf(contender),
-      text,
       answers: [...(answers ?? [])].map(([node, answer]) => ({ server: servers.indexOf(nameOf(node, atNs)), answer })),
       hit: (hit ?? []).map((name) => servers.indexOf(name)),
     })),
@@ -209,18 +208,18 @@ function faultMoments(source: DiagramSource, { fromNs, toNs }: DiagramSpan): Dia
     if (startedMs === null || atNs(startedMs) > toNs) return [];
     const healedNs = healedMs === null ? Infinity : atNs(healedMs);
     if (healedNs < fromNs) return [];
-    const fault = { event: 'fault', contender: null, hit: servers } as const;
+    const fault = { event: 'fault', fault: name, contender: null, hit: servers } as const;
     if (steps.length > 0)
       return steps.map((step): DiagramMoment => {
         return {
           ...fault,
           atNs: atNs(step.atMs),
-          text: `${name}: ${step.what}`,
+          text: step.what,
           hit: step.server === null || step.isPromoted ? [] : [step.server],
         };
       });
-    const began = { ...fault, atNs: atNs(startedMs), text: `${name}: ${what}${effective ? '' : ' (without effect)'}` };
+    const began = { ...fault, atNs: atNs(startedMs), text: effective ? what : `${what} (without effect)` };
     if (healedNs > toNs || healedMs === startedMs) return [began];
-    return [began, { ...fault, event: 'healed', atNs: healedNs, text: name }];
+    return [began, { event: 'healed', contender: null, hit: servers, atNs: healedNs, text: name }];
   });
 }
