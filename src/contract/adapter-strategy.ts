@@ -15,6 +15,8 @@ export interface AdapterEnv extends StrategyEnv {
    * - missing: the lock does not renew its own lease
    */
   readonly leaseKey?: readonly [before: string, after: string] | null;
+  /** Number of the Redis database that contains this key, unless the server's address names one. Default: 0 */
+  readonly database?: number | undefined;
   /** True if a user's lock has no TTL and is released when the holder's connection closes. Missing otherwise. */
   readonly hasNoLease?: true;
   /** See `Claims.isSharded`. */

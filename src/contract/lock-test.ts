@@ -170,6 +170,8 @@ export interface LockTest {
   readonly waitsByItself?: true;
   /** The WAIT of an acquire. Missing if the lock does not use Redis, or if its commands were not seen. */
   readonly replicaWait?: ReplicaWait;
+  /** Number of the Redis database that the lock selects. Default: 0 */
+  readonly database?: number;
   /** The prefix and suffix that the lock adds to a lock name to form its Redis key. Null if there is no such key. */
   readonly keyParts: readonly [before: string, after: string] | null;
   /**

@@ -189,6 +189,8 @@ export interface StrategyPlan {
   readonly leaseKey?: AdapterEnv['leaseKey'];
   /** The same for any user's lock whose key is known, even if it does not renew. Only set during a run. */
   readonly keyParts?: AdapterEnv['leaseKey'];
+  /** See `AdapterEnv.database`. Only set during a run. */
+  readonly database?: number;
   /** The WAIT that a user's lock sends when it acquires. Only set during a run. */
   readonly replicaWait?: ReplicaWait;
   /** Handoff time of a user's lock in ms, until the next waiting client acquires it. Only set during a run. */

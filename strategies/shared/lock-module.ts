@@ -86,7 +86,7 @@ export function strategyOf(
       const lock = await openLock(servers);
       if (isProgram(lock)) await lock.start(env.clients ?? 1, `${env.keyPrefix ?? ''}start-${env.token()}`);
       if (env.leaseKey === undefined) return new ModuleSession(lock, env);
-      const options = { ioredis: {}, nodeRedis: {}, reconnectMs: null };
+      const options = { ioredis: { db: env.database ?? 0 }, nodeRedis: {}, reconnectMs: null };
       const clients = (env.leaseKey === null ? [] : await servers.connect(options)) as readonly Redis[];
       const leases = new RenewedLeases(env, (key) => Promise.all(clients.map((client) => client.pttl(key))));
       return new ModuleSession(lock, env, {}, leases);

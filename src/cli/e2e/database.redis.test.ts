@@ -1,7 +1,8 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
+import type { Result } from '../../contract/index.js';
 import { privateServers } from '../../servers/private.testing.js';
 import { bench, makeTempFolder, removeTempFolders } from '../testing.js';
 
@@ -32,4 +33,16 @@ it.each([
     `--strategy ${locks} --redis redis://127.0.0.1:${port}/3 --keys 1 -d 300ms --warmup 0 -c 3`.split(' '),
   ).ended;
   expect([code, [...databases], await redis.keys('lockbench:*')], err).toEqual([exitCode, ['3'], []]);
+});
+
+it('follows the renewals of a lock that selects its own database', async () => {
+  const renewing = readFileSync(join(import.meta.dirname, '../../../../test-data/locks/correct/renewal.mjs'), 'utf8');
+  const file = join(makeTempFolder(), 'own-database.mjs');
+  writeFileSync(file, renewing.replace('commandTimeout: 300', 'db: 3'));
+  const load = '--stories 0 --ttl 1500ms --hold 2s -d 3s --warmup 0 -c 1 --keys 100 --format json';
+  const { code, out, err } = await bench([file, ...load.split(' ')]).ended;
+  expect(code, err).toBe(0);
+  const [{ lockTest, requests, cutShortJobs = 0, overrunJobs = 0 }] = (JSON.parse(out) as Result).runs;
+  expect(requests.succeeded).toBeGreaterThan(0);
+  expect([lockTest?.database, cutShortJobs, overrunJobs]).toEqual([3, 0, 0]);
 });

@@ -9,6 +9,7 @@ import { leaseMsOf } from '../../rules/own-lease.js';
 import { roundPlanOf } from '../../rules/round-plan.js';
 import { eventTestsOf } from '../../scorecard/tests.js';
 import { simulate } from '../../verify/virtual-time/simulate.js';
+import { realEnv } from '../worker/worker-context.js';
 import { flawless, lockFiles } from './lock-files.testing.js';
 import { refuseOpenQuestions } from './open-questions.js';
 import { withTest } from './own-locks.js';
@@ -23,7 +24,7 @@ const strategy = files.file(
   `import Redis from 'ioredis';
   const leaseOf = new Function('ttlMs', 'return ' + process.env.LEASE);
   export default ({ urls }) => {
-    const redis = new Redis(urls[0], { commandTimeout: 1000 }).on('error', () => {});
+    const redis = new Redis(urls[0], { commandTimeout: 1000, db: 2 }).on('error', () => {});
     return {
       async acquire(key, ttlMs) {
         const token = crypto.randomUUID();
@@ -52,10 +53,16 @@ describe('the lease of an adapter', () => {
     const { test } = await simulate({ strategy: lock, stories: 0, signal: new AbortController().signal });
     expect(test?.leases?.map(({ ms }) => ms)).toEqual(expected);
     expect(test).toMatchObject({
+      database: 2,
       untested: [],
       coverage: { singles: [0, 0], leftOut: expect.not.arrayContaining(['waiter']) },
     });
     expect(test?.findings.filter(({ isMistake }) => isMistake)).toEqual([]);
+  });
+
+  it('is polled in the database that the lock selects', () => {
+    const lock = withTest(planOf().strategies[0], new Map([['leased', { ...flawless, renews: true, database: 2 }]]));
+    expect(realEnv({ strategy: lock, plan: { seed: 1 } } as never).database).toBe(2);
   });
 
   it('is known for another TTL only if it is fixed', () => {

@@ -94,7 +94,7 @@ export function lockTestsOf(runs: readonly Pick<RunResult, 'strategy' | 'lockTes
 export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan {
   const test = tests.get(lockLabelOf(strategy));
   if (test === undefined) return strategy;
-  const { standingSuffixes = [], renews, keyParts, findings, replicaWait, leases } = test;
+  const { standingSuffixes = [], renews, keyParts, database, findings, replicaWait, leases } = test;
   const handOverMs = test.handOverMs ?? 0;
   const isKeptAfterJob = findings.some(({ name }) => name === 'kept-after-job' || name === 'release-without-effect');
   const tested = { ...strategy, handOverMs, isKeptAfterJob, redisKeys: { ...strategy.redisKeys, standingSuffixes } };
@@ -102,6 +102,7 @@ export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan
     ...tested,
     claims: claimsOf(strategy, test),
     keyParts,
+    ...(database && { database }),
     ...(replicaWait && { replicaWait }),
     ...(leases && { leases }),
     ...(renews ? { leaseKey: keyParts } : {}),

@@ -198,7 +198,7 @@ export function recordedRequestsOf({
 }
 
 export function realEnv(task: WorkerTask): AdapterEnv {
-  const { leaseKey, claims, retry, hasOnlyOwnRetries } = task.strategy;
+  const { leaseKey, database, claims, retry, hasOnlyOwnRetries } = task.strategy;
   return {
     nowMs,
     after,
@@ -210,7 +210,7 @@ export function realEnv(task: WorkerTask): AdapterEnv {
     clients: task.plan.contenders + (task.strategy.failover === undefined ? 0 : 1),
     keyPrefix: task.plan.keyPrefix,
     isSharded: claims.isSharded,
-    ...(leaseKey === undefined ? {} : claims.lease === 'session' ? { hasNoLease: true } : { leaseKey }),
+    ...(leaseKey === undefined ? {} : claims.lease === 'session' ? { hasNoLease: true } : { leaseKey, database }),
   };
 }
 

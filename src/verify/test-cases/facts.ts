@@ -55,6 +55,8 @@ export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingS
   readonly waitsByItself: boolean;
   readonly replicaWait?: LockTest['replicaWait'] | undefined;
   readonly leases?: LockTest['leases'] | undefined;
+  /** Number of the Redis database that the lock uses. Missing if that was not observed. */
+  readonly database?: string;
 }
 
 /** Delays in ms for listing the keys. `held` counts from the start of the first job, and `left` from its end. */

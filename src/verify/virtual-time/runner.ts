@@ -47,7 +47,6 @@ export interface Knowledge extends Learned {
    * simulation.
    */
   readonly isStateful: boolean;
-  /** Number of the Redis database that the lock uses. */
   readonly database: string;
   readonly usedServers: readonly number[];
   /** The folders of the Redis clients that the lock loads. */
