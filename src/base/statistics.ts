@@ -25,9 +25,15 @@ export function clusteredBootstrap(
   const filled = clusters.filter((values) => values.length > 0);
   if (filled.length < minClusters) return null;
   const medians = new Float64Array(resamples);
-  const longest = Math.max(...filled.map((values) => values.length));
-  const drawn = new Float64Array(filled.length * longest);
-  for (let i = 0; i < resamples; i += 1) medians[i] = resampledMedian(filled, drawn, random);
+  // Counting how often each rank is drawn is several times faster than sorting each resample.
+  const sorted = Float64Array.from(filled.flat()).sort();
+  const rankOf = new Map(Array.from(sorted, (value, rank) => [value, rank]));
+  const ranks = filled.map((values) => values.map((value) => rankOf.get(value) ?? 0));
+  const draws = new Uint32Array(sorted.length);
+  for (let i = 0; i < resamples; i += 1) {
+    const count = resample(ranks, draws, random);
+    medians[i] = (sorted[rankAt(draws, (count - 1) >> 1)] + sorted[rankAt(draws, count >> 1)]) / 2;
+  }
   medians.sort();
   return {
     estimate: median(filled.flat()),
@@ -36,15 +42,23 @@ export function clusteredBootstrap(
   };
 }
 
-function resampledMedian(clusters: readonly (readonly number[])[], drawn: Float64Array, random: () => number): number {
+/** Draws clusters, and then ranks from each of them. Counts the draws of each rank in `draws`, and returns their sum. */
+function resample(clusters: readonly (readonly number[])[], draws: Uint32Array, random: () => number): number {
+  draws.fill(0);
   let count = 0;
   for (let i = 0; i < clusters.length; i += 1) {
-    const values = clusters[Math.floor(random() * clusters.length)];
-    for (let j = 0; j < values.length; j += 1) drawn[count++] = values[Math.floor(random() * values.length)];
+    const ranks = clusters[Math.floor(random() * clusters.length)];
+    for (let j = 0; j < ranks.length; j += 1) draws[ranks[Math.floor(random() * ranks.length)]] += 1;
+    count += ranks.length;
   }
-  const sorted = drawn.subarray(0, count).sort();
-  const middle = count >> 1;
-  return count % 2 === 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
+  return count;
+}
+
+/** Returns the rank that would stand at `position` if the resample were sorted. */
+function rankAt(draws: Uint32Array, position: number): number {
+  let rank = 0;
+  for (let seen = draws[0]; seen <= position; seen += draws[rank]) rank += 1;
+  return rank;
 }
 
 /** 98.75 % of all normally distributed values are at most this many standard deviations above the mean. */

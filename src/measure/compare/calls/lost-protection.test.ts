@@ -54,10 +54,19 @@ function keepOnly(name: string): void {
 const { signal } = new AbortController();
 const request = { faults: [], accepted: [], seed: 1, isCompared: true, signal } as unknown as CallsRequest;
 
+const surveys = new Map<string, ReturnType<CallSearch['survey']>>();
+
+/** Surveys each version only once for each fault, to save time. */
+const survey: CallSearch['survey'] = (name, fault) => {
+  const key = `${name} ${fault}`;
+  const result = surveys.get(key) ?? new CallSearch(appRunner, request).survey(name, fault);
+  surveys.set(key, result);
+  return result;
+};
+
 async function lossesOf(before: string, now: string, bugs: readonly Partial<LockFinding>[] = []) {
   keepOnly(now);
-  const search = new CallSearch(appRunner, request);
-  return lossesIn(await damagesIn(search, [now]), { survey: (_, fault) => search.survey(before, fault) }, () =>
+  return lossesIn(await damagesIn({ survey }, [now]), { survey: (_, fault) => survey(before, fault) }, () =>
     Promise.resolve(bugs as LockFinding[]),
   );
 }
@@ -96,11 +105,10 @@ it('leaves data alone that a race corrupts without a fault', async () => {
 
 it('counts only a fault that the old version was tested with at every step', async () => {
   keepOnly('split');
-  const search = new CallSearch(appRunner, request);
-  const old = await search.survey('neverExpires', 'crash-holder');
+  const old = await survey('neverExpires', 'crash-holder');
   expect(old?.isComplete).toBe(false);
-  const damages = (await damagesIn(search, ['split'])).filter(({ fault }) => fault === 'crash-holder');
-  const lossesAfter = (survey: typeof old) => lossesIn(damages, { survey: async () => survey }, async () => []);
+  const damages = (await damagesIn({ survey }, ['split'])).filter(({ fault }) => fault === 'crash-holder');
+  const lossesAfter = (given: typeof old) => lossesIn(damages, { survey: async () => given }, async () => []);
   expect(await lossesAfter(old)).toEqual([]);
   expect(await lossesAfter(old && { ...old, isComplete: true })).not.toEqual([]);
 });

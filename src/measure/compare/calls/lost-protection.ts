@@ -28,7 +28,7 @@ function lostParts(result: Result, old: FaultSurvey): readonly string[] {
 }
 
 /** Returns the surveys in which a crash or an error corrupts any data. */
-export async function damagesIn(search: CallSearch, calls: readonly string[]): Promise<FaultSurvey[]> {
+export async function damagesIn(search: Pick<CallSearch, 'survey'>, calls: readonly string[]): Promise<FaultSurvey[]> {
   const damages: FaultSurvey[] = [];
   for (const call of calls)
     for (const fault of ['crash-holder', 'error'] as const) {
