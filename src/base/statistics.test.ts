@@ -3,7 +3,14 @@
  */
 import { describe, expect, it } from 'vitest';
 import { seededRandom, type Random } from './random.js';
-import { clusteredBootstrap, meanInterval, type Interval, proportionInterval, proportionText } from './statistics.js';
+import {
+  clusteredBootstrap,
+  meanInterval,
+  median,
+  type Interval,
+  proportionInterval,
+  proportionText,
+} from './statistics.js';
 import { changeVerdict, logOf, reach, smallestEffect, type ChangeVerdict } from '../measure/compare/evaluate.js';
 import { eachCase } from './cases.testing.js';
 
@@ -80,6 +87,22 @@ describe('the clustered bootstrap', () => {
       expect(improvement / trials).toBeLessThanOrEqual(0.04);
     },
   );
+
+  it('finds the median of each resample', () => {
+    const clusters = Array.from({ length: 8 }, (_, at) => [2 ** at, 3 ** at, 1].slice(0, 1 + (at % 3)));
+    const random = seededRandom(1);
+    const draw = <T>(all: readonly T[]): T => all[Math.floor(random() * all.length)];
+    const resample = (): number[] =>
+      clusters.flatMap(() => {
+        const values = draw(clusters);
+        return values.map(() => draw(values));
+      });
+    const same = seededRandom(1);
+    for (let turn = 0; turn < 20; turn += 1) {
+      const expected = median(resample());
+      expect(clusteredBootstrap(clusters, same, 1)).toMatchObject({ low: expected, high: expected });
+    }
+  });
 
   it('nearly always finds a slowdown of 10 %, and usually one of 5 %', () => {
     expect(verdicts({ ...usual, effect: logOf(0.1) }, 0.05, 60).regression).toBeGreaterThanOrEqual(57);

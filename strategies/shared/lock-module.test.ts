@@ -34,6 +34,15 @@ it('runs a withLock that begins its job before its first await', async () => {
   expect(outcome.kind === 'granted' && (await session.release(outcome.grant))).toEqual({ kind: 'released' });
 });
 
+it('reads the expiry of a renewed lease in the database of the lock', async () => {
+  const asked: unknown[] = [];
+  const connect = (options: unknown) => (asked.push(options), Promise.resolve([]));
+  const strategy = strategyOf('renewing', () => ({ withLock: (_, __, job) => job() }));
+  const renewing = { ...env, leaseKey: ['', ''] as const, database: 3 };
+  await strategy.open({ endpoints: [], connect } as unknown as LibraryServers, renewing, {});
+  expect(asked).toMatchObject([{ ioredis: { db: 3 } }]);
+});
+
 it('passes the given TTL to a lock with another lease, also when it is extended', async () => {
   const ttlsMs: number[] = [];
   const record = (_: unknown, ttlMs: number) => Promise.resolve(ttlsMs.push(ttlMs));

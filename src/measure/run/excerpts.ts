@@ -38,37 +38,35 @@ const lengthMs = ({ atMs, endMs }: Event): number => endMs - atMs;
 const isLong = (event: Event): boolean => lengthMs(event) >= shortestOutageMs;
 
 /** Says what the worker of a long call sent meanwhile, if that was nothing, or only one command again and again. */
-function silenceText(call: Event, all: readonly Event[]): string {
+function silenceText(call: Event, all: readonly Event[], timeOf: typeof formatMs): string {
   const sent = all.filter((one) => one.kind === 'command' && one.worker === call.worker && one.atMs >= call.atMs);
   const untilMs = (event?: Event): number => Math.min(event?.atMs ?? Infinity, call.endMs) - call.atMs;
   const [first, second] = sent;
-  if (untilMs(first) >= shortestOutageMs) return `. Its worker sends nothing for ${formatMs(untilMs(first))}`;
+  if (untilMs(first) >= shortestOutageMs) return `. Its worker sends nothing for ${timeOf(untilMs(first))}`;
   const repeatsMs = untilMs(sent.find(({ text }) => text !== first.text));
   const onlyRepeats = call.kind === 'release' && second?.text === first.text && repeatsMs >= shortestOutageMs;
-  return onlyRepeats ? `. For ${formatMs(repeatsMs)}, its worker sends only ${first.text.split(' ')[0]}` : '';
+  return onlyRepeats ? `. For ${timeOf(repeatsMs)}, its worker sends only ${first.text.split(' ')[0]}` : '';
 }
 
-/** Returns the words that equal events share, and those about the time that this one took. */
-function wordsOf(event: Event, all: readonly Event[]): readonly [what: string, time: string] {
+/** @param timeOf Formats the durations in the text. */
+function wordsOf(event: Event, all: readonly Event[], timeOf: typeof formatMs): string {
   const { kind, text, reply, endNs } = event;
-  const took = formatMs(lengthMs(event));
-  if (kind === 'notification') return [`is notified: ${reply}`, ''];
-  if (kind === 'busy') return ['acquire returns without the lock', ''];
-  if (kind === 'error') return [`acquire throws ${text}`, ''];
-  if (kind === 'job') return ['starts its job', isLong(event) ? `, which runs for ${took}` : ''];
+  const took = timeOf(lengthMs(event));
+  if (kind === 'notification') return `is notified: ${reply}`;
+  if (kind === 'busy') return 'acquire returns without the lock';
+  if (kind === 'error') return `acquire throws ${text}`;
+  if (kind === 'job') return isLong(event) ? `starts its job, which runs for ${took}` : 'starts its job';
   if (kind !== 'command') {
+    const call = kind === 'release' ? 'ends its job, calls release' : 'calls acquire';
     const time = endNs === null ? `, which has not returned after ${took}` : `, which returns after ${took}`;
-    return [
-      kind === 'release' ? 'ends its job, calls release' : 'calls acquire',
-      isLong(event) ? time + silenceText(event, all) : '',
-    ];
+    return isLong(event) ? call + time + silenceText(event, all, timeOf) : call;
   }
   const isDuring = (one: Event): boolean =>
     one.worker === event.worker && one.atMs > event.atMs && one.atMs < event.endMs;
-  if (lengthMs(event) < slowReplyMs) return [`${text} → ${reply}`, ''];
+  if (lengthMs(event) < slowReplyMs) return `${text} → ${reply}`;
   const isLate =
     endNs !== null && all.some((one) => one.kind === 'error' && isDuring(one) && (event.key ?? one.key) === one.key);
-  return [`${text} → ${reply}`, ` after ${took}${isLate ? ', when an acquire had already failed' : ''}`];
+  return `${text} → ${reply} after ${took}${isLate ? ', when an acquire had already failed' : ''}`;
 }
 
 /** @param groupOf Events are repeats only within a group. */
@@ -83,9 +81,15 @@ function linesOf(
     const { worker, client, atMs, repeats } = event;
     // A command belongs to a certain client only if its worker has no other.
     const who = client === null && perWorker > 1 ? `w${worker}` : `w${worker}.${(client ?? 0) % perWorker}`;
-    const [what, time] = wordsOf(event, all);
-    const identity = JSON.stringify([groupOf(event, who), what, time.replaceAll(/[\d.,]+[mu]?s/g, '')]);
-    const line = lines.get(identity) ?? { atMs, who: [], text: what + time, count: 0, lastAtMs: atMs };
+    // Events that differ only in their durations share a line.
+    const identity = JSON.stringify([groupOf(event, who), wordsOf(event, all, () => '')]);
+    const line = lines.get(identity) ?? {
+      atMs,
+      who: [],
+      text: wordsOf(event, all, formatMs),
+      count: 0,
+      lastAtMs: atMs,
+    };
     lines.set(identity, {
       ...line,
       who: [...new Set([...line.who, who])].sort(),

@@ -24,7 +24,7 @@ const strategy = files.file(
   `import Redis from 'ioredis';
   const leaseOf = new Function('ttlMs', 'return ' + process.env.LEASE);
   export default ({ urls }) => {
-    const redis = new Redis(urls[0], { commandTimeout: 1000, db: 2 }).on('error', () => {});
+    const redis = new Redis(urls[0], { commandTimeout: 1000, db: 1 }).on('error', () => {});
     return {
       async acquire(key, ttlMs) {
         const token = crypto.randomUUID();
@@ -53,7 +53,7 @@ describe('the lease of an adapter', () => {
     const { test } = await simulate({ strategy: lock, stories: 0, signal: new AbortController().signal });
     expect(test?.leases?.map(({ ms }) => ms)).toEqual(expected);
     expect(test).toMatchObject({
-      database: 2,
+      database: 1,
       untested: [],
       coverage: { singles: [0, 0], leftOut: expect.not.arrayContaining(['waiter']) },
     });

@@ -63,7 +63,7 @@ export async function startVirtualServers(nodes: number, hasPreloadedClock = fal
 
 function tooOld(version: string): LockbenchError {
   return new LockbenchError(
-    'NO_REDIS',
+    'SERVER_FAILED',
     `the simulated clock needs Redis 7 or newer, or Valkey, but this server is ${version}`,
     'Install a newer one, and set BENCH_REDIS_SERVER=/path/to/redis-server if it is not the first one on your PATH.',
   );
