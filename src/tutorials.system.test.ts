@@ -16,7 +16,7 @@ afterAll(() => rmSync(home, { recursive: true, force: true, maxRetries: 3 }));
 
 /** The exit code of each command that tests a lock, in the order of the page. */
 const exitCodes: Readonly<Record<string, readonly number[]>> = {
-  'redlock.md': [0, 0, 4, 0, 4],
+  'redlock.md': [0, 0, 5, 0, 4],
   'find-a-bug.md': [5, 5, 0, 0],
   'ci.md': [4, 0, 0],
 };
