@@ -53,8 +53,10 @@ describe('bench scorecard', () => {
     const server = await startServer();
     onTestFinished(() => server.stop());
     writeFileSync(join(room, 'own.mjs'), correctLock(`${server.endpoint.port}, '127.0.0.1'`));
-    const { code, err, out } = await bench(['scorecard', './own.mjs', '--strategy', 'single', '--quiet'], { room })
-      .ended;
+    const args = ['scorecard', './own.mjs', '--strategy', 'single', '--quiet'];
+    const refused = await bench(args, { room }).ended;
+    expect([refused.code, refused.err]).toEqual([2, expect.stringContaining('--allow-other-servers')]);
+    const { code, err, out } = await bench([...args, '--allow-other-servers'], { room }).ended;
     expect(code, err).toBe(6);
     expect(out).toMatch(/^INCONCLUSIVE [^]*\[other-servers\]/);
   });
