@@ -115,11 +115,14 @@ describe.runIf(runsPostgres)(`the probes of compare --against${skipped}`, { time
   const edited = (from: string, to: string): Files => ({ 'lock.mjs': blocking['lock.mjs'].replace(from, to) });
 
   it('fail 16 advisory ids for all names', { tags: ['long'] }, async () => {
-    const document = await compared(
-      blocking,
-      edited('hashtext($1)', 'hashtext($1) & 15'),
-      '--env DATABASE_URL --budget 0',
-    );
+    const change = edited('hashtext($1)', 'hashtext($1) & 15');
+    // The versions use different ids, so they do not exclude each other either.
+    const unaccepted = await compared(blocking, change, '--env DATABASE_URL --budget 0');
+    expect([unaccepted.exitCode, ...unaccepted.exact.newMistakes.map(({ name }) => name)]).toEqual([
+      5,
+      'mixed-versions',
+    ]);
+    const document = await compared(blocking, change, '--env DATABASE_URL --budget 0 --accept mixed-versions');
     expect(failuresOf(document)).toMatchObject([4, { name: 'cost.blockedNames' }]);
   });
 
