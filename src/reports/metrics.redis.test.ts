@@ -108,5 +108,5 @@ it('passes a run without a lock if a unique key prevents all damage, and still c
 it('counts the bugs from the test of a lock file as violations', async () => {
   const test: LockTest = { ...flawless, findings: [{ name: 'late-release', isMistake: true }] };
   const result = await measure({ strategy: lockFile, keys: '1', threshold: ['violations==0'] }, test);
-  expect(printed(table, runPage(result))).toMatch(/failed the simulation[^]*✗ violations==0 .*: 1, failed/);
+  expect(printed(table, runPage(result))).toMatch(/failed the simulation[^]*✗ violations==0: 1, failed/);
 });

@@ -57,7 +57,8 @@ describe('compare --against', { timeout: 360_000 }, () => {
       const { code, out, err } = await compare(appWith(name));
       expect(code, out + err).toBe(changes[name].exitCode);
       expect(openingOf(out)).toMatch(changes[name].says);
-      expect(out.includes('✓ improved')).toBe(name.includes('retry'));
+      // Waiters that sleep longer send fewer commands, which is no improvement.
+      expect(out).not.toContain('✓ improved');
     },
   );
 

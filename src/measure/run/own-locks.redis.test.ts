@@ -108,7 +108,7 @@ export default ({ urls }) => {
   it('may stay free for as long as its waiting clients took in the test with real jobs', async () => {
     const plan = await planOf({ strategy });
     const [own] = plan.strategies;
-    const test = { ...flawless, findings: [{ name: 'kept-after-job', isMistake: false, ms: 2900 }] } as const;
+    const test = { ...flawless, handOverMs: 2900 };
     const limits = [own, withTest(own, new Map([[own.label, test]]))].map((one) =>
       stallLimitMs(contextOf(wholeRoundOf(plan), one, null, []), historyOf([])),
     );
