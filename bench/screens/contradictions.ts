@@ -154,6 +154,7 @@ export function contradictionsOf(result: Result, screen = screenOf(result)): rea
     const cells: Record<string, string | undefined> = {};
     for (const { rows, columns } of tables) {
       const row = rows.findLastIndex(({ label }) => label === run.strategy);
+      if (row < 0) continue;
       for (const column of columns) cells[column.title] = column.cells[row]?.text;
     }
     for (const [rule, holds] of Object.entries(lockRules))
