@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { RunResult } from '../../src/contract/index.js';
 import { answerOf, failed, fault, latency, result, run, series } from '../../src/reports/benchmark/testing.js';
@@ -47,7 +47,7 @@ const names = ['single', 'failover-sentinel', 'redlock', 'etcd'];
 const resultOf = (...locks: Changes[]) => result(locks.map((changes, at) => run(names[at], changes)));
 const textOf = (...locks: Changes[]): string => screenOf(resultOf(...locks)).replace(/\s+/g, ' ');
 
-it('the sentences of generated results match their figures', () => {
+it('the sentences of generated results match their figures', async () => {
   const broken = { verdicts: [failed('mutual-exclusion', 3)] };
   const missed = { faults: [fault({ effective: false })] };
   const property = fc.property(
@@ -60,7 +60,7 @@ it('the sentences of generated results match their figures', () => {
       expect(contradictionsOf(generated), screenOf(generated)).toEqual([]);
     },
   );
-  fc.assert(property, { seed: 1, numRuns: 150 });
+  await fc.assert(property, { seed: 1, numRuns: 150 });
 });
 
 it('finds a false sentence', () => {

@@ -1,10 +1,9 @@
 /** Reads text files in UTF-8, or in UTF-16 with a byte order mark, as editors on Windows may save them. */
 import { isUtf8 } from 'node:buffer';
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import type * as Encoding from '@exodus/bytes/encoding-lite.js';
 
 const chunkBytes = 64 * 1024;
+const encodingOfMark: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
 
 /** Returns the text of a file of at most 16 MB. */
 export function readSmallFile(path: string): string {
@@ -39,9 +38,7 @@ export function readTextFile(path: string): string {
 
 /** Returns the text without a byte order mark. Throws if the encoding is unknown, instead of guessing characters. */
 export function decodeText(bytes: Uint8Array): string {
-  // Loading the package takes 10 ms, which the many processes that read no file should not pay.
-  const { legacyHookDecode } = createRequire(import.meta.url)('@exodus/bytes/encoding-lite.js') as typeof Encoding;
-  const text = legacyHookDecode(bytes);
+  const text = new TextDecoder(encodingOfMark[Buffer.from(bytes.subarray(0, 2)).toString('hex')]).decode(bytes);
   if (text.includes('\0')) throw new Error('the file is not a text file in UTF-8. Save it as UTF-8');
   const wrongAt = isUtf8(bytes) ? -1 : text.indexOf('\ufffd');
   if (wrongAt < 0) return text;

@@ -1,5 +1,5 @@
 /** Generated results must tell the same facts in the terminal, in Markdown and on the web page. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { FreeKey, RunResult } from '../contract/index.js';
 import { comparisonsOf } from '../measure/run/ranking.js';
@@ -51,7 +51,7 @@ function factsOf(block: Block): readonly string[] {
   return block.columns.flatMap(({ group = '', cells }) => [group, ...cells.map(({ text }) => text)]);
 }
 
-it('each format has the answer, the figures and the warnings, in one order', () => {
+it('each format has the answer, the figures and the warnings, in one order', async () => {
   const property = fc.property(fc.array(changes, { minLength: 1, maxLength: 4 }), (all) => {
     const page = runPage(result(all.map((one, at) => run(`lock${at}`, one))));
     const [brief, ...full] = [
@@ -89,7 +89,7 @@ it('each format has the answer, the figures and the warnings, in one order', () 
     );
     expect(notes.some(({ text }) => text.includes('succeeded'))).toBe(all.some(({ requests }) => requests?.gaveUp));
   });
-  fc.assert(property, { seed: 1, numRuns: 40 });
+  await fc.assert(property, { seed: 1, numRuns: 40 });
 });
 
 it('does not call a lock without grants equally fast', () => {

@@ -1,9 +1,6 @@
-/**
- * Makes `import` and `require` load TypeScript through `project-compiler.ts`. Node.js can run `initialize`, `resolve` and
- * `load` in its thread for module hooks.
- */
+/** Makes `import` and `require` load TypeScript through `project-compiler.ts`. */
 import { mkdirSync } from 'node:fs';
-import Module, { createRequire, type ResolveFnOutput } from 'node:module';
+import { createRequire, registerHooks, type LoadHookSync, type ResolveHookSync } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import {
   compiledText,
@@ -15,39 +12,30 @@ import {
   type Project,
 } from './project-compiler.js';
 import { compiledFolder } from './compiled-folder.js';
-import { addHooks, runSteps, type LoadHook, type ResolveHook, type Steps } from './module-hooks.js';
 
 interface CommonJsModule {
-  readonly filename: string | null;
   _compile(code: string, file: string): void;
 }
 
-/** Node.js cannot remove a hook, so both threads share a switch. */
-let project: Project & { readonly isOn: Int32Array };
-
-export function initialize(given: typeof project): void {
-  project = given;
-}
-
 /** For a name in `imports` or `exports` of a package.json, the error of Node.js has the missing JavaScript file. */
-function sourceOf(name: string, parent: string, error: unknown): string | undefined {
-  if (project.isOn[0] === 0) return undefined;
+function sourceOf(project: Project, name: string, parent: string, error: unknown): string | undefined {
   const [, target] = /^(?:Cannot find module|Directory import) '(\/.*?)'(?: |$)/m.exec((error as Error).message) ?? [];
   return resolveImport(project, name, parent) ?? (target && resolveImport(project, target, parent));
 }
 
-function* find(...[name, context, next]: Parameters<ResolveHook>): Steps<ResolveFnOutput> {
-  const { parentURL = '' } = context;
-  try {
-    return yield next(name, context);
-  } catch (error) {
-    const found = parentURL.startsWith('file:') ? sourceOf(name, fileURLToPath(parentURL), error) : undefined;
-    if (found === undefined) throw error;
-    return { url: pathToFileURL(found).href + new URL(parentURL).search, shortCircuit: true };
-  }
+function resolveHook(project: Project): ResolveHookSync {
+  return (name, context, next) => {
+    const { parentURL = '' } = context;
+    try {
+      return next(name, context);
+    } catch (error) {
+      const isOfFile = parentURL.startsWith('file:');
+      const found = isOfFile ? sourceOf(project, name, fileURLToPath(parentURL), error) : undefined;
+      if (found === undefined) throw error;
+      return { url: pathToFileURL(found).href + new URL(parentURL).search, shortCircuit: true };
+    }
+  };
 }
-
-export const resolve: ResolveHook = (name, context, next) => runSteps(find(name, context, next));
 
 /** Returns an ES module that has the exports of a compiled CommonJS file. */
 function wrapperOf(file: string, code: string): string {
@@ -62,12 +50,14 @@ function wrapperOf(file: string, code: string): string {
   ].join('\n');
 }
 
-export const load: LoadHook = (url, context, next) => {
-  const file = url.startsWith('file:') ? fileURLToPath(url) : '';
-  if (!isTypeScript(file) || project.isOn[0] === 0) return next(url, context);
-  const code = compiledText(project, file);
-  return { format: 'module', source: isEsModule(file) ? code : wrapperOf(file, code), shortCircuit: true };
-};
+function importHook(project: Project): LoadHookSync {
+  return (url, context, next) => {
+    const file = url.startsWith('file:') ? fileURLToPath(url) : '';
+    if (!isTypeScript(file) || !context.conditions.includes('import')) return next(url, context);
+    const code = compiledText(project, file);
+    return { format: 'module', source: isEsModule(file) ? code : wrapperOf(file, code), shortCircuit: true };
+  };
+}
 
 /** Returns a loader if the project of a file needs decorator metadata, and has a compiler. */
 export function compilerFor(file: string): (() => Promise<() => void>) | null {
@@ -75,30 +65,19 @@ export function compilerFor(file: string): (() => Promise<() => void>) | null {
   const compiler = tsconfig && compilerOf(tsconfig);
   return tsconfig === null || compiler === null
     ? null
-    : async () => registerHooks(file, { tsconfig, compiler, folder: compiledFolder() });
+    : async () => useCompiler(file, { tsconfig, compiler, folder: compiledFolder() });
 }
 
-function registerHooks(file: string, given: Project): () => void {
-  mkdirSync(given.folder, { recursive: true });
-  initialize({ ...given, isOn: new Int32Array(new SharedArrayBuffer(4)).fill(1) });
+function useCompiler(file: string, project: Project): () => void {
+  mkdirSync(project.folder, { recursive: true });
   process.setSourceMapsEnabled(true);
-  addHooks(import.meta.url, { initialize, resolve, load }, project);
+  const hooks = registerHooks({ resolve: resolveHook(project), load: importHook(project) });
   const [{ extensions }, endings] = [createRequire(file), ['.ts', '.cts', '.tsx']];
   for (const ending of endings)
     extensions[ending] = (module, path) =>
       (module as unknown as CommonJsModule)._compile(compiledText(project, path), path);
-  const original = Reflect.get(Module, '_resolveFilename') as (...args: unknown[]) => string;
-  Reflect.set(Module, '_resolveFilename', (name: string, parent?: CommonJsModule, ...rest: unknown[]) => {
-    try {
-      return original.call(Module, name, parent, ...rest);
-    } catch (error) {
-      const found = sourceOf(name, parent?.filename ?? file, error);
-      if (found === undefined) throw error;
-      return found;
-    }
-  });
   return () => {
-    project.isOn[0] = 0;
+    hooks.deregister();
     for (const ending of endings) delete extensions[ending];
   };
 }

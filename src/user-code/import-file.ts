@@ -1,37 +1,29 @@
 /** Imports a user's JavaScript or TypeScript file: a full strategy, a lock file or a file of calls. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import Module, { createRequire } from 'node:module';
+import { createRequire, registerHooks } from 'node:module';
 import { basename } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { installedPackage } from '../base/packages.js';
-import { addResolveHook, namesIn } from './resolve-hook.js';
+import { resolve, resolved } from './resolve-hook.js';
 import { enterRevision } from './revision-folder.js';
 import { thrownOf } from './app-errors.js';
 import { ExitCall } from './user-code.js';
 import { runAs, watchNewFile } from './guard/actor.js';
 import { guardUserCode } from './guard/background-work.js';
 import { isLoaderError, loadersFor, type Loader } from './typescript.js';
-import { around } from './guard/started-code.js';
-import { isShared, packagePattern, unsharedNames, unshareThrowers } from './unshared-packages.js';
+import { isShared, unshareThrowers } from './unshared-packages.js';
 
 export type UserModule = Readonly<Record<string, unknown>>;
 
-const { cache, resolve: resolveHere } = createRequire(import.meta.url);
+const { cache } = createRequire(import.meta.url);
 /** Maps each file to the URL of its latest import. A retry needs a new URL, because Node.js caches failed imports. */
 const latestUrls = new Map<string, string>();
-/**
- * Names of the packages that were missing in the user's project and were loaded from lockbench's dependencies instead.
- * The module hook writes the names to this buffer.
- */
-const standIns = new SharedArrayBuffer(1024);
 const loadedFiles = new Set<string>();
 let copies = 0;
 let isHookRegistered = false;
 /** True once a loader for TypeScript is chosen. */
 let hasLoader = false;
-/** The module hook sets this to 1 when it sees a TypeScript file. */
-const sawTypeScript = new Int32Array(new SharedArrayBuffer(4));
 /** The loaders that were not tried yet. */
 let loaders: Loader[] | undefined;
 let removeLoader = (): unknown => null;
@@ -50,7 +42,8 @@ export function importFile(
   needsLoader = /\.([cm]?ts|tsx)$/.test(file),
 ): Promise<UserModule> {
   const imported = importing.then(async () => {
-    registerHook();
+    if (!isHookRegistered) registerHooks({ resolve });
+    isHookRegistered = true;
     enterRevision(file);
     const isFirst = !latestUrls.has(file);
     const isMixed = isFirst && !needsLoader && !hasLoader && (await importsTypeScript(file));
@@ -64,7 +57,7 @@ export function importFile(
       : importWithLoaders(file, isNew || isMixed));
     loadedFiles.add(file);
     // The file has called `import()` for TypeScript. Its later imports can need more than type stripping.
-    if (isFirst && !hasLoader && sawTypeScript[0] === 1) await nextLoader(file);
+    if (isFirst && !hasLoader && resolved.hasTypeScript) await nextLoader(file);
     return module;
   });
   if (!latestUrls.has(file)) importing = imported.catch(() => {});
@@ -78,11 +71,10 @@ const dataUrl = (code: string): string => `data:text/javascript,${encodeURICompo
  * because it follows tsconfig.json. No code of the user runs: Node reads all modules first, and the first one throws.
  */
 async function importsTypeScript(file: string): Promise<boolean> {
-  if (!Reflect.get(process.features, 'typescript')) return false;
   const urls = [dataUrl(`throw new Error(${JSON.stringify(file)})`), pathToFileURL(file).href];
   const code = urls.map((url) => `import ${JSON.stringify(url)};`).join('');
   await import(dataUrl(code)).catch(() => {});
-  return sawTypeScript[0] === 1;
+  return resolved.hasTypeScript;
 }
 
 /** Returns false if no further loader is left. */
@@ -135,17 +127,9 @@ function urlOf(file: string, isNew: boolean): string {
   return href;
 }
 
-function registerHook(): void {
-  if (isHookRegistered) return;
-  isHookRegistered = true;
-  addResolveHook({ standIns, sawTypeScript, unsharedNames, packagePattern });
-  // A loader turns the imports of a CommonJS project into `require`, which does not ask the hook.
-  around(Module, '_resolveFilename', (args, go) => (args[0] === 'lockbench' ? resolveHere('../index.js') : go(args)));
-}
-
 /** Returns the packages that the user's code has loaded from lockbench's dependencies, such as "ioredis 6.2.0". */
 export function standInPackages(): readonly string[] {
-  const packages = namesIn(standIns).flatMap((name) => /^(?:@[^/]+\/)?[^/]+/.exec(name)?.[0] ?? []);
+  const packages = [...resolved.standIns].flatMap((name) => /^(?:@[^/]+\/)?[^/]+/.exec(name)?.[0] ?? []);
   return [...new Set(packages)].map((name) => `${name} ${installedPackage(name)?.version ?? ''}`.trim());
 }
 

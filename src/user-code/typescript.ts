@@ -40,7 +40,7 @@ async function registerTsx(manifest: string, file: string): ReturnType<Loader> {
 /** Returns the loaders that the project of a file offers, the best one first. */
 export async function loadersFor(file: string): Promise<Loader[]> {
   const { compilerFor } = await import('./compiler-hooks.js');
-  const stripping: Loader | null = Reflect.get(process.features, 'typescript') ? async () => () => {} : null;
+  const stripping: Loader = async () => () => {};
   return [compilerFor(file), tsxFor(file), stripping].filter((one) => one !== null);
 }
 

@@ -5,10 +5,8 @@
 import { packagesIn } from './user-code.js';
 
 const names = new Set<string>();
-/** The same names with spaces between them, for the module hook, which can run in another thread. */
-export const unsharedNames = new SharedArrayBuffer(4096);
 /** Captures the name of the package to which a path or URL belongs. */
-export const packagePattern = /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/;
+const packagePattern = /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/;
 
 export function unsharedPackages(): readonly string[] {
   return [...names];
@@ -16,7 +14,6 @@ export function unsharedPackages(): readonly string[] {
 
 export function unshare(packages: readonly string[]): void {
   for (const name of packages) names.add(name);
-  Buffer.from(unsharedNames).write([...names].join(' '));
 }
 
 /** Stops sharing the packages that have thrown an error. Returns false if none of them was shared. */

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { rowFlags, type GrantRows } from '../../contract/index.js';
 import { csvTableOf } from '../../reports/benchmark/columns.js';
@@ -36,7 +36,7 @@ function bruteForce(jobs: readonly Job[]) {
   return Object.fromEntries(Object.entries(parts).map(([part, us]) => [part, expect.closeTo(us / jobs.length, 6)]));
 }
 
-it('agrees with a brute-force count, also if holders overlap', () => {
+it('agrees with a brute-force count, also if holders overlap', async () => {
   const job = fc
     .tuple(fc.nat(100), fc.nat(60), fc.nat(30), fc.nat(1))
     .map(([asked, wait, hold, key]): Job => [asked, asked + wait, asked + wait + hold, key]);
@@ -44,7 +44,7 @@ it('agrees with a brute-force count, also if holders overlap', () => {
     const sorted = jobs.toSorted((one, other) => one[1] - other[1]);
     expect(split(sorted)).toEqual({ ...bruteForce(sorted), notSentUs: 7, requests: jobs.length });
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
 /** A fair queue of 8 clients, with jobs of 40 us and handoffs of 10 us. */

@@ -1,10 +1,10 @@
 /** Follows the size of a worker's heap after full garbage collections. At any other time, most of it can be garbage. */
-import { constants, PerformanceObserver, type NodeGCPerformanceDetail, type PerformanceEntry } from 'node:perf_hooks';
+import { constants, PerformanceObserver, type PerformanceEntry } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { collectGarbage } from '../../base/collect-garbage.js';
 import { sum } from '../../base/sum.js';
 
-type GcEntry = PerformanceEntry & { readonly detail?: NodeGCPerformanceDetail };
+type GcEntry = PerformanceEntry & { readonly detail?: { readonly kind: number } };
 
 /** If buffers seem to have grown by this many bytes, that may be garbage which V8 is still freeing in the background. */
 const suspectBufferBytes = 10e6;

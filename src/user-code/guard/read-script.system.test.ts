@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { newTempFolder } from '../../base/temp-folder.js';
 import { readScript } from './read-script.js';
@@ -64,15 +64,15 @@ function compare(template: string): { ran: string[]; listed: string[]; isComplet
   return { ran: String(output[3]).match(/\w+/g) ?? [], listed, isComplete };
 }
 
-it('lists exactly the programs that sh starts', () => {
+it('lists exactly the programs that sh starts', async () => {
   const property = fc.property(script, (text) => {
     const { ran, listed, isComplete } = compare(text);
     expect([listed.filter((name) => stubs.includes(name)).sort(), isComplete]).toEqual([ran.sort(), true]);
   });
-  fc.assert(property, { seed: 1, numRuns: 100 });
+  await fc.assert(property, { seed: 1, numRuns: 100 });
 });
 
-it('misses no program after a stray character, or says that it cannot read the script', () => {
+it('misses no program after a stray character, or says that it cannot read the script', async () => {
   const stray = fc.constantFrom("'", '"', '`', '\\', '(', ')', '#', '\n', ' case a in a) @;; esac ');
   const property = fc.property(script, fc.nat(), stray, (text, number, extra) => {
     const at = number % text.length;
@@ -80,5 +80,5 @@ it('misses no program after a stray character, or says that it cannot read the s
     fc.pre(isComplete && !listed.some((name) => name.includes('…')));
     expect(listed).toEqual(expect.arrayContaining(ran));
   });
-  fc.assert(property, { seed: 1, numRuns: 100 });
+  await fc.assert(property, { seed: 1, numRuns: 100 });
 });

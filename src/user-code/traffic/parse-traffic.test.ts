@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { columnsOption } from '../../rules/replay.js';
 import type { ColumnOptions } from './columns.js';
@@ -354,7 +354,7 @@ const spellings: readonly ((ms: number) => string)[] = [
   (ms) => iso.format(ms).replace(/(\d+)-(\d+)-(\d+)/, '$3.$2.$1'),
 ];
 
-it('reads the same requests from every spelling of a file', () => {
+it('reads the same requests from every spelling of a file', async () => {
   const key = fc
     .string({ unit: fc.constantFrom(...'ab7ü=,;|"\t\n '.split('')), minLength: 1 })
     .map((text) => `k${text}`.trim());
@@ -378,5 +378,5 @@ it('reads the same requests from every spelling of a file', () => {
       sorted.map((row) => [row.ms - sorted[0].ms, row.key, row.jobMs]),
     );
   });
-  fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { seed: 1, numRuns: 200 });
 });

@@ -34,7 +34,9 @@ beforeEach(async () => {
     let last: Promise<unknown> = Promise.resolve();
     toClient.on('data', (chunk) => toServer.write(chunk)).on('error', () => {});
     toClient.on('close', () => toServer.destroy());
-    toServer.on('data', (chunk) => void (last = last.then(() => changeReply(chunk, toClient)))).on('error', () => {});
+    toServer
+      .on('data', (chunk: Buffer) => void (last = last.then(() => changeReply(chunk, toClient))))
+      .on('error', () => {});
   }).listen(0, '127.0.0.1');
   await once(proxy, 'listening');
   endpoint = { ...server.endpoint, port: (proxy.address() as { port: number }).port };

@@ -52,7 +52,7 @@ class ResourceClient {
     private readonly socket: Socket,
     private readonly onLost: (error: LockbenchError) => void,
   ) {
-    socket.on('data', (data) => this.#handleAnswers(this.#cutter.push(data)));
+    socket.on('data', (data: Buffer) => this.#handleAnswers(this.#cutter.push(data)));
     socket.on('error', (error) => this.#fail(error.message));
     socket.on('close', () => this.#fail('it was closed'));
   }

@@ -65,7 +65,7 @@ async function serveResource(fencing: Fencing, publicHost: string | null, log: R
     sockets.add(socket);
     const cutter = new FrameCutter(requestBytes);
     let isAuthenticated = false;
-    socket.on('data', (data) => {
+    socket.on('data', (data: Buffer) => {
       let frames = cutter.push(data);
       if (frames.length === 0) return;
       if (!isAuthenticated) {

@@ -139,7 +139,10 @@ class Census {
    */
   #countListeners(): void {
     for (const [target, listened] of this.#targets) {
-      const count = [...listened.events].reduce((sum, event) => sum + getEventListeners(target, event).length, 0);
+      const count = [...listened.events].reduce(
+        (sum, event) => sum + getEventListeners(target as EventEmitter, event).length,
+        0,
+      );
       const growth = count - (listened.counted ?? count);
       listened.counted = count;
       this.#listeners += growth;
