@@ -26,7 +26,7 @@
 #
 # To stop and remove the servers, name their profile again: docker compose --profile quorum down
 #
-# To use Valkey: LOCKBENCH_IMAGE=valkey/valkey:8-alpine docker compose ... (its official image accepts the same arguments).
+# To use Valkey: LOCKBENCH_IMAGE=valkey/valkey:9-alpine docker compose ... (its official image accepts the same arguments).
 
 x-redis: &redis
   image: ${LOCKBENCH_IMAGE:-redis:8-alpine}
@@ -95,7 +95,7 @@ x-master: &master
   profiles: [quorum, machines]
 
 x-etcd: &etcd
-  image: ${BENCH_ETCD_IMAGE:-quay.io/coreos/etcd:v3.5.21}
+  image: ${BENCH_ETCD_IMAGE:-quay.io/coreos/etcd:v3.7.4}
   profiles: [etcd]
   environment: &etcd-environment
     ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
@@ -113,7 +113,7 @@ x-etcd: &etcd
 # Allows session timeouts down to 400 ms, like the servers that lockbench starts. The image's default minimum of 4 s
 # would lengthen every shorter lease.
 x-zookeeper: &zookeeper
-  image: ${BENCH_ZOOKEEPER_IMAGE:-zookeeper:3.8}
+  image: ${BENCH_ZOOKEEPER_IMAGE:-zookeeper:3.9}
   profiles: [zookeeper]
   tmpfs: [/data, /datalog]
   healthcheck:
@@ -170,7 +170,7 @@ services:
   sentinel-3: { <<: *sentinel, ports: ['127.0.0.1:7025:26379'] }
 
   postgres:
-    image: ${BENCH_POSTGRES_IMAGE:-postgres:17-alpine}
+    image: ${BENCH_POSTGRES_IMAGE:-postgres:18-alpine}
     profiles: [postgres]
     command: [postgres, -c, fsync=off, -c, full_page_writes=off, -c, max_connections=500]
     environment:

@@ -10,7 +10,7 @@ import { LockbenchError } from '../../contract/index.js';
 import type { Fleet, Member } from '../../servers/fleet.js';
 import { delay, nowMs } from '../../base/clock.js';
 
-const usualImage = 'quay.io/coreos/etcd:v3.5.21';
+const usualImage = 'quay.io/coreos/etcd:v3.7.4';
 const clientPort = 2379;
 const peerPort = 2380;
 const tokenBytes = 8;

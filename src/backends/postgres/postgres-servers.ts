@@ -8,7 +8,7 @@ import { inspectPostgres } from './postgres-external.js';
 import { postgresArgs, postgresProgram } from './postgres-process.js';
 import { isolatedContainer } from './foreign-servers.js';
 
-const usualImage = 'postgres:17-alpine';
+const usualImage = 'postgres:18-alpine';
 const passwordBytes = 16;
 const username = 'lockbench';
 const database = 'postgres';

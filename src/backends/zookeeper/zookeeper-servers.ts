@@ -9,7 +9,7 @@ import { delay, nowMs } from '../../base/clock.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { Fleet } from '../../servers/fleet.js';
 
-const usualImage = 'zookeeper:3.8';
+const usualImage = 'zookeeper:3.9';
 const clientPort = 2181;
 
 export const zookeeperServers: BackendServers = {
