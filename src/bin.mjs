@@ -7,11 +7,17 @@
  */
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { nodeProblem } from './node-version.cjs';
 
 const environmentExitCode = 3;
 const program = new URL('../dist/src/cli/main.js', import.meta.url);
 // `setup.mjs` exists only in a git clone, not in the npm package.
 const setup = new URL('setup.mjs', import.meta.url);
+
+if (nodeProblem !== null) {
+  console.error(nodeProblem);
+  process.exit(environmentExitCode);
+}
 
 try {
   if (existsSync(program)) await import(program.href);

@@ -2,6 +2,9 @@
  * Entry point for test runners that have a `require` of their own, such as Jest. Their `require` cannot load ES modules,
  * so this file asks Node's own loader, outside the sandbox of the test.
  */
+const { nodeProblem } = require('./node-version.cjs');
+
+if (nodeProblem !== null) throw new Error(nodeProblem);
 const load = require('node:vm').runInThisContext('process').getBuiltinModule('node:module').createRequire(__filename);
 const { simulateWith } = load('../dist/src/api/simulate.js');
 

@@ -53,7 +53,7 @@ function hasOnlyTheProduct(installed: string): void {
   expect(files.filter((file) => /test-data|^dist.*(\.test|testing)\.|^dist\/bench\/(?!scenarios)/.test(file))).toEqual(
     [],
   );
-  expect(files.filter((file) => /\.map$|^dist\/src\/cli\/.*\.d\.ts$/.test(file))).toEqual([]);
+  expect(files.filter((file) => /\.(map|tsbuildinfo)$|^dist\/src\/cli\/.*\.d\.ts$/.test(file))).toEqual([]);
   const targets = files
     .filter((file) => file.endsWith('.md'))
     .flatMap((file) =>

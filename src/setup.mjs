@@ -1,23 +1,24 @@
 /**
  * Starts, tests or builds lockbench in a fresh clone: `node src/setup.mjs start|test|build [arguments]`. First, it
  * installs missing packages, compiles changed files, and downloads Redis if necessary. Then it runs the program in the
- * same process, so that signals and exit codes work as usual. If nothing is missing, this takes a few milliseconds.
+ * same process, so that signals and exit codes work as usual.
  */
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { nodeProblem } from './node-version.cjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const exitCodes = { harness: 1, usage: 2, environment: 3 };
-const oldestNode = [20, 19];
 const heartbeatMs = 5_000;
 
 const packageLock = join(root, 'package-lock.json');
 const installedLock = join(root, 'node_modules', '.package-lock.json');
 const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
 const dist = join(root, 'dist');
+const compilerState = join(dist, 'tsconfig.tsbuildinfo');
 const stampFile = join(dist, '.built-from.json');
 const sources = [
   'src',
@@ -70,9 +71,7 @@ function succeeds(program, args) {
 
 function checkSystem() {
   if (process.platform === 'win32') fail(exitCodes.environment, 'on Windows, run lockbench inside WSL (wsl --install)');
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  if (major > oldestNode[0] || (major === oldestNode[0] && minor >= oldestNode[1])) return;
-  fail(exitCodes.environment, `this is Node ${process.versions.node}; ${oldestNode.join('.')} or newer is needed`);
+  if (nodeProblem !== null) fail(exitCodes.environment, nodeProblem);
 }
 
 /** @type {(path: string) => number} */
@@ -110,65 +109,74 @@ function sourceFiles() {
   return files.filter((file) => /\.(ts|json)$/.test(file)).sort((a, b) => (a < b ? -1 : 1));
 }
 
+/** Returns the paths of the files that the compiler writes for `files`. @type {(files: string[]) => string[]} */
+function outputsOf(files) {
+  return files.flatMap((file) => ['.js', '.js.map', '.d.ts'].map((end) => join('dist', file.replace(/\.ts$/, end))));
+}
+
 /**
- * Returns a hash that changes when one of the files changes. Uses the modification times and sizes of the files,
- * because reading the whole files takes longer.
+ * Returns a hash that changes when one of the files changes or is deleted. Uses the modification times and sizes of the
+ * files, because reading the whole files takes longer.
  * @type {(files: string[]) => string}
  */
 function fingerprintOf(files) {
   const hash = createHash('sha256');
   for (const file of files) {
-    const { mtimeMs, size } = statSync(join(root, file));
-    hash.update(`${file} ${size} ${mtimeMs}\n`);
+    const stats = statSync(join(root, file), { throwIfNoEntry: false });
+    hash.update(`${file} ${stats?.size} ${stats?.mtimeMs}\n`);
   }
   return hash.digest('hex');
 }
 
 /**
- * Reads the record of the last build: the list of source files, and their hash.
- * @type {() => { files: string[], fingerprint: string }}
+ * Reads the record of the last build: its source files, their hash if it succeeded, and the hash of its outputs.
+ * @type {() => { files: string[], sourceHash?: string, outputHash?: string }}
  */
 function readStamp() {
   try {
     return JSON.parse(readFileSync(stampFile, 'utf8'));
   } catch {
-    return { files: [], fingerprint: '' };
+    return { files: [] };
   }
 }
 
 async function build() {
   const files = sourceFiles();
-  const fingerprint = fingerprintOf(files);
-  const stamp = readStamp();
-  if (stamp.fingerprint === fingerprint) return;
-  for (const file of stamp.files.filter((old) => !files.includes(old))) removeCompiled(file);
+  const sourceHash = fingerprintOf(files);
+  const last = readStamp();
+  // The compiler never looks at its earlier outputs. Without its state, it writes all of them again.
+  if (last.outputHash !== fingerprintOf(outputsOf(last.files))) rmSync(compilerState, { force: true });
+  else if (last.sourceHash === sourceHash) return;
+  mkdirSync(dist, { recursive: true });
+  removeOrphans(files);
   const done = await step('building', () => succeeds(process.execPath, [compiler, '-p', root]));
-  if (!done) fail(exitCodes.harness, 'the build failed; the reason is above');
-  removeUnreachableTypes(files);
+  if (done) ignoreUnreachableTypes();
+  const stamp = { files, sourceHash: done ? sourceHash : undefined, outputHash: fingerprintOf(outputsOf(files)) };
   // Writes the file under another name first. Renaming is atomic, so another process never reads an incomplete file.
-  writeFileSync(`${stampFile}.${process.pid}`, JSON.stringify({ fingerprint, files }));
+  writeFileSync(`${stampFile}.${process.pid}`, JSON.stringify(stamp));
   renameSync(`${stampFile}.${process.pid}`, stampFile);
+  if (!done) fail(exitCodes.harness, 'the build failed; the reason is above');
 }
 
 /**
- * Removes the compiled files of a deleted source file. Otherwise, deleted tests and plug-ins would still run.
- * @type {(file: string) => void}
- */
-function removeCompiled(file) {
-  for (const suffix of ['.js', '.js.map', '.d.ts']) rmSync(join(dist, file.replace(/\.ts$/, suffix)), { force: true });
-}
-
-/**
- * Removes the declarations that no user of the package can import.
+ * Removes the compiled files that have no source among `files`. Otherwise, deleted tests and plug-ins would still run.
  * @type {(files: string[]) => void}
  */
-function removeUnreachableTypes(files) {
-  const reachable = new Set([join(dist, 'src', 'index.d.ts')]);
-  for (const file of reachable)
-    for (const [, path] of readFileSync(file, 'utf8').matchAll(/(?:from |import[( ])['"](\.[^'"]+)\.js['"]/g))
+function removeOrphans(files) {
+  const outputs = new Set(outputsOf(files));
+  for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' }))
+    if (/\.(js|map|ts)$/.test(file) && !outputs.has(join('dist', file))) rmSync(join(dist, file), { force: true });
+}
+
+/** Tells `npm pack` to leave out the declarations that no user of the package can import. */
+function ignoreUnreachableTypes() {
+  const reachable = new Set([join('src', 'index.d.ts')]);
+  for (const file of reachable) {
+    const text = readFileSync(join(dist, file), 'utf8');
+    for (const [, path] of text.matchAll(/(?:from |import[( ])['"](\.[^'"]+)\.js['"]/g))
       reachable.add(join(dirname(file), `${path}.d.ts`));
-  for (const file of files.map((source) => join(dist, source.replace(/\.\w+$/, '.d.ts'))))
-    if (!reachable.has(file)) rmSync(file, { force: true });
+  }
+  writeFileSync(join(dist, '.npmignore'), ['*.d.ts', ...[...reachable].map((file) => `!/${file}`)].join('\n'));
 }
 
 /** Imports a compiled file of lockbench. @type {(file: string) => Promise<any>} */

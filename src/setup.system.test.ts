@@ -39,8 +39,9 @@ describe('the command', () => {
 
   test('says why a package without compiled files does not start', () => {
     const folder = mkdtempSync(join(tmpdir(), 'package-'));
-    cpSync(inRoot('src/bin.mjs'), join(folder, 'bin.mjs'));
-    const { status, said } = node(join(folder, 'bin.mjs'), '--strategy', 'single');
+    for (const name of ['src/bin.mjs', 'src/node-version.cjs', 'package.json'])
+      cpSync(inRoot(name), join(folder, name));
+    const { status, said } = node(join(folder, 'src', 'bin.mjs'), '--strategy', 'single');
     rmSync(folder, { recursive: true });
     expect({ status, said }).toEqual({ status: 3, said: expect.stringMatching(/was not built/) });
   });

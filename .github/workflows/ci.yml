@@ -19,7 +19,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: sudo apt-get update && sudo apt-get install -y php-cli php-redis pgbouncer libfaketime
       - run: .ci/run ${{ matrix.part }}/4
 
@@ -34,7 +34,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       # Only root can start the two engines of the Swarm.
       - run: sudo env "PATH=$PATH" npm run test:long -- ${{ matrix.part }}/4
 
@@ -45,51 +45,10 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: brew install redis
       - run: npm start
       - run: npm test
-
-  # The oldest supported version. It cannot strip types, so it loads users' TypeScript in another way.
-  node-20:
-    runs-on: ubuntu-latest
-    timeout-minutes: 20
-    steps:
-      - uses: actions/checkout@v7
-      - uses: actions/setup-node@v7
-        with:
-          node-version: '20.19'
-      - run: sudo apt-get update && sudo apt-get install -y redis-server
-      - run: npm test
-      - run: npm run test:rest -- user-code/import-file cli/e2e/typescript cli/e2e/test-locks.virtual
-
-  # From this version on, Node has Temporal, and lockbench loads users' files with synchronous hooks.
-  node-26:
-    runs-on: ubuntu-latest
-    timeout-minutes: 20
-    steps:
-      - uses: actions/checkout@v7
-      - uses: actions/setup-node@v7
-        with:
-          node-version: 26
-      - run: sudo apt-get update && sudo apt-get install -y redis-server
-      - run: npm test
-      - run: LOCKBENCH_OTHER_NODE=$(command -v node) npm run test:rest -- cli/e2e/newest-node user-code/import-file cli/e2e/typescript cli/e2e/test-locks.virtual
-
-  package:
-    runs-on: ubuntu-latest
-    timeout-minutes: 10
-    strategy:
-      matrix:
-        node: [20, 22, 24, 26]
-    steps:
-      - uses: actions/checkout@v7
-      - uses: actions/setup-node@v7
-        with:
-          node-version: ${{ matrix.node }}
-      # Packs the package, installs it in an empty folder, and runs it there.
-      - run: node src/setup.mjs test package.system.test
-      - run: node src/setup.mjs test like-node
 
   locks:
     runs-on: ubuntu-latest

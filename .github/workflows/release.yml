@@ -16,7 +16,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: .ci/run
       - run: .ci/pack "$RUNNER_TEMP/package"
       - uses: actions/upload-artifact@v7
@@ -35,9 +35,9 @@ jobs:
     steps:
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           registry-url: https://registry.npmjs.org
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           name: package
       - run: npm publish ./lockbench-*.tgz --provenance --access public

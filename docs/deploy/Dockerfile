@@ -8,7 +8,7 @@
 #   mkdir -p results
 #   docker run --rm --user "$(id -u)" -v "$PWD/results:/home/node/results" lockbench --strategy redlock --nodes 5
 
-ARG BASE=node:24-bookworm-slim
+ARG BASE=node:26-bookworm-slim
 
 FROM ${BASE} AS build
 WORKDIR /build

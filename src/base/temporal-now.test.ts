@@ -1,4 +1,4 @@
-/** Each test runs in its own process, because Node.js 20 has Temporal only behind a flag. */
+/** Each test runs in its own process, because it replaces the clock. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
@@ -6,8 +6,7 @@ import { expect, it } from 'vitest';
 const from = (path: string): string => `await import(${JSON.stringify(new URL(path, import.meta.url))})`;
 const dayMs = 86_400_000;
 
-async function resultOf(code: string): Promise<unknown> {
-  const flags = 'Temporal' in globalThis ? [] : ['--harmony-temporal'];
+async function resultOf(code: string, flags: readonly string[] = []): Promise<unknown> {
   const program = `console.log(JSON.stringify(await (async () => { ${code} })()))`;
   const env = { ...process.env, TZ: 'Asia/Tokyo' };
   const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--input-type=module', '-e', program], {
@@ -24,7 +23,7 @@ const simulatedClock = `const { Replacements } = ${from('../verify/virtual-time/
 it('gives the simulated time from every function of Temporal.Now, in each time zone', async () => {
   const [local, utc] = (await resultOf(`${simulatedClock}
     const names = Object.getOwnPropertyNames(Temporal.Now).filter((name) => !name.startsWith('timeZone'));
-    const read = (name, zone) => /ISO|instant/.test(name) ? Temporal.Now[name](zone) : Temporal.Now[name]('iso8601', zone);
+    const read = (name, zone) => Temporal.Now[name](zone);
     return [undefined, 'UTC'].map((zone) => Object.fromEntries(names.map((name) => [name, String(read(name, zone))])));
   `)) as [Record<string, string>, Record<string, string>];
   const expectAll = (found: Record<string, string>, date: string, time: string, zone: string): void => {
@@ -51,6 +50,11 @@ it('agrees with Date, and is restored with it', async () => {
   `)) as [number[], number[]];
   expect(during).toEqual(Array.from({ length: 3 }, () => Date.UTC(2001, 1, 3, 20, 5, 6, 7)));
   expect(Math.round((after[1]! - Date.now()) / dayMs)).toBeCloseTo(0);
+});
+
+it('simulates the clock in a build of Node without Temporal', async () => {
+  const code = `${simulatedClock} return [typeof Temporal, Date.now()];`;
+  expect(await resultOf(code, ['--no-harmony-temporal'])).toEqual(['undefined', Date.UTC(2001, 1, 3, 20, 5, 6, 7)]);
 });
 
 /** Returns how many days the function `read` of the given code is ahead before and after a step of 10 days. */

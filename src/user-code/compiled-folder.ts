@@ -11,5 +11,5 @@ export function compiledFolder(): string {
   return process.env[compiledVariable];
 }
 
-/** Marks a failed `tsc` run. Unlike an error class, a code survives the transfer from Node's module hooks thread. */
+/** The `code` of the error for a failed `tsc` run. */
 export const compileErrorCode = 'ERR_TSC_FAILED';

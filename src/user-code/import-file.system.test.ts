@@ -1,4 +1,4 @@
-/** JavaScript files that import TypeScript, on this Node and on the one in LOCKBENCH_OTHER_NODE. */
+/** JavaScript files that import TypeScript. */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-const other = process.env['LOCKBENCH_OTHER_NODE'] ?? '';
 const project = {
   'package.json': '{ "type": "module" }',
   'tsconfig.json': '{ "compilerOptions": { "useDefineForClassFields": false } }',
@@ -21,19 +20,22 @@ const project = {
 };
 
 /** Returns the result of the file's default export, or the explanation why the file does not load. */
-async function run(node: string, name: string, code: string, hasTsx = false, options: string[] = []): Promise<string> {
+async function run(name: string, code: string, hasTsx = false, options: string[] = []): Promise<string> {
   const cwd = mkdtempSync(join(tmpdir(), 'lockbench-import-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   if (hasTsx) symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(cwd, 'node_modules'));
   for (const [file, text] of Object.entries({ ...project, [name]: code })) writeFileSync(join(cwd, file), text);
   const env = { ...process.env, NODE_PATH: '' };
-  const { stdout } = await promisify(execFile)(node, [...options, 'main.mjs', join(cwd, name)], { cwd, env });
+  const { stdout } = await promisify(execFile)(process.execPath, [...options, 'main.mjs', join(cwd, name)], {
+    cwd,
+    env,
+  });
   return stdout.trim();
 }
 
 const lazy = (file: string): string => `export default async () => (await import('./${file}')).value;`;
 
-describe.skipIf(other === '')('a Node that strips types', () => {
+describe('a JavaScript file', () => {
   it.each([
     ['in a function', 'our.mjs', lazy('plain.ts')],
     ['in CommonJS', 'our.cjs', "module.exports = async () => (await import('./plain.ts')).value;"],
@@ -41,22 +43,22 @@ describe.skipIf(other === '')('a Node that strips types', () => {
     ['with catch', 'our.mjs', "const all = await import('./plain.ts').catch(() => 0); export default () => all.value;"],
     ['statically', 'our.mjs', "import { value } from './plain.ts'; export default () => value;"],
   ])('imports TypeScript %s', async (_, name, code) => {
-    expect(await run(other, name, code)).toBe('7');
+    expect(await run(name, code)).toBe('7');
   });
 
   it('prefers tsx for static imports, and runs the file once', async () => {
     const code = "import { value } from './fields.ts'; console.log('ran'); export default () => value;";
-    expect(await run(other, 'our.mjs', code, true)).toBe('ran\n0');
+    expect(await run('our.mjs', code, true)).toBe('ran\n0');
   });
 
   it('uses tsx after the file has imported TypeScript at its top', async () => {
-    expect(await run(other, 'our.mjs', `await import('./plain.ts'); ${lazy('enum.ts')}`, true)).toBe('7');
+    expect(await run('our.mjs', `await import('./plain.ts'); ${lazy('enum.ts')}`, true)).toBe('7');
   });
 });
 
-describe.each([process.execPath, other].filter(Boolean))('%s', (node) => {
+describe('importFile', () => {
   it('leaves a later import to a preloaded loader', async () => {
-    expect(await run(node, 'our.mjs', lazy('enum.ts'), true, ['--import', 'tsx'])).toBe('7');
+    expect(await run('our.mjs', lazy('enum.ts'), true, ['--import', 'tsx'])).toBe('7');
   });
 
   it.each([
@@ -68,6 +70,6 @@ describe.each([process.execPath, other].filter(Boolean))('%s', (node) => {
     ['our.mjs', '\nconst = 1;', '(line 2)'],
     ['our.mjs', "import 'not-installed';", 'npm install not-installed'],
   ])('explains why %s with %j does not load', async (name, code, explanation) => {
-    expect(await run(node, name, code)).toContain(explanation);
+    expect(await run(name, code)).toContain(explanation);
   });
 });

@@ -35,7 +35,7 @@ runs:
     - if: steps.node.outputs.usable != 'true'
       uses: actions/setup-node@v7
       with:
-        node-version: 24
+        node-version: 26
         package-manager-cache: false
     - id: bench
       shell: bash

@@ -35,8 +35,7 @@ export function readSqlFile(path: string): string {
     if (why !== undefined) throw new Error(why, { cause });
     const [, encoding] = /^SET client_encoding = '(LATIN[12]|WIN125\d)'/m.exec(head) ?? [];
     if (encoding === undefined) throw cause;
-    // Without `stream`, some versions of Node read Windows-1252 as Latin-1.
-    text = new TextDecoder(encoding.replace('WIN', 'windows-')).decode(bytes, { stream: true });
+    text = new TextDecoder(encoding.replace('WIN', 'windows-')).decode(bytes);
   }
   // Converts only the kind of line end that the first line has. In a file with LF, a CRLF can be data in a string.
   return /^[^\n]*\r(?!\n)/.test(text)

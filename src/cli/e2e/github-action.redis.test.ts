@@ -78,10 +78,10 @@ describe('the GitHub action', () => {
   });
 
   it.each([
-    ['v18.20.8', false],
-    ['v20.9.0', false],
-    ['v20.19.0', true],
-    ['v24.1.0', true],
+    ['v8.17.0', false],
+    ['v25.9.0', false],
+    ['v26.0.0', true],
+    ['v28.1.0', true],
   ])('leaves Node %s to the later steps of the job', async (version, isUsable) => {
     const bin = join(makeTempFolder(), 'bin');
     mkdirSync(bin);

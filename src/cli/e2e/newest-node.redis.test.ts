@@ -1,4 +1,4 @@
-/** What Node.js 26 changes for a user's code: it has `Temporal.Now`, and deprecates `module.register`. */
+/** A user's code that reads `Temporal.Now`, or that causes deprecation warnings. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -14,8 +14,7 @@ const shortBenchmark = '--keys 1 --duration 600ms --warmup 0 --workers 2 --strat
 async function run(words: string, file: string, code: string): Promise<Ended & { readonly log: string | null }> {
   const room = makeTempFolder();
   writeFileSync(join(room, file), code);
-  const preload = join(root, 'test-data/adapters/temporal-preload.cjs');
-  const env = { NODE_OPTIONS: `--require ${JSON.stringify(preload)}`, BENCH_STORIES: '11' };
+  const env = { BENCH_STORIES: '11' };
   const ended = await bench([...words.split(' '), `./${file}`], { room, env }).ended;
   const logs = existsSync(join(room, 'results')) ? runFolders(room).map((folder) => join(folder, 'lock.log')) : [];
   const log = logs.find((path) => existsSync(path));

@@ -1,4 +1,4 @@
-/** Each kind of user file in TypeScript, on this Node and on the one in LOCKBENCH_OTHER_NODE. */
+/** Each kind of user file in TypeScript. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,12 +23,12 @@ const lockFile = readFileSync(join(root, 'docs/our-lock.mjs'), 'utf8');
 const kinds = [
   ['a full strategy', measure, strategy!, 0],
   ['a lock file', 'simulate --stories 11', lockFile, 0],
-  // The last two tests of this file run a benchmark on each Node.
+  // The last two tests of this file run a benchmark too.
   long(['a lock file in a benchmark', measure, lockFile, 0]),
   ['a file of calls', search, calls, 5],
 ] as const;
 
-async function expectExit(node: string, words: string, files: Record<string, string>, exitCode: number): Promise<void> {
+async function expectExit(words: string, files: Record<string, string>, exitCode: number): Promise<void> {
   const cwd = makeTempFolder();
   mkdirSync(join(cwd, 'sizes'));
   symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'));
@@ -37,46 +37,31 @@ async function expectExit(node: string, words: string, files: Record<string, str
   const entry = Object.keys(files).find((name) => name.startsWith('our.'));
   const env = { ...process.env, BENCH_STORIES: '11' };
   const [code, output] = await new Promise<[unknown, string]>((resolve) =>
-    execFile(node, [program, ...words.split(' '), `./${entry}`], { cwd, env }, (error, out, err) =>
+    execFile(process.execPath, [program, ...words.split(' '), `./${entry}`], { cwd, env }, (error, out, err) =>
       resolve([error?.code ?? 0, out + err]),
     ),
   );
   expect(code, output).toBe(exitCode);
 }
 
-const other = process.env['LOCKBENCH_OTHER_NODE'] ?? '';
-
-describe.each([
-  ['this Node', process.execPath],
-  ['the other Node', other],
-])('%s', (_, node) => {
-  describe.skipIf(node === '').each(['module', 'commonjs'])(
-    'loads in a project of the type %s',
-    { tags: ['long'] },
-    (type) => {
-      eachCase(kinds, '%s', (__, words, code, exitCode) =>
-        expectExit(node, words, { 'package.json': JSON.stringify({ type }), 'our.ts': head + code }, exitCode),
-      );
-    },
+describe.each(['module', 'commonjs'])('loads in a project of the type %s', { tags: ['long'] }, (type) => {
+  eachCase(kinds, '%s', (_, words, code, exitCode) =>
+    expectExit(words, { 'package.json': JSON.stringify({ type }), 'our.ts': head + code }, exitCode),
   );
 });
 
-it.skipIf(other === '')('leaves to a newer Node what tsx cannot load', { tags: ['long'] }, () => {
+it('leaves to Node what tsx cannot load', { tags: ['long'] }, () => {
   const code = `import { Redis as Client } from 'ioredis'; const settings: object = await {}; ${calls}`;
-  return expectExit(other, search, { 'package.json': '{}', 'our.ts': code }, 5);
+  return expectExit(search, { 'package.json': '{}', 'our.ts': code }, 5);
 });
 
-it.skipIf(other === '')(
-  'a lock file in JavaScript imports TypeScript when it opens the lock',
-  { tags: ['long'] },
-  () => {
-    const files = {
-      'our.mjs': "export default async (servers) => (await import('./impl.mts')).default(servers);",
-      'impl.mts': `type Key = string;\n${lockFile}`,
-    };
-    return expectExit(other, measure, files, 0);
-  },
-);
+it('a lock file in JavaScript imports TypeScript when it opens the lock', { tags: ['long'] }, () => {
+  const files = {
+    'our.mjs': "export default async (servers) => (await import('./impl.mts')).default(servers);",
+    'impl.mts': `type Key = string;\n${lockFile}`,
+  };
+  return expectExit(measure, files, 0);
+});
 
 it('gives a lock file decorator metadata, and follows the imports of package.json', () => {
   const compilerOptions = { module: 'nodenext', experimentalDecorators: true, emitDecoratorMetadata: true };
@@ -87,5 +72,5 @@ it('gives a lock file decorator metadata, and follows the imports of package.jso
       @((_: unknown) => {}) class Service { constructor(_: Date) {} }
       Reflect.getMetadata('design:paramtypes', Service)[Size.None].now();\n${lockFile}`,
   };
-  return expectExit(process.execPath, measure, files, 0);
+  return expectExit(measure, files, 0);
 });

@@ -128,8 +128,8 @@ function forward(item: StreamItem, from: Socket, to: Socket): void {
 }
 
 /**
- * Closes a socket with a TCP reset. A socket that is already closing gets no reset: in Node.js 20, that reset would
- * keep the thread from exiting.
+ * Closes a socket with a TCP reset. A socket that is already closing gets no reset, because Node would fail with
+ * EINVAL and then keep the thread from exiting.
  */
 export function abortSocket(socket: Socket): void {
   const ending = socket.writableEnded && !socket.writableFinished;
